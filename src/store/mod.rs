@@ -13,6 +13,7 @@
 //! - After a failed write or fsync of its log a store answers `Fatal` to everything, for ever.
 //! - Keys are ordered as unsigned bytes.
 
+mod batch;
 mod directory;
 pub mod disk;
 #[cfg(test)]
@@ -24,110 +25,18 @@ pub mod raft;
 mod round;
 #[cfg(test)]
 mod suite;
+mod view;
 
 use crate::stats::Distribution;
+pub use batch::{ApplyError, Batch, BatchId, Guard, Limits, Op};
 use bytes::Bytes;
 pub use directory::{APPENDED_KEY_BYTES, APPENDED_SUBSPACE, STATE_KEY, check_name, is_bulk};
 use futures_util::future::BoxFuture;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 use tokio::sync::watch;
-
-/// How fresh a view must be.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Consistency {
-    /// Sees every write acknowledged before the call.
-    Linearizable,
-    /// May lag behind; needs no quorum.
-    Serializable,
-}
-
-/// One change of a batch.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub enum Op {
-    /// Sets a key to a value.
-    Set(Bytes, Bytes),
-    /// Removes a key; nothing happens when it is absent.
-    Clear(Bytes),
-    /// Removes the keys in `[start, end)`.
-    ClearRange(Bytes, Bytes),
-}
-
-impl Op {
-    /// The bytes this change adds to its batch.
-    pub fn size_bytes(&self) -> usize {
-        match self {
-            Op::Set(key, value) => key.len() + value.len(),
-            Op::Clear(key) => key.len(),
-            Op::ClearRange(start, end) => start.len() + end.len(),
-        }
-    }
-}
-
-/// The condition under which a batch is applied: `key` holds `expected` (`None`: is absent). It is
-/// no key of the [bulk](is_bulk).
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Guard {
-    /// The key looked at.
-    pub key: Bytes,
-    /// What it must hold.
-    pub expected: Option<Bytes>,
-}
-
-/// Names one batch of one writer; `sequence` rises by one with each batch the writer tries.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct BatchId {
-    /// The writing process.
-    pub writer: u64,
-    /// Its running number.
-    pub sequence: u64,
-}
-
-impl BatchId {
-    /// Of what is written by no opening of an instance.
-    pub const NOBODY: Self = Self {
-        writer: 0,
-        sequence: 0,
-    };
-}
-
-/// Changes applied all together or not at all, in order.
-#[derive(Debug, Clone)]
-pub struct Batch {
-    /// Who writes this, for stores that must recognise a batch they already hold.
-    pub id: BatchId,
-    /// When to apply it; `None` is always.
-    pub guard: Option<Guard>,
-    /// What to change; a later op wins over an earlier one.
-    pub ops: Vec<Op>,
-}
-
-/// Why a batch was not acknowledged.
-#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-pub enum ApplyError {
-    /// The guard key holds something else; nothing was or will be applied.
-    #[error("another writer was first")]
-    Conflict,
-    /// No member of the group leads; nothing was applied.
-    #[error("no server leads")]
-    NoLeader,
-    /// The batch may or may not have been applied, or may be later.
-    #[error("the outcome of the write is unknown")]
-    Unknown,
-    /// The batch exceeds [`Limits`]; nothing was applied.
-    #[error("the batch is larger than the store takes")]
-    TooLarge,
-    /// The instance was deleted, and nobody would find again what is written there; nothing was applied.
-    #[error("the instance was deleted")]
-    InstanceDeleted,
-    /// The store was put back to an older state while the instance was open, and the batch was applied to that.
-    #[error("the store was put back to an older state while it was open")]
-    InstanceRestored,
-    /// The store has failed and refuses all further work. The batch has not been acknowledged,
-    /// yet may be found applied after a restart.
-    #[error("{0}")]
-    Fatal(Arc<str>),
-}
+pub use view::{Consistency, Direction, Page, PageLimit, View};
+use view::{collect, page};
 
 /// Why a read failed.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
@@ -144,39 +53,6 @@ pub enum StoreError {
     /// The data itself is damaged, or of a newer format.
     #[error("{0}")]
     Unreadable(Arc<str>),
-}
-
-/// What one batch may hold.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Limits {
-    /// Bytes of all keys and values of a batch. On a store that expands a
-    /// [`ClearRange`](Op::ClearRange) into its keys, the keys it finds count too: clear a long
-    /// range in pieces.
-    pub batch_bytes: usize,
-    /// Bytes of one key; no key is empty.
-    pub key_bytes: usize,
-    /// Bytes of one value.
-    pub value_bytes: usize,
-}
-
-impl Limits {
-    /// Whether a batch keeps to them.
-    fn check(&self, batch: &Batch) -> Result<(), ApplyError> {
-        let key_fits = |key: &Bytes| (1..=self.key_bytes).contains(&key.len());
-        let fits = batch.ops.iter().all(|op| match op {
-            Op::Set(key, value) => key_fits(key) && value.len() <= self.value_bytes,
-            Op::Clear(key) => key_fits(key),
-            // Bounds of ranges need not be keys, and the key after the longest is one longer.
-            Op::ClearRange(start, end) => start.len().max(end.len()) <= self.key_bytes + 1,
-        });
-        let guard_fits = batch.guard.iter().all(|guard| key_fits(&guard.key));
-        let bytes: usize = batch.ops.iter().map(Op::size_bytes).sum();
-        if fits && guard_fits && bytes <= self.batch_bytes {
-            Ok(())
-        } else {
-            Err(ApplyError::TooLarge)
-        }
-    }
 }
 
 /// Who leads, for the jobs that only one server must do.
@@ -241,63 +117,6 @@ pub struct Usage {
     pub live_bytes: u64,
 }
 
-/// The bound of one page of a scan; at least one item is returned when there is one.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct PageLimit {
-    /// At most this many items.
-    pub items: usize,
-    /// Stop after the item that reaches this many bytes of keys and values.
-    pub bytes: usize,
-}
-
-/// The direction of a scan.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Direction {
-    /// Ascending keys; continue after the last key.
-    Forward,
-    /// Descending keys; continue below the last key.
-    Backward,
-}
-
-/// One page of a scan.
-#[derive(Debug, Clone, PartialEq, Eq, Default)]
-pub struct Page {
-    /// Keys and values in scan order.
-    pub items: Vec<(Bytes, Bytes)>,
-    /// There are further items in the range behind the last one.
-    pub more: bool,
-}
-
-/// One page of the items of a range, which come in the order of their keys.
-fn page(
-    items: impl DoubleEndedIterator<Item = Result<(Bytes, Bytes), StoreError>>,
-    limit: PageLimit,
-    direction: Direction,
-) -> Result<Page, StoreError> {
-    match direction {
-        Direction::Forward => collect(items, limit),
-        Direction::Backward => collect(items.rev(), limit),
-    }
-}
-
-fn collect(
-    mut items: impl Iterator<Item = Result<(Bytes, Bytes), StoreError>>,
-    limit: PageLimit,
-) -> Result<Page, StoreError> {
-    let mut page = Page::default();
-    let mut bytes = 0;
-    for item in items.by_ref() {
-        let (key, value) = item?;
-        bytes += key.len() + value.len();
-        page.items.push((key, value));
-        if page.items.len() >= limit.items || bytes >= limit.bytes {
-            break;
-        }
-    }
-    page.more = items.next().transpose()?.is_some();
-    Ok(page)
-}
-
 /// The first bound and the number of bounds of the times of writes to a disk; etcd's.
 const DISK_TIMES: (Duration, usize) = (Duration::from_millis(1), 14);
 
@@ -325,95 +144,6 @@ impl Changes {
             // An error is the end of the store, which waiters must notice as well.
             let _ = receiver.changed().await;
         })
-    }
-}
-
-/// A consistent snapshot of the store.
-#[derive(Clone)]
-pub enum View {
-    /// Of a [`memory::Memory`].
-    Memory(memory::MemoryView),
-    /// Of a [`local::Local`].
-    Local(local::LocalView),
-    /// Of a [`fdb::Fdb`].
-    Fdb(fdb::FdbView),
-    /// A view that fails on purpose.
-    #[cfg(test)]
-    Faulty(Box<faulty::FaultyView>),
-}
-
-impl View {
-    /// The value of a key.
-    pub async fn get(&self, key: &[u8]) -> Result<Option<Bytes>, StoreError> {
-        match self {
-            View::Memory(view) => Ok(view.get(key)),
-            View::Local(view) => view.get(key),
-            View::Fdb(view) => view.get(key).await,
-            #[cfg(test)]
-            View::Faulty(view) => Box::pin(view.get(key)).await,
-        }
-    }
-
-    /// The values of many keys, in the order asked for; asked of the store all at once.
-    pub async fn get_many(&self, keys: &[Bytes]) -> Result<Vec<Option<Bytes>>, StoreError> {
-        match self {
-            View::Memory(view) => Ok(keys.iter().map(|key| view.get(key)).collect()),
-            View::Local(view) => keys.iter().map(|key| view.get(key)).collect(),
-            View::Fdb(view) => view.get_many(keys).await,
-            #[cfg(test)]
-            View::Faulty(view) => Box::pin(view.get_many(keys)).await,
-        }
-    }
-
-    /// One page of the keys in `[start, end)`.
-    pub async fn scan(
-        &self,
-        start: &[u8],
-        end: &[u8],
-        limit: PageLimit,
-        direction: Direction,
-    ) -> Result<Page, StoreError> {
-        match self {
-            View::Memory(view) => view.scan(start, end, limit, direction),
-            View::Local(view) => view.scan(start, end, limit, direction),
-            View::Fdb(view) => view.scan(start, end, limit, direction).await,
-            #[cfg(test)]
-            View::Faulty(view) => Box::pin(view.scan(start, end, limit, direction)).await,
-        }
-    }
-
-    /// What one read of the store brings of a page of the keys in `[start, end)`, none of them
-    /// [appended](APPENDED_SUBSPACE): one at least when there is one. There may be no more where it says so.
-    pub async fn scan_once(
-        &self,
-        start: &[u8],
-        end: &[u8],
-        limit: PageLimit,
-    ) -> Result<Page, StoreError> {
-        match self {
-            View::Fdb(view) => view.scan_once(start, end, limit).await,
-            #[cfg(test)]
-            View::Faulty(view) => Box::pin(view.scan_once(start, end, limit)).await,
-            View::Memory(_) | View::Local(_) => {
-                self.scan(start, end, limit, Direction::Forward).await
-            }
-        }
-    }
-
-    /// The changes that clear [appended](APPENDED_SUBSPACE) keys. Those in `[start, end)` stand as they
-    /// were appended; no others do, for they were within such a range before, and that was applied.
-    pub async fn prune(
-        &self,
-        start: &[u8],
-        end: &[u8],
-        keys: Vec<Bytes>,
-    ) -> Result<Vec<Op>, StoreError> {
-        match self {
-            View::Fdb(view) => view.prune(start, end, keys).await,
-            #[cfg(test)]
-            View::Faulty(view) => Box::pin(view.prune(start, end, keys)).await,
-            View::Memory(_) | View::Local(_) => Ok(keys.into_iter().map(Op::Clear).collect()),
-        }
     }
 }
 

@@ -15,6 +15,7 @@
 //! Nothing of these touches a disk, a socket or a clock, so a cluster can be run by a simulator.
 //! What does:
 //! - `wal`: the log on a disk, and `recent`, its end in memory.
+//! - `home`: what a member finds on its disk when it starts.
 //! - `founding`: a group that begins with a state.
 //! - `survivor`: a group of one, of a member whose group has lost its quorum.
 //! - `driver`: the one thread that drives a member.
@@ -30,6 +31,7 @@ mod core_test;
 mod driver;
 mod entry;
 mod founding;
+mod home;
 mod log;
 mod members;
 mod proposals;
@@ -61,18 +63,17 @@ pub use self::turn::{Committed, Effects, Payload, Turn, Write};
 pub use self::whole::{Incoming, Outgoing};
 pub use ::raft::eraftpb;
 
-use super::local::{BlockCache, Engine, Local, LocalView, POINT_KEY, sync_directory};
+use super::local::{BlockCache, Local, LocalView, POINT_KEY, sync_directory};
 use super::{
     ApplyError, Batch, Changes, Consistency, Leadership, Limits, Progress, StoreError, Usage,
     closed,
 };
 use crate::stats::{Distribution, Histogram};
-use ::raft::eraftpb::{HardState, Message};
+use ::raft::eraftpb::Message;
 use arc_swap::ArcSwap;
 use driver::{Ask, Driver, Inbox};
 use futures_util::future::BoxFuture;
-use members::MEMBERS_KEY;
-use prost::Message as _;
+use home::Home;
 use std::collections::{HashMap, HashSet, VecDeque};
 use std::fs::{self, File};
 use std::io;
@@ -81,7 +82,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 use tokio::sync::{Mutex, OwnedMutexGuard, mpsc, oneshot, watch};
-use wal::{GroupLog, Wal};
+use wal::Wal;
 use whole::Arrived;
 
 /// Names a caller who waits for an answer; the one who makes it says what it means.
@@ -635,120 +636,6 @@ impl Raft {
         let closed = self.ask(Ask::Close(reply), answer).await;
         closed.map_err(StoreError::Fatal)
     }
-}
-
-/// What a member has on its disk.
-struct Home {
-    log: GroupLog,
-    hard_state: HardState,
-    point: Point,
-    members: Members,
-}
-
-impl Home {
-    /// Makes the directory that of a member: first the log and then the state, so that a state
-    /// without a log is always one that has lost it.
-    fn found(engine: &Engine, wal: &Wal, options: &Options) -> Result<Self, StoreError> {
-        let Options { id, founders, .. } = options;
-        let is_alone = founders.len() == 1 && founders[0].id == *id;
-        if !is_alone && !engine.is_empty() {
-            let sentence =
-                "this directory holds data: open it as a group of one, and add the others";
-            return Err(StoreError::Fatal(sentence.into()));
-        }
-        // Whoever has a log is not asked who he is.
-        if *id == 0 {
-            return Err(unreadable("this directory was left half made: empty it"));
-        }
-        if let Some((log, votes)) = wal.group(GROUP)?
-            && (log.last_index() > log.cut().0 || votes != HardState::default())
-        {
-            return Err(unreadable("the state that belongs to the log is gone"));
-        }
-        let mut point = Point::default();
-        if !founders.is_empty() {
-            (point.index, point.term) = (FIRST, FIRST);
-            point.members.voters = founders.iter().map(|founder| founder.id).collect();
-            point.members.voters.sort_unstable();
-        }
-        let members = Members::founded(options.cluster_id, founders);
-        Self::begin(engine, wal, *id, point, members)
-    }
-
-    /// Makes the directory that of a member whose history begins here.
-    fn begin(
-        engine: &Engine,
-        wal: &Wal,
-        id: u64,
-        point: Point,
-        members: Members,
-    ) -> Result<Self, StoreError> {
-        let (log, hard_state) = wal.begin(GROUP, id, &point)?;
-        let record = wal::encode_point(&point).into();
-        let changes = [
-            (POINT_KEY.into(), Some(record)),
-            (MEMBERS_KEY.into(), Some(members.encode())),
-        ];
-        let made = engine.commit(changes.into());
-        made.map_err(|error| engine.fault("founding the group", &error))?;
-        Ok(Self {
-            log,
-            hard_state,
-            point,
-            members,
-        })
-    }
-
-    /// A member as it was left.
-    fn known(engine: &Engine, wal: &Wal, point: &[u8]) -> Result<Self, StoreError> {
-        let damaged = || unreadable("the record of the applied entries is damaged");
-        let point = wal::decode_point(point).ok_or_else(damaged)?;
-        let record = engine.record(MEMBERS_KEY);
-        let record = record.map_err(|error| engine.fault("reading its members", &error))?;
-        let members = Members::decode(record.unwrap_or_default())
-            .map_err(|_| unreadable("the record of the members is damaged"))?;
-        let (log, hard_state) = wal.group(GROUP)?.ok_or_else(log_lost)?;
-        engine.check_log(log.last_index().max(point.index))?;
-        let fit = point.fit(&log);
-        let (log, mut hard_state) = match fit.map_err(|error| unreadable(&error.to_string()))? {
-            Fit::Whole => (log, hard_state),
-            Fit::LogBehind => wal.begin(GROUP, log.owner, &point)?,
-            Fit::Gap => return Err(log_lost()),
-        };
-        let reach = reach(engine)?.max(point.index);
-        if reach > log.last_index() {
-            return Err(log_lost());
-        }
-        // What was applied was committed, unless it was to make a group of one.
-        if !log.is_half_forced(&point) {
-            hard_state.commit = hard_state.commit.max(reach);
-        }
-        Ok(Self {
-            log,
-            hard_state,
-            point,
-            members,
-        })
-    }
-}
-
-/// The last entry that parts of a state may have: all of it has them before anybody reads it.
-fn reach(engine: &Engine) -> Result<u64, StoreError> {
-    let record = engine.reach();
-    let record = record.map_err(|error| engine.fault("reading how far it goes", &error))?;
-    let point = record.as_deref().and_then(wal::decode_point);
-    Ok(point.map_or(0, |point| point.index))
-}
-
-fn unreadable(words: &str) -> StoreError {
-    StoreError::Unreadable(words.into())
-}
-
-fn log_lost() -> StoreError {
-    unreadable(
-        "the log does not reach back to the state, or is gone: remove the member, empty its data \
-         directory and add it again",
-    )
 }
 
 /// What a member says that was to become a group of one, and has only a part of the state for it.

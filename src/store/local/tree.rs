@@ -17,6 +17,7 @@ mod reach;
 mod reclaim;
 mod tail;
 mod trees;
+mod views;
 
 use crate::store::Direction;
 use crate::store::round::ChangeSet;
@@ -308,7 +309,7 @@ pub(super) struct Snapshot {
 
 enum Hold {
     Journaled { _snapshot: fjall::Snapshot },
-    Bare { _place: bare::Place },
+    Bare { _place: views::Place },
 }
 
 impl Snapshot {

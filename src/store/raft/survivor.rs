@@ -1,11 +1,10 @@
 //! A group whose quorum is lost for good: one of its members becomes a group of one.
 
+use super::home::unreadable;
 use super::log::Log;
 use super::members::{MEMBERS_KEY, Member, Members};
 use super::state::{Stop, evaluate};
-use super::{
-    Committed, GROUP, Home, Local, POINT_KEY, Payload, Raft, Wal, removed, unreadable, wal,
-};
+use super::{Committed, GROUP, Home, Local, POINT_KEY, Payload, Raft, Wal, removed, wal};
 use crate::store::StoreError;
 use crate::store::local::BlockCache;
 use bytes::Bytes;

@@ -5,6 +5,7 @@ mod membership;
 mod whole;
 
 use super::*;
+use crate::store::local::Engine;
 use crate::store::local::tests::disk::SmallDisk;
 use crate::store::{APPENDED_SUBSPACE, BatchId, Op, Store};
 use bytes::Bytes;
