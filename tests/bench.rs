@@ -349,6 +349,39 @@ fn kinds_split_the_operations() {
 }
 
 #[test]
+fn several_servers_are_one_side_of_a_comparison() {
+    let data = [(); 2].map(|()| tempfile::tempdir().unwrap());
+    let servers = (data.each_ref()).map(|data| Server::start(&Program::Kvtool, data.path(), &[]));
+    let [a, b] = (servers.each_ref()).map(|server| format!("127.0.0.1:{}", server.port()));
+    let [a_pid, b_pid] = servers.each_ref().map(Server::pid);
+    let comparison = json(&format!(
+        "put {SMALL} --rounds 6 --target noop --compare {a}+{b},two --pid two={a_pid} \
+         --pid two={b_pid} --watch-pid a={a_pid} --watch-pid b={b_pid}"
+    ));
+    for endpoint in [a, b] {
+        let keys = dumped("bench/", &format!("--endpoints={endpoint}"));
+        assert_ne!(keys, "", "{endpoint} has had no clients");
+    }
+    let number = |of: &Value| of.as_f64().unwrap();
+    let runs = comparison["runs"].as_array().unwrap();
+    let memory = |process: &Value| number(&process["resident_bytes"]);
+    let each = memory(&runs[1]["others"][1]) + memory(&runs[1]["others"][2]);
+    assert!((memory(&runs[1]["process"]) / each - 1.0).abs() < 0.2);
+    let rate = |run: &Value| number(&run["operations_per_second"]);
+    let rates = |name: &'static str| {
+        runs.iter()
+            .filter(move |run| run["server"] == name)
+            .map(rate)
+    };
+    let ratios = rates("noop")
+        .zip(rates("two"))
+        .map(|(noop, two)| noop / two);
+    assert!(runs.chunks(2).any(|round| round[0]["server"] == "two"));
+    let interval = &comparison["ratios"][0]["throughput_by_round"];
+    assert!((number(&interval["high"]) - ratios.fold(0.0, f64::max)).abs() < 0.001);
+}
+
+#[test]
 fn a_comparison_takes_turns_and_can_fail() {
     let flags = format!("put {SMALL} --target noop --name first --compare noop,second --rounds 2");
     let comparison = json(&flags);
@@ -357,7 +390,10 @@ fn a_comparison_takes_turns_and_can_fail() {
         .iter()
         .map(|run| run["server"].as_str().unwrap())
         .collect();
-    assert_eq!(order, ["first", "second", "first", "second"]);
+    assert!(matches!(
+        order[..],
+        ["first", "second", "first", "second"] | ["first", "second", "second", "first"]
+    ));
     let ratio = &comparison["ratios"][0];
     assert_eq!(
         (&ratio["server"], &ratio["against"]),
@@ -469,10 +505,10 @@ fn fields(object: &Value) -> Vec<&str> {
     object.keys().map(String::as_str).collect()
 }
 
-/// What is under the prefix, and how many leases there are.
-fn left(endpoint: &str) -> String {
+/// What is under a prefix.
+fn dumped(prefix: &str, endpoint: &str) -> String {
     let dump = Command::new(env!("CARGO_BIN_EXE_kvtool"))
-        .args(["dump", "--prefix", "bench/memory/", endpoint])
+        .args(["dump", "--prefix", prefix, endpoint])
         .output()
         .unwrap();
     assert!(dump.status.success(), "{}", text(&dump.stderr));
@@ -546,7 +582,7 @@ fn memory_is_measured_for_every_thing_and_all_is_taken_away() {
     );
     // 5,000 watchers and 6,000 keys of a megabyte and a half: less would be nothing measured.
     assert!(grown > 1 << 20, "{ours}");
-    assert_eq!(left(&endpoint), "");
+    assert_eq!(dumped("bench/memory/", &endpoint), "");
 }
 
 #[test]

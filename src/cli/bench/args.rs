@@ -88,10 +88,12 @@ pub struct SideArgs {
     #[arg(long, value_name = "NAME")]
     pub name: Option<String>,
     /// Measure this server too, in turns with the first, and print ratios: an address with a
-    /// name, or a target of --target. May be repeated
-    #[arg(long, value_name = "ENDPOINT[,NAME]")]
+    /// name, or a target of --target. Addresses joined by + share the clients, as those of
+    /// --endpoints do. May be repeated
+    #[arg(long, value_name = "ENDPOINT[+ENDPOINT...][,NAME]")]
     pub compare: Vec<String>,
-    /// How often each server has its turn
+    /// How often each server has its turn, in an order that --seed draws for each round after the
+    /// first. From 6 on, the ratio of throughput comes with its 95 % confidence interval
     #[arg(long, value_name = "N", default_value_t = 3, requires = "compare")]
     pub rounds: usize,
     /// Time without load before each turn: what a turn has left to do is not to be paid for by the next
@@ -102,7 +104,7 @@ pub struct SideArgs {
     #[arg(long, value_name = "RATIO", requires = "compare")]
     pub fail_below: Option<f64>,
     /// Process of a named server on this machine: its memory and processor time are shown too.
-    /// May be repeated
+    /// May be repeated; processes of one name are added up
     #[arg(long, value_name = "NAME=PID")]
     pub pid: Vec<String>,
     /// Another process of this machine, such as a database behind the servers: what it uses in

@@ -5,11 +5,12 @@ use super::{
     report::{Report, time},
     runner::Prepared,
     side::{Side, Sides},
-    stats::{Summary, ratio},
+    stats::{Interval, Summary, ratio},
     stop::Stop,
 };
 use crate::cli::output::{bytes, or_dash, round, table};
 use anyhow::Result;
+use rand::{SeedableRng, rngs::SmallRng, seq::SliceRandom};
 use serde::Serialize;
 use std::{collections::BTreeMap, sync::Arc};
 
@@ -63,6 +64,8 @@ pub struct Ratio {
     pub against: String,
     /// More is better.
     pub throughput: Option<f64>,
+    /// Of the ratios of throughput within each round, which a machine whose speed drifts moves less.
+    pub throughput_by_round: Option<Interval>,
     /// Less is better.
     pub p50: Option<f64>,
     /// Less is better.
@@ -106,20 +109,22 @@ async fn prepare_and_run(
         prepared.push(server);
         written?;
     }
-    let servers: Vec<_> = sides.all.iter().zip(&*prepared).collect();
-    alternate(plan, &servers, sides, stop, runs).await
+    let servers = sides.all.iter().zip(&*prepared).collect();
+    alternate(plan, servers, sides, stop, runs).await
 }
 
-/// The same on servers that are ready.
+/// The same on servers that are ready. After the first round their order is left to chance: in a fixed one, what a
+/// database does every few seconds, or has left to do of a turn, would always fall on the same side.
 async fn alternate(
     plan: &Arc<Plan>,
-    servers: &[(&Side, &Prepared)],
+    mut servers: Vec<(&Side, &Prepared)>,
     sides: &Sides,
     stop: &Arc<Stop>,
     runs: &mut Vec<Report>,
 ) -> Result<()> {
+    let mut random = SmallRng::seed_from_u64(plan.data.seed);
     for _ in 0..sides.rounds {
-        for (side, prepared) in servers {
+        for (side, prepared) in &servers {
             tokio::select! {
                 () = tokio::time::sleep(sides.rest) => {}
                 () = stop.wait() => {}
@@ -131,6 +136,7 @@ async fn alternate(
             runs.push(Report::new(&side.name, plan, &measured, stop.is_set()));
             measured.looked?;
         }
+        servers.shuffle(&mut random);
     }
     Ok(())
 }
@@ -141,7 +147,10 @@ impl Comparison {
             .filter_map(|name| SideSummary::of(name, &runs))
             .collect();
         let ratios = match sides.split_first() {
-            Some((first, others)) => others.iter().map(|other| first.against(other)).collect(),
+            Some((first, others)) => others
+                .iter()
+                .map(|other| first.against(other, &runs))
+                .collect(),
             None => Vec::new(),
         };
         Self {
@@ -180,7 +189,7 @@ impl Comparison {
                 side.others_text(),
             ]);
         }
-        let columns = ["RATIO", "THROUGHPUT", "P50", "P99"];
+        let columns = ["RATIO", "THROUGHPUT", "P50", "P99", "BY ROUND (95 %)"];
         let mut ratios = table(&columns, &columns[1..]);
         for ratio in &self.ratios {
             let cell = |value: Option<f64>| or_dash(value.map(|value| format!("{value:.2}x")));
@@ -189,6 +198,13 @@ impl Comparison {
                 cell(ratio.throughput),
                 cell(ratio.p50),
                 cell(ratio.p99),
+                or_dash(
+                    ratio
+                        .throughput_by_round
+                        .map(|Interval { median, low, high }| {
+                            format!("{median:.2}x ({low:.2} to {high:.2})")
+                        }),
+                ),
             ]);
         }
         let mut text = format!("{}\n\n{}\n", summary.draw(), ratios.draw());
@@ -244,7 +260,13 @@ impl SideSummary {
         costs.join(", ")
     }
 
-    fn against(&self, other: &Self) -> Ratio {
+    /// Operations per second of its runs, round by round.
+    fn rates(&self, runs: &[Report]) -> impl Iterator<Item = f64> {
+        let own = runs.iter().filter(|run| run.counts_for(&self.server));
+        own.map(|run| run.operations_per_second)
+    }
+
+    fn against(&self, other: &Self, runs: &[Report]) -> Ratio {
         let of = |mine: &Summary, theirs: &Summary| {
             ratio(mine.median, theirs.median).map(|ratio| round(ratio, 3))
         };
@@ -252,10 +274,13 @@ impl SideSummary {
         let of_latency = |mine: &Summary, theirs: &Summary| {
             of(mine, theirs).filter(|_| mine.min > 0.0 && theirs.min > 0.0)
         };
+        let rounds = self.rates(runs).zip(other.rates(runs));
+        let by_round = rounds.filter_map(|(mine, theirs)| Some(round(ratio(mine, theirs)?, 3)));
         Ratio {
             server: self.server.clone(),
             against: other.server.clone(),
             throughput: of(&self.operations_per_second, &other.operations_per_second),
+            throughput_by_round: Interval::of(by_round),
             p50: of_latency(&self.p50_us, &other.p50_us),
             p99: of_latency(&self.p99_us, &other.p99_us),
         }
@@ -308,22 +333,22 @@ mod tests {
 
     #[test]
     fn ratios_are_first_over_other() {
-        let ratio = side("a", 300.0, 50.0).against(&side("b", 200.0, 100.0));
+        let ratio = side("a", 300.0, 50.0).against(&side("b", 200.0, 100.0), &[]);
         assert_eq!(
             (ratio.throughput, ratio.p50, ratio.p99),
             (Some(1.5), Some(0.5), Some(0.5))
         );
-        let nothing = side("a", 300.0, 50.0).against(&side("b", 0.0, 0.0));
+        let nothing = side("a", 300.0, 50.0).against(&side("b", 0.0, 0.0), &[]);
         assert_eq!(nothing.throughput, None);
-        let nothing = side("a", 0.0, 0.0).against(&side("b", 200.0, 100.0));
+        let nothing = side("a", 0.0, 0.0).against(&side("b", 200.0, 100.0), &[]);
         assert_eq!((nothing.p50, nothing.p99), (None, None));
     }
 
     #[test]
     fn the_least_ratio_counts_and_an_unknown_one_fails() {
-        let good = side("a", 300.0, 1.0).against(&side("b", 200.0, 1.0));
-        let bad = side("a", 300.0, 1.0).against(&side("c", 400.0, 1.0));
-        let unknown = side("a", 300.0, 1.0).against(&side("d", 0.0, 1.0));
+        let good = side("a", 300.0, 1.0).against(&side("b", 200.0, 1.0), &[]);
+        let bad = side("a", 300.0, 1.0).against(&side("c", 400.0, 1.0), &[]);
+        let unknown = side("a", 300.0, 1.0).against(&side("d", 0.0, 1.0), &[]);
         assert_eq!(comparison(vec![good.clone()]).below(1.2), None);
         assert_eq!(
             comparison(vec![good.clone(), bad.clone()]).below(1.2),

@@ -65,6 +65,7 @@ Examples:
   kvtool bench get --prefill --endpoints http://10.0.0.1:2379 -o json
   kvtool bench put --target noop
   kvtool bench txn-put --name kvtool --compare 127.0.0.1:12379,etcd --compare noop
+  kvtool bench put --endpoints a:2379,b:2379 --name kvtool --compare c:2379+d:2379,etcd --rounds 20
   kvtool bench put --clients 1000 --name kvtool --compare fdb-per-put \\
       --compare fdb-first-in-batch --fdb-cluster-file fdb.cluster --watch-pid fdbserver=4242
 
@@ -76,8 +77,8 @@ Fields of -o json and yaml, for one server:
 With --compare:
   sides (server, operations_per_second, p50_us and p99_us, each with median, min and max;
   error_count, resident_bytes, cpu_ms_per_operation, others with name and
-  cpu_ms_per_operation), ratios (server, against, throughput,
-  p50, p99), runs (one record per run, as above)")]
+  cpu_ms_per_operation), ratios (server, against, throughput, throughput_by_round with median,
+  low and high, p50, p99), runs (one record per run, as above)")]
 pub struct BenchArgs {
     #[command(subcommand)]
     choice: Choice,

@@ -30,6 +30,16 @@ impl Usage {
         parse(&read("status")?, &read("stat")?)
             .with_context(|| format!("process {pid} shows no memory: is it a kernel thread?"))
     }
+
+    /// What these processes use together, each at its own peak; `None` of none.
+    pub fn of_all(pids: &[u32]) -> Result<Option<Self>> {
+        let each: Vec<_> = pids.iter().copied().map(Self::of).collect::<Result<_>>()?;
+        Ok(each.into_iter().reduce(|sum, one| Self {
+            resident_bytes: sum.resident_bytes + one.resident_bytes,
+            peak_resident_bytes: sum.peak_resident_bytes + one.peak_resident_bytes,
+            cpu_seconds: sum.cpu_seconds + one.cpu_seconds,
+        }))
+    }
 }
 
 fn parse(status: &str, stat: &str) -> Option<Usage> {

@@ -49,7 +49,7 @@ pub struct Measured {
 /// A server made ready for runs: reachable, and, if it is the empty one, started.
 pub struct Prepared {
     kind: Kind,
-    pid: Option<u32>,
+    pids: Vec<u32>,
     /// This process and the watched ones.
     others: Vec<(String, u32)>,
 }
@@ -72,7 +72,10 @@ impl Prepared {
             Some(Target::Noop | Target::Bare) => Some(Box::new(Noop::start(plan, is_bare).await?)),
             _ => None,
         };
-        let pid = noop.as_ref().map_or(side.pid, |noop| noop.pid());
+        let pids = match &noop {
+            Some(noop) => Vec::from_iter(noop.pid()),
+            None => side.pids.clone(),
+        };
         let kind = if side.is_raw() {
             let is_first_in_batch = side.target == Some(Target::FdbFirstInBatch);
             Kind::Raw(Arc::new(
@@ -95,7 +98,7 @@ impl Prepared {
         let others = [this].into_iter().chain(sides.watched.iter().cloned());
         let prepared = Self {
             kind,
-            pid,
+            pids,
             others: others.collect(),
         };
         if let Err(error) = prepared.fill(plan, stop).await {
@@ -254,7 +257,7 @@ impl Prepared {
 
     /// What the server uses by now, if its process is known, and what the others do.
     fn usages(&self) -> Result<(Option<Usage>, Vec<Usage>)> {
-        let server = self.pid.map(Usage::of).transpose()?;
+        let server = Usage::of_all(&self.pids)?;
         let others = self.others.iter().map(|(_, pid)| Usage::of(*pid));
         Ok((server, others.collect::<Result<_>>()?))
     }

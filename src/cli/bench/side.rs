@@ -8,7 +8,7 @@ use crate::cli::{endpoint::ClientArgs, exit::UsageError};
 use crate::store::fdb;
 use anyhow::{Context, Result};
 use clap::ValueEnum;
-use std::{collections::BTreeMap, process::Stdio, time::Duration};
+use std::{process::Stdio, time::Duration};
 use tokio::{
     io::{AsyncBufReadExt, BufReader},
     process::{Child, Command},
@@ -30,8 +30,8 @@ pub struct Side {
     pub client: ClientArgs,
     /// What is measured in place of a server there, if anything is.
     pub target: Option<Target>,
-    /// Its process on this machine, if known.
-    pub pid: Option<u32>,
+    /// Its processes on this machine, as far as they are known.
+    pub pids: Vec<u32>,
 }
 
 /// All servers of a run, the first one first.
@@ -60,7 +60,7 @@ impl Sides {
                 name: client.endpoints.join(","),
                 client: client.clone(),
                 target: None,
-                pid: None,
+                pids: Vec::new(),
             },
         };
         let mut all = vec![Side {
@@ -87,14 +87,15 @@ impl Sides {
         {
             return refuse("--fail-below must be more than 0");
         }
-        let mut pids: BTreeMap<_, _> = processes("--pid", &args.pid)?.into_iter().collect();
-        for side in &mut all {
-            side.pid = pids.remove(&side.name);
-        }
-        if let Some(name) = pids.keys().next() {
-            return refuse(format!(
-                "--pid names {name}, but no server of this run is called so"
-            ));
+        for (name, pid) in processes("--pid", &args.pid)? {
+            let Some(side) = all.iter_mut().find(|side| side.name == name) else {
+                return refuse(format!(
+                    "--pid names {name}, but no server of this run is called so"
+                ));
+            };
+            if !side.pids.contains(&pid) {
+                side.pids.push(pid);
+            }
         }
         Ok(Self {
             all,
@@ -159,14 +160,14 @@ fn side(spec: &str, client: &ClientArgs) -> Side {
     Side {
         name: name.to_owned(),
         client: ClientArgs {
-            endpoints: vec![endpoint.to_owned()],
+            endpoints: endpoint.split('+').map(str::to_owned).collect(),
             ..client.clone()
         },
         target: Target::value_variants()
             .iter()
             .copied()
             .find(|target| name_of(*target) == endpoint),
-        pid: None,
+        pids: Vec::new(),
     }
 }
 
@@ -291,10 +292,18 @@ mod tests {
         let names: Vec<_> = sides.all.iter().map(|side| side.name.as_str()).collect();
         assert_eq!(names, ["ours", "theirs", "noop", "bare"]);
         assert_eq!(sides.all[1].client.endpoints, ["b:2"]);
-        assert_eq!(sides.all[1].pid, Some(42));
+        assert_eq!(sides.all[1].pids, [42]);
         assert_eq!(sides.all[2].target, Some(Target::Noop));
         assert_eq!(sides.all[3].target, Some(Target::Bare));
         assert_eq!(sides.all[1].target, None);
+    }
+
+    #[test]
+    fn several_servers_may_be_one_side() {
+        let flags = "--compare=b:2+c:3,two --pid=two=7 --pid=two=8 --pid=two=7";
+        let sides = sides(&Vec::from_iter(flags.split(' '))).unwrap();
+        assert_eq!(sides.all[1].client.endpoints, ["b:2", "c:3"]);
+        assert_eq!(sides.all[1].pids, [7, 8]);
     }
 
     #[test]

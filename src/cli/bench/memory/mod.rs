@@ -241,11 +241,11 @@ fn servers(args: &MemoryArgs) -> Result<Vec<(Side, u32)>, UsageError> {
                 "{name} keeps nothing whose memory could be measured: name servers"
             )));
         }
-        let pid = side.pid.ok_or_else(|| {
-            UsageError::new(format!(
-                "memory is read from the server's process: add --pid {name}=PID"
-            ))
-        })?;
+        let [pid] = side.pids[..] else {
+            return Err(UsageError::new(format!(
+                "memory is read from the server's process: add --pid {name}=PID, once"
+            )));
+        };
         Usage::of(pid)
             .map_err(|error| UsageError::new(format!("--pid {name}={pid}: {error:#}")))?;
         Ok((side, pid))

@@ -262,6 +262,7 @@ mod tests {
             server: "ours".into(),
             against: "etcd".into(),
             throughput,
+            throughput_by_round: None,
             p50,
             p99: None,
         }
