@@ -28,7 +28,7 @@ use crate::mvcc::keyspace::{Layout, PeerRecord, State};
 use crate::mvcc::peer::Announcement;
 use crate::mvcc::queue::{self, Handle, Places, Taken};
 use crate::mvcc::quota::Quota;
-use crate::mvcc::rate::Rates;
+use crate::mvcc::rate::{KeptValues, Rates};
 use crate::mvcc::read;
 use crate::mvcc::read_index::ReadIndex;
 use crate::mvcc::relay::{Relay, Report};
@@ -55,6 +55,8 @@ const GRPC_OVERHEAD_BYTES: usize = 512 * 1024;
 const LAST_BATCH_TIMEOUT: Duration = Duration::from_secs(1);
 /// Snapshots of one instance that are under way at a time, so that nobody takes the places of all others.
 const OWN_SNAPSHOTS_MAX: usize = 2;
+/// Memory for the watch streams and watchers of one tenant: some 250,000 of short keys.
+const TENANT_WATCH_BYTES: usize = 256 << 20;
 /// How long a server waits to hear who leads, when it opens an instance or was told of what has not come yet: about
 /// two of etcd's election timeouts.
 const ELECTION_GRACE: Duration = Duration::from_secs(2);
@@ -87,6 +89,8 @@ struct Inner {
     rates: Rates,
     /// For new watchers, which wait: other requests may take all that there is.
     watch_rates: Rates,
+    /// Bytes that its watch streams and watchers may still take.
+    watch_room: Arc<Semaphore>,
     hub: Arc<Hub>,
     feed: Arc<Feed>,
     read_index: ReadIndex,
@@ -168,6 +172,7 @@ impl Instance {
             relay: relay.clone(),
             link: link.clone(),
             stats: stats.clone(),
+            kept: KeptValues::new(allowance.clone()),
             granted: granted.clone(),
             failed: failed.clone(),
         };
@@ -241,6 +246,10 @@ impl Instance {
             allowance,
             rates: Rates::default(),
             watch_rates: Rates::default(),
+            watch_room: Arc::new(Semaphore::new(match options.is_tenant {
+                true => TENANT_WATCH_BYTES,
+                false => Semaphore::MAX_PERMITS,
+            })),
             name: name.to_owned(),
             tokens: Tokens::new(&options.auth.tokens, name, tenant),
             passwords: Passwords::new(options.auth.bcrypt_cost),
@@ -379,6 +388,7 @@ impl Instance {
             member_id: inner.member_id,
             leadership: inner.leadership.clone(),
             stats: inner.stats.clone(),
+            room: inner.watch_room.clone(),
             progress_interval: inner.options.watch_progress_interval,
             max_response_bytes: inner.options.max_request_bytes + GRPC_OVERHEAD_BYTES,
         };

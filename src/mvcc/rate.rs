@@ -6,36 +6,34 @@
 
 use crate::mvcc::allowance::Allowance;
 use parking_lot::Mutex;
+use tokio::sync::watch;
 use tokio::time::Instant;
 
 /// Admits requests, and the bytes they write.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub struct Rates(Mutex<Buckets>);
 
-#[derive(Debug)]
+#[derive(Debug, Default)]
 struct Buckets {
     requests: Bucket,
     bytes: Bucket,
 }
 
+/// Counts the values that puts with `ignore_value` write again, which are known only where these are evaluated.
+///
+/// They have the rate of writes, in a bucket of their own: in that of [`Rates`] the bytes that a transaction brings
+/// could leave no room for those that it keeps, whenever it is asked.
+#[derive(Debug)]
+pub struct KeptValues {
+    allowance: watch::Receiver<Allowance>,
+    bucket: Mutex<Bucket>,
+}
+
 /// What may still be used; less than nothing after a large request. It begins full.
-#[derive(Debug, Clone, Copy)]
+#[derive(Debug, Clone, Copy, Default)]
 struct Bucket {
     level: f64,
     filled: Option<Instant>,
-}
-
-impl Default for Rates {
-    fn default() -> Self {
-        let empty = Bucket {
-            level: 0.0,
-            filled: None,
-        };
-        Self(Mutex::new(Buckets {
-            requests: empty,
-            bytes: empty,
-        }))
-    }
 }
 
 impl Rates {
@@ -67,6 +65,33 @@ impl Rates {
             }
         }
         has_room
+    }
+}
+
+impl KeptValues {
+    /// Of an instance with this allowance.
+    pub fn new(allowance: watch::Receiver<Allowance>) -> Self {
+        let bucket = Mutex::default();
+        Self { allowance, bucket }
+    }
+
+    /// Bytes that may be written now.
+    pub fn room_bytes(&self) -> u64 {
+        let Some(rate) = self.allowance.borrow().write_bytes_per_second else {
+            return u64::MAX;
+        };
+        let mut bucket = self.bucket.lock();
+        match bucket.has_room(rate as f64, Instant::now()) {
+            true => bucket.level.ceil() as u64,
+            false => 0,
+        }
+    }
+
+    /// So many were committed.
+    pub fn count(&self, bytes: u64) {
+        if bytes > 0 && self.allowance.borrow().write_bytes_per_second.is_some() {
+            self.bucket.lock().level -= bytes as f64;
+        }
     }
 }
 

@@ -61,6 +61,8 @@ pub struct Scratch {
     pub deadline: Option<Instant>,
     /// Bytes of ops that the store takes in a batch.
     pub batch_bytes: usize,
+    /// Once puts have written so many bytes of values again that they did not bring, further ones are refused.
+    pub kept_bytes_max: u64,
     /// Whether other servers have copies of the data, which may be whole where this one is damaged.
     pub has_replicas: bool,
     /// What it has changed.
@@ -134,6 +136,7 @@ impl Scratch {
             lasting: None,
             deadline: None,
             batch_bytes: usize::MAX,
+            kept_bytes_max: u64::MAX,
             has_replicas: false,
             keys: Overlay::new(),
             known: HashMap::with_capacity(KEYS_EXPECTED),

@@ -29,6 +29,8 @@ pub struct Tally {
     pub revoked: u64,
     /// Leases ended by time.
     pub expired: u64,
+    /// Bytes of the values that puts with `ignore_value` wrote again.
+    pub kept_bytes: u64,
     /// Ranges, puts and deletions of the transaction under way.
     within: u64,
 }

@@ -312,6 +312,9 @@ async fn precheck_put(scratch: &mut Scratch, request: &PutRequest) -> Result<()>
     if keeps_something(request) && scratch.get(&request.key).await?.is_none() {
         return Err(Error::KeyNotFound);
     }
+    if request.ignore_value && scratch.tally.kept_bytes >= scratch.kept_bytes_max {
+        return Err(Error::TooManyRequests);
+    }
     Ok(())
 }
 
@@ -365,6 +368,7 @@ async fn do_put(scratch: &mut Scratch, request: &PutRequest) -> Result<PutRespon
     {
         if request.ignore_value {
             value = scratch.value(&before.value).await?;
+            scratch.tally.kept_bytes += value.len() as u64;
         }
         if request.ignore_lease {
             lease = before.lease;

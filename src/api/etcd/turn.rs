@@ -181,12 +181,16 @@ pub(super) fn watch(
     let requests = stream::once(async { request }).chain(stream::pending());
     let ended = stream::once(async { Err(Error::Stopped) });
     let answers = instance.watch(None, requests).map(|answer| {
-        // An error ends all watchers, those to come too. What is encoded was encoded by this process.
-        let Ok(Ok(answer)) = answer.map(|answer| answer.into_response()) else {
-            return Err(Error::Stopped);
+        let answer = match answer.map(|answer| answer.into_response()) {
+            Ok(Ok(answer)) => answer,
+            Err(Error::TooManyRequests) => return Err(Error::TooManyRequests),
+            // Any other error ends all watchers, those to come too. What is encoded was encoded by this process.
+            _ => return Err(Error::Stopped),
         };
         match (answer.canceled, answer.compact_revision) {
             (false, _) => Ok(answer),
+            // Of the reasons to refuse a watcher, only the want of room can hold for these.
+            (true, 0) if answer.created => Err(Error::TooManyRequests),
             (true, 0) => Err(Error::Stopped),
             (true, _) => Err(Error::Compacted),
         }

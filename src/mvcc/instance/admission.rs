@@ -277,6 +277,7 @@ fn exceeded(used_bytes: u64) -> String {
 mod tests {
     use super::*;
     use crate::mvcc::auth::{self, Change, Credentials};
+    use crate::mvcc::instance::TENANT_WATCH_BYTES;
     use crate::mvcc::servers_test::{FOLLOWS, FOREVER, LEADS, Server};
     use crate::mvcc::{Allowance, Options};
     use crate::pb::etcdserverpb::alarm_request::AlarmAction;
@@ -284,7 +285,9 @@ mod tests {
     use crate::pb::etcdserverpb::*;
     use crate::store::faulty::{Faulty, Rates};
     use crate::store::{Store, memory::Memory};
+    use futures_util::future::join_all;
     use futures_util::{FutureExt, StreamExt, stream};
+    use std::pin::pin;
     use tokio::time::timeout;
 
     /// A hash of this cost takes seconds.
@@ -419,6 +422,68 @@ mod tests {
         let is_created = |answer: &WatchResponse| answer.created && !answer.canceled;
         assert!(answers.iter().all(is_created));
         assert!(begin.elapsed() >= Duration::from_secs(1));
+        instance.close().await;
+    }
+
+    /// Else he could take all the memory of a server that others share.
+    #[tokio::test]
+    async fn the_watchers_of_a_tenant_have_a_bound_in_bytes() {
+        const KEY_BYTES: usize = 1 << 20;
+        let options = Options {
+            is_tenant: true,
+            ..Options::default()
+        };
+        let opened = Instance::open(Store::Memory(Memory::new()), "test", options).await;
+        let instance = opened.unwrap();
+        let create = WatchRequest {
+            request_union: Some(RequestUnion::CreateRequest(WatchCreateRequest {
+                key: vec![b'k'; KEY_BYTES].into(),
+                ..WatchCreateRequest::default()
+            })),
+        };
+        let most = TENANT_WATCH_BYTES / KEY_BYTES;
+        // The second time there is room again.
+        for _ in 0..2 {
+            let answers = instance.watch(None, stream::iter(vec![create.clone(); most]));
+            let mut answers = pin!(answers.map(|it| it.unwrap().into_response().unwrap()));
+            for _ in 1..most {
+                assert!(!answers.next().await.unwrap().canceled);
+            }
+            let refusal = answers.next().await.unwrap().cancel_reason;
+            assert!(refusal.ends_with("too many requests"), "{refusal}");
+            let streams = std::iter::repeat_with(|| instance.watch(None, stream::pending()));
+            let mut streams: Vec<_> = streams.take(100).collect();
+            let last = pin!(streams.pop().unwrap()).next().now_or_never();
+            assert!(matches!(last, Some(Some(Err(Error::TooManyRequests)))));
+        }
+        instance.close().await;
+    }
+
+    /// A request of a few bytes would write a megabyte, as often as he likes.
+    #[tokio::test(start_paused = true)]
+    async fn values_that_are_kept_count_as_written() {
+        const VALUE_BYTES: usize = 10_000;
+        let allowance = Allowance {
+            write_bytes_per_second: Some(VALUE_BYTES as u64 * 5 / 2),
+            ..Allowance::default()
+        };
+        let instance = open(&Store::Memory(Memory::new()), 4, allowance).await;
+        let tenant = instance.unasked();
+        let put = |value_bytes| {
+            tenant.put(PutRequest {
+                key: "key".into(),
+                value: vec![b'v'; value_bytes].into(),
+                ignore_value: value_bytes == 0,
+                ..PutRequest::default()
+            })
+        };
+        put(VALUE_BYTES).await.unwrap();
+        let kept = join_all((0..100).map(|_| put(0))).await;
+        assert_eq!(kept.iter().flatten().count(), 3);
+        assert_eq!(put(0).await, Err(Error::TooManyRequests));
+        assert_eq!(instance.header().revision, 5);
+        sleep(Duration::from_secs(1)).await;
+        put(0).await.unwrap();
         instance.close().await;
     }
 

@@ -7,6 +7,7 @@ use crate::mvcc::feed::Feed;
 use crate::mvcc::follower::Follower;
 use crate::mvcc::job::Job;
 use crate::mvcc::keyspace::State;
+use crate::mvcc::rate::KeptValues;
 use crate::mvcc::relay::Relay;
 use crate::mvcc::stats::Stats;
 use crate::mvcc::{forward, read};
@@ -28,6 +29,8 @@ pub struct Context {
     pub link: forward::Current,
     /// Where it counts.
     pub stats: Arc<Stats>,
+    /// What puts may write that they have not brought.
+    pub kept: KeptValues,
     /// Is notified of leases that were granted.
     pub granted: Arc<Notify>,
     /// Gets the reason when the store has failed for good.
@@ -39,7 +42,7 @@ impl Context {
     pub fn cached(&self, state: State) -> Evaluation {
         let Job { store, layout, .. } = &self.job;
         let base = Base::cached(store.clone(), self.feed.clone(), layout.clone(), state);
-        Evaluation::new(base, state, store.draft(&layout.state()))
+        self.evaluation(base, state)
     }
 
     /// An evaluation over the newest state. Where others write too, a first attempt
@@ -63,12 +66,19 @@ impl Context {
     /// An evaluation over what a view holds. What others wrote is told before what is
     /// to follow it.
     pub async fn base_of(&self, view: View) -> Result<Evaluation> {
-        let Job { store, layout, .. } = &self.job;
+        let layout = &self.job.layout;
         let state = read::state(&view, layout).await?;
         if let Some(follower) = &self.follower {
             follower.bring(&view, &state).await?;
         }
         let base = Base::of_view(view, self.feed.clone(), layout.clone(), state);
-        Ok(Evaluation::new(base, state, store.draft(&layout.state())))
+        Ok(self.evaluation(base, state))
+    }
+
+    fn evaluation(&self, base: Base, state: State) -> Evaluation {
+        let Job { store, layout, .. } = &self.job;
+        let mut evaluation = Evaluation::new(base, state, store.draft(&layout.state()));
+        evaluation.scratch.kept_bytes_max = self.kept.room_bytes();
+        evaluation
     }
 }

@@ -35,6 +35,7 @@ impl Untold {
         } = self;
         let stats = &context.stats;
         stats.count(&attempt.tally);
+        context.kept.count(attempt.tally.kept_bytes);
         stats.batch_requests.note(attempt.answers.len() as u64);
         context.feed.publish(attempt.committed);
         if let Some(report) = attempt.report {

@@ -36,6 +36,7 @@ use crate::pb::mvccpb::{Event, KeyValue};
 use crate::store::{Leadership, Store};
 use std::sync::Arc;
 use std::time::Duration;
+use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
 /// What one revision did.
 #[derive(Debug, Clone, PartialEq)]
@@ -77,6 +78,8 @@ pub struct WatchContext {
     pub leadership: tokio::sync::watch::Receiver<Leadership>,
     /// Where events are counted.
     pub stats: Arc<Stats>,
+    /// Bytes that streams and watchers may still take; one for which there is no room is refused.
+    pub room: Arc<Semaphore>,
     /// Time between progress notices to watchers that asked for them and saw no event; a tenth
     /// of it at most is added, so that streams opened together do not speak together.
     pub progress_interval: Duration,
@@ -85,6 +88,12 @@ pub struct WatchContext {
 }
 
 impl WatchContext {
+    /// Takes so many bytes of the room until what is returned is dropped, if they are free.
+    fn hold(&self, bytes: usize) -> Option<OwnedSemaphorePermit> {
+        let bytes = u32::try_from(bytes).ok()?;
+        self.room.clone().try_acquire_many_owned(bytes).ok()
+    }
+
     fn header(&self, revision: i64) -> ResponseHeader {
         ResponseHeader {
             cluster_id: self.cluster_id,

@@ -16,22 +16,31 @@ use std::collections::{HashMap, VecDeque};
 use std::pin::Pin;
 use std::sync::Arc;
 use std::time::Duration;
+use tokio::sync::OwnedSemaphorePermit;
 use tokio::time::{Instant, Interval, MissedTickBehavior, interval_at};
+
+/// About what a stream takes in memory, and a watcher beside its keys; see `docs/MEMORY.md`.
+const STREAM_BYTES: usize = 16 << 10;
+const WATCHER_BYTES: usize = 1 << 10;
 
 /// Serves a client until it goes, or until the hub is closed: then the last item is the error
 /// that it was closed with. A client that has said all it had to say keeps its watchers. Must be
-/// called on a Tokio runtime.
+/// called on a Tokio runtime. Without room for it, the only item is `TooManyRequests`.
 ///
 /// With each request comes whether its client may see what it asks for.
 pub fn serve(
     context: WatchContext,
     requests: impl Stream<Item = (WatchRequest, Permitted)> + Send + 'static,
 ) -> impl Stream<Item = Result<WatchAnswer, Error>> + Send + 'static {
-    let session = Session::new(context, Box::pin(requests));
-    stream::unfold(session, |mut session| async move {
+    let Some(room) = context.hold(STREAM_BYTES) else {
+        return stream::iter([Err(Error::TooManyRequests)]).left_stream();
+    };
+    let session = Session::new(context, Box::pin(requests), room);
+    let answers = stream::unfold(session, |mut session| async move {
         let response = session.next().await?;
         Some((response, session))
-    })
+    });
+    answers.right_stream()
 }
 
 type Requests = Pin<Box<dyn Stream<Item = (WatchRequest, Permitted)> + Send>>;
@@ -53,6 +62,7 @@ struct Session {
     sending: Option<(Arc<Vec<i64>>, Arc<Delivery>, usize)>,
     fragments: VecDeque<WatchResponse>,
     ended: bool,
+    _room: OwnedSemaphorePermit,
 }
 
 struct Watcher {
@@ -60,10 +70,11 @@ struct Watcher {
     progress_notify: bool,
     /// It saw no event since the last tick.
     quiet: bool,
+    _room: OwnedSemaphorePermit,
 }
 
 impl Session {
-    fn new(context: WatchContext, requests: Requests) -> Self {
+    fn new(context: WatchContext, requests: Requests, room: OwnedSemaphorePermit) -> Self {
         let history = History {
             store: context.store.clone(),
             layout: context.layout.clone(),
@@ -80,6 +91,7 @@ impl Session {
             sending: None,
             fragments: VecDeque::new(),
             ended: false,
+            _room: room,
         }
     }
 
@@ -197,11 +209,16 @@ impl Session {
         if create.start_revision < 0 {
             return reject(&Error::Compacted.to_string());
         }
-        if let Err(error) = permitted {
-            // In the words that etcd has for it, which its clients look for.
-            let code = error.code();
-            return reject(&format!("rpc error: code = {code:?} desc = {error}"));
-        }
+        let bytes = WATCHER_BYTES + create.key.len() + create.range_end.len();
+        let room = permitted.and_then(|()| self.context.hold(bytes).ok_or(Error::TooManyRequests));
+        let room = match room {
+            Ok(room) => room,
+            Err(error) => {
+                // In the words that etcd has for it, which its clients look for.
+                let code = error.code();
+                return reject(&format!("rpc error: code = {code:?} desc = {error}"));
+            }
+        };
         let Some(selector) = Selector::new(&create) else {
             return reject("mvcc: watcher range is empty");
         };
@@ -216,6 +233,7 @@ impl Session {
             fragment: create.fragment,
             progress_notify: create.progress_notify,
             quiet: true,
+            _room: room,
         };
         self.watchers.insert(watch_id, watcher);
         Request::Create {

@@ -74,6 +74,7 @@ impl World {
             cluster_id: 11,
             member_id: 22,
             leadership,
+            room: Arc::new(Semaphore::new(Semaphore::MAX_PERMITS)),
             progress_interval: PROGRESS_INTERVAL,
             max_response_bytes: 2 * 1024 * 1024,
         };
