@@ -45,7 +45,7 @@ use tokio::runtime::Runtime;
 use tokio::signal::unix::{Signal, SignalKind, signal};
 
 /// Of every program: with the system's, writes of many clients cost a quarter more of the
-/// processor's time, see docs/BENCHMARKS.md.
+/// processor's time, see docs/BENCHMARKS-EARLIER.md.
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
@@ -126,7 +126,7 @@ pub fn main_for(program: &'static str) -> ExitCode {
 /// What every program runs on.
 fn runtime() -> Result<Runtime> {
     // The allocator asks for huge pages, which took 19 of the 34 MiB of a server that has nothing to do,
-    // and made no row faster beyond its spread, see docs/BENCHMARKS.md. A kernel that has none is as well.
+    // and made no row faster beyond its spread, see docs/BENCHMARKS-EARLIER.md. A kernel that has none is as well.
     let _ = rustix::thread::disable_transparent_huge_pages(true);
     Runtime::new().context("cannot start the runtime")
 }
