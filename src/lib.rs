@@ -14,11 +14,14 @@
 //! - [`stats`]: counters and histograms.
 
 pub mod api;
+mod bench;
 pub mod bolt;
 pub mod cli;
+pub mod client;
 pub mod error;
 pub mod mvcc;
 pub mod pb;
+mod server;
 pub mod shard;
 pub mod stats;
 pub mod store;

@@ -9,7 +9,7 @@ const ROOT: &str = env!("CARGO_MANIFEST_DIR");
 #[test]
 fn completions_and_man_pages_are_up_to_date() {
     let regenerate = std::env::var_os("KVTOOL_REGENERATE").is_some();
-    let files = kvtool::cli::generate::files().unwrap();
+    let files = kvtool::cli::commands::completions::files().unwrap();
     let mut known = BTreeSet::new();
     for (name, content) in files {
         let path = Path::new(ROOT).join(&name);

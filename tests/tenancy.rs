@@ -2,10 +2,10 @@
 #![allow(clippy::unwrap_used)]
 
 use bytes::Bytes;
-use kvtool::api::listener::Listener;
 use kvtool::api::metrics::Metrics;
 use kvtool::api::server::{self, Limits, Ports};
-use kvtool::api::tenancy::{Origin, Tenancy};
+use kvtool::api::tenant::{Origin, Tenancy};
+use kvtool::api::transport::listener::Listener;
 use kvtool::error::Error;
 use kvtool::mvcc::{Instance, Options};
 use kvtool::pb::etcdserverpb::kv_client::KvClient;

@@ -2,9 +2,10 @@
 //!
 //! On listeners of its own, for whoever reaches them may do all of it.
 
-use super::tenancy::Tenancy;
+use super::tenant::Tenancy;
 use crate::error::{Error, Result};
-use crate::mvcc::instances::{self, Entry};
+use crate::mvcc::tenant::catalog;
+use crate::mvcc::tenant::catalog::Entry;
 use crate::mvcc::{Allowance, Instance, Overrides};
 use crate::pb::kvtool::control::v1::instances_server::{self, InstancesServer};
 use crate::pb::kvtool::control::v1::{
@@ -80,7 +81,7 @@ impl Control {
     async fn remove(&self, name: &str) -> Result<()> {
         // Its writes end first, else they would end in the middle.
         self.tenancy.release(name).await;
-        let removed = instances::delete(self.own.store(), name).await;
+        let removed = catalog::delete(self.own.store(), name).await;
         // Somebody may have come back meanwhile, who is not to wait until all keys are gone.
         self.tenancy.release(name).await;
         // Also if there was none: the last deletion may have been cut off.
@@ -115,7 +116,7 @@ fn said(request: Option<v1::Allowance>) -> Overrides {
 #[async_trait]
 impl instances_server::Instances for Control {
     async fn list(&self, _: Request<ListRequest>) -> Result<Response<ListResponse>, Status> {
-        let entries = instances::list(self.own.store()).await?;
+        let entries = catalog::list(self.own.store()).await?;
         let open = self.open().await;
         let told = |entry| self.told_beside(entry, &open);
         let instances = entries.into_iter().map(told);
@@ -130,7 +131,7 @@ impl instances_server::Instances for Control {
     ) -> Result<Response<v1::Instance>, Status> {
         let CreateRequest { name, allowance } = request.into_inner();
         check_name(&name).map_err(|error| Status::invalid_argument(error.to_string()))?;
-        let entry = instances::create(self.own.store(), &name, said(allowance)).await?;
+        let entry = catalog::create(self.own.store(), &name, said(allowance)).await?;
         Ok(Response::new(self.told(entry).await))
     }
 
@@ -165,7 +166,7 @@ impl instances_server::Instances for Control {
                     .filter(|_| !request.default_write_bytes_per_second),
             })
         };
-        let entry = instances::allow(self.own.store(), &request.name, change).await?;
+        let entry = catalog::allow(self.own.store(), &request.name, change).await?;
         Ok(Response::new(self.told(entry).await))
     }
 }
@@ -174,10 +175,10 @@ impl instances_server::Instances for Control {
 #[allow(clippy::unwrap_used)]
 mod tests {
     use super::*;
-    use crate::api::tenancy::Origin;
+    use crate::api::tenant::Origin;
     use crate::mvcc::Options;
     use crate::pb::kvtool::control::v1::instances_server::Instances;
-    use crate::store::faulty::{Faulty, Rates};
+    use crate::store::testing::faulty::{Faulty, Rates};
     use crate::store::{Store, memory::Memory};
     use bytes::Bytes;
     use futures_util::FutureExt;
@@ -314,7 +315,7 @@ mod tests {
                 ..AllowRequest::default()
             };
             control.allow(Request::new(request)).await.unwrap();
-            let found = instances::find(&store, "tenant").await;
+            let found = catalog::find(&store, "tenant").await;
             found.unwrap().overrides
         };
         let nothing = v1::Allowance::default();

@@ -19,25 +19,15 @@
 //! - [`tls`]: certificates of the client ports.
 //! - [`version`]: the etcd version a server reports.
 
-pub(crate) mod calling;
-pub mod calls;
-pub mod channel;
 pub mod control;
 pub mod etcd;
-pub mod front;
-pub(crate) mod gather;
-pub mod health;
-pub(crate) mod http2;
-pub mod listener;
+pub mod forward;
+pub mod gateway;
+pub mod grpc;
 pub mod metrics;
-mod opening;
-pub mod ops;
-pub mod peer;
+pub mod probes;
 pub mod raft;
 pub mod server;
-pub mod services;
-pub mod tenancy;
+pub mod tenant;
 pub mod tls;
 pub mod transport;
-pub(crate) mod unary;
-pub mod version;

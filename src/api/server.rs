@@ -1,15 +1,15 @@
 //! Serves an instance on its listeners until told to stop.
 
-use super::etcd::gateway::{Gateway, Web};
-use super::front::{Front, Maker};
-use super::health::Health;
-use super::listener::{Listener, connections};
+use super::etcd::version::EtcdVersion;
+use super::gateway::{Gateway, Web};
+use super::grpc::health::Health;
+use super::grpc::middleware::{Front, Maker};
+use super::grpc::router::Services;
 use super::metrics::Metrics;
-use super::services::Services;
-use super::tenancy::{Shares, Tenancy};
+use super::tenant::{Shares, Tenancy};
+use super::transport::listener::{Listener, connections};
 use super::transport::{Answers, Transport};
-use super::version::EtcdVersion;
-use super::{control, etcd, ops, peer};
+use super::{control, etcd, forward, probes};
 use crate::mvcc::Instance;
 use crate::pb::health::health_server::HealthServer;
 use crate::store::Leadership;
@@ -93,7 +93,7 @@ pub async fn run(
     let (limits, apart) = (with(clients_max), with(apart_max));
     let (told, tenants) = (metrics.clone(), tenancy.clone());
     let watched: Maker = Box::new(move |instance| {
-        let routes = ops::watched(instance.clone(), tenants.clone(), told.clone());
+        let routes = probes::watched(instance.clone(), tenants.clone(), told.clone());
         Routes::from(routes).into()
     });
     let watched = front(of_operators.clone(), watched);
@@ -101,19 +101,19 @@ pub async fn run(
     let tenants = tenancy.clone();
     let control: Maker = Box::new(move |instance| {
         let routes = control::routes(instance, &tenants).into_axum_router();
-        Routes::from(routes.reset_fallback().fallback(ops::not_found)).into()
+        Routes::from(routes.reset_fallback().fallback(probes::not_found)).into()
     });
     let control = front(of_operators.clone(), control);
     let control = serve(control, ports.control, &of_operators, &apart, &stopping);
     let told = metrics.clone();
     let http: Maker = Box::new(move |instance| {
-        let routes = ops::router(instance.clone(), version, told.clone(), is_shared);
+        let routes = probes::router(instance.clone(), version, told.clone(), is_shared);
         Routes::from(routes).into()
     });
     let http = front(tenancy.clone(), http);
     let is_http_apart = !ports.http.is_empty();
     let (told, stopped) = (metrics.clone(), stopping.clone());
-    let taking = peer::Taking::default();
+    let taking = forward::Taking::default();
     let others = taking.clone();
     let clients: Maker = Box::new(move |instance| {
         let keys = etcd::keys(instance, limits.max_request_bytes);
@@ -121,11 +121,13 @@ pub async fn run(
         let taking = others.apart();
         taking.begin(instance);
         // Tonic's fallback gives way to ours, which knows both protocols; of two axum takes none.
-        let grpc = grpc.merge(peer::routes(&taking, &stopped)).reset_fallback();
+        let grpc = grpc
+            .merge(forward::routes(&taking, &stopped))
+            .reset_fallback();
         if is_http_apart {
-            return Services::new(keys, grpc.fallback(ops::not_found));
+            return Services::new(keys, grpc.fallback(probes::not_found));
         }
-        let http = ops::router(instance.clone(), version, told.clone(), is_shared);
+        let http = probes::router(instance.clone(), version, told.clone(), is_shared);
         Services::new(keys, grpc.merge(http))
     });
     let clients = front(tenancy.clone(), clients);
@@ -172,7 +174,11 @@ pub async fn attend(
     let transport = Transport::new(limits);
     let never = pending::<()>();
     transport
-        .serve(Routes::from(ops::waiting(leadership)), connections, never)
+        .serve(
+            Routes::from(probes::waiting(leadership)),
+            connections,
+            never,
+        )
         .await;
     pending().await
 }
@@ -234,7 +240,7 @@ impl Stopping {
 #[allow(clippy::unwrap_used)]
 mod tests {
     use super::*;
-    use crate::api::tenancy::Origin;
+    use crate::api::tenant::Origin;
     use crate::error::Result;
     use crate::mvcc::Options;
     use crate::store::{Store, memory::Memory};

@@ -1,9 +1,7 @@
 //! How a command ends: its sentence on stderr and its exit code.
 
-use super::{
-    client::{ConnectError, is_too_many},
-    endpoint::chain,
-};
+use crate::client::endpoint::chain;
+use crate::client::{ConnectError, is_too_many};
 use crate::error::{self, EXIT_FAILURE, EXIT_INTERRUPTED, EXIT_UNAVAILABLE, EXIT_USAGE};
 use std::{
     error::Error as StdError,
@@ -41,7 +39,7 @@ impl UsageError {
 pub struct Interrupted;
 
 /// Ends a command: prints what failed and answers with its exit code.
-pub(super) fn report(result: anyhow::Result<()>) -> ExitCode {
+pub(crate) fn report(result: anyhow::Result<()>) -> ExitCode {
     let Err(error) = result else {
         return ExitCode::SUCCESS;
     };
@@ -86,7 +84,7 @@ fn code_of(cause: &(dyn StdError + 'static)) -> Option<u8> {
 }
 
 /// All causes in one line; a gRPC status shows its message and not its wrapping.
-pub(super) fn sentence(error: &anyhow::Error) -> String {
+pub(crate) fn sentence(error: &anyhow::Error) -> String {
     let mut parts: Vec<String> = Vec::new();
     for cause in error.chain() {
         if let Some(status) = cause.downcast_ref::<Status>() {

@@ -1,44 +1,32 @@
 //! The command line: one clap tree, one file per verb.
 
-mod bench;
-mod bound;
-pub mod client;
-mod compact;
-mod dump;
+pub mod commands;
 pub mod duration;
-pub mod encoding;
-pub mod endpoint;
-mod etcd;
+mod etcd_compat;
 pub mod exit;
-mod follow;
-mod force;
-pub mod generate;
-mod groups;
-#[cfg(test)]
-mod guarded;
-mod inspect;
-mod instance;
-mod log;
-mod member;
-mod migrate;
+mod limit;
 pub mod output;
-pub mod progress;
-pub mod records;
-mod samples;
-pub mod scan;
-mod serve;
 pub mod settings;
-mod shard;
-mod snapshot;
-mod status;
-mod target;
 
+use crate::bench;
 use crate::error::EXIT_INTERRUPTED;
+use crate::server;
+use crate::server::Signals;
 use anyhow::{Context, Result};
 use clap::{Arg, Command, CommandFactory, FromArgMatches, Parser, Subcommand};
+use commands::compact;
+use commands::completions;
+use commands::dump;
+use commands::force_new_cluster;
+use commands::inspect;
+use commands::instance;
+use commands::member;
+use commands::migrate;
+use commands::shard;
+use commands::snapshot;
+use commands::status;
 use exit::Interrupted;
 use futures_util::future::OptionFuture;
-use serve::Signals;
 use std::ffi::{OsStr, OsString};
 use std::{fs, future::Future, path::Path, process::ExitCode, time::Duration};
 use tokio::runtime::Runtime;
@@ -62,7 +50,7 @@ pub struct Cli {
 
 #[derive(Debug, Subcommand)]
 enum Verb {
-    Serve(Box<serve::ServeArgs>),
+    Serve(Box<server::ServeArgs>),
     Status(status::StatusArgs),
     Dump(dump::DumpArgs),
     Compact(compact::CompactArgs),
@@ -70,20 +58,20 @@ enum Verb {
     Instance(instance::InstanceArgs),
     Member(member::MemberArgs),
     MoveLeader(member::MoveLeaderArgs),
-    ForceNewCluster(force::ForceArgs),
+    ForceNewCluster(force_new_cluster::ForceArgs),
     Snapshot(snapshot::SnapshotArgs),
     Migrate(Box<migrate::MigrateArgs>),
     Shard(Box<shard::ShardArgs>),
     Bench(bench::BenchArgs),
-    Completions(generate::CompletionsArgs),
+    Completions(completions::CompletionsArgs),
 }
 
 /// Runs the command line and answers with its exit code. Under the name `etcd` it is etcd's.
 pub fn main() -> ExitCode {
     let mut args = std::env::args_os();
     let program = args.next().unwrap_or_default();
-    if Path::new(&program).file_name() == Some(OsStr::new(etcd::NAME)) {
-        return etcd::main(args.map(|arg| arg.to_string_lossy().into_owned()));
+    if Path::new(&program).file_name() == Some(OsStr::new(etcd_compat::NAME)) {
+        return etcd_compat::main(args.map(|arg| arg.to_string_lossy().into_owned()));
     }
     exit::report(run(parse(std::env::args_os())))
 }
@@ -136,7 +124,7 @@ fn run(Cli { verb }: Cli) -> Result<()> {
     let is_server = matches!(verb, Verb::Serve(_));
     let outcome = runtime.block_on(async {
         match verb {
-            Verb::Serve(args) => serve::run(*args).await,
+            Verb::Serve(args) => server::run(*args).await,
             Verb::Status(args) => interruptible(status::run(args)).await,
             Verb::Dump(args) => interruptible(dump::run(args)).await,
             Verb::Compact(args) => interruptible(compact::run(args)).await,
@@ -144,12 +132,12 @@ fn run(Cli { verb }: Cli) -> Result<()> {
             Verb::Instance(args) => interruptible(instance::run(args)).await,
             Verb::Member(args) => interruptible(member::run(args)).await,
             Verb::MoveLeader(args) => interruptible(member::move_leader(args)).await,
-            Verb::ForceNewCluster(args) => force::run(&args),
+            Verb::ForceNewCluster(args) => force_new_cluster::run(&args),
             Verb::Snapshot(args) => snapshot::run(args).await,
             Verb::Migrate(args) => migrate::run(*args).await,
             Verb::Shard(args) => shard::run(*args).await,
             Verb::Bench(args) => bench::run(args).await,
-            Verb::Completions(args) => generate::run(&args),
+            Verb::Completions(args) => completions::run(&args),
         }
     });
     if !is_server {
@@ -191,7 +179,7 @@ async fn interrupted<T>(grace: Duration) -> Result<T> {
 }
 
 /// The signal that comes when the terminal is lost; `None` where that is ignored, as under `nohup`.
-fn hangup() -> Result<Option<Signal>> {
+pub(crate) fn hangup() -> Result<Option<Signal>> {
     let status = fs::read_to_string("/proc/self/status").unwrap_or_default();
     let ignored = status
         .lines()

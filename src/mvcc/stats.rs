@@ -1,6 +1,6 @@
 //! What an instance counts: what was asked of it, and what became of its batches.
 
-use crate::mvcc::forward::Handover;
+use super::cluster::forward::Handover;
 use crate::stats::{Counter, Histogram};
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;

@@ -1,7 +1,7 @@
 //! The configuration in the keyspace of the master.
 
-use super::configuration::Configuration;
-use super::keyspace::{Group, Keyspace, found_keys, get, is_of, put};
+use super::backend::{Group, Keyspace, found_keys, get, is_of, put};
+use super::config::Configuration;
 use super::{Error, Result};
 use crate::pb::etcdserverpb::TxnRequest;
 use crate::pb::mvccpb::KeyValue;

@@ -16,21 +16,21 @@
 //!
 //! Why it is like this: `docs/adr/0037-sharded-plane.md`; what is stored: `docs/LAYOUT.md`.
 
-mod change;
-mod configuration;
-mod keyspace;
+mod backend;
+mod config;
 mod layout;
 mod master;
-mod member;
+mod membership;
+mod operator;
 mod router;
 mod session;
 #[cfg(test)]
 #[allow(clippy::unwrap_used)]
 mod tests;
 
-pub use change::Operator;
-pub use configuration::{Change, Configuration, Partition, Task};
-pub use keyspace::{Fault, Keyspace};
+pub use backend::{Fault, Keyspace};
+pub use config::{Change, Configuration, Partition, Task};
+pub use operator::Operator;
 pub use router::{Router, Write};
 
 use std::sync::Arc;

@@ -1,9 +1,9 @@
 //! Finds the group of a key, and reads and writes there.
 
-use super::configuration::{Configuration, Partition};
-use super::keyspace::{
+use super::backend::{
     Fault, Group, Keyspace, PATIENCE, PAUSE, delete, found_keys, get, holds, is_below, is_of, put,
 };
+use super::config::{Configuration, Partition};
 use super::layout::{data_key, done_key, fence_key, floor_key, number_text};
 use super::master::{Master, Stored};
 use super::session::{LEASE_SECONDS, Session, Sessions, Ticket};

@@ -528,15 +528,15 @@ async fn a_move_begins_anew_when_its_source_was_put_back() {
     let number = next.number;
     router.master().store(&known, next).await.unwrap();
     // What the move had brought by then, from a revision that the group has not come to again.
-    let record = change::Record {
+    let record = operator::Record {
         number,
         process: 1,
         revision: 1_000_000,
     };
     let copied = TxnRequest {
         success: vec![
-            keyspace::put(&change_key(), record.text().unwrap(), 0),
-            keyspace::put(&data_key(b"k"), "old", 0),
+            backend::put(&change_key(), record.text().unwrap(), 0),
+            backend::put(&data_key(b"k"), "old", 0),
         ],
         ..TxnRequest::default()
     };
@@ -570,7 +570,7 @@ async fn keys_of_another_plane_are_out_of_reach() {
 #[test]
 fn what_is_sent_is_cut_by_number_and_length() {
     let sizes = |items: &[usize], most| -> Vec<Vec<usize>> {
-        change::parts(items.to_vec(), most, |size| *size)
+        operator::parts(items.to_vec(), most, |size| *size)
     };
     assert!(sizes(&[], 2).is_empty());
     assert_eq!(sizes(&[1, 1, 1], 2), [vec![1, 1], vec![1]]);

@@ -310,8 +310,8 @@ async fn attempt(store: &Store, entry: &Bytes, sequence: u64) -> Result<Option<u
 #[allow(clippy::unwrap_used)]
 mod tests {
     use super::*;
-    use crate::store::faulty::{Fault, Faulty, Rates};
     use crate::store::memory::Memory;
+    use crate::store::testing::faulty::{Fault, Faulty, Rates};
 
     fn key(prefix: &Bytes, number: u16) -> Bytes {
         [prefix, number.to_be_bytes().as_slice()].concat().into()

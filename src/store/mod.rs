@@ -13,18 +13,16 @@
 //! - After a failed write or fsync of its log a store answers `Fatal` to everything, for ever.
 //! - Keys are ordered as unsigned bytes.
 
+mod apply;
 mod batch;
 mod directory;
 pub mod disk;
-#[cfg(test)]
-pub mod faulty;
 pub mod fdb;
 pub mod local;
 pub mod memory;
 pub mod raft;
-mod round;
 #[cfg(test)]
-mod suite;
+pub(crate) mod testing;
 mod view;
 
 use crate::stats::Distribution;
@@ -34,6 +32,8 @@ pub use directory::{APPENDED_KEY_BYTES, APPENDED_SUBSPACE, STATE_KEY, check_name
 use futures_util::future::BoxFuture;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
+#[cfg(test)]
+use testing::faulty;
 use tokio::sync::watch;
 pub use view::{Consistency, Direction, Page, PageLimit, View};
 use view::{collect, page};

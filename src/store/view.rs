@@ -1,7 +1,7 @@
 //! The one way to read: a consistent snapshot, by key or page by page.
 
 #[cfg(test)]
-use super::faulty;
+use super::testing::faulty;
 use super::{Op, StoreError, fdb, local, memory};
 use bytes::Bytes;
 

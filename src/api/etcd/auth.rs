@@ -1,6 +1,6 @@
 //! `etcdserverpb.Auth`.
 
-use super::door::Door;
+use super::authenticate::Door;
 use crate::mvcc::auth::Change;
 use crate::pb::etcdserverpb::*;
 use tonic::{Request, Response, Status, async_trait};

@@ -1,6 +1,6 @@
 //! `etcdserverpb.Cluster`: the members of the group, or the servers that have the instance open.
 
-use super::door::Door;
+use super::authenticate::Door;
 use crate::mvcc::Instance;
 use crate::pb::etcdserverpb::*;
 use tonic::{Request, Response, Status, async_trait};

@@ -1,8 +1,8 @@
 //! `v3electionpb.Election`: who has the turn leads, and its value is what the leader proclaims.
 
-use super::door::Door;
-use super::turn;
+use super::authenticate::Door;
 use super::until;
+use super::waiters;
 use crate::api::server::Stopping;
 use crate::error::{Error, Result};
 use crate::mvcc::Instance;
@@ -41,21 +41,21 @@ async fn campaign(
     request: CampaignRequest,
 ) -> Result<CampaignResponse> {
     let CampaignRequest { name, lease, value } = request;
-    let lease = turn::lease(instance, lease).await?;
-    let key = turn::key(&name, lease);
+    let lease = waiters::lease(instance, lease).await?;
+    let key = waiters::key(&name, lease);
     let entry = TxnRequest {
-        compare: vec![turn::is_created_at(&key, 0)],
-        success: turn::ops([turn::put(&key, value.clone(), lease)]),
-        failure: turn::ops([Op::RequestRange(turn::get(&key))]),
+        compare: vec![waiters::is_created_at(&key, 0)],
+        success: waiters::ops([waiters::put(&key, value.clone(), lease)]),
+        failure: waiters::ops([Op::RequestRange(waiters::get(&key))]),
     };
     let entered = instance.txn(entry).await?;
     let instance = &instance.lasting();
-    let own = turn::read(&entered, 0);
+    let own = waiters::read(&entered, 0);
     let rev = match own {
         Some(own) => own.create_revision,
-        None => turn::revision(entered.header.as_ref()),
+        None => waiters::revision(entered.header.as_ref()),
     };
-    let place = turn::Place::new(door, &key, rev);
+    let place = waiters::Place::new(door, &key, rev);
     let leader = LeaderKey {
         name,
         key,
@@ -65,9 +65,9 @@ async fn campaign(
     if own.is_some_and(|own| own.value != value) {
         proclaim(instance, &leader, lease, value).await?;
     }
-    let prefix = turn::prefix(&leader.name);
+    let prefix = waiters::prefix(&leader.name);
     // etcd does not look whether the key is still there.
-    let elected = turn::acquire(instance, &prefix, &leader.key, rev, Error::NotElected).await;
+    let elected = waiters::acquire(instance, &prefix, &leader.key, rev, Error::NotElected).await;
     // An error ends the call and not the candidacy, which may have been won by an earlier one; but who may not
     // stand any more must not be in the way of others.
     if !matches!(elected, Err(Error::PermissionDenied | Error::UserEmpty)) {
@@ -87,8 +87,8 @@ async fn proclaim(
     value: Bytes,
 ) -> Result<Option<ResponseHeader>> {
     let request = TxnRequest {
-        compare: vec![turn::is_created_at(&leader.key, leader.rev)],
-        success: turn::ops([turn::put(&leader.key, value, lease)]),
+        compare: vec![waiters::is_created_at(&leader.key, leader.rev)],
+        success: waiters::ops([waiters::put(&leader.key, value, lease)]),
         failure: Vec::new(),
     };
     let answer = instance.txn(request).await?;
@@ -104,7 +104,7 @@ async fn observe(
     name: &[u8],
     leaders: &mpsc::Sender<Result<LeaderResponse, Status>>,
 ) -> Result<()> {
-    let prefix = turn::prefix(name);
+    let prefix = waiters::prefix(name);
     let send = async |header, kv| {
         let kv = Some(kv);
         leaders
@@ -113,7 +113,7 @@ async fn observe(
             .is_ok()
     };
     loop {
-        let first = turn::one(&prefix, SortOrder::Ascend, 0);
+        let first = waiters::one(&prefix, SortOrder::Ascend, 0);
         let range_end = first.range_end.clone();
         let mut found = instance.range(first).await?;
         instance = instance.lasting();
@@ -123,24 +123,24 @@ async fn observe(
                 let from = WatchCreateRequest {
                     key: prefix.clone(),
                     range_end,
-                    start_revision: turn::revision(found.header.as_ref()),
+                    start_revision: waiters::revision(found.header.as_ref()),
                     ..WatchCreateRequest::default()
                 };
                 let (header, kv) = first_put(&instance, from).await?;
                 // Meanwhile he may have lost the permission to read it.
-                instance.range(turn::get(&kv.key)).await?;
+                instance.range(waiters::get(&kv.key)).await?;
                 (header, kv)
             }
         };
         let from = WatchCreateRequest {
             key: kv.key.clone(),
-            start_revision: turn::revision(header.as_ref()) + 1,
+            start_revision: waiters::revision(header.as_ref()) + 1,
             ..WatchCreateRequest::default()
         };
         if !send(header, kv).await {
             return Ok(());
         }
-        let mut answers = Box::pin(turn::watch(&instance, from));
+        let mut answers = Box::pin(waiters::watch(&instance, from));
         'leader: while let Some(answer) = answers.next().await {
             let answer = answer?;
             for event in answer.events {
@@ -162,7 +162,7 @@ async fn first_put(
     instance: &Instance,
     from: WatchCreateRequest,
 ) -> Result<(Option<ResponseHeader>, KeyValue)> {
-    let mut answers = Box::pin(turn::watch(instance, from));
+    let mut answers = Box::pin(waiters::watch(instance, from));
     while let Some(answer) = answers.next().await {
         let answer = answer?;
         let mut events = answer.events.into_iter();
@@ -188,7 +188,7 @@ impl election_server::Election for Election {
         let instance = self.door.open(&request).await?;
         let elected = campaign(&self.door, &instance, request.into_inner());
         let answer = tokio::select! {
-            answer = elected => answer.map_err(turn::failed)?,
+            answer = elected => answer.map_err(waiters::failed)?,
             () = self.stopping.wait() => return Err(Error::Stopped.into()),
         };
         Ok(Response::new(answer))
@@ -201,10 +201,10 @@ impl election_server::Election for Election {
         let instance = self.door.open(&request).await?;
         let ProclaimRequest { leader, value } = request.into_inner();
         let leader = leader.ok_or(Error::NoLeaderKey)?;
-        let lease = turn::lease(&instance, leader.lease).await;
-        let lease = lease.map_err(turn::failed)?;
+        let lease = waiters::lease(&instance, leader.lease).await;
+        let lease = lease.map_err(waiters::failed)?;
         let header = proclaim(&instance, &leader, lease, value).await;
-        let header = header.map_err(turn::failed)?;
+        let header = header.map_err(waiters::failed)?;
         Ok(Response::new(ProclaimResponse { header }))
     }
 
@@ -213,9 +213,9 @@ impl election_server::Election for Election {
         request: Request<LeaderRequest>,
     ) -> Result<Response<LeaderResponse>, Status> {
         let instance = self.door.open(&request).await?;
-        let prefix = turn::prefix(&request.into_inner().name);
-        let first = turn::one(&prefix, SortOrder::Ascend, 0);
-        let mut found = instance.range(first).await.map_err(turn::failed)?;
+        let prefix = waiters::prefix(&request.into_inner().name);
+        let first = waiters::one(&prefix, SortOrder::Ascend, 0);
+        let mut found = instance.range(first).await.map_err(waiters::failed)?;
         let kv = found.kvs.pop().ok_or(Error::NobodyElected)?;
         Ok(Response::new(LeaderResponse {
             header: found.header,
@@ -257,12 +257,12 @@ impl election_server::Election for Election {
         let instance = self.door.open(&request).await?;
         let leader = request.into_inner().leader.ok_or(Error::NoLeaderKey)?;
         let request = TxnRequest {
-            compare: vec![turn::is_created_at(&leader.key, leader.rev)],
-            success: turn::ops([Op::RequestDeleteRange(turn::delete(&leader.key))]),
+            compare: vec![waiters::is_created_at(&leader.key, leader.rev)],
+            success: waiters::ops([Op::RequestDeleteRange(waiters::delete(&leader.key))]),
             failure: Vec::new(),
         };
         let answer = instance.txn(request).await;
-        let header = answer.map_err(turn::failed)?.header;
+        let header = answer.map_err(waiters::failed)?.header;
         Ok(Response::new(ResignResponse { header }))
     }
 }

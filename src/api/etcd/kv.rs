@@ -1,10 +1,10 @@
 //! `etcdserverpb.KV`.
 
-use super::door::Door;
-use super::listed;
-use crate::api::unary::{Asker, Keys};
+use super::authenticate::Door;
+use super::range_body;
+use crate::api::grpc::unary::{Asker, Keys};
 use crate::error::{self, Error};
-use crate::mvcc::{Instance, Ranged, apart, may_take_long};
+use crate::mvcc::{Instance, Ranged, may_take_long, apart};
 use crate::pb::etcdserverpb::*;
 use futures_util::future::Either;
 use futures_util::{StreamExt, TryFutureExt};
@@ -131,7 +131,7 @@ impl kv_server::Kv for Kv {
     ) -> Result<Response<RangeResponse>, Status> {
         let (asker, request) = Asker::of(request);
         let answer = Keys::range(self, asker, request).await?;
-        Ok(listed::response(answer))
+        Ok(range_body::response(answer))
     }
 
     type RangeStreamStream = BoxStream<RangeStreamResponse>;

@@ -1,8 +1,8 @@
 //! `etcdserverpb.Lease`.
 
-use super::door::{Door, credentials};
+use super::authenticate::{Door, credentials};
 use super::{ending, until};
-use crate::api::front::in_etcd_words;
+use crate::api::grpc::middleware::in_etcd_words;
 use crate::api::server::Stopping;
 use crate::error::Error;
 use crate::pb::etcdserverpb::*;

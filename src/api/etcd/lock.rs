@@ -1,7 +1,7 @@
 //! `v3lockpb.Lock`: a lock is a turn.
 
-use super::door::Door;
-use super::turn;
+use super::authenticate::Door;
+use super::waiters;
 use crate::api::server::Stopping;
 use crate::error::{Error, Result};
 use crate::mvcc::Instance;
@@ -26,27 +26,30 @@ impl Lock {
 }
 
 async fn lock(door: &Door, instance: &Instance, request: LockRequest) -> Result<LockResponse> {
-    let lease = turn::lease(instance, request.lease).await?;
-    let (key, prefix) = (turn::key(&request.name, lease), turn::prefix(&request.name));
-    let owner = || Op::RequestRange(turn::one(&prefix, SortOrder::Ascend, 0));
+    let lease = waiters::lease(instance, request.lease).await?;
+    let (key, prefix) = (
+        waiters::key(&request.name, lease),
+        waiters::prefix(&request.name),
+    );
+    let owner = || Op::RequestRange(waiters::one(&prefix, SortOrder::Ascend, 0));
     let entry = TxnRequest {
-        compare: vec![turn::is_created_at(&key, 0)],
-        success: turn::ops([turn::put(&key, Bytes::new(), lease), owner()]),
-        failure: turn::ops([Op::RequestRange(turn::get(&key)), owner()]),
+        compare: vec![waiters::is_created_at(&key, 0)],
+        success: waiters::ops([waiters::put(&key, Bytes::new(), lease), owner()]),
+        failure: waiters::ops([Op::RequestRange(waiters::get(&key)), owner()]),
     };
     let entered = instance.txn(entry).await?;
-    let created = match turn::read(&entered, 0) {
+    let created = match waiters::read(&entered, 0) {
         Some(own) => own.create_revision,
-        None => turn::revision(entered.header.as_ref()),
+        None => waiters::revision(entered.header.as_ref()),
     };
-    let is_owner = turn::read(&entered, 1).is_none_or(|owner| owner.create_revision == created);
+    let is_owner = waiters::read(&entered, 1).is_none_or(|owner| owner.create_revision == created);
     let header = if is_owner {
         entered.header
     } else {
-        let place = turn::Place::new(door, &key, created);
+        let place = waiters::Place::new(door, &key, created);
         let instance = instance.lasting();
         let gone = Error::SessionExpired;
-        let own = turn::acquire(&instance, &prefix, &key, created, gone).await?;
+        let own = waiters::acquire(&instance, &prefix, &key, created, gone).await?;
         place.keep();
         own.header
     };
@@ -59,7 +62,7 @@ impl lock_server::Lock for Lock {
         let instance = self.door.open(&request).await?;
         let locked = lock(&self.door, &instance, request.into_inner());
         let answer = tokio::select! {
-            answer = locked => answer.map_err(turn::failed)?,
+            answer = locked => answer.map_err(waiters::failed)?,
             () = self.stopping.wait() => return Err(Error::Stopped.into()),
         };
         Ok(Response::new(answer))
@@ -70,9 +73,9 @@ impl lock_server::Lock for Lock {
         request: Request<UnlockRequest>,
     ) -> Result<Response<UnlockResponse>, Status> {
         let instance = self.door.open(&request).await?;
-        let request = turn::delete(&request.into_inner().key);
+        let request = waiters::delete(&request.into_inner().key);
         let answer = instance.delete_range(request).await;
-        let header = answer.map_err(turn::failed)?.header;
+        let header = answer.map_err(waiters::failed)?.header;
         Ok(Response::new(UnlockResponse { header }))
     }
 }

@@ -1,7 +1,7 @@
 //! `etcdserverpb.Maintenance`.
 
-use super::door::Door;
-use crate::api::version::EtcdVersion;
+use super::authenticate::Door;
+use super::version::EtcdVersion;
 use crate::error::Error;
 use crate::mvcc::SnapshotFile;
 use crate::pb::etcdserverpb::downgrade_request::DowngradeAction;

@@ -2,22 +2,21 @@
 //! header of its answer, come from `mvcc`.
 
 mod auth;
+mod authenticate;
 mod cluster;
-mod door;
 mod election;
-pub mod gateway;
 pub mod kv;
 mod lease;
-pub mod listed;
 mod lock;
 mod maintenance;
-mod turn;
+pub mod range_body;
+pub mod version;
+mod waiters;
 mod watch;
 
-use super::front::requires_leader;
+use super::grpc::middleware::requires_leader;
+use super::grpc::router::KeyService;
 use super::server::Stopping;
-use super::services::KeyService;
-use super::version::EtcdVersion;
 use crate::error::Error;
 use crate::mvcc::{ANSWER_BYTES_MAX, Instance};
 use crate::pb::etcdserverpb::{
@@ -27,7 +26,7 @@ use crate::pb::etcdserverpb::{
 use crate::pb::v3electionpb::election_server::ElectionServer;
 use crate::pb::v3lockpb::lock_server::LockServer;
 use crate::store::Leadership;
-use door::Door;
+use authenticate::Door;
 use futures_util::{Stream, StreamExt, future, stream};
 use std::time::Duration;
 use tokio::sync::{oneshot, watch as state_watch};
@@ -37,6 +36,7 @@ use tonic::codec::CompressionEncoding;
 use tonic::codegen::BoxStream;
 use tonic::metadata::MetadataMap;
 use tonic::service::Routes;
+use version::EtcdVersion;
 
 /// What a request may be larger by than `--max-request-bytes` before the transport refuses it.
 ///

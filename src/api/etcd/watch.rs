@@ -3,9 +3,9 @@
 //! Written out where the others are generated: most of its answers are encoded before they come
 //! here.
 
-use super::door::{Door, credentials};
+use super::authenticate::{Door, credentials};
 use super::{ending, until};
-use crate::api::front::in_etcd_words;
+use crate::api::grpc::middleware::in_etcd_words;
 use crate::api::server::Stopping;
 use crate::error::Error;
 use crate::mvcc::WatchAnswer;
@@ -169,7 +169,8 @@ fn until_broken<T: Send + 'static>(
 #[allow(clippy::unwrap_used)]
 mod tests {
     use super::*;
-    use crate::mvcc::{Instance, Options, instances};
+    use crate::mvcc::tenant::catalog;
+    use crate::mvcc::{Instance, Options};
     use crate::store::{Store, memory::Memory};
 
     /// The server works in that keyspace itself, and stops before it closes it.
@@ -185,7 +186,7 @@ mod tests {
         let requests = Streaming::new_request(decoder, Body::empty(), None, None);
         let answers = StreamingService::call(&mut watch, Request::new(requests)).await;
         let mut answers = answers.unwrap().into_inner();
-        instances::delete(&store, "test").await.unwrap();
+        catalog::delete(&store, "test").await.unwrap();
         instance.failed().await;
         stop.send_replace(true);
         let end = answers.next().await.and_then(Result::err).unwrap();

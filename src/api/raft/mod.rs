@@ -12,22 +12,22 @@
 //! says why. It also says where its member is, for one that was away may not know, and whether the other
 //! is known there, for one that has lost its disk does not know that.
 
-mod audit;
-mod link;
+mod corruption_check;
+mod listener;
 mod network;
-mod port;
+mod peer_stats;
 mod service;
-mod state;
+mod snapshot;
+mod stream;
 #[cfg(test)]
 #[allow(clippy::unwrap_used)]
 mod tests;
-mod traffic;
 mod wire;
 
-pub use audit::Others;
+pub use corruption_check::Others;
+pub use listener::{PEER_CONNECTIONS_MAX, PeerPort};
 pub use network::{Network, describe};
-pub use port::{PEER_CONNECTIONS_MAX, PeerPort};
-pub use traffic::{Exchange, Traffic};
+pub use peer_stats::{Exchange, Traffic};
 
 use std::time::Duration;
 use tonic::metadata::MetadataMap;

@@ -1,8 +1,8 @@
 //! The way to the other members of a group.
 
-use super::link::Link;
+use super::stream::Link;
 use super::{GOODBYE, Route, Traffic, wire};
-use crate::api::channel::{CONNECT_TIMEOUT, Dialer, failure};
+use crate::api::transport::dialer::{CONNECT_TIMEOUT, Dialer, failure};
 use crate::pb::kvtool::raft::v1::{DescribeRequest, raft_client::RaftClient};
 use crate::store::raft::eraftpb::Message;
 use crate::store::raft::{Carrier, Members, Outgoing};

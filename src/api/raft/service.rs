@@ -1,10 +1,10 @@
 //! What other members send.
 
-use super::link::OTHER_CLUSTER;
+use super::stream::OTHER_CLUSTER;
 use super::{
-    FRAME_BYTES_MAX, GOODBYE, Network, PEER_URLS, Route, STARTED, Traffic, removal, state, wire,
+    FRAME_BYTES_MAX, GOODBYE, Network, PEER_URLS, Route, STARTED, Traffic, removal, snapshot, wire,
 };
-use crate::api::peer::Taking;
+use crate::api::forward::Taking;
 use crate::pb::kvtool::raft::v1::{
     Chunk, DescribeRequest, Description, End, Frame, HashAnswer, HashRequest, Wanted, raft_server,
 };
@@ -115,7 +115,7 @@ impl raft_server::Raft for Service {
     ) -> Result<Response<Self::InstallStream>, Status> {
         let route = self.admit(&request)?;
         let (wanted, answers) = mpsc::channel(1);
-        tokio::spawn(state::take(
+        tokio::spawn(snapshot::take(
             self.raft.clone(),
             route,
             request.into_inner(),

@@ -1,8 +1,8 @@
 //! Members of a group that speak over gRPC.
 
 use super::{CLUSTER, FRAME_BYTES_MAX, Network, PeerPort, Route, Traffic, describe, removal};
-use crate::api::channel::Dialer;
-use crate::api::listener::Listener;
+use crate::api::transport::dialer::Dialer;
+use crate::api::transport::listener::Listener;
 use crate::pb::kvtool::raft::v1::{Chunk, Frame, Item, Wanted, raft_client::RaftClient};
 use crate::store::local::BlockCache;
 use crate::store::raft::eraftpb::{Message, MessageType};

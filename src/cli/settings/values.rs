@@ -1,8 +1,8 @@
 //! Values with a syntax of their own.
 
-use crate::api::etcd::gateway::Allowed;
-use crate::api::listener::Place;
-use crate::cli::{bound, duration};
+use crate::api::gateway::Allowed;
+use crate::api::transport::listener::Place;
+use crate::cli::{duration, limit};
 use crate::mvcc::AutoCompaction;
 use axum::http::Uri;
 use std::collections::BTreeSet;
@@ -148,7 +148,7 @@ pub fn cache_bytes(text: &str) -> Result<usize, &'static str> {
     let bytes = match text {
         "0" => Some(0),
         "none" => None,
-        text => bound::size(text).ok(),
+        text => limit::size(text).ok(),
     };
     let bytes = bytes.and_then(|bytes| usize::try_from(bytes).ok());
     bytes.ok_or("not a number of bytes, such as 67108864 or 64MiB")

@@ -3,7 +3,7 @@
 use super::rules::{ROOT, Rules, has_role};
 use super::{Change, password};
 use crate::error::{Error, Result};
-use crate::mvcc::scratch::Scratch;
+use crate::mvcc::write::overlay::Scratch;
 use crate::pb::authpb::{Permission, Role, User, UserAddOptions};
 use crate::pb::etcdserverpb::*;
 use bytes::Bytes;

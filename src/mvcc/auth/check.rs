@@ -3,8 +3,8 @@
 use super::Caller;
 use super::rules::{Need, Rules};
 use crate::error::Result;
-use crate::mvcc::request::Request;
-use crate::mvcc::scratch::Scratch;
+use crate::mvcc::write::overlay::Scratch;
+use crate::mvcc::write::request::Request;
 use crate::pb::etcdserverpb::request_op::Request as Op;
 use crate::pb::etcdserverpb::{DeleteRangeRequest, PutRequest, RangeRequest, TxnRequest};
 use bytes::Bytes;

@@ -351,8 +351,8 @@ impl Shelf {
 #[allow(clippy::unwrap_used)]
 mod tests {
     use super::*;
-    use crate::store::faulty::{Faulty, Rates};
     use crate::store::memory::Memory;
+    use crate::store::testing::faulty::{Faulty, Rates};
     use crate::store::{Consistency, Store};
     use futures_util::future::try_join_all;
     use std::time::Duration;

@@ -1,10 +1,10 @@
 //! What the cache holds.
 
+use super::segment::{STRETCH_ITEMS_MAX, Stretch, is_blob, size_bytes, stored};
 use super::snapshot::{Part, Snapshot};
-use super::stretch::{STRETCH_ITEMS_MAX, Stretch, is_blob, size_bytes, stored};
 use super::{FILL_BYTES_MAX, FILL_CHANGES_MAX};
 use crate::error::Result;
-use crate::mvcc::counts::{Count, Counts};
+use crate::mvcc::count::{Count, Counts};
 use crate::mvcc::keyspace::{Current, KeyRange, successor};
 use crate::mvcc::read::Item;
 use crate::store::StoreError;

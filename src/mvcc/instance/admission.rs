@@ -2,11 +2,11 @@
 
 use super::{Inner, Instance};
 use crate::error::{Error, Result};
-use crate::mvcc::allowance::Allowance;
 use crate::mvcc::auth::Caller;
-use crate::mvcc::quota::Quota;
-use crate::mvcc::request::{Call, Request, Response};
+use crate::mvcc::tenant::limits::Allowance;
+use crate::mvcc::tenant::quota::Quota;
 use crate::mvcc::txn;
+use crate::mvcc::write::request::{Call, Request, Response};
 use crate::pb::etcdserverpb::AlarmType;
 use crate::store::disk::spare_bytes;
 use crate::store::{StoreError, Usage};
@@ -278,12 +278,12 @@ mod tests {
     use super::*;
     use crate::mvcc::auth::{self, Change, Credentials};
     use crate::mvcc::instance::TENANT_WATCH_BYTES;
-    use crate::mvcc::servers_test::{FOLLOWS, FOREVER, LEADS, Server};
+    use crate::mvcc::tests::servers::{FOLLOWS, FOREVER, LEADS, Server};
     use crate::mvcc::{Allowance, Options};
     use crate::pb::etcdserverpb::alarm_request::AlarmAction;
     use crate::pb::etcdserverpb::watch_request::RequestUnion;
     use crate::pb::etcdserverpb::*;
-    use crate::store::faulty::{Faulty, Rates};
+    use crate::store::testing::faulty::{Faulty, Rates};
     use crate::store::{Store, memory::Memory};
     use futures_util::future::join_all;
     use futures_util::{FutureExt, StreamExt, stream};

@@ -2,12 +2,15 @@
 
 use super::{Inner, Instance, mismatched};
 use crate::error::{Error, Result};
-use crate::mvcc::audit::{self, Comparison, Told};
-use crate::mvcc::hash::{self, Hashing};
-use crate::mvcc::held::Views;
 use crate::mvcc::keyspace::Layout;
-use crate::mvcc::request::{Call, Request, Response};
-use crate::mvcc::{alarm, compact, downgrade, read, snapshot};
+use crate::mvcc::maintenance::corruption_check;
+use crate::mvcc::maintenance::corruption_check::{Comparison, Told};
+use crate::mvcc::maintenance::hash;
+use crate::mvcc::maintenance::hash::Hashing;
+use crate::mvcc::maintenance::{alarm, compaction, downgrade};
+use crate::mvcc::read::pinned::Views;
+use crate::mvcc::write::request::{Call, Request, Response};
+use crate::mvcc::{read, snapshot};
 use crate::pb::etcdserverpb::alarm_request::AlarmAction;
 use crate::pb::etcdserverpb::downgrade_request::DowngradeAction;
 use crate::pb::etcdserverpb::*;
@@ -190,7 +193,7 @@ impl Instance {
     }
 
     /// Compares this server's keyspace with those of others.
-    pub async fn compare(&self, others: &dyn audit::Others) -> Result<Comparison> {
+    pub async fn compare(&self, others: &dyn corruption_check::Others) -> Result<Comparison> {
         let own = self.tell(0).await?;
         let told = others.ask(own.revision).await;
         Ok(Comparison::new(self.inner.member_id, own, &told))
@@ -248,7 +251,7 @@ impl Instance {
     /// Gives freed space back to the disk, with that of the last compaction.
     pub async fn defragment(&self) -> Result<DefragmentResponse> {
         self.check_operator().await?;
-        let deleted = compact::wait(self.inner.deletion.clone(), self.state().compacted);
+        let deleted = compaction::wait(self.inner.deletion.clone(), self.state().compacted);
         // What cannot be deleted soon is left for the next time.
         let _ = timeout(DELETION_TIMEOUT, deleted).await;
         self.inner.store.reclaim().await?;
@@ -328,9 +331,9 @@ mod tests {
     use crate::bolt::Database;
     use crate::mvcc::Options;
     use crate::mvcc::keyspace::BLOB_THRESHOLD_BYTES;
-    use crate::mvcc::servers_test::{LEADS, Server};
-    use crate::store::faulty::{Faulty, Rates};
+    use crate::mvcc::tests::servers::{LEADS, Server};
     use crate::store::raft::tests::alone;
+    use crate::store::testing::faulty::{Faulty, Rates};
     use crate::store::{Store, StoreError, memory::Memory};
     use std::sync::Arc;
     use tokio::sync::Semaphore;

@@ -2,8 +2,8 @@
 
 use super::Instance;
 use crate::error::{Error, Result};
-use crate::mvcc::clock;
-use crate::mvcc::peer;
+use crate::mvcc::cluster::registry;
+use crate::mvcc::keyspace::clock;
 use crate::pb::etcdserverpb::Member;
 use crate::store::raft::{self, Change, Raft};
 use crate::store::{Consistency, Store};
@@ -77,7 +77,7 @@ impl Instance {
         let mut peers = Vec::new();
         if store.is_shared() {
             let view = store.view(Consistency::Linearizable).await?;
-            peers = peer::all(&view, &self.inner.layout, clock::now_ms()).await?;
+            peers = registry::all(&view, &self.inner.layout, clock::now_ms()).await?;
         }
         // This one is there, whatever became of its record.
         let own = self.inner.member_id;

@@ -1,10 +1,10 @@
 //! How an instance behaves.
 
-use crate::mvcc::allowance::Allowance;
-use crate::mvcc::audit::Audit;
 use crate::mvcc::auth;
-use crate::mvcc::compact::AutoCompaction;
-use crate::mvcc::forward::Peers;
+use crate::mvcc::cluster::forward::Peers;
+use crate::mvcc::maintenance::compaction::AutoCompaction;
+use crate::mvcc::maintenance::corruption_check::Audit;
+use crate::mvcc::tenant::limits::Allowance;
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;

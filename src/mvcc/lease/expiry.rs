@@ -2,12 +2,12 @@
 
 use super::{LOST_LEADER_GRACE, MAX_EXPIRING_LEASES, SUCCESSION_GRACE, WHOLE_INTERVAL};
 use crate::error::{Error, Result};
-use crate::mvcc::clock::Clock;
-use crate::mvcc::feed::Feed;
-use crate::mvcc::job::{Job, pause_after};
 use crate::mvcc::keyspace::Due;
-use crate::mvcc::queue::Handle;
-use crate::mvcc::request::{Call, Request, Response};
+use crate::mvcc::keyspace::background::{Job, pause_after};
+use crate::mvcc::keyspace::clock::Clock;
+use crate::mvcc::write::publish::Feed;
+use crate::mvcc::write::queue::Handle;
+use crate::mvcc::write::request::{Call, Request, Response};
 use crate::store::{Consistency, Direction, Leadership, PageLimit, StoreError};
 use futures_util::future::join_all;
 use std::sync::Arc;

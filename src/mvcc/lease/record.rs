@@ -1,7 +1,7 @@
 //! The records of leases, and the entries that say when to look at them.
 
 use crate::error::Result;
-use crate::mvcc::clock::now_ms;
+use crate::mvcc::keyspace::clock::now_ms;
 use crate::mvcc::keyspace::{Due, Layout, LeaseRecord, successor};
 use crate::store::{Direction, PageLimit, View};
 

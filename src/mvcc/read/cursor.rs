@@ -3,7 +3,7 @@
 use super::{Item, current, look, missing_change, value};
 use crate::error::{Error, Result};
 use crate::mvcc::cache::{Fill, Snapshot};
-use crate::mvcc::census::Census;
+use crate::mvcc::count::loader::Census;
 use crate::mvcc::keyspace::{Change, Current, KeyRange, Layout, Revision, State, Value, successor};
 use crate::store::{Consistency, Direction, PageLimit, Store, StoreError, View};
 use bytes::Bytes;

@@ -1,17 +1,19 @@
 //! A restored keyspace that goes on taking in what is written where it is from.
 //!
 //! It stays as it was restored, with nothing that depends on time or chance, until a server opens it. That one takes it
-//! away from here, whatever is under way: see [`settle`](super::settle).
+//! away from here, whatever is under way: see [`settle`](super::first_open).
 
 use super::damaged;
-use super::filling::Filling;
+use super::loader::Filling;
 use super::restore::{check_key, check_roles, rules};
 use crate::bolt::Database;
 use crate::error::{Error, Result};
-use crate::mvcc::allowance::Overrides;
-use crate::mvcc::hash::Hashing;
+use crate::mvcc::keyspace::identity;
 use crate::mvcc::keyspace::{Current, Layout, Revision, State};
-use crate::mvcc::{alarm, identity, lease, read};
+use crate::mvcc::maintenance::alarm;
+use crate::mvcc::maintenance::hash::Hashing;
+use crate::mvcc::tenant::limits::Overrides;
+use crate::mvcc::{lease, read};
 use crate::pb::etcdserverpb::AlarmMember;
 use crate::pb::mvccpb::{Event, event::EventType};
 use crate::store::{Consistency, Op, Store, StoreError};
@@ -304,11 +306,12 @@ mod tests {
     use super::super::{Bump, bucket, restore};
     use super::*;
     use crate::bolt::Writer;
-    use crate::mvcc::{Instance, Options, instances};
+    use crate::mvcc::tenant::catalog;
+    use crate::mvcc::{Instance, Options};
     use crate::pb::etcdserverpb::{LeaseTimeToLiveRequest, RangeRequest};
     use crate::pb::mvccpb::KeyValue;
-    use crate::store::faulty::{Fault, Faulty, Rates};
     use crate::store::memory::Memory;
+    use crate::store::testing::faulty::{Fault, Faulty, Rates};
 
     const NAME: &str = "copy";
     const SOURCE: u64 = 1;
@@ -360,7 +363,7 @@ mod tests {
             size_bytes: Some(7),
             ..Overrides::default()
         };
-        instances::create(&store, NAME, said).await.unwrap();
+        catalog::create(&store, NAME, said).await.unwrap();
         let layout = restored(&store).await;
         assert!(has_copy(&store, NAME).await.unwrap());
         let mut mirror = Mirror::open(&store, &layout, SOURCE).await.unwrap();

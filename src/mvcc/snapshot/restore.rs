@@ -1,11 +1,13 @@
 //! Makes a keyspace out of a file.
 
-use super::filling::Filling;
+use super::loader::Filling;
 use super::*;
 use crate::bolt::Database;
 use crate::error::Result;
 use crate::mvcc::keyspace::{AuthState, Layout, Revision, State};
-use crate::mvcc::{alarm, allowance, lease};
+use crate::mvcc::lease;
+use crate::mvcc::maintenance::alarm;
+use crate::mvcc::tenant::limits;
 use crate::pb::etcdserverpb::AlarmMember;
 use crate::pb::mvccpb::KeyValue;
 use crate::store::{BatchId, Consistency, Direction, PageLimit, Store};
@@ -227,7 +229,7 @@ async fn is_empty(store: &Store, layout: &Layout) -> Result<bool> {
         .scan(layout.prefix(), &end, two, Direction::Forward)
         .await?;
     // What it is allowed may have been said before.
-    let allowed = layout.meta(allowance::META);
+    let allowed = layout.meta(limits::META);
     Ok(found.items.iter().all(|(key, _)| *key == allowed))
 }
 
@@ -297,11 +299,11 @@ fn revision(bytes: &[u8]) -> Option<(Revision, bool)> {
 #[cfg(test)]
 #[allow(clippy::unwrap_used)]
 mod tests {
-    use super::super::filling::BATCH_OPS_MAX;
     use super::*;
     use crate::bolt::Writer;
-    use crate::store::faulty::{Fault, Faulty, Rates};
+    use crate::mvcc::snapshot::loader::BATCH_OPS_MAX;
     use crate::store::memory::Memory;
+    use crate::store::testing::faulty::{Fault, Faulty, Rates};
     use std::fs::File;
 
     fn database(writer: Writer<File>) -> Arc<Database> {

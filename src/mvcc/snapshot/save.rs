@@ -3,9 +3,10 @@
 use super::*;
 use crate::bolt::Writer;
 use crate::error::Result;
-use crate::mvcc::held::Views;
 use crate::mvcc::keyspace::{Change, Layout, Revision, State, successor};
-use crate::mvcc::{alarm, lease, read};
+use crate::mvcc::maintenance::alarm;
+use crate::mvcc::read::pinned::Views;
+use crate::mvcc::{lease, read};
 use crate::pb::mvccpb::KeyValue;
 use crate::store::disk::check_room;
 use crate::store::{Consistency, Direction, PageLimit, Store, View};
@@ -278,8 +279,8 @@ mod tests {
     use crate::mvcc::snapshot::{Bump, restore};
     use crate::mvcc::{Instance, Options};
     use crate::pb::etcdserverpb::*;
-    use crate::store::faulty::{Faulty, Rates};
     use crate::store::memory::Memory;
+    use crate::store::testing::faulty::{Faulty, Rates};
     use futures_util::FutureExt;
     use rustix::io::Errno;
     use std::sync::Arc;

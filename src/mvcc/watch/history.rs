@@ -4,7 +4,9 @@ use super::Commit;
 use super::selector::{Groups, Wanted};
 use crate::error::{Error, Result};
 use crate::mvcc::keyspace::{Change, Current, Layout, Revision, State, successor};
-use crate::mvcc::{changes, compact, read};
+use crate::mvcc::maintenance::compaction;
+use crate::mvcc::read;
+use crate::mvcc::read::changes;
 use crate::pb::mvccpb::event::EventType;
 use crate::pb::mvccpb::{Event, KeyValue};
 use crate::store::{Consistency, Direction, PageLimit, Store, StoreError, View};
@@ -152,7 +154,7 @@ impl History {
         let (view, state) = &self.look(consistency).await?;
         if span.from < state.compacted {
             // What happened at the compacted revision itself stays.
-            let whole_from = compact::next(view, &self.layout).await?;
+            let whole_from = compaction::next(view, &self.layout).await?;
             let whole_from = whole_from.min(Revision::first_of(state.compacted));
             if whole_from > Revision::first_of(span.from) {
                 let oldest = state.compacted;

@@ -12,21 +12,21 @@
 //! on they get what they missed, from memory or from the store, page by page, and become live
 //! again in the very moment in which nothing is missing. Nobody waits for anybody else.
 
-mod answer;
 mod catchup;
 mod dispatch;
 mod history;
 mod hub;
 mod interval;
 mod outbox;
+mod response;
 mod selector;
 mod stream;
 #[cfg(test)]
 #[allow(clippy::unwrap_used)]
 mod tests;
 
-pub use answer::WatchAnswer;
 pub use hub::{Audience, Hub};
+pub use response::WatchAnswer;
 pub use stream::serve;
 
 use crate::mvcc::keyspace::Layout;

@@ -1,11 +1,11 @@
 //! One client's stream: its requests in, its responses out.
 
 use super::WatchContext;
-use super::answer::WatchAnswer;
 use super::dispatch::NO_WATCHER;
 use super::history::History;
 use super::hub::{Request, StreamId};
 use super::outbox::{Delivery, Item, Outbox, Popped};
+use super::response::WatchAnswer;
 use super::selector::Selector;
 use crate::error::Error;
 use crate::pb::etcdserverpb::watch_request::RequestUnion;

@@ -1,6 +1,6 @@
 //! Instances: each is a directory `("kvtool", NAME)` of FoundationDB's directory layer.
 
-use super::{Fdb, Mode, Shared, fault};
+use super::{Fdb, Mode, Shared, errors};
 use crate::store::{Batch, Op, StoreError};
 use bytes::Bytes;
 use foundationdb::directory::{Directory, DirectoryError, DirectoryLayer, DirectoryOutput};
@@ -193,7 +193,7 @@ impl Shared {
                 (error, self.again(Mode::Buffered, pause).await)
             }
         };
-        let again = again.map_err(|_| fault::read(error))?;
+        let again = again.map_err(|_| errors::read(error))?;
         Ok(ControlFlow::Continue(again))
     }
 }
@@ -213,7 +213,7 @@ fn prefix(directory: DirectoryOutput) -> Result<Bytes, DirectoryError> {
 
 fn unread(error: DirectoryError) -> StoreError {
     match of_cluster(error) {
-        Ok(error) => fault::read(error),
+        Ok(error) => errors::read(error),
         Err(error) => error,
     }
 }

@@ -2,7 +2,7 @@
 
 use super::cluster::Cluster;
 use super::*;
-use crate::store::faulty::{Fault, Faulty, Rates};
+use crate::store::testing::faulty::{Fault, Faulty, Rates};
 use crate::store::{BatchId, Direction, Guard, PageLimit, Store};
 use foundationdb::directory::{Directory, DirectoryLayer};
 use foundationdb::tuple::Subspace;
@@ -142,9 +142,13 @@ async fn who_knows_a_version_waits_for_leave_to_write() {
         }
     }
     let calls = store.costs().take();
-    let reads = calls.iter().filter(|it| matches!(it, costs::Call::Get(_)));
+    let reads = calls
+        .iter()
+        .filter(|it| matches!(it, call_counter::Call::Get(_)));
     assert_eq!(reads.count(), 0);
-    let asked = calls.iter().filter(|it| matches!(it, costs::Call::Begin));
+    let asked = calls
+        .iter()
+        .filter(|it| matches!(it, call_counter::Call::Begin));
     // The first one asks for itself and for the next, and each one for the next.
     assert_eq!(asked.count(), WRITES + 1);
 }
@@ -324,7 +328,7 @@ async fn other_servers_wake_waiters() {
             woken.await;
         }
     };
-    tokio::time::timeout(ROUNDS * notices::POLL_INTERVAL / 2, rounds)
+    tokio::time::timeout(ROUNDS * watches::POLL_INTERVAL / 2, rounds)
         .await
         .unwrap();
 }
@@ -415,7 +419,7 @@ async fn forced_outcomes_are_of_drafted_batches() {
     let applied = store.apply_drafted(batch(guarded, ops), draft).await;
     assert_eq!(applied, Err(ApplyError::Unknown));
     for call in fdb.costs().take() {
-        if let costs::Call::Write(records) = call {
+        if let call_counter::Call::Write(records) = call {
             assert!(records.len() <= 1, "{records:?}");
         }
     }

@@ -1,7 +1,7 @@
 //! A snapshot: a transaction that only reads.
 
 use super::packs::{self, Appended};
-use super::{Shared, fault};
+use super::{Shared, errors};
 use crate::store::{Direction, Op, Page, PageLimit, StoreError, collect};
 use bytes::Bytes;
 use foundationdb::future::{FdbKeyValue, FdbValues};
@@ -48,8 +48,8 @@ impl FdbView {
     /// more slowly does not help, and says nothing of the cluster.
     fn failed(&self, age: Duration, error: FdbError) -> StoreError {
         match error.code() {
-            fault::TIMED_OUT if age >= OLD => StoreError::ViewExpired,
-            _ => fault::read(error),
+            errors::TIMED_OUT if age >= OLD => StoreError::ViewExpired,
+            _ => errors::read(error),
         }
     }
 
@@ -59,7 +59,7 @@ impl FdbView {
         #[cfg(test)]
         self.shared
             .costs
-            .note(|| super::costs::Call::Get(Bytes::copy_from_slice(key)));
+            .note(|| super::call_counter::Call::Get(Bytes::copy_from_slice(key)));
         if let Some(appended) = self.shared.appended(key).filter(|it| it.has(key)) {
             return self.get_appended(&appended, key).await;
         }
@@ -251,7 +251,7 @@ impl FdbView {
         #[cfg(test)]
         self.shared
             .costs
-            .note(|| super::costs::Call::RangeRead(Bytes::copy_from_slice(&span.start)));
+            .note(|| super::call_counter::Call::RangeRead(Bytes::copy_from_slice(&span.start)));
         let options = RangeOption {
             begin: KeySelector::first_greater_or_equal(&span.start),
             end: KeySelector::new(

@@ -1,12 +1,13 @@
 //! The engine: a tree in a data directory, which counts its commits, and the few calls the store
 //! makes.
 
-use super::stage::Staged;
-use super::tree::bare::MEMTABLE_BYTES;
+use super::data_dir::Home;
+use super::errors;
+use super::staging::Staged;
+use super::tree::unjournaled::MEMTABLE_BYTES;
 use super::tree::{BlockCache, Snapshot, Tree, spare_bytes};
-use super::{fault, home::Home};
 use crate::stats::Histogram;
-use crate::store::round::{Base, ChangeSet};
+use crate::store::apply::{Base, ChangeSet};
 use crate::store::{DISK_TIMES, StoreError, Usage};
 use bytes::Bytes;
 use parking_lot::Mutex;
@@ -48,19 +49,20 @@ impl Engine {
     /// Makes an empty engine in `data`, in the data directory `home`.
     pub(super) fn create(home: &Path, data: &Path) -> Result<(), StoreError> {
         let made = Tree::create_journaled(data);
-        made.map_err(|error| fault::engine(home, "making the store", &error))
+        made.map_err(|error| errors::engine(home, "making the store", &error))
     }
 
     /// Makes an empty engine for someone who has a log of his own.
     pub(super) fn create_bare(home: &Path, data: &Path) -> Result<(), StoreError> {
         let made = Tree::open(data, BlockCache::default()).map(drop);
-        made.map_err(|error| fault::engine(home, "making the store", &error))
+        made.map_err(|error| errors::engine(home, "making the store", &error))
     }
 
     /// Lets go of the journal in a directory whose owner has a log of his own.
     pub(super) fn drop_journal(home: &Home) -> Result<(), StoreError> {
         let taken = Tree::take_from_journal(&home.data());
-        let tree = taken.map_err(|error| fault::engine(home.path(), "leaving its journal", &error));
+        let tree =
+            taken.map_err(|error| errors::engine(home.path(), "leaving its journal", &error));
         match tree? {
             Some(tree) => home.adopt(&tree),
             None => Ok(()),
@@ -97,7 +99,7 @@ impl Engine {
         home: Home,
         blocks: BlockCache,
     ) -> Result<Self, StoreError> {
-        let tree = tree.map_err(|error| fault::engine(home.path(), "opening it", &error))?;
+        let tree = tree.map_err(|error| errors::engine(home.path(), "opening it", &error))?;
         let engine = Self {
             tree,
             blocks,
@@ -157,12 +159,12 @@ impl Engine {
 
     /// An error met while `doing` something, as the store's answer.
     pub(in crate::store) fn fault(&self, doing: &str, error: &fjall::Error) -> StoreError {
-        fault::engine(self.home.path(), doing, error)
+        errors::engine(self.home.path(), doing, error)
     }
 
     /// An error met by a read of a view, as the store's answer.
     pub(super) fn read_fault(&self, error: &fjall::Error) -> StoreError {
-        fault::reading(self.home.path(), error)
+        errors::reading(self.home.path(), error)
     }
 
     /// A view of all committed changes.
@@ -336,7 +338,7 @@ impl Engine {
             tree, blocks, home, ..
         } = self;
         let closed = tree.close();
-        closed.map_err(|error| fault::engine(home.path(), "closing the state before", &error))?;
+        closed.map_err(|error| errors::engine(home.path(), "closing the state before", &error))?;
         home.adopt_stage()?;
         Self::open_replica(home, blocks)
     }

@@ -5,8 +5,8 @@
 //! batch is atomic, so each of its batches is.
 
 use super::engine::Engine;
-use super::{LIMITS, Shared, closed, fault};
-use crate::store::round::{Answer, Overlay};
+use super::{LIMITS, Shared, closed, errors};
+use crate::store::apply::{Answer, Overlay};
 use crate::store::{Batch, Op, StoreError};
 use std::path::Path;
 use std::sync::Arc;
@@ -34,7 +34,7 @@ pub(super) fn start(
     let thread = std::thread::Builder::new().name("kvtool-store".into());
     match thread.spawn(move || run(&shared, waiting)) {
         Ok(_) => Ok(()),
-        Err(error) => Err(fault::io(path, "starting its thread", &error)),
+        Err(error) => Err(errors::io(path, "starting its thread", &error)),
     }
 }
 

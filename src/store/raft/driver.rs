@@ -6,20 +6,20 @@
 //! While the state has no room, since its tables are not made as fast, what is committed waits, and the
 //! thread does not: others would ask to be elected if they did not hear of it.
 
-use super::change::{Change, HEALTH_INTERVAL, NotChanged, Policy, Refused};
-use super::check::Refusal;
-use super::core::{Core, Role};
+use super::apply::{Stop, evaluate};
+use super::conf_change::{Change, HEALTH_INTERVAL, NotChanged, Policy, Refused};
 use super::members::{MEMBERS_KEY, Members};
-use super::state::{Stop, evaluate};
-use super::turn::{Committed, Payload};
+use super::node::{Core, Role};
+use super::ready::{Committed, Payload};
+use super::snapshot::{Arrived, Report};
+use super::validate::Refusal;
 use super::wal::{GroupLog, encode_point};
-use super::whole::{Arrived, Report};
 use super::{
     Carrier, Incoming, MessageReceiver, NotProposed, Outgoing, POINT_KEY, Point, Stage, Token,
     encode, removed,
 };
+use crate::store::apply::Answer;
 use crate::store::local::{Engine, LocalView, Shared};
-use crate::store::round::Answer;
 use crate::store::{ApplyError, Batch, Changes, Leadership, Progress, StoreError, closed};
 use arc_swap::ArcSwap;
 use bytes::Bytes;

@@ -3,7 +3,7 @@
 //! The record of it is part of the state, so all members have the same one at the same point of
 //! their history. Entries that change the members carry who was added, or what is new of him.
 
-use super::change::{Refused, quorum};
+use super::conf_change::{Refused, quorum};
 use bytes::Bytes;
 use prost::Message as _;
 use raft::eraftpb::ConfState;

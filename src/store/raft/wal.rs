@@ -2,9 +2,9 @@
 //! them have to write.
 
 use super::Log;
+use super::entry_cache::Recent;
 use super::log::{LogError, Point};
-use super::recent::Recent;
-use super::turn::Write;
+use super::ready::Write;
 use crate::stats::Histogram;
 use crate::store::{DISK_TIMES, StoreError};
 use protobuf::Message as _;

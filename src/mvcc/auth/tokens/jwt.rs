@@ -3,7 +3,7 @@
 //! One method is used, the one that was chosen: what a token says of its own is not heeded.
 
 use crate::mvcc::auth::Caller;
-use crate::mvcc::clock::now_ms;
+use crate::mvcc::keyspace::clock::now_ms;
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use ring::rand::SystemRandom;

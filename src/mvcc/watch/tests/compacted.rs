@@ -189,7 +189,7 @@ async fn who_has_caught_up_is_not_ended_by_a_compaction_to_come() {
     }
     world.write(&[("a", Some("13"))]);
     world.state.compacted = 13;
-    world.apply(vec![compact::finished(&world.layout, 13)]);
+    world.apply(vec![compaction::finished(&world.layout, 13)]);
     early.create(watch_from("a", 2));
     late.create(watch_from("a", 9));
     let both = tokio::join!(early.response(), late.response());

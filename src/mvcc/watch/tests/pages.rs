@@ -1,7 +1,7 @@
 //! What is read from the store for those who missed it.
 
 use super::*;
-use crate::mvcc::blob;
+use crate::mvcc::keyspace::blob;
 use crate::mvcc::watch::catchup::{Behind, Laggard, Source};
 use crate::mvcc::watch::dispatch::CATCH_UPS_AT_ONCE;
 use crate::mvcc::watch::outbox::Outbox;

@@ -225,7 +225,7 @@ async fn the_end_waits_for_no_room() {
 /// What the system is short of for a moment is no damage, and does not end the store.
 #[test]
 fn a_read_that_failed_can_be_tried_again() {
-    let reading = |error| fault::reading(Path::new("/data"), &fjall::Error::Io(error));
+    let reading = |error| errors::reading(Path::new("/data"), &fjall::Error::Io(error));
     let of_system = |code| reading(std::io::Error::from_raw_os_error(code));
     for code in [libc::ENFILE, libc::EMFILE] {
         let told = of_system(code);

@@ -1,9 +1,10 @@
 //! Trees with and without a journal.
 
-use super::super::tree::{BlockCache, Tree, bare};
+use super::super::tree::{BlockCache, Tree};
 use super::*;
 use crate::store::APPENDED_SUBSPACE;
-use crate::store::round::ChangeSet;
+use crate::store::apply::ChangeSet;
+use crate::store::local::tree::unjournaled;
 use fjall::{AbstractTree, AnyTree};
 use lsm_tree::{Config, SequenceNumberCounter};
 use proptest::collection::vec;
@@ -40,7 +41,7 @@ const LARGE: usize = 64 << 10;
 
 /// The files of values that are apart from their keys.
 fn apart(data: &Path) -> Vec<PathBuf> {
-    damage::files(&data.join("blobs"))
+    corruption::files(&data.join("blobs"))
 }
 
 /// A crash takes what is in no table yet, and nothing before it.
@@ -52,7 +53,7 @@ fn what_was_flushed_is_there_after_a_crash() {
     tree.write(changes(100, "1"), true).unwrap();
     tree.write(changes(50, "2"), false).unwrap();
     assert_eq!(values(&tree)[0], "2");
-    let crashed = damage::copy(&data);
+    let crashed = corruption::copy(&data);
     let opened = Tree::open(crashed.path(), BlockCache::default()).unwrap();
     assert_eq!(values(&opened), vec![Bytes::from("1"); 100]);
     opened.write(changes(1, "3"), false).unwrap();
@@ -185,13 +186,13 @@ fn a_tree_that_has_lost_a_small_file_is_left_alone() {
         (bare, ["current", "reach", "appended/current"]),
     ] {
         for name in names {
-            let copy = damage::copy(&data);
+            let copy = corruption::copy(&data);
             fs::remove_file(copy.path().join(name)).unwrap();
-            let left = damage::files(copy.path());
+            let left = corruption::files(copy.path());
             let error = Tree::open(copy.path(), BlockCache::default()).err();
             let error = error.unwrap().to_string();
             assert!(error.contains("is missing"), "{name}: {error}");
-            assert_eq!(damage::files(copy.path()), left);
+            assert_eq!(corruption::files(copy.path()), left);
         }
     }
 }
@@ -221,8 +222,8 @@ fn damage_of_large_values_is_never_served() {
     drop(tree);
     let mut noticed = 0;
     for file in apart(root.path()) {
-        for (number, damage) in damage::DAMAGES.iter().enumerate() {
-            let copy = damage::copy(root.path());
+        for (number, damage) in corruption::DAMAGES.iter().enumerate() {
+            let copy = corruption::copy(root.path());
             let mut bytes = fs::read(&file).unwrap();
             damage(&mut bytes);
             let name = file.strip_prefix(root.path()).unwrap();
@@ -290,7 +291,7 @@ fn a_damaged_table_ends_merges_and_nothing_else_for_long() {
     let written = (0..KEYS).map(|number| (key(b'a', number), Some(noise(number, 100))));
     tree.write(written.collect(), true).unwrap();
     drop(tree);
-    damage_all(damage::files(&root.path().join("tables")), 10);
+    damage_all(corruption::files(&root.path().join("tables")), 10);
     // The last starts are those of a supervisor, of which each writes as much as it can.
     for start in 0..60 {
         let tree = open();
@@ -351,7 +352,7 @@ async fn a_journal_is_left_behind() {
     let root = tempfile::tempdir().unwrap();
     let store = open_and_write(root.path(), 0..50).await;
     store.close().await.unwrap();
-    let before = damage::copy(root.path());
+    let before = corruption::copy(root.path());
     let replica = Local::open_replica(root.path(), BlockCache::default()).unwrap();
     assert_eq!(count(&replica, 100), Ok(50));
     assert!(!root.path().join("data/keyspaces").exists());
@@ -443,7 +444,7 @@ fn appended(instance: u8, number: u32) -> Bytes {
 
 /// Where what is appended lies.
 fn tables_of_appended(data: &Path) -> Vec<PathBuf> {
-    damage::files(&data.join("appended/tables"))
+    corruption::files(&data.join("appended/tables"))
 }
 
 /// What is appended is written once: no merge touches it until something of it is deleted.
@@ -484,7 +485,7 @@ fn tables_that_stay_keep_little_in_memory() {
     const VALUE_BYTES: usize = 100;
     for (is_ordered, key) in [(false, appended as fn(u8, u32) -> Bytes), (true, key)] {
         let root = tempfile::tempdir().unwrap();
-        let tree = bare::Tree::open(root.path(), BlockCache::default(), is_ordered).unwrap();
+        let tree = unjournaled::Tree::open(root.path(), BlockCache::default(), is_ordered).unwrap();
         let record = |number| (key(b'a', number), value(number, VALUE_BYTES));
         let written = (0..KEYS).map(record);
         tree.write(written.map(|(key, value)| (key, Some(value))).collect());
@@ -541,7 +542,7 @@ fn what_is_deleted_late_gives_its_room_back() {
 
 /// Where the tables are whose keys are not appended.
 fn tables(data: &Path) -> Vec<PathBuf> {
-    damage::files(&data.join("tables"))
+    corruption::files(&data.join("tables"))
 }
 
 /// A defragmentation writes all tables with each merge, and gives back most large values that are dead, also where
@@ -647,7 +648,7 @@ fn what_is_appended_is_durable_first() {
         tree.write(changes.into(), true).unwrap();
     };
     write(1);
-    let copied = damage::copy(&data);
+    let copied = corruption::copy(&data);
     write(2);
     fs::rename(copied.path(), &before).unwrap();
     for part in ["appended", "reach"] {
@@ -656,7 +657,7 @@ fn what_is_appended_is_durable_first() {
         match from.is_dir() {
             true => {
                 fs::remove_dir_all(&to).unwrap();
-                fs::rename(damage::copy(&from).keep(), to).unwrap();
+                fs::rename(corruption::copy(&from).keep(), to).unwrap();
             }
             false => fs::copy(from, to).map(drop).unwrap(),
         }

@@ -8,14 +8,14 @@
 //! of a batch visible that is still being written, and a view of then sees a part of it, and
 //! later more. So one is taken behind each write, and is the view of all who ask before the next.
 
-use super::contents::Contents;
-use super::ending::Ending;
-use super::reclaim::{NextMerge, reclaim};
+use super::major_compaction::{NextMerge, reclaim};
+use super::merged::Contents;
+use super::shutdown::Ending;
 use super::{
     BlockCache, Hold, OPEN_FILES_MAX, SEALED_MEMTABLES_MAX, Snapshot, TABLE_BYTES, Trees,
-    UNMERGED_TABLES_MAX, merging, require, tail,
+    UNMERGED_TABLES_MAX, journal_repair, merging, require,
 };
-use crate::store::round::ChangeSet;
+use crate::store::apply::ChangeSet;
 use fjall::{
     AbstractTree, CompressionType, Database, Error, JournalRecoveryError, Keyspace,
     KeyspaceCreateOptions, OwnedWriteBatch, PersistMode, SeqNo,
@@ -126,7 +126,7 @@ impl Tree {
         };
         let database = match open() {
             Err(Error::JournalRecovery(JournalRecoveryError::ChecksumMismatch))
-                if tail::cut(data)? =>
+                if journal_repair::cut(data)? =>
             {
                 open()?
             }

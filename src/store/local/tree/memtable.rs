@@ -4,9 +4,9 @@
 //! that sees it: such a view reads here until it is closed, also behind the flush, so tables need the
 //! newest versions alone.
 
-use super::trees::{Range, Side};
+use super::split::{Range, Side};
 use crate::store::Direction;
-use crate::store::round::ChangeSet;
+use crate::store::apply::ChangeSet;
 use bytes::Bytes;
 use fjall::{AbstractTree, AnyTree, SeqNo};
 use lsm_tree::{InternalValue, ValueType};

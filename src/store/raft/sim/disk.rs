@@ -1,9 +1,9 @@
 //! A disk that forgets what was not synced, by chance.
 
 use super::random::Random;
-use crate::store::raft::turn::Write;
+use crate::store::apply::{Base, ChangeSet};
+use crate::store::raft::ready::Write;
 use crate::store::raft::{Fit, Log, LogError, Point};
-use crate::store::round::{Base, ChangeSet};
 use bytes::Bytes;
 use imbl::OrdMap;
 use raft::eraftpb::{Entry, HardState};

@@ -1,14 +1,14 @@
 //! A member as a process with a disk: what drives the core, and where it can die.
 
+use super::checker::Judge;
 use super::disk::{Disk, Map, Shared};
-use super::judge::Judge;
 use super::random::Random;
-use crate::store::raft::core::{Core, Settings};
+use crate::store::apply::Answer;
+use crate::store::raft::apply::evaluate;
 use crate::store::raft::members::{MEMBERS_KEY, Members};
-use crate::store::raft::state::evaluate;
-use crate::store::raft::turn::{Committed, Effects, Payload, Turn};
+use crate::store::raft::node::{Core, Settings};
+use crate::store::raft::ready::{Committed, Effects, Payload, Turn};
 use crate::store::raft::{Log, NotProposed, Point, Refused, Standing, Token, encode};
-use crate::store::round::Answer;
 use crate::store::{ApplyError, Batch};
 use bytes::Bytes;
 use prost::Message as _;

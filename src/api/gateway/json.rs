@@ -1,0 +1,365 @@
+//! JSON into messages and back, by protobuf's rules for it.
+
+use bytes::{Bytes, BytesMut};
+use futures_util::{Stream, StreamExt, stream};
+use prost::Message;
+use prost_reflect::{
+    DeserializeOptions, DynamicMessage, Kind, MessageDescriptor, SerializeOptions,
+};
+use serde_json::{Deserializer, Serializer, Value};
+use std::fmt::Display;
+use tokio::sync::Semaphore;
+use tokio::task::spawn_blocking;
+use tonic::Status;
+use tonic::body::Body;
+
+/// As etcd has it: names as they stand in `proto/`, and nothing that is zero.
+const WRITTEN: SerializeOptions = SerializeOptions::new().use_proto_field_name(true);
+/// What is unknown is not heeded.
+const READ: DeserializeOptions = DeserializeOptions::new().deny_unknown_fields(false);
+
+/// A longer message takes more than a moment: it is translated where no other call waits for the thread.
+const SHORT_BYTES_MAX: usize = 16 << 10;
+/// One that is longer still may take seconds, and only others of that kind wait for it.
+const MEDIUM_BYTES_MAX: usize = 1 << 20;
+/// Parts of a message that is to be read, counted by its braces and commas: an object, however short its text, takes
+/// nearly a kilobyte as long as that lasts.
+const PARTS_MAX: usize = 256 << 10;
+/// How many of either kind are translated at a time. Each takes a processor, and several times its size in memory.
+const MEDIUM_MAX: usize = 8;
+const LONG_MAX: usize = 2;
+static MEDIUM: Semaphore = Semaphore::const_new(MEDIUM_MAX);
+static LONG: Semaphore = Semaphore::const_new(LONG_MAX);
+
+/// An answer of some kind as JSON.
+pub(super) async fn translated(
+    kind: &'static MessageDescriptor,
+    answer: Bytes,
+) -> Result<Vec<u8>, Status> {
+    let bytes = answer.len();
+    let translate = move || {
+        let message = DynamicMessage::decode(kind.clone(), answer).map_err(internal)?;
+        text(&message)
+    };
+    in_turn(bytes, translate).await
+}
+
+/// Translates a message of so many bytes, a longer one when it is its turn.
+async fn in_turn<T: Send + 'static>(
+    bytes: usize,
+    translate: impl FnOnce() -> Result<T, Status> + Send + 'static,
+) -> Result<T, Status> {
+    if bytes <= SHORT_BYTES_MAX {
+        return translate();
+    }
+    let places = match bytes <= MEDIUM_BYTES_MAX {
+        true => &MEDIUM,
+        false => &LONG,
+    };
+    let place = places.acquire().await.map_err(internal)?;
+    let translating = spawn_blocking(move || {
+        let translated = translate();
+        // Held to the end, also when nobody waits any more.
+        drop(place);
+        translated
+    });
+    translating.await.map_err(internal)?
+}
+
+/// A message as JSON.
+fn text(message: &DynamicMessage) -> Result<Vec<u8>, Status> {
+    let mut text = Vec::new();
+    let written = message.serialize_with_options(&mut Serializer::new(&mut text), &WRITTEN);
+    written.map(|()| text).map_err(internal)
+}
+
+fn internal(error: impl Display) -> Status {
+    Status::internal(error.to_string())
+}
+
+fn message(kind: &MessageDescriptor, text: &[u8]) -> Result<DynamicMessage, Status> {
+    let mut json = Deserializer::from_slice(text);
+    let read = DynamicMessage::deserialize_with_options(kind.clone(), &mut json, &READ);
+    read.or_else(|error| wrapped(kind, text).ok_or(error))
+        .map_err(|error| Status::invalid_argument(error.to_string()))
+}
+
+/// The same where base64 stands in lines, as some programs write it; Go passes over their ends.
+fn wrapped(kind: &MessageDescriptor, text: &[u8]) -> Option<DynamicMessage> {
+    if !text.windows(2).any(|pair| pair == br"\n") {
+        return None;
+    }
+    let mut json: Value = serde_json::from_slice(text).ok()?;
+    join_lines(&mut json, kind);
+    DynamicMessage::deserialize_with_options(kind.clone(), json, &READ).ok()
+}
+
+fn join_lines(json: &mut Value, kind: &MessageDescriptor) {
+    let Value::Object(members) = json else {
+        return;
+    };
+    // Not field by field: most have the same name in both ways, and what is in them would be gone through twice.
+    for (name, value) in members {
+        let by_json_name = || kind.get_field_by_json_name(name);
+        let Some(field) = kind.get_field_by_name(name).or_else(by_json_name) else {
+            continue;
+        };
+        match (value, field.kind()) {
+            (Value::String(text), Kind::Bytes) => text.retain(|it| !"\r\n".contains(it)),
+            (Value::Array(items), Kind::Message(kind)) => {
+                items.iter_mut().for_each(|item| join_lines(item, &kind));
+            }
+            (item, Kind::Message(kind)) => join_lines(item, &kind),
+            _ => {}
+        }
+    }
+}
+
+/// The messages of a body as they come, encoded. None of them may take more than so many bytes of JSON; they end
+/// with the first that is none.
+pub(super) fn messages(
+    body: Body,
+    kind: &MessageDescriptor,
+    bytes_max: usize,
+) -> impl Stream<Item = Result<Bytes, Status>> + Send + 'static {
+    let kind = kind.clone();
+    let body = axum::body::Body::new(body).into_data_stream();
+    let values = Values::default();
+    stream::try_unfold((body, values), move |(mut body, mut values)| {
+        let kind = kind.clone();
+        async move {
+            let value = loop {
+                let value = values.take();
+                if values.parts > PARTS_MAX {
+                    return Err(Status::resource_exhausted(format!(
+                        "the JSON of a message has more parts than max ({PARTS_MAX})"
+                    )));
+                }
+                if let Some(value) = value {
+                    break value;
+                }
+                if values.held.len() > bytes_max {
+                    return Err(Status::resource_exhausted(format!(
+                        "the JSON of a message is larger than max ({bytes_max} bytes)"
+                    )));
+                }
+                match body.next().await {
+                    Some(Ok(bytes)) => values.feed(&bytes),
+                    // Nobody is there any more to be told.
+                    Some(Err(error)) => return Err(Status::cancelled(error.to_string())),
+                    None => match values.rest() {
+                        Some(rest) => break rest,
+                        None => return Ok(None),
+                    },
+                }
+            };
+            let bytes = value.len();
+            let encode = |message: DynamicMessage| Bytes::from(message.encode_to_vec());
+            let translate = move || message(&kind, &value).map(encode);
+            let message = in_turn(bytes, translate).await?;
+            Ok(Some((message, (body, values))))
+        }
+    })
+}
+
+/// Tells where one JSON object ends and the next begins.
+#[derive(Default)]
+struct Values {
+    held: BytesMut,
+    /// How much of it was looked at.
+    seen: usize,
+    depth: usize,
+    /// About how many objects and fields there are in that.
+    parts: usize,
+    in_text: bool,
+    is_escaped: bool,
+}
+
+impl Values {
+    fn feed(&mut self, bytes: &[u8]) {
+        self.held.extend_from_slice(bytes);
+    }
+
+    /// The next value, once it is whole. What begins as no object is none of ours: all of it is then
+    /// one value, for others to refuse.
+    fn take(&mut self) -> Option<BytesMut> {
+        if self.seen == 0 {
+            self.parts = 0;
+            let blank = self
+                .held
+                .iter()
+                .take_while(|byte| byte.is_ascii_whitespace());
+            let blank = blank.count();
+            let _ = self.held.split_to(blank);
+            if *self.held.first()? != b'{' {
+                return Some(self.held.split());
+            }
+        }
+        while let Some(byte) = self.held.get(self.seen) {
+            self.seen += 1;
+            self.parts += usize::from(!self.in_text && b"{,".contains(byte));
+            match byte {
+                _ if self.is_escaped => self.is_escaped = false,
+                b'\\' if self.in_text => self.is_escaped = true,
+                b'"' => self.in_text = !self.in_text,
+                _ if self.in_text => {}
+                b'{' | b'[' => self.depth += 1,
+                b'}' | b']' => self.depth -= 1,
+                _ => {}
+            }
+            if self.depth == 0 {
+                let value = self.held.split_to(self.seen);
+                self.seen = 0;
+                return Some(value);
+            }
+        }
+        None
+    }
+
+    /// What is left when nothing comes any more.
+    fn rest(&mut self) -> Option<BytesMut> {
+        let rest = self.held.split();
+        *self = Self::default();
+        (!rest.trim_ascii().is_empty()).then_some(rest)
+    }
+}
+
+#[cfg(test)]
+#[allow(clippy::unwrap_used)]
+mod tests {
+    use super::*;
+    use crate::api::gateway::routes;
+    use crate::pb::etcdserverpb::{AuthenticateRequest, AuthenticateResponse};
+    use futures_util::FutureExt;
+    use std::time::Duration;
+    use tokio::time::timeout;
+    use tonic::Code;
+
+    const FOREVER: Duration = Duration::from_secs(60);
+
+    fn values(text: &str, step: usize) -> Vec<String> {
+        let mut values = Values::default();
+        let mut found = Vec::new();
+        for bytes in text.as_bytes().chunks(step) {
+            values.feed(bytes);
+            found.extend(std::iter::from_fn(|| values.take()));
+        }
+        found.extend(values.rest());
+        let text = |value: BytesMut| String::from_utf8_lossy(&value).into_owned();
+        found.into_iter().map(text).collect()
+    }
+
+    #[test]
+    fn objects_are_told_apart_however_they_come() {
+        let nested = r#"{"a":[{"b":"}\"]{"},{}],"c":"\\"}"#;
+        for step in [1, 2, 7, 1000] {
+            assert_eq!(values("", step), [""; 0]);
+            assert_eq!(values(" \n\t", step), [""; 0]);
+            assert_eq!(values("{}{}", step), ["{}", "{}"]);
+            let text = format!(" {nested}\n{nested} {{\"half\":");
+            assert_eq!(values(&text, step), [nested, nested, "{\"half\":"]);
+        }
+        assert_eq!(values("[{}]", 1000), ["[{}]"]);
+        assert_eq!(values("{} null", 1000), ["{}", "null"]);
+    }
+
+    /// As many as there are threads would stop the server, and its group would elect another leader.
+    #[tokio::test]
+    async fn a_long_answer_waits_for_its_turn_and_shorter_ones_do_not() {
+        let kind = &routes::method("/v3/auth/authenticate").unwrap().answer;
+        let answer = |token_bytes: usize| {
+            let answer = AuthenticateResponse {
+                token: "a".repeat(token_bytes),
+                ..AuthenticateResponse::default()
+            };
+            translated(kind, answer.encode_to_vec().into())
+        };
+        let around = br#"{"token":""}"#.len();
+        let others = LONG.acquire_many(LONG_MAX as u32).await.unwrap();
+        let mut long = Box::pin(answer(MEDIUM_BYTES_MAX));
+        assert!((&mut long).now_or_never().is_none());
+        let medium = timeout(FOREVER, answer(SHORT_BYTES_MAX)).await.unwrap();
+        assert_eq!(medium.unwrap().len(), around + SHORT_BYTES_MAX);
+        let all = MEDIUM.acquire_many(MEDIUM_MAX as u32).await.unwrap();
+        assert!(answer(SHORT_BYTES_MAX).now_or_never().is_none());
+        let short = answer(1).now_or_never().expect("it needs no turn");
+        assert_eq!(short.unwrap(), br#"{"token":"a"}"#);
+        drop((others, all));
+        assert_eq!(long.await.unwrap().len(), around + MEDIUM_BYTES_MAX);
+    }
+
+    #[tokio::test]
+    async fn a_long_request_waits_for_its_turn_too() {
+        let kind = &routes::method("/v3/auth/authenticate").unwrap().request;
+        let name = "a".repeat(MEDIUM_BYTES_MAX);
+        let text = format!(r#"{{"name":"{name}"}}"#);
+        let body = Body::new(axum::body::Body::from(text));
+        let mut requests = Box::pin(messages(body, kind, usize::MAX));
+        let others = LONG.acquire_many(LONG_MAX as u32).await.unwrap();
+        assert!(requests.next().now_or_never().is_none());
+        drop(others);
+        let request = requests.next().await.unwrap().unwrap();
+        assert_eq!(AuthenticateRequest::decode(request).unwrap().name, name);
+    }
+
+    /// Nobody has asked yet who sends it.
+    #[tokio::test]
+    async fn a_request_of_very_many_parts_is_not_taken_apart() {
+        let kind = &routes::method("/v3/kv/txn").unwrap().request;
+        let first = async |objects: usize, end: &str| {
+            let text = format!("{{\"compare\":[{{}}{}{end}", ",{}".repeat(objects));
+            let body = Body::new(axum::body::Body::from(text));
+            let mut requests = Box::pin(messages(body, kind, usize::MAX));
+            requests
+                .next()
+                .await
+                .unwrap()
+                .map_err(|status| status.code())
+        };
+        assert!(first(1000, "]}").await.is_ok());
+        for end in ["]}", ""] {
+            let refused = first(PARTS_MAX / 2, end).await;
+            assert_eq!(refused, Err(Code::ResourceExhausted));
+        }
+    }
+
+    #[test]
+    fn base64_may_stand_in_lines_and_names_keep_theirs() {
+        let read = |path, given: &str| {
+            let kind = &routes::method(path).unwrap().request;
+            message(kind, given.as_bytes()).and_then(|message| text(&message))
+        };
+        for (path, given, meant) in [
+            (
+                "/v3/kv/range",
+                r#"{"key":"Zm9v\n","rangeEnd":"Ym\r\nFy"}"#,
+                r#"{"key":"Zm9v","range_end":"YmFy"}"#,
+            ),
+            (
+                "/v3/auth/role/grant",
+                r#"{"name":"a\nb","perm":{"key":"Zm9v\n"}}"#,
+                r#"{"name":"a\nb","perm":{"key":"Zm9v"}}"#,
+            ),
+            (
+                "/v3/kv/txn",
+                r#"{"success":[{"requestRange":{"key":"Zm9v\n"}}]}"#,
+                r#"{"success":[{"request_range":{"key":"Zm9v"}}]}"#,
+            ),
+        ] {
+            assert_eq!(read(path, given).unwrap(), meant.as_bytes());
+        }
+        assert!(read("/v3/kv/range", r#"{"key":"Z*9v\n"}"#).is_err());
+    }
+
+    /// If each level went through the next one twice, this would not end.
+    #[test]
+    fn lines_are_joined_once_however_deep_they_are() {
+        const LEVELS: usize = 40;
+        let begin = r#"{"success":[{"requestTxn":"#.repeat(LEVELS);
+        let range = r#"{"success":[{"requestRange":{"key":"Zm9v\n"}}]}"#;
+        let given = format!("{begin}{range}{}", "}]}".repeat(LEVELS));
+        let mut json = serde_json::from_str(&given).unwrap();
+        join_lines(&mut json, &routes::method("/v3/kv/txn").unwrap().request);
+        assert_eq!(json.to_string(), given.replace(r"\n", ""));
+    }
+}

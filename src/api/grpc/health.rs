@@ -1,0 +1,73 @@
+//! `grpc.health.v1.Health`. As with etcd, the one service that it knows is the server as a whole, which serves as
+//! long as it answers.
+
+use crate::api::server::Stopping;
+use crate::error::Error;
+use crate::pb::health::health_check_response::ServingStatus;
+use crate::pb::health::*;
+use futures_util::{StreamExt, stream};
+use tonic::codegen::BoxStream;
+use tonic::{Request, Response, Status, async_trait};
+
+/// The name of the server as a whole.
+const SERVER: &str = "";
+
+/// The health of a server.
+pub struct Health {
+    stopping: Stopping,
+}
+
+impl Health {
+    /// Of a server that says when it stops.
+    pub fn new(stopping: Stopping) -> Self {
+        Self { stopping }
+    }
+}
+
+fn answer(status: ServingStatus) -> HealthCheckResponse {
+    HealthCheckResponse {
+        status: status.into(),
+    }
+}
+
+#[async_trait]
+impl health_server::Health for Health {
+    async fn check(
+        &self,
+        request: Request<HealthCheckRequest>,
+    ) -> Result<Response<HealthCheckResponse>, Status> {
+        match request.get_ref().service.as_str() {
+            SERVER => Ok(Response::new(answer(ServingStatus::Serving))),
+            _ => Err(Status::not_found("unknown service")),
+        }
+    }
+
+    async fn list(
+        &self,
+        _: Request<HealthListRequest>,
+    ) -> Result<Response<HealthListResponse>, Status> {
+        let server = (SERVER.to_owned(), answer(ServingStatus::Serving));
+        Ok(Response::new(HealthListResponse {
+            statuses: [server].into(),
+        }))
+    }
+
+    type WatchStream = BoxStream<HealthCheckResponse>;
+
+    async fn watch(
+        &self,
+        request: Request<HealthCheckRequest>,
+    ) -> Result<Response<Self::WatchStream>, Status> {
+        let status = match request.get_ref().service.as_str() {
+            SERVER => ServingStatus::Serving,
+            _ => ServingStatus::ServiceUnknown,
+        };
+        let stopping = self.stopping.clone();
+        let end = stream::once(async move {
+            stopping.wait().await;
+            Err(Status::from(Error::Stopped))
+        });
+        let statuses = stream::iter([Ok(answer(status))]).chain(end);
+        Ok(Response::new(Box::pin(statuses)))
+    }
+}

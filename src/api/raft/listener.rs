@@ -1,0 +1,100 @@
+//! The peer ports of a server.
+
+use super::service::service;
+use super::{Network, Traffic};
+use crate::api::forward;
+use crate::api::forward::Taking;
+use crate::api::probes;
+use crate::api::server::{Limits, SHUTDOWN_GRACE, Stopping};
+use crate::api::transport::Transport;
+use crate::api::transport::listener::{Listener, connections};
+use crate::mvcc::Instance;
+use crate::store::raft::Raft;
+use std::future::pending;
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::sync::watch;
+use tokio::task::JoinHandle;
+use tonic::service::Routes;
+
+/// Open connections: each other member has a few.
+pub const PEER_CONNECTIONS_MAX: usize = 1024;
+/// Pings on a silent connection, by which a member that vanished is noticed.
+const PING_INTERVAL: Duration = Duration::from_secs(10);
+const PING_TIMEOUT: Duration = Duration::from_secs(10);
+
+/// Serves the members of a group, from before its keyspace is open until after it is closed.
+pub struct PeerPort {
+    taking: Taking,
+    traffic: Arc<Traffic>,
+    stop_taking: watch::Sender<bool>,
+    serving: JoinHandle<()>,
+}
+
+impl PeerPort {
+    /// Begins to take messages for a member, which answers over a network.
+    pub fn open(
+        listeners: Vec<Listener>,
+        raft: &Raft,
+        network: &Arc<Network>,
+        traffic: Arc<Traffic>,
+    ) -> Self {
+        let taking = Taking::default();
+        let (stop_taking, stopping) = Stopping::new();
+        let limits = Limits {
+            max_request_bytes: 0,
+            max_concurrent_streams: u32::MAX,
+            max_connections: PEER_CONNECTIONS_MAX,
+            keepalive_interval: Some(PING_INTERVAL),
+            keepalive_timeout: PING_TIMEOUT,
+        };
+        let routes = Routes::new(service(raft, &taking, network, &traffic)).into_axum_router();
+        let routes = routes.merge(forward::routes(&taking, &stopping));
+        let routes = Routes::from(routes.reset_fallback().fallback(probes::not_found));
+        let connections = connections(listeners, limits.max_connections);
+        let serving = Transport::new(&limits).serve(routes.prepare(), connections, pending());
+        let serving = tokio::spawn(serving);
+        Self {
+            taking,
+            traffic,
+            stop_taking,
+            serving,
+        }
+    }
+
+    /// Others may hand requests over to an instance.
+    pub fn begin_taking(&self, instance: &Instance) {
+        self.taking.begin_own(instance);
+    }
+
+    /// Where they hand requests over.
+    pub fn taking(&self) -> Taking {
+        self.taking.clone()
+    }
+
+    /// What is exchanged with the others.
+    pub fn traffic(&self) -> Arc<Traffic> {
+        self.traffic.clone()
+    }
+
+    /// Says to others that no further requests are taken.
+    pub fn stop_taking(&self) {
+        self.stop_taking.send_replace(true);
+    }
+
+    /// Waits until what was taken is answered.
+    pub async fn drained(&self) {
+        if tokio::time::timeout(SHUTDOWN_GRACE, self.taking.drained())
+            .await
+            .is_err()
+        {
+            tracing::warn!("requests of other members are cut off");
+        }
+    }
+}
+
+impl Drop for PeerPort {
+    fn drop(&mut self) {
+        self.serving.abort();
+    }
+}

@@ -1,0 +1,603 @@
+//! Client ports: TCP or sockets of the file system, TLS, and the bound on open connections.
+
+use super::authority::Opening;
+use crate::api::tenant::Origin;
+use crate::api::tls::{Rejected, Shown, Side, Tls};
+use futures_util::Stream;
+use socket2::{SockRef, TcpKeepalive};
+use std::future::poll_fn;
+use std::io;
+use std::net::{Ipv6Addr, SocketAddr};
+use std::os::unix::fs::{FileTypeExt, MetadataExt};
+use std::path::{Path, PathBuf};
+use std::pin::Pin;
+use std::sync::Arc;
+use std::task::{Context, Poll, ready};
+use std::time::Duration;
+use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
+use tokio::net::{TcpListener, TcpSocket, TcpStream, UnixListener, UnixStream, lookup_host};
+use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc};
+use tokio::task::AbortHandle;
+use tokio::time::timeout;
+
+/// How long a connection may take for its TLS handshake, then to say what is spoken on it, and over HTTP/1.1 for the
+/// head of its first request. Clients of gRPC speak at once, and others lose nothing with one that they never used.
+pub(super) const OPENING_TIMEOUT: Duration = Duration::from_secs(10);
+/// TLS handshakes under way on a peer port. With a further one the oldest is given up: members are few and quick, and
+/// strangers who say nothing are not to keep them out.
+const PEER_HANDSHAKES_MAX: usize = if cfg!(test) { 4 } else { 256 };
+/// The first byte of a TLS connection; HTTP begins with a letter.
+const TLS_HANDSHAKE: u8 = 0x16;
+/// How often the kernel probes a silent peer, so that one that vanished gives its place back.
+const KEEPALIVE: Duration = Duration::from_secs(30);
+/// How long to wait when the system cannot give a connection, for lack of descriptors mostly.
+const ACCEPT_RETRY: Duration = Duration::from_millis(50);
+/// Connections that are ready and wait for the server to take them.
+const READY_CONNECTIONS_MAX: usize = 64;
+/// Connections that the system keeps until they are accepted.
+const BACKLOG: u32 = 1024;
+/// How much of the opening of a connection is read at a time.
+const OPENING_CHUNK_BYTES: usize = 4096;
+
+/// Where a server listens.
+#[derive(Debug, Clone, PartialEq, Eq, Hash)]
+pub enum Place {
+    /// A port of this machine.
+    Tcp {
+        /// A name, or an address without brackets.
+        host: String,
+        /// The port; 0 asks the system for a free one.
+        port: u16,
+    },
+    /// A socket of the file system.
+    Unix(PathBuf),
+}
+
+impl Place {
+    /// The URL a client reaches it under.
+    pub fn url(&self, tls: bool) -> String {
+        let secure = if tls { "s" } else { "" };
+        match self {
+            Self::Tcp { host, port } if host.contains(':') => {
+                format!("http{secure}://[{host}]:{port}")
+            }
+            Self::Tcp { host, port } => format!("http{secure}://{host}:{port}"),
+            Self::Unix(path) => format!("unix{secure}://{}", path.display()),
+        }
+    }
+}
+
+/// One bound port.
+pub struct Listener {
+    socket: Socket,
+    spoken: Spoken,
+}
+
+/// What is spoken on a port.
+#[derive(Clone)]
+enum Spoken {
+    Plain,
+    Tls(Arc<Tls>),
+    /// Whatever a client begins with.
+    Either(Arc<Tls>),
+}
+
+impl From<Option<Arc<Tls>>> for Spoken {
+    fn from(tls: Option<Arc<Tls>>) -> Self {
+        tls.map_or(Self::Plain, Self::Tls)
+    }
+}
+
+enum Socket {
+    Tcp(TcpListener, SocketAddr),
+    /// With its path, and the inode there.
+    Unix(UnixListener, PathBuf, u64),
+}
+
+impl Listener {
+    /// Binds `host:port`; with `tls`, only TLS is spoken there.
+    pub async fn bind(host: &str, port: u16, tls: Option<Arc<Tls>>) -> io::Result<Self> {
+        let (listener, address) = listen(host, port).await?;
+        Ok(Self {
+            socket: Socket::Tcp(listener, address),
+            spoken: tls.into(),
+        })
+    }
+
+    /// The same, which takes clients without TLS too.
+    pub fn with_plain(mut self) -> Self {
+        if let Spoken::Tls(tls) = &self.spoken {
+            self.spoken = Spoken::Either(tls.clone());
+        }
+        self
+    }
+
+    /// Binds a place.
+    pub async fn bind_place(place: &Place, tls: Option<Arc<Tls>>) -> io::Result<Self> {
+        match place {
+            Place::Tcp { host, port } => Self::bind(host, *port, tls).await,
+            Place::Unix(path) => {
+                if is_left_behind(path).await {
+                    std::fs::remove_file(path)?;
+                }
+                let listener = UnixListener::bind(path)?;
+                let inode = path.symlink_metadata()?.ino();
+                Ok(Self {
+                    socket: Socket::Unix(listener, path.clone(), inode),
+                    spoken: tls.into(),
+                })
+            }
+        }
+    }
+
+    /// The same port once more, for who serves there for a while; `None` for a socket of the file system, which goes with its
+    /// listener.
+    pub fn again(&self) -> Option<Self> {
+        let Socket::Tcp(listener, address) = &self.socket else {
+            return None;
+        };
+        let copy = SockRef::from(listener).try_clone().ok()?;
+        let socket = Socket::Tcp(TcpListener::from_std(copy.into()).ok()?, *address);
+        let spoken = self.spoken.clone();
+        Some(Self { socket, spoken })
+    }
+
+    /// The address that was bound, with the port the system chose for port 0; `None` for a socket
+    /// of the file system.
+    pub fn address(&self) -> Option<SocketAddr> {
+        match self.socket {
+            Socket::Tcp(_, address) => Some(address),
+            Socket::Unix(..) => None,
+        }
+    }
+
+    /// The URL a client reaches this listener under.
+    pub fn url(&self) -> String {
+        let place = match &self.socket {
+            Socket::Tcp(_, address) => Place::Tcp {
+                host: address.ip().to_string(),
+                port: address.port(),
+            },
+            Socket::Unix(_, path, _) => Place::Unix(path.clone()),
+        };
+        place.url(!matches!(self.spoken, Spoken::Plain))
+    }
+
+    async fn accept(&self) -> io::Result<(Accepted, Origin)> {
+        match &self.socket {
+            Socket::Tcp(listener, address) => {
+                let (stream, mut peer) = listener.accept().await?;
+                peer.set_ip(peer.ip().to_canonical());
+                tune(&stream);
+                let origin = Origin {
+                    listener: Some(*address),
+                    peer: Some(peer),
+                    ..Origin::default()
+                };
+                Ok((Accepted::Tcp(stream), origin))
+            }
+            Socket::Unix(listener, ..) => {
+                let (stream, _) = listener.accept().await?;
+                Ok((Accepted::Unix(stream), Origin::default()))
+            }
+        }
+    }
+
+    /// Hands connections on until nobody takes them any more, which closes the port.
+    async fn accept_forever(self, places: Arc<Semaphore>, ready: mpsc::Sender<Connection>) {
+        let is_for_peers = matches!(&self.spoken, Spoken::Tls(tls) if tls.side() == Side::Peer);
+        let mut handshakes: Vec<AbortHandle> = Vec::new();
+        loop {
+            let Ok(place) = places.clone().acquire_owned().await else {
+                return;
+            };
+            let accepted = tokio::select! {
+                accepted = self.accept() => accepted,
+                () = ready.closed() => return,
+            };
+            match accepted {
+                Ok((stream, origin)) => {
+                    let opening = tokio::spawn(open(
+                        stream,
+                        origin,
+                        self.spoken.clone(),
+                        place,
+                        ready.clone(),
+                    ));
+                    if is_for_peers {
+                        handshakes.retain(|handshake| !handshake.is_finished());
+                        if handshakes.len() == PEER_HANDSHAKES_MAX {
+                            handshakes.remove(0).abort();
+                        }
+                        handshakes.push(opening.abort_handle());
+                    }
+                }
+                Err(error) => {
+                    tracing::warn!(%error, "cannot accept a connection");
+                    tokio::time::sleep(ACCEPT_RETRY).await;
+                }
+            }
+        }
+    }
+}
+
+impl Drop for Listener {
+    fn drop(&mut self) {
+        // Another server may have put its own there since.
+        if let Socket::Unix(_, path, inode) = &self.socket
+            && path.symlink_metadata().is_ok_and(|it| it.ino() == *inode)
+        {
+            // Left behind, it would be in the way of nobody.
+            let _ = std::fs::remove_file(path);
+        }
+    }
+}
+
+/// Listens where etcd does under the same name: at its IPv4 address if it has one, and where that stands for
+/// all of them, at those of IPv6 too.
+async fn listen(host: &str, port: u16) -> io::Result<(TcpListener, SocketAddr)> {
+    let mut addresses: Vec<_> = lookup_host((host, port)).await?.collect();
+    addresses.sort_by_key(SocketAddr::is_ipv6);
+    let mut failure = io::ErrorKind::AddrNotAvailable.into();
+    for mut address in addresses {
+        let bound = match address.ip().is_unspecified() {
+            true => listen_everywhere(address).await,
+            false => TcpListener::bind(address).await,
+        };
+        match bound {
+            Ok(listener) => {
+                address.set_port(listener.local_addr()?.port());
+                return Ok((listener, address));
+            }
+            // Whoever has it is reached under this name.
+            Err(error) if error.kind() == io::ErrorKind::AddrInUse => return Err(error),
+            Err(error) => failure = error,
+        }
+    }
+    Err(failure)
+}
+
+async fn listen_everywhere(address: SocketAddr) -> io::Result<TcpListener> {
+    let both = || {
+        let socket = TcpSocket::new_v6()?;
+        SockRef::from(&socket).set_only_v6(false)?;
+        socket.set_reuseaddr(true)?;
+        socket.bind((Ipv6Addr::UNSPECIFIED, address.port()).into())?;
+        socket.listen(BACKLOG)
+    };
+    match both() {
+        // There may be no IPv6 at all.
+        Err(error) if error.kind() != io::ErrorKind::AddrInUse => TcpListener::bind(address).await,
+        bound => bound,
+    }
+}
+
+/// Whether a socket is there on which nobody listens any more: that of a server that was killed.
+async fn is_left_behind(path: &Path) -> bool {
+    let found = path.symlink_metadata();
+    if !found.is_ok_and(|found| found.file_type().is_socket()) {
+        return false;
+    }
+    let connected = UnixStream::connect(path).await;
+    connected.is_err_and(|error| error.kind() == io::ErrorKind::ConnectionRefused)
+}
+
+fn tune(stream: &TcpStream) {
+    let keepalive = TcpKeepalive::new()
+        .with_time(KEEPALIVE)
+        .with_interval(KEEPALIVE);
+    let tuned = stream
+        .set_nodelay(true)
+        .and_then(|()| SockRef::from(stream).set_tcp_keepalive(&keepalive));
+    if let Err(error) = tuned {
+        // Happens when the peer is gone already.
+        tracing::debug!(%error, "cannot set socket options");
+    }
+}
+
+/// A connection that has said nothing yet.
+enum Accepted {
+    Tcp(TcpStream),
+    Unix(UnixStream),
+}
+
+impl Accepted {
+    /// Whether it begins with TLS; on a socket of the file system only one thing is spoken.
+    async fn begins_with_tls(&self) -> bool {
+        let mut first = [0];
+        match self {
+            Self::Tcp(stream) => match stream.peek(&mut first).await {
+                Ok(1..) => first == [TLS_HANDSHAKE],
+                // Over before it began, which the transport finds out by itself.
+                Ok(0) | Err(_) => false,
+            },
+            Self::Unix(_) => true,
+        }
+    }
+
+    fn into_io(self) -> Box<dyn Io> {
+        match self {
+            Self::Tcp(stream) => Box::new(stream),
+            Self::Unix(stream) => Box::new(stream),
+        }
+    }
+}
+
+/// Tells of a connection that did not come to pass; who only looked whether somebody is there is no
+/// news.
+fn tell_rejected(origin: &Origin, side: Side, rejected: &Rejected) {
+    let Rejected { error, .. } = rejected;
+    if error.kind() == io::ErrorKind::UnexpectedEof {
+        return tracing::debug!(%error, "TLS handshake failed");
+    }
+    let address = |address: Option<SocketAddr>| address.map(|address| address.to_string());
+    let shown = rejected.shown.as_ref();
+    // The message and the names are etcd's.
+    tracing::warn!(
+        "remote-addr" = address(origin.peer),
+        "local-addr" = address(origin.listener),
+        "server-name" = rejected.server_name,
+        "ip-addresses" = shown.map(|shown| format!("{:?}", shown.addresses)),
+        "dns-names" = shown.map(|shown| format!("{:?}", shown.dns_names)),
+        %error,
+        "rejected connection on {side} endpoint"
+    );
+}
+
+async fn open(
+    stream: Accepted,
+    mut origin: Origin,
+    spoken: Spoken,
+    place: OwnedSemaphorePermit,
+    ready: mpsc::Sender<Connection>,
+) {
+    let tls = match spoken {
+        Spoken::Plain => None,
+        Spoken::Tls(tls) => Some(tls),
+        Spoken::Either(tls) => {
+            let first = timeout(OPENING_TIMEOUT, stream.begins_with_tls());
+            match first.await {
+                Ok(begins_with_tls) => begins_with_tls.then_some(tls),
+                Err(_) => return tracing::debug!("a connection has said nothing"),
+            }
+        }
+    };
+    let stream = stream.into_io();
+    let address = origin.peer.map(|peer| peer.ip());
+    let io: Box<dyn Io> = match tls {
+        None => stream,
+        Some(tls) => match timeout(OPENING_TIMEOUT, tls.accept(stream, address)).await {
+            Ok(Ok((stream, shown))) => {
+                let name = shown.as_ref().and_then(Shown::common_name);
+                origin.encrypted = true;
+                origin.certified = name.filter(|_| tls.names_users()).map(Into::into);
+                origin.shown = shown.map(Arc::new);
+                Box::new(stream)
+            }
+            Ok(Err(rejected)) => return tell_rejected(&origin, tls.side(), &rejected),
+            Err(_) => return tracing::debug!("TLS handshake timed out"),
+        },
+    };
+    let connection = Connection {
+        io,
+        origin,
+        opening: Some(Opening::default()),
+        _place: place,
+        _held: None,
+    };
+    // An error when the server is stopping: the connection is then dropped, and so closed.
+    let _ = ready.send(connection).await;
+}
+
+/// The connections of all `listeners`, of which so many are open at a time: further ones wait in the
+/// system's queue.
+pub(crate) fn connections(
+    listeners: Vec<Listener>,
+    connections_max: usize,
+) -> impl Stream<Item = Connection> {
+    let places = connections_max.min(Semaphore::MAX_PERMITS);
+    let places = Arc::new(Semaphore::new(places));
+    let (ready, mut taken) = mpsc::channel(READY_CONNECTIONS_MAX);
+    for listener in listeners {
+        tokio::spawn(listener.accept_forever(places.clone(), ready.clone()));
+    }
+    futures_util::stream::poll_fn(move |context| taken.poll_recv(context))
+}
+
+/// A stream of bytes both ways.
+pub(crate) trait Io: AsyncRead + AsyncWrite + Unpin + Send {}
+impl<T: AsyncRead + AsyncWrite + Unpin + Send> Io for T {}
+
+/// An open connection; holds one place of the connection limit.
+pub(crate) struct Connection {
+    io: Box<dyn Io>,
+    origin: Origin,
+    opening: Option<Opening>,
+    _place: OwnedSemaphorePermit,
+    /// By which those of one tenant are counted.
+    _held: Option<Arc<()>>,
+}
+
+impl Connection {
+    /// Where it comes from.
+    pub(crate) fn origin(&self) -> &Origin {
+        &self.origin
+    }
+
+    /// The same, which holds this until it ends.
+    pub(crate) fn holding(self, held: Arc<()>) -> Self {
+        Self {
+            _held: Some(held),
+            ..self
+        }
+    }
+
+    /// Whether it begins as HTTP/2 does; completes with the first bytes.
+    pub(crate) async fn begins_with_http2(&mut self) -> io::Result<bool> {
+        poll_fn(|context| {
+            loop {
+                let Self { io, opening, .. } = &mut *self;
+                let Some(start) = opening else {
+                    return Poll::Ready(Ok(false));
+                };
+                if let Some(is_http2) = start.is_http2() {
+                    return Poll::Ready(Ok(is_http2));
+                }
+                ready!(poll_begin(io, start, context))?;
+            }
+        })
+        .await
+    }
+}
+
+/// Reads more of the beginning of a connection.
+fn poll_begin(
+    io: &mut Box<dyn Io>,
+    start: &mut Opening,
+    context: &mut Context<'_>,
+) -> Poll<io::Result<()>> {
+    let mut chunk = [0; OPENING_CHUNK_BYTES];
+    let mut chunk = ReadBuf::new(&mut chunk);
+    ready!(Pin::new(io).poll_read(context, &mut chunk))?;
+    match chunk.filled() {
+        [] => start.end(),
+        bytes => start.feed(bytes),
+    }
+    Poll::Ready(Ok(()))
+}
+
+impl AsyncRead for Connection {
+    fn poll_read(
+        mut self: Pin<&mut Self>,
+        context: &mut Context<'_>,
+        buffer: &mut ReadBuf<'_>,
+    ) -> Poll<io::Result<()>> {
+        let Self { io, opening, .. } = &mut *self;
+        let Some(start) = opening else {
+            return Pin::new(io).poll_read(context, buffer);
+        };
+        loop {
+            let passed = start.take(buffer.remaining());
+            if !passed.is_empty() {
+                buffer.put_slice(&passed);
+                if start.is_over() {
+                    *opening = None;
+                }
+                return Poll::Ready(Ok(()));
+            }
+            if start.is_over() {
+                return Poll::Ready(Ok(()));
+            }
+            ready!(poll_begin(io, start, context))?;
+        }
+    }
+}
+
+impl AsyncWrite for Connection {
+    fn poll_write(
+        mut self: Pin<&mut Self>,
+        context: &mut Context<'_>,
+        bytes: &[u8],
+    ) -> Poll<io::Result<usize>> {
+        Pin::new(&mut self.io).poll_write(context, bytes)
+    }
+
+    fn poll_write_vectored(
+        mut self: Pin<&mut Self>,
+        context: &mut Context<'_>,
+        slices: &[io::IoSlice<'_>],
+    ) -> Poll<io::Result<usize>> {
+        Pin::new(&mut self.io).poll_write_vectored(context, slices)
+    }
+
+    fn is_write_vectored(&self) -> bool {
+        self.io.is_write_vectored()
+    }
+
+    fn poll_flush(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {
+        Pin::new(&mut self.io).poll_flush(context)
+    }
+
+    fn poll_shutdown(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {
+        Pin::new(&mut self.io).poll_shutdown(context)
+    }
+}
+
+#[cfg(test)]
+#[allow(clippy::unwrap_used)]
+mod tests {
+    use super::*;
+    use crate::api::tls::{self, Encryption, HTTP2, Trust};
+    use futures_util::StreamExt;
+    use std::net::Ipv4Addr;
+    use std::pin::pin;
+
+    #[tokio::test]
+    async fn a_port_is_where_etcd_has_it() {
+        let everywhere = Listener::bind("0.0.0.0", 0, None).await.unwrap();
+        let port = everywhere.address().unwrap().port();
+        assert_eq!(everywhere.url(), format!("http://0.0.0.0:{port}"));
+        TcpStream::connect((Ipv4Addr::LOCALHOST, port))
+            .await
+            .unwrap();
+        let (_, origin) = everywhere.accept().await.unwrap();
+        assert_eq!(origin.peer.unwrap().ip(), Ipv4Addr::LOCALHOST);
+        if std::net::TcpListener::bind((Ipv6Addr::LOCALHOST, 0)).is_ok() {
+            TcpStream::connect((Ipv6Addr::LOCALHOST, port))
+                .await
+                .unwrap();
+        }
+        let local = Listener::bind("localhost", 0, None).await.unwrap();
+        assert_eq!(local.address().unwrap().ip(), Ipv4Addr::LOCALHOST);
+    }
+
+    /// Only the socket of a server that is gone is taken away, and at the end only one's own.
+    #[tokio::test]
+    async fn the_socket_of_another_server_stays() {
+        let directory = tempfile::tempdir().unwrap();
+        let path = directory.path().join("a.sock");
+        let place = Place::Unix(path.clone());
+        drop(std::os::unix::net::UnixListener::bind(&path).unwrap());
+        assert!(path.exists());
+        let first = Listener::bind_place(&place, None).await.unwrap();
+        let refused = Listener::bind_place(&place, None).await.err().unwrap();
+        assert_eq!(refused.kind(), io::ErrorKind::AddrInUse);
+        UnixStream::connect(&path).await.unwrap();
+        std::fs::remove_file(&path).unwrap();
+        let second = Listener::bind_place(&place, None).await.unwrap();
+        drop(first);
+        UnixStream::connect(&path).await.unwrap();
+        drop(second);
+        assert!(!path.exists());
+    }
+
+    #[tokio::test]
+    async fn who_says_nothing_on_a_peer_port_keeps_no_member_out() {
+        let directory = tempfile::tempdir().unwrap();
+        let tls = Tls::open(tls::Options {
+            side: Side::Peer,
+            certificate: directory.path().join("certificate"),
+            key: directory.path().join("key"),
+            self_signed: Some((vec!["localhost".to_owned()], 1)),
+            ..tls::Options::default()
+        });
+        let tls = Some(Arc::new(tls.unwrap()));
+        let listener = Listener::bind("127.0.0.1", 0, tls).await.unwrap();
+        let address = listener.address().unwrap();
+        let connections_max = PEER_HANDSHAKES_MAX + 1;
+        let mut connections = pin!(connections(vec![listener], connections_max));
+        let mut silent = Vec::new();
+        for _ in 0..connections_max {
+            silent.push(TcpStream::connect(address).await.unwrap());
+        }
+        let member = TcpStream::connect(address).await.unwrap();
+        let encryption = Encryption::new(Trust::Anyone, None).unwrap();
+        let calling = encryption.wrap("localhost", HTTP2, member);
+        let opening = async { tokio::join!(calling, connections.next()) };
+        // Before the silent ones are let go anyway.
+        let opened = timeout(OPENING_TIMEOUT / 2, opening).await;
+        let (called, taken) = opened.expect("a member is let in");
+        called.unwrap();
+        assert!(taken.is_some());
+    }
+}

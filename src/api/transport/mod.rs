@@ -1,0 +1,300 @@
+//! HTTP/2 and HTTP/1.1 on a connection, below all services.
+//!
+//! Tonic's own server would do but for two things: it gives no connection up to a WebSocket, and
+//! it boxes every call and copies the service for it twice.
+
+mod authority;
+pub mod dialer;
+mod drain;
+pub(crate) mod http2;
+pub mod listener;
+mod response_writer;
+pub(crate) mod write_buffer;
+
+use super::grpc::unary::{Answer, is_grpc};
+use super::server::Limits;
+use super::tenant::Origin;
+use bytes::Bytes;
+use futures_util::future::{Either, Ready};
+use futures_util::{FutureExt, Stream, StreamExt};
+use http2::{Answering, Inflow};
+use hyper::body::Incoming;
+use hyper::header::{CONNECTION, HeaderName, HeaderValue};
+use hyper::server::conn::http1;
+use hyper::service::service_fn;
+use hyper_util::rt::{TokioIo, TokioTimer};
+use listener::{Connection, OPENING_TIMEOUT};
+use std::convert::Infallible;
+use std::future::pending;
+use std::pin::pin;
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::sync::{Notify, watch};
+use tonic::Status;
+use tonic::body::Body;
+use tonic::codegen::http::{HeaderMap, Request, Response};
+use tonic::codegen::{Service, StdError};
+use tonic::service::Routes;
+
+/// How long a connection of HTTP/1.1 may be silent between two requests, and in the head of a later one: longer than
+/// clients keep those that they use again.
+const IDLE_MAX: Duration = Duration::from_secs(300);
+/// How long a call is given by its client.
+static TIMEOUT: HeaderName = HeaderName::from_static("grpc-timeout");
+/// Most digits of that, by the rules of gRPC.
+const TIMEOUT_DIGITS_MAX: usize = 8;
+
+/// What answers the requests of connections; it is always ready.
+pub(crate) trait Answers:
+    Service<
+        Request<Body>,
+        Response = Response<Self::Body>,
+        Error = Infallible,
+        Future: Send + 'static,
+    > + Clone
+    + Send
+    + 'static
+{
+    /// What it answers.
+    type Body: http_body::Body<Data = Bytes, Error: Into<StdError>>
+        + Default
+        + Send
+        + Unpin
+        + 'static;
+
+    /// Answers a short call of a connection, which that does itself; gives back what is none.
+    fn short(
+        &mut self,
+        request: Request<Inflow>,
+        origin: &Arc<Origin>,
+    ) -> Either<impl Future<Output = Response<Answer>> + Send + 'static + use<Self>, Request<Inflow>>;
+}
+
+impl Answers for Routes {
+    type Body = Body;
+
+    fn short(
+        &mut self,
+        request: Request<Inflow>,
+        _: &Arc<Origin>,
+    ) -> Either<impl Future<Output = Response<Answer>> + Send + 'static + use<>, Request<Inflow>>
+    {
+        Either::<Ready<_>, _>::Right(request)
+    }
+}
+
+/// How connections are spoken on.
+pub struct Transport(Limits);
+
+impl Transport {
+    /// Within these bounds.
+    pub fn new(limits: &Limits) -> Self {
+        Self(*limits)
+    }
+
+    /// Serves connections until there are no more, or `stopped` completes; then those that are open
+    /// take no further calls, and are waited for.
+    pub(crate) async fn serve(
+        self,
+        service: impl Answers,
+        connections: impl Stream<Item = Connection>,
+        stopped: impl Future<Output = ()>,
+    ) {
+        let (stop, stopping) = watch::channel(false);
+        {
+            // Gone before the last calls are waited for: meanwhile nobody is to connect in vain.
+            let mut connections = pin!(connections.take_until(stopped));
+            while let Some(connection) = connections.next().await {
+                let (service, limits) = (service.clone(), self.0);
+                let mut stopping = stopping.clone();
+                tokio::spawn(async move {
+                    if let Err(error) = speak(connection, service, &limits, &mut stopping).await {
+                        tracing::debug!(error, "a connection has failed");
+                    }
+                });
+            }
+        }
+        drop(stopping);
+        stop.send_replace(true);
+        stop.closed().await;
+    }
+}
+
+/// Speaks on one connection what its client begins with.
+async fn speak(
+    mut connection: Connection,
+    mut service: impl Answers,
+    limits: &Limits,
+    stopping: &mut watch::Receiver<bool>,
+) -> Result<(), StdError> {
+    let origin = Arc::new(connection.origin().clone());
+    let begun = tokio::time::timeout(OPENING_TIMEOUT, connection.begins_with_http2());
+    let is_http2 = tokio::select! {
+        is_http2 = begun => is_http2??,
+        _ = stopping.wait_for(|stopping| *stopping) => return Ok(()),
+    };
+    if is_http2 {
+        let calls = move |request: Request<Inflow>| {
+            let timeout = timeout(request.headers());
+            match service.short(request, &origin) {
+                Either::Left(answering) => {
+                    Answering::Short(within(timeout, answering, Status::into_http))
+                }
+                Either::Right(request) => Answering::Long(answer(&mut service, &origin, request)),
+            }
+        };
+        let stopping = stopping.wait_for(|stopping| *stopping);
+        return Ok(http2::speak(connection, limits, calls, stopping).await?);
+    }
+    let asked = Arc::new(Notify::new());
+    let asking = asked.clone();
+    let calls = service_fn(move |request: Request<Incoming>| {
+        asking.notify_one();
+        let (head, body) = request.into_parts();
+        let (body, rest) = drain::lend(body);
+        let request = Request::from_parts(head, body);
+        let answering = answer(&mut service.clone(), &origin, request);
+        async move {
+            let mut answer = answering.await;
+            if !rest.read_out().await {
+                let close = HeaderValue::from_static("close");
+                answer.headers_mut().insert(CONNECTION, close);
+            }
+            Ok::<_, Infallible>(answer)
+        }
+    });
+    let mut builder = http1::Builder::new();
+    builder
+        .timer(TokioTimer::new())
+        .header_read_timeout(IDLE_MAX);
+    let serving = builder.serve_connection(TokioIo::new(connection), calls);
+    let mut serving = pin!(serving.with_upgrades());
+    let first = tokio::time::timeout(OPENING_TIMEOUT, asked.notified());
+    let silence = async {
+        if first.await.is_ok() {
+            pending().await
+        }
+    };
+    tokio::select! {
+        biased;
+        served = serving.as_mut() => return Ok(served?),
+        () = silence => return Ok(()),
+        _ = stopping.wait_for(|stopping| *stopping) => serving.as_mut().graceful_shutdown(),
+    }
+    Ok(serving.await?)
+}
+
+/// What a service answers, if it begins to in time.
+fn answer<S: Answers, B>(
+    service: &mut S,
+    origin: &Arc<Origin>,
+    request: Request<B>,
+) -> impl Future<Output = Response<S::Body>> + use<S, B>
+where
+    B: http_body::Body<Data = Bytes> + Send + 'static,
+    B::Error: Into<StdError>,
+{
+    // The gateway keeps the time of its calls, and says in its own way that it is over.
+    let timeout = timeout(request.headers()).filter(|_| is_grpc(request.headers()));
+    let mut request = request.map(Body::new);
+    request.extensions_mut().insert(origin.clone());
+    let answering = service.call(request).map(|Ok(answer)| answer);
+    within(timeout, answering, Status::into_http)
+}
+
+/// An answer, if it begins in time, or else what is made of the reason.
+pub(super) fn within<A, B>(
+    timeout: Option<Duration>,
+    answering: A,
+    refuse: impl FnOnce(Status) -> Response<B>,
+) -> impl Future<Output = Response<B>>
+where
+    A: Future<Output = Response<B>>,
+{
+    let Some(timeout) = timeout else {
+        return Either::Left(answering);
+    };
+    let late = |_| refuse(Status::deadline_exceeded("context deadline exceeded"));
+    let answering = tokio::time::timeout(timeout, answering);
+    // In a box, or every call would be as large.
+    Either::Right(Box::pin(
+        answering.map(move |answer| answer.unwrap_or_else(late)),
+    ))
+}
+
+/// How long the caller waits for the beginning of an answer; what is no time is none.
+pub(super) fn timeout(headers: &HeaderMap) -> Option<Duration> {
+    let text = headers.get(&TIMEOUT)?.to_str().ok()?;
+    let (count, unit) = text.split_at(text.len().checked_sub(1)?);
+    if count.len() > TIMEOUT_DIGITS_MAX {
+        return None;
+    }
+    let count: u64 = count.parse().ok()?;
+    match unit {
+        "H" => Some(Duration::from_secs(count * 3600)),
+        "M" => Some(Duration::from_secs(count * 60)),
+        "S" => Some(Duration::from_secs(count)),
+        "m" => Some(Duration::from_millis(count)),
+        "u" => Some(Duration::from_micros(count)),
+        "n" => Some(Duration::from_nanos(count)),
+        _ => None,
+    }
+}
+
+#[cfg(test)]
+#[allow(clippy::unwrap_used)]
+mod tests {
+    use super::listener::{Listener, connections};
+    use super::*;
+    use tokio::io::AsyncWriteExt;
+    use tokio::net::TcpStream;
+
+    /// It would keep its place, and many of them all that there are.
+    #[tokio::test(start_paused = true)]
+    async fn a_connection_that_asks_nothing_is_let_go() {
+        let limits = Limits {
+            max_request_bytes: 0,
+            max_concurrent_streams: 1,
+            max_connections: 1,
+            keepalive_interval: None,
+            keepalive_timeout: IDLE_MAX,
+        };
+        let listener = Listener::bind("127.0.0.1", 0, None).await.unwrap();
+        let address = listener.address().unwrap();
+        let mut connections = pin!(connections(vec![listener], limits.max_connections));
+        let (_stop, mut stopping) = watch::channel(false);
+        for said in ["", "GET /livez"] {
+            let mut client = TcpStream::connect(address).await.unwrap();
+            client.write_all(said.as_bytes()).await.unwrap();
+            let connection = connections.next().await.unwrap();
+            let speaking = speak(connection, Routes::default(), &limits, &mut stopping);
+            let spoken = tokio::time::timeout(IDLE_MAX / 2, speaking).await;
+            assert!(spoken.is_ok(), "{said:?}");
+        }
+    }
+
+    #[test]
+    fn a_timeout_is_a_number_with_a_unit() {
+        let given = |text: &'static str| {
+            let header = (TIMEOUT.clone(), HeaderValue::from_static(text));
+            timeout(&[header].into_iter().collect())
+        };
+        for (text, expected) in [
+            ("2H", Some(Duration::from_secs(7200))),
+            ("3M", Some(Duration::from_secs(180))),
+            ("4S", Some(Duration::from_secs(4))),
+            ("5m", Some(Duration::from_millis(5))),
+            ("6u", Some(Duration::from_micros(6))),
+            ("99999999n", Some(Duration::from_nanos(99_999_999))),
+            ("100000000n", None),
+            ("S", None),
+            ("", None),
+            ("1", None),
+            ("-1S", None),
+            ("1s", None),
+        ] {
+            assert_eq!(given(text), expected, "{text}");
+        }
+        assert_eq!(timeout(&HeaderMap::new()), None);
+    }
+}

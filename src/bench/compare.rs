@@ -1,0 +1,360 @@
+//! Several servers in turns, and how the first compares with the others.
+
+use super::plan::Plan;
+use super::report::{Report, time};
+use super::runner::Prepared;
+use super::stats::{Interval, Summary, ratio};
+use super::stop::Stop;
+use super::target::{Side, Sides};
+use crate::cli::output::{bytes, or_dash, round, table};
+use anyhow::Result;
+use rand::{SeedableRng, rngs::SmallRng, seq::SliceRandom};
+use serde::Serialize;
+use std::{collections::BTreeMap, sync::Arc};
+
+/// All runs of one workload, and what they say together.
+#[derive(Debug, Serialize)]
+pub struct Comparison {
+    /// One per server, the first one first.
+    pub sides: Vec<SideSummary>,
+    /// The first server against each of the others.
+    pub ratios: Vec<Ratio>,
+    /// Every run, in the order they were made.
+    pub runs: Vec<Report>,
+}
+
+/// The runs of one server together.
+#[derive(Debug, Serialize)]
+pub struct SideSummary {
+    /// Name of the server.
+    pub server: String,
+    /// Operations per second.
+    pub operations_per_second: Summary,
+    /// Median latency in microseconds.
+    pub p50_us: Summary,
+    /// 99th percentile in microseconds.
+    pub p99_us: Summary,
+    /// Failed requests of all runs.
+    pub error_count: u64,
+    /// Memory after the last run, if the process is known.
+    pub resident_bytes: Option<u64>,
+    /// Processor seconds of all runs for a thousand operations, if the process is known.
+    pub cpu_ms_per_operation: Option<f64>,
+    /// The same of this process and of the watched ones.
+    pub others: Vec<OtherCost>,
+}
+
+/// What an operation costs a process that is not the server.
+#[derive(Debug, Serialize)]
+pub struct OtherCost {
+    /// Name of the process.
+    pub name: String,
+    /// Processor time of all runs for an operation.
+    pub cpu_ms_per_operation: Option<f64>,
+}
+
+/// Medians of the first server divided by those of another.
+#[derive(Debug, Clone, PartialEq, Serialize)]
+pub struct Ratio {
+    /// The first server.
+    pub server: String,
+    /// The other one.
+    pub against: String,
+    /// More is better.
+    pub throughput: Option<f64>,
+    /// Of the ratios of throughput within each round, which a machine whose speed drifts moves less.
+    pub throughput_by_round: Option<Interval>,
+    /// Less is better.
+    pub p50: Option<f64>,
+    /// Less is better.
+    pub p99: Option<f64>,
+}
+
+/// Runs `plan` on every side in turn, round after round. Before the first round each gets
+/// `overwrites` more puts. What was measured before a stop is kept, and also before a failure, which
+/// comes with it then.
+pub async fn run(
+    plan: &Arc<Plan>,
+    sides: &Sides,
+    overwrites: u64,
+    stop: &Arc<Stop>,
+) -> Result<(Comparison, Result<()>)> {
+    let (mut prepared, mut runs) = (Vec::new(), Vec::new());
+    let running = prepare_and_run(plan, sides, overwrites, stop, &mut prepared, &mut runs);
+    let mut outcome = running.await;
+    for server in prepared {
+        let closed = server.close().await;
+        outcome = outcome.and(closed);
+    }
+    let names = sides.all.iter().map(|side| side.name.as_str());
+    match outcome {
+        Err(error) if runs.is_empty() => Err(error),
+        outcome => Ok((Comparison::of(names, runs), outcome)),
+    }
+}
+
+async fn prepare_and_run(
+    plan: &Arc<Plan>,
+    sides: &Sides,
+    overwrites: u64,
+    stop: &Arc<Stop>,
+    prepared: &mut Vec<Prepared>,
+    runs: &mut Vec<Report>,
+) -> Result<()> {
+    for side in &sides.all {
+        let server = Prepared::new(plan, sides, side, stop).await?;
+        let written = server.write(plan, overwrites, stop).await;
+        prepared.push(server);
+        written?;
+    }
+    let servers = sides.all.iter().zip(&*prepared).collect();
+    alternate(plan, servers, sides, stop, runs).await
+}
+
+/// The same on servers that are ready. After the first round their order is left to chance: in a fixed one, what a
+/// database does every few seconds, or has left to do of a turn, would always fall on the same side.
+async fn alternate(
+    plan: &Arc<Plan>,
+    mut servers: Vec<(&Side, &Prepared)>,
+    sides: &Sides,
+    stop: &Arc<Stop>,
+    runs: &mut Vec<Report>,
+) -> Result<()> {
+    let mut random = SmallRng::seed_from_u64(plan.data.seed);
+    for _ in 0..sides.rounds {
+        for (side, prepared) in &servers {
+            tokio::select! {
+                () = tokio::time::sleep(sides.rest) => {}
+                () = stop.wait() => {}
+            }
+            if stop.is_set() {
+                break;
+            }
+            let measured = prepared.run(plan, &side.name, stop).await?;
+            runs.push(Report::new(&side.name, plan, &measured, stop.is_set()));
+            measured.looked?;
+        }
+        servers.shuffle(&mut random);
+    }
+    Ok(())
+}
+
+impl Comparison {
+    fn of<'a>(names: impl Iterator<Item = &'a str>, runs: Vec<Report>) -> Self {
+        let sides: Vec<_> = names
+            .filter_map(|name| SideSummary::of(name, &runs))
+            .collect();
+        let ratios = match sides.split_first() {
+            Some((first, others)) => others
+                .iter()
+                .map(|other| first.against(other, &runs))
+                .collect(),
+            None => Vec::new(),
+        };
+        Self {
+            sides,
+            ratios,
+            runs,
+        }
+    }
+
+    /// The ratio that is lower than `least`, if there is one. One that cannot be told is lower.
+    pub fn below(&self, least: f64) -> Option<&Ratio> {
+        self.ratios
+            .iter()
+            .find(|ratio| ratio.throughput.is_none_or(|throughput| throughput < least))
+    }
+
+    /// The comparison for people.
+    pub fn text(&self) -> String {
+        let columns = [
+            "SERVER", "RUNS", "OPS/S", "SPREAD", "P50", "P99", "ERRORS", "MEMORY", "CPU/OP",
+            "OTHERS",
+        ];
+        let mut summary = table(&columns, &columns[1..columns.len() - 1]);
+        for side in &self.sides {
+            let runs = self.runs.iter().filter(|run| run.counts_for(&side.server));
+            summary.add_row([
+                side.server.clone(),
+                runs.count().to_string(),
+                format!("{:.0}", side.operations_per_second.median),
+                format!("{:.0} %", side.operations_per_second.spread_percent()),
+                time(side.p50_us.median),
+                time(side.p99_us.median),
+                side.error_count.to_string(),
+                or_dash(side.resident_bytes.map(bytes)),
+                or_dash(side.cpu_ms_per_operation.map(|ms| time(ms * 1000.0))),
+                side.others_text(),
+            ]);
+        }
+        let columns = ["RATIO", "THROUGHPUT", "P50", "P99", "BY ROUND (95 %)"];
+        let mut ratios = table(&columns, &columns[1..]);
+        for ratio in &self.ratios {
+            let cell = |value: Option<f64>| or_dash(value.map(|value| format!("{value:.2}x")));
+            ratios.add_row([
+                format!("{} / {}", ratio.server, ratio.against),
+                cell(ratio.throughput),
+                cell(ratio.p50),
+                cell(ratio.p99),
+                or_dash(
+                    ratio
+                        .throughput_by_round
+                        .map(|Interval { median, low, high }| {
+                            format!("{median:.2}x ({low:.2} to {high:.2})")
+                        }),
+                ),
+            ]);
+        }
+        let mut text = format!("{}\n\n{}\n", summary.draw(), ratios.draw());
+        text.push_str(&self.errors_text());
+        text
+    }
+
+    fn errors_text(&self) -> String {
+        let mut counts: BTreeMap<(&str, &str), u64> = BTreeMap::new();
+        for run in &self.runs {
+            for error in &run.errors {
+                *counts.entry((&run.server, &error.text)).or_default() += error.count;
+            }
+        }
+        counts
+            .into_iter()
+            .map(|((server, text), count)| format!("\n{server}: error {count}x  {text}"))
+            .collect()
+    }
+}
+
+impl SideSummary {
+    /// The runs of the server `name`; `None` if there are none.
+    fn of(name: &str, runs: &[Report]) -> Option<Self> {
+        let own: Vec<_> = runs.iter().filter(|run| run.counts_for(name)).collect();
+        let last_process = own.iter().rev().find_map(|run| run.process);
+        let others = own.first().map_or(&[][..], |run| &run.others);
+        let others = others.iter().enumerate().map(|(index, other)| OtherCost {
+            name: other.name.clone(),
+            cpu_ms_per_operation: cpu_ms_per_operation(&own, |run| {
+                Some(run.others.get(index)?.process.cpu_seconds)
+            }),
+        });
+        Some(Self {
+            server: name.to_owned(),
+            operations_per_second: Summary::of(own.iter().map(|run| run.operations_per_second))?,
+            p50_us: Summary::of(own.iter().map(|run| run.latency.p50_us))?,
+            p99_us: Summary::of(own.iter().map(|run| run.latency.p99_us))?,
+            error_count: own.iter().map(|run| run.error_count).sum(),
+            resident_bytes: last_process.map(|process| process.resident_bytes),
+            cpu_ms_per_operation: cpu_ms_per_operation(&own, |run| Some(run.process?.cpu_seconds)),
+            others: others.collect(),
+        })
+    }
+
+    /// What an operation costs the other processes, for people.
+    fn others_text(&self) -> String {
+        let cost = |other: &OtherCost| {
+            let cost = or_dash(other.cpu_ms_per_operation.map(|ms| time(ms * 1000.0)));
+            format!("{} {cost}", other.name)
+        };
+        let costs: Vec<_> = self.others.iter().map(cost).collect();
+        costs.join(", ")
+    }
+
+    /// Operations per second of its runs, round by round.
+    fn rates(&self, runs: &[Report]) -> impl Iterator<Item = f64> {
+        let own = runs.iter().filter(|run| run.counts_for(&self.server));
+        own.map(|run| run.operations_per_second)
+    }
+
+    fn against(&self, other: &Self, runs: &[Report]) -> Ratio {
+        let of = |mine: &Summary, theirs: &Summary| {
+            ratio(mine.median, theirs.median).map(|ratio| round(ratio, 3))
+        };
+        // A run without operations has a latency of 0, which is no speed.
+        let of_latency = |mine: &Summary, theirs: &Summary| {
+            of(mine, theirs).filter(|_| mine.min > 0.0 && theirs.min > 0.0)
+        };
+        let rounds = self.rates(runs).zip(other.rates(runs));
+        let by_round = rounds.filter_map(|(mine, theirs)| Some(round(ratio(mine, theirs)?, 3)));
+        Ratio {
+            server: self.server.clone(),
+            against: other.server.clone(),
+            throughput: of(&self.operations_per_second, &other.operations_per_second),
+            throughput_by_round: Interval::of(by_round),
+            p50: of_latency(&self.p50_us, &other.p50_us),
+            p99: of_latency(&self.p99_us, &other.p99_us),
+        }
+    }
+}
+
+/// What an operation costs a process, by the runs of which it is known what that has used.
+fn cpu_ms_per_operation(
+    runs: &[&Report],
+    cpu_seconds: impl Fn(&Report) -> Option<f64>,
+) -> Option<f64> {
+    let known = runs
+        .iter()
+        .filter_map(|&run| Some((cpu_seconds(run)?, run.operations)));
+    let (cpu_seconds, operations): (Vec<f64>, Vec<u64>) = known.unzip();
+    let operations = operations.iter().sum::<u64>() as f64;
+    let cpu_ms = cpu_seconds.iter().sum::<f64>() * 1000.0;
+    Some(round(ratio(cpu_ms, operations)?, 4))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn side(server: &str, operations_per_second: f64, p50_us: f64) -> SideSummary {
+        let summary = |median| Summary {
+            median,
+            min: median,
+            max: median,
+        };
+        SideSummary {
+            server: server.to_owned(),
+            operations_per_second: summary(operations_per_second),
+            p50_us: summary(p50_us),
+            p99_us: summary(2.0 * p50_us),
+            error_count: 0,
+            resident_bytes: None,
+            cpu_ms_per_operation: None,
+            others: Vec::new(),
+        }
+    }
+
+    fn comparison(ratios: Vec<Ratio>) -> Comparison {
+        Comparison {
+            sides: Vec::new(),
+            ratios,
+            runs: Vec::new(),
+        }
+    }
+
+    #[test]
+    fn ratios_are_first_over_other() {
+        let ratio = side("a", 300.0, 50.0).against(&side("b", 200.0, 100.0), &[]);
+        assert_eq!(
+            (ratio.throughput, ratio.p50, ratio.p99),
+            (Some(1.5), Some(0.5), Some(0.5))
+        );
+        let nothing = side("a", 300.0, 50.0).against(&side("b", 0.0, 0.0), &[]);
+        assert_eq!(nothing.throughput, None);
+        let nothing = side("a", 0.0, 0.0).against(&side("b", 200.0, 100.0), &[]);
+        assert_eq!((nothing.p50, nothing.p99), (None, None));
+    }
+
+    #[test]
+    fn the_least_ratio_counts_and_an_unknown_one_fails() {
+        let good = side("a", 300.0, 1.0).against(&side("b", 200.0, 1.0), &[]);
+        let bad = side("a", 300.0, 1.0).against(&side("c", 400.0, 1.0), &[]);
+        let unknown = side("a", 300.0, 1.0).against(&side("d", 0.0, 1.0), &[]);
+        assert_eq!(comparison(vec![good.clone()]).below(1.2), None);
+        assert_eq!(
+            comparison(vec![good.clone(), bad.clone()]).below(1.2),
+            Some(&bad)
+        );
+        assert_eq!(
+            comparison(vec![good, unknown.clone()]).below(1.2),
+            Some(&unknown)
+        );
+    }
+}

@@ -1,0 +1,14 @@
+//! One module for each subcommand.
+
+pub(crate) mod compact;
+pub mod completions;
+pub(crate) mod dump;
+pub(crate) mod force_new_cluster;
+pub(crate) mod inspect;
+pub(crate) mod instance;
+pub(crate) mod member;
+pub(crate) mod migrate;
+mod restore_target;
+pub(crate) mod shard;
+pub(crate) mod snapshot;
+pub(crate) mod status;

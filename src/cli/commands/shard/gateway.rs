@@ -1,0 +1,154 @@
+//! `kvtool shard serve`: the sharded plane over plain HTTP.
+
+use crate::api::gateway::host;
+use crate::api::transport::listener::Place;
+use crate::cli::exit::UsageError;
+use crate::cli::settings::HostUrl;
+use crate::client::shard::Remote;
+use crate::error::Error;
+use crate::server::{Signals, raise_file_limit};
+use crate::shard::{self, Operator, Router, Write};
+use anyhow::{Context, Result};
+use axum::extract::{DefaultBodyLimit, Json, Path, Request, State};
+use axum::http::{StatusCode, header};
+use axum::middleware::{Next, from_fn};
+use axum::response::{IntoResponse, Response};
+use axum::routing::{get, put};
+use bytes::Bytes;
+use std::collections::BTreeMap;
+use std::net::IpAddr;
+use std::time::Duration;
+use tokio::net::TcpListener;
+use tokio::time::timeout;
+
+/// What one request may bring: a group takes 1.5 MiB at once, and JSON is longer.
+const REQUEST_BYTES_MAX: usize = 4 << 20;
+
+/// How long a request may take to come and be answered. The plane gives up after 30 seconds.
+const REQUEST_TIME: Duration = Duration::from_secs(120);
+
+/// Asked by whoever looks after it, by any name.
+const HEALTH: &str = "/health";
+
+type Plane = State<Router<Remote>>;
+
+/// Serves until a signal comes.
+pub(crate) async fn serve(router: Router<Remote>, url: &HostUrl) -> Result<()> {
+    let Place::Tcp { host, port } = &url.place else {
+        return Err(UsageError::new("--listen-url is http://HOST:PORT").into());
+    };
+    if url.tls {
+        return Err(UsageError::new(
+            "--listen-url speaks http alone: put a proxy before it that speaks TLS",
+        )
+        .into());
+    }
+    let listener = TcpListener::bind((host.as_str(), *port)).await;
+    let listener = listener.with_context(|| format!("cannot listen on {url}"))?;
+    let stopped = Signals::listen()?.first();
+    raise_file_limit();
+    let pages = pages(router.clone());
+    let operator = Operator::new(router.clone());
+    let serving = axum::serve(listener, pages).with_graceful_shutdown(stopped);
+    tracing::info!(%url, "ready to serve");
+    tokio::select! {
+        served = serving => served.context("cannot serve")?,
+        () = operator.attend() => {}
+    }
+    router.close().await;
+    Ok(())
+}
+
+fn pages(router: Router<Remote>) -> axum::Router {
+    let one = get(read).put(write).post(append).delete(remove);
+    axum::Router::new()
+        .route("/v1/kv", put(write_all))
+        .route("/v1/kv/{*key}", one.clone())
+        .route("/v1/kv/", one)
+        .route("/v1/shards", get(configuration))
+        .route(HEALTH, get(health))
+        .layer(DefaultBodyLimit::max(REQUEST_BYTES_MAX))
+        .layer(from_fn(no_pages))
+        .with_state(router)
+}
+
+/// Nothing here is for pages in a browser, which would ask from wherever they come: those name their origin, or have
+/// a name lead here.
+async fn no_pages(request: Request, next: Next) -> Response {
+    let host = host(&request);
+    let is_address = host == "localhost" || host.parse::<IpAddr>().is_ok();
+    let is_page = request.headers().contains_key(header::ORIGIN);
+    if request.uri().path() != HEALTH && (is_page || !is_address) {
+        let refused = "only for programs that call this server by its address, or by localhost: a proxy has to name it so in Host\n";
+        return (StatusCode::FORBIDDEN, refused).into_response();
+    }
+    let answered = timeout(REQUEST_TIME, next.run(request)).await;
+    answered.unwrap_or_else(|_| StatusCode::REQUEST_TIMEOUT.into_response())
+}
+
+fn refused(error: shard::Error) -> Response {
+    let is_full = error.is_full();
+    let error = Error::from(error);
+    let status = StatusCode::from_u16(error.http_status());
+    let status = match status {
+        _ if is_full => StatusCode::INSUFFICIENT_STORAGE,
+        // Its group takes no message of that length.
+        Ok(StatusCode::TOO_MANY_REQUESTS) => StatusCode::PAYLOAD_TOO_LARGE,
+        // That is what a key has that is not there.
+        Ok(StatusCode::NOT_FOUND) => StatusCode::SERVICE_UNAVAILABLE,
+        status => status.unwrap_or(StatusCode::INTERNAL_SERVER_ERROR),
+    };
+    (status, format!("{error}\n")).into_response()
+}
+
+fn done(written: shard::Result<()>) -> Response {
+    written.map_or_else(refused, |()| StatusCode::NO_CONTENT.into_response())
+}
+
+/// The key that a path names, which may be empty.
+type Key = Option<Path<String>>;
+
+fn bytes(key: Key) -> Bytes {
+    key.map_or_else(Bytes::new, |Path(key)| key.into())
+}
+
+async fn read(State(plane): Plane, key: Key) -> Response {
+    match plane.get(&bytes(key)).await {
+        Ok(Some(value)) => value.into_response(),
+        Ok(None) => StatusCode::NOT_FOUND.into_response(),
+        Err(error) => refused(error),
+    }
+}
+
+async fn write(State(plane): Plane, key: Key, value: Bytes) -> Response {
+    done(plane.write(Write::Put([(bytes(key), value)].into())).await)
+}
+
+async fn write_all(State(plane): Plane, Json(pairs): Json<BTreeMap<String, String>>) -> Response {
+    let pairs = pairs.into_iter();
+    let pairs = pairs.map(|(key, value)| (key.into(), value.into()));
+    done(plane.write(Write::Put(pairs.collect())).await)
+}
+
+async fn append(State(plane): Plane, key: Key, value: Bytes) -> Response {
+    done(plane.write(Write::Append(bytes(key), value)).await)
+}
+
+async fn remove(State(plane): Plane, key: Key) -> Response {
+    done(plane.write(Write::Remove(bytes(key))).await)
+}
+
+async fn configuration(State(plane): Plane) -> Response {
+    match Operator::new(plane).configuration(None).await {
+        Ok(configuration) => Json(configuration).into_response(),
+        Err(error) => refused(error),
+    }
+}
+
+/// Whether the master answers. What a group does, its own servers say.
+async fn health(State(plane): Plane) -> Response {
+    match plane.check().await {
+        Ok(()) => "ok\n".into_response(),
+        Err(error) => refused(error),
+    }
+}

@@ -1,0 +1,286 @@
+//! How answers are printed: as a table for people, as JSON or YAML for programs.
+
+pub mod encoding;
+pub mod progress;
+pub mod records;
+
+use anyhow::Context;
+use clap::{Args, ValueEnum};
+use comfy_table::{CellAlignment, presets};
+use serde::Serialize;
+use serde_yaml::Value;
+use std::io::{self, Write};
+
+/// The shape of an answer.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
+pub enum Format {
+    /// Aligned columns, for people
+    Table,
+    /// One JSON document
+    Json,
+    /// One YAML document
+    Yaml,
+}
+
+/// The flag that picks the format.
+#[derive(Debug, Clone, Args)]
+pub struct OutputArgs {
+    /// Format of the answer
+    #[arg(short = 'o', long = "output", value_name = "FORMAT", value_enum, default_value_t = Format::Table)]
+    pub format: Format,
+}
+
+impl OutputArgs {
+    /// Prints `answer` on stdout; `table` draws it when a table is asked for.
+    pub fn print<T: Serialize>(
+        &self,
+        answer: &T,
+        table: impl FnOnce(&T) -> String,
+    ) -> anyhow::Result<()> {
+        let text = match self.format {
+            Format::Table => format!("{}\n", table(answer).trim_end()),
+            Format::Json => format!("{}\n", serde_json::to_string_pretty(answer)?),
+            Format::Yaml => yaml(answer)?,
+        };
+        let mut out = io::stdout().lock();
+        let written = out.write_all(text.as_bytes()).and_then(|()| out.flush());
+        written.context("cannot write")
+    }
+}
+
+/// An answer as YAML. Each text is quoted: readers of YAML 1.1 take some plain ones for something else, such
+/// as `no`, `12:30` and `2001-01-01`.
+pub fn yaml(answer: &impl Serialize) -> anyhow::Result<String> {
+    let document = serde_yaml::to_value(answer)?;
+    Ok(format!("{}\n", behind_name(&document).trim_start()))
+}
+
+/// A value as it stands behind the name of its field: on the same line, or below it.
+fn behind_name(value: &Value) -> String {
+    let inner = |value: &Value| behind_name(value).replace('\n', "\n  ");
+    match value {
+        Value::Sequence(items) if !items.is_empty() => {
+            let item = |item: &Value| format!("\n- {}", inner(item).trim_start());
+            items.iter().map(item).collect()
+        }
+        Value::Mapping(fields) if !fields.is_empty() => {
+            let field = |(name, value): (&Value, &Value)| {
+                let name = name.as_str().unwrap_or_default();
+                format!("\n{name}:{}", inner(value))
+            };
+            fields.iter().map(field).collect()
+        }
+        value => format!(" {}", one_line(value)),
+    }
+}
+
+/// A value as YAML on one line. That is its JSON, but for characters that are no text in YAML as they stand,
+/// or end a line there.
+pub fn one_line(value: impl Serialize) -> String {
+    // Neither texts nor numbers can fail.
+    let json = serde_json::to_string(&value).unwrap_or_default();
+    let mut line = String::with_capacity(json.len());
+    for c in json.chars() {
+        match c {
+            '\u{7f}'..='\u{9f}'
+            | '\u{2028}'
+            | '\u{2029}'
+            | '\u{feff}'
+            | '\u{fffe}'
+            | '\u{ffff}' => {
+                line += &format!("\\u{:04x}", u32::from(c));
+            }
+            _ => line.push(c),
+        }
+    }
+    line
+}
+
+/// Rows of cells under columns.
+///
+/// Drawn without borders, so that `awk` and `cut` can read it too. On a terminal that is too
+/// narrow, each row becomes a block with one line per cell.
+#[derive(Debug)]
+pub struct Table {
+    columns: Vec<Column>,
+    rows: Vec<Vec<String>>,
+}
+
+#[derive(Debug)]
+struct Column {
+    name: String,
+    number: bool,
+}
+
+/// An empty table; the columns that are also in `numbers` are aligned right.
+pub fn table(columns: &[&str], numbers: &[&str]) -> Table {
+    let column = |name: &&str| Column {
+        name: (*name).to_owned(),
+        number: numbers.contains(name),
+    };
+    Table {
+        columns: columns.iter().map(column).collect(),
+        rows: Vec::new(),
+    }
+}
+
+impl Table {
+    /// Adds a row: one cell per column.
+    pub fn add_row<C: Into<String>>(&mut self, cells: impl IntoIterator<Item = C>) -> &mut Self {
+        self.rows.push(cells.into_iter().map(Into::into).collect());
+        self
+    }
+
+    /// Draws it for the terminal, or for a file.
+    pub fn draw(&self) -> String {
+        let terminal = console::Term::stdout();
+        let width = terminal.size_checked().map(|(_, columns)| columns.into());
+        self.draw_within(width)
+    }
+
+    fn draw_within(&self, width: Option<usize>) -> String {
+        let lines = self.lines();
+        let widest = lines.lines().map(|line| line.chars().count()).max();
+        match width {
+            Some(width) if widest > Some(width) => self.blocks(),
+            _ => lines,
+        }
+    }
+
+    fn lines(&self) -> String {
+        let mut table = comfy_table::Table::new();
+        table
+            .load_style(presets::NOTHING)
+            .set_header(self.columns.iter().map(|column| &column.name))
+            .add_rows(&self.rows);
+        for (drawn, column) in table.column_iter_mut().zip(&self.columns) {
+            drawn.set_padding((0, 2));
+            if column.number {
+                drawn.set_cell_alignment(CellAlignment::Right);
+            }
+        }
+        table.trim_fmt()
+    }
+
+    fn blocks(&self) -> String {
+        let widest = self.columns.iter().map(|column| column.name.len()).max();
+        let width = widest.unwrap_or_default();
+        let block = |row: &Vec<String>| {
+            let cells = self.columns.iter().zip(row);
+            cells
+                .map(|(column, cell)| format!("{:width$}  {cell}\n", column.name))
+                .collect::<String>()
+        };
+        let blocks: Vec<String> = self.rows.iter().map(block).collect();
+        blocks.join("\n")
+    }
+}
+
+/// A number of bytes with a binary unit: `1.5 MiB`.
+pub fn bytes(count: u64) -> String {
+    const UNITS: [&str; 5] = ["KiB", "MiB", "GiB", "TiB", "PiB"];
+    if count < 1024 {
+        return format!("{count} B");
+    }
+    let mut scaled = count as f64 / 1024.0;
+    let mut unit = 0;
+    // 1023.95 would print as 1024.0 of the smaller unit.
+    while scaled >= 1023.95 && unit + 1 < UNITS.len() {
+        scaled /= 1024.0;
+        unit += 1;
+    }
+    format!("{scaled:.1} {}", UNITS[unit])
+}
+
+/// Rounds to `digits` after the point, so that answers do not show digits nobody measured. Up to five of them,
+/// JSON and YAML have the number without an exponent.
+pub fn round(value: f64, digits: i32) -> f64 {
+    let scale = 10f64.powi(digits);
+    (value * scale).round() / scale
+}
+
+/// The text, or the dash that stands for nothing in a table.
+pub fn or_dash(text: Option<String>) -> String {
+    text.unwrap_or_else(|| "-".to_owned())
+}
+
+#[cfg(test)]
+#[allow(clippy::unwrap_used)]
+mod tests {
+    use super::*;
+    use serde_json::json;
+
+    #[test]
+    fn yaml_has_no_text_that_older_readers_take_for_something_else() {
+        let answer = json!({"a": [{"b": "no", "c": 1}, ["x"]], "d": {"e": null, "f": []}});
+        let lines = [
+            "a:",
+            "  - b: \"no\"",
+            "    c: 1",
+            "  - - \"x\"",
+            "d:",
+            "  e: null",
+            "  f: []",
+            "",
+        ];
+        assert_eq!(yaml(&answer).unwrap(), lines.join("\n"));
+        let texts = [
+            "2001-01-01",
+            "12345678901e9999",
+            " it's \"a\\b\" ",
+            "a\r\n- b: c #d\n",
+            "\0\u{7f}\u{85}\u{2028}\u{feff}\u{ffff}\u{1f600}",
+        ];
+        let yaml = yaml(&texts).unwrap();
+        assert_eq!(yaml.lines().count(), texts.len());
+        assert_eq!(serde_yaml::from_str::<Vec<String>>(&yaml).unwrap(), texts);
+    }
+
+    #[test]
+    fn bytes_pick_the_unit_that_reads_well() {
+        for (count, text) in [
+            (0, "0 B"),
+            (1023, "1023 B"),
+            (1024, "1.0 KiB"),
+            (1536, "1.5 KiB"),
+            (1024 * 1024 - 1, "1.0 MiB"),
+            (5 << 30, "5.0 GiB"),
+            (u64::MAX, "16384.0 PiB"),
+        ] {
+            assert_eq!(bytes(count), text);
+        }
+    }
+
+    #[test]
+    fn rounding_keeps_the_digits_asked_for() {
+        assert_eq!(round(1.2345, 2), 1.23);
+        assert_eq!(round(1234.5, 0), 1235.0);
+        let small = [4e-8, 1.2e-5].map(|value| round(value, 5));
+        assert_eq!(one_line(small), "[0.0,0.00001]");
+    }
+
+    #[test]
+    fn numbers_are_aligned_right() {
+        assert_eq!(
+            sample().draw_within(None),
+            "NAME  KEYS  NOTE\na        7  -\nb     1234  long"
+        );
+    }
+
+    #[test]
+    fn a_narrow_terminal_gets_one_line_per_cell() {
+        assert!(sample().draw_within(Some(16)).starts_with("NAME  KEYS"));
+        assert_eq!(
+            sample().draw_within(Some(15)),
+            "NAME  a\nKEYS  7\nNOTE  -\n\nNAME  b\nKEYS  1234\nNOTE  long\n"
+        );
+    }
+
+    fn sample() -> Table {
+        let mut table = table(&["NAME", "KEYS", "NOTE"], &["KEYS"]);
+        table
+            .add_row(["a", "7", "-"])
+            .add_row(["b", "1234", "long"]);
+        table
+    }
+}

@@ -1,0 +1,123 @@
+//! A keyspace behind the endpoints of its servers.
+
+use super::endpoint::ClientArgs;
+use super::scan::wants_new_login;
+use super::{Client, ConnectError, Dialer};
+use crate::cli::exit::{is_passing, sentence, status_sentence};
+use crate::error::Error;
+use crate::pb::etcdserverpb::{LeaseGrantRequest, LeaseRevokeRequest, TxnRequest, TxnResponse};
+use crate::shard::{Fault, Keyspace};
+use anyhow::Result;
+use std::sync::Arc;
+use tokio::sync::Mutex;
+use tokio::time::timeout;
+use tonic::{Code, Response, Status};
+
+/// A connection that is made when it is needed, to whichever of the servers can serve.
+#[derive(Clone)]
+pub struct Remote(Arc<Way>);
+
+struct Way {
+    args: ClientArgs,
+    dialer: Dialer,
+    client: Mutex<Option<Client>>,
+}
+
+impl Remote {
+    /// To the servers that the flags name. A password is asked for now.
+    pub fn new(mut args: ClientArgs) -> Result<Self> {
+        if let Some((name, password)) = args.credentials()? {
+            (args.user, args.password) = (Some(name), Some(password));
+        }
+        Self::to(args)
+    }
+
+    fn to(args: ClientArgs) -> Result<Self> {
+        Ok(Self(Arc::new(Way {
+            dialer: Dialer::new(&args)?,
+            args,
+            client: Mutex::default(),
+        })))
+    }
+
+    /// The connection.
+    pub async fn client(&self) -> Result<Client> {
+        // While one connects to a server that is frozen, the others are not to wait for their turn.
+        let client = timeout(self.0.args.dial_timeout, self.0.client.lock()).await;
+        let mut client = client.map_err(|_| ConnectError::new("its servers do not answer"))?;
+        if let Some(client) = &*client {
+            return Ok(client.clone());
+        }
+        Ok(client.insert(self.0.dialer.connect().await?).clone())
+    }
+
+    async fn connected(&self) -> Result<Client, Fault> {
+        let client = self.client().await;
+        client.map_err(|error| match error.downcast_ref::<Status>() {
+            Some(status) if !is_passing(status) => {
+                Fault::Refused(Error::relayed(status.code(), status.message()))
+            }
+            _ => Fault::Unsettled(sentence(&error).into()),
+        })
+    }
+
+    /// What an answer means. Who has not answered is not asked again before others.
+    async fn settled<T>(
+        &self,
+        client: Client,
+        answer: Result<Response<T>, Status>,
+    ) -> Result<T, Fault> {
+        let status = match answer {
+            Ok(answer) => return Ok(answer.into_inner()),
+            Err(status) => status,
+        };
+        let error = Error::relayed(status.code(), status.message());
+        // Authentication may have been enabled since.
+        let is_nobody = error == Error::UserEmpty && self.0.args.user.is_some();
+        if !is_nobody && !wants_new_login(&status) && !is_passing(&status) {
+            return match error {
+                Error::TooManyRequests => Err(Fault::Unsettled(error.to_string().into())),
+                error => Err(Fault::Refused(error)),
+            };
+        }
+        // Whoever holds the lock connects already.
+        if let Ok(mut current) = self.0.client.try_lock()
+            && current.as_ref().is_some_and(|it| it.url() == client.url())
+        {
+            *current = self.0.dialer.connect_behind(&client).await.ok();
+        }
+        Err(Fault::Unsettled(status_sentence(&status).into()))
+    }
+}
+
+impl Keyspace for Remote {
+    fn beside(&self, endpoints: &[String]) -> Result<Self, Fault> {
+        let args = ClientArgs {
+            endpoints: endpoints.to_vec(),
+            ..self.0.args.clone()
+        };
+        Self::to(args).map_err(|error| {
+            Fault::Refused(Error::relayed(Code::InvalidArgument, &sentence(&error)))
+        })
+    }
+
+    async fn txn(&self, request: TxnRequest) -> Result<TxnResponse, Fault> {
+        let mut client = self.connected().await?;
+        let answer = client.kv.txn(client.request(request)).await;
+        self.settled(client, answer).await
+    }
+
+    async fn grant(&self, ttl: i64) -> Result<i64, Fault> {
+        let mut client = self.connected().await?;
+        let request = client.request(LeaseGrantRequest { ttl, id: 0 });
+        let answer = client.lease.lease_grant(request).await;
+        Ok(self.settled(client, answer).await?.id)
+    }
+
+    async fn revoke(&self, id: i64) -> Result<(), Fault> {
+        let mut client = self.connected().await?;
+        let request = client.request(LeaseRevokeRequest { id });
+        let answer = client.lease.lease_revoke(request).await;
+        self.settled(client, answer).await.map(drop)
+    }
+}

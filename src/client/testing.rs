@@ -1,0 +1,115 @@
+//! A server in this process that asks who comes, for tests of what happens when a login ends.
+#![allow(clippy::unwrap_used)]
+
+use super::endpoint::ClientArgs;
+use crate::api::metrics::Metrics;
+use crate::api::server::{self, Limits, Ports};
+use crate::api::transport::listener::Listener;
+use crate::mvcc::auth::{self, Change, Jwt, TokenOptions};
+use crate::mvcc::{Instance, Options};
+use crate::pb::etcdserverpb::{
+    AuthEnableRequest, AuthUserAddRequest, AuthUserChangePasswordRequest, AuthUserGrantRoleRequest,
+    PutRequest,
+};
+use crate::store::{Store, memory::Memory};
+use clap::Parser;
+use std::future::pending;
+use std::sync::Arc;
+use std::time::Duration;
+
+/// The only user, whose password is the same, and the role by which he may do everything.
+const ROOT: &str = "root";
+/// Longer than any test takes.
+const TTL: Duration = Duration::from_secs(600);
+
+#[derive(Parser)]
+struct Flags {
+    #[command(flatten)]
+    client: ClientArgs,
+}
+
+/// JSON web tokens.
+pub fn web_tokens() -> TokenOptions {
+    TokenOptions::Jwt(Jwt::new("HS256", Some(b"secret"), None, TTL).unwrap())
+}
+
+/// The server; it ends with the test.
+pub struct Guarded {
+    /// What it serves.
+    pub instance: Instance,
+    /// How to log in there.
+    pub client: ClientArgs,
+}
+
+impl Guarded {
+    /// With such tokens.
+    pub async fn open(tokens: TokenOptions) -> Self {
+        let options = Options {
+            auth: auth::Options {
+                tokens,
+                bcrypt_cost: 4,
+            },
+            ..Options::default()
+        };
+        let store = Store::Memory(Memory::new());
+        let instance = Instance::open(store, "test", options).await.unwrap();
+        let user = AuthUserAddRequest {
+            name: ROOT.to_owned(),
+            password: ROOT.to_owned(),
+            ..AuthUserAddRequest::default()
+        };
+        let role = AuthUserGrantRoleRequest {
+            user: ROOT.to_owned(),
+            role: ROOT.to_owned(),
+        };
+        for change in [
+            Change::UserAdd(user),
+            Change::UserGrantRole(role),
+            Change::Enable(AuthEnableRequest {}),
+        ] {
+            instance.change_auth(change).await.unwrap();
+        }
+        let listener = Listener::bind("127.0.0.1", 0, None).await.unwrap();
+        let (url, user) = (listener.url(), format!("{ROOT}:{ROOT}"));
+        let flags = ["test", "--endpoints", &url, "--user", &user];
+        let client = Flags::parse_from(flags).client;
+        let ports = Ports {
+            clients: vec![listener],
+            ..Ports::default()
+        };
+        let version = "3.7.1".parse().unwrap();
+        let metrics = Metrics::new(version, Duration::MAX, Arc::default());
+        let limits = Limits {
+            max_request_bytes: 1 << 20,
+            max_concurrent_streams: u32::MAX,
+            max_connections: 100,
+            keepalive_interval: None,
+            keepalive_timeout: Duration::from_secs(20),
+        };
+        let served = instance.clone();
+        tokio::spawn(server::run(ports, served, metrics, limits, pending()));
+        Self { instance, client }
+    }
+
+    /// Writes a key.
+    pub async fn put(&self, key: &str, value: &str) {
+        let request = PutRequest {
+            key: key.to_owned().into(),
+            value: value.to_owned().into(),
+            ..PutRequest::default()
+        };
+        self.instance.put(request).await.unwrap();
+    }
+
+    /// Ends all logins: simple tokens are worth nothing with another hash of the password, and JSON web tokens are
+    /// older than the users.
+    pub async fn end_logins(&self) {
+        let same = AuthUserChangePasswordRequest {
+            name: ROOT.to_owned(),
+            password: ROOT.to_owned(),
+            ..AuthUserChangePasswordRequest::default()
+        };
+        let change = Change::UserChangePassword(same);
+        self.instance.change_auth(change).await.unwrap();
+    }
+}

@@ -1,0 +1,7 @@
+//! Per-tenant state: the catalog of instances, their limits and their usage.
+
+pub mod catalog;
+pub(crate) mod limits;
+pub(crate) mod quota;
+pub(crate) mod rate_limit;
+pub(crate) mod usage;

@@ -1,0 +1,366 @@
+//! What requests cost on FoundationDB: mutations and bytes of a put, whatever its size, reads of a list.
+
+use super::servers::FOREVER;
+use crate::mvcc::keyspace::{INDEX_STRIDE, Layout};
+use crate::mvcc::{Instance, Options};
+use crate::pb::etcdserverpb::watch_request::RequestUnion;
+use crate::pb::etcdserverpb::*;
+use crate::pb::mvccpb::Event;
+use crate::store::fdb::call_counter::Call;
+use crate::store::fdb::{Fdb, cluster::Cluster};
+use crate::store::{Consistency, Direction, Op, PageLimit, Store};
+use bytes::Bytes;
+use futures_util::future::join_all;
+use futures_util::stream::{self, BoxStream, StreamExt};
+use std::pin::pin;
+use std::time::Duration;
+use tokio::time::{sleep, timeout};
+
+/// So many changes with small values are one record of `h`, at least.
+const CHANGES_PER_PACK: usize = 8;
+/// The state and the mark of the writer.
+const RECORDS_PER_BATCH: usize = 2;
+/// Keys, and what stands beside the value in its two records.
+const OVERHEAD_BYTES_PER_PUT: usize = 250;
+const OVERHEAD_BYTES_PER_BATCH: usize = 150;
+const VALUE_BYTES: [usize; 2] = [256, 10 * 1024];
+/// More than the store takes in one batch.
+const LARGE_BYTES: usize = 12 << 20;
+/// FoundationDB answers a range read with no more, and counts so much for an item beside its bytes.
+const REPLY_BYTES: usize = 80_000;
+const ITEM_BYTES: usize = 32;
+const ALL: PageLimit = PageLimit {
+    items: usize::MAX,
+    bytes: usize::MAX,
+};
+
+struct Server {
+    fdb: Fdb,
+    layout: Layout,
+    instance: Instance,
+}
+
+impl Server {
+    async fn open(cluster: &Cluster, name: &str) -> Self {
+        // Without a cache, so that all reads are the store's.
+        let options = Options {
+            cache_bytes: 0,
+            ..Options::default()
+        };
+        Self::open_with(cluster, name, options).await
+    }
+
+    async fn open_with(cluster: &Cluster, name: &str, options: Options) -> Self {
+        let fdb = Fdb::of(cluster).await;
+        let store = Store::Fdb(fdb.clone());
+        let layout = Layout::new(store.instance_prefix(name).await.unwrap());
+        let instance = Instance::open(store, name, options).await.unwrap();
+        Self {
+            fdb,
+            layout,
+            instance,
+        }
+    }
+
+    async fn put(&self, number: usize, value: Bytes) {
+        let request = PutRequest {
+            key: key(number),
+            value,
+            ..PutRequest::default()
+        };
+        self.instance.put(request).await.unwrap();
+    }
+
+    /// Puts keys `0..count` at once, so that several share a batch.
+    async fn put_all(&self, count: usize, value: &Bytes) {
+        join_all((0..count).map(|number| self.put(number, value.clone()))).await;
+    }
+
+    async fn list(&self, revision: i64) -> RangeResponse {
+        let request = RangeRequest {
+            key: "/".into(),
+            range_end: "0".into(),
+            revision,
+            ..RangeRequest::default()
+        };
+        self.instance.range(request).await.unwrap()
+    }
+
+    /// All events from now on.
+    async fn watch(&self) -> BoxStream<'static, Event> {
+        let create = RequestUnion::CreateRequest(WatchCreateRequest {
+            key: Bytes::from_static(b"\0"),
+            range_end: Bytes::from_static(b"\0"),
+            ..WatchCreateRequest::default()
+        });
+        let create = WatchRequest {
+            request_union: Some(create),
+        };
+        let requests = stream::iter([create]).chain(stream::pending());
+        let answers = self.instance.watch(None, requests);
+        let mut answers = answers
+            .map(|answer| WatchResponse::from(answer.unwrap()))
+            .boxed();
+        assert!(answers.next().await.unwrap().created);
+        answers
+            .flat_map(|answer| stream::iter(answer.events))
+            .boxed()
+    }
+
+    /// How many batches were written since the last look, and which changes of records they came to,
+    /// without the beats of the leader.
+    fn written(&self) -> (usize, Vec<Op>) {
+        let leader = self.layout.leader();
+        let is_beat = |ops: &[Op]| matches!(ops, [Op::Set(key, _)] if *key == leader);
+        let (mut batches, mut records) = (0, Vec::new());
+        for call in self.fdb.costs().take() {
+            match call {
+                Call::Commit(ops) if !is_beat(&ops) => batches += 1,
+                Call::Write(ops) if !is_beat(&ops) => records.extend(ops),
+                _ => {}
+            }
+        }
+        (batches, records)
+    }
+}
+
+fn key(number: usize) -> Bytes {
+    format!("/registry/pods/default/pod-{number:08}").into()
+}
+
+fn value(length: usize) -> Bytes {
+    // No record holds such bytes by chance.
+    (0..length).map(|place| 128 + (place % 97) as u8).collect()
+}
+
+/// How often a value stands in what a change writes.
+fn count(op: &Op, value: &Bytes) -> usize {
+    match op {
+        Op::Set(_, record) => record.windows(value.len()).filter(|it| it == value).count(),
+        _ => 0,
+    }
+}
+
+#[tokio::test]
+async fn a_put_writes_two_records_at_most_and_its_value_twice() {
+    let Some(cluster) = Cluster::get("costs of a put") else {
+        return;
+    };
+    let server = Server::open(cluster, "costs-put").await;
+    for length in VALUE_BYTES {
+        let value = value(length);
+        for (what, puts) in [("alone", 1), ("100 at once", 100), ("again", 100)] {
+            server.written();
+            server.put_all(puts, &value).await;
+            let (batches, ops) = server.written();
+            let bytes: usize = ops.iter().map(Op::size_bytes).sum();
+            let values: usize = ops.iter().map(|op| count(op, &value)).sum();
+            println!(
+                "put of {length} B, {what}: {} batches, {:.2} mutations and {} B per put, value \
+                 written {:.2} times",
+                batches,
+                ops.len() as f64 / puts as f64,
+                bytes / puts,
+                values as f64 / puts as f64,
+            );
+            assert!(puts == 1 || batches < puts / 2, "they share batches");
+            let of_history = match length {
+                0..1000 => puts.div_ceil(CHANGES_PER_PACK) + batches - 1,
+                _ => puts,
+            };
+            assert!(ops.len() <= puts + of_history + RECORDS_PER_BATCH * batches);
+            assert_eq!(values, 2 * puts);
+            let overhead = bytes - 2 * length * puts;
+            assert!(
+                overhead <= OVERHEAD_BYTES_PER_PUT * puts + OVERHEAD_BYTES_PER_BATCH * batches,
+                "{overhead} B beside the values"
+            );
+        }
+    }
+    server.written();
+    for _ in 0..INDEX_STRIDE {
+        server.put(0, Bytes::new()).await;
+    }
+    let (start, end) = server.layout.subspace(b'k');
+    let in_index = |op: &&Op| matches!(op, Op::Set(key, _) if (&start..&end).contains(&key));
+    let (_, records) = server.written();
+    assert_eq!(records.iter().filter(in_index).count(), 1);
+    server.instance.close().await;
+}
+
+/// Two servers write a value in turn, and the other one reads it and is told of it.
+#[tokio::test]
+async fn a_value_larger_than_a_batch_is_written_once() {
+    let Some(cluster) = Cluster::get("costs of a large value") else {
+        return;
+    };
+    let open = |name: &str| {
+        let options = Options {
+            name: name.to_owned(),
+            max_request_bytes: 2 * LARGE_BYTES,
+            request_timeout: FOREVER,
+            ..Options::default()
+        };
+        Server::open_with(cluster, "costs-large", options)
+    };
+    let (one, two) = (open("one").await, open("two").await);
+    for (version, writer, reader) in [(1, &one, &two), (2, &two, &one)] {
+        let value = value(LARGE_BYTES + version);
+        let mut events = reader.watch().await;
+        writer.written();
+        writer.put(0, value.clone()).await;
+        let (batches, records) = writer.written();
+        let bytes: usize = records.iter().map(Op::size_bytes).sum();
+        println!("put of {} B: {batches} batches, {bytes} B", value.len());
+        assert!(bytes < 2 * value.len());
+        let event = timeout(FOREVER, events.next()).await.unwrap().unwrap();
+        let found = reader.list(0).await.kvs;
+        assert_eq!(found.len(), 1);
+        for kv in [&event.kv.unwrap(), &found[0]] {
+            assert_eq!(kv.version, version as i64);
+            assert!(kv.value == value, "{} B", kv.value.len());
+        }
+    }
+    one.instance.close().await;
+    two.instance.close().await;
+}
+
+#[tokio::test]
+async fn a_list_costs_one_range_read_per_page() {
+    let Some(cluster) = Cluster::get("costs of a list") else {
+        return;
+    };
+    for (length, keys) in VALUE_BYTES.into_iter().zip([2500, 500]) {
+        let server = Server::open(cluster, &format!("costs-list-{length}")).await;
+        server.put_all(keys, &value(length)).await;
+        server.instance.counted().await;
+        let view = server.fdb.view(Consistency::Linearizable).await.unwrap();
+        let (start, end) = server.layout.subspace(b'c');
+        let records = view.scan(&start, &end, ALL, Direction::Forward).await;
+        let records = records.unwrap().items;
+        let bytes = |(key, value): &(Bytes, Bytes)| key.len() + value.len() + ITEM_BYTES;
+        // A page is what one answer holds; the record that reaches the limit is whole.
+        let page_keys = REPLY_BYTES.div_ceil(records.iter().map(bytes).max().unwrap());
+        let pages = keys.div_ceil(page_keys);
+        server.fdb.costs().take();
+        let list = server.list(0).await;
+        assert_eq!(list.kvs.len(), keys);
+        let calls = server.fdb.costs().take();
+        // What the server reads beside, of its own records, is no read of a key.
+        let of_keys = [b'c', b'h', b'k'].map(|subspace| server.layout.subspace(subspace));
+        let is_of_keys = |key: &Bytes| of_keys.iter().any(|(from, end)| (from..end).contains(&key));
+        let is_get = |call: &&Call| matches!(call, Call::Get(key) if is_of_keys(key));
+        let gets = calls.iter().filter(is_get).count();
+        let is_range = |call: &&Call| matches!(call, Call::RangeRead(from) if is_of_keys(from));
+        let range_reads = calls.iter().filter(is_range).count();
+        println!(
+            "list of {keys} keys of {length} B: {pages} pages, {range_reads} range reads, {gets} \
+             reads of keys"
+        );
+        assert_eq!((range_reads, gets), (pages, 0));
+        server.instance.close().await;
+    }
+}
+
+/// A transaction reads for five seconds at most.
+#[tokio::test]
+async fn a_list_that_outlives_its_transaction_is_one_answer() {
+    // More than is read ahead for a client that does not read.
+    const KEYS: usize = 80;
+    let Some(cluster) = Cluster::get("a list that takes long") else {
+        return;
+    };
+    let server = Server::open(cluster, "costs-long-list").await;
+    server.put_all(KEYS, &value(60_000)).await;
+    let before = server.list(0).await;
+    let request = RangeRequest {
+        key: "/".into(),
+        range_end: "0".into(),
+        ..RangeRequest::default()
+    };
+    let chunks = server.instance.range_stream(request).await.unwrap();
+    let mut chunks = pin!(chunks);
+    let mut kvs = chunks.next().await.unwrap().unwrap().kvs;
+    server.put_all(KEYS, &value(1)).await;
+    sleep(Duration::from_secs(7)).await;
+    while let Some(chunk) = chunks.next().await {
+        kvs.extend(chunk.unwrap().kvs);
+    }
+    assert!(kvs == before.kvs);
+    server.instance.close().await;
+}
+
+#[tokio::test]
+async fn of_several_servers_one_deletes_what_was_compacted() {
+    const VERSIONS: i64 = 40;
+    let Some(cluster) = Cluster::get("costs of a compaction") else {
+        return;
+    };
+    let open = |name: &str| {
+        let options = Options {
+            name: name.to_owned(),
+            ..Options::default()
+        };
+        Server::open_with(cluster, "costs-compaction", options)
+    };
+    let servers = [open("one").await, open("two").await];
+    for _ in 0..VERSIONS {
+        servers[0].put(0, value(10)).await;
+    }
+    servers.iter().for_each(|server| drop(server.written()));
+    for server in &servers {
+        let request = CompactionRequest {
+            revision: VERSIONS,
+            physical: true,
+        };
+        // Whoever asks second is told that it was done.
+        let _ = timeout(FOREVER, server.instance.compact(request))
+            .await
+            .unwrap();
+    }
+    let (start, end) = servers[0].layout.subspace(b'h');
+    let mut deleted = Vec::new();
+    for server in &servers {
+        let (_, records) = server.written();
+        let of_history = records.into_iter().filter_map(|op| match op {
+            Op::Clear(key) if (&start..&end).contains(&&key) => Some(key),
+            _ => None,
+        });
+        deleted.push(Vec::from_iter(of_history));
+    }
+    deleted.sort_by_key(Vec::len);
+    assert!(
+        deleted[0].is_empty() && !deleted[1].is_empty(),
+        "{deleted:?}"
+    );
+    let count = deleted[1].len();
+    deleted[1].sort();
+    deleted[1].dedup();
+    assert_eq!(deleted[1].len(), count);
+    for server in servers {
+        server.instance.close().await;
+    }
+}
+
+#[tokio::test]
+async fn a_list_of_what_was_overwritten_reads_changes_together() {
+    const KEYS: usize = 2500;
+    let Some(cluster) = Cluster::get("costs of an old list") else {
+        return;
+    };
+    let server = Server::open(cluster, "costs-old-list").await;
+    server.put_all(KEYS, &value(100)).await;
+    let before = server.list(0).await;
+    server.put_all(KEYS, &value(200)).await;
+    server.fdb.costs().take();
+    let list = server.list(before.header.unwrap().revision).await;
+    assert!(list.kvs == before.kvs);
+    let calls = server.fdb.costs().take();
+    let reads = calls
+        .iter()
+        .filter(|call| matches!(call, Call::RangeRead(_)));
+    let reads = reads.count();
+    println!("list of {KEYS} keys before they were overwritten: {reads} range reads");
+    assert!(reads < KEYS / CHANGES_PER_PACK);
+    server.instance.close().await;
+}

@@ -1,0 +1,10 @@
+//! Tests that span several modules of `mvcc`.
+
+pub(crate) mod auth;
+mod batching;
+mod counts;
+mod fdb_costs;
+mod forwarding;
+mod history;
+mod model;
+pub(crate) mod servers;

@@ -1,0 +1,100 @@
+//! Whether the compares of a transaction hold.
+
+use crate::error::Result;
+use crate::mvcc::keyspace::{Current, KeyRange};
+use crate::mvcc::write::overlay::Scratch;
+use crate::pb::etcdserverpb::Compare;
+use crate::pb::etcdserverpb::compare::{CompareResult, CompareTarget, TargetUnion};
+use crate::pb::mvccpb::KeyValue;
+use bytes::Bytes;
+use std::cmp::Ordering;
+
+/// Whether one holds, for every key that it names.
+pub async fn holds(scratch: &mut Scratch, compare: &Compare) -> Result<bool> {
+    scratch.tally.add_ranges(1);
+    let mut is_missing = true;
+    match KeyRange::new(compare.key.clone(), compare.range_end.clone()) {
+        KeyRange::Point(key) => {
+            if let Some(found) = scratch.get(&key).await? {
+                return holds_for(scratch, compare, &found).await;
+            }
+        }
+        range => {
+            let changed = scratch.changed(&range);
+            let mut items = scratch.items(range, &changed).await?;
+            while let Some(page) = items.next_page().await? {
+                for (_, found) in &page {
+                    is_missing = false;
+                    if !holds_for(scratch, compare, found).await? {
+                        return Ok(false);
+                    }
+                }
+            }
+        }
+    }
+    // A missing key has no value to compare, but counts as version, revision and lease 0.
+    Ok(!is_missing || (!is_of_value(compare) && compare_one(compare, &KeyValue::default())))
+}
+
+fn is_of_value(compare: &Compare) -> bool {
+    compare.target == CompareTarget::Value as i32
+}
+
+/// Whether one holds for a key that is there. A value in pieces is read for those alone that look at it.
+async fn holds_for(scratch: &Scratch, compare: &Compare, found: &Current) -> Result<bool> {
+    let value = match is_of_value(compare) {
+        true => scratch.value(&found.value).await?,
+        false => Bytes::new(),
+    };
+    // None looks at the key itself.
+    let found = found.to_key_value(Bytes::new(), value);
+    Ok(compare_one(compare, &found))
+}
+
+fn compare_one(compare: &Compare, found: &KeyValue) -> bool {
+    let number = |wanted: Option<i64>, found: i64| found.cmp(&wanted.unwrap_or(0));
+    let wanted = compare.target_union.as_ref();
+    let ordering = match CompareTarget::try_from(compare.target) {
+        Ok(CompareTarget::Version) => number(
+            match wanted {
+                Some(TargetUnion::Version(number)) => Some(*number),
+                _ => None,
+            },
+            found.version,
+        ),
+        Ok(CompareTarget::Create) => number(
+            match wanted {
+                Some(TargetUnion::CreateRevision(number)) => Some(*number),
+                _ => None,
+            },
+            found.create_revision,
+        ),
+        Ok(CompareTarget::Mod) => number(
+            match wanted {
+                Some(TargetUnion::ModRevision(number)) => Some(*number),
+                _ => None,
+            },
+            found.mod_revision,
+        ),
+        Ok(CompareTarget::Lease) => number(
+            match wanted {
+                Some(TargetUnion::Lease(number)) => Some(*number),
+                _ => None,
+            },
+            found.lease,
+        ),
+        Ok(CompareTarget::Value) => match wanted {
+            Some(TargetUnion::Value(value)) => found.value.cmp(value),
+            _ => found.value.cmp(&Bytes::new()),
+        },
+        Err(_) => Ordering::Equal,
+    };
+    match CompareResult::try_from(compare.result) {
+        Ok(CompareResult::Equal) => ordering == Ordering::Equal,
+        Ok(CompareResult::NotEqual) => ordering != Ordering::Equal,
+        Ok(CompareResult::Greater) => ordering == Ordering::Greater,
+        Ok(CompareResult::Less) => ordering == Ordering::Less,
+        // etcd lets a compare with an unknown operator pass.
+        Err(_) => true,
+    }
+}

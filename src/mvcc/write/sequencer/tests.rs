@@ -1,0 +1,349 @@
+//! What becomes of writes that the store cannot take, or not yet.
+
+use super::LONG_EVALUATION;
+use crate::error::Error;
+use crate::mvcc::Options;
+use crate::mvcc::keyspace::BLOB_THRESHOLD_BYTES;
+use crate::mvcc::tests::servers::{
+    FOLLOWS, FOREVER, LEADS, Server, apply, layout, put, txn, without_cache,
+};
+use crate::pb::etcdserverpb::range_request::SortOrder;
+use crate::pb::etcdserverpb::request_op::Request;
+use crate::pb::etcdserverpb::{
+    DeleteRangeRequest, LeaseKeepAliveRequest, LeaseRevokeRequest, PutRequest, RangeRequest,
+};
+use crate::store::memory::Memory;
+use crate::store::testing::faulty::Rates;
+use crate::store::{Limits, Op, Store};
+use bytes::Bytes;
+use futures_util::future::join_all;
+use std::iter;
+use std::time::Duration;
+use tokio::time::{advance, sleep};
+
+#[tokio::test(start_paused = true)]
+async fn a_write_waits_for_a_store_that_is_out_of_reach_until_its_time_is_over() {
+    let options = Options {
+        cache_bytes: 0,
+        ..Options::default()
+    };
+    let store = Store::Memory(Memory::shared());
+    let server = Server::open_with(store, Some(LEADS), options).await;
+    for (seconds, outcome) in [(6, Ok(())), (8, Err(Error::Timeout))] {
+        server.store.set_rates(Rates {
+            unavailable: 1.0,
+            ..Rates::default()
+        });
+        let back = async {
+            sleep(Duration::from_secs(seconds)).await;
+            server.store.set_rates(Rates::default());
+        };
+        let write = server.instance.put(put("k", Bytes::new()));
+        let (written, ()) = tokio::join!(write, back);
+        assert_eq!(written.map(drop), outcome);
+    }
+}
+
+/// Its client has asked in time, and asks again.
+#[tokio::test(start_paused = true)]
+async fn a_keep_alive_that_cannot_be_written_in_time_costs_no_lease() {
+    let server = without_cache(&Memory::new()).await;
+    let lease = server.grant(5).await;
+    // It can be read.
+    server.store.set_rates(Rates {
+        unknown_lost: 1.0,
+        ..Rates::default()
+    });
+    let renewal = LeaseKeepAliveRequest { id: lease };
+    let renewed = server.instance.lease_keep_alive(renewal).await;
+    assert_eq!(renewed.unwrap_err(), Error::Timeout);
+    sleep(Duration::from_secs(1)).await;
+    server.store.set_rates(Rates::default());
+    // Whoever ends leases has looked when this is over.
+    sleep(Duration::from_secs(1)).await;
+    assert_eq!(server.keep_alive(lease).await, 5);
+}
+
+/// It is not the one that reads for too long, and would have to wait until nobody else does.
+#[tokio::test(start_paused = true)]
+async fn a_request_for_which_no_view_can_be_opened_keeps_its_place() {
+    let memory = Memory::shared();
+    let server = Server::open(&memory, "a", LEADS).await;
+    // No cache knows it.
+    let lease = server.grant(1000).await;
+    // Whoever opens a view reads this.
+    server.store.outlast(layout(&memory).await.state());
+    let back = async {
+        sleep(Duration::from_secs(1)).await;
+        server.store.outlast(Bytes::new());
+    };
+    let first = server.put("k", "v", lease);
+    let second = server.put("l", "v", 0);
+    let (first, second, ()) = tokio::join!(first, second, back);
+    let [first, second] = [first, second].map(|put| put.header.unwrap().revision);
+    assert!(first < second, "{first} came after {second}");
+}
+
+/// On FoundationDB the servers of a few keys may lag, while all others answer.
+#[tokio::test(start_paused = true)]
+async fn who_writes_a_key_that_cannot_be_read_holds_nobody_up_for_long() {
+    let memory = Memory::new();
+    let server = without_cache(&memory).await;
+    server.store.lag(layout(&memory).await.current(b"k"));
+    let before = server.put("j", "v", 0);
+    let unreadable = server.instance.put(put("k", Bytes::new()));
+    let behind = join_all(["l", "m"].map(|key| server.put(key, "v", 0)));
+    // The others are answered before their time is over.
+    let (_, unreadable, _) = tokio::join!(before, unreadable, behind);
+    assert_eq!(unreadable.unwrap_err(), Error::Timeout);
+}
+
+#[tokio::test(start_paused = true)]
+async fn who_writes_a_damaged_key_is_refused_and_all_others_are_served() {
+    let memory = Memory::new();
+    let server = without_cache(&memory).await;
+    server.put("k", "v", 0).await;
+    let damaged = layout(&memory).await.current(b"k");
+    apply(&memory, vec![Op::Set(damaged, Bytes::new())]);
+    let before = server.put("j", "v", 0);
+    let refused = server.instance.put(put("k", Bytes::new()));
+    let behind = join_all(["l", "m"].map(|key| server.put(key, "v", 0)));
+    let (_, refused, _) = tokio::join!(before, refused, behind);
+    let refused = refused.unwrap_err();
+    assert!(matches!(refused, Error::CorruptRecord { .. }), "{refused}");
+}
+
+fn write(number: usize) -> Request {
+    Request::RequestPut(PutRequest {
+        key: format!("k/{number}").into(),
+        ..PutRequest::default()
+    })
+}
+
+/// A server whose cache knows many keys, and a list of them all.
+async fn with_long_list(memory: &Memory) -> (Server, RangeRequest) {
+    // Others have their turn within a list of so many.
+    const KEYS: usize = 11_000;
+    let options = Options {
+        max_txn_ops: KEYS,
+        request_timeout: FOREVER,
+        ..Options::default()
+    };
+    let store = Store::Memory(memory.clone());
+    let server = Server::open_with(store, Some(LEADS), options).await;
+    let written = server.instance.txn(txn((0..KEYS).map(write))).await;
+    written.unwrap();
+    let list = RangeRequest {
+        key: "k".into(),
+        range_end: "l".into(),
+        limit: 1,
+        sort_order: SortOrder::Descend.into(),
+        ..RangeRequest::default()
+    };
+    // The cache knows what was read.
+    server.instance.range(list.clone()).await.unwrap();
+    (server, list)
+}
+
+/// While a neighbour writes, each of its lists may find that the cache has moved on, and no view is ever opened.
+#[tokio::test(start_paused = true)]
+async fn a_request_that_takes_long_over_the_cache_lets_others_go_first() {
+    const LISTS: usize = 4;
+    const WRITES: usize = 4;
+    let memory = Memory::shared();
+    let (server, list) = with_long_list(&memory).await;
+    let neighbour = Server::open(&memory, "b", FOLLOWS).await;
+    let writes = async {
+        for _ in 0..WRITES {
+            tokio::join!(advance(LONG_EVALUATION), neighbour.put("m", "v", 0));
+        }
+    };
+    let lists = iter::repeat_n(Request::RequestRange(list), LISTS);
+    let long = server.instance.txn(txn(lists.chain([write(0)])));
+    let short = server.put("k/1", "v", 0);
+    let (long, short, ()) = tokio::join!(long, short, writes);
+    let headers = [long.unwrap().header, short.header];
+    let [long, short] = headers.map(|header| header.unwrap().revision);
+    assert!(short < long, "{short} came after {long}");
+}
+
+/// It may be small and read all keys thousands of times, or very many once, and what it reads never expires.
+#[tokio::test(start_paused = true)]
+async fn a_transaction_that_reads_for_long_lets_others_go_first() {
+    for (lists, seconds_each) in [(12, 1), (1, 12)] {
+        let (server, list) = with_long_list(&Memory::new()).await;
+        let state = || server.instance.state();
+        let before = state().revision;
+        // Each list takes so long, until one of the two is done.
+        let time = async {
+            while state().revision == before {
+                advance(Duration::from_secs(seconds_each)).await;
+            }
+        };
+        let lists = iter::repeat_n(Request::RequestRange(list), lists);
+        let long = server.instance.txn(txn(lists.chain([write(0)])));
+        let short = server.put("m", "v", 0);
+        let (long, short, ()) = tokio::join!(long, short, time);
+        let headers = [long.unwrap().header, short.header];
+        let [long, short] = headers.map(|header| header.unwrap().revision);
+        assert!(short < long, "{short} came after {long}");
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn more_keys_than_a_batch_takes_are_deleted_in_parts() {
+    const KEYS: usize = 300;
+    let limits = Limits {
+        batch_bytes: 100_000,
+        key_bytes: 200,
+        value_bytes: 100_000,
+    };
+    let server = Server::open(&Memory::with_limits(limits), "a", LEADS).await;
+    let lease = server.grant(1000).await;
+    let key = |number: usize| Bytes::from(format!("{number:0100}"));
+    let write = |number| {
+        server.instance.put(PutRequest {
+            key: key(number),
+            lease,
+            ..PutRequest::default()
+        })
+    };
+    for written in join_all((0..KEYS).map(write)).await {
+        written.unwrap();
+    }
+    let delete = async |keys| {
+        let request = DeleteRangeRequest {
+            key: key(0),
+            range_end: key(keys),
+            ..DeleteRangeRequest::default()
+        };
+        let deleted = server.instance.delete_range(request).await;
+        deleted.map(|answer| answer.deleted)
+    };
+    let revoke = async || {
+        let request = LeaseRevokeRequest { id: lease };
+        server.instance.lease_revoke(request).await.map(drop)
+    };
+    assert_eq!(delete(KEYS).await, Err(Error::TooManyChanges));
+    assert_eq!(revoke().await, Err(Error::TooManyChanges));
+    assert_eq!(delete(KEYS / 2).await, Ok(KEYS as i64 / 2));
+    assert_eq!(revoke().await, Ok(()));
+    assert_eq!(delete(KEYS).await, Ok(0));
+}
+
+/// It takes long to evaluate, and meanwhile all others wait.
+#[tokio::test(start_paused = true)]
+async fn a_deletion_that_is_too_large_is_not_tried_again_and_again() {
+    const KEYS: usize = 600;
+    let limits = Limits {
+        batch_bytes: 100_000,
+        key_bytes: 200,
+        value_bytes: 100_000,
+    };
+    let server = Server::open(&Memory::with_limits(limits), "a", LEADS).await;
+    let key = |number: usize| Bytes::from(format!("{number:0100}"));
+    let write = |number| {
+        server.instance.put(PutRequest {
+            key: key(number),
+            ..PutRequest::default()
+        })
+    };
+    for written in join_all((0..KEYS).map(write)).await {
+        written.unwrap();
+    }
+    // Every batch that the store is asked to apply has a number, also one that it refuses.
+    let batches = || server.instance.state().batch.sequence;
+    let before = batches();
+    let others = join_all((KEYS..KEYS + 64).map(write));
+    let deletion = server.instance.delete_range(DeleteRangeRequest {
+        key: key(0),
+        range_end: key(KEYS),
+        ..DeleteRangeRequest::default()
+    });
+    let (others, deleted) = tokio::join!(others, deletion);
+    assert!(others.iter().all(Result::is_ok));
+    assert_eq!(deleted.unwrap_err(), Error::TooManyChanges);
+    write(0).await.unwrap();
+    // With the others, then those alone, then the deletion alone, and the last write.
+    assert_eq!(batches() - before, 4);
+}
+
+/// Or none would be, and all would be asked for again. Who has given up meanwhile holds up nobody.
+#[tokio::test(start_paused = true)]
+async fn what_takes_long_is_answered_one_by_one() {
+    const COUNT: usize = 15;
+    let options = Options {
+        cache_bytes: 0,
+        ..Options::default()
+    };
+    let store = Store::Memory(Memory::new());
+    let server = Server::open_with(store, Some(LEADS), options).await;
+    server.store.slow_down(Duration::from_secs(1));
+    let list = RangeRequest {
+        key: "k".into(),
+        range_end: "l".into(),
+        ..RangeRequest::default()
+    };
+    let slow = |_| {
+        let write = Request::RequestPut(put("k", Bytes::new()));
+        let read = Request::RequestRange(list.clone());
+        server.instance.txn(txn([write, read]))
+    };
+    let answers = join_all((0..COUNT).map(slow)).await;
+    let done = answers.iter().filter(|answer| answer.is_ok()).count();
+    assert!(done > COUNT / 3, "{done}");
+    server.put("k", "v", 0).await;
+}
+
+/// Or a lock would stay with a client that has released it and did not wait for the answer.
+#[tokio::test(start_paused = true)]
+async fn a_key_is_deleted_though_who_asked_has_given_up() {
+    let server = without_cache(&Memory::new()).await;
+    for key in ["k", "l"] {
+        server.put(key, "v", 0).await;
+    }
+    let delete = |key: &'static str| DeleteRangeRequest {
+        key: key.into(),
+        ..DeleteRangeRequest::default()
+    };
+    drop(server.instance.delete_range(delete("k")));
+    let in_transaction = txn([Request::RequestDeleteRange(delete("l"))]);
+    drop(server.instance.txn(in_transaction));
+    // It comes behind them.
+    server.put("m", "v", 0).await;
+    for key in ["k", "l"] {
+        assert_eq!(server.get(key).await, Ok(None));
+    }
+}
+
+/// It may read the same keys again and again, which here share their bytes.
+#[tokio::test(start_paused = true)]
+async fn a_transaction_that_reads_too_much_changes_nothing() {
+    const READS: usize = 5000;
+    let options = Options {
+        max_txn_ops: 2 * READS,
+        ..Options::default()
+    };
+    let store = Store::Memory(Memory::new());
+    let server = Server::open_with(store, Some(LEADS), options).await;
+    let value = vec![b'v'; BLOB_THRESHOLD_BYTES];
+    server.instance.put(put("k", value.into())).await.unwrap();
+    let get = Request::RequestRange(RangeRequest {
+        key: "k".into(),
+        ..RangeRequest::default()
+    });
+    let reads = |count| iter::repeat_n(get.clone(), count);
+    let write = Request::RequestPut(put("l", Bytes::new()));
+    let other = server.instance.put(put("m", Bytes::new()));
+    let large = txn(iter::once(write).chain(reads(READS)));
+    let (other, large) = tokio::join!(other, server.instance.txn(large));
+    other.unwrap();
+    let only_reads = server.instance.txn(txn(reads(READS))).await;
+    for refused in [large, only_reads] {
+        let error = refused.unwrap_err();
+        assert!(matches!(error, Error::AnswerTooLarge { .. }), "{error}");
+    }
+    assert_eq!(server.get("l").await, Ok(None));
+    let fewer = server.instance.txn(txn(reads(READS / 2))).await.unwrap();
+    assert_eq!(fewer.responses.len(), READS / 2);
+}

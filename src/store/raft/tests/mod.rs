@@ -1,0 +1,635 @@
+//! Members with real logs and states, in one process.
+#![allow(clippy::unwrap_used)]
+
+mod membership;
+#[cfg(test)]
+mod node;
+mod snapshot;
+
+use super::*;
+use crate::store::local::Engine;
+use crate::store::local::tests::disk::SmallDisk;
+use crate::store::{APPENDED_SUBSPACE, BatchId, Op, Store};
+use bytes::Bytes;
+use parking_lot::Mutex;
+use std::fs;
+use std::path::PathBuf;
+
+/// Longer than anything takes, shorter than a stuck test is worth.
+const WAIT_MAX: Duration = Duration::from_secs(30);
+pub const CLUSTER: u64 = 77;
+
+/// Carries messages between the members of one process.
+struct Hub {
+    members: Mutex<HashMap<u64, Raft>>,
+    /// Of each of so many states one page comes through, and nothing of further ones; `None`: all
+    /// of all.
+    cuts: Mutex<Option<usize>>,
+    /// How many have been cut off.
+    cut_off: watch::Sender<usize>,
+    /// States that have not set out yet, where they are to wait.
+    held: Mutex<Option<Vec<Outgoing>>>,
+}
+
+impl Carrier for Hub {
+    fn send(&self, message: Message) -> bool {
+        let all = self.members.lock();
+        let raft = all.get(&message.to);
+        raft.map(|raft| raft.receive(message)).is_some()
+    }
+
+    fn send_state(&self, state: Outgoing) {
+        let all = self.members.lock();
+        let Some(to) = all.get(&state.message().to).cloned() else {
+            return;
+        };
+        if let Some(held) = &mut *self.held.lock() {
+            return held.push(state);
+        }
+        let pages_max = match &mut *self.cuts.lock() {
+            None => usize::MAX,
+            Some(0) => return,
+            Some(cuts) => {
+                *cuts -= 1;
+                1
+            }
+        };
+        let cut_off = self.cut_off.clone();
+        std::thread::spawn(move || {
+            snapshot::take(&to, state, pages_max);
+            cut_off.send_modify(|count| *count += 1);
+        });
+    }
+}
+
+fn member(id: u64) -> Member {
+    Member {
+        id,
+        name: format!("m{id}"),
+        peer_urls: vec![format!("http://m{id}:2380")],
+        ..Member::default()
+    }
+}
+
+fn options(id: u64, founders: u64) -> Options {
+    Options {
+        id,
+        cluster_id: CLUSTER,
+        founders: (1..=founders).map(member).collect(),
+        heartbeat: Duration::from_millis(30),
+        election_heartbeats: 50,
+        policy: Policy::default(),
+        blocks: BlockCache::default(),
+    }
+}
+
+/// A member that is alone.
+pub fn alone(path: &Path) -> Raft {
+    Raft::open(path, &options(1, 1), Arc::new(Nobody)).unwrap()
+}
+
+/// Three members.
+pub struct Trio {
+    hub: Arc<Hub>,
+    root: PathBuf,
+}
+
+impl Trio {
+    pub fn new(root: PathBuf) -> Self {
+        let trio = Self {
+            hub: Arc::new(Hub {
+                members: Mutex::default(),
+                cuts: Mutex::default(),
+                cut_off: watch::Sender::default(),
+                held: Mutex::default(),
+            }),
+            root,
+        };
+        (1..=3).for_each(|id| trio.open(id));
+        // What a leader says that hands over: else they would wait for one first.
+        let mut message = Message::default();
+        message.set_msg_type(eraftpb::MessageType::MsgTimeoutNow);
+        (message.from, message.to) = (2, 1);
+        trio.get(1).receive(message);
+        trio
+    }
+
+    /// Opens a member: one of the three founders, or one that joins them.
+    pub fn open(&self, id: u64) {
+        let path = self.root.join(id.to_string());
+        let raft = Raft::open(
+            &path,
+            &options(id, if id <= 3 { 3 } else { 0 }),
+            self.hub.clone(),
+        )
+        .unwrap();
+        self.hub.members.lock().insert(id, raft);
+    }
+
+    /// Ends a member; without a word, for nothing is made durable at the end.
+    pub async fn stop(&self, id: u64) {
+        let raft = self.hub.members.lock().remove(&id).unwrap();
+        raft.close().await.unwrap();
+    }
+
+    /// A member that has ended by itself.
+    fn forget(&self, id: u64) {
+        self.hub.members.lock().remove(&id);
+    }
+
+    fn all(&self) -> Vec<Raft> {
+        self.hub.members.lock().values().cloned().collect()
+    }
+
+    pub fn get(&self, id: u64) -> Raft {
+        self.hub.members.lock()[&id].clone()
+    }
+
+    /// The member that leads, once one does.
+    pub async fn leader(&self) -> (u64, Raft) {
+        let leading = async |(id, raft): (u64, Raft)| {
+            let mut told = raft.leadership();
+            // One that ends meanwhile never leads.
+            if told.wait_for(Leadership::leads).await.is_err() {
+                std::future::pending::<()>().await;
+            }
+            (id, raft)
+        };
+        let all = self.hub.members.lock().clone();
+        let all = all.into_iter().map(|one| Box::pin(leading(one)));
+        let first = futures_util::future::select_all(all);
+        tokio::time::timeout(WAIT_MAX, first).await.unwrap().0
+    }
+
+    pub async fn follower(&self) -> (u64, Raft) {
+        let (leader, _) = self.leader().await;
+        let all = self.hub.members.lock();
+        let (id, raft) = all.iter().find(|(id, _)| **id != leader).unwrap();
+        (*id, raft.clone())
+    }
+}
+
+impl Drop for Trio {
+    /// Ends the members, which would go on as long as the process: each has the hub, and that has them.
+    fn drop(&mut self) {
+        for (_, raft) in self.hub.members.lock().drain() {
+            // One that cannot be asked any more has ended.
+            let _ = raft.asks.try_send(Ask::End(closed()));
+        }
+    }
+}
+
+fn batch(key: &str, value: &str) -> Batch {
+    let own = |text: &str| Bytes::copy_from_slice(text.as_bytes());
+    Batch {
+        id: BatchId {
+            writer: 0,
+            sequence: 0,
+        },
+        guard: None,
+        ops: vec![Op::Set(own(key), own(value))],
+    }
+}
+
+async fn read(raft: &Raft, key: &str, consistency: Consistency) -> Option<Bytes> {
+    let view = raft.view(consistency).await.unwrap();
+    view.get(key.as_bytes()).unwrap()
+}
+
+fn copy(from: &Path, to: &Path) {
+    fs::create_dir_all(to).unwrap();
+    for entry in fs::read_dir(from).unwrap() {
+        let entry = entry.unwrap();
+        let target = to.join(entry.file_name());
+        match entry.file_type().unwrap().is_dir() {
+            true => copy(&entry.path(), &target),
+            false => {
+                fs::copy(entry.path(), target).unwrap();
+            }
+        }
+    }
+}
+
+/// The log brings a state up that was never made durable, and nothing twice.
+#[tokio::test]
+async fn a_state_that_fell_back_is_brought_up() {
+    let root = tempfile::tempdir().unwrap();
+    let (path, crashed) = (root.path().join("member"), root.path().join("crashed"));
+    let raft = alone(&path);
+    raft.apply(batch("a", "0")).await.unwrap();
+    raft.close().await.unwrap();
+    let raft = alone(&path);
+    for number in 1..=50 {
+        raft.apply(batch("a", &number.to_string())).await.unwrap();
+        raft.apply(batch(&number.to_string(), "")).await.unwrap();
+    }
+    let guard = crate::store::Guard {
+        key: "a".into(),
+        expected: Some("50".into()),
+    };
+    let guarded = Batch {
+        guard: Some(guard),
+        ..batch("a", "last")
+    };
+    raft.apply(guarded.clone()).await.unwrap();
+    assert_eq!(raft.apply(guarded).await, Err(ApplyError::Conflict));
+    copy(&path, &crashed);
+    raft.close().await.unwrap();
+    let state = Local::open_read_only(&crashed).unwrap();
+    let fallen = state.view().unwrap().get(b"a").unwrap();
+    assert_eq!(fallen.unwrap(), "0");
+    drop(state);
+    let raft = alone(&crashed);
+    assert_eq!(
+        read(&raft, "a", Consistency::Linearizable).await.unwrap(),
+        "last"
+    );
+    assert!(read(&raft, "50", Consistency::Serializable).await.is_some());
+}
+
+/// Where the newest file of the log is damaged, the engine goes on without what is behind that. Nothing else has what
+/// was acknowledged since the last flush.
+#[tokio::test]
+async fn a_log_that_has_lost_what_was_acknowledged_is_refused() {
+    let root = tempfile::tempdir().unwrap();
+    let (path, crashed) = (root.path().join("member"), root.path().join("crashed"));
+    let raft = alone(&path);
+    for number in 1..=20 {
+        raft.apply(batch("a", &number.to_string())).await.unwrap();
+    }
+    copy(&path, &crashed);
+    raft.close().await.unwrap();
+    let log = crashed.join("log/0000000000000001.raftlog");
+    let mut bytes = fs::read(&log).unwrap();
+    let end = bytes.iter().rposition(|byte| *byte != 0).unwrap();
+    // More than one write of it.
+    bytes[end / 2..end * 3 / 4].fill(0);
+    fs::write(&log, bytes).unwrap();
+    for _ in 0..2 {
+        let refused = Raft::open(&crashed, &options(1, 1), Arc::new(Nobody));
+        let sentence = refused.err().unwrap().to_string();
+        assert!(sentence.contains("entries are missing"), "{sentence}");
+    }
+    fs::remove_file(crashed.join("ACKNOWLEDGED")).unwrap();
+    let raft = alone(&crashed);
+    raft.apply(batch("a", "21")).await.unwrap();
+}
+
+/// A crash between two flushes leaves what is appended ahead of the rest. Nobody sees that.
+#[tokio::test]
+async fn a_state_that_is_ahead_in_parts_is_brought_up() {
+    let root = tempfile::tempdir().unwrap();
+    let (path, crashed) = (root.path().join("member"), root.path().join("crashed"));
+    let appended = |number: u8| Bytes::from(vec![1, 0, 0, 1, APPENDED_SUBSPACE, number]);
+    let write = async |numbers: std::ops::RangeInclusive<u8>| {
+        let raft = alone(&path);
+        for number in numbers {
+            let mut write = batch("a", &number.to_string());
+            write.ops.push(Op::Set(appended(number), "once".into()));
+            raft.apply(write).await.unwrap();
+        }
+        raft.close().await.unwrap();
+    };
+    write(1..=10).await;
+    copy(&path, &crashed);
+    write(11..=20).await;
+    for part in ["log", "data/appended"] {
+        fs::remove_dir_all(crashed.join(part)).unwrap();
+        copy(&path.join(part), &crashed.join(part));
+    }
+    fs::copy(path.join("data/reach"), crashed.join("data/reach")).unwrap();
+    let error = Local::open_read_only(&crashed).err().unwrap().to_string();
+    assert!(error.contains("let `kvtool serve` open it once"), "{error}");
+    let raft = alone(&crashed);
+    let view = raft.view(Consistency::Serializable).await.unwrap();
+    assert_eq!(view.get(b"a").unwrap().unwrap(), "20");
+    for number in 1..=20 {
+        assert!(view.get(&appended(number)).unwrap().is_some());
+    }
+    drop(view);
+    raft.close().await.unwrap();
+    assert!(Local::open_read_only(&crashed).is_ok());
+}
+
+/// A leader that ends is followed by another at once: nobody has to find out that it has gone.
+#[tokio::test(flavor = "multi_thread")]
+async fn a_leader_that_ends_hands_over() {
+    let root = tempfile::tempdir().unwrap();
+    let trio = Trio::new(root.path().to_owned());
+    let (id, leader) = trio.leader().await;
+    leader.apply(batch("a", "1")).await.unwrap();
+    let (_, follower) = trio.follower().await;
+    follower.hand_over().await;
+    assert!(leader.leadership().borrow().leads());
+    // On a busy machine one try may take too long.
+    let next = loop {
+        leader.hand_over().await;
+        let (heir, next) = trio.leader().await;
+        if heir != id {
+            break next;
+        }
+    };
+    trio.stop(id).await;
+    next.apply(batch("a", "2")).await.unwrap();
+    alone(&root.path().join("alone")).hand_over().await;
+}
+
+/// A log that is cut, and a state behind the cut.
+#[tokio::test]
+async fn the_log_is_cut_behind_a_durable_state() {
+    let root = tempfile::tempdir().unwrap();
+    let (path, old) = (root.path().join("member"), root.path().join("old"));
+    let raft = alone(&path);
+    raft.apply(batch("a", "0")).await.unwrap();
+    raft.close().await.unwrap();
+    copy(&path.join("data"), &old);
+    let raft = alone(&path);
+    // More than some memtables hold, in as many turns.
+    let value = "v".repeat(1_000);
+    for round in 0..10 {
+        let writes = (0..1_000).map(|number| {
+            let write = batch(&format!("b{round}-{number}"), &value);
+            let raft = raft.clone();
+            async move { raft.apply(write).await.unwrap() }
+        });
+        futures_util::future::join_all(writes).await;
+    }
+    raft.close().await.unwrap();
+    let raft = alone(&path);
+    let view = raft.view(Consistency::Linearizable).await.unwrap();
+    let limit = crate::store::PageLimit {
+        items: usize::MAX,
+        bytes: usize::MAX,
+    };
+    let page = view.scan(b"b", b"c", limit, crate::store::Direction::Forward);
+    assert_eq!(page.unwrap().items.len(), 10_000);
+    drop(view);
+    raft.close().await.unwrap();
+    fs::remove_dir_all(path.join("data")).unwrap();
+    fs::remove_file(path.join("ACKNOWLEDGED")).unwrap();
+    copy(&old, &path.join("data"));
+    let refused = Raft::open(&path, &options(1, 1), Arc::new(Nobody));
+    let sentence = refused.err().unwrap().to_string();
+    assert!(sentence.contains("does not reach back"), "{sentence}");
+}
+
+/// None of these runs fills a memtable, and together they write more than one file of the log.
+#[tokio::test]
+async fn short_runs_cut_the_log_too() {
+    let root = tempfile::tempdir().unwrap();
+    let value = "v".repeat(900_000);
+    for run in 0..8 {
+        let raft = alone(root.path());
+        raft.apply(batch(&run.to_string(), &value)).await.unwrap();
+        raft.close().await.unwrap();
+    }
+    let wal = Wal::open(&root.path().join(LOG)).unwrap();
+    let (log, _) = wal.group(GROUP).unwrap().unwrap();
+    assert!(log.cut().0 > FIRST);
+    drop((log, wal));
+    let raft = alone(root.path());
+    for run in 0..8 {
+        let seen = read(&raft, &run.to_string(), Consistency::Linearizable).await;
+        assert!(seen.unwrap() == value, "{run}");
+    }
+}
+
+/// Each of these writes is in tables before a memtable is full.
+#[tokio::test]
+async fn the_log_is_cut_between_defragmentations_too() {
+    let root = tempfile::tempdir().unwrap();
+    let value = "v".repeat(600_000);
+    let raft = alone(root.path());
+    for round in 0..6 {
+        raft.apply(batch(&round.to_string(), &value)).await.unwrap();
+        raft.reclaim().await.unwrap();
+    }
+    raft.close().await.unwrap();
+    let wal = Wal::open(&root.path().join(LOG)).unwrap();
+    let (log, _) = wal.group(GROUP).unwrap().unwrap();
+    let (cut, _) = log.cut();
+    assert!(cut > FIRST);
+    // As much stays for members that are away as without defragmentations: more than two of these fill a memtable.
+    assert!(cut + 2 < log.last_index(), "{cut}");
+}
+
+/// Who leads would end: the others get a whole state instead.
+#[tokio::test]
+async fn the_log_that_others_need_does_not_fill_the_disk() {
+    // All that is written fits on both.
+    for (mebibytes, is_kept) in [(64, false), (256, true)] {
+        let Some(disk) = SmallDisk::mount(mebibytes) else {
+            return;
+        };
+        let path = disk.0.path().join("member");
+        // The learner never comes, and is waited for longer than this takes.
+        let patient = Options {
+            election_heartbeats: 10_000,
+            ..options(1, 1)
+        };
+        let raft = Raft::open(&path, &patient, Arc::new(Nobody)).unwrap();
+        raft.apply(batch("a", "0")).await.unwrap();
+        let learner = Member {
+            is_learner: true,
+            ..member(2)
+        };
+        raft.change(Change::Add(learner)).await.unwrap();
+        // Each fills a memtable, and no more than two of these wait to become tables.
+        let value = "v".repeat(1 << 20);
+        for _ in 0..6 {
+            raft.apply(batch("a", &value)).await.unwrap();
+        }
+        raft.close().await.unwrap();
+        let wal = Wal::open(&path.join(LOG)).unwrap();
+        let (log, _) = wal.group(GROUP).unwrap().unwrap();
+        assert_eq!(log.cut().0 == FIRST, is_kept, "{mebibytes} MiB");
+    }
+}
+
+#[tokio::test]
+async fn a_local_directory_becomes_a_group_of_one() {
+    let root = tempfile::tempdir().unwrap();
+    let local = Local::open(root.path(), BlockCache::default()).unwrap();
+    local.apply(batch("a", "1")).await.unwrap();
+    local.close().await.unwrap();
+    let three = Raft::open(root.path(), &options(1, 3), Arc::new(Nobody));
+    let sentence = three.err().unwrap().to_string();
+    assert!(sentence.contains("holds data"), "{sentence}");
+    let raft = alone(root.path());
+    assert_eq!(
+        read(&raft, "a", Consistency::Linearizable).await.unwrap(),
+        "1"
+    );
+    raft.close().await.unwrap();
+    // The directory knows better who it is.
+    let again = Raft::open(root.path(), &options(2, 3), Arc::new(Nobody)).unwrap();
+    assert_eq!(again.id(), 1);
+    assert_eq!(again.members().borrow().members.len(), 1);
+    again.close().await.unwrap();
+    let refused = Local::open(root.path(), BlockCache::default())
+        .err()
+        .unwrap()
+        .to_string();
+    assert!(refused.contains("a member of a group"), "{refused}");
+    assert!(Local::open_read_only(root.path()).is_ok());
+}
+
+/// Any member writes, reads what any other has acknowledged, and says who leads.
+#[tokio::test(flavor = "multi_thread")]
+async fn followers_read_write_and_name_the_leader() {
+    let root = tempfile::tempdir().unwrap();
+    let trio = Trio::new(root.path().to_owned());
+    let (leader_id, leader) = trio.leader().await;
+    let (_, follower) = trio.follower().await;
+    let mut known = follower.leadership();
+    known
+        .wait_for(|now| now.leader == Some(leader_id))
+        .await
+        .unwrap();
+    for number in 0..100 {
+        let value = number.to_string();
+        let woken = [follower.changed(), follower.changed_elsewhere()];
+        let mut elsewhere = leader.changed_elsewhere();
+        leader.apply(batch("a", &value)).await.unwrap();
+        let own = futures_util::poll!(&mut elsewhere);
+        assert!(own.is_pending(), "told of its own write");
+        let seen = read(&follower, "a", Consistency::Linearizable)
+            .await
+            .unwrap();
+        assert_eq!(seen, value);
+        // What a follower has applied it can read, and so can all others.
+        follower.apply(batch("b", &value)).await.unwrap();
+        let own = read(&follower, "b", Consistency::Serializable).await;
+        let others = read(&leader, "b", Consistency::Linearizable).await;
+        assert_eq!(
+            (own, others),
+            (Some(value.clone().into()), Some(value.into()))
+        );
+        for wait in woken.into_iter().chain([elsewhere]) {
+            tokio::time::timeout(WAIT_MAX, wait).await.unwrap();
+        }
+    }
+    assert!(Store::Raft(follower).is_shared());
+}
+
+/// The others go on without a leader that has gone; it finds what it missed.
+#[tokio::test(flavor = "multi_thread")]
+async fn a_leader_goes_and_comes_back() {
+    let root = tempfile::tempdir().unwrap();
+    let trio = Trio::new(root.path().to_owned());
+    for round in 0..3 {
+        let (id, leader) = trio.leader().await;
+        leader
+            .apply(batch("a", &format!("{round} before")))
+            .await
+            .unwrap();
+        trio.stop(id).await;
+        let (_, next) = trio.leader().await;
+        let seen = read(&next, "a", Consistency::Linearizable).await.unwrap();
+        assert_eq!(seen, format!("{round} before"));
+        next.apply(batch("a", &format!("{round} after")))
+            .await
+            .unwrap();
+        trio.open(id);
+        let back = trio.get(id);
+        let seen = read(&back, "a", Consistency::Linearizable).await.unwrap();
+        assert_eq!(seen, format!("{round} after"));
+    }
+}
+
+/// Keeps a member's state from making tables, and writes until it has no room.
+async fn fill(raft: &Raft) -> Arc<Engine> {
+    let engine = raft.local.shared().engine().unwrap();
+    engine.stall(true);
+    let value = "v".repeat(100_000);
+    while engine.has_room() {
+        raft.apply(batch("a", &value)).await.unwrap();
+    }
+    engine
+}
+
+/// It leads on, and what it has committed is answered once there is room.
+#[tokio::test(flavor = "multi_thread")]
+async fn a_leader_whose_state_has_no_room_is_still_heard() {
+    let root = tempfile::tempdir().unwrap();
+    let trio = Trio::new(root.path().to_owned());
+    let (_, leader) = trio.leader().await;
+    let (_, follower) = trio.follower().await;
+    let engine = fill(&leader).await;
+    let term = leader.leadership().borrow().term;
+    let writer = leader.clone();
+    let written = tokio::spawn(async move { writer.apply(batch("b", "1")).await });
+    // Each of these reads asks the leader how far it has committed.
+    while read(&follower, "b", Consistency::Linearizable)
+        .await
+        .is_none()
+    {}
+    assert_eq!(follower.leadership().borrow().term, term);
+    assert_eq!(read(&leader, "b", Consistency::Serializable).await, None);
+    engine.stall(false);
+    written.await.unwrap().unwrap();
+    let seen = read(&leader, "b", Consistency::Linearizable).await;
+    assert_eq!(seen.unwrap(), "1");
+}
+
+/// Where that lasts, another member leads.
+#[tokio::test(flavor = "multi_thread")]
+async fn a_leader_whose_state_gets_no_room_gives_up_the_lead() {
+    let root = tempfile::tempdir().unwrap();
+    let trio = Trio::new(root.path().to_owned());
+    let (id, leader) = trio.leader().await;
+    let engine = fill(&leader).await;
+    let writer = leader.clone();
+    let written = tokio::spawn(async move { writer.apply(batch("b", "1")).await });
+    let mut leadership = leader.leadership();
+    let other = leadership.wait_for(|now| now.leader.is_some_and(|leader| leader != id));
+    let heir = tokio::time::timeout(WAIT_MAX, other).await.unwrap();
+    let heir = trio.get(heir.unwrap().leader.unwrap());
+    let seen = read(&heir, "b", Consistency::Linearizable).await;
+    assert_eq!(seen.unwrap(), "1");
+    engine.stall(false);
+    written.await.unwrap().unwrap();
+}
+
+/// What waits for room is not forgotten by a member that ends.
+#[tokio::test]
+async fn a_member_that_ends_applies_what_it_has_committed() {
+    let root = tempfile::tempdir().unwrap();
+    let raft = alone(root.path());
+    let engine = fill(&raft).await;
+    let writing = raft.apply(batch("b", "1"));
+    let room = async { engine.stall(false) };
+    // In this order.
+    let (written, closed, ()) = tokio::join!(writing, raft.close(), room);
+    assert_eq!((written, closed), (Ok(()), Ok(())));
+}
+
+/// Without a quorum nothing is acknowledged, and nothing hangs.
+#[tokio::test(flavor = "multi_thread")]
+async fn a_minority_says_so() {
+    let root = tempfile::tempdir().unwrap();
+    let trio = Trio::new(root.path().to_owned());
+    let (id, leader) = trio.leader().await;
+    leader.apply(batch("a", "1")).await.unwrap();
+    for other in (1..=3).filter(|other| *other != id) {
+        trio.stop(other).await;
+    }
+    let written = tokio::time::timeout(WAIT_MAX, leader.apply(batch("a", "2")));
+    assert_eq!(written.await.unwrap(), Err(ApplyError::Unknown));
+    let refused = leader.apply(batch("a", "3"));
+    let view = leader.view(Consistency::Linearizable);
+    let (refused, view) = tokio::join!(refused, view);
+    assert_eq!(refused, Err(ApplyError::NoLeader));
+    assert!(matches!(view, Err(StoreError::Unavailable(_))));
+    assert_eq!(
+        read(&leader, "a", Consistency::Serializable).await.unwrap(),
+        "1"
+    );
+    trio.open(id % 3 + 1);
+    let (_, leader) = trio.leader().await;
+    leader.apply(batch("a", "4")).await.unwrap();
+    assert_eq!(
+        read(&leader, "a", Consistency::Linearizable).await.unwrap(),
+        "4"
+    );
+}

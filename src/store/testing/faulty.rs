@@ -1,0 +1,448 @@
+//! A store that fails on purpose, in the ways the contract allows.
+//!
+//! What happens follows from the seed and the order of the calls alone, so a failing test can
+//! be run again.
+
+use crate::store::{
+    ApplyError, Batch, Consistency, Direction, Draft, Leadership, Limits, Op, Page, PageLimit,
+    Store, StoreError, Usage, View,
+};
+use bytes::Bytes;
+use futures_util::future::BoxFuture;
+use parking_lot::Mutex;
+use rand::rngs::StdRng;
+use rand::{RngExt, SeedableRng};
+use std::collections::VecDeque;
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::sync::watch;
+
+/// A zombie is applied at the latest when this many more calls have been made.
+pub const ZOMBIE_CALLS_MAX: u32 = 4;
+/// A view that expires does so at the latest after this many reads.
+const VIEW_READS_MAX: u32 = 8;
+/// How long a view lasts for one that reads for too long.
+const VIEW_TIME: Duration = Duration::from_secs(5);
+/// How long a storage server that lags lets a read wait.
+const LAG_TIME: Duration = Duration::from_secs(1);
+
+/// What may happen to a batch.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Fault {
+    /// Nothing is applied, the answer is `Conflict`.
+    Conflict,
+    /// The batch is applied, the answer is `Unknown`.
+    UnknownApplied,
+    /// Nothing is applied, the answer is `Unknown`.
+    UnknownLost,
+    /// The answer is `Unknown`, and the batch is applied some calls later if its guard holds then.
+    Zombie,
+    /// The batch is applied, the answer is `InstanceRestored`.
+    Restored,
+}
+
+/// How often things fail, each from 0 to 1.
+#[derive(Debug, Clone, Copy, Default)]
+pub struct Rates {
+    /// Of batches that meet [`Fault::Conflict`].
+    pub conflict: f64,
+    /// Of batches that meet [`Fault::UnknownApplied`].
+    pub unknown_applied: f64,
+    /// Of batches that meet [`Fault::UnknownLost`].
+    pub unknown_lost: f64,
+    /// Of batches that meet [`Fault::Zombie`].
+    pub zombie: f64,
+    /// Of views that answer `ViewExpired` after some reads.
+    pub view_expired: f64,
+    /// Of views that cannot be opened, and of reads that fail, with `Unavailable`.
+    pub unavailable: f64,
+    /// Of serializable views that are as old as the serializable view before.
+    pub stale: f64,
+}
+
+impl Rates {
+    /// Every fault often enough to be met within some dozens of calls.
+    pub const ALL: Rates = Rates {
+        conflict: 0.1,
+        unknown_applied: 0.1,
+        unknown_lost: 0.1,
+        zombie: 0.1,
+        view_expired: 0.2,
+        unavailable: 0.02,
+        stale: 0.2,
+    };
+}
+
+/// A store that fails on purpose. Clones are the same store.
+#[derive(Clone)]
+pub struct Faulty {
+    inner: Box<Store>,
+    plan: Arc<Mutex<Plan>>,
+    /// Who leads by [`Faulty::elect`].
+    elected: Arc<Mutex<Option<watch::Sender<Leadership>>>>,
+}
+
+struct Plan {
+    random: StdRng,
+    rates: Rates,
+    /// Outcomes of the next batches, before chance decides.
+    script: VecDeque<Option<Fault>>,
+    /// Batches of more ops meet [`Fault::Conflict`].
+    ops_in_time: usize,
+    zombies: Vec<Zombie>,
+    /// Whoever reads this key gets this error after so long.
+    lasting: Option<(Bytes, Duration, StoreError)>,
+    /// After how many reads each view expires, whatever the rates say.
+    view_reads: Option<u32>,
+    /// How long scans take, and answers about what is used.
+    delay: Duration,
+    /// What is said to be used where the store estimates that.
+    estimated_bytes: Option<u64>,
+    /// The serializable view before.
+    stale: Option<View>,
+}
+
+struct Zombie {
+    calls_left: u32,
+    batch: Batch,
+    draft: Draft,
+}
+
+impl Plan {
+    fn next_fault(&mut self, ops: usize) -> Option<Fault> {
+        if ops > self.ops_in_time {
+            return Some(Fault::Conflict);
+        }
+        if let Some(outcome) = self.script.pop_front() {
+            return outcome;
+        }
+        let faults = [
+            (self.rates.conflict, Fault::Conflict),
+            (self.rates.unknown_applied, Fault::UnknownApplied),
+            (self.rates.unknown_lost, Fault::UnknownLost),
+            (self.rates.zombie, Fault::Zombie),
+        ];
+        let mut chance: f64 = self.random.random();
+        faults.into_iter().find_map(|(rate, fault)| {
+            chance -= rate;
+            (chance < 0.0).then_some(fault)
+        })
+    }
+
+    fn check_available(&mut self) -> Result<(), StoreError> {
+        if self.random.random_bool(self.rates.unavailable) {
+            return Err(StoreError::Unavailable("injected".into()));
+        }
+        Ok(())
+    }
+
+    /// The zombies that rise with this call.
+    fn rising(&mut self) -> Vec<Zombie> {
+        let is_due = |zombie: &mut Zombie| {
+            zombie.calls_left -= 1;
+            zombie.calls_left == 0
+        };
+        self.zombies.extract_if(.., is_due).collect()
+    }
+}
+
+impl Faulty {
+    /// A store over `inner` that fails at these rates.
+    pub fn new(inner: Store, seed: u64, rates: Rates) -> Self {
+        let plan = Plan {
+            random: StdRng::seed_from_u64(seed),
+            rates,
+            script: VecDeque::new(),
+            ops_in_time: usize::MAX,
+            zombies: Vec::new(),
+            lasting: None,
+            view_reads: None,
+            delay: Duration::ZERO,
+            estimated_bytes: None,
+            stale: None,
+        };
+        Self {
+            inner: Box::new(inner),
+            plan: Arc::new(Mutex::new(plan)),
+            elected: Arc::default(),
+        }
+    }
+
+    /// Sets the outcomes of the next batches; `None` is no fault.
+    pub fn script(&self, outcomes: impl IntoIterator<Item = Option<Fault>>) {
+        self.plan.lock().script.extend(outcomes);
+    }
+
+    /// Changes the rates, for instance to none before the last look.
+    pub fn set_rates(&self, rates: Rates) {
+        self.plan.lock().rates = rates;
+    }
+
+    /// Puts a busy neighbour beside this server, who is always first when a batch has more ops.
+    pub fn hurry(&self, ops_in_time: usize) {
+        self.plan.lock().ops_in_time = ops_in_time;
+    }
+
+    /// Makes every read of a key, among others, outlast its view.
+    pub fn outlast(&self, key: Bytes) {
+        self.plan.lock().lasting = Some((key, VIEW_TIME, StoreError::ViewExpired));
+    }
+
+    /// Makes every read of a key, among others, fail as where a storage server lags behind the view.
+    pub fn lag(&self, key: Bytes) {
+        self.plan.lock().lasting = Some((key, LAG_TIME, StoreError::ViewExpired));
+    }
+
+    /// Makes every read of a key, among others, fail after so long, as where a disk has a bad sector.
+    pub fn damage(&self, key: Bytes, time: Duration) {
+        let error = StoreError::Unreadable("injected".into());
+        self.plan.lock().lasting = Some((key, time, error));
+    }
+
+    /// Makes each view expire after so many reads.
+    pub fn expire_after(&self, reads: u32) {
+        self.plan.lock().view_reads = Some(reads);
+    }
+
+    /// Makes each page of a scan, and each answer about what is used, take so long.
+    pub fn slow_down(&self, delay: Duration) {
+        self.plan.lock().delay = delay;
+    }
+
+    /// Estimates from now on, and always so.
+    pub fn estimate(&self, bytes: u64) {
+        self.plan.lock().estimated_bytes = Some(bytes);
+    }
+
+    /// Says who leads, whatever the store below says. Comes before the store is used.
+    pub fn elect(&self, leadership: Leadership) {
+        let mut elected = self.elected.lock();
+        let sender = elected.get_or_insert_with(|| watch::Sender::new(leadership));
+        sender.send_replace(leadership);
+    }
+
+    async fn raise_zombies(&self) {
+        let rising = self.plan.lock().rising();
+        for Zombie { batch, draft, .. } in rising {
+            // That the guard holds no more is the usual end of a zombie.
+            let _ = self.inner.apply_drafted(batch, draft).await;
+        }
+    }
+
+    pub(crate) async fn view(&self, consistency: Consistency) -> Result<View, StoreError> {
+        self.raise_zombies().await;
+        let reads_left = {
+            let mut plan = self.plan.lock();
+            plan.check_available()?;
+            let expires = plan.rates.view_expired;
+            let expires = plan.random.random_bool(expires);
+            let reads = expires.then(|| plan.random.random_range(0..VIEW_READS_MAX));
+            plan.view_reads.or(reads)
+        };
+        Ok(View::Faulty(Box::new(FaultyView {
+            inner: self.view_below(consistency).await?,
+            reads_left: Arc::new(Mutex::new(reads_left)),
+            plan: self.plan.clone(),
+        })))
+    }
+
+    async fn view_below(&self, consistency: Consistency) -> Result<View, StoreError> {
+        if consistency == Consistency::Linearizable {
+            return self.inner.view(consistency).await;
+        }
+        {
+            let mut plan = self.plan.lock();
+            let rate = plan.rates.stale;
+            if plan.random.random_bool(rate)
+                && let Some(stale) = &plan.stale
+            {
+                return Ok(stale.clone());
+            }
+        }
+        let view = self.inner.view(consistency).await?;
+        self.plan.lock().stale = Some(view.clone());
+        Ok(view)
+    }
+
+    pub(crate) fn draft(&self, guard_key: &[u8]) -> Draft {
+        self.inner.draft(guard_key)
+    }
+
+    pub(crate) async fn apply_drafted(&self, batch: Batch, draft: Draft) -> Result<(), ApplyError> {
+        self.raise_zombies().await;
+        let fault = self.plan.lock().next_fault(batch.ops.len());
+        match fault {
+            None => self.inner.apply_drafted(batch, draft).await,
+            Some(Fault::Conflict) => Err(ApplyError::Conflict),
+            Some(Fault::UnknownLost) => Err(ApplyError::Unknown),
+            Some(Fault::UnknownApplied) => match self.inner.apply_drafted(batch, draft).await {
+                Ok(()) | Err(ApplyError::Conflict) => Err(ApplyError::Unknown),
+                Err(error) => Err(error),
+            },
+            Some(Fault::Zombie) => {
+                let mut plan = self.plan.lock();
+                let calls_left = plan.random.random_range(1..=ZOMBIE_CALLS_MAX);
+                plan.zombies.push(Zombie {
+                    calls_left,
+                    batch,
+                    draft,
+                });
+                Err(ApplyError::Unknown)
+            }
+            Some(Fault::Restored) => {
+                self.inner.apply_drafted(batch, draft).await?;
+                Err(ApplyError::InstanceRestored)
+            }
+        }
+    }
+
+    pub(crate) fn changed(&self, key: &[u8]) -> BoxFuture<'static, ()> {
+        self.told_by(self.inner.changed(key))
+    }
+
+    pub(crate) fn changed_elsewhere(&self, key: &[u8]) -> BoxFuture<'static, ()> {
+        self.told_by(self.inner.changed_elsewhere(key))
+    }
+
+    /// Who was told of a change sees it: views from before it are not given any more.
+    fn told_by(&self, changed: BoxFuture<'static, ()>) -> BoxFuture<'static, ()> {
+        let plan = self.plan.clone();
+        Box::pin(async move {
+            changed.await;
+            plan.lock().stale = None;
+        })
+    }
+
+    pub(crate) fn leadership(&self, key: &Bytes, candidate: u64) -> watch::Receiver<Leadership> {
+        match self.elected.lock().as_ref() {
+            Some(elected) => elected.subscribe(),
+            None => self.inner.leadership(key, candidate),
+        }
+    }
+
+    /// Whether the store below has no threads of its own.
+    pub fn is_in_memory(&self) -> bool {
+        matches!(*self.inner, Store::Memory(_))
+    }
+
+    pub(crate) fn is_shared(&self) -> bool {
+        self.inner.is_shared()
+    }
+
+    pub(crate) fn member(&self) -> Option<&crate::store::raft::Raft> {
+        self.inner.member()
+    }
+
+    pub(crate) fn limits(&self) -> Limits {
+        self.inner.limits()
+    }
+
+    pub(crate) async fn usage(&self, prefix: &Bytes) -> Result<Usage, StoreError> {
+        delay(&self.plan).await;
+        self.inner.usage(prefix).await
+    }
+
+    pub(crate) fn estimated_size(&self) -> Option<u64> {
+        self.plan.lock().estimated_bytes
+    }
+
+    pub(crate) async fn reclaim(&self) -> Result<(), StoreError> {
+        self.inner.reclaim().await
+    }
+
+    pub(crate) async fn close(&self) -> Result<(), StoreError> {
+        self.inner.close().await
+    }
+}
+
+async fn delay(plan: &Mutex<Plan>) {
+    let delay = plan.lock().delay;
+    if !delay.is_zero() {
+        tokio::time::sleep(delay).await;
+    }
+}
+
+/// What a read comes to that fails after this time.
+async fn outlasted((time, error): (Duration, StoreError)) -> StoreError {
+    tokio::time::sleep(time).await;
+    error
+}
+
+/// A view whose reads fail.
+#[derive(Clone)]
+pub struct FaultyView {
+    inner: View,
+    /// Until it expires, for all clones; `None` is never.
+    reads_left: Arc<Mutex<Option<u32>>>,
+    plan: Arc<Mutex<Plan>>,
+}
+
+impl FaultyView {
+    fn check(&self) -> Result<(), StoreError> {
+        self.plan.lock().check_available()?;
+        match self.reads_left.lock().as_mut() {
+            None => Ok(()),
+            Some(0) => Err(StoreError::ViewExpired),
+            Some(left) => {
+                *left -= 1;
+                Ok(())
+            }
+        }
+    }
+
+    /// After how long a read of a key fails, and how, if it does.
+    fn outlasted_by(&self, key: &[u8]) -> Option<(Duration, StoreError)> {
+        let plan = self.plan.lock();
+        let (lasting, time, error) = plan.lasting.as_ref()?;
+        (lasting == key).then(|| (*time, error.clone()))
+    }
+
+    pub(crate) async fn get(&self, key: &[u8]) -> Result<Option<Bytes>, StoreError> {
+        self.check()?;
+        if let Some(failure) = self.outlasted_by(key) {
+            return Err(outlasted(failure).await);
+        }
+        self.inner.get(key).await
+    }
+
+    pub(crate) async fn get_many(&self, keys: &[Bytes]) -> Result<Vec<Option<Bytes>>, StoreError> {
+        self.check()?;
+        if let Some(failure) = keys.iter().find_map(|key| self.outlasted_by(key)) {
+            return Err(outlasted(failure).await);
+        }
+        self.inner.get_many(keys).await
+    }
+
+    pub(crate) async fn scan(
+        &self,
+        start: &[u8],
+        end: &[u8],
+        limit: PageLimit,
+        direction: Direction,
+    ) -> Result<Page, StoreError> {
+        self.check()?;
+        delay(&self.plan).await;
+        self.inner.scan(start, end, limit, direction).await
+    }
+
+    pub(crate) async fn scan_once(
+        &self,
+        start: &[u8],
+        end: &[u8],
+        limit: PageLimit,
+    ) -> Result<Page, StoreError> {
+        self.check()?;
+        delay(&self.plan).await;
+        self.inner.scan_once(start, end, limit).await
+    }
+
+    pub(crate) async fn prune(
+        &self,
+        start: &[u8],
+        end: &[u8],
+        keys: Vec<Bytes>,
+    ) -> Result<Vec<Op>, StoreError> {
+        self.check()?;
+        self.inner.prune(start, end, keys).await
+    }
+}

@@ -1,0 +1,4 @@
+//! The conformance suite that every store must pass, and a store that injects faults.
+
+pub mod faulty;
+mod suite;
