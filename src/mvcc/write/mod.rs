@@ -2,7 +2,6 @@
 
 pub(crate) mod base;
 pub(crate) mod batch;
-mod deadline;
 mod linger;
 pub(crate) mod overlay;
 pub(crate) mod publish;

@@ -1,6 +1,5 @@
 //! Where requests wait for the sequencer, of this server or of the one that leads.
 
-use super::deadline::{Deadline, Deadlines};
 use super::overlay::Staged;
 use super::request::{Call, Request, Response};
 use crate::error::{Error, Result};
@@ -11,7 +10,7 @@ use crate::mvcc::keyspace::background::Job;
 use crate::mvcc::keyspace::{blob, clock};
 use crate::mvcc::stats::Stats;
 use futures_util::FutureExt;
-use futures_util::future::{BoxFuture, Either, ready, select};
+use futures_util::future::{BoxFuture, Either, ready};
 use std::pin::{Pin, pin};
 use std::sync::Arc;
 use std::task::{Context, Poll};
@@ -20,6 +19,7 @@ use tokio::sync::{
     OwnedSemaphorePermit, Semaphore, SemaphorePermit, TryAcquireError, mpsc, oneshot,
 };
 use tokio::task::coop::unconstrained;
+use tokio::time::{Instant, Sleep, sleep_until, timeout, timeout_at};
 
 /// Requests of one server's clients that may wait; one more is refused as etcd refuses it, but a keep-alive waits.
 /// Another server has as many under way here, see [`forward::UNDER_WAY_MAX`].
@@ -113,7 +113,14 @@ pub enum Taken {
 /// A request of another server that waits for the sequencer.
 pub struct Queued {
     outcome: oneshot::Receiver<Outcome>,
-    deadline: Deadline,
+    deadline: Pin<Box<Sleep>>,
+}
+
+impl Queued {
+    fn new(outcome: oneshot::Receiver<Outcome>, deadline: Instant) -> Self {
+        let deadline = Box::pin(sleep_until(deadline));
+        Self { outcome, deadline }
+    }
 }
 
 impl Future for Queued {
@@ -126,7 +133,7 @@ impl Future for Queued {
             Poll::Ready(Ok(Outcome::Elsewhere(..))) => Poll::Ready(None),
             Poll::Ready(Err(_)) => Poll::Ready(Some(Err(Error::Stopped))),
             Poll::Pending => {
-                let is_over = self.deadline.poll_unpin(context);
+                let is_over = unconstrained(&mut self.deadline).poll_unpin(context);
                 is_over.map(|()| Some(Err(Error::Timeout)))
             }
         }
@@ -146,7 +153,8 @@ pub struct Handle {
     link: forward::Current,
     heard: Arc<Heard>,
     job: Job,
-    deadlines: Arc<Deadlines>,
+    /// How long a request may wait for its outcome.
+    timeout: Duration,
     stats: Arc<Stats>,
 }
 
@@ -170,7 +178,7 @@ pub fn open(
         link,
         heard: Arc::new(Heard::new(known)),
         job: job.clone(),
-        deadlines: Arc::new(Deadlines::new(timeout)),
+        timeout,
         stats,
     };
     (handle, receiver)
@@ -183,10 +191,8 @@ impl Handle {
         let begun = self.begin_anywhere(call);
         async move {
             let ended = pin!(self.end(begun));
-            let outcome = match select(ended, self.deadlines.next()).await {
-                Either::Left((outcome, _)) => outcome,
-                Either::Right(_) => Err(Error::Timeout),
-            };
+            let outcome = timeout(self.timeout, ended).await;
+            let outcome = outcome.unwrap_or(Err(Error::Timeout));
             if let Err(Error::Timeout | Error::LeaderLost | Error::LeaderChanged) = outcome {
                 self.stats.failed.add(1);
             }
@@ -338,8 +344,7 @@ impl Handle {
         match self.begin(call, places) {
             Begun::Queued(outcome) => {
                 self.stats.taken.add(1);
-                let deadline = self.deadlines.next();
-                Taken::Queued(Queued { outcome, deadline })
+                Taken::Queued(Queued::new(outcome, Instant::now() + self.timeout))
             }
             Begun::Refused(error) => Taken::Later(ready(refused(error)).boxed()),
             Begun::Waiting(call) => {
@@ -350,21 +355,21 @@ impl Handle {
     }
 
     async fn take_slowly(self, call: Call, places: Places) -> Option<Result<Response>> {
-        let deadline = self.deadlines.next();
+        let deadline = Instant::now() + self.timeout;
         let queued = pin!(async {
             let permit = self.permit(&call).await?;
             let place = places.take(&call).await?;
             let staged = self.staged(&call.request, &permit).await?;
             self.enqueue(place, call, staged, permit)
         });
-        match select(queued, deadline.clone()).await {
-            Either::Left((Ok(outcome), _)) => {
+        match timeout_at(deadline, queued).await {
+            Ok(Ok(outcome)) => {
                 self.stats.taken.add(1);
-                Queued { outcome, deadline }.await
+                Queued::new(outcome, deadline).await
             }
-            Either::Left((Err(error), _)) => refused(error),
+            Ok(Err(error)) => refused(error),
             // A refusal would end the connection, and the next one has places of its own.
-            Either::Right(_) => Some(Err(Error::Timeout)),
+            Err(_) => Some(Err(Error::Timeout)),
         }
     }
 
