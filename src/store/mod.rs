@@ -147,17 +147,13 @@ impl Changes {
     }
 }
 
-/// A batch being made, of which a store is told early what it will need, where that makes it faster.
-#[derive(Default)]
-pub struct Draft(Option<fdb::Draft>);
-
-impl Draft {
-    /// Tells of the changes so far, which only grow.
-    pub fn tell(&mut self, ops: &[Op]) {
-        if let Some(draft) = &mut self.0 {
-            draft.tell(ops);
-        }
-    }
+/// How the appended keys of a batch are stored, in a store that [packs](Store::packs).
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Packing {
+    /// One record for each key.
+    Plain,
+    /// Several keys in one record. Only for guarded batches.
+    Packed,
 }
 
 /// A home for keyspaces. Cheap to clone; clones are the same store.
@@ -227,17 +223,7 @@ impl Store {
         }
     }
 
-    /// Begins a batch that is to be guarded by a key.
-    pub fn draft(&self, guard_key: &[u8]) -> Draft {
-        match self {
-            Store::Fdb(store) => Draft(Some(store.draft(guard_key))),
-            #[cfg(test)]
-            Store::Faulty(store) => store.draft(guard_key),
-            _ => Draft::default(),
-        }
-    }
-
-    /// Whether appended keys of drafted batches are stored several in one record.
+    /// Whether appended keys of [`Packing::Packed`] batches are stored several in one record.
     pub fn packs(&self) -> bool {
         match self {
             Store::Fdb(_) => true,
@@ -250,18 +236,18 @@ impl Store {
 
     /// Applies a batch; `Ok` means that it is durable.
     pub async fn apply(&self, batch: Batch) -> Result<(), ApplyError> {
-        self.apply_drafted(batch, Draft::default()).await
+        self.apply_with(batch, Packing::Plain).await
     }
 
-    /// The same of a batch that begins with what `draft` was told of.
-    pub async fn apply_drafted(&self, batch: Batch, draft: Draft) -> Result<(), ApplyError> {
+    /// Like [`apply`](Self::apply), with a choice of how appended keys are stored.
+    pub async fn apply_with(&self, batch: Batch, packing: Packing) -> Result<(), ApplyError> {
         match self {
             Store::Memory(store) => store.apply(batch),
             Store::Local(store) => store.apply(batch).await,
             Store::Raft(store) => store.apply(batch).await,
-            Store::Fdb(store) => store.apply_drafted(batch, draft.0).await,
+            Store::Fdb(store) => store.apply_with(batch, packing).await,
             #[cfg(test)]
-            Store::Faulty(store) => Box::pin(store.apply_drafted(batch, draft)).await,
+            Store::Faulty(store) => Box::pin(store.apply_with(batch, packing)).await,
         }
     }
 

@@ -4,7 +4,7 @@ use super::authenticate::Door;
 use super::range_body;
 use crate::api::grpc::unary::{Asker, Keys};
 use crate::error::{self, Error};
-use crate::mvcc::{Instance, Ranged, may_take_long, apart};
+use crate::mvcc::{Instance, Ranged, apart, may_take_long};
 use crate::pb::etcdserverpb::*;
 use futures_util::future::Either;
 use futures_util::{StreamExt, TryFutureExt};

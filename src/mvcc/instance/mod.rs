@@ -224,8 +224,7 @@ impl Instance {
                 failed.send_replace(Some(reason));
             }));
             tasks.push(tokio::spawn(announcement.clone().renew_forever()));
-            let keeping_time =
-                keep_time_forever(job.clone(), feed.clone(), sequencer.clone());
+            let keeping_time = keep_time_forever(job.clone(), feed.clone(), sequencer.clone());
             tasks.push(tokio::spawn(keeping_time));
             tasks.push(tokio::spawn(members::publish(
                 job.store.clone(),

@@ -7,7 +7,6 @@ use super::request::{Request, Response};
 use crate::error::{Error, Result};
 use crate::mvcc::cache::Cache;
 use crate::mvcc::keyspace::{Current, State};
-use crate::store::Draft;
 use bytes::Bytes;
 use foldhash::{HashMap, HashSet};
 use futures_util::FutureExt;
@@ -46,20 +45,17 @@ pub struct Evaluation {
     pub scratch: Scratch,
     /// What they are answered once that is durable.
     pub answers: Vec<Result<Response>>,
-    /// What the store has been told of that.
-    pub draft: Draft,
     /// When the request that comes next was begun.
     pub since: Instant,
 }
 
 impl Evaluation {
     /// Of no request yet, over a base at the state `before`.
-    pub fn new(base: Base, before: State, draft: Draft) -> Self {
+    pub fn new(base: Base, before: State) -> Self {
         Self {
             before,
             scratch: Scratch::new(base, before),
             answers: Vec::new(),
-            draft,
             since: Instant::now(),
         }
     }
@@ -210,8 +206,6 @@ impl<'a> Ahead<'a> {
             }
             self.is_held = self.is_spoilt;
         }
-        let Evaluation { scratch, draft, .. } = &mut self.evaluation;
-        draft.tell(scratch.ops());
     }
 
     /// Tells the scratch what the keys will be; `false` when that is not known.

@@ -10,7 +10,7 @@
 //! copy is of who led the original.
 
 use super::{Fdb, Mode};
-use crate::store::{ApplyError, Batch, BatchId, Guard, Leadership, Op, StoreError};
+use crate::store::{ApplyError, Batch, BatchId, Guard, Leadership, Op, Packing, StoreError};
 use bytes::{Buf, BufMut, Bytes, BytesMut};
 use parking_lot::Mutex;
 use std::collections::HashMap;
@@ -262,7 +262,7 @@ async fn write(
         }),
         ops: vec![Op::Set(key.clone(), record.encode())],
     };
-    store.apply_as(Mode::Urgent, batch, None).await
+    store.apply_as(Mode::Urgent, batch, Packing::Plain).await
 }
 
 /// Lets others take a term's place at once. If that fails they will notice.

@@ -4,7 +4,7 @@
 //! - `fault`: FoundationDB's errors as the contract's.
 //! - `view`: a snapshot is a read-only transaction, which lives five seconds.
 //! - `admission`: who writes is held up as FoundationDB wants him to be.
-//! - `draft`: what of a batch the client is told before it is whole.
+//! - `unguarded`: which writes need no conflict range.
 //! - `packs`: appended keys, several in one record.
 //! - `guards`: why a commit seldom has to read its guard again.
 //! - `notices`: wake-ups by FoundationDB's watches.
@@ -29,12 +29,13 @@ mod port;
 #[cfg(test)]
 mod tests;
 mod throttle;
-mod txn_builder;
+mod unguarded;
 mod view;
 mod watches;
 
 use super::{
-    ApplyError, Batch, Consistency, Guard, Leadership, Limits, Op, StoreError, Usage, closed,
+    ApplyError, Batch, Consistency, Guard, Leadership, Limits, Op, Packing, StoreError, Usage,
+    closed,
 };
 use bytes::Bytes;
 use errors::Outcome;
@@ -276,23 +277,18 @@ impl Shared {
         Some(newest.version)
     }
 
-    /// Commits a batch once; the version it has. What it appends is packed if it was drafted.
+    /// Commits a batch once; the version it has.
     async fn commit(
         &self,
         mode: Mode,
         batch: &Batch,
         known: Option<i64>,
-        draft: Option<Draft>,
+        packing: Packing,
     ) -> Result<i64, ApplyError> {
-        let is_drafted = draft.is_some();
-        let (mut transaction, mut told) = match draft.and_then(Draft::transaction) {
-            Some(drafted) => drafted,
-            None => (self.new_transaction(mode).map_err(refused)?, 0),
-        };
+        let mut transaction = self.new_transaction(mode).map_err(refused)?;
         for _ in 0..LATER_MAX {
-            let told = std::mem::take(&mut told);
             let error = match self
-                .prepare(&transaction, mode, batch, known, is_drafted, told)
+                .prepare(&transaction, mode, batch, known, packing)
                 .await
             {
                 Ok(None) => match transaction.commit().await {
@@ -322,7 +318,7 @@ impl Shared {
         Err(ApplyError::Conflict)
     }
 
-    /// Fills a transaction that has `told` changes, unless the batch is refused: its guard does not hold, or is not
+    /// Fills a transaction, unless the batch is refused: its guard does not hold, or is not
     /// `known` any more, or its instance is gone. Whoever expects a record is told of that by the guard.
     async fn prepare(
         &self,
@@ -330,8 +326,7 @@ impl Shared {
         mode: Mode,
         batch: &Batch,
         known: Option<i64>,
-        is_drafted: bool,
-        told: usize,
+        packing: Packing,
     ) -> Result<Option<ApplyError>, FdbError> {
         if let Some(guard) = &batch.guard {
             if let Some(version) = known {
@@ -372,9 +367,9 @@ impl Shared {
             .note(|| call_counter::Call::Commit(batch.ops.clone()));
         let guard_key = batch.guard.as_ref().map(|guard| guard.key.as_ref());
         let unguarded = self.unguarded(guard_key);
-        let ops = match is_drafted {
-            true => unguarded.pack(&batch.ops[told..]),
-            false => batch.ops[told..].into(),
+        let ops = match packing {
+            Packing::Packed => unguarded.pack(&batch.ops),
+            Packing::Plain => batch.ops[..].into(),
         };
         #[cfg(test)]
         self.costs.note(|| call_counter::Call::Write(ops.to_vec()));
@@ -528,24 +523,15 @@ impl Fdb {
 
     /// Applies a batch in one transaction.
     pub async fn apply(&self, batch: Batch) -> Result<(), ApplyError> {
-        self.apply_drafted(batch, None).await
+        self.apply_with(batch, Packing::Plain).await
     }
 
-    /// The same of a batch that begins with what `draft` was told of.
-    pub async fn apply_drafted(
-        &self,
-        batch: Batch,
-        draft: Option<Draft>,
-    ) -> Result<(), ApplyError> {
-        self.apply_as(Mode::Direct, batch, draft).await
+    /// Like [`apply`](Self::apply), with a choice of how appended keys are stored.
+    pub async fn apply_with(&self, batch: Batch, packing: Packing) -> Result<(), ApplyError> {
+        self.apply_as(Mode::Direct, batch, packing).await
     }
 
-    async fn apply_as(
-        &self,
-        mode: Mode,
-        batch: Batch,
-        draft: Option<Draft>,
-    ) -> Result<(), ApplyError> {
+    async fn apply_as(&self, mode: Mode, batch: Batch, packing: Packing) -> Result<(), ApplyError> {
         self.0
             .check_open()
             .map_err(|_| ApplyError::Fatal(closed()))?;
@@ -553,12 +539,10 @@ impl Fdb {
         let guard = batch.guard.as_ref();
         let writing = guard.map(|guard| self.0.guards.begin(guard));
         let known = writing.as_ref().and_then(|writing| writing.seen_at);
-        let again = guard.filter(|_| draft.is_some());
-        let again = again.map(|guard| self.draft(&guard.key));
-        let committed = match self.0.commit(mode, &batch, known, draft).await {
+        let committed = match self.0.commit(mode, &batch, known, packing).await {
             // Somebody wrote the key since, but perhaps the same value; or too much time passed.
             Err(ApplyError::Conflict) if known.is_some() => {
-                self.0.commit(mode, &batch, None, again).await
+                self.0.commit(mode, &batch, None, packing).await
             }
             outcome => outcome,
         };
@@ -580,11 +564,6 @@ impl Fdb {
         }
         self.0.note_version(version);
         Ok(())
-    }
-
-    /// Begins a batch that is to be guarded by a key.
-    pub fn draft(&self, guard_key: &[u8]) -> Draft {
-        Draft::new(self.0.clone(), guard_key)
     }
 
     /// Completes when the key's value may have changed, by whichever server.

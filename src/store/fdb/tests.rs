@@ -344,9 +344,9 @@ async fn the_bulk_conflicts_with_nothing() {
     for (name, conflicts) in [("c", false), ("h", false), ("k", false), ("w", true)] {
         let key = key(&store, "conflicts", name).await;
         let ops = [set(&key, "1"), Op::Clear(key.clone())];
-        for (op, drafted) in ops
+        for (op, packing) in ops
             .into_iter()
-            .flat_map(|op| [(op.clone(), false), (op, true)])
+            .flat_map(|op| [(op.clone(), Packing::Plain), (op, Packing::Packed)])
         {
             let other = store.0.connection.database().create_trx().unwrap();
             other.get(&key, false).await.unwrap();
@@ -357,46 +357,17 @@ async fn the_bulk_conflicts_with_nothing() {
                 expected: expected.get(&guard).await.unwrap(),
             };
             let ops = vec![op];
-            let drafted = drafted.then(|| store.draft(&guard.key));
-            let drafted = drafted.map(|mut draft| {
-                draft.tell(&ops);
-                draft
-            });
             let batch = batch(Some(guard), ops);
-            store.apply_drafted(batch, drafted).await.unwrap();
+            store.apply_with(batch, packing).await.unwrap();
             assert_eq!(other.commit().await.is_err(), conflicts, "{name}");
         }
     }
 }
 
-/// A transaction that was begun too long ago is made anew, with all that it had been told.
-#[tokio::test]
-async fn an_old_draft_is_made_anew() {
-    let Some(cluster) = Cluster::get("fdb drafts") else {
-        return;
-    };
-    let store = Fdb::of(cluster).await;
-    let guard = key(&store, "drafts", "guard").await;
-    let ops = vec![set(&guard, "1"), set(&guard, "2")];
-    let mut draft = store.draft(&guard);
-    draft.tell(&ops[..1]);
-    assert!(draft.is_good());
-    draft.age(Duration::from_secs(2));
-    assert!(!draft.is_good());
-    let guarded = Some(Guard {
-        key: guard.clone(),
-        expected: None,
-    });
-    let applied = store.apply_drafted(batch(guarded, ops), Some(draft)).await;
-    assert_eq!(applied, Ok(()));
-    let view = store.view(Consistency::Linearizable).await.unwrap();
-    assert_eq!(view.get(&guard).await.unwrap().unwrap(), "2");
-}
-
 /// A batch whose outcome is forced is packed as any other.
 #[tokio::test]
-async fn forced_outcomes_are_of_drafted_batches() {
-    let Some(cluster) = Cluster::get("fdb drafts with faults") else {
+async fn batches_with_forced_outcomes_are_packed() {
+    let Some(cluster) = Cluster::get("fdb packing with faults") else {
         return;
     };
     let fdb = Fdb::of(cluster).await;
@@ -410,13 +381,11 @@ async fn forced_outcomes_are_of_drafted_batches() {
     let store = Store::Faulty(faulty);
     let ops: Vec<_> = appended.iter().map(|key| set(key, "1")).collect();
     fdb.costs().take();
-    let mut draft = store.draft(&guard);
-    draft.tell(&ops);
     let guarded = Some(Guard {
         key: guard,
         expected: None,
     });
-    let applied = store.apply_drafted(batch(guarded, ops), draft).await;
+    let applied = store.apply_with(batch(guarded, ops), Packing::Packed).await;
     assert_eq!(applied, Err(ApplyError::Unknown));
     for call in fdb.costs().take() {
         if let call_counter::Call::Write(records) = call {

@@ -4,7 +4,7 @@
 //! be run again.
 
 use crate::store::{
-    ApplyError, Batch, Consistency, Direction, Draft, Leadership, Limits, Op, Page, PageLimit,
+    ApplyError, Batch, Consistency, Direction, Leadership, Limits, Op, Packing, Page, PageLimit,
     Store, StoreError, Usage, View,
 };
 use bytes::Bytes;
@@ -105,7 +105,7 @@ struct Plan {
 struct Zombie {
     calls_left: u32,
     batch: Batch,
-    draft: Draft,
+    packing: Packing,
 }
 
 impl Plan {
@@ -223,9 +223,9 @@ impl Faulty {
 
     async fn raise_zombies(&self) {
         let rising = self.plan.lock().rising();
-        for Zombie { batch, draft, .. } in rising {
+        for Zombie { batch, packing, .. } in rising {
             // That the guard holds no more is the usual end of a zombie.
-            let _ = self.inner.apply_drafted(batch, draft).await;
+            let _ = self.inner.apply_with(batch, packing).await;
         }
     }
 
@@ -264,18 +264,18 @@ impl Faulty {
         Ok(view)
     }
 
-    pub(crate) fn draft(&self, guard_key: &[u8]) -> Draft {
-        self.inner.draft(guard_key)
-    }
-
-    pub(crate) async fn apply_drafted(&self, batch: Batch, draft: Draft) -> Result<(), ApplyError> {
+    pub(crate) async fn apply_with(
+        &self,
+        batch: Batch,
+        packing: Packing,
+    ) -> Result<(), ApplyError> {
         self.raise_zombies().await;
         let fault = self.plan.lock().next_fault(batch.ops.len());
         match fault {
-            None => self.inner.apply_drafted(batch, draft).await,
+            None => self.inner.apply_with(batch, packing).await,
             Some(Fault::Conflict) => Err(ApplyError::Conflict),
             Some(Fault::UnknownLost) => Err(ApplyError::Unknown),
-            Some(Fault::UnknownApplied) => match self.inner.apply_drafted(batch, draft).await {
+            Some(Fault::UnknownApplied) => match self.inner.apply_with(batch, packing).await {
                 Ok(()) | Err(ApplyError::Conflict) => Err(ApplyError::Unknown),
                 Err(error) => Err(error),
             },
@@ -285,12 +285,12 @@ impl Faulty {
                 plan.zombies.push(Zombie {
                     calls_left,
                     batch,
-                    draft,
+                    packing,
                 });
                 Err(ApplyError::Unknown)
             }
             Some(Fault::Restored) => {
-                self.inner.apply_drafted(batch, draft).await?;
+                self.inner.apply_with(batch, packing).await?;
                 Err(ApplyError::InstanceRestored)
             }
         }

@@ -235,11 +235,6 @@ impl Scratch {
             .extend(staged.into_iter().map(|staged| (staged, false)));
     }
 
-    /// The ops so far, to which others will be added.
-    pub fn ops(&self) -> &[Op] {
-        &self.ops
-    }
-
     /// About how many bytes the ops of the batch and its answers have so far.
     pub fn bytes(&self) -> usize {
         self.ops_bytes + self.live_bytes + self.answer_bytes

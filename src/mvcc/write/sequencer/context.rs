@@ -77,8 +77,7 @@ impl Context {
     }
 
     fn evaluation(&self, base: Base, state: State) -> Evaluation {
-        let Job { store, layout, .. } = &self.job;
-        let mut evaluation = Evaluation::new(base, state, store.draft(&layout.state()));
+        let mut evaluation = Evaluation::new(base, state);
         evaluation.scratch.kept_bytes_max = self.kept.room_bytes();
         evaluation
     }

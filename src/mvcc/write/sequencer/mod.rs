@@ -29,7 +29,7 @@ use crate::mvcc::keyspace::background::Job;
 use crate::mvcc::keyspace::clock;
 use crate::mvcc::lease::LOST_LEADER_GRACE;
 use crate::mvcc::read;
-use crate::store::{ApplyError, BatchId, Consistency, StoreError};
+use crate::store::{ApplyError, BatchId, Consistency, Packing, StoreError};
 use attempt::Attempt;
 use contention::Rivals;
 use deferred::{Aside, LONG_EVALUATION};
@@ -322,7 +322,6 @@ impl Sequencer {
             before,
             scratch,
             answers,
-            draft,
             ..
         } = evaluation;
         let answerable = scratch.check_answers();
@@ -351,7 +350,7 @@ impl Sequencer {
         let store = &self.context.job.store;
         let commit = async {
             match &answerable {
-                Ok(()) => store.apply_drafted(batch, draft).await,
+                Ok(()) => store.apply_with(batch, Packing::Packed).await,
                 Err(_) => Err(ApplyError::TooLarge),
             }
         };

@@ -253,17 +253,14 @@ impl Writer {
         };
         let tag = [self.id.to_be_bytes(), self.sequence.to_be_bytes()].concat();
         let store = &self.space.store;
-        let mut draft = store.draft(&version);
-        draft.tell(&ops[..ops.len() / 2]);
         ops.push(Op::Set(version, tag.into()));
-        draft.tell(&ops);
         ops.push(Op::Set(own, sequence));
         // Another writer's turn, between the look and the write.
         tokio::task::yield_now().await;
         let batch = self.space.batch(Some(guard), ops);
         let applied = match work {
             Work::Prune(..) => store.apply(batch).await,
-            _ => store.apply_drafted(batch, draft).await,
+            _ => store.apply_with(batch, super::Packing::Packed).await,
         };
         match applied {
             Ok(()) => Ok(true),
