@@ -1,0 +1,276 @@
+use super::super::{election::Election, lock::Lock};
+use super::*;
+use crate::api::server::Stopping;
+use crate::mvcc::auth::{self, Change};
+use crate::mvcc::{Allowance, Options};
+use crate::pb::v3electionpb::election_server::Election as _;
+use crate::pb::v3electionpb::{CampaignRequest, LeaderRequest, LeaderResponse};
+use crate::pb::v3lockpb::{LockRequest, lock_server::Lock as _};
+use crate::store::{Store, memory::Memory};
+use futures_util::future::join3;
+use std::time::Duration;
+use tokio::time::timeout;
+use tonic::Request;
+use tonic::codegen::BoxStream;
+
+/// Longer than anything here takes that ends.
+const PATIENCE: Duration = Duration::from_secs(20);
+/// More than alice asks in all.
+const REQUESTS_PER_SECOND: u64 = 10;
+
+/// A keyspace with users, where `l/1` has the lock `l` and `e/1` leads in `e`.
+struct Site {
+    instance: Instance,
+    locks: Lock,
+    elections: Election,
+    /// Of alice, who may do everything.
+    token: String,
+    _stop: tokio::sync::watch::Sender<bool>,
+}
+
+impl Site {
+    async fn open() -> Self {
+        let options = Options {
+            allowance: Allowance {
+                requests_per_second: Some(REQUESTS_PER_SECOND),
+                ..Allowance::default()
+            },
+            auth: auth::Options {
+                bcrypt_cost: 4,
+                ..auth::Options::default()
+            },
+            ..Options::default()
+        };
+        let store = Store::Memory(Memory::new());
+        let instance = Instance::open(store, "test", options).await.unwrap();
+        for key in ["l/1", "e/1"] {
+            let put = PutRequest {
+                key: key.into(),
+                ..PutRequest::default()
+            };
+            instance.put(put).await.unwrap();
+        }
+        let lease = LeaseGrantRequest { id: 2, ttl: 600 };
+        instance.lease_grant(lease).await.unwrap();
+        for name in ["root", "alice"] {
+            let user = AuthUserAddRequest {
+                name: name.to_owned(),
+                password: name.to_owned(),
+                ..AuthUserAddRequest::default()
+            };
+            let role = AuthUserGrantRoleRequest {
+                user: name.to_owned(),
+                role: "root".to_owned(),
+            };
+            for change in [Change::UserAdd(user), Change::UserGrantRole(role)] {
+                instance.change_auth(change).await.unwrap();
+            }
+        }
+        let enable = Change::Enable(AuthEnableRequest {});
+        instance.change_auth(enable).await.unwrap();
+        let login = AuthenticateRequest {
+            name: "alice".to_owned(),
+            password: "alice".to_owned(),
+        };
+        let token = instance.authenticate(login).await.unwrap().token;
+        let (_stop, stopping) = Stopping::new();
+        let door = Door::new(instance.clone());
+        Self {
+            instance,
+            locks: Lock::new(door.clone(), stopping.clone()),
+            elections: Election::new(door, stopping),
+            token,
+            _stop,
+        }
+    }
+
+    fn by_alice<T>(&self, message: T) -> Request<T> {
+        let mut request = Request::new(message);
+        let token = self.token.parse().unwrap();
+        request.metadata_mut().insert("token", token);
+        request
+    }
+
+    /// Who leads under a name, as alice is told.
+    async fn observe(&self, name: &'static str) -> BoxStream<LeaderResponse> {
+        let request = self.by_alice(LeaderRequest { name: name.into() });
+        let observed = self.elections.observe(request).await;
+        observed.unwrap().into_inner()
+    }
+
+    /// Something happens while alice waits for the lock and to be elected, then her turn comes: the keys that
+    /// she is given.
+    async fn take_turns(&self, meanwhile: impl Future<Output = ()>) -> [Result<Bytes, Status>; 2] {
+        let (name, lease) = ("l".into(), 2);
+        let locked = self.by_alice(LockRequest { name, lease });
+        let locked = self.locks.lock(locked);
+        let elected = self.by_alice(CampaignRequest {
+            name: "e".into(),
+            lease,
+            value: Bytes::new(),
+        });
+        let elected = self.elections.campaign(elected);
+        let changed = async {
+            for own in ["l/2", "e/2"] {
+                let from = WatchCreateRequest {
+                    key: own.into(),
+                    start_revision: 1,
+                    ..WatchCreateRequest::default()
+                };
+                let mut answers = Box::pin(watch(&self.instance, from));
+                while answers.next().await.unwrap().unwrap().events.is_empty() {}
+            }
+            meanwhile.await;
+            for first in ["l/1", "e/1"] {
+                let delete = delete(&first.into());
+                self.instance.delete_range(delete).await.unwrap();
+            }
+        };
+        let all = timeout(PATIENCE, join3(locked, elected, changed));
+        let (locked, elected, ()) = all.await.unwrap();
+        [
+            locked.map(|answer| answer.into_inner().key),
+            elected.map(|answer| answer.into_inner().leader.unwrap().key),
+        ]
+    }
+
+    /// The same, where users change meanwhile.
+    async fn change(&self, change: Change) -> [Result<Bytes, Status>; 2] {
+        let changed = async {
+            self.instance.change_auth(change).await.unwrap();
+        };
+        self.take_turns(changed).await
+    }
+}
+
+/// The key of the next leader; `None` when nothing more is told.
+async fn next(leaders: &mut BoxStream<LeaderResponse>) -> Option<Bytes> {
+    let leader = timeout(PATIENCE, leaders.next()).await.unwrap()?;
+    Some(leader.unwrap().kv.unwrap().key)
+}
+
+#[tokio::test]
+async fn who_waits_is_not_asked_again_who_he_is() {
+    let site = Site::open().await;
+    let mut leaders = site.observe("e").await;
+    assert_eq!(next(&mut leaders).await.unwrap(), "e/1");
+    // With it the token is worth nothing.
+    let password = AuthUserChangePasswordRequest {
+        name: "alice".to_owned(),
+        password: "new".to_owned(),
+        ..AuthUserChangePasswordRequest::default()
+    };
+    let [locked, elected] = site.change(Change::UserChangePassword(password)).await;
+    assert_eq!(locked.unwrap(), "l/2");
+    assert_eq!(elected.unwrap(), "e/2");
+    assert_eq!(next(&mut leaders).await.unwrap(), "e/2");
+}
+
+#[tokio::test]
+async fn who_waits_gets_his_turn_while_others_ask_too_much() {
+    for is_asked in [true, false] {
+        let site = Site::open().await;
+        if !is_asked {
+            let disable = Change::Disable(AuthDisableRequest {});
+            site.instance.change_auth(disable).await.unwrap();
+        }
+        let mut leaders = site.observe("e").await;
+        assert_eq!(next(&mut leaders).await.unwrap(), "e/1");
+        let others = site.instance.unasked();
+        let too_much = async { while others.check_rate(0).is_ok() {} };
+        let [locked, elected] = site.take_turns(too_much).await;
+        assert_eq!(locked.unwrap(), "l/2");
+        assert_eq!(elected.unwrap(), "e/2");
+        assert_eq!(next(&mut leaders).await.unwrap(), "e/2");
+    }
+}
+
+#[tokio::test]
+async fn who_may_not_wait_any_more_is_in_nobodys_way() {
+    let site = Site::open().await;
+    let mut leaders = site.observe("nobody").await;
+    let delete = AuthUserDeleteRequest {
+        name: "alice".to_owned(),
+    };
+    for refused in site.change(Change::UserDelete(delete)).await {
+        let refused = refused.unwrap_err();
+        assert_eq!(refused.message(), "etcdserver: permission denied");
+    }
+    for name in ["l", "e"] {
+        let prefix = prefix(name.as_bytes());
+        let free = wait(&site.instance, &prefix, i64::MAX);
+        timeout(PATIENCE, free).await.unwrap().unwrap();
+    }
+    let put = PutRequest {
+        key: "nobody/1".into(),
+        ..PutRequest::default()
+    };
+    site.instance.put(put).await.unwrap();
+    assert_eq!(next(&mut leaders).await, None);
+}
+
+#[tokio::test]
+async fn who_waits_keeps_his_place_when_what_he_missed_is_compacted() {
+    /// As much as may wait for who watches.
+    const VALUE_BYTES: usize = 1 << 20;
+    /// Longer than it takes to begin to watch.
+    const WAITS: Duration = Duration::from_millis(300);
+    let site = Site::open().await;
+    let prefix = prefix(b"l");
+    let mut free = Box::pin(wait(&site.instance, &prefix, i64::MAX));
+    assert!(timeout(WAITS, &mut free).await.is_err());
+    // Nobody reads meanwhile what the watcher is told.
+    for _ in 0..3 {
+        let put = PutRequest {
+            key: "l/1".into(),
+            value: vec![0; VALUE_BYTES].into(),
+            ..PutRequest::default()
+        };
+        site.instance.put(put).await.unwrap();
+    }
+    let compaction = CompactionRequest {
+        revision: site.instance.state().revision,
+        physical: false,
+    };
+    site.instance.compact(compaction).await.unwrap();
+    assert!(timeout(WAITS, &mut free).await.is_err());
+    let delete = delete(&"l/1".into());
+    site.instance.delete_range(delete).await.unwrap();
+    timeout(PATIENCE, free).await.unwrap().unwrap();
+}
+
+#[tokio::test]
+async fn whose_key_is_gone_gets_no_turn() {
+    // With its lease; or made anew, and so behind others.
+    for anew in [&[][..], &["l/2", "e/2"]] {
+        let site = Site::open().await;
+        let gone = async {
+            let lease = LeaseRevokeRequest { id: 2 };
+            site.instance.lease_revoke(lease).await.unwrap();
+            for &key in anew {
+                let put = PutRequest {
+                    key: key.into(),
+                    ..PutRequest::default()
+                };
+                site.instance.put(put).await.unwrap();
+            }
+        };
+        let refused = site.take_turns(gone).await;
+        let refused = refused.map(|answer| answer.unwrap_err().message().to_owned());
+        assert_eq!(
+            refused,
+            ["mutex: session is expired", "election: not leader"]
+        );
+    }
+}
+
+#[test]
+fn keys_are_written_as_go_writes_them() {
+    assert_eq!(key(b"a", 0x694d_0000_0000_00ff), "a/694d0000000000ff");
+    assert_eq!(key(b"", -0x10), "/-10");
+    let request = one(&prefix(b"a"), SortOrder::Ascend, 0);
+    assert_eq!(
+        (&request.key[..], &request.range_end[..]),
+        (&b"a/"[..], &b"a0"[..])
+    );
+}

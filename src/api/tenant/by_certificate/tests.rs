@@ -1,0 +1,227 @@
+use super::*;
+use crate::mvcc::Overrides;
+use crate::mvcc::tenant::catalog;
+use crate::pb::etcdserverpb::PutRequest;
+use crate::store::Leadership;
+use crate::store::memory::Memory;
+use crate::store::testing::faulty::{Faulty, Rates};
+use futures_util::{StreamExt, stream};
+use std::pin::pin;
+
+fn origin(name: &str) -> Origin {
+    Origin {
+        shown: Some(Arc::new(Shown {
+            common_names: vec![name.to_owned()],
+            ..Shown::default()
+        })),
+        ..Origin::default()
+    }
+}
+
+#[tokio::test]
+async fn each_bound_that_nobody_has_said_is_the_default() {
+    let store = Store::Memory(Memory::new());
+    let operators = Instance::open(store.clone(), "default", Options::default());
+    let operators = operators.await.unwrap();
+    let bounded = Allowance {
+        size_bytes: Some(1 << 30),
+        requests_per_second: Some(5),
+        ..Allowance::default()
+    };
+    let unbounded = Overrides {
+        requests_per_second: Some(0),
+        ..Overrides::default()
+    };
+    let said = catalog::create(&store, "said", unbounded).await;
+    said.unwrap();
+    let sized = Allowance {
+        requests_per_second: None,
+        ..bounded
+    };
+    let options = Options {
+        allowance: bounded,
+        ..Options::default()
+    };
+    let taking = Taking::default();
+    let tenants = Certified::new(Rule::CommonName, store, options, 2, operators, taking);
+    assert_eq!(tenants.allowance(), bounded);
+    for (name, expected) in [("unsaid", bounded), ("said", sized)] {
+        let tenant = tenants.enter(&origin(name)).await.unwrap();
+        assert_eq!(tenant.allowance(), expected, "{name}");
+    }
+    assert_eq!(tenants.0.operators.allowance(), Allowance::default());
+    tenants.close().await;
+}
+
+/// At most so many are open at a time.
+async fn tenants(open_max: usize) -> Certified {
+    tenants_of(Store::Memory(Memory::shared()), open_max).await
+}
+
+async fn tenants_of(store: Store, open_max: usize) -> Certified {
+    let options = Options::default();
+    let operators = Instance::open(store.clone(), "default", options.clone())
+        .await
+        .unwrap();
+    Certified::new(
+        Rule::CommonName,
+        store,
+        options,
+        open_max,
+        operators,
+        Taking::default(),
+    )
+}
+
+#[tokio::test]
+async fn what_was_begun_is_done_though_its_client_has_given_up() {
+    let tenants = tenants(1).await;
+    tenants.enter(&origin("one")).await.unwrap();
+    // One is closed for the other.
+    let asked = origin("two");
+    assert!(tenants.enter(&asked).now_or_never().is_none());
+    drop(tenants.0.changing.lock().await);
+    let open = tenants.open_instances().await;
+    assert_eq!(Vec::from_iter(open.iter().map(Instance::name)), ["two"]);
+    tenants.close().await;
+}
+
+/// Where a group has no quorum, that takes long and fails.
+#[tokio::test(start_paused = true)]
+async fn an_opening_is_waited_for_by_nobody_who_does_not_need_it() {
+    let faulty = Faulty::new(Store::Memory(Memory::shared()), 0, Rates::default());
+    // Whoever opens an instance waits a while to hear who leads.
+    faulty.elect(Leadership {
+        is_leader: false,
+        leader: None,
+        is_heard: true,
+        term: 1,
+        until: None,
+    });
+    let store = Store::Faulty(faulty);
+    let tenants = tenants_of(store.clone(), 2).await;
+    let first = tenants.enter(&origin("one")).await.unwrap();
+    let two = origin("two");
+    let mut opening = tenants.enter(&two);
+    assert!((&mut opening).now_or_never().is_none());
+    while store.find_instance("two").await.unwrap().is_none() {
+        tokio::task::yield_now().await;
+    }
+    let open = tenants.open_instances().now_or_never().unwrap();
+    assert_eq!(Vec::from_iter(open.iter().map(Instance::name)), ["one"]);
+    let again = tenants.enter(&origin("one")).now_or_never().unwrap();
+    assert_eq!(again.unwrap().opening(), first.opening());
+    tenants.close().await;
+    assert_eq!(opening.await.err(), Some(Error::Stopped));
+    assert!(first.is_closed());
+}
+
+#[tokio::test]
+async fn as_many_are_open_as_may_be_and_those_in_use_stay() {
+    let tenants = tenants(2).await;
+    let (one, two) = (origin("one"), origin("two"));
+    assert!(tenants.instance(&one).unwrap().is_none());
+    let first = tenants.enter(&one).await.unwrap();
+    assert_eq!(
+        tenants.instance(&one).unwrap().unwrap().opening(),
+        first.opening()
+    );
+    assert_ne!(
+        tenants.enter(&two).await.unwrap().opening(),
+        first.opening()
+    );
+    let operators = tenants.enter(&origin("default")).await;
+    assert_eq!(operators.err(), Some(Error::InstanceInUse));
+    let third = tenants.enter(&origin("three")).await;
+    assert_eq!(third.err(), Some(Error::TooManyInstances));
+    drop(two);
+    tenants.enter(&origin("three")).await.unwrap();
+    let again = tenants.enter(&origin("one")).await.unwrap();
+    assert_eq!(again.opening(), first.opening());
+    // Nobody is in "three" now.
+    let two = tenants.enter(&origin("two")).await.unwrap();
+    assert!(!two.is_closed());
+    assert_eq!(tenants.tenant(&one), Some("one"));
+    for nameless in [Origin::default(), origin("")] {
+        assert_eq!(tenants.tenant(&nameless), Some(""));
+        assert_eq!(
+            tenants.enter(&nameless).await.err(),
+            Some(Error::NoInstance)
+        );
+    }
+    tenants.close().await;
+    assert!(first.is_closed());
+}
+
+#[tokio::test]
+async fn the_log_says_why_an_instance_cannot_be_opened() {
+    let tenants = tenants(1).await;
+    tenants.enter(&origin("one")).await.unwrap();
+    assert!(tenants.0.warned.lock().is_none());
+    let too_long = "n".repeat(256);
+    assert!(tenants.enter(&origin(&too_long)).await.is_err());
+    assert!(tenants.0.warned.lock().is_some());
+    tenants.close().await;
+}
+
+/// Another server has done that, and this one learns it by a write.
+#[tokio::test]
+async fn an_instance_that_was_deleted_is_closed_and_opened_anew() {
+    let tenants = tenants(1).await;
+    let one = origin("one");
+    let first = tenants.enter(&one).await.unwrap();
+    let mut closed = tenants.closed();
+    catalog::delete(first.store(), "one").await.unwrap();
+    let put = PutRequest {
+        key: "a".into(),
+        ..PutRequest::default()
+    };
+    first.put(put).await.unwrap_err();
+    let told = tokio::time::timeout(Duration::from_secs(10), closed.changed());
+    told.await.unwrap().unwrap();
+    assert!(first.is_closed());
+    let again = tenants.enter(&one).await.unwrap();
+    assert_ne!(again.opening(), first.opening());
+    tenants.close().await;
+}
+
+#[tokio::test]
+async fn who_watches_an_instance_that_is_deleted_is_told_that_its_history_is_gone() {
+    let tenants = tenants(1).await;
+    for is_deleted_elsewhere in [false, true] {
+        let one = tenants.enter(&origin("one")).await.unwrap();
+        let mut watched = pin!(one.watch(None, stream::pending()));
+        match is_deleted_elsewhere {
+            false => tenants.release("one").await,
+            true => catalog::delete(one.store(), "one").await.unwrap(),
+        }
+        let ended = tokio::time::timeout(Duration::from_secs(10), watched.next());
+        let reason = ended.await.unwrap().and_then(Result::err);
+        assert_eq!(reason, Some(Error::Compacted));
+    }
+    tenants.close().await;
+}
+
+#[test]
+fn a_certificate_names_one_instance_or_none() {
+    let owned = |names: &[&str]| names.iter().map(|name| (*name).to_owned()).collect();
+    let shown = |names: &[&str], dns: &[&str], uris: &[&str]| Shown {
+        common_names: owned(names),
+        dns_names: owned(dns),
+        uris: owned(uris),
+        ..Shown::default()
+    };
+    let rule = |text: &str| text.parse::<Rule>().unwrap();
+    let shown_one = shown(&["cn"], &["dns"], &["spiffe://x"]);
+    assert_eq!(rule("client-cert").name(&shown_one), Some("cn"));
+    assert_eq!(rule("client-cert:san-dns").name(&shown_one), Some("dns"));
+    assert_eq!(
+        rule("client-cert:san-uri").name(&shown_one),
+        Some("spiffe://x")
+    );
+    let shown_several = shown(&["a", "b"], &["a", "b"], &[]);
+    for text in ["client-cert", "client-cert:san-dns", "client-cert:san-uri"] {
+        assert_eq!(rule(text).name(&shown_several), None, "{text}");
+    }
+    assert!("certificate".parse::<Rule>().is_err());
+}

@@ -1,0 +1,165 @@
+use super::*;
+use std::fs::File;
+use std::time::SystemTime;
+use tokio::io::{AsyncReadExt, AsyncWriteExt, duplex};
+use tokio_rustls::rustls::HandshakeKind;
+
+/// Of P-521, as an etcd makes it for itself.
+const FOREIGN_KEY: &str = "\
+-----BEGIN EC PRIVATE KEY-----
+MIHcAgEBBEIAqQdo3CYOssgXkABQgUSj3sXjn+ai1hc9IiIrYj4OE1/LIOyl+qPG
+AskygwW1uo3SxDMpJ/f7MIaSTXNe1y0YSbOgBwYFK4EEACOhgYkDgYYABABG+gFv
+pPuVdpXfBq1BHx4cTho2ZSOkau9oubx/Un8/liVrMMzzk3NieA6NnlPcipY8dAcV
+9QE4FUPGFQVAvCIZiQBAX3ks6rKvBzh7muY7Z5XC1tb8jSotA/75Fbt5MkiSnW86
+6am+jnVnw4ytqhR0On1Gpqm4L71Li6F0bYjYjUSuZg==
+-----END EC PRIVATE KEY-----
+";
+/// Of X.509 version 1.
+const OLD_CERTIFICATE: &str = "\
+-----BEGIN CERTIFICATE-----
+MIIBFDCBuwIUYt6ETY5Lvm1VJXFgDvWpuUDKQhwwCgYIKoZIzj0EAwIwDDEKMAgG
+A1UECgwBYTAgFw0yNjEyMjEwMDU0MDlaGA8yMTI2MTEyNzAwNTQwOVowDDEKMAgG
+A1UECgwBYTBZMBMGByqGSM49AgEGCCqGSM49AwEHA0IABPa/jkqQ0Nh0ImX/Vrte
+JARwqMkcqFpTTEbgdyeMcOgHysD2Pu6joyZyUq5cfRqT3ubOC14xmLLaBBlH3Q+R
+gyYwCgYIKoZIzj0EAwIDSAAwRQIhAMwuzn5RoirWtRjsjydADTNmKYGkP552iRK6
+7jxXCC4sAiB6A5UaUjgOgeIR1G9Pk0n8cCEkp6SQVXLLB3nIMUsBQw==
+-----END CERTIFICATE-----
+";
+
+#[test]
+fn a_pair_that_fits_is_taken_and_anything_else_is_named() {
+    let directory = tempfile::tempdir().unwrap();
+    let write = |name: &str, text: String| {
+        let path = directory.path().join(name);
+        std::fs::write(&path, text).unwrap();
+        path
+    };
+    let made = rcgen::generate_simple_self_signed(["localhost".to_owned()]).unwrap();
+    let other = rcgen::generate_simple_self_signed(["localhost".to_owned()]).unwrap();
+    let certificate = write("certificate", made.cert.pem());
+    let key = write("key", made.signing_key.serialize_pem());
+    let other_key = write("other", other.signing_key.serialize_pem());
+    let bad = write("bad", "x".to_owned());
+    let foreign_key = write("foreign", FOREIGN_KEY.to_owned());
+    let old = write("old", OLD_CERTIFICATE.to_owned());
+    let open = |certificate: &PathBuf, key: &PathBuf, authorities: Option<&PathBuf>| {
+        Tls::open(Options {
+            certificate: certificate.clone(),
+            key: key.clone(),
+            authorities: authorities.cloned(),
+            ..Options::default()
+        })
+        .map(drop)
+    };
+    assert!(open(&certificate, &key, None).is_ok());
+    assert!(open(&certificate, &key, Some(&certificate)).is_ok());
+    let error = |certificate, key, authorities| open(certificate, key, authorities).unwrap_err();
+    assert!(matches!(error(&bad, &key, None), TlsError::Certificate(_)));
+    assert!(matches!(error(&certificate, &bad, None), TlsError::Key(_)));
+    assert!(matches!(
+        error(&certificate, &key, Some(&bad)),
+        TlsError::Authority(_)
+    ));
+    assert!(matches!(
+        error(&certificate, &other_key, None),
+        TlsError::Pair(_)
+    ));
+    for (certificate, key, words) in [
+        (&certificate, &foreign_key, "make one of P-256"),
+        (&old, &key, "issue one of version 3"),
+    ] {
+        let said = error(certificate, key, None).to_string();
+        assert!(said.contains(words), "{said}");
+    }
+    let missing = directory.path().join("missing");
+    assert!(matches!(error(&missing, &key, None), TlsError::File { .. }));
+}
+
+#[test]
+fn a_certificate_is_made_where_that_of_an_etcd_is_of_no_use() {
+    let directory = tempfile::tempdir().unwrap();
+    let path = |name: &str| directory.path().join(name);
+    std::fs::write(path("certificate"), OLD_CERTIFICATE).unwrap();
+    std::fs::write(path("key"), FOREIGN_KEY).unwrap();
+    let open = || {
+        let options = Options {
+            certificate: path("certificate"),
+            key: path("key"),
+            self_signed: Some((vec!["localhost".to_owned()], 1)),
+            ..Options::default()
+        };
+        Tls::open(options).unwrap();
+        std::fs::read_to_string(path("certificate")).unwrap()
+    };
+    let made = open();
+    assert_ne!(made, OLD_CERTIFICATE);
+    assert_eq!(open(), made);
+}
+
+#[tokio::test]
+async fn who_must_show_a_certificate_resumes_no_session() {
+    let directory = tempfile::tempdir().unwrap();
+    let path = |name: &str| directory.path().join(name);
+    let made = rcgen::generate_simple_self_signed(["localhost".to_owned()]).unwrap();
+    std::fs::write(path("certificate"), made.cert.pem()).unwrap();
+    std::fs::write(path("key"), made.signing_key.serialize_pem()).unwrap();
+    for (authorities, expected) in [
+        (None, HandshakeKind::Resumed),
+        (Some(path("certificate")), HandshakeKind::Full),
+    ] {
+        let tls = Tls::open(Options {
+            certificate: path("certificate"),
+            key: path("key"),
+            authorities,
+            ..Options::default()
+        });
+        let tls = tls.unwrap();
+        let identity = Identity {
+            certificate: std::fs::read(path("certificate")).unwrap(),
+            key: std::fs::read(path("key")).unwrap(),
+        };
+        let client = Encryption::new(Trust::Anyone, Some(identity)).unwrap();
+        let mut last = None;
+        for _ in 0..2 {
+            let (near, far) = duplex(1 << 16);
+            let called = client.wrap("localhost", HTTP2, near);
+            let (accepted, called) = tokio::join!(tls.accept(far, None), called);
+            let ((mut accepted, _), mut called) = (accepted.unwrap(), called.unwrap());
+            // By what comes before this a client could resume the session.
+            accepted.write_u8(0).await.unwrap();
+            accepted.flush().await.unwrap();
+            called.read_u8().await.unwrap();
+            last = accepted.get_ref().1.handshake_kind();
+        }
+        assert_eq!(last, Some(expected));
+    }
+}
+
+#[test]
+fn other_files_are_read_though_they_are_as_old() {
+    let directory = tempfile::tempdir().unwrap();
+    let path = |name: &str| directory.path().join(name);
+    let exchange = || {
+        let made = rcgen::generate_simple_self_signed(["localhost".to_owned()]).unwrap();
+        for (name, text) in [
+            ("certificate", made.cert.pem()),
+            ("key", made.signing_key.serialize_pem()),
+        ] {
+            std::fs::write(path("new"), text).unwrap();
+            let new = File::options().write(true).open(path("new")).unwrap();
+            new.set_modified(SystemTime::UNIX_EPOCH).unwrap();
+            std::fs::rename(path("new"), path(name)).unwrap();
+        }
+    };
+    exchange();
+    let tls = Tls::open(Options {
+        certificate: path("certificate"),
+        key: path("key"),
+        ..Options::default()
+    });
+    let tls = tls.unwrap();
+    let before = tls.newest();
+    assert!(Arc::ptr_eq(&before, &tls.newest()));
+    exchange();
+    assert!(!Arc::ptr_eq(&before, &tls.newest()));
+}

@@ -1,0 +1,161 @@
+use super::*;
+
+#[test]
+fn the_help_says_of_every_flag_what_it_is_here() {
+    let help = help();
+    for name in flags::all() {
+        let start = format!("  --{name} ");
+        let says = help.lines().find_map(|line| line.strip_prefix(&start));
+        assert!(says.is_some_and(|says| !says.is_empty()), "{name}");
+    }
+    for (gate, _) in flags::GATES {
+        assert!(help.contains(gate), "{gate}");
+    }
+}
+
+#[test]
+fn no_text_and_the_same_url_again_are_passed_over() {
+    let url = "http://127.0.0.1:1";
+    let mut args = vec![
+        format!("--listen-client-urls={url},{url}"),
+        format!("--advertise-client-urls={url}"),
+    ];
+    args.extend(DEFAULT_IF_EMPTY.map(|name| format!("--{name}=")));
+    let mut given = Given::gather(flags::parse(args).unwrap(), BTreeMap::new()).unwrap();
+    let settings = Settings::validate(&given.layers(|_| None)).unwrap();
+    assert_eq!(settings.listen.len(), 1);
+    assert!(matches!(settings.home, Home::Raft(path) if path.ends_with("default.etcd")));
+}
+
+#[test]
+fn variables_have_any_case_and_those_of_images_are_passed_over() {
+    let environment = [("ETCD_VERSION", "3.7.1"), ("ETCD_LOG_LEVEL", "WARN")];
+    let environment = environment.map(|(name, text)| (name.to_owned(), text.to_owned()));
+    let mut given = Given::gather(Vec::new(), BTreeMap::from(environment)).unwrap();
+    assert_eq!(given.unknown, ["ETCD_VERSION"]);
+    let log = Log::validate(&given.layers(|_| None)).unwrap();
+    assert_eq!(log.level, tracing::Level::WARN);
+}
+
+#[test]
+fn progress_is_told_of_as_often_as_etcd_does() {
+    for (interval, milliseconds) in [("0s", 600_000), ("1ns", 100), ("1s", 1000)] {
+        let args = [format!("--watch-progress-notify-interval={interval}")];
+        let mut given = Given::gather(flags::parse(args).unwrap(), BTreeMap::new()).unwrap();
+        let settings = Settings::validate(&given.layers(|_| None)).unwrap();
+        let interval = settings.options.watch_progress_interval;
+        assert_eq!(interval.as_millis(), milliseconds);
+    }
+}
+
+#[test]
+fn numbers_that_make_no_sense_are_the_default() {
+    for (name, text, taken) in [
+        ("warning-unary-request-duration", "0s", "300ms"),
+        ("auth-token-ttl", "0", "300"),
+        ("bcrypt-cost", "3", "10"),
+        ("bcrypt-cost", "4294967300", "10"),
+        ("bcrypt-cost", "4", "4"),
+    ] {
+        let args = [format!("--{name}={text}")];
+        let given = Given::gather(flags::parse(args).unwrap(), BTreeMap::new()).unwrap();
+        assert_eq!(given.settings[name].0, taken);
+        let is_told = name == "bcrypt-cost" && text != taken;
+        assert_eq!(given.moot.len(), usize::from(is_told), "{text}");
+    }
+}
+
+#[test]
+fn ciphers_of_go_alone_are_passed_over_beside_others() {
+    const OF_GO: &str = "TLS_RSA_WITH_AES_128_CBC_SHA";
+    for (names, left, moot) in [
+        (format!("a,{OF_GO},b"), "a,b", &[OF_GO][..]),
+        (OF_GO.to_owned(), OF_GO, &[]),
+        (String::new(), "", &[]),
+    ] {
+        let args = [format!("--cipher-suites={names}")];
+        let given = Given::gather(flags::parse(args).unwrap(), BTreeMap::new()).unwrap();
+        assert_eq!(given.settings["cipher-suites"].0, left);
+        let found: Vec<_> = given.moot.iter().map(|(_, name, _)| &**name).collect();
+        assert_eq!(found, moot);
+    }
+}
+
+#[test]
+fn a_config_file_has_yamls_truths_nanoseconds_and_what_no_etcd_heeds() {
+    let directory = tempfile::tempdir().unwrap();
+    let path = directory.path().join("etcd.yaml");
+    let file = "warning-unary-request-duration: 300000000\n\
+                experimental-watch-progress-notify-interval: 5000000000\n\
+                force-new-cluster: yes\n\
+                listen-client-urls: ''\n\
+                log-outputs: []\n\
+                client-transport-security:\n\
+                peer-transport-security:\n  client-cert-auth: On\n  ca-file: x\n";
+    std::fs::write(&path, file).unwrap();
+    let flags = vec![("config-file".to_owned(), path.display().to_string())];
+    let given = Given::gather(flags, BTreeMap::new()).unwrap();
+    let settings = given.settings.iter();
+    let settings: Vec<_> = settings.map(|(key, (text, _))| (*key, &**text)).collect();
+    let expected = [
+        ("peer-client-cert-auth", "true"),
+        ("warning-unary-request-duration", "300000000ns"),
+        ("watch-progress-notify-interval", "5000000000ns"),
+    ];
+    assert_eq!(settings, expected);
+    assert!(given.forces_new_cluster);
+    assert_eq!(given.unknown, ["peer-transport-security.ca-file"]);
+}
+
+#[test]
+fn no_path_is_no_config_file() {
+    let args = ["--config-file=", "--name=a"].map(str::to_owned);
+    let given = Given::gather(flags::parse(args).unwrap(), BTreeMap::new()).unwrap();
+    assert_eq!(given.settings["name"].0, "a");
+}
+
+#[test]
+fn clients_elsewhere_are_told_where_this_machine_is() {
+    let Some(own) = own_address() else {
+        return;
+    };
+    let told = |args: &[&str]| {
+        let flags = flags::parse(args.iter().map(|arg| (*arg).to_owned())).unwrap();
+        let mut given = Given::gather(flags, BTreeMap::new()).unwrap();
+        let settings = Settings::validate(&given.layers(|_| None)).unwrap();
+        settings.client_urls[0].to_string()
+    };
+    let default = "--advertise-client-urls=http://localhost:2379";
+    let everywhere = "--listen-client-urls=http://0.0.0.0:1";
+    assert_eq!(told(&[everywhere, default]), format!("http://{own}:1"));
+    assert_eq!(told(&[default]), "http://localhost:2379");
+    let given = told(&[everywhere, "--advertise-client-urls=http://a:1"]);
+    assert_eq!(given, "http://a:1");
+}
+
+#[test]
+fn a_certificate_is_made_where_etcd_makes_one() {
+    let https = "--listen-client-urls=https://127.0.0.1:1";
+    let advertised = "--advertise-client-urls=https://127.0.0.1:1";
+    let issued = ["--cert-file=c", "--key-file=k"];
+    let asked = ["--auto-tls", "--peer-auto-tls"];
+    let cases: [(&[&str], &[&str], Option<bool>); 3] = [
+        (&[], &[], None),
+        (&[https, advertised], &[], Some(true)),
+        (
+            &[https, advertised, issued[0], issued[1]],
+            &["auto-tls"],
+            Some(false),
+        ),
+    ];
+    for (args, moot, is_own) in cases {
+        let args = asked.iter().chain(args);
+        let flags = flags::parse(args.map(|arg| (*arg).to_owned())).unwrap();
+        let mut given = Given::gather(flags, BTreeMap::new()).unwrap();
+        let settings = Settings::validate(&given.layers(|_| None)).unwrap();
+        let found: Vec<_> = given.moot.iter().map(|(place, ..)| &**place).collect();
+        assert_eq!(found, moot);
+        let made = settings.tls.map(|options| options.self_signed.is_some());
+        assert_eq!(made, is_own);
+    }
+}

@@ -1,0 +1,358 @@
+use super::*;
+use crate::mvcc::auth::{self, Change, Credentials};
+use crate::mvcc::instance::TENANT_WATCH_BYTES;
+use crate::mvcc::tests::servers::{FOLLOWS, FOREVER, LEADS, Server};
+use crate::mvcc::{Allowance, Options};
+use crate::pb::etcdserverpb::alarm_request::AlarmAction;
+use crate::pb::etcdserverpb::watch_request::RequestUnion;
+use crate::pb::etcdserverpb::*;
+use crate::store::testing::faulty::{Faulty, Rates};
+use crate::store::{Store, memory::Memory};
+use futures_util::future::join_all;
+use futures_util::{FutureExt, StreamExt, stream};
+use std::pin::pin;
+use tokio::time::timeout;
+
+/// A hash of this cost takes seconds.
+const SLOW: u32 = 17;
+/// Nothing here takes as long that hashes no password.
+const SOON: Duration = Duration::from_secs(2);
+
+async fn open(store: &Store, bcrypt_cost: u32, allowance: Allowance) -> Instance {
+    let options = Options {
+        allowance,
+        auth: auth::Options {
+            bcrypt_cost,
+            ..auth::Options::default()
+        },
+        ..Options::default()
+    };
+    let opened = Instance::open(store.clone(), "test", options).await;
+    opened.unwrap()
+}
+
+fn add(name: &str) -> Change {
+    Change::UserAdd(AuthUserAddRequest {
+        name: name.to_owned(),
+        password: name.to_owned(),
+        ..AuthUserAddRequest::default()
+    })
+}
+
+#[tokio::test]
+async fn what_costs_something_is_counted() {
+    let allowance = Allowance {
+        requests_per_second: Some(1),
+        ..Allowance::default()
+    };
+    let store = Store::Memory(Memory::new());
+    let instance = open(&store, SLOW, allowance).await;
+    let caller = instance.unasked();
+    let get = RangeRequest {
+        key: "key".into(),
+        ..RangeRequest::default()
+    };
+    // Before each of them: a second brings the next one.
+    let exhaust = async || while caller.range(get.clone()).await.is_ok() {};
+    let refused = async {
+        exhaust().await;
+        let mut refused = vec![caller.hash().await.err()];
+        exhaust().await;
+        refused.push(caller.hash_kv(HashKvRequest::default()).await.err());
+        exhaust().await;
+        refused.push(caller.snapshot(String::new()).await.err());
+        exhaust().await;
+        let asked = LeaseTimeToLiveRequest::default();
+        refused.push(caller.lease_time_to_live(asked).await.err());
+        exhaust().await;
+        refused.push(caller.lease_leases(LeaseLeasesRequest {}).await.err());
+        exhaust().await;
+        let login = AuthenticateRequest::default();
+        refused.push(caller.authenticate(login).await.err());
+        exhaust().await;
+        refused.push(caller.change_auth(add("user")).await.err());
+        exhaust().await;
+        refused.push(caller.alarm(AlarmRequest::default()).await.err());
+        exhaust().await;
+        refused.push(caller.status().await.err());
+        exhaust().await;
+        refused.push(caller.members(false).await.err());
+        exhaust().await;
+        refused.push(caller.users().await.err());
+        refused
+    };
+    let refused = timeout(SOON, refused).await.expect("nothing is hashed");
+    assert_eq!(refused, vec![Some(Error::TooManyRequests); 11]);
+    instance.close().await;
+}
+
+/// Each server has them in memory, too.
+#[tokio::test]
+async fn users_and_roles_of_a_tenant_are_within_his_bounds() {
+    const BOUND_BYTES: u64 = 64 << 10;
+    let of_size = Allowance {
+        size_bytes: Some(BOUND_BYTES),
+        ..Allowance::default()
+    };
+    let of_rate = Allowance {
+        write_bytes_per_second: Some(1),
+        ..Allowance::default()
+    };
+    let refusals = [Error::NoSpace, Error::TooManyRequests];
+    for (allowance, expected) in [of_size, of_rate].into_iter().zip(refusals) {
+        let options = Options {
+            is_tenant: true,
+            allowance,
+            ..Options::default()
+        };
+        let opened = Instance::open(Store::Memory(Memory::new()), "test", options).await;
+        let instance = opened.unwrap();
+        let tenant = instance.unasked();
+        let name = |number: u64| format!("{number:04096}");
+        let mut added = 0;
+        let refusal = loop {
+            let role = AuthRoleAddRequest { name: name(added) };
+            match tenant.change_auth(Change::RoleAdd(role)).await {
+                Ok(_) => added += 1,
+                Err(error) => break error,
+            }
+            assert!(added * 4096 <= BOUND_BYTES, "there is no bound");
+        };
+        assert_eq!(refusal, expected);
+        let role = AuthRoleDeleteRequest { role: name(0) };
+        let deleted = tenant.change_auth(Change::RoleDelete(role)).await;
+        deleted.expect("it makes room");
+        instance.close().await;
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn too_many_new_watchers_wait_and_are_not_refused() {
+    let allowance = Allowance {
+        requests_per_second: Some(1),
+        ..Allowance::default()
+    };
+    let instance = open(&Store::Memory(Memory::new()), 4, allowance).await;
+    let create = RequestUnion::CreateRequest(WatchCreateRequest::default());
+    let create = WatchRequest {
+        request_union: Some(create),
+    };
+    let begin = tokio::time::Instant::now();
+    let requests = stream::iter(vec![create; 4]);
+    let answers = instance.watch(Some(Credentials::default()), requests);
+    let answers = answers.map(|answer| answer.unwrap().into_response().unwrap());
+    let answers: Vec<_> = answers.take(4).collect().await;
+    let is_created = |answer: &WatchResponse| answer.created && !answer.canceled;
+    assert!(answers.iter().all(is_created));
+    assert!(begin.elapsed() >= Duration::from_secs(1));
+    instance.close().await;
+}
+
+/// Else he could take all the memory of a server that others share.
+#[tokio::test]
+async fn the_watchers_of_a_tenant_have_a_bound_in_bytes() {
+    const KEY_BYTES: usize = 1 << 20;
+    let options = Options {
+        is_tenant: true,
+        ..Options::default()
+    };
+    let opened = Instance::open(Store::Memory(Memory::new()), "test", options).await;
+    let instance = opened.unwrap();
+    let create = WatchRequest {
+        request_union: Some(RequestUnion::CreateRequest(WatchCreateRequest {
+            key: vec![b'k'; KEY_BYTES].into(),
+            ..WatchCreateRequest::default()
+        })),
+    };
+    let most = TENANT_WATCH_BYTES / KEY_BYTES;
+    // The second time there is room again.
+    for _ in 0..2 {
+        let answers = instance.watch(None, stream::iter(vec![create.clone(); most]));
+        let mut answers = pin!(answers.map(|it| it.unwrap().into_response().unwrap()));
+        for _ in 1..most {
+            assert!(!answers.next().await.unwrap().canceled);
+        }
+        let refusal = answers.next().await.unwrap().cancel_reason;
+        assert!(refusal.ends_with("too many requests"), "{refusal}");
+        let streams = std::iter::repeat_with(|| instance.watch(None, stream::pending()));
+        let mut streams: Vec<_> = streams.take(100).collect();
+        let last = pin!(streams.pop().unwrap()).next().now_or_never();
+        assert!(matches!(last, Some(Some(Err(Error::TooManyRequests)))));
+    }
+    instance.close().await;
+}
+
+/// A request of a few bytes would write a megabyte, as often as he likes.
+#[tokio::test(start_paused = true)]
+async fn values_that_are_kept_count_as_written() {
+    const VALUE_BYTES: usize = 10_000;
+    let allowance = Allowance {
+        write_bytes_per_second: Some(VALUE_BYTES as u64 * 5 / 2),
+        ..Allowance::default()
+    };
+    let instance = open(&Store::Memory(Memory::new()), 4, allowance).await;
+    let tenant = instance.unasked();
+    let put = |value_bytes| {
+        tenant.put(PutRequest {
+            key: "key".into(),
+            value: vec![b'v'; value_bytes].into(),
+            ignore_value: value_bytes == 0,
+            ..PutRequest::default()
+        })
+    };
+    put(VALUE_BYTES).await.unwrap();
+    let kept = join_all((0..100).map(|_| put(0))).await;
+    assert_eq!(kept.iter().flatten().count(), 3);
+    assert_eq!(put(0).await, Err(Error::TooManyRequests));
+    assert_eq!(instance.header().revision, 5);
+    sleep(Duration::from_secs(1)).await;
+    put(0).await.unwrap();
+    instance.close().await;
+}
+
+/// As in etcd: the one with the least room decides.
+#[tokio::test]
+async fn a_server_that_others_have_filled_stops_them() {
+    let memory = Memory::shared();
+    let one = Server::open(&memory, "one", LEADS).await;
+    let options = Options {
+        name: "two".to_owned(),
+        quota_bytes: Some(1),
+        ..Options::default()
+    };
+    let two = Server::open_with(Store::Memory(memory), Some(FOLLOWS), options).await;
+    let watching = tokio::spawn(two.instance.clone().watch_space());
+    let put = || PutRequest {
+        key: "key".into(),
+        ..PutRequest::default()
+    };
+    let refused = async { while one.instance.put(put()).await != Err(Error::NoSpace) {} };
+    timeout(FOREVER, refused).await.expect("it is full");
+    two.instance.close().await;
+    timeout(FOREVER, watching).await.expect("it ends").unwrap();
+    one.instance.close().await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn writes_go_on_while_the_store_is_asked_what_is_used() {
+    let faulty = Faulty::new(Store::Memory(Memory::new()), 0, Rates::default());
+    let options = Options {
+        quota_bytes: Some(1 << 20),
+        ..Options::default()
+    };
+    let opened = Instance::open(Store::Faulty(faulty.clone()), "test", options).await;
+    let instance = opened.unwrap();
+    let put = || {
+        instance.put(PutRequest {
+            key: "key".into(),
+            ..PutRequest::default()
+        })
+    };
+    put().await.unwrap();
+    faulty.slow_down(2 * SOON);
+    // Longer than an answer is believed.
+    tokio::time::sleep(SOON).await;
+    let mut asking = Box::pin(put());
+    assert!(asking.as_mut().now_or_never().is_none());
+    timeout(SOON, put()).await.expect("others go on").unwrap();
+    asking.await.unwrap();
+    instance.close().await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn while_the_alarm_is_raised_an_answer_refuses_more_than_one_write() {
+    let faulty = Faulty::new(Store::Memory(Memory::new()), 0, Rates::default());
+    let options = Options {
+        quota_bytes: Some(1),
+        ..Options::default()
+    };
+    let opened = Instance::open(Store::Faulty(faulty.clone()), "test", options).await;
+    let instance = opened.unwrap();
+    let put = || {
+        instance.put(PutRequest {
+            key: "key".into(),
+            ..PutRequest::default()
+        })
+    };
+    assert_eq!(put().await, Err(Error::NoSpace));
+    faulty.slow_down(2 * SOON);
+    let refused = timeout(SOON, put()).await;
+    let refused = refused.expect("the store is not asked again");
+    assert_eq!(refused, Err(Error::NoSpace));
+    faulty.slow_down(Duration::ZERO);
+    let disarm = AlarmRequest {
+        action: AlarmAction::Deactivate.into(),
+        alarm: AlarmType::Nospace.into(),
+        member_id: instance.member_id(),
+    };
+    instance.alarm(disarm).await.unwrap();
+    assert!(!instance.state().no_space);
+    assert_eq!(put().await, Err(Error::NoSpace));
+    assert!(instance.state().no_space, "the store was not asked again");
+    instance.close().await;
+}
+
+/// A client may have as many calls open as it likes.
+#[tokio::test(start_paused = true)]
+async fn what_waits_until_the_size_is_known_is_bounded() {
+    const VALUE_BYTES: usize = 1 << 20;
+    const WAITING_MAX: usize = 100;
+    let faulty = Faulty::new(Store::Memory(Memory::new()), 0, Rates::default());
+    let allowance = Allowance {
+        size_bytes: Some(1 << 30),
+        ..Allowance::default()
+    };
+    let instance = open(&Store::Faulty(faulty.clone()), 4, allowance).await;
+    faulty.slow_down(SOON);
+    let put = PutRequest {
+        key: "key".into(),
+        value: vec![7; VALUE_BYTES].into(),
+        ..PutRequest::default()
+    };
+    let mut waiting = Vec::new();
+    let refused = loop {
+        let mut asking = Box::pin(instance.put(put.clone()));
+        match asking.as_mut().now_or_never() {
+            Some(answer) => break answer.err(),
+            None => waiting.push(asking),
+        }
+        assert!(waiting.len() < WAITING_MAX, "there is no bound");
+    };
+    assert_eq!(refused, Some(Error::TooManyRequests));
+    let first = waiting.swap_remove(0);
+    first.await.expect("it has room");
+    drop(waiting);
+    instance.close().await;
+}
+
+#[tokio::test]
+async fn who_may_not_add_users_has_no_password_hashed_and_raises_no_alarm() {
+    let store = Store::Memory(Memory::new());
+    let allowance = Allowance {
+        size_bytes: Some(1 << 20),
+        ..Allowance::default()
+    };
+    let instance = open(&store, 4, allowance).await;
+    let grant = AuthUserGrantRoleRequest {
+        user: "root".to_owned(),
+        role: "root".to_owned(),
+    };
+    let enable = Change::Enable(AuthEnableRequest {});
+    for change in [add("root"), Change::UserGrantRole(grant), enable] {
+        instance.change_auth(change).await.unwrap();
+    }
+    instance.close().await;
+    let instance = open(&store, SLOW, allowance).await;
+    let nobody = instance.unasked();
+    let large = PutRequest {
+        key: "key".into(),
+        value: vec![0; 1 << 20].into(),
+        ..PutRequest::default()
+    };
+    assert_eq!(nobody.put(large).await, Err(Error::UserEmpty));
+    assert!(!instance.state().no_space);
+    let refused = timeout(SOON, nobody.change_auth(add("user"))).await;
+    let refused = refused.expect("nothing is hashed");
+    assert_eq!(refused.err(), Some(Error::UserEmpty));
+    instance.close().await;
+}

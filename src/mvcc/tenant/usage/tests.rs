@@ -1,0 +1,326 @@
+use super::*;
+use crate::mvcc::auth::Change;
+use crate::mvcc::keyspace::BLOB_THRESHOLD_BYTES;
+use crate::mvcc::tests::servers::FOREVER;
+use crate::mvcc::{Allowance, Instance, Options, read};
+use crate::pb::etcdserverpb::alarm_request::AlarmAction;
+use crate::pb::etcdserverpb::{
+    AlarmRequest, AlarmType, AuthRoleAddRequest, AuthRoleDeleteRequest, CompactionRequest,
+    DeleteRangeRequest, LeaseGrantRequest, LeaseRevokeRequest, PutRequest,
+};
+use crate::store::Consistency;
+use crate::store::memory::Memory;
+use crate::store::testing::faulty::{Faulty, Rates};
+
+async fn open(store: &Store) -> Instance {
+    let options = Options {
+        is_tenant: true,
+        ..Options::default()
+    };
+    let opened = Instance::open(store.clone(), "test", options).await;
+    opened.unwrap()
+}
+
+#[tokio::test]
+async fn the_sum_is_not_too_small_and_is_kept() {
+    let store = Store::Memory(Memory::new());
+    let instance = open(&store).await;
+    assert_eq!(instance.size_estimate(), None, "nobody has asked");
+    instance.status().await.unwrap();
+    let prefix = store.instance_prefix("test").await.unwrap();
+    let put = async |key: usize, bytes: usize| {
+        let request = PutRequest {
+            key: format!("key/{key}").into(),
+            value: vec![7; bytes].into(),
+            ..PutRequest::default()
+        };
+        instance.put(request).await.unwrap();
+    };
+    for number in 0..100 {
+        put(number % 60, number * 10).await;
+    }
+    put(0, BLOB_THRESHOLD_BYTES * 2).await;
+    let delete = DeleteRangeRequest {
+        key: "key/1".into(),
+        range_end: "key/3".into(),
+        ..DeleteRangeRequest::default()
+    };
+    instance.delete_range(delete).await.unwrap();
+    let (sum, size) = (instance.size_estimate().unwrap(), store.size(&prefix).await);
+    let size = size.unwrap();
+    assert!((size..size * 2).contains(&sum), "{sum} of {size}");
+    let compact = CompactionRequest {
+        revision: instance.state().revision,
+        physical: true,
+    };
+    instance.compact(compact).await.unwrap();
+    let size = store.size(&prefix).await.unwrap();
+    assert!(size < sum);
+    instance.close().await;
+    let instance = open(&store).await;
+    assert_eq!(
+        instance.size_estimate(),
+        Some(sum),
+        "as it was written down"
+    );
+    put_elsewhere(&store, &instance).await;
+    instance.close().await;
+}
+
+/// One that may take 64 KiB.
+async fn open_bounded() -> Instance {
+    let options = Options {
+        is_tenant: true,
+        allowance: Allowance {
+            size_bytes: Some(64 << 10),
+            ..Allowance::default()
+        },
+        ..Options::default()
+    };
+    let opened = Instance::open(Store::Memory(Memory::new()), "test", options).await;
+    opened.unwrap()
+}
+
+/// What a compaction deletes makes room, also where the size was measured before it had deleted that.
+#[tokio::test]
+async fn a_compaction_makes_room() {
+    let instance = open_bounded().await;
+    let put = || PutRequest {
+        key: "key".into(),
+        value: vec![7; 4096].into(),
+        ..PutRequest::default()
+    };
+    // Refused by what was measured, for that alone raises the alarm.
+    while !instance.state().no_space {
+        let _ = instance.put(put()).await;
+    }
+    let compact = CompactionRequest {
+        revision: instance.state().revision,
+        physical: true,
+    };
+    instance.compact(compact).await.unwrap();
+    let disarm = AlarmRequest {
+        action: AlarmAction::Deactivate.into(),
+        alarm: AlarmType::Nospace.into(),
+        member_id: instance.member_id(),
+    };
+    instance.alarm(disarm).await.unwrap();
+    let deadline = Instant::now() + Duration::from_secs(10);
+    while instance.put(put()).await.is_err() {
+        assert!(!instance.state().no_space, "refused by the old number");
+        assert!(Instant::now() < deadline, "it stays full");
+        tokio::time::sleep(Duration::from_millis(10)).await;
+    }
+    instance.close().await;
+}
+
+/// Without a bound no write is refused, before which alone it would be measured again.
+#[tokio::test]
+async fn what_a_compaction_has_deleted_is_taken_off_for_who_asks() {
+    let instance = open(&Store::Memory(Memory::new())).await;
+    let used = async || instance.status().await.unwrap().usage.live_bytes;
+    used().await;
+    for _ in 0..10 {
+        let put = PutRequest {
+            key: "key".into(),
+            value: vec![7; 4096].into(),
+            ..PutRequest::default()
+        };
+        instance.put(put).await.unwrap();
+    }
+    let before = used().await;
+    let compact = CompactionRequest {
+        revision: instance.state().revision,
+        physical: true,
+    };
+    instance.compact(compact).await.unwrap();
+    let less = async {
+        // It is not measured again at once.
+        while used().await >= before {
+            tokio::task::yield_now().await;
+        }
+    };
+    let less = tokio::time::timeout(FOREVER, less).await;
+    less.expect("it only rises");
+    instance.close().await;
+}
+
+/// Or it would be measured again after each opening.
+#[tokio::test]
+async fn what_was_deleted_before_it_was_measured_is_kept() {
+    let store = Store::Memory(Memory::new());
+    let instance = open(&store).await;
+    for _ in 0..2 {
+        let put = PutRequest {
+            key: "key".into(),
+            ..PutRequest::default()
+        };
+        instance.put(put).await.unwrap();
+    }
+    let compact = CompactionRequest {
+        revision: instance.state().revision,
+        physical: true,
+    };
+    instance.compact(compact).await.unwrap();
+    instance.status().await.unwrap();
+    instance.close().await;
+    let layout = Layout::new(store.instance_prefix("test").await.unwrap());
+    let looked = read::look(&store, &layout, Consistency::Linearizable).await;
+    let (view, state) = looked.unwrap();
+    let size = Size::load(&view, &layout, &state, -1).await.unwrap();
+    let known = size.sum.lock().known.unwrap();
+    assert_eq!(known.deleted, compact.revision);
+}
+
+/// Whoever watches over many instances would have them read all the time.
+#[tokio::test]
+async fn who_only_asks_has_it_measured_seldom() {
+    const TOOK: Duration = Duration::from_secs(1);
+    let (store, layout) = (Store::Memory(Memory::new()), Layout::new("i".into()));
+    for (ago, answer) in [(TOOK * ASKING_SHARE / 2, 7), (TOOK * ASKING_SHARE, 0)] {
+        let size = Size::default();
+        size.sum.lock().known = Some(Known {
+            bytes: 7,
+            measured: Some((Instant::now().checked_sub(ago).unwrap(), TOOK)),
+            is_exact: false,
+            deleted: -1,
+        });
+        assert_eq!(size.get(&store, &layout, 0).await, Ok(answer));
+    }
+}
+
+/// Else nobody could ask for the status of a large instance after a compaction.
+#[tokio::test(start_paused = true)]
+async fn the_sum_does_while_it_is_measured_again() {
+    let faulty = Faulty::new(Store::Memory(Memory::new()), 0, Rates::default());
+    faulty.slow_down(2 * MEASURING_PATIENCE);
+    let (store, layout) = (Store::Faulty(faulty), Layout::new("i".into()));
+    let size = Size::default();
+    size.sum.lock().known = Some(Known {
+        bytes: 7,
+        measured: None,
+        is_exact: false,
+        deleted: -1,
+    });
+    assert_eq!(size.get(&store, &layout, 0).await, Ok(7));
+    tokio::time::sleep(2 * MEASURING_PATIENCE).await;
+    assert_eq!(size.get(&store, &layout, 0).await, Ok(0));
+}
+
+/// Also where the size was measured before that.
+#[tokio::test]
+async fn a_deletion_of_roles_makes_room() {
+    let instance = open_bounded().await;
+    let name = |number: u64| format!("{number:04096}");
+    let add = |number| {
+        let role = AuthRoleAddRequest { name: name(number) };
+        instance.change_auth(Change::RoleAdd(role))
+    };
+    let mut added = 0;
+    // Refused by what was measured, for that alone raises the alarm.
+    while !instance.state().no_space {
+        added += u64::from(add(added).await.is_ok());
+    }
+    let role = AuthRoleDeleteRequest { role: name(0) };
+    let deleted = instance.change_auth(Change::RoleDelete(role)).await;
+    deleted.unwrap();
+    let again = async {
+        // It is not measured again at once.
+        while add(0).await.is_err() {
+            tokio::task::yield_now().await;
+        }
+    };
+    let again = tokio::time::timeout(FOREVER, again).await;
+    again.expect("it stays full");
+    instance.close().await;
+}
+
+/// However small they are, he may make any number of them.
+#[tokio::test]
+async fn leases_take_room_and_leave_it() {
+    const LEASES_MAX: usize = 200;
+    let instance = open_bounded().await;
+    let put = PutRequest {
+        key: "key".into(),
+        value: vec![7; 30 << 10].into(),
+        ..PutRequest::default()
+    };
+    instance.put(put).await.expect("it leaves room for a few");
+    let grant = async || {
+        let lease = LeaseGrantRequest { ttl: 3600, id: 0 };
+        instance.lease_grant(lease).await
+    };
+    let mut granted = Vec::new();
+    // Refused by what was measured, for that alone raises the alarm.
+    while !instance.state().no_space {
+        granted.extend(grant().await);
+        assert!(granted.len() < LEASES_MAX, "there is no bound");
+    }
+    for lease in granted.iter().take(20) {
+        let revoke = LeaseRevokeRequest { id: lease.id };
+        instance.lease_revoke(revoke).await.unwrap();
+    }
+    let disarm = AlarmRequest {
+        action: AlarmAction::Deactivate.into(),
+        alarm: AlarmType::Nospace.into(),
+        member_id: instance.member_id(),
+    };
+    instance.alarm(disarm).await.unwrap();
+    let again = async {
+        // It is not measured again at once.
+        while grant().await.is_err() {
+            assert!(!instance.state().no_space, "refused by the old number");
+            tokio::task::yield_now().await;
+        }
+    };
+    let again = tokio::time::timeout(FOREVER, again).await;
+    again.expect("it stays full");
+    instance.close().await;
+}
+
+/// Or an instance would take no writes any more that takes longer to measure than its clients wait.
+#[tokio::test(start_paused = true)]
+async fn measuring_goes_on_when_whoever_asked_gives_up() {
+    const PATIENCE: Duration = Duration::from_secs(5);
+    let faulty = Faulty::new(Store::Memory(Memory::new()), 0, Rates::default());
+    faulty.slow_down(PATIENCE * 3 / 2);
+    let (store, layout) = (Store::Faulty(faulty), Layout::new("i".into()));
+    let size = Size::default();
+    let ask = || tokio::time::timeout(PATIENCE, size.measured(&store, &layout, 0));
+    assert!(ask().await.is_err());
+    assert_eq!(ask().await, Ok(Ok(Some(0))));
+}
+
+/// It may come from before a compaction that is over.
+#[tokio::test]
+async fn an_estimate_is_asked_for_again() {
+    let faulty = Faulty::new(Store::Memory(Memory::new()), 0, Rates::default());
+    let (store, layout) = (
+        Store::Faulty(faulty.clone()),
+        Layout::new(Bytes::from_static(b"i")),
+    );
+    let size = Size::default();
+    faulty.estimate(2);
+    assert_eq!(size.measured(&store, &layout, 0).await, Ok(Some(2)));
+    faulty.estimate(1);
+    let again = loop {
+        // Not at once, or it would do nothing else.
+        if let Some(bytes) = size.measured(&store, &layout, 0).await.unwrap() {
+            break bytes;
+        }
+    };
+    assert_eq!(again, 1);
+}
+
+/// What is written while nobody counts is not overlooked: the record is not believed then.
+async fn put_elsewhere(store: &Store, instance: &Instance) {
+    let request = PutRequest {
+        key: "later".into(),
+        ..PutRequest::default()
+    };
+    instance.put(request).await.unwrap();
+    // As after a crash: the one that is open has written nothing down.
+    let other = open(store).await;
+    assert_eq!(other.size_estimate(), None);
+    other.close().await;
+}
