@@ -1,6 +1,6 @@
-//! Domain errors and the one table that maps them to gRPC, HTTP and exit codes.
+//! Domain errors and their mapping to gRPC codes, HTTP statuses and exit codes.
 //!
-//! The texts are etcd's: its clients match on them.
+//! Messages copied from etcd must not change, because etcd clients match on them.
 
 use crate::store::raft::{NotChanged, Refused, tells_removal};
 use crate::store::{ApplyError, StoreError};
@@ -10,11 +10,11 @@ use tonic::{Code, Status};
 /// `Result` with kvtool's [`Error`].
 pub type Result<T, E = Error> = std::result::Result<T, E>;
 
-/// What a request, a start or a background job can fail with.
+/// An error from a request, from startup or from a background job.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum Error {
-    /// A request named no key.
+    /// The request has no key.
     #[error("etcdserver: key is not provided")]
     EmptyKey,
     /// `ignore_value` or `ignore_lease` on a key that does not exist, or an empty operation.
@@ -35,48 +35,48 @@ pub enum Error {
     /// Unknown sort order or target.
     #[error("etcdserver: invalid sort option")]
     InvalidSortOption,
-    /// The `client-api-version` metadata is not text.
+    /// The `client-api-version` metadata is not valid text.
     #[error("etcdserver: invalid client api version")]
     InvalidClientApiVersion,
     /// The request is larger than `--max-request-bytes`.
     #[error("etcdserver: request is too large")]
     RequestTooLarge,
-    /// A role is one record, and this one would be longer than the store takes.
+    /// The role, which is stored as one record, would exceed the store's record size limit.
     #[error(
-        "the permissions of role {role:?} take more than {max} bytes: spread them over several roles"
+        "the permissions of role {role:?} exceed {max} bytes: split them across several roles"
     )]
     RoleTooLarge {
         /// The name of the role.
         role: String,
-        /// What it may have.
+        /// The size limit in bytes.
         max: usize,
     },
-    /// What would change in one revision is more than the store takes in one batch.
+    /// The changes of one revision exceed the store's batch size limit.
     #[error(
         "this changes more than fits into one revision: delete the keys in parts, or split the transaction"
     )]
     TooManyChanges,
-    /// An answer is longer than answers may be, or takes more memory.
+    /// The encoded size or memory use of a response exceeds the limit.
     #[error("trying to send message larger than max ({bytes} vs. {max})")]
     AnswerTooLarge {
-        /// What it has.
+        /// The response size in bytes.
         bytes: usize,
-        /// What it may have.
+        /// The size limit in bytes.
         max: usize,
     },
-    /// The revision asked for is older than the compacted revision.
+    /// The requested revision is older than the compacted revision.
     #[error("etcdserver: mvcc: required revision has been compacted")]
     Compacted,
-    /// The revision asked for has not been written yet.
+    /// The requested revision has not been written yet.
     #[error("etcdserver: mvcc: required revision is a future revision")]
     FutureRevision,
-    /// A lease of more than 9,000,000,000 seconds.
+    /// The lease TTL exceeds 9,000,000,000 seconds.
     #[error("etcdserver: too large lease TTL")]
     LeaseTtlTooLarge,
-    /// No such lease.
+    /// The lease does not exist.
     #[error("etcdserver: requested lease not found")]
     LeaseNotFound,
-    /// The lease id is taken.
+    /// The lease ID is already in use.
     #[error("etcdserver: lease already exists")]
     LeaseExists,
     /// The NOSPACE alarm is raised.
@@ -88,77 +88,78 @@ pub enum Error {
     /// The write queue is full.
     #[error("etcdserver: too many requests")]
     TooManyRequests,
-    /// No outcome within the request timeout; the request may still take effect.
+    /// The request timed out; it may still take effect.
     #[error("etcdserver: request timed out")]
     Timeout,
-    /// The server that leads has the request and cannot be heard any more; the request may have
-    /// taken effect, or may still.
+    /// Contact with the leader was lost after it received the request. The request may have taken
+    /// effect, or may still do so.
     #[error("etcdserver: request timed out, possibly due to previous leader failure")]
     LeaderLost,
-    /// No server leads, so nothing can be written or read linearizably.
+    /// There is no leader, so writes and linearizable reads are unavailable.
     #[error("etcdserver: no leader")]
     NoLeader,
-    /// Leadership moved while the request was under way; it may have taken effect.
+    /// The leader changed while the request was in flight; it may have taken effect.
     #[error("etcdserver: leader changed")]
     LeaderChanged,
-    /// A member's URLs are none, or no URLs.
+    /// The member's URLs are missing or invalid.
     #[error("etcdserver: given member URLs are invalid")]
     MemberBadUrls,
-    /// No member has that id.
+    /// No member has this ID.
     #[error("etcdserver: member not found")]
     MemberNotFound,
-    /// The id of a new member is taken.
+    /// The new member's ID is already in use.
     #[error("etcdserver: member ID already exist")]
     MemberExists,
-    /// No other member could reach this server, so the group would lose its quorum at once.
+    /// This server has no reachable peer URL, so adding a member would immediately cost the cluster
+    /// its quorum.
     #[error(
-        "no other member could reach this server: start it with --listen-peer-urls, tell its URL with \
-         `kvtool member update`, and add others then"
+        "no other member could reach this server: start it with --listen-peer-urls and set \
+         its peer URL with `kvtool member update` before adding members"
     )]
     OutOfReach,
     /// Another member has one of the URLs.
     #[error("etcdserver: Peer URLs already exists")]
     PeerUrlExists,
-    /// Too few members have ever started for a quorum after the change.
+    /// Too few members have started to form a quorum after the change.
     #[error("etcdserver: re-configuration failed due to not enough started members")]
     NotEnoughStarted,
-    /// Too few members are heard of for the change to be safe, or another change is under way.
+    /// Too few members are active for the change to be safe, or another change is in progress.
     #[error("etcdserver: unhealthy cluster")]
     UnhealthyCluster,
-    /// The group has as many learners as it may.
+    /// The cluster already has the maximum number of learners.
     #[error("etcdserver: too many learner members in cluster")]
     TooManyLearners,
-    /// Promoted was one that has a vote.
+    /// The member to promote is already a voter.
     #[error("etcdserver: can only promote a learner member")]
     MemberNotLearner,
-    /// A learner that lags behind gets no vote.
+    /// The learner lags too far behind the leader to be promoted.
     #[error("etcdserver: can only promote a learner member which is in sync with leader")]
     LearnerNotReady,
-    /// A learner serves nothing but its status and reads that may be stale.
+    /// A learner serves only status requests and serializable reads.
     #[error("etcdserver: rpc not supported for learner")]
     NotSupportedForLearner,
-    /// Only the server that leads can hand leadership over.
+    /// Only the leader can transfer leadership.
     #[error("etcdserver: not leader")]
     NotLeader,
-    /// Leadership cannot be handed to that member.
+    /// Leadership cannot be transferred to this member.
     #[error("etcdserver: bad leader transferee")]
     BadLeaderTransferee,
-    /// The other member did not take leadership over in time.
+    /// The leadership transfer did not complete in time.
     #[error("etcdserver: request timed out, leader transfer took too long")]
     LeaderTransferTimeout,
-    /// The text is no version.
+    /// The downgrade target is not a valid version string.
     #[error("etcdserver: wrong downgrade target version format")]
     WrongDowngradeVersion,
-    /// Only to the minor release before can be gone back.
+    /// The downgrade target is not the previous minor release.
     #[error("etcdserver: invalid downgrade target version")]
     InvalidDowngradeTarget,
-    /// A downgrade is under way.
+    /// A downgrade is in progress.
     #[error("etcdserver: cluster has a downgrade job in progress")]
     DowngradeInProcess,
-    /// A request asks for an action of a newer version.
+    /// The request specifies an action that this version does not know.
     #[error("etcdserver: unknown method")]
     UnknownMethod,
-    /// Authentication is off.
+    /// Authentication is disabled.
     #[error("etcdserver: authentication is not enabled")]
     AuthNotEnabled,
     /// Authentication cannot be turned on without a root user.
@@ -167,104 +168,107 @@ pub enum Error {
     /// Authentication cannot be turned on before the root user has the root role.
     #[error("etcdserver: root user does not have root role")]
     RootRoleNotExist,
-    /// The request comes from nobody, or names no user.
+    /// The request is unauthenticated, or its user name is empty.
     #[error("etcdserver: user name is empty")]
     UserEmpty,
     /// The user name is taken.
     #[error("etcdserver: user name already exists")]
     UserExists,
-    /// No such user.
+    /// The user does not exist.
     #[error("etcdserver: user name not found")]
     UserNotFound,
-    /// A role without a name.
+    /// The role name is empty.
     #[error("etcdserver: role name is empty")]
     RoleEmpty,
     /// The role name is taken.
     #[error("etcdserver: role name already exists")]
     RoleExists,
-    /// No such role.
+    /// The role does not exist.
     #[error("etcdserver: role name not found")]
     RoleNotFound,
-    /// The user does not have the role that was to be taken away.
+    /// The user does not have the role to revoke.
     #[error("etcdserver: role is not granted to the user")]
     RoleNotGranted,
-    /// The role does not have the permission that was to be taken away.
+    /// The role does not have the permission to revoke.
     #[error("etcdserver: permission is not granted to the role")]
     PermissionNotGranted,
-    /// A grant that says not what is granted.
+    /// The grant request contains no permission.
     #[error("etcdserver: permission not given")]
     PermissionNotGiven,
-    /// The caller may not do that.
+    /// The caller lacks the required permission.
     #[error("etcdserver: permission denied")]
     PermissionDenied,
     /// Wrong user name or password.
     #[error("etcdserver: authentication failed, invalid user ID or password")]
     AuthFailed,
-    /// The user is one that logs in by a certificate alone.
+    /// The user has no password and can authenticate only with a certificate.
     #[error("auth: authentication failed, password was given for no password user")]
     NoPasswordUser,
-    /// The password is longer than its hash can tell.
+    /// The password exceeds bcrypt's input limit.
     #[error("bcrypt: password length exceeds 72 bytes")]
     PasswordTooLong,
-    /// The token is forged, expired, or of another time.
+    /// The token is forged, expired or stale.
     #[error("etcdserver: invalid auth token")]
     InvalidAuthToken,
-    /// The change would leave nobody in charge, or the range is none.
+    /// The change would remove root access, or the permission's key range is invalid.
     #[error("etcdserver: invalid auth management")]
     InvalidAuthMgmt,
-    /// Users or roles have changed since the caller was recognised.
+    /// Users or roles have changed since the caller was authenticated.
     #[error("etcdserver: revision of auth store is old")]
     AuthOldRevision,
     /// The server has no key to sign tokens with.
     #[error("auth: token signing attempted with verify-only key")]
     VerifyOnly,
-    /// The lease of who waited for a lock has ended.
+    /// The caller's lease expired while it was waiting for a lock.
     #[error("mutex: session is expired")]
     SessionExpired,
-    /// The key by which the caller would lead is gone, or never was.
+    /// The caller's leader key was deleted or never existed.
     #[error("election: not leader")]
     NotElected,
-    /// Nobody stands for the election.
+    /// The election has no candidates.
     #[error("election: no leader")]
     NobodyElected,
-    /// It was not said for which leader.
+    /// The request has no leader key.
     #[error("\"leader\" field must be provided")]
     NoLeaderKey,
-    /// The certificate of the connection names no instance, and each works in that which it names.
-    #[error("the certificate of this connection names no keyspace, or several")]
+    /// Keyspaces are selected by client certificate, and this certificate does not name exactly
+    /// one.
+    #[error("the client certificate must name exactly one keyspace")]
     NoInstance,
-    /// An instance that there is none of.
-    #[error("there is no keyspace of that name")]
+    /// The instance does not exist.
+    #[error("keyspace not found")]
     InstanceNotFound,
-    /// An instance that is to be made, and is there.
-    #[error("there is a keyspace of that name already")]
+    /// The instance to create already exists.
+    #[error("keyspace already exists")]
     InstanceExists,
-    /// The instance that was open: another server has deleted it, and whoever asks again begins anew.
+    /// Another server deleted the instance while it was open. A retry opens a new, empty instance.
     #[error("the keyspace was deleted")]
     InstanceDeleted,
-    /// The store has an older state of the instance than was open, as after a restore of its disks: whoever asks again
-    /// begins anew with that.
-    #[error("the keyspace was put back to an older state while it was open")]
+    /// The store holds an older state than the open instance, for example after a disk restore. A
+    /// retry reopens the instance at that state.
+    #[error("the keyspace was restored to an older state while it was open")]
     InstanceRestored,
-    /// The instance that the server itself works in.
-    #[error("the server itself works in that keyspace")]
+    /// The instance is the server's own keyspace.
+    #[error("the keyspace is in use by the server itself")]
     InstanceInUse,
-    /// As many instances are open as may be, and all of them are in use.
+    /// The limit on open instances is reached, and all of them are in use.
     #[error("too many keyspaces are in use on this server: try again later")]
     TooManyInstances,
-    /// All alarms of an instance are one record, which each change writes anew.
+    /// The alarm limit is reached. An instance stores all alarms in one record, which every change
+    /// rewrites.
     #[error("too many alarms are raised: clear some of them first")]
     TooManyAlarms,
-    /// Each snapshot is a file as large as its keyspace.
-    #[error("too many snapshots are being taken: try again when one of them is done")]
+    /// The limit on concurrent snapshots is reached. Each one needs a file as large as its
+    /// keyspace.
+    #[error("too many snapshots are in progress: try again when one has finished")]
     TooManySnapshots,
-    /// A snapshot is a file before it is sent, and that cannot be written, for this reason.
-    #[error("the server cannot write the snapshot to a file, its log says why")]
+    /// The temporary file from which a snapshot is sent could not be written. Holds the reason.
+    #[error("the server cannot write the snapshot to a file; see its log")]
     SnapshotUnwritten(Arc<str>),
-    /// Another server is to delete what was compacted, and does not come further.
-    #[error("the server that leads does not delete what was compacted, its log says why")]
+    /// The leader is making no progress deleting compacted revisions.
+    #[error("physical compaction is stalled on the leader; see its log")]
     NotDeleted,
-    /// What concerns the whole server is not for those who have one keyspace of many.
+    /// A tenant requested an operation that affects the whole server.
     #[error("etcdserver: permission denied")]
     TenantDenied,
     /// The server is shutting down.
@@ -273,12 +277,13 @@ pub enum Error {
     /// The client canceled its watch stream.
     #[error("etcdserver: watch canceled")]
     WatchCanceled,
-    /// The service does not offer this combination of options.
+    /// The service does not support this combination of options.
     #[error("{0}")]
     Unsupported(&'static str),
     /// The keyspace was written by a newer kvtool.
     #[error(
-        "the data has format {found}, this kvtool reads up to {supported}: use a newer kvtool, nothing was changed"
+        "the data has format {found}, but this kvtool supports formats up to {supported}: \
+         use a newer kvtool; nothing was changed"
     )]
     NewerFormat {
         /// The format found in the data.
@@ -291,24 +296,24 @@ pub enum Error {
     CorruptRecord {
         /// The one-letter subspace of the record.
         subspace: char,
-        /// What is wrong with it.
+        /// A description of the corruption.
         detail: &'static str,
     },
-    /// The store under the keyspace failed.
+    /// The underlying store failed.
     #[error(transparent)]
     Store(#[from] StoreError),
-    /// The server that leads has failed in a way that has no name here.
+    /// An error from another server that matches none of the variants in `NAMED`.
     #[error("{text}")]
     Relayed {
-        /// What it would tell a client of its own.
+        /// The gRPC status code that the other server sent.
         code: Code,
-        /// The words for it.
+        /// The error message.
         text: Arc<str>,
     },
 }
 
-/// Everything a write may be answered with that has no more to say than its text: these are still
-/// told apart after another server has sent them.
+/// The errors without payload that a write can return. [`Error::relayed`] recognizes them by code
+/// and message when another server sends them, so their messages are part of the peer protocol.
 const NAMED: &[Error] = &[
     Error::EmptyKey,
     Error::KeyNotFound,
@@ -389,7 +394,7 @@ impl From<NotChanged> for Error {
 }
 
 impl Error {
-    /// The error that another server has put into a status.
+    /// Returns the error that corresponds to a gRPC status received from another server.
     pub fn relayed(code: Code, text: &str) -> Self {
         let named = NAMED
             .iter()
@@ -400,7 +405,8 @@ impl Error {
         })
     }
 
-    /// Whether trying again seldom helps: the store has failed, or what was to be read is damaged.
+    /// Returns whether a retry is unlikely to help, because the store has failed or the data is
+    /// corrupt.
     pub fn is_lasting(&self) -> bool {
         matches!(
             self,
@@ -409,7 +415,7 @@ impl Error {
         )
     }
 
-    /// The gRPC status code clients of etcd expect with this error.
+    /// Returns the gRPC status code that etcd clients expect for this error.
     pub fn code(&self) -> Code {
         match self {
             Self::EmptyKey
@@ -460,14 +466,14 @@ impl Error {
                 Code::PermissionDenied
             }
             Self::InvalidAuthToken => Code::Unauthenticated,
-            // Clients of etcd that save a snapshot ask for ever where one is Unavailable.
+            // etcd clients retry a snapshot forever if it fails with Unavailable.
             Self::NoSpace
             | Self::TooManyAlarms
             | Self::TooManySnapshots
             | Self::SnapshotUnwritten(_)
             | Self::AnswerTooLarge { .. } => Code::ResourceExhausted,
-            // etcd sends the first two as Unknown, although its clients name them otherwise, and has no code
-            // for the others.
+            // etcd sends the first two as Unknown, although its client library declares other codes
+            // for them. It assigns no code to the rest.
             Self::TooManyRequests
             | Self::NotEnoughStarted
             | Self::UnknownMethod
@@ -479,7 +485,7 @@ impl Error {
             | Self::NobodyElected
             | Self::NoLeaderKey => Code::Unknown,
             Self::Corrupt | Self::CorruptRecord { .. } | Self::NewerFormat { .. } => Code::DataLoss,
-            // After most other codes clients of etcd give up their watchers.
+            // etcd clients cancel their watchers on most other codes.
             Self::TooManyInstances
             | Self::Timeout
             | Self::LeaderLost
@@ -503,10 +509,10 @@ impl Error {
         }
     }
 
-    /// The HTTP status with which this error leaves an HTTP endpoint.
+    /// Returns the HTTP status code for this error.
     pub fn http_status(&self) -> u16 {
         match self.code() {
-            // etcd has no code for it that says so.
+            // etcd sends this error as Unknown, so the gRPC code does not identify it.
             _ if matches!(self, Self::TooManyRequests) => 429,
             Code::InvalidArgument | Code::FailedPrecondition | Code::OutOfRange => 400,
             Code::Unauthenticated => 401,
@@ -521,7 +527,7 @@ impl Error {
         }
     }
 
-    /// The exit code of a command that ends with this error.
+    /// Returns the exit code of a command that fails with this error.
     pub fn exit_code(&self) -> u8 {
         match self {
             Self::Store(StoreError::Fatal(_)) => EXIT_FAILURE,
@@ -530,13 +536,14 @@ impl Error {
     }
 }
 
-/// What clients are told when the store has failed.
+/// The message that clients receive when the store has failed.
 const STORE_FAILED: &str = "etcdserver: the store has failed, the server's log says why";
 
 impl From<Error> for Status {
     fn from(error: Error) -> Self {
         match error {
-            // Names paths of this machine: for its log, not for clients. That a member was removed does not.
+            // The reason may contain local paths, so it is only logged. The member-removed reason
+            // has none.
             Error::Store(StoreError::Fatal(ref reason) | StoreError::Unreadable(ref reason))
                 if !tells_removal(reason) =>
             {
@@ -547,20 +554,21 @@ impl From<Error> for Status {
     }
 }
 
-/// Exit code: any failure without a number of its own.
+/// Exit code for any failure without a more specific code.
 pub const EXIT_FAILURE: u8 = 1;
-/// Exit code: wrong flags, arguments, settings or request.
+/// Exit code for invalid flags, arguments, settings or requests.
 pub const EXIT_USAGE: u8 = 2;
-/// Exit code: no server could be reached, or it answered that it cannot serve now.
+/// Exit code when no server is reachable or the server is temporarily unavailable.
 pub const EXIT_UNAVAILABLE: u8 = 3;
-/// Exit code: the server refused: what was asked for is compacted, missing or forbidden.
+/// Exit code when the server rejects a request, for example for compacted, missing or forbidden
+/// data.
 pub const EXIT_REFUSED: u8 = 4;
-/// Exit code: the data is damaged, or of a newer format.
+/// Exit code when the data is corrupt or has a newer format.
 pub const EXIT_DATA: u8 = 5;
-/// Exit code: interrupted by the user.
+/// Exit code when the user interrupts the command.
 pub const EXIT_INTERRUPTED: u8 = 130;
 
-/// The exit code that stands for a gRPC status code.
+/// Returns the exit code for a gRPC status code.
 pub fn exit_code(code: Code) -> u8 {
     match code {
         Code::Ok => 0,
@@ -584,13 +592,13 @@ mod tests {
     use crate::store::raft::removed;
 
     #[test]
-    fn an_error_is_the_same_after_another_server_has_sent_it() {
-        let across = |error: &Error| {
+    fn errors_survive_relaying_between_servers() {
+        let relay = |error: &Error| {
             let status = Status::from(error.clone());
             Error::relayed(status.code(), status.message())
         };
         for error in NAMED {
-            assert_eq!(&across(error), error);
+            assert_eq!(&relay(error), error);
         }
         let unnamed = [
             Error::Store(StoreError::Unavailable("injected".into())),
@@ -599,13 +607,13 @@ mod tests {
         ];
         for error in unnamed {
             let sent = Status::from(error.clone());
-            let told = Status::from(across(&error));
-            assert_eq!((told.code(), told.message()), (sent.code(), sent.message()));
+            let relayed = Status::from(relay(&error));
+            assert_eq!((relayed.code(), relayed.message()), (sent.code(), sent.message()));
         }
     }
 
     #[test]
-    fn clients_are_not_told_where_the_store_is() {
+    fn store_paths_are_hidden_from_clients() {
         let error = Error::Store(StoreError::Fatal("the disk of /srv/secret is full".into()));
         assert_eq!(error.exit_code(), EXIT_FAILURE);
         let status = Status::from(error);
@@ -614,7 +622,7 @@ mod tests {
     }
 
     #[test]
-    fn clients_are_told_that_the_member_was_removed() {
+    fn member_removal_is_reported_to_clients() {
         let reason = removed(7);
         let status = Status::from(Error::Store(StoreError::Fatal(reason.clone())));
         assert_eq!(status.code(), Error::Stopped.code());

@@ -1,12 +1,12 @@
-//! Numbers that are noted where things happen, and read when somebody asks.
+//! Counters and histograms for hot paths.
 //!
-//! To note one is a relaxed addition: no lock, no allocation, no look-up.
+//! Recording a value is a relaxed atomic addition, with no lock, allocation or lookup.
 
 use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 use std::time::Duration;
 
-/// Parts of what many threads note at once: a processor that adds to what another has added to last
-/// waits for that one's cache.
+/// The number of stripes per contended metric. Striping keeps cores from contending for one cache
+/// line.
 pub const STRIPES: usize = 4;
 
 static THREADS: AtomicUsize = AtomicUsize::new(0);
@@ -15,59 +15,58 @@ thread_local! {
     static STRIPE: usize = THREADS.fetch_add(1, Ordering::Relaxed) % STRIPES;
 }
 
-/// The part that this thread adds to.
+/// Returns the index of the current thread's stripe.
 pub fn stripe() -> usize {
     STRIPE.with(|stripe| *stripe)
 }
 
-/// A number that only rises, in parts.
+/// A striped, monotonic counter.
 #[derive(Debug, Default)]
 pub struct Counter([Line; STRIPES]);
 
-/// A number with a cache line of its own.
+/// An atomic padded to its own cache line.
 #[derive(Debug, Default)]
 #[repr(align(64))]
 struct Line(AtomicU64);
 
 impl Counter {
-    /// Raises it.
-    pub fn add(&self, more: u64) {
-        self.0[stripe()].0.fetch_add(more, Ordering::Relaxed);
+    /// Increments the counter.
+    pub fn add(&self, delta: u64) {
+        self.0[stripe()].0.fetch_add(delta, Ordering::Relaxed);
     }
 
-    /// What it has come to.
+    /// Returns the sum of all stripes.
     pub fn get(&self) -> u64 {
         let parts = self.0.iter().map(|line| line.0.load(Ordering::Relaxed));
         parts.fold(0, u64::wrapping_add)
     }
 }
 
-/// How many of the values noted were at most as large as each of some bounds, of which each is
-/// twice the one before.
+/// A histogram with exponential buckets: each upper bound is twice the previous one.
 #[derive(Debug)]
 pub struct Histogram {
     first: u64,
-    /// One for each bound, and one for what is above all.
+    /// One count per bucket, plus one for values above the last bound.
     counts: Vec<AtomicU64>,
     sum: AtomicU64,
 }
 
-/// What a histogram has come to.
+/// A snapshot of a histogram.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Distribution {
-    /// The bounds, each with the number of values up to it.
+    /// Each bucket's inclusive upper bound and cumulative count.
     pub up_to: Vec<(u64, u64)>,
-    /// All values.
+    /// The number of values.
     pub count: u64,
-    /// Their sum.
+    /// The sum of all values.
     pub sum: u64,
 }
 
 impl Distribution {
-    /// With what another of the same bounds has come to.
+    /// Merges in another distribution, which must have the same bounds.
     pub fn plus(mut self, other: &Self) -> Self {
-        for ((_, values), (_, more)) in self.up_to.iter_mut().zip(&other.up_to) {
-            *values += more;
+        for ((_, values), (_, delta)) in self.up_to.iter_mut().zip(&other.up_to) {
+            *values += delta;
         }
         self.count += other.count;
         self.sum += other.sum;
@@ -76,7 +75,7 @@ impl Distribution {
 }
 
 impl Histogram {
-    /// With `bounds` bounds from `first` on, which is not 0.
+    /// Creates a histogram with `bounds` buckets. `first` is the lowest bound and must not be 0.
     pub fn new(first: u64, bounds: usize) -> Self {
         Self {
             first,
@@ -85,28 +84,28 @@ impl Histogram {
         }
     }
 
-    /// Of times, in nanoseconds.
+    /// Creates a histogram of durations, in nanoseconds.
     pub fn of_times(first: Duration, bounds: usize) -> Self {
         Self::new(nanoseconds(first), bounds)
     }
 
-    /// Notes a value.
+    /// Records a value.
     pub fn note(&self, value: u64) {
         let doublings = match value.div_ceil(self.first) {
             0 | 1 => 0,
             times => (times - 1).ilog2() as usize + 1,
         };
-        let place = doublings.min(self.counts.len() - 1);
-        self.counts[place].fetch_add(1, Ordering::Relaxed);
+        let bucket = doublings.min(self.counts.len() - 1);
+        self.counts[bucket].fetch_add(1, Ordering::Relaxed);
         self.sum.fetch_add(value, Ordering::Relaxed);
     }
 
-    /// Notes a time.
+    /// Records a duration.
     pub fn note_time(&self, time: Duration) {
         self.note(nanoseconds(time));
     }
 
-    /// What it has come to.
+    /// Returns a snapshot of the histogram.
     pub fn get(&self) -> Distribution {
         let mut count = 0;
         let mut up_to = Vec::with_capacity(self.counts.len());
@@ -114,7 +113,7 @@ impl Histogram {
             count += within.load(Ordering::Relaxed);
             up_to.push((self.first << doublings, count));
         }
-        // The last is above all bounds.
+        // The overflow bucket has no bound.
         up_to.pop();
         Distribution {
             up_to,
@@ -133,7 +132,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_value_is_counted_up_to_the_first_bound_that_holds_it() {
+    fn bucket_counts_are_cumulative_and_inclusive() {
         for (value, expected) in [
             (0, [1, 1, 1]),
             (10, [1, 1, 1]),

@@ -1,4 +1,4 @@
-//! Where to connect and as whom: the connection flags, and the transport they stand for.
+//! Client connection flags and the transport built from them.
 
 use crate::api::tls::{Encryption, HTTP2, Identity, Trust, system_authorities};
 use crate::api::transport::dialer;
@@ -25,20 +25,22 @@ use tokio::{
 use tonic::codegen::http::uri::Scheme;
 use tonic::transport::{Channel, Endpoint as Transport, Uri};
 
-/// How a server behind a socket of the file system is addressed, which has no host.
+/// The origin used for Unix sockets, which have no host name.
 const SOCKET_ORIGIN: &str = "http://localhost";
-/// A page of large values must not stall on HTTP/2's default window of 64 KiB.
+/// The HTTP/2 stream window. Pages of large values would stall on the default of 64 KiB.
 pub(crate) const STREAM_WINDOW_BYTES: u32 = 4 << 20;
-/// The same of all streams of a connection.
+/// The HTTP/2 connection window, shared by all streams.
 pub(crate) const CONNECTION_WINDOW_BYTES: u32 = 8 << 20;
 
-/// The connection flags every client verb takes, named as etcdctl names them.
+/// The connection flags of every client subcommand, named as in etcdctl.
 ///
-/// Flatten it last: its help heading holds for all flags after it.
+/// Flatten this struct last, because its help heading applies to all later flags.
 #[derive(Debug, Clone, Args)]
 #[command(next_help_heading = "Connection")]
 pub struct ClientArgs {
-    /// Servers to talk to, tried in order: http://HOST:PORT, https://HOST:PORT, HOST:PORT or unix://PATH
+    /// Server endpoints, tried in order
+    ///
+    /// Each is http://HOST:PORT, https://HOST:PORT, HOST:PORT or unix://PATH.
     #[arg(
         long,
         env = "KVTOOL_ENDPOINTS",
@@ -48,7 +50,9 @@ pub struct ClientArgs {
         default_value = "127.0.0.1:2379"
     )]
     pub endpoints: Vec<String>,
-    /// File with the certificates that may sign the server's (default: the system's)
+    /// CA bundle for verifying the server certificate
+    ///
+    /// Defaults to the system's CA bundle.
     #[arg(
         long,
         env = "KVTOOL_CACERT",
@@ -56,7 +60,7 @@ pub struct ClientArgs {
         value_name = "FILE"
     )]
     pub cacert: Option<PathBuf>,
-    /// File with the client's own certificate
+    /// Client certificate file
     #[arg(
         long,
         env = "KVTOOL_CERT",
@@ -65,7 +69,7 @@ pub struct ClientArgs {
         requires = "key"
     )]
     pub cert: Option<PathBuf>,
-    /// File with the private key of --cert
+    /// Private key file for --cert
     #[arg(
         long,
         env = "KVTOOL_KEY",
@@ -74,7 +78,9 @@ pub struct ClientArgs {
         requires = "cert"
     )]
     pub key: Option<PathBuf>,
-    /// Take any certificate of the server: the connection is encrypted, but to whom is not known
+    /// Skip verification of the server certificate
+    ///
+    /// Traffic is encrypted, but the server is not authenticated.
     #[arg(
         long,
         env = "KVTOOL_INSECURE_SKIP_TLS_VERIFY",
@@ -82,7 +88,9 @@ pub struct ClientArgs {
         value_parser = BoolishValueParser::new()
     )]
     pub insecure_skip_tls_verify: bool,
-    /// User to log in as; the password is asked for if it is given nowhere
+    /// User to authenticate as
+    ///
+    /// Prompts for the password if none is given.
     #[arg(
         long,
         env = "KVTOOL_USER",
@@ -90,10 +98,10 @@ pub struct ClientArgs {
         value_name = "NAME[:PASSWORD]"
     )]
     pub user: Option<String>,
-    /// Password of --user [default: KVTOOL_PASSWORD]
+    /// Password for --user [default: KVTOOL_PASSWORD]
     #[arg(long, value_name = "PASSWORD")]
     pub password: Option<String>,
-    /// Longest wait for one connection
+    /// Timeout for establishing a connection
     #[arg(
         long,
         env = "KVTOOL_DIAL_TIMEOUT",
@@ -103,7 +111,7 @@ pub struct ClientArgs {
         value_parser = duration::parse
     )]
     pub dial_timeout: Duration,
-    /// Longest wait for the answer to one short request
+    /// Timeout for short requests
     #[arg(
         long,
         env = "KVTOOL_COMMAND_TIMEOUT",
@@ -113,7 +121,7 @@ pub struct ClientArgs {
         value_parser = duration::parse
     )]
     pub command_timeout: Duration,
-    /// Pause between keep-alive pings on a connection
+    /// Interval between keepalive pings
     #[arg(
         long,
         env = "KVTOOL_KEEPALIVE_TIME",
@@ -123,7 +131,7 @@ pub struct ClientArgs {
         value_parser = duration::parse
     )]
     pub keepalive_time: Duration,
-    /// Longest wait for the answer to a keep-alive ping
+    /// Timeout for the response to a keepalive ping
     #[arg(
         long,
         env = "KVTOOL_KEEPALIVE_TIMEOUT",
@@ -136,7 +144,11 @@ pub struct ClientArgs {
 }
 
 impl ClientArgs {
-    /// The endpoints in the order given; fails with a usage error on an address or a file that is no good.
+    /// Returns the endpoints in the order given.
+    ///
+    /// # Errors
+    ///
+    /// Returns a usage error if the list is empty, or an address or TLS file is invalid.
     pub fn endpoints(&self) -> Result<Vec<Endpoint>> {
         let endpoints: Vec<&str> = self
             .endpoints
@@ -145,12 +157,17 @@ impl ClientArgs {
             .filter(|text| !text.is_empty())
             .collect();
         if endpoints.is_empty() {
-            return Err(UsageError::new("--endpoints names no server").into());
+            return Err(UsageError::new("--endpoints is empty: give at least one server address").into());
         }
         endpoints.iter().map(|text| self.endpoint(text)).collect()
     }
 
-    /// The user name and password, asked for on the terminal if there is one. `None` without `--user`.
+    /// Returns the user name and password, or `None` without `--user`. Prompts for a missing
+    /// password on the terminal.
+    ///
+    /// # Errors
+    ///
+    /// Fails if no password is given and none can be read from a terminal.
     pub fn credentials(&self) -> Result<Option<(String, String)>> {
         let Some(user) = &self.user else {
             return Ok(None);
@@ -161,19 +178,19 @@ impl ClientArgs {
         if let Some((name, password)) = user.split_once(':') {
             return Ok(Some((name.to_owned(), password.to_owned())));
         }
-        // It may be that of another user, whom a whole script goes by.
+        // The variable has the lowest priority: a script may export it for a different user.
         if let Ok(password) = env::var("KVTOOL_PASSWORD") {
             return Ok(Some((user.clone(), password)));
         }
         if !std::io::stdin().is_terminal() || !std::io::stderr().is_terminal() {
             return Err(UsageError::new(format!(
-                "no password for user {user}: give --password, --user {user}:PASSWORD or KVTOOL_PASSWORD, \
-                 there is no terminal to ask on"
+                "no password for user {user} and no terminal to prompt on: use --password, \
+                 --user {user}:PASSWORD or KVTOOL_PASSWORD"
             ))
             .into());
         }
         let terminal = console::Term::stderr();
-        terminal.write_str(&format!("Password of {user}: "))?;
+        terminal.write_str(&format!("Password for {user}: "))?;
         let password = terminal
             .read_secure_line()
             .context("cannot read the password")?;
@@ -183,20 +200,20 @@ impl ClientArgs {
     fn endpoint(&self, text: &str) -> Result<Endpoint> {
         let parsed = self.url(text).parse::<HostUrl>();
         let parsed = parsed
-            .map_err(|problem| UsageError::new(format!("{text} is no endpoint: {problem}")))?;
+            .map_err(|problem| UsageError::new(format!("invalid endpoint {text}: {problem}")))?;
         let url = parsed.to_string();
         let uri: Uri = match parsed.place {
             Place::Tcp { .. } => url.parse()?,
             Place::Unix(_) => Uri::from_static(SOCKET_ORIGIN),
         };
         let encryption = parsed.tls.then(|| self.encryption()).transpose()?;
-        // The transport gets streams that are encrypted already: to it they are plain ones.
+        // Our connector adds TLS itself, so tonic must treat the stream as plaintext.
         let mut transport = Transport::from(plain(uri.clone())?)
             .origin(uri.clone())
             .keep_alive_timeout(self.keepalive_timeout)
             .initial_stream_window_size(STREAM_WINDOW_BYTES)
             .initial_connection_window_size(CONNECTION_WINDOW_BYTES);
-        // As with etcdctl, a pause of 0 is for ever.
+        // As in etcdctl, an interval of 0 disables keepalive pings.
         if !self.keepalive_time.is_zero() {
             transport = transport.http2_keep_alive_interval(self.keepalive_time);
         }
@@ -228,7 +245,8 @@ impl ClientArgs {
         Ok(Encryption::new(trust, identity).map_err(|error| UsageError::new(chain(&error)))?)
     }
 
-    /// An endpoint with what etcdctl does without: the scheme, and the slashes before the path of a socket.
+    /// Adds the parts of a URL that etcdctl lets users omit: the scheme, and the slashes before a
+    /// socket path.
     fn url(&self, text: &str) -> String {
         match text.split_once(':') {
             Some((_, rest)) if rest.starts_with("//") => text.to_owned(),
@@ -241,7 +259,7 @@ impl ClientArgs {
     }
 }
 
-/// The same address without TLS.
+/// Returns `uri` with the `http` scheme.
 fn plain(uri: Uri) -> Result<Uri> {
     let mut parts = uri.into_parts();
     parts.scheme = Some(Scheme::HTTP);
@@ -250,9 +268,9 @@ fn plain(uri: Uri) -> Result<Uri> {
 
 fn system_bundle() -> Result<Vec<u8>> {
     match system_authorities() {
-        Some(file) => read("the system's certificates", &file),
+        Some(file) => read("system CA bundle", &file),
         None => Err(UsageError::new(
-            "https needs certificates to trust: give --cacert, the system's were not found",
+            "https needs a CA bundle and the system's was not found: use --cacert",
         )
         .into()),
     }
@@ -264,7 +282,7 @@ fn read(what: &str, file: &Path) -> Result<Vec<u8>> {
     })
 }
 
-/// An error with its causes in one line, without the repetitions that wrapping produces.
+/// Formats an error and its causes as one line, omitting causes that a wrapper already quotes.
 pub(crate) fn chain(error: &dyn Error) -> String {
     let mut text = error.to_string();
     let mut cause = error.source();
@@ -278,29 +296,29 @@ pub(crate) fn chain(error: &dyn Error) -> String {
     text
 }
 
-/// One server and how to reach it.
+/// The address and connection settings of one server.
 #[derive(Clone)]
 pub struct Endpoint {
     url: String,
     place: Place,
-    /// How the server is addressed there.
+    /// The origin used in requests.
     uri: Uri,
     transport: Transport,
-    /// How to encrypt, where the address says so.
+    /// The TLS configuration, if the URL scheme requires TLS.
     encryption: Option<Encryption>,
-    /// The pause between keep-alive pings, for who speaks HTTP/2 without tonic's transport.
+    /// The keepalive ping interval, for callers that use HTTP/2 without tonic's transport.
     pub(crate) keepalive_time: Duration,
-    /// The longest wait for the answer to one.
+    /// The timeout for the response to a keepalive ping.
     pub(crate) keepalive_timeout: Duration,
 }
 
-/// A connection's bytes, encrypted or not.
+/// A plaintext or TLS byte stream.
 pub trait Stream: AsyncRead + AsyncWrite + Send + Unpin {}
 
 impl<T: AsyncRead + AsyncWrite + Send + Unpin> Stream for T {}
 
 impl Endpoint {
-    /// Connects. The error is the cause in words.
+    /// Opens a gRPC channel. The error is a message that describes the cause.
     pub(crate) async fn connect(&self) -> Result<Channel, String> {
         let endpoint = self.clone();
         let connector = tower::service_fn(move |_| {
@@ -312,14 +330,14 @@ impl Endpoint {
         opened.map_err(|error| error.source().map_or_else(|| chain(&error), chain))
     }
 
-    /// Opens a connection for something else than tonic's transport to speak HTTP/2 on.
+    /// Opens a byte stream that is ready for HTTP/2.
     pub(crate) async fn stream(&self) -> io::Result<Box<dyn Stream>> {
         let (name, stream): (_, Box<dyn Stream>) = match &self.place {
             Place::Tcp { host, port } => {
                 let stream = dialer::connect(host, *port, None).await?;
                 (host.as_str(), Box::new(stream))
             }
-            // As with etcdctl, the certificate of such a server is for the name of the file, up to a colon.
+            // As in etcdctl, the TLS server name is the socket's file name up to the first colon.
             Place::Unix(path) => {
                 let file = path.file_name().and_then(OsStr::to_str);
                 let name = file.and_then(|file| file.split(':').next());
@@ -333,12 +351,12 @@ impl Endpoint {
         })
     }
 
-    /// The address with its scheme.
+    /// Returns the URL, including its scheme.
     pub fn url(&self) -> &str {
         &self.url
     }
 
-    /// The same, taken apart.
+    /// Returns the origin used in requests.
     pub(crate) fn uri(&self) -> &Uri {
         &self.uri
     }
@@ -372,7 +390,7 @@ mod tests {
     }
 
     #[test]
-    fn endpoints_take_every_spelling() {
+    fn endpoints_parse_with_or_without_scheme() {
         assert_eq!(
             urls("127.0.0.1:2379, http://[::1]:1/ ,db.example:4"),
             [
@@ -384,7 +402,7 @@ mod tests {
     }
 
     #[test]
-    fn sockets_are_named_as_etcdctl_has_it() {
+    fn unix_socket_endpoints_parse_as_in_etcdctl() {
         let list = "unix:///run/a.sock,unix:/run/a.sock,unix:a.sock,unix://a:1";
         let absolute = "unix:///run/a.sock";
         let expected = [absolute, absolute, "unix://a.sock", "unix://a:1"];
@@ -413,7 +431,7 @@ mod tests {
     }
 
     #[test]
-    fn a_certificate_flag_makes_bare_addresses_tls() {
+    fn cacert_enables_tls_for_endpoints_without_scheme() {
         let error = args(&["--endpoints", "a:1", "--cacert", "/no/such/file"])
             .endpoints()
             .unwrap_err();

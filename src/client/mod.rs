@@ -1,4 +1,4 @@
-//! A connection to an etcd server, ours or another, with the clients of its services.
+//! A gRPC client for kvtool and etcd servers.
 
 pub mod endpoint;
 pub mod scan;
@@ -26,13 +26,14 @@ use tonic::{
     transport::Channel,
 };
 
-/// The longest message gRPC's frame can hold: how large an answer may be is for the server to say.
+/// The maximum size of a received message. It is gRPC's own limit, so only the server restricts
+/// response sizes.
 pub const MESSAGE_LIMIT_BYTES: usize = i32::MAX as usize;
 
-/// A channel that puts the login token on every request.
+/// A channel that adds the auth token to every request.
 pub type Transport = InterceptedService<Channel, Token>;
 
-/// The token of a login; empty when nobody logged in.
+/// An auth token, or none if the client is unauthenticated.
 #[derive(Debug, Clone, Default)]
 pub struct Token(Option<MetadataValue<Ascii>>);
 
@@ -51,43 +52,48 @@ impl Interceptor for Token {
 pub struct ConnectError(String);
 
 impl ConnectError {
-    /// With the sentence that names the endpoints and says what to check.
-    pub fn new(sentence: impl Into<String>) -> Self {
-        Self(sentence.into())
+    /// Creates an error from a message that names the endpoints and says what to check.
+    pub fn new(message: impl Into<String>) -> Self {
+        Self(message.into())
     }
 }
 
-/// The clients of one connection to one server. Clones share the connection.
+/// The service clients of one connection to a server. Clones share the connection.
 #[derive(Debug, Clone)]
 pub struct Client {
-    /// Keys and values.
+    /// The KV service.
     pub kv: KvClient<Transport>,
-    /// Watches.
+    /// The Watch service.
     pub watch: WatchClient<Transport>,
-    /// Leases.
+    /// The Lease service.
     pub lease: LeaseClient<Transport>,
-    /// Status, alarms, defragmentation.
+    /// The Maintenance service.
     pub maintenance: MaintenanceClient<Transport>,
-    /// Members.
+    /// The Cluster service.
     pub cluster: ClusterClient<Transport>,
-    /// Users and roles.
+    /// The Auth service.
     pub auth: AuthClient<Transport>,
     endpoint: Endpoint,
     command_timeout: Duration,
 }
 
 impl Client {
-    /// Connects as [`Dialer::connect`] does, and logs in if `--user` is given.
+    /// Connects as [`Dialer::connect`] does, and authenticates if `--user` is given.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the flags are invalid, no endpoint is reachable or authentication fails.
     pub async fn connect(args: &ClientArgs) -> Result<Self> {
         Dialer::new(args)?.connect().await
     }
 
-    /// The address this connection goes to.
+    /// Returns the URL of the connected endpoint.
     pub fn url(&self) -> &str {
         self.endpoint.url()
     }
 
-    /// A request bounded by `--command-timeout`. Streams and long waits are sent without it.
+    /// Wraps `message` in a request limited by `--command-timeout`. Do not use it for streams or
+    /// long waits.
     pub fn request<T>(&self, message: T) -> Request<T> {
         let mut request = Request::new(message);
         request.set_timeout(self.command_timeout);
@@ -95,7 +101,7 @@ impl Client {
     }
 }
 
-/// Opens connections as the flags say; asks for the password once.
+/// Opens connections according to the flags, prompting for the password at most once.
 #[derive(Debug)]
 pub struct Dialer {
     endpoints: Vec<Endpoint>,
@@ -105,7 +111,11 @@ pub struct Dialer {
 }
 
 impl Dialer {
-    /// Checks the flags. Nothing is sent yet.
+    /// Validates the flags without connecting.
+    ///
+    /// # Errors
+    ///
+    /// Fails if an endpoint or TLS file is invalid, or the password is missing.
     pub fn new(args: &ClientArgs) -> Result<Self> {
         Ok(Self {
             endpoints: args.endpoints()?,
@@ -115,68 +125,80 @@ impl Dialer {
         })
     }
 
-    /// The endpoints, in the order they are tried.
+    /// Returns the endpoints in the order they are tried.
     pub fn endpoints(&self) -> &[Endpoint] {
         &self.endpoints
     }
 
-    /// Connects to the first endpoint that can serve; where none can, to the first that answers.
+    /// Connects to the first endpoint that can serve requests, or else to the first that responds.
+    ///
+    /// # Errors
+    ///
+    /// Fails if no endpoint is reachable or authentication fails.
     pub async fn connect(&self) -> Result<Client> {
         self.connect_from(0).await
     }
 
-    /// The same, beginning behind the endpoint of a client that has failed.
+    /// Like [`Dialer::connect`], but starts after the endpoint of the `failed` client.
+    ///
+    /// # Errors
+    ///
+    /// Fails if no endpoint is reachable or authentication fails.
     pub async fn connect_behind(&self, failed: &Client) -> Result<Client> {
         let mut endpoints = self.endpoints.iter();
-        let place = endpoints.position(|endpoint| endpoint.url() == failed.url());
-        self.connect_from(place.map_or(0, |place| place + 1)).await
+        let index = endpoints.position(|endpoint| endpoint.url() == failed.url());
+        self.connect_from(index.map_or(0, |index| index + 1)).await
     }
 
     async fn connect_from(&self, first: usize) -> Result<Client> {
-        let mut refusals = Vec::new();
-        let mut second_best = None;
+        let mut failures = Vec::new();
+        let mut fallback = None;
         let mut left = self.endpoints.len();
-        let (before, behind) = self.endpoints.split_at(first);
-        for endpoint in behind.iter().chain(before) {
+        let (before, after) = self.endpoints.split_at(first);
+        for endpoint in after.iter().chain(before) {
             left -= 1;
-            let tried = match left == 0 && second_best.is_none() {
-                // There is no other to go on to.
+            let tried = match left == 0 && fallback.is_none() {
+                // This is the only candidate left, so probing it is pointless.
                 true => self.connect_to(endpoint).await.map(|it| (it, true)),
                 false => self.try_out(endpoint).await,
             };
             match tried {
                 Ok((client, true)) => return Ok(client),
-                Ok((client, false)) => second_best = second_best.or(Some(client)),
-                Err(error) if may_differ_elsewhere(&error) => refusals.push(sentence(&error)),
+                Ok((client, false)) => fallback = fallback.or(Some(client)),
+                Err(error) if may_differ_elsewhere(&error) => failures.push(sentence(&error)),
                 Err(error) => return Err(error),
             }
         }
-        second_best.ok_or_else(|| ConnectError(refusals.join("; ")).into())
+        fallback.ok_or_else(|| ConnectError(failures.join("; ")).into())
     }
 
-    /// Connects to one endpoint of several, and asks how it is: one that is frozen still takes connections.
-    /// `false`: it answers, but is a learner or knows no leader, and can do little.
+    /// Connects to an endpoint and requests its status, because a frozen server still accepts
+    /// connections. The flag is `false` if the server responds but is a learner or has no leader.
     async fn try_out(&self, endpoint: &Endpoint) -> Result<(Client, bool)> {
-        let trying = async {
+        let probe = async {
             let mut client = self.connect_to(endpoint).await?;
             let request = client.request(StatusRequest {});
             let can_serve = match client.maintenance.status(request).await {
-                Ok(answer) => {
-                    let status = answer.into_inner();
+                Ok(response) => {
+                    let status = response.into_inner();
                     status.leader != 0 && !status.is_learner
                 }
                 Err(status) if is_passing(&status) => {
-                    return Err(status).with_context(|| format!("{} cannot serve", endpoint.url()));
+                    return Err(status).with_context(|| format!("{} is unavailable", endpoint.url()));
                 }
-                // It does answer.
+                // A permanent error still shows that the server is responsive.
                 Err(_) => true,
             };
             Ok((client, can_serve))
         };
-        self.in_time(endpoint, trying.map(Ok)).await?
+        self.in_time(endpoint, probe.map(Ok)).await?
     }
 
-    /// Connects to one endpoint, with a connection of its own, and logs in.
+    /// Opens a new connection to `endpoint` and authenticates.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the endpoint is unreachable or authentication fails.
     pub async fn connect_to(&self, endpoint: &Endpoint) -> Result<Client> {
         let channel = self.in_time(endpoint, endpoint.connect()).await?;
         let token = match self.log_in(channel.clone(), endpoint).await {
@@ -188,22 +210,31 @@ impl Dialer {
         Ok(self.client(channel, token, endpoint))
     }
 
-    /// Logs in at another endpoint: a learner lets nobody log in, and takes what the others have given.
+    /// Obtains a token from another endpoint. A learner rejects `Authenticate` but accepts tokens
+    /// that other members issued.
     async fn log_in_beside(&self, learner: &Endpoint) -> Option<Token> {
         let others = self.endpoints.iter();
         let others = others.filter(|endpoint| endpoint.url() != learner.url());
-        // All at once: one may be frozen.
+        // Try all endpoints concurrently, because one may be frozen.
         let tokens: FuturesUnordered<_> = others.map(|endpoint| self.token(endpoint)).collect();
         let mut tokens = tokens.filter_map(|token| ready(token.ok()));
         tokens.next().await
     }
 
-    /// Connects anew to the endpoint of a client that has asked nothing for long: its login may have ended meanwhile.
+    /// Reconnects to the endpoint of an idle client, whose token may have expired.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the endpoint is unreachable or authentication fails.
     pub async fn connect_again(&self, idle: &Client) -> Result<Client> {
         self.connect_to(&idle.endpoint).await
     }
 
-    /// Opens `count` separate connections, spread evenly over `endpoints`, under one login.
+    /// Opens `count` connections that share one token, spread evenly over `endpoints`.
+    ///
+    /// # Errors
+    ///
+    /// Fails if an endpoint is unreachable or authentication fails.
     pub async fn connect_many(&self, endpoints: &[Endpoint], count: usize) -> Result<Vec<Client>> {
         let mut clients = Vec::with_capacity(count);
         let mut token = None;
@@ -217,7 +248,11 @@ impl Dialer {
         Ok(clients)
     }
 
-    /// Logs in, if `--user` is given, for connections that are opened by other means.
+    /// Returns a token for connections opened by other means. It is empty without `--user`.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the endpoint is unreachable or authentication fails.
     pub async fn token(&self, endpoint: &Endpoint) -> Result<Token> {
         match self.credentials {
             Some(_) => {
@@ -228,8 +263,11 @@ impl Dialer {
         }
     }
 
-    /// Waits until a connection to `endpoint` is `opened`, as long as `--dial-timeout` allows. The error of
-    /// opening is a cause in words.
+    /// Waits up to `--dial-timeout` for `opened` to connect to `endpoint`.
+    ///
+    /// # Errors
+    ///
+    /// Returns a [`ConnectError`] on timeout, or with the cause that `opened` reports.
     pub async fn in_time<C>(
         &self,
         endpoint: &Endpoint,
@@ -240,7 +278,7 @@ impl Dialer {
             Ok(Ok(connection)) => Ok(connection),
             Ok(Err(cause)) => Err(ConnectError(refusal(url, &cause)).into()),
             Err(_) => Err(ConnectError(format!(
-                "{url} does not answer within {}: check the address and the network",
+                "{url} did not respond within {}: check the address and the network",
                 humantime::format_duration(self.dial_timeout)
             ))
             .into()),
@@ -256,17 +294,17 @@ impl Dialer {
             password: password.clone(),
         });
         request.set_timeout(self.command_timeout);
-        let answer = AuthClient::new(channel).authenticate(request).await;
-        // As with etcdctl, a user may be given where the server asks for none.
-        if answer.as_ref().is_err_and(is_auth_off) {
+        let response = AuthClient::new(channel).authenticate(request).await;
+        // As in etcdctl, --user is allowed even if authentication is disabled.
+        if response.as_ref().is_err_and(is_auth_off) {
             return Ok(Token::default());
         }
-        let answer =
-            answer.with_context(|| format!("cannot log in as {name} at {}", endpoint.url()))?;
-        let token = answer.into_inner().token;
+        let response =
+            response.with_context(|| format!("cannot log in as {name} at {}", endpoint.url()))?;
+        let token = response.into_inner().token;
         let token = token
             .parse()
-            .context("the server sent a token that is no text")?;
+            .context("the server sent an auth token that is not valid ASCII")?;
         Ok(Token(Some(token)))
     }
 
@@ -285,56 +323,60 @@ impl Dialer {
     }
 }
 
-/// What a server says of its newest revision, and whose that is.
+/// Returns a response header with the server's current revision and IDs, by counting `key`.
+///
+/// # Errors
+///
+/// Returns the status of the failed range request.
 pub async fn header(client: &mut Client, key: Bytes) -> Result<ResponseHeader, Status> {
     let request = client.request(RangeRequest {
         key,
         count_only: true,
         ..Default::default()
     });
-    let answer = client.kv.range(request).await?.into_inner();
-    Ok(answer.header.unwrap_or_default())
+    let response = client.kv.range(request).await?.into_inner();
+    Ok(response.header.unwrap_or_default())
 }
 
-/// Whether what was asked for is compacted.
+/// Returns whether the requested revision has been compacted.
 pub fn is_compacted(status: &Status) -> bool {
     Error::relayed(status.code(), status.message()) == Error::Compacted
 }
 
-/// Whether the server is asked more than it takes of this client.
+/// Returns whether the server rejected the request because of overload or a rate limit.
 pub fn is_too_many(status: &Status) -> bool {
     Error::relayed(status.code(), status.message()) == Error::TooManyRequests
 }
 
-/// Whether a member answers that has no vote, which does little more than that.
+/// Returns whether the request was rejected because the member is a learner.
 pub fn is_learner(status: &Status) -> bool {
     status.message().ends_with("not supported for learner")
 }
 
-/// Whether nobody can log in, for authentication is not enabled.
+/// Returns whether the request failed because authentication is disabled.
 fn is_auth_off(status: &Status) -> bool {
     Error::relayed(status.code(), status.message()) == Error::AuthNotEnabled
 }
 
-/// Whether another endpoint may let in whom this one did not.
+/// Returns whether connecting to another endpoint might succeed after this error.
 fn may_differ_elsewhere(error: &anyhow::Error) -> bool {
     let status = error.downcast_ref::<Status>();
-    // A learner lets nobody log in.
+    // A learner rejects `Authenticate`.
     error.is::<ConnectError>() || status.is_some_and(|it| is_passing(it) || is_learner(it))
 }
 
-/// Says what to check, by what the system said.
+/// Returns a connection error message with a hint chosen from `cause`.
 fn refusal(url: &str, cause: &str) -> String {
     let check = if cause.contains("refused") {
-        "check that a server listens there"
+        "check that a server is listening there"
     } else if cause.contains("dns") || cause.contains("lookup") {
         "check the host name"
     } else if cause.to_lowercase().contains("certificate") {
         "check --cacert, --cert and --key"
     } else if url.starts_with("https") {
-        "check that the server speaks TLS there"
+        "check that the server uses TLS on that port"
     } else {
-        "check the address and that a server listens there"
+        "check the address and that a server is listening there"
     };
     format!("cannot reach {url} ({cause}): {check}")
 }
@@ -348,7 +390,7 @@ mod tests {
     use crate::pb::etcdserverpb::AuthDisableRequest;
 
     #[tokio::test]
-    async fn a_login_is_refused_only_where_one_is_needed() {
+    async fn wrong_password_fails_only_while_auth_is_enabled() {
         let server = Guarded::open(TokenOptions::default()).await;
         let mut dialer = Dialer::new(&server.client).unwrap();
         dialer.credentials = Some(("root".to_owned(), "wrong".to_owned()));

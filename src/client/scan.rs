@@ -1,4 +1,4 @@
-//! Walks a key range at one revision, in flat memory, however long it takes.
+//! Scans a key range at one revision in constant memory, reconnecting as needed.
 
 use super::{Client, ConnectError, Dialer, header};
 use crate::cli::exit::{is_passing, status_sentence};
@@ -15,18 +15,21 @@ use std::{
 };
 use tonic::{Code, Status, Streaming};
 
-/// A page is asked for so that about this much comes back.
+/// The response size that the page size adapts to.
 const PAGE_TARGET_BYTES: usize = 8 << 20;
-/// The first page is small, and the one after a failure: nothing is known about how large the values are.
+/// The size of the first page, and of the first after a failure. It is small because value sizes
+/// are unknown.
 const FIRST_PAGE_KEYS: usize = 16;
-/// Most keys in a page, unless somebody wants it otherwise. Large values may follow small ones, and a server
-/// holds all of a page in memory; but for each page an etcd walks over all keys that are left.
+/// The default maximum number of keys per page. Large values may follow small ones, and a server
+/// holds a whole page in memory. Small pages are slow, though, because etcd walks all remaining
+/// keys for each page.
 pub const PAGE_KEYS_MAX: u32 = 2000;
-/// Failures in a row, without one key in between, before the walk gives up: time to elect a leader.
+/// Consecutive failures without progress before the scan gives up. This allows time for a leader
+/// election.
 const RECONNECTS_MAX: usize = 6;
 const RECONNECT_PAUSE: Duration = Duration::from_millis(500);
 
-/// A half-open range of keys as etcd spells it: `end` of one zero byte is the end of all keys.
+/// A half-open key range in etcd's encoding: an `end` of one zero byte means no upper bound.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct KeyRange {
     /// The first key.
@@ -36,12 +39,12 @@ pub struct KeyRange {
 }
 
 impl KeyRange {
-    /// All keys that begin with `prefix`; all keys when it is empty.
+    /// Returns the range of keys that begin with `prefix`, or of all keys if it is empty.
     pub fn prefix(prefix: &[u8]) -> Self {
         Self::between(prefix, &after_prefix(prefix))
     }
 
-    /// The keys from `start` to before `end`; empty means open.
+    /// Returns the range `[start, end)`. An empty bound leaves that side open.
     pub fn between(start: &[u8], end: &[u8]) -> Self {
         let or_zero = |key: &[u8]| match key {
             [] => Bytes::from_static(&[0]),
@@ -54,7 +57,7 @@ impl KeyRange {
     }
 }
 
-/// The first key after all that begin with `prefix`; empty when there is none.
+/// Returns the first key after all keys with `prefix`, or an empty key if there is none.
 fn after_prefix(prefix: &[u8]) -> Vec<u8> {
     let mut end = prefix.to_vec();
     while let Some(last) = end.pop() {
@@ -66,22 +69,22 @@ fn after_prefix(prefix: &[u8]) -> Vec<u8> {
     end
 }
 
-/// What to walk.
+/// The parameters of a scan.
 #[derive(Debug, Clone)]
 pub struct ScanRequest {
-    /// The keys.
+    /// The key range.
     pub range: KeyRange,
     /// The revision to read at; `0` is the current one.
     pub revision: i64,
-    /// Leave the values on the server.
+    /// Whether to omit values.
     pub keys_only: bool,
-    /// Stop after so many keys; `0` is no limit.
+    /// The maximum number of keys; `0` means no limit.
     pub limit: u64,
-    /// Most keys in one page, where the server does not stream.
+    /// The maximum number of keys per page, if the server does not support `RangeStream`.
     pub page_keys: usize,
 }
 
-/// A walk under way. It is pinned at one revision, so all batches belong to one state.
+/// A scan in progress. It is pinned to one revision, so its batches form a consistent snapshot.
 pub struct Scan<'a> {
     dialer: &'a Dialer,
     client: Client,
@@ -92,15 +95,20 @@ pub struct Scan<'a> {
 }
 
 enum Source {
-    /// The server streams; opened at the first read and after a broken connection.
+    /// A `RangeStream` call, opened on the first read and again after a broken connection.
     Stream(Option<Box<Streaming<RangeStreamResponse>>>),
-    /// The server knows no streams: pages of this many keys.
+    /// Paged `Range` calls of this many keys, for servers without `RangeStream`.
     Pages(usize),
     Finished,
 }
 
 impl<'a> Scan<'a> {
-    /// Connects and pins the revision: that of the first endpoint that can say it.
+    /// Connects and pins the revision, by default the current one of the first endpoint that
+    /// reports it.
+    ///
+    /// # Errors
+    ///
+    /// Fails if no endpoint is reachable or reports its revision.
     pub async fn open(dialer: &'a Dialer, mut request: ScanRequest) -> Result<Scan<'a>> {
         let mut client = dialer.connect().await?;
         if request.revision == 0 {
@@ -111,7 +119,7 @@ impl<'a> Scan<'a> {
                         others -= 1;
                         client = dialer.connect_behind(&client).await?;
                     }
-                    answer => break answer?.revision,
+                    response => break response?.revision,
                 }
             };
         }
@@ -125,32 +133,39 @@ impl<'a> Scan<'a> {
         })
     }
 
-    /// The revision all keys are read at.
+    /// Returns the revision at which all keys are read.
     pub fn revision(&self) -> i64 {
         self.request.revision
     }
 
-    /// The connection that it ended with, which a failure may have made another one than the first.
+    /// Returns the current connection, which differs from the first one after a reconnect.
     pub fn into_client(self) -> Client {
         self.client
     }
 
-    /// How many keys the walk will meet. On a real etcd this costs a walk over its index.
+    /// Returns the number of keys that the scan will yield. On etcd this walks the index.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the range request fails.
     pub async fn count(&mut self) -> Result<u64> {
         let mut request = self.range_request();
         request.count_only = true;
         let request = self.client.request(request);
-        let answer = self.client.kv.range(request).await?.into_inner();
-        let count = answer.count.max(0) as u64;
+        let response = self.client.kv.range(request).await?.into_inner();
+        let count = response.count.max(0) as u64;
         Ok(match self.request.limit {
             0 => count,
             limit => count.min(limit),
         })
     }
 
-    /// The next keys in order, never an empty batch; `None` at the end.
+    /// Returns the next non-empty batch of keys in order, or `None` at the end.
     ///
-    /// After an error the walk is over: what was handed out is a beginning, not the whole.
+    /// # Errors
+    ///
+    /// Fails on a permanent error or too many reconnects. The scan is then over, and the batches
+    /// returned so far are incomplete.
     pub async fn next(&mut self) -> Result<Option<Vec<KeyValue>>> {
         let mut reconnects = 0;
         loop {
@@ -168,19 +183,19 @@ impl<'a> Scan<'a> {
                 }
                 Err(status) if self.may_go_on(&status) && reconnects < RECONNECTS_MAX => {
                     reconnects += 1;
-                    let sentence = status_sentence(&status);
-                    // Nobody reads it where the terminal is lost.
-                    let _ = writeln!(io::stderr(), "kvtool: {sentence}; trying again");
+                    let message = status_sentence(&status);
+                    // Ignore write errors: the terminal may be gone.
+                    let _ = writeln!(io::stderr(), "kvtool: {message}; trying again");
                     tokio::time::sleep(RECONNECT_PAUSE).await;
                     self.reconnect().await?;
                 }
                 Err(status) => {
                     let (seen, revision) = (self.seen, self.revision());
-                    let place = match seen {
+                    let context = match seen {
                         0 => format!("cannot read at revision {revision}"),
-                        _ => format!("incomplete, ended after {seen} keys at revision {revision}"),
+                        _ => format!("scan incomplete: stopped after {seen} keys at revision {revision}"),
                     };
-                    return Err(status).context(place);
+                    return Err(status).context(context);
                 }
             }
         }
@@ -194,23 +209,23 @@ impl<'a> Scan<'a> {
         Source::Pages(FIRST_PAGE_KEYS.min(self.request.page_keys))
     }
 
-    /// Whether the rest may be had over another connection, or in smaller pages.
+    /// Returns whether the scan may resume on another connection or with smaller pages.
     fn may_go_on(&self, status: &Status) -> bool {
-        let is_too_much = !self.streams() && status.code() == Code::ResourceExhausted;
-        is_too_much || is_passing(status) || wants_new_login(status)
+        let page_too_large = !self.streams() && status.code() == Code::ResourceExhausted;
+        page_too_large || is_passing(status) || wants_new_login(status)
     }
 
-    /// Goes on at the first key not seen yet, on the next endpoint that answers.
+    /// Reconnects to the next responsive endpoint, to resume at the first unread key.
     async fn reconnect(&mut self) -> Result<()> {
         match self.dialer.connect_behind(&self.client).await {
             Ok(client) => self.client = client,
-            // The next read fails and counts.
+            // The next read will fail and count as another attempt.
             Err(error) if error.is::<ConnectError>() => {}
             Err(error) => return Err(error),
         }
         self.source = match self.streams() {
             true => Source::Stream(None),
-            // The last one may have been too large to come in time.
+            // The last page may have timed out because it was too large.
             false => self.first_page(),
         };
         Ok(())
@@ -226,7 +241,8 @@ impl<'a> Scan<'a> {
             Source::Stream(opened) => {
                 let stream = match opened {
                     Some(stream) => stream,
-                    // Without a deadline: a long walk is no stuck one, keep-alives watch the connection.
+                    // No deadline: a scan may take long, and keepalive pings detect a dead
+                    // connection.
                     None => opened.insert(Box::new(
                         self.client.kv.range_stream(request).await?.into_inner(),
                     )),
@@ -241,22 +257,22 @@ impl<'a> Scan<'a> {
                     left => left.min(page),
                 };
                 let request = self.client.request(request);
-                let answer = self.client.kv.range(request).await?.into_inner();
-                let bytes = answer
+                let response = self.client.kv.range(request).await?.into_inner();
+                let bytes = response
                     .kvs
                     .iter()
                     .map(|kv| kv.key.len() + kv.value.len())
                     .sum();
                 *keys = next_page_keys(*keys, bytes, self.request.page_keys);
-                if !answer.more {
+                if !response.more {
                     self.source = Source::Finished;
                 }
-                Ok(Some(answer.kvs))
+                Ok(Some(response.kvs))
             }
         }
     }
 
-    /// The rest of the walk as one request.
+    /// Returns a request for the rest of the scan.
     fn range_request(&self) -> RangeRequest {
         RangeRequest {
             key: self.next_key.clone(),
@@ -269,7 +285,7 @@ impl<'a> Scan<'a> {
     }
 }
 
-/// Whether the login has ended, or is older than the last change of users.
+/// Returns whether the token has expired or predates the last auth change.
 pub(super) fn wants_new_login(status: &Status) -> bool {
     let error = Error::relayed(status.code(), status.message());
     matches!(error, Error::InvalidAuthToken | Error::AuthOldRevision)
@@ -288,7 +304,7 @@ mod tests {
     use crate::client::testing::{Guarded, web_tokens};
     use crate::mvcc::auth::TokenOptions;
 
-    /// All keys.
+    /// Returns a request for all keys.
     fn everything(page_keys: usize) -> ScanRequest {
         ScanRequest {
             range: KeyRange::prefix(b""),
@@ -300,14 +316,14 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_walk_by_pages_outlives_its_login() {
+    async fn paged_scan_survives_token_invalidation() {
         for tokens in [TokenOptions::default(), web_tokens()] {
             let server = Guarded::open(tokens).await;
             server.put("a", "1").await;
             server.put("b", "2").await;
             let dialer = Dialer::new(&server.client).unwrap();
             let mut scan = Scan::open(&dialer, everything(1)).await.unwrap();
-            // As with a server that knows no streams.
+            // Simulate a server without `RangeStream`.
             scan.source = Source::Pages(1);
             assert_eq!(scan.next().await.unwrap().unwrap()[0].key, "a");
             server.end_logins().await;
@@ -316,7 +332,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_page_that_failed_is_followed_by_a_small_one() {
+    async fn page_size_resets_after_a_failure() {
         let server = Guarded::open(TokenOptions::default()).await;
         for key in 0..=FIRST_PAGE_KEYS {
             server.put(&format!("{key:03}"), "").await;
@@ -325,7 +341,7 @@ mod tests {
         let mut scan = Scan::open(&dialer, everything(1000)).await.unwrap();
         let too_large = Status::resource_exhausted("larger than max");
         assert!(!scan.may_go_on(&too_large));
-        // As with a server that knows no streams, and has sent small values so far.
+        // Simulate a server without `RangeStream` that has sent only small values so far.
         scan.source = Source::Pages(1000);
         assert!(scan.may_go_on(&too_large));
         server.end_logins().await;
@@ -334,7 +350,7 @@ mod tests {
     }
 
     #[test]
-    fn a_prefix_ends_where_no_key_can_begin_with_it() {
+    fn prefix_range_ends_after_the_last_matching_key() {
         for (prefix, end) in [
             (&b"a"[..], &b"b"[..]),
             (b"a/", b"a0"),

@@ -1,4 +1,4 @@
-//! A keyspace behind the endpoints of its servers.
+//! A shard keyspace accessed over gRPC.
 
 use super::endpoint::ClientArgs;
 use super::scan::wants_new_login;
@@ -13,7 +13,7 @@ use tokio::sync::Mutex;
 use tokio::time::timeout;
 use tonic::{Code, Response, Status};
 
-/// A connection that is made when it is needed, to whichever of the servers can serve.
+/// A lazily opened connection to any available server of a keyspace.
 #[derive(Clone)]
 pub struct Remote(Arc<Way>);
 
@@ -24,7 +24,7 @@ struct Way {
 }
 
 impl Remote {
-    /// To the servers that the flags name. A password is asked for now.
+    /// Creates a connection to the servers in `args`. Any password prompt happens now.
     pub fn new(mut args: ClientArgs) -> Result<Self> {
         if let Some((name, password)) = args.credentials()? {
             (args.user, args.password) = (Some(name), Some(password));
@@ -40,11 +40,12 @@ impl Remote {
         })))
     }
 
-    /// The connection.
+    /// Returns the client, connecting first if necessary.
     pub async fn client(&self) -> Result<Client> {
-        // While one connects to a server that is frozen, the others are not to wait for their turn.
+        // Limit the wait for the lock, so callers do not queue up behind a connect to a frozen
+        // server.
         let client = timeout(self.0.args.dial_timeout, self.0.client.lock()).await;
-        let mut client = client.map_err(|_| ConnectError::new("its servers do not answer"))?;
+        let mut client = client.map_err(|_| ConnectError::new("its servers are not responding"))?;
         if let Some(client) = &*client {
             return Ok(client.clone());
         }
@@ -61,26 +62,26 @@ impl Remote {
         })
     }
 
-    /// What an answer means. Who has not answered is not asked again before others.
+    /// Classifies a response. After a transient failure, switches to the next endpoint.
     async fn settled<T>(
         &self,
         client: Client,
-        answer: Result<Response<T>, Status>,
+        response: Result<Response<T>, Status>,
     ) -> Result<T, Fault> {
-        let status = match answer {
-            Ok(answer) => return Ok(answer.into_inner()),
+        let status = match response {
+            Ok(response) => return Ok(response.into_inner()),
             Err(status) => status,
         };
         let error = Error::relayed(status.code(), status.message());
-        // Authentication may have been enabled since.
-        let is_nobody = error == Error::UserEmpty && self.0.args.user.is_some();
-        if !is_nobody && !wants_new_login(&status) && !is_passing(&status) {
+        // Authentication may have been enabled after this client connected.
+        let lacks_token = error == Error::UserEmpty && self.0.args.user.is_some();
+        if !lacks_token && !wants_new_login(&status) && !is_passing(&status) {
             return match error {
                 Error::TooManyRequests => Err(Fault::Unsettled(error.to_string().into())),
                 error => Err(Fault::Refused(error)),
             };
         }
-        // Whoever holds the lock connects already.
+        // If the lock is held, its holder is already reconnecting.
         if let Ok(mut current) = self.0.client.try_lock()
             && current.as_ref().is_some_and(|it| it.url() == client.url())
         {
@@ -103,21 +104,21 @@ impl Keyspace for Remote {
 
     async fn txn(&self, request: TxnRequest) -> Result<TxnResponse, Fault> {
         let mut client = self.connected().await?;
-        let answer = client.kv.txn(client.request(request)).await;
-        self.settled(client, answer).await
+        let response = client.kv.txn(client.request(request)).await;
+        self.settled(client, response).await
     }
 
     async fn grant(&self, ttl: i64) -> Result<i64, Fault> {
         let mut client = self.connected().await?;
         let request = client.request(LeaseGrantRequest { ttl, id: 0 });
-        let answer = client.lease.lease_grant(request).await;
-        Ok(self.settled(client, answer).await?.id)
+        let response = client.lease.lease_grant(request).await;
+        Ok(self.settled(client, response).await?.id)
     }
 
     async fn revoke(&self, id: i64) -> Result<(), Fault> {
         let mut client = self.connected().await?;
         let request = client.request(LeaseRevokeRequest { id });
-        let answer = client.lease.lease_revoke(request).await;
-        self.settled(client, answer).await.map(drop)
+        let response = client.lease.lease_revoke(request).await;
+        self.settled(client, response).await.map(drop)
     }
 }

@@ -1,4 +1,4 @@
-//! A server in this process that asks who comes, for tests of what happens when a login ends.
+//! An in-process server with authentication enabled, for testing token invalidation.
 #![allow(clippy::unwrap_used)]
 
 use super::endpoint::ClientArgs;
@@ -17,9 +17,9 @@ use std::future::pending;
 use std::sync::Arc;
 use std::time::Duration;
 
-/// The only user, whose password is the same, and the role by which he may do everything.
+/// The name, password and role of the only user.
 const ROOT: &str = "root";
-/// Longer than any test takes.
+/// A token lifetime longer than any test.
 const TTL: Duration = Duration::from_secs(600);
 
 #[derive(Parser)]
@@ -28,21 +28,21 @@ struct Flags {
     client: ClientArgs,
 }
 
-/// JSON web tokens.
+/// Returns options that select JSON Web Tokens.
 pub fn web_tokens() -> TokenOptions {
     TokenOptions::Jwt(Jwt::new("HS256", Some(b"secret"), None, TTL).unwrap())
 }
 
-/// The server; it ends with the test.
+/// A server that requires authentication and stops when the test ends.
 pub struct Guarded {
-    /// What it serves.
+    /// The instance being served.
     pub instance: Instance,
-    /// How to log in there.
+    /// Flags that connect to the server as root.
     pub client: ClientArgs,
 }
 
 impl Guarded {
-    /// With such tokens.
+    /// Starts a server that issues the given kind of token.
     pub async fn open(tokens: TokenOptions) -> Self {
         let options = Options {
             auth: auth::Options {
@@ -101,8 +101,8 @@ impl Guarded {
         self.instance.put(request).await.unwrap();
     }
 
-    /// Ends all logins: simple tokens are worth nothing with another hash of the password, and JSON web tokens are
-    /// older than the users.
+    /// Invalidates all tokens by setting the same password again. The new hash invalidates simple
+    /// tokens, and the new auth revision invalidates JWTs.
     pub async fn end_logins(&self) {
         let same = AuthUserChangePasswordRequest {
             name: ROOT.to_owned(),

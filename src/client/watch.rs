@@ -1,4 +1,4 @@
-//! Reads the events of a key range from a revision on.
+//! Watches a key range from a given revision.
 
 use super::scan::KeyRange;
 use super::{Client, Transport};
@@ -15,19 +15,20 @@ use tokio::sync::mpsc;
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::Streaming;
 
-/// Requests waiting to be sent: one watch and one question for progress.
+/// The capacity of the request queue: one create request and one progress request.
 const REQUESTS_MAX: usize = 2;
-/// A server drops a question for progress while the watch catches up, so it is asked again.
+/// The interval between progress requests. They are repeated because a server drops them while the
+/// watcher is unsynced.
 const ASK_AGAIN: Duration = Duration::from_millis(200);
 
-/// What a watch says next.
+/// An update from a watch.
 #[derive(Debug)]
 pub enum Step {
     /// Changes, in revision order.
     Events(Vec<Event>),
-    /// Every change up to this revision was handed out.
+    /// Every change up to this revision has been delivered.
     Reached(i64),
-    /// The start was compacted; the watch begins at this revision instead.
+    /// The start revision was compacted, so the watch starts at this revision instead.
     StartsAt(i64),
 }
 
@@ -41,48 +42,49 @@ pub struct Follow {
 }
 
 impl Follow {
-    /// Watches `range` from revision `start` on; `0` is the next one to come.
+    /// Watches `range` from revision `start`; `0` means the next revision.
     pub async fn open(client: &Client, range: KeyRange, start: i64, prev_kv: bool) -> Result<Self> {
         let mut client = client.watch.clone();
-        let (requests, answers) = stream(&mut client, &range, start, prev_kv).await?;
+        let (requests, responses) = stream(&mut client, &range, start, prev_kv).await?;
         Ok(Self {
             client,
             range,
             prev_kv,
             requests,
-            answers,
+            answers: responses,
         })
     }
 
-    /// Waits for the next step. Asks for progress while nothing happens.
+    /// Waits for the next update, requesting progress while the watch is idle.
     pub async fn next(&mut self) -> Result<Step> {
         loop {
-            let answer = tokio::select! {
-                answer = self.answers.message() => answer?,
+            let response = tokio::select! {
+                response = self.answers.message() => response?,
                 () = tokio::time::sleep(ASK_AGAIN) => {
-                    // A full queue means that the last question is not even sent yet.
+                    // A full queue means that the previous progress request is still unsent.
                     let _ = self.requests.try_send(progress());
                     continue;
                 }
             };
-            let Some(answer) = answer else {
-                bail!("the server ended the watch");
+            let Some(response) = response else {
+                bail!("the server closed the watch stream");
             };
-            if answer.canceled && answer.compact_revision > 0 {
-                let start = answer.compact_revision;
-                // On a new stream: etcd reports no progress where a watch was compacted before.
+            if response.canceled && response.compact_revision > 0 {
+                let start = response.compact_revision;
+                // Open a new stream: etcd reports no progress on a stream that had a compacted
+                // watch.
                 (self.requests, self.answers) =
                     stream(&mut self.client, &self.range, start, self.prev_kv).await?;
                 return Ok(Step::StartsAt(start));
             }
-            if answer.canceled {
-                bail!("the server refused the watch: {}", answer.cancel_reason);
+            if response.canceled {
+                bail!("the server canceled the watch: {}", response.cancel_reason);
             }
-            if !answer.events.is_empty() {
-                return Ok(Step::Events(answer.events));
+            if !response.events.is_empty() {
+                return Ok(Step::Events(response.events));
             }
-            if !answer.created
-                && let Some(header) = answer.header
+            if !response.created
+                && let Some(header) = response.header
             {
                 return Ok(Step::Reached(header.revision));
             }
@@ -90,7 +92,7 @@ impl Follow {
     }
 }
 
-/// A watch on `range` from a revision on, which ends when its sender is dropped.
+/// Opens a watch on `range` from `start_revision`. Dropping the sender ends the watch.
 pub(crate) async fn stream(
     client: &mut WatchClient<Transport>,
     range: &KeyRange,
@@ -98,7 +100,7 @@ pub(crate) async fn stream(
     prev_kv: bool,
 ) -> Result<(mpsc::Sender<WatchRequest>, Streaming<WatchResponse>)> {
     let (requests, queue) = mpsc::channel(REQUESTS_MAX);
-    // Queued before the call: some servers answer it only when a first request came.
+    // Queue the request first: some servers send response headers only after the first request.
     requests.try_send(WatchRequest {
         request_union: Some(RequestUnion::CreateRequest(WatchCreateRequest {
             key: range.start.clone(),
@@ -109,8 +111,8 @@ pub(crate) async fn stream(
             ..Default::default()
         })),
     })?;
-    let answers = client.watch(ReceiverStream::new(queue)).await?;
-    Ok((requests, answers.into_inner()))
+    let responses = client.watch(ReceiverStream::new(queue)).await?;
+    Ok((requests, responses.into_inner()))
 }
 
 fn progress() -> WatchRequest {

@@ -1,19 +1,19 @@
-//! How messages go over the wire.
+//! The protobuf codec for gRPC messages.
 
 use std::marker::PhantomData;
 use tonic::Status;
 use tonic::codec::{BufferSettings, EncodeBuf, Encoder};
 use tonic_prost::ProstDecoder;
 
-/// Room for a message to begin with, which most fit into.
+/// The initial buffer size, which fits most messages.
 const ROOM_BYTES: usize = 512;
-/// Messages of a stream that are ready go together up to about here.
+/// Ready messages of a stream are coalesced up to about this size.
 const TOGETHER_BYTES: usize = 32 * 1024;
 
-/// Writes messages `T` and reads messages `U`.
+/// Encodes messages of type `T` and decodes messages of type `U`.
 pub struct Codec<T, U>(PhantomData<(T, U)>);
 
-/// Writes messages into the room that they take.
+/// An encoder that reserves a message's full size before writing it.
 pub struct Writer<T>(PhantomData<T>);
 
 impl<T, U> Default for Codec<T, U> {
@@ -46,7 +46,7 @@ impl<T: prost::Message> Encoder for Writer<T> {
     type Error = Status;
 
     fn encode(&mut self, message: T, buffer: &mut EncodeBuf<'_>) -> Result<(), Status> {
-        // Growing as they are written, long ones would be copied again and again.
+        // Reserving up front avoids copying a large message each time the buffer grows.
         buffer.reserve(message.encoded_len());
         message.encode_raw(buffer);
         Ok(())

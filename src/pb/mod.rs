@@ -1,7 +1,7 @@
 //! Messages, clients and servers generated from `proto/`.
 //!
-//! The messages are also the vocabulary of `mvcc`: a request is validated and answered in
-//! the shape it arrived in, so no value is copied between two spellings of the same record.
+//! `mvcc` uses these messages directly, so requests and responses are never converted to a second
+//! representation.
 #![allow(missing_docs, clippy::all)]
 
 pub mod codec;
@@ -31,39 +31,40 @@ pub mod v3electionpb {
     tonic::include_proto!("v3electionpb");
 }
 
-/// The health protocol of gRPC.
+/// The gRPC health checking protocol.
 pub mod health {
     tonic::include_proto!("grpc.health.v1");
 }
 
-/// Packages of our own.
+/// kvtool's own protobuf packages.
 pub mod kvtool {
-    /// What an operator asks about the keyspaces of a server.
+    /// The administrative API for a server's keyspaces.
     pub mod control {
-        /// The first version.
+        /// Version 1.
         pub mod v1 {
             tonic::include_proto!("kvtool.control.v1");
         }
     }
 
-    /// What servers of one instance say to each other.
+    /// The protocol between servers that share an instance.
     pub mod peer {
-        /// The first version.
+        /// Version 1.
         pub mod v1 {
             tonic::include_proto!("kvtool.peer.v1");
         }
     }
 
-    /// What members of a group say to each other.
+    /// The protocol between members of a Raft cluster.
     pub mod raft {
-        /// The first version.
+        /// Version 1.
         pub mod v1 {
             tonic::include_proto!("kvtool.raft.v1");
         }
     }
 }
 
-/// Shows who it is about, and no secret.
+/// Implements `Debug` with a single identifying field, so that passwords and tokens are never
+/// printed.
 macro_rules! debug_without_secret {
     ($($message:path, $name:ident;)*) => {$(
         impl std::fmt::Debug for $message {
