@@ -1,4 +1,4 @@
-//! What the cache holds.
+//! The cache's data, accessed under its lock.
 
 use super::segment::{STRETCH_ITEMS_MAX, Stretch, is_blob, size_bytes, stored};
 use super::snapshot::{Part, Snapshot};
@@ -14,37 +14,38 @@ use std::ops::Bound;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
-/// Stretches of one key that a reading goes over: as many as it may well find.
+/// Maximum number of single-key segments that a read-ahead may span: about as many keys as it is
+/// likely to read.
 const SCATTERED_MAX: usize = 256;
 
-/// Stretches of the key space, and what is counted. See the module above.
+/// The cached segments and key counts. See the parent module.
 pub(super) struct Contents {
     pub revision: i64,
-    /// By the first key they know.
+    /// Segments by start key.
     pub stretches: BTreeMap<Bytes, Stretch>,
     pub bytes: usize,
     pub fills: HashMap<u64, Missed>,
     pub next_fill: u64,
-    /// Where forgetting goes on.
+    /// The CLOCK hand: the key at which eviction resumes.
     pub hand: Bytes,
-    /// What follows the key that was last asked for in vain.
+    /// The range to read ahead, which follows the last key that missed.
     pub missed: Option<KeyRange>,
-    /// Stretches forgotten for want of room.
+    /// Number of segments evicted for lack of capacity.
     pub forgotten: u64,
     pub counts: Counts,
 }
 
-/// What changed in a range since a fill began, in order.
+/// The changes to a range since its fill began, in order.
 pub(super) struct Missed {
     pub range: KeyRange,
     pub since: i64,
     pub changes: Vec<(i64, Bytes, Option<Current>)>,
-    /// About what these take.
+    /// The approximate size of `changes`.
     pub bytes: usize,
 }
 
 impl Missed {
-    /// Takes in a change, if it is one of its range; false when it has become too much.
+    /// Buffers a change if it is in range. Returns `false` if the buffer is over its limits.
     fn note(&mut self, revision: i64, key: &Bytes, current: Option<&Current>) -> bool {
         if self.range.contains(key) {
             self.bytes += current.map_or(key.len(), |current| size_bytes(key, current));
@@ -62,7 +63,7 @@ impl Contents {
         Ok(())
     }
 
-    /// Knows no keys any more, only how many there are.
+    /// Drops all items but keeps the key counts.
     pub fn forget_items(&mut self) {
         self.stretches.clear();
         self.fills.clear();
@@ -86,14 +87,14 @@ impl Contents {
                 None => (Bytes::copy_from_slice(&key), None),
             };
             self.fills
-                .retain(|_, missed| missed.note(to, &key, current.as_ref()));
+                .retain(|_, buffer| buffer.note(to, &key, current.as_ref()));
             if is_kept {
                 self.set(key, current);
             }
         }
     }
 
-    /// Divides the bucket of a key in its middle, if the items up to there are known.
+    /// Splits the count bucket of `key` at its median, if the items up to the median are cached.
     pub fn divide_bucket(&mut self, key: &[u8]) -> bool {
         let (start, _, Some(keys)) = self.counts.bucket_of(key) else {
             return false;
@@ -103,18 +104,18 @@ impl Contents {
         let Some((first, _)) = self.stretch_of(start) else {
             return false;
         };
-        for (begin, stretch) in self.stretches.range::<Bytes, _>(first..) {
-            let from = stretch.place(start);
+        for (begin, segment) in self.stretches.range::<Bytes, _>(first..) {
+            let from = segment.place(start);
             if begin > expected {
                 return false;
             }
-            if let Some((middle, _)) = stretch.items.get(from + left) {
+            if let Some((middle, _)) = segment.items.get(from + left) {
                 let middle = Bytes::copy_from_slice(middle);
                 self.counts.divide(&middle, keys / 2);
                 return true;
             }
-            left -= stretch.count - from;
-            match &stretch.end {
+            left -= segment.count - from;
+            match &segment.end {
                 Some(end) => expected = end,
                 None => return false,
             }
@@ -122,26 +123,26 @@ impl Contents {
         false
     }
 
-    /// How many items there are in a piece that is known as a whole.
+    /// Returns the number of items in a range, if it is fully cached.
     pub fn count_items(&self, start: &Bytes, end: &Bytes) -> Option<usize> {
         let (first, _) = self.stretch_of(start)?;
         let mut count = 0;
         let mut expected = first;
-        for (begin, stretch) in self.stretches.range::<Bytes, _>(first..) {
+        for (begin, segment) in self.stretches.range::<Bytes, _>(first..) {
             if !is_same(begin, expected) {
                 return None;
             }
-            stretch.mark_used();
-            count += stretch.place(end) - stretch.place(start);
-            match &stretch.end {
-                Some(stretch_end) if stretch_end < end => expected = stretch_end,
+            segment.mark_used();
+            count += segment.place(end) - segment.place(start);
+            match &segment.end {
+                Some(segment_end) if segment_end < end => expected = segment_end,
                 _ => return Some(count),
             }
         }
         None
     }
 
-    /// How many keys there are from a bucket's beginning up to a key.
+    /// Returns the number of keys from the bucket boundary `from` up to `end`.
     pub fn count(&self, from: &[u8], end: Option<&Bytes>) -> Option<usize> {
         let sum = self.counts.sum(from, end.map(AsRef::as_ref))?;
         let cut = match &sum.cut {
@@ -152,51 +153,52 @@ impl Contents {
     }
 
     pub fn count_at(&self, revision: i64, from: &Bytes, end: Option<&Bytes>) -> Count {
-        // The items that are known are the newest.
+        // Cached items are valid only for the latest revision.
         let newest = || self.count(from, end).map(Count::Known);
         let known = (revision == self.revision).then(newest).flatten();
         known.unwrap_or_else(|| self.counts.count(revision, from, end))
     }
 
-    /// What follows a key up to where much is known, if nothing is right behind it.
+    /// Returns the range from `key` up to the next densely cached range, or `None` if the keys
+    /// directly after `key` are cached.
     pub fn gap(&self, key: &Bytes) -> Option<KeyRange> {
         let from = match self.stretch_of(key) {
-            Some((_, stretch)) => stretch.end.as_ref()?,
+            Some((_, segment)) => segment.end.as_ref()?,
             None => key,
         };
         if self.stretch_of(from).is_some() {
             return None;
         }
-        let behind = (Bound::Excluded(from), Bound::Unbounded);
-        let mut behind = self.stretches.range::<Bytes, _>(behind);
-        // Keys that lie alone are read along.
-        let next = behind
+        let after = (Bound::Excluded(from), Bound::Unbounded);
+        let mut after = self.stretches.range::<Bytes, _>(after);
+        // Single-key segments are included in the read-ahead.
+        let next = after
             .by_ref()
             .take(SCATTERED_MAX)
-            .find(|(_, stretch)| stretch.count > 1);
-        let end = next.or_else(|| behind.next()).map(|(start, _)| start);
+            .find(|(_, segment)| segment.count > 1);
+        let end = next.or_else(|| after.next()).map(|(start, _)| start);
         Some(KeyRange::Span(from.clone(), end.cloned()).detached())
     }
 
-    /// The stretch that knows a key.
+    /// Returns the segment that covers `key`.
     pub fn stretch_of(&self, key: &[u8]) -> Option<(&Bytes, &Stretch)> {
         let up_to = (Bound::Unbounded, Bound::Included(key));
         let last = self.stretches.range::<[u8], _>(up_to).next_back();
-        last.filter(|(_, stretch)| stretch.reaches_beyond(key))
+        last.filter(|(_, segment)| segment.reaches_beyond(key))
     }
 
     pub fn get(&self, key: &[u8]) -> Option<Option<Current>> {
-        let (_, stretch) = self.stretch_of(key)?;
-        stretch.mark_used();
-        let place = stretch.find(key).ok();
-        Some(place.map(|place| stretch.items[place].1.clone()))
+        let (_, segment) = self.stretch_of(key)?;
+        segment.mark_used();
+        let index = segment.find(key).ok();
+        Some(index.map(|index| segment.items[index].1.clone()))
     }
 
-    /// A version is one that is [`stored`], and `key` its key.
+    /// Sets or deletes a key. A key and version being set must come from [`stored`].
     pub fn set(&mut self, key: Bytes, current: Option<Current>) {
         let up_to = (Bound::Unbounded, Bound::Included(key.as_ref()));
         let last = self.stretches.range_mut::<[u8], _>(up_to).next_back();
-        let Some((start, stretch)) = last.filter(|(_, stretch)| stretch.reaches_beyond(&key))
+        let Some((start, segment)) = last.filter(|(_, segment)| segment.reaches_beyond(&key))
         else {
             if let Some(current) = current {
                 let end = Some(successor(&key));
@@ -205,65 +207,65 @@ impl Contents {
             }
             return;
         };
-        let before = stretch.bytes;
-        stretch.set(key, current);
-        self.bytes = self.bytes + stretch.bytes - before;
-        if stretch.is_idle() {
+        let before = segment.bytes;
+        segment.set(key, current);
+        self.bytes = self.bytes + segment.bytes - before;
+        if segment.is_idle() {
             let start = start.clone();
             self.remove(&start);
-        } else if stretch.count > STRETCH_ITEMS_MAX {
-            let middle = Bytes::copy_from_slice(&stretch.items[stretch.count / 2].0);
+        } else if segment.count > STRETCH_ITEMS_MAX {
+            let middle = Bytes::copy_from_slice(&segment.items[segment.count / 2].0);
             self.divide(&middle);
-        } else if stretch.count < STRETCH_ITEMS_MAX / 4 && stretch.bytes < before {
+        } else if segment.count < STRETCH_ITEMS_MAX / 4 && segment.bytes < before {
             let start = start.clone();
             self.join(&start);
         }
     }
 
-    pub fn insert(&mut self, start: Bytes, stretch: Stretch) {
-        self.bytes += stretch.bytes;
-        if let Some(replaced) = self.stretches.insert(start, stretch) {
+    pub fn insert(&mut self, start: Bytes, segment: Stretch) {
+        self.bytes += segment.bytes;
+        if let Some(replaced) = self.stretches.insert(start, segment) {
             self.bytes -= replaced.bytes;
         }
     }
 
     pub fn remove(&mut self, start: &[u8]) -> Option<Stretch> {
-        let stretch = self.stretches.remove(start)?;
-        self.bytes -= stretch.bytes;
-        Some(stretch)
+        let segment = self.stretches.remove(start)?;
+        self.bytes -= segment.bytes;
+        Some(segment)
     }
 
-    /// Makes a stretch begin at a key, if one knows it.
+    /// Splits the segment that covers `key`, if any, so that a segment starts at `key`.
     pub fn divide(&mut self, key: &Bytes) {
         let Some((start, _)) = self.stretch_of(key).filter(|(start, _)| *start != key) else {
             return;
         };
         let start = start.clone();
-        if let Some(stretch) = self.remove(&start) {
-            let at = stretch.place(key);
-            let used = stretch.used.load(Ordering::Relaxed);
-            let (lower, upper) = (stretch.items[..at].to_vec(), stretch.items[at..].to_vec());
+        if let Some(segment) = self.remove(&start) {
+            let at = segment.place(key);
+            let used = segment.used.load(Ordering::Relaxed);
+            let (lower, upper) = (segment.items[..at].to_vec(), segment.items[at..].to_vec());
             self.insert(
                 start,
                 Stretch::new(Some(key.clone()), lower).with_used(used),
             );
             self.insert(
                 key.clone(),
-                Stretch::new(stretch.end, upper).with_used(used),
+                Stretch::new(segment.end, upper).with_used(used),
             );
         }
     }
 
-    /// Makes one of a stretch and the next, when both are small and nothing is between them.
+    /// Merges a segment with the next one if they are adjacent and both small.
     pub fn join(&mut self, start: &Bytes) {
-        let Some(stretch) = self.stretches.get(start) else {
+        let Some(segment) = self.stretches.get(start) else {
             return;
         };
-        let Some(end) = stretch.end.clone() else {
+        let Some(end) = segment.end.clone() else {
             return;
         };
         let next = self.stretches.get(&end);
-        if next.is_none_or(|next| next.count + stretch.count > STRETCH_ITEMS_MAX / 2) {
+        if next.is_none_or(|next| next.count + segment.count > STRETCH_ITEMS_MAX / 2) {
             return;
         }
         if let (Some(lower), Some(upper)) = (self.remove(start), self.remove(&end)) {
@@ -294,19 +296,19 @@ impl Contents {
         let mut from = start;
         let mut rest = items;
         loop {
-            let (some, behind) = rest.split_at(rest.len().min(STRETCH_ITEMS_MAX / 2));
-            let next = behind.first().map(|(key, _)| Bytes::copy_from_slice(key));
+            let (some, after) = rest.split_at(rest.len().min(STRETCH_ITEMS_MAX / 2));
+            let next = after.first().map(|(key, _)| Bytes::copy_from_slice(key));
             let own = |(key, current): &Item| stored(key, current.clone());
-            let stretch = Stretch::new(
+            let segment = Stretch::new(
                 next.clone().or_else(|| end.clone()),
                 some.iter().map(own).collect(),
             );
-            self.insert(from, stretch.with_used(true));
+            self.insert(from, segment.with_used(true));
             match next {
                 Some(next) => from = next,
                 None => return,
             }
-            rest = behind;
+            rest = after;
         }
     }
 
@@ -320,13 +322,13 @@ impl Contents {
             return Some(snapshot);
         }
         if let KeyRange::Point(key) = range {
-            let (_, stretch) = self.stretch_of(key)?;
-            stretch.mark_used();
-            let (from, to) = match stretch.find(key) {
-                Ok(place) => (place, place + 1),
-                Err(place) => (place, place),
+            let (_, segment) = self.stretch_of(key)?;
+            segment.mark_used();
+            let (from, to) = match segment.find(key) {
+                Ok(index) => (index, index + 1),
+                Err(index) => (index, index),
             };
-            let items = stretch.items.clone();
+            let items = segment.items.clone();
             if limit > 0 && items[from..to].iter().any(|(_, current)| is_blob(current)) {
                 return None;
             }
@@ -347,50 +349,51 @@ impl Contents {
         let mut is_counted = true;
         let (first, _) = self.stretch_of(&start)?;
         let mut expected = first;
-        for (begin, stretch) in self.stretches.range::<Bytes, _>(first..) {
+        for (begin, segment) in self.stretches.range::<Bytes, _>(first..) {
             if !is_same(begin, expected) {
                 return None;
             }
-            stretch.mark_used();
-            let is_last = match (&end, &stretch.end) {
-                (Some(end), Some(stretch_end)) => end <= stretch_end,
-                (_, stretch_end) => stretch_end.is_none(),
+            segment.mark_used();
+            let is_last = match (&end, &segment.end) {
+                (Some(end), Some(segment_end)) => end <= segment_end,
+                (_, segment_end) => segment_end.is_none(),
             };
             let from = if begin < &start {
-                stretch.place(&start)
+                segment.place(&start)
             } else {
                 0
             };
             let to = match &end {
-                Some(end) if is_last => stretch.place(end),
-                _ => stretch.count,
+                Some(end) if is_last => segment.place(end),
+                _ => segment.count,
             };
             let is_enough = snapshot.count >= limit;
             if is_enough
                 && !is_last
                 && is_counted
-                && let Some(stretch_end) = &stretch.end
-                && let Some(boundary) = self.counts.boundary(begin.max(&start), stretch_end)
+                && let Some(segment_end) = &segment.end
+                && let Some(boundary) = self.counts.boundary(begin.max(&start), segment_end)
             {
                 if let Some(rest) = self.count(boundary, end.as_ref()) {
-                    snapshot.count += stretch.place(boundary) - from + rest;
+                    snapshot.count += segment.place(boundary) - from + rest;
                     return Some(snapshot);
                 }
                 is_counted = false;
             }
             if !is_enough {
-                if stretch.has_blobs {
+                if segment.has_blobs {
                     return None;
                 }
-                let stretch = stretch.items.clone();
-                snapshot.parts.push_back(Part { stretch, from, to });
+                let segment = segment.items.clone();
+                snapshot.parts.push_back(Part { stretch: segment, from, to });
             }
             snapshot.count += to - from;
             if is_last {
                 return Some(snapshot);
             }
-            expected = stretch.end.as_ref()?;
-            // What is counted may begin before what is wanted ends, and be all that is known beyond.
+            expected = segment.end.as_ref()?;
+            // A bucket boundary may lie within the requested items, and nothing but counts may be
+            // cached after them.
             if !is_enough
                 && snapshot.count >= limit
                 && let Some(boundary) = self.counts.boundary(&start, expected)
@@ -404,18 +407,18 @@ impl Contents {
         None
     }
 
-    /// Forgets what was not used since the hand passed, until the rest fits.
+    /// Evicts segments with the CLOCK algorithm until the cache fits its capacity.
     pub fn shrink(&mut self, capacity_bytes: usize) {
-        // The first time round may only take marks away.
+        // The first pass may only clear the `used` flags.
         let mut left = 2 * self.stretches.len() + 1;
         while self.bytes > capacity_bytes && left > 0 {
             left -= 1;
-            let behind = (Bound::Excluded(&self.hand), Bound::Unbounded);
-            let next = self.stretches.range::<Bytes, _>(behind).next();
-            let Some((start, stretch)) = next.or_else(|| self.stretches.iter().next()) else {
+            let after = (Bound::Excluded(&self.hand), Bound::Unbounded);
+            let next = self.stretches.range::<Bytes, _>(after).next();
+            let Some((start, segment)) = next.or_else(|| self.stretches.iter().next()) else {
                 return;
             };
-            let was_used = stretch.used.swap(false, Ordering::Relaxed);
+            let was_used = segment.used.swap(false, Ordering::Relaxed);
             self.hand = start.clone();
             if !was_used {
                 let start = start.clone();
@@ -426,7 +429,7 @@ impl Contents {
     }
 }
 
-/// Equal, and mostly the very same bytes, which spares looking at them.
+/// Compares two keys, with a fast path for the common case that they share a buffer.
 fn is_same(one: &Bytes, other: &Bytes) -> bool {
     (one.as_ptr() == other.as_ptr() && one.len() == other.len()) || one == other
 }

@@ -1,14 +1,14 @@
-//! The current cache: live versions of keys in memory, as of one revision.
+//! An in-memory cache of the live versions of keys at one revision.
 //!
-//! It knows *stretches* of the key space. Within one it knows every key, and so also which keys
-//! are not there; between them it knows nothing. It is fed with all changes in revision order,
-//! so what it knows is never stale, and a reader that finds all it needs within stretches needs
-//! no store. Nothing is lost when it forgets.
+//! The cache holds *segments* of the keyspace. A segment has every key in its range, so it also
+//! proves that a key is absent. Nothing is known about keys between segments. All changes are
+//! applied in revision order, so the cache is never stale, and a read that falls within segments
+//! does not touch the store. Eviction never loses data.
 //!
-//! Reads of the store fill it, see [`Fill`], and writes add the keys they touch. Above its
-//! bytes it forgets stretches that were not read since the last time round, and before that those
-//! that change again and again and nobody reads: a server that only follows pays nothing for it. How many keys there
-//! are it goes on to know, see [`Counts`].
+//! Store reads fill the cache (see [`Fill`]), and writes add the keys they touch. Over capacity,
+//! the CLOCK algorithm evicts segments that were not read recently. Segments that keep changing
+//! without being read are evicted earlier, so a server that only tails changes pays nothing for the
+//! cache. Key counts survive eviction; see [`Counts`].
 
 mod contents;
 mod prefix_index;
@@ -32,69 +32,69 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use tokio::sync::Notify;
 
-/// Reads that may fill at the same time; further ones do not.
+/// Maximum number of concurrent fills. Further reads do not add items.
 const FILLS_MAX: usize = 64;
-/// Changes a fill may miss while it reads; with more it is given up.
+/// Maximum number of changes buffered for a fill before it is abandoned.
 const FILL_CHANGES_MAX: usize = 16 * 1024;
-/// And bytes that these take: a reading lasts as long as its client takes for it.
+/// Maximum size of those changes. A fill lasts as long as its client takes to read.
 const FILL_BYTES_MAX: usize = 8 << 20;
 
-/// Live versions of keys at one revision. See the module.
+/// The live versions of keys at one revision. See the module documentation.
 pub struct Cache {
     capacity_bytes: usize,
-    /// Ranges and keys asked for that were known.
+    /// Key and range lookups served from the cache.
     hits: Counter,
-    /// Ranges and keys asked for that were not, or not as a whole.
+    /// Key and range lookups that were not fully cached.
     misses: Counter,
     inner: RwLock<Contents>,
-    /// Somebody should look for what the counts do not know.
+    /// Wakes the count loader when a bucket needs counting or splitting.
     pub doubts: Notify,
-    /// Somebody should read [what follows a key](Self::take_missed).
+    /// Wakes the count loader to [read ahead](Self::take_read_ahead) after a miss.
     pub missed: Notify,
 }
 
-/// What a cache is to know of the keys that a batch has touched.
+/// Which of the keys touched by a batch are cached.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Intake {
-    /// All of them.
+    /// All touched keys.
     All,
-    /// Those it knew before.
+    /// Only keys in ranges that are already cached.
     Known,
-    /// None, for what they became is not said: it forgets whatever it knows of any keys, but for how many
-    /// there are.
+    /// No keys, because their new values are not available. The cache drops all items and keeps
+    /// only the counts.
     Untold,
 }
 
-/// What a cache holds, and how often it sufficed.
+/// Cache size and hit statistics.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Coverage {
-    /// Bytes it may take.
+    /// The capacity in bytes.
     pub capacity_bytes: usize,
-    /// Bytes it takes.
+    /// Bytes in use.
     pub bytes: usize,
-    /// Stretches of the key space that it knows.
+    /// Number of cached segments.
     pub stretches: usize,
-    /// Live keys in them.
+    /// Number of live keys in those segments.
     pub items: usize,
-    /// Ranges and keys asked for that were known.
+    /// Key and range lookups served from the cache.
     pub hits: u64,
-    /// Ranges and keys asked for that were not, or not as a whole.
+    /// Key and range lookups that were not fully cached.
     pub misses: u64,
-    /// Stretches forgotten for want of room.
+    /// Number of segments evicted for lack of capacity.
     pub forgotten: u64,
 }
 
-/// A reading of the store that tells the cache what it finds. It is begun before the view it
-/// reads is opened, so that no change falls between the two.
+/// Adds the results of a store read to the cache. A fill must be created before its view is opened,
+/// so that no change is missed between the two.
 pub struct Fill {
     cache: Arc<Cache>,
-    /// `None`: only the counts are told.
+    /// `None` if the fill updates only the counts.
     id: Option<u64>,
     added_bytes: AtomicUsize,
 }
 
 impl Cache {
-    /// Knows nothing yet; with a capacity of 0 it will never know any items.
+    /// Creates an empty cache. With a capacity of 0 it holds only counts.
     pub fn new(capacity_bytes: usize, revision: i64) -> Self {
         Self {
             capacity_bytes,
@@ -116,12 +116,12 @@ impl Cache {
         }
     }
 
-    /// Whether it may know any items.
+    /// Returns whether the cache can hold items.
     pub fn is_enabled(&self) -> bool {
         self.capacity_bytes > 0
     }
 
-    /// Whether it is better left as it is: what comes on top makes it forget something else.
+    /// Returns whether the cache is so full that read-ahead would evict other items.
     pub fn is_nearly_full(&self) -> bool {
         self.is_nearly_filled(self.inner.read().bytes)
     }
@@ -130,16 +130,16 @@ impl Cache {
         bytes >= self.capacity_bytes / 4 * 3
     }
 
-    /// Takes in what led from one revision to another: the last change of a key wins, and no key
-    /// that came or went is left out. Changes that do not join what is known make it forget
-    /// everything.
+    /// Applies the changes between revisions `from` and `to`. The last change to a key wins, and
+    /// every key creation and deletion must be included. If `from` is not the cache's revision, the
+    /// cache is reset.
     pub fn apply(
         &self,
         from: i64,
         to: i64,
         changes: Vec<(Bytes, Option<Current>)>,
         turns: Vec<Turn>,
-        intake: Intake,
+        admission: Intake,
     ) {
         let inner = &mut *self.inner.write();
         if from != inner.revision {
@@ -155,9 +155,9 @@ impl Cache {
             }
         }
         inner.counts.advance(to);
-        match intake {
+        match admission {
             Intake::Untold => inner.forget_items(),
-            _ if self.is_enabled() => inner.apply(to, changes, intake == Intake::All),
+            _ if self.is_enabled() => inner.apply(to, changes, admission == Intake::All),
             _ => {}
         }
         inner.revision = to;
@@ -169,55 +169,58 @@ impl Cache {
         inner.shrink(self.capacity_bytes);
     }
 
-    /// Knows no keys any more, only how many there are.
+    /// Drops all items but keeps the key counts.
     pub fn forget_items(&self) {
         self.inner.write().forget_items();
     }
 
-    /// What is known of the keys from a bucket's beginning up to `end`, at a revision.
+    /// Counts the keys from the bucket boundary `from` up to `end` at `revision`.
     pub fn count(&self, revision: i64, from: &Bytes, end: Option<&Bytes>) -> Count {
         self.inner.read().count_at(revision, from, end)
     }
 
-    /// Where the counts begin anew, within bounds that are included.
+    /// Returns the first bucket boundary in `from..=to`.
     pub fn boundary(&self, from: &[u8], to: &[u8]) -> Option<Bytes> {
         self.inner.read().counts.boundary(from, to).cloned()
     }
 
-    /// A range that nobody has counted.
+    /// Returns a range that has not been counted.
     pub fn unknown(&self) -> Option<KeyRange> {
         self.inner.read().counts.unknown()
     }
 
-    /// A range that should be counted in smaller pieces.
+    /// Returns the range of a bucket that should be split.
     pub fn large(&self) -> Option<KeyRange> {
         self.inner.read().counts.large()
     }
 
-    /// The counts of all keys, if they are known.
+    /// Returns a checkpoint of the counts, if all buckets are counted.
     pub fn checkpoint(&self) -> Option<Checkpoint> {
         self.inner.read().counts.checkpoint()
     }
 
-    /// Takes over counts of all keys; false if they are too old.
+    /// Adopts a complete set of counts. Returns `false` if they are too old.
     pub fn adopt(&self, counts: &mut Counts) -> bool {
         self.inner.write().counts.adopt(counts)
     }
 
-    /// What follows the key that was last asked for in vain, if there was one: who asks for one key mostly asks for
-    /// others.
+    /// Takes the range that follows the last key that missed, if any. A client that reads one key
+    /// usually reads its neighbours too.
     pub fn take_missed(&self) -> Option<KeyRange> {
         self.inner.write().missed.take()
     }
 
-    /// The number of all keys, if it is known, and the revision.
+    /// Returns the cache's revision and the total number of keys, if known.
     pub fn total(&self) -> (i64, Option<usize>) {
         let inner = self.inner.read();
         (inner.revision, inner.counts.total())
     }
 
-    /// What it knows of a key at a revision: the outer `None` is nothing. `ViewExpired` when it
-    /// has moved on from that revision.
+    /// Looks up a key at `revision`. The outer `None` is a cache miss.
+    ///
+    /// # Errors
+    ///
+    /// Returns `ViewExpired` if the cache is no longer at `revision`.
     pub fn get(&self, key: &[u8], revision: i64) -> Result<Option<Option<Current>>> {
         let inner = self.inner.read();
         inner.check_at(revision)?;
@@ -226,7 +229,8 @@ impl Cache {
         Ok(known)
     }
 
-    /// A key, if it is known and its value is not in pieces, and the revision.
+    /// Returns the cache's revision and the version of `key`, unless the key is not cached or its
+    /// value is a blob.
     pub fn newest(&self, key: &[u8]) -> Option<(i64, Option<Current>)> {
         let inner = self.inner.read();
         let found = inner.get(key)?;
@@ -237,7 +241,7 @@ impl Cache {
         Some((inner.revision, found))
     }
 
-    /// The same of many keys.
+    /// Looks up several keys, like [`get`](Self::get).
     pub fn get_many(&self, keys: &[Bytes], revision: i64) -> Result<Vec<Option<Option<Current>>>> {
         let inner = self.inner.read();
         inner.check_at(revision)?;
@@ -247,15 +251,19 @@ impl Cache {
         Ok(known)
     }
 
-    /// A range, if all of it is known and has no values in pieces; with the first `limit` items
-    /// or a few more.
+    /// Returns a snapshot with at least the first `limit` items of a range, if the range is cached
+    /// and has no blob values.
     pub fn snapshot(&self, range: &KeyRange, limit: usize) -> Option<Snapshot> {
         let snapshot = self.inner.read().snapshot(range, limit);
         self.note(snapshot.is_some().into(), snapshot.is_none().into());
         snapshot
     }
 
-    /// The same at a revision; `ViewExpired` when the cache has moved on from there.
+    /// Returns a [`snapshot`](Self::snapshot) at `revision`.
+    ///
+    /// # Errors
+    ///
+    /// Returns `ViewExpired` if the cache is no longer at `revision`.
     pub fn snapshot_at(
         &self,
         range: &KeyRange,
@@ -277,12 +285,12 @@ impl Cache {
         }
     }
 
-    /// How often it was asked.
+    /// Returns the total number of lookups.
     pub fn asked(&self) -> u64 {
         self.hits.get() + self.misses.get()
     }
 
-    /// What it holds, and how often that sufficed.
+    /// Returns size and hit statistics.
     pub fn coverage(&self) -> Coverage {
         let inner = self.inner.read();
         Coverage {
@@ -296,7 +304,7 @@ impl Cache {
         }
     }
 
-    /// Begins to fill a range; while too many others do, only the counts will know it.
+    /// Starts a fill of `range`. If too many fills are active, it updates only the counts.
     pub fn fill(self: &Arc<Self>, range: &KeyRange) -> Fill {
         if !self.is_enabled() {
             return self.fill_counts();
@@ -314,17 +322,17 @@ impl Cache {
         }
         let id = inner.next_fill;
         inner.next_fill += 1;
-        let missed = Missed {
+        let buffer = Missed {
             range: range.clone(),
             since: inner.revision,
             changes: Vec::new(),
             bytes: 0,
         };
-        inner.fills.insert(id, missed);
+        inner.fills.insert(id, buffer);
         self.fill_as(Some(id))
     }
 
-    /// Begins to let the counts know what is read, and nothing else.
+    /// Starts a fill that updates only the counts.
     pub fn fill_counts(self: &Arc<Self>) -> Fill {
         self.fill_as(None)
     }
@@ -339,21 +347,22 @@ impl Cache {
 }
 
 impl Fill {
-    /// Whether the cache will know items by it, and not only how many there are.
+    /// Returns whether this fill adds items as well as counts.
     pub fn is_of_items(&self) -> bool {
         self.id.is_some()
     }
 
-    /// Tells what a view at `revision` holds: `items` are all live keys of a range, which is part
-    /// of the one the fill was begun with. One reading cannot drive out most of what others read.
+    /// Adds `items`, which are all live keys of `range` at `revision`. `range` must lie within the
+    /// range that the fill was started with. A fill stops adding items at half the capacity, so
+    /// that it cannot evict most of what other clients read.
     pub fn cover(&self, revision: i64, range: &KeyRange, items: &[Item]) {
         let capacity_bytes = self.cache.capacity_bytes;
         let inner = &mut *self.cache.inner.write();
-        // One key does not make a bucket.
+        // A single key is not worth a bucket.
         if let KeyRange::Span(start, end) = range {
             inner.counts.cover(revision, start, end.as_ref(), items);
         }
-        let Some(missed) = self.id.and_then(|id| inner.fills.get(&id)) else {
+        let Some(buffer) = self.id.and_then(|id| inner.fills.get(&id)) else {
             return;
         };
         let bytes: usize = items
@@ -363,12 +372,12 @@ impl Fill {
         if self.added_bytes.fetch_add(bytes, Ordering::Relaxed) > capacity_bytes / 2 {
             return;
         }
-        // A view that lags misses more than was noted; one that is ahead would be mixed with
-        // what is behind it.
-        if !(missed.since..=inner.revision).contains(&revision) {
+        // An older view lacks changes that were not buffered. A newer view would mix its data with
+        // the cache's older data.
+        if !(buffer.since..=inner.revision).contains(&revision) {
             return;
         }
-        let later = missed
+        let later = buffer
             .changes
             .iter()
             .filter(|(at, key, _)| *at > revision && range.contains(key));

@@ -1,15 +1,15 @@
-//! Where a key is among the sorted keys of a stretch.
+//! Speeds up key lookups within a segment.
 //!
-//! Keys that lie together begin alike. What follows in the next few bytes tells most of them apart, and
-//! as numbers in a row they take a few lines of the processor's cache, where each key that a search
-//! compares costs two of its own.
+//! Neighbouring keys share a prefix, and the next few bytes distinguish most of them. Stored as an
+//! array of integers, those bytes occupy a few CPU cache lines, whereas each full key comparison
+//! touches two.
 
 use crate::mvcc::read::Item;
 
-/// The bytes of a head.
+/// The length of a head: the bytes of a key that follow the common prefix.
 const HEAD_BYTES: usize = size_of::<u64>();
 
-/// The heads of some sorted items: of each key the bytes behind what all have in common.
+/// The common prefix of a sorted list of items, and the head of each key.
 pub(super) struct Heads {
     common: Box<[u8]>,
     heads: Vec<u64>,
@@ -18,9 +18,9 @@ pub(super) struct Heads {
 impl Heads {
     pub(super) fn of(items: &[Item]) -> Self {
         let common = match items {
-            // One needs none, and says nothing of those that come.
+            // A single key needs no prefix and does not predict the prefix of later keys.
             [] | [_] => &[],
-            // What is between two keys begins as both do.
+            // Every key between two keys shares their common prefix.
             [(first, _), .., (last, _)] => {
                 let is_same = |(one, other): &(&u8, &u8)| one == other;
                 let alike = first.iter().zip(last.iter()).take_while(is_same).count();
@@ -36,10 +36,10 @@ impl Heads {
         }
     }
 
-    /// Where a key is, or where it would be.
+    /// Returns the index of `key`, or its insertion point as the error.
     pub(super) fn find(&self, items: &[Item], key: &[u8]) -> Result<usize, usize> {
         let Some(rest) = key.strip_prefix(&*self.common) else {
-            // All of them are on the same side of it.
+            // Without the common prefix, the key sorts before or after all items.
             return Err(if key < &*self.common { 0 } else { items.len() });
         };
         let head = head(rest);
@@ -48,25 +48,25 @@ impl Heads {
         let to = from + same.count();
         let found = items[from..to].binary_search_by(|(at, _)| at.as_ref().cmp(key));
         found
-            .map(|place| from + place)
-            .map_err(|place| from + place)
+            .map(|index| from + index)
+            .map_err(|index| from + index)
     }
 
-    /// A key was put into this place of the items.
-    pub(super) fn insert(&mut self, place: usize, items: &[Item]) {
-        match items[place].0.strip_prefix(&*self.common) {
-            Some(rest) if self.heads.len() > 1 => self.heads.insert(place, head(rest)),
+    /// Updates the index after a key was inserted into `items` at `index`.
+    pub(super) fn insert(&mut self, index: usize, items: &[Item]) {
+        match items[index].0.strip_prefix(&*self.common) {
+            Some(rest) if self.heads.len() > 1 => self.heads.insert(index, head(rest)),
             _ => *self = Self::of(items),
         }
     }
 
-    /// The key of this place is gone.
-    pub(super) fn remove(&mut self, place: usize) {
-        self.heads.remove(place);
+    /// Removes the entry at `index`.
+    pub(super) fn remove(&mut self, index: usize) {
+        self.heads.remove(index);
     }
 }
 
-/// The first bytes as a number that is in the same order.
+/// Returns the first bytes of `key` as an order-preserving integer.
 fn head(key: &[u8]) -> u64 {
     let mut bytes = [0; HEAD_BYTES];
     let taken = key.len().min(HEAD_BYTES);
@@ -93,7 +93,8 @@ mod tests {
         (key.into(), current)
     }
 
-    /// Keys that begin alike, or begin each other, or differ in zeros at their end alone.
+    /// Generates keys that share prefixes, are prefixes of each other, or differ only in trailing
+    /// zeros.
     fn key() -> impl Strategy<Value = Vec<u8>> {
         let begin = prop::sample::select(vec!["", "registry/", "registry/pods/"]);
         let end = prop::collection::vec(prop::sample::select(vec![0, 1, b'a', 255]), 0..12);
@@ -102,7 +103,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn a_key_is_found_where_a_search_of_all_finds_it(
+        fn find_matches_binary_search(
             at_first in prop::collection::btree_set(key(), 0..20),
             turns in prop::collection::vec(key(), 0..40),
             asked in prop::collection::vec(key(), 20),
@@ -111,13 +112,13 @@ mod tests {
             let mut heads = Heads::of(&items);
             for turn in turns {
                 match items.binary_search_by(|(at, _)| at.as_ref().cmp(turn.as_slice())) {
-                    Ok(place) => {
-                        items.remove(place);
-                        heads.remove(place);
+                    Ok(index) => {
+                        items.remove(index);
+                        heads.remove(index);
                     }
-                    Err(place) => {
-                        items.insert(place, item(turn));
-                        heads.insert(place, &items);
+                    Err(index) => {
+                        items.insert(index, item(turn));
+                        heads.insert(index, &items);
                     }
                 }
                 for key in asked.iter().map(Vec::as_slice).chain(items.iter().map(|(key, _)| key.as_ref())) {

@@ -1,4 +1,4 @@
-//! The items of a piece of the key space that the cache knows.
+//! A segment: the cached items of one contiguous key range.
 
 use super::prefix_index::Heads;
 use crate::mvcc::keyspace::{Current, Value};
@@ -7,33 +7,33 @@ use bytes::Bytes;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-/// Items of one stretch; more are divided. Few are cheap to copy when a reader holds them, many
-/// make few stretches.
+/// Maximum number of items per segment before it is split. Small segments are cheap to copy on
+/// write while a reader holds them, and large ones keep the segment count low.
 pub(super) const STRETCH_ITEMS_MAX: usize = 128;
-/// Changes that a stretch takes in and nobody reads, before it is forgotten: some for each item.
+/// Number of changes without a read after which a segment is evicted: several per item.
 pub(super) const UNREAD_CHANGES_MAX: u32 = 8 * STRETCH_ITEMS_MAX as u32;
-/// Bytes of an item beside its key and value: handles, numbers, its head, and what the allocator
-/// adds.
+/// Memory per item besides its key and value: handles, numbers, its prefix index entry and
+/// allocator overhead.
 const ITEM_OVERHEAD_BYTES: usize = 200;
-/// Bytes of a stretch beside its items, and the keys that it begins and ends with.
+/// Memory per segment besides its items and its start and end keys.
 const STRETCH_OVERHEAD_BYTES: usize = 320;
 
-/// All live keys from one key up to another.
+/// All live keys in one key range.
 pub(super) struct Stretch {
-    /// The first key it does not know; `None` is no key.
+    /// The exclusive end of the range, or `None` if it is unbounded.
     pub(super) end: Option<Bytes>,
     pub(super) items: Arc<Vec<Item>>,
     heads: Heads,
-    /// `items.len()`, without looking there.
+    /// A copy of `items.len()` that avoids a pointer dereference.
     pub(super) count: usize,
     pub(super) bytes: usize,
-    /// Some value is not inline.
+    /// Whether any value is not inline.
     pub(super) has_blobs: bool,
-    /// Read since the hand passed.
+    /// Whether the segment was read since the CLOCK hand last passed it.
     pub(super) used: AtomicBool,
-    /// Read since it changed.
+    /// Whether the segment was read since its last change.
     read: AtomicBool,
-    /// Changes since it was read.
+    /// Number of changes since the last read.
     unread_changes: u32,
 }
 
@@ -61,59 +61,59 @@ impl Stretch {
         self
     }
 
-    /// Whether its end lies behind a key.
+    /// Returns whether the segment ends after `key`.
     pub(super) fn reaches_beyond(&self, key: &[u8]) -> bool {
         self.end.as_ref().is_none_or(|end| key < end.as_ref())
     }
 
-    /// Where a key is, or where it would be.
+    /// Returns the index of `key`, or its insertion point as the error.
     pub(super) fn find(&self, key: &[u8]) -> Result<usize, usize> {
         self.heads.find(&self.items, key)
     }
 
-    /// How many keys are before one.
+    /// Returns the number of keys before `key`.
     pub(super) fn place(&self, key: &[u8]) -> usize {
-        self.find(key).unwrap_or_else(|place| place)
+        self.find(key).unwrap_or_else(|index| index)
     }
 
     pub(super) fn mark_used(&self) {
         for mark in [&self.used, &self.read] {
-            // Looking first keeps readers from passing the line around.
+            // Loading first avoids bouncing the cache line between readers.
             if !mark.load(Ordering::Relaxed) {
                 mark.store(true, Ordering::Relaxed);
             }
         }
     }
 
-    /// Whether it costs more to keep than to read anew.
+    /// Returns whether keeping the segment current costs more than reloading it.
     pub(super) fn is_idle(&self) -> bool {
         self.unread_changes > UNREAD_CHANGES_MAX
     }
 
-    /// A version is one that is [`stored`], and `key` its key.
+    /// Sets or deletes a key. A key and version being set must come from [`stored`].
     pub(super) fn set(&mut self, key: Bytes, current: Option<Current>) {
         self.unread_changes = match std::mem::take(self.read.get_mut()) {
             true => 0,
             false => self.unread_changes + 1,
         };
-        let place = self.find(&key);
+        let index = self.find(&key);
         let items = Arc::make_mut(&mut self.items);
-        if let Ok(place) = place {
-            self.bytes -= size_bytes(&key, &items[place].1);
+        if let Ok(index) = index {
+            self.bytes -= size_bytes(&key, &items[index].1);
         }
         if let Some(current) = &current {
             self.bytes += size_bytes(&key, current);
             self.has_blobs |= is_blob(current);
         }
-        match (place, current) {
-            (Ok(place), Some(current)) => items[place] = (key, current),
-            (Ok(place), None) => {
-                items.remove(place);
-                self.heads.remove(place);
+        match (index, current) {
+            (Ok(index), Some(current)) => items[index] = (key, current),
+            (Ok(index), None) => {
+                items.remove(index);
+                self.heads.remove(index);
             }
-            (Err(place), Some(current)) => {
-                items.insert(place, (key, current));
-                self.heads.insert(place, items);
+            (Err(index), Some(current)) => {
+                items.insert(index, (key, current));
+                self.heads.insert(index, items);
             }
             (Err(_), None) => {}
         }
@@ -121,7 +121,8 @@ impl Stretch {
     }
 }
 
-/// Bytes of a stretch beside its items. What it begins with is about as long as its end.
+/// Returns a segment's memory use besides its items, assuming that its start key is about as long
+/// as its end key.
 pub(super) fn overhead_bytes(end: Option<&Bytes>) -> usize {
     STRETCH_OVERHEAD_BYTES + 2 * end.map_or(0, Bytes::len)
 }
@@ -135,8 +136,8 @@ pub(super) fn size_bytes(key: &[u8], current: &Current) -> usize {
     key.len() + value + ITEM_OVERHEAD_BYTES
 }
 
-/// A key and its version as they are kept: with bytes of their own, for those of a request or of a page
-/// of the store may hold much else in memory; and together, for who reads one mostly reads both.
+/// Copies a key and its value into one new allocation. The copy avoids pinning the larger buffer of
+/// a request or store page, and keeps the two adjacent because they are usually read together.
 pub(super) fn stored(key: &[u8], current: Current) -> Item {
     let inline = current.value.inline().map_or(&[][..], AsRef::as_ref);
     let own = Bytes::from([key, inline].concat());

@@ -1,48 +1,48 @@
-//! A range of the cache, as a reader holds it.
+//! An immutable snapshot of a cached range, held by a reader.
 
 use crate::mvcc::read::Item;
 use std::collections::VecDeque;
 use std::sync::Arc;
 
-/// A range as it was at one revision.
+/// A range at one revision.
 pub struct Snapshot {
-    /// The revision.
+    /// The revision of the snapshot.
     pub revision: i64,
-    /// Live keys of the range.
+    /// Number of live keys in the range.
     pub count: usize,
-    /// Its items in key order, with those in front that are wanted and maybe a few more.
+    /// The leading items in key order: those requested, and possibly a few more.
     pub parts: VecDeque<Part>,
 }
 
-/// Some items of a stretch.
+/// A slice of a segment's items.
 #[derive(Clone)]
 pub struct Part {
     pub(super) stretch: Arc<Vec<Item>>,
-    /// The first of them.
+    /// The index of the first item.
     pub from: usize,
-    /// Behind the last.
+    /// The index after the last item.
     pub to: usize,
 }
 
 impl Part {
-    /// All items of a stretch.
-    pub fn of(stretch: Arc<Vec<Item>>) -> Self {
-        let to = stretch.len();
+    /// Creates a part that spans all items of a segment.
+    pub fn of(segment: Arc<Vec<Item>>) -> Self {
+        let to = segment.len();
         Self {
-            stretch,
+            stretch: segment,
             from: 0,
             to,
         }
     }
 
-    /// These.
+    /// Returns the items in this part.
     pub fn items(&self) -> &[Item] {
         &self.stretch[self.from..self.to]
     }
 }
 
 impl Snapshot {
-    /// Of one key.
+    /// Creates a snapshot of a single key.
     pub fn point(revision: i64, found: Option<Item>) -> Self {
         let items: Vec<_> = found.into_iter().collect();
         let count = items.len();
@@ -53,7 +53,7 @@ impl Snapshot {
         }
     }
 
-    /// The next items in key order, and whether there are more.
+    /// Returns the next items in key order and whether there are more.
     pub fn next_page(&mut self) -> (Vec<Item>, bool) {
         while let Some(part) = self.parts.pop_front() {
             let more = !self.parts.is_empty();

@@ -1,4 +1,4 @@
-//! The cache beside a plain map of the truth: what it says it knows must be true.
+//! Tests the cache against a plain map: everything the cache returns must match it.
 
 use super::contents::bounds;
 use super::segment::{UNREAD_CHANGES_MAX, overhead_bytes};
@@ -12,14 +12,14 @@ const KEYS: u16 = 600;
 
 #[derive(Debug, Clone)]
 enum Step {
-    /// A batch; `true` puts the key.
+    /// Applies a batch. `true` puts the key and `false` deletes it.
     Write(Vec<(u16, bool)>, Intake),
-    /// A range is read at once.
+    /// Reads a range and fills the cache immediately.
     Read(u16, u16),
-    /// A range is read, and told of after the next steps.
+    /// Reads a range, but fills the cache only at a later `EndRead`.
     BeginRead(u16, u16),
     EndRead,
-    /// Batches were missed.
+    /// Simulates missed batches.
     Gap,
     Look(u16, u16),
 }
@@ -176,33 +176,33 @@ fn run(capacity_bytes: usize, steps: Vec<Step>) {
             assert!(keys.is_none_or(|keys| keys == found), "{range:?}");
         }
         assert!(inner.bytes <= capacity_bytes);
-        let counted: usize = inner.stretches.values().map(|stretch| stretch.bytes).sum();
+        let counted: usize = inner.stretches.values().map(|segment| segment.bytes).sum();
         assert_eq!(inner.bytes, counted);
-        for stretch in inner.stretches.values() {
-            assert_eq!(stretch.count, stretch.items.len());
-            let sizes = stretch
+        for segment in inner.stretches.values() {
+            assert_eq!(segment.count, segment.items.len());
+            let sizes = segment
                 .items
                 .iter()
                 .map(|(key, current)| size_bytes(key, current));
             assert_eq!(
-                stretch.bytes,
-                overhead_bytes(stretch.end.as_ref()) + sizes.sum::<usize>()
+                segment.bytes,
+                overhead_bytes(segment.end.as_ref()) + sizes.sum::<usize>()
             );
         }
         let mut edge = Some(Bytes::new());
-        for (start, stretch) in &inner.stretches {
+        for (start, segment) in &inner.stretches {
             assert!(
                 edge.as_ref().is_some_and(|edge| edge <= start),
-                "stretches overlap"
+                "segments overlap"
             );
-            assert!(stretch.end.as_ref().is_none_or(|end| start < end));
-            edge.clone_from(&stretch.end);
+            assert!(segment.end.as_ref().is_none_or(|end| start < end));
+            edge.clone_from(&segment.end);
         }
     }
 }
 
-/// Whatever is told of a range, at any revision, must be true; and it can be told once all is read
-/// that is asked for.
+/// Checks that the range's counts are correct at recent revisions, and loads the ranges reported as
+/// missing.
 fn look_at_counts(cache: &Arc<Cache>, past: &BTreeMap<i64, Truth>, range: &KeyRange) {
     let (newest, truth) = past.last_key_value().unwrap();
     let (start, end) = bounds(range);
@@ -217,11 +217,11 @@ fn look_at_counts(cache: &Arc<Cache>, past: &BTreeMap<i64, Truth>, range: &KeyRa
         match cache.count(*revision, &from, end.as_ref()) {
             Count::Known(count) => assert_eq!(count, items(truth, &rest).len()),
             Count::Unknowable => assert!(revision < newest),
-            Count::Missing(pieces) => {
+            Count::Missing(ranges) => {
                 let fill = cache.fill_counts();
                 let (newest, truth) = past.last_key_value().unwrap();
-                for piece in pieces {
-                    fill.cover(*newest, &piece, &items(truth, &piece));
+                for missing in ranges {
+                    fill.cover(*newest, &missing, &items(truth, &missing));
                 }
             }
         }
@@ -229,27 +229,27 @@ fn look_at_counts(cache: &Arc<Cache>, past: &BTreeMap<i64, Truth>, range: &KeyRa
 }
 
 proptest! {
-    // Each case looks at everything after every step.
+    // Each case checks the whole cache after every step, which is slow.
     #![proptest_config(ProptestConfig::with_cases(64))]
 
     #[test]
-    fn what_it_counts_is_true_without_items(steps in prop::collection::vec(step(), 1..80)) {
+    fn counts_match_model_without_items(steps in prop::collection::vec(step(), 1..80)) {
         run(0, steps);
     }
 
     #[test]
-    fn what_it_knows_is_true(steps in prop::collection::vec(step(), 1..80)) {
+    fn contents_match_model(steps in prop::collection::vec(step(), 1..80)) {
         run(1 << 20, steps);
     }
 
     #[test]
-    fn what_it_knows_is_true_while_it_forgets(steps in prop::collection::vec(step(), 1..80)) {
+    fn contents_match_model_under_eviction(steps in prop::collection::vec(step(), 1..80)) {
         run(40_000, steps);
     }
 }
 
 #[test]
-fn a_range_that_was_read_is_known_until_it_is_forgotten() {
+fn filled_range_is_cached_until_evicted() {
     let cache = Arc::new(Cache::new(1 << 20, 1));
     let everything = KeyRange::Span(Bytes::new(), None);
     let some: Vec<Item> = (0..KEYS).map(|number| (key(number), put(1))).collect();
@@ -257,16 +257,16 @@ fn a_range_that_was_read_is_known_until_it_is_forgotten() {
     cache.fill(&everything).cover(1, &everything, &some);
     assert_eq!(all(cache.snapshot(&everything, usize::MAX).unwrap()), some);
     assert_eq!(cache.get(b"absent", 1).unwrap(), Some(None));
-    // A hole in the middle.
+    // Evict a segment in the middle.
     let start = cache.inner.read().stretch_of(&key(300)).unwrap().0.clone();
     cache.inner.write().remove(&start);
     assert!(cache.snapshot(&everything, usize::MAX).is_none());
     assert_eq!(cache.get(&key(300), 1).unwrap(), None);
 }
 
-/// Or it would hold the whole frame that a request came in.
+/// Otherwise the cache would pin the whole frame that the request arrived in.
 #[test]
-fn it_keeps_nothing_of_a_request() {
+fn does_not_retain_request_buffers() {
     let cache = Arc::new(Cache::new(1 << 20, 1));
     let frame = Bytes::from(b"00001 00003 00004".as_slice().to_vec());
     let of_frame = |bytes: &Bytes| frame.as_ptr_range().contains(&bytes.as_ptr());
@@ -280,14 +280,14 @@ fn it_keeps_nothing_of_a_request() {
     }
     let inner = cache.inner.read();
     assert_eq!(inner.stretches.len(), 2);
-    for (start, stretch) in &inner.stretches {
-        let keys = stretch.items.iter().map(|(key, _)| key);
-        assert!(!keys.chain(&stretch.end).chain([start]).any(of_frame));
+    for (start, segment) in &inner.stretches {
+        let keys = segment.items.iter().map(|(key, _)| key);
+        assert!(!keys.chain(&segment.end).chain([start]).any(of_frame));
     }
 }
 
 #[test]
-fn what_changes_and_is_not_read_is_forgotten() {
+fn segment_that_changes_without_reads_is_evicted() {
     let known = |is_read: bool| {
         let cache = Arc::new(Cache::new(1 << 20, 1));
         let point = KeyRange::Point(key(1));
@@ -311,13 +311,13 @@ fn what_changes_and_is_not_read_is_forgotten() {
         }
         cache.coverage().items
     };
-    // Nobody has asked for the other key.
+    // The other key was never read, so it is not cached.
     assert_eq!(known(true), 1);
     assert_eq!(known(false), 0);
 }
 
 #[test]
-fn a_view_that_lags_or_is_ahead_does_not_fill() {
+fn stale_or_future_view_does_not_fill() {
     let cache = Arc::new(Cache::new(1 << 20, 5));
     let point = KeyRange::Point(key(1));
     let fill = cache.fill(&point);
@@ -328,9 +328,9 @@ fn a_view_that_lags_or_is_ahead_does_not_fill() {
     assert_eq!(cache.get(&key(1), 5).unwrap(), Some(None));
 }
 
-/// Its client may take any time, and what changes meanwhile is kept for it.
+/// A fill lasts as long as its client takes, and concurrent changes are buffered for it.
 #[test]
-fn a_reading_that_misses_too_many_bytes_is_given_up() {
+fn fill_that_buffers_too_many_bytes_is_abandoned() {
     let cache = Arc::new(Cache::new(1 << 20, 1));
     let _fill = cache.fill(&KeyRange::Span(Bytes::new(), None));
     let large = Current {
@@ -350,9 +350,9 @@ fn a_reading_that_misses_too_many_bytes_is_given_up() {
     }
 }
 
-/// Of a page, the cache needs no items beyond it where the counts know the rest.
+/// If the counts cover the rest of the range, the cache needs no items past the page.
 #[test]
-fn a_page_is_known_without_what_is_beyond_it() {
+fn page_is_served_without_later_items() {
     let cache = Arc::new(Cache::new(1 << 20, 1));
     let truth: Truth = (0..KEYS).map(|number| (key(number), put(1))).collect();
     let everything = KeyRange::Span(key(0), None);
@@ -367,7 +367,7 @@ fn a_page_is_known_without_what_is_beyond_it() {
 }
 
 #[test]
-fn one_reading_does_not_drive_out_everything() {
+fn one_fill_does_not_evict_everything() {
     let cache = Arc::new(Cache::new(100_000, 1));
     let hot = KeyRange::Point(key(1));
     cache.fill(&hot).cover(1, &hot, &[(key(1), put(1))]);
@@ -385,7 +385,7 @@ fn one_reading_does_not_drive_out_everything() {
 }
 
 #[test]
-fn counts_of_a_while_ago_are_taken_over_with_what_has_happened_since() {
+fn adopting_older_counts_replays_later_changes() {
     let cache = Cache::new(0, 1);
     let turn = |revision, key: &'static str, came| Turn {
         revision,
@@ -406,7 +406,7 @@ fn counts_of_a_while_ago_are_taken_over_with_what_has_happened_since() {
     assert_eq!(cache.count(4, &from, Some(&"m".into())), Count::Known(11));
     assert_eq!(cache.count(2, &from, Some(&"m".into())), Count::Known(10));
     assert_eq!(cache.count(2, &"m".into(), None), Count::Known(5));
-    // So many keys come and go that nobody remembers the first of them.
+    // Create and delete enough keys to push the first changes out of the recent log.
     let many = (0..500).map(|number| turn(5 + number, "c", number % 2 == 0));
     cache.apply(4, 504, Vec::new(), many.collect(), Intake::All);
     assert!(!cache.adopt(&mut restored()));

@@ -1,11 +1,10 @@
-//! The counts as of one revision, in the store, so that a server that starts need not count all
-//! keys.
+//! Persists the key counts at one revision, so that a starting server does not have to count every
+//! key.
 //!
-//! What has happened since is in the history, which is read from there on. Without a checkpoint, or
-//! with one that is older than the last compaction, the keys are counted once again: that is
-//! slower, never wrong. Each checkpoint has a place of its own, under a random token, and counts
-//! for nothing until the one record is written that names it. So one that was broken off, or two
-//! that were written at the same time, do no harm.
+//! Later changes are replayed from the history. If there is no checkpoint, or it is older than the
+//! last compaction, the keys are recounted, which is slower but still correct. Each checkpoint is
+//! written under its own random token and takes effect only when a single record points to it, so
+//! interrupted and concurrent checkpoints are harmless.
 
 use crate::error::{Error, Result};
 use crate::mvcc::keyspace::background::Job;
@@ -13,27 +12,27 @@ use crate::mvcc::keyspace::{CountsPiece, CountsRecord, Layout, State, successor}
 use crate::store::{ApplyError, Batch, Direction, Guard, Op, PageLimit, View};
 use bytes::Bytes;
 
-/// Buckets go into one record up to this many bytes: with the longest key, less than any store
-/// takes.
+/// The target size of one record. Even with the longest key added, it is within every store's value
+/// limit.
 const PIECE_BYTES: usize = if cfg!(test) { 200 } else { 32 << 10 };
-/// Records go into one batch up to this many bytes.
+/// The maximum size of the records in one batch.
 const BATCH_BYTES: usize = if cfg!(test) { 400 } else { 512 << 10 };
-/// What is read at a time.
+/// The size of one store read.
 const PAGE: PageLimit = PageLimit {
     items: 64,
     bytes: 4 << 20,
 };
 
-/// The keys of all buckets, as of a revision.
+/// The key counts of all buckets at one revision.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Checkpoint {
-    /// The revision.
+    /// The revision of the counts.
     pub revision: i64,
-    /// Where each bucket begins, ascending, and its keys.
+    /// The start key and count of each bucket, ascending.
     pub buckets: Vec<(Bytes, usize)>,
 }
 
-/// The checkpoint in a view, if there is one that leads to the state there.
+/// Loads the checkpoint, if there is one that the history in `view` can bring up to `state`.
 pub async fn load(view: &View, layout: &Layout, state: &State) -> Result<Option<Checkpoint>> {
     let Some(record) = view.get(&layout.counts()).await? else {
         return Ok(None);
@@ -43,13 +42,13 @@ pub async fn load(view: &View, layout: &Layout, state: &State) -> Result<Option<
         return Ok(None);
     }
     let (mut from, end) = layout.counts_pieces(record.token);
-    let mut pieces = 0;
+    let mut chunks = 0;
     let mut buckets = Vec::new();
     loop {
         let page = view.scan(&from, &end, PAGE, Direction::Forward).await?;
-        pieces += page.items.len();
-        for (_, piece) in &page.items {
-            buckets.extend(CountsPiece::decode(piece.clone())?.buckets);
+        chunks += page.items.len();
+        for (_, chunk) in &page.items {
+            buckets.extend(CountsPiece::decode(chunk.clone())?.buckets);
         }
         match page.items.last() {
             Some((key, _)) if page.more => from = successor(key),
@@ -58,41 +57,41 @@ pub async fn load(view: &View, layout: &Layout, state: &State) -> Result<Option<
     }
     let is_ascending = buckets.is_sorted_by(|(one, _), (next, _)| one < next);
     let is_whole = buckets.first().is_some_and(|(start, _)| start.is_empty());
-    if pieces != record.pieces as usize || !is_ascending || !is_whole {
+    if chunks != record.pieces as usize || !is_ascending || !is_whole {
         return Err(Error::CorruptRecord {
             subspace: 'n',
-            detail: "a piece is missing",
+            detail: "the key count checkpoint is missing a chunk",
         });
     }
     let revision = record.revision;
     Ok(Some(Checkpoint { revision, buckets }))
 }
 
-/// Writes a checkpoint in the place of the one in a view; answers whether it counts now.
+/// Replaces the checkpoint seen in `view`. Returns whether the new checkpoint took effect.
 pub async fn save(job: &Job, view: &View, checkpoint: Checkpoint) -> Result<bool> {
     let layout = &job.layout;
     let before = view.get(&layout.counts()).await?;
     let token = rand::random();
     let mut ops = Vec::new();
-    let mut pieces = 0;
-    for piece in divided(checkpoint.buckets) {
-        let record = piece.encode();
+    let mut chunks = 0;
+    for chunk in divided(checkpoint.buckets) {
+        let record = chunk.encode();
         let bytes: usize = ops.iter().map(Op::size_bytes).sum();
         if bytes + record.len() > BATCH_BYTES.min(job.store.limits().batch_bytes / 2)
             && !apply(job, &before, std::mem::take(&mut ops)).await?
         {
             return Ok(false);
         }
-        ops.push(Op::Set(layout.counts_piece(token, pieces), record));
-        pieces += 1;
+        ops.push(Op::Set(layout.counts_piece(token, chunks), record));
+        chunks += 1;
     }
     let record = CountsRecord {
         revision: checkpoint.revision,
         token,
-        pieces,
+        pieces: chunks,
     };
     ops.push(Op::Set(layout.counts(), record.encode()));
-    // All others, whether or not they were ever whole.
+    // Delete all other checkpoints, including incomplete ones.
     let (start, end) = layout.subspace(b'n');
     let (own_start, own_end) = layout.counts_pieces(token);
     ops.push(Op::ClearRange(start, own_start));
@@ -100,7 +99,8 @@ pub async fn save(job: &Job, view: &View, checkpoint: Checkpoint) -> Result<bool
     apply(job, &before, ops).await
 }
 
-/// Guarded, so that what comes late does not stay behind.
+/// Applies `ops` only if the checkpoint record is unchanged, so that a late write leaves no
+/// garbage.
 async fn apply(job: &Job, before: &Option<Bytes>, ops: Vec<Op>) -> Result<bool> {
     let batch = Batch {
         id: job.batch_id(),
@@ -118,17 +118,17 @@ async fn apply(job: &Job, before: &Option<Bytes>, ops: Vec<Op>) -> Result<bool> 
 }
 
 fn divided(buckets: Vec<(Bytes, usize)>) -> Vec<CountsPiece> {
-    let mut pieces = vec![CountsPiece::default()];
+    let mut chunks = vec![CountsPiece::default()];
     let mut bytes = 0;
     for (start, keys) in buckets {
         if bytes > PIECE_BYTES {
-            pieces.push(CountsPiece::default());
+            chunks.push(CountsPiece::default());
             bytes = 0;
         }
         bytes += start.len() + CountsPiece::BUCKET_BYTES_MAX;
-        if let Some(piece) = pieces.last_mut() {
-            piece.buckets.push((start, keys));
+        if let Some(chunk) = chunks.last_mut() {
+            chunk.buckets.push((start, keys));
         }
     }
-    pieces
+    chunks
 }

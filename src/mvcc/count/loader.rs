@@ -1,4 +1,4 @@
-//! Finds out what the cache and its counts do not know.
+//! Loads missing items and key counts from the store into the cache.
 
 use super::checkpoint;
 use super::{Count, Counts};
@@ -18,43 +18,43 @@ use std::sync::atomic::{AtomicI64, Ordering};
 use std::time::Duration;
 use tokio::sync::Semaphore;
 
-/// Pages read in one view: a fraction of what a view may live.
+/// Pages read per view, which takes a fraction of a view's lifetime.
 const PAGES: usize = 16;
-/// Pause before the store is asked again after it could not answer.
+/// Delay before retrying a failed store read.
 const RETRY_PAUSE: Duration = Duration::from_millis(100);
-/// Requests that read for the counts at the same time; further ones wait.
+/// Maximum number of requests that load counts concurrently. Further requests wait.
 const READERS_MAX: usize = 16;
-/// Tries to make a range countable, while the buckets are changed by others.
+/// Attempts to make a range countable while other tasks change the buckets.
 const ATTEMPTS: usize = 3;
-/// How long what a view holds may take to be told by the feed.
+/// How long to wait for a revision seen in a view to be published.
 const PUBLISH_GRACE: Duration = Duration::from_millis(100);
-/// How often it looks for something to do besides being told.
+/// How often the loader checks for work without being notified.
 const INTERVAL: Duration = Duration::from_secs(5);
-/// A checkpoint is due after so many revisions, or after an eighth of the keys: that much history is
-/// read at a start.
+/// A checkpoint is due after this many revisions, or an eighth of the key count if that is larger.
+/// This limits the history replayed at startup.
 const CHECKPOINT_REVISIONS: i64 = 64 * 1024;
-/// A checkpoint behind which more revisions lie than this, and than there are keys, is not used: to
-/// count the keys takes no longer.
+/// A checkpoint is ignored if it is behind by more revisions than both this and the key count,
+/// because recounting is then no slower than replaying.
 const REPLAY_REVISIONS: i64 = 4 * CHECKPOINT_REVISIONS;
 
-/// Reads the store for the cache of an instance and for its counts.
+/// Reads the store to fill an instance's cache and key counts.
 pub struct Census {
     job: Job,
     feed: Arc<Feed>,
-    /// Where others write too, who hears of them.
+    /// Tails the changes of other servers, if there are any.
     follower: Option<Arc<Follower>>,
     readers: Semaphore,
-    /// The revision of the last checkpoint that this server has read or written.
+    /// The revision of the last checkpoint that this server read or wrote.
     checkpoint: AtomicI64,
 }
 
 impl Census {
-    /// Of an instance's feed.
-    pub fn new(job: Job, feed: Arc<Feed>, follower: Option<Arc<Follower>>) -> Self {
+    /// Creates a loader for the cache of `publisher`.
+    pub fn new(job: Job, publisher: Arc<Feed>, tailer: Option<Arc<Follower>>) -> Self {
         Self {
             job,
-            feed,
-            follower,
+            feed: publisher,
+            follower: tailer,
             readers: Semaphore::new(READERS_MAX),
             checkpoint: AtomicI64::new(0),
         }
@@ -64,13 +64,13 @@ impl Census {
         &self.feed.cache
     }
 
-    /// Where the counts begin anew, within bounds that are included.
+    /// Returns the first bucket boundary in `from..=to`.
     pub fn boundary(&self, from: &[u8], to: &[u8]) -> Option<Bytes> {
         self.cache().boundary(from, to)
     }
 
-    /// How many keys there were at a revision from a [`boundary`](Self::boundary) on; what the
-    /// counts do not know of that is read. `None`: whoever asks must walk.
+    /// Counts the keys from a [`boundary`](Self::boundary) up to `end` at `revision`, loading
+    /// missing counts from the store. Returns `None` if the caller must scan the range instead.
     pub async fn count(
         &self,
         revision: i64,
@@ -80,18 +80,19 @@ impl Census {
         if !self.reach(revision).await {
             return Ok(None);
         }
-        let mut turn = None;
+        let mut permit = None;
         for _ in 0..=ATTEMPTS {
             match self.cache().count(revision, from, end) {
                 Count::Known(count) => return Ok(Some(count)),
                 Count::Unknowable => return Ok(None),
-                // Whoever was before may have read the same.
-                Count::Missing(_) if turn.is_none() => {
-                    turn = self.readers.acquire().await.ok();
+                // Check again after getting a permit, because its last holder may have loaded the
+                // same range.
+                Count::Missing(_) if permit.is_none() => {
+                    permit = self.readers.acquire().await.ok();
                 }
-                Count::Missing(pieces) => {
-                    for piece in pieces {
-                        match self.read(piece).await {
+                Count::Missing(ranges) => {
+                    for range in ranges {
+                        match self.read(range).await {
                             Err(Error::Store(
                                 StoreError::ViewExpired | StoreError::Unavailable(_),
                             )) => return Ok(None),
@@ -104,30 +105,30 @@ impl Census {
         Ok(None)
     }
 
-    /// Fills the cache after an instance was opened, and then sees to it that all keys are counted,
-    /// here and in the checkpoint. Requests are served meanwhile.
+    /// Warms the cache after the instance is opened, then keeps the counts and their checkpoint
+    /// complete. Runs in the background while requests are served.
     pub async fn run(self: Arc<Self>) {
         let mut cold = Some(KeyRange::Span(Bytes::new(), None));
         loop {
-            let turn = async {
+            let round = async {
                 self.work(&mut cold).await?;
                 self.idle().await
             };
-            match turn.await {
+            match round.await {
                 Ok(()) => {}
                 Err(
                     error @ (Error::CorruptRecord { .. }
                     | Error::Store(StoreError::Fatal(_) | StoreError::Unreadable(_))),
-                ) => return tracing::warn!(%error, "keys are not counted"),
+                ) => return tracing::warn!(%error, "stopped loading key counts"),
                 Err(error) => {
-                    tracing::debug!(%error, "keys are counted later");
+                    tracing::debug!(%error, "failed to load key counts; retrying");
                     tokio::time::sleep(RETRY_PAUSE).await;
                 }
             }
         }
     }
 
-    /// Waits until there may be something to do. What follows a key that the cache lacked is read meanwhile.
+    /// Waits until there may be work to do, and reads ahead after cache misses in the meantime.
     async fn idle(&self) -> Result<()> {
         let mut interval = pin!(tokio::time::sleep(INTERVAL));
         loop {
@@ -150,13 +151,13 @@ impl Census {
         Ok(())
     }
 
-    /// Does what there is to do; `cold` is what was not read yet for the cache.
+    /// Performs pending work. `cold` is the range not yet loaded into the cache.
     async fn work(&self, cold: &mut Option<KeyRange>) -> Result<()> {
         if self.cache().unknown().is_some() {
             self.restore().await?;
         }
         while let Some(range) = cold.clone().filter(|_| self.is_read()) {
-            // What comes on top would make it forget something else.
+            // Loading more would evict other items.
             if self.cache().is_nearly_full() {
                 *cold = None;
                 break;
@@ -164,7 +165,7 @@ impl Census {
             let fill = self.cache().fill(&range);
             *cold = self.read_some(range, fill, PAGES).await?;
         }
-        // Of several servers one counts, and the others read its checkpoint.
+        // Only the leader counts. The other servers read its checkpoint.
         while let Some(range) = self.cache().unknown().filter(|_| self.job.leads()) {
             self.read(range).await?;
         }
@@ -181,21 +182,21 @@ impl Census {
         Ok(())
     }
 
-    /// Whether the cache will keep what nobody has asked for: where nobody reads, it forgets all keys with the next
-    /// summary of a batch.
+    /// Returns whether the cache will keep preloaded items. On a server without readers, the next
+    /// batch summary clears them.
     fn is_read(&self) -> bool {
-        let Some(follower) = &self.follower else {
+        let Some(tailer) = &self.follower else {
             return true;
         };
-        let is_read = follower.is_read();
+        let is_read = tailer.is_read();
         if !*is_read.borrow() {
-            // Somebody may have come since the last batch.
+            // A reader may have arrived since the last batch.
             follower.look_for_readers();
         }
         *is_read.borrow()
     }
 
-    /// Begins with the counts of the checkpoint and of what has happened since, if that is at hand.
+    /// Initializes the counts from the checkpoint and the history after it, if both are available.
     async fn restore(&self) -> Result<()> {
         let Job { store, layout, .. } = &self.job;
         let (mut view, mut state) = read::look(store, layout, Consistency::Linearizable).await?;
@@ -203,7 +204,7 @@ impl Census {
             Ok(Some(checkpoint)) => checkpoint,
             Ok(None) => return Ok(()),
             Err(error @ Error::CorruptRecord { .. }) => {
-                tracing::warn!(%error, "the checkpoint of the counts is not used");
+                tracing::warn!(%error, "ignoring corrupt key count checkpoint");
                 return Ok(());
             }
             Err(error) => return Err(error),
@@ -215,7 +216,7 @@ impl Census {
         }
         let mut counts = Counts::restored(checkpoint);
         let mut next = changes::after(layout, began);
-        // Compaction takes what has happened below its revision.
+        // Compaction deletes the history below its revision.
         while state.compacted <= began {
             match changes::page(&view, layout, &next, state.revision).await {
                 Ok((changes, more)) => {
@@ -234,24 +235,25 @@ impl Census {
                         return Ok(());
                     }
                 }
-                // What was read so far still counts.
+                // The changes replayed so far remain valid.
                 Err(Error::Store(StoreError::ViewExpired | StoreError::Unavailable(_))) => {
                     tokio::time::sleep(RETRY_PAUSE).await;
                 }
                 Err(error) => return Err(error),
             }
             match read::look(store, layout, Consistency::Linearizable).await {
-                // The last view is asked again, and leads here again if it has expired.
+                // Retry with the previous view. If it has expired, the loop ends up here again.
                 Err(Error::Store(StoreError::ViewExpired | StoreError::Unavailable(_))) => {
                     tokio::time::sleep(RETRY_PAUSE).await;
                 }
-                looked => (view, state) = looked?,
+                opened => (view, state) = opened?,
             }
         }
         Ok(())
     }
 
-    /// Writes a checkpoint, if this server leads and knows more than the last one.
+    /// Writes a checkpoint if this server is the leader and its counts are newer than the last
+    /// checkpoint.
     pub async fn save(&self) -> Result<()> {
         let checkpoint = || self.cache().checkpoint();
         let Some(checkpoint) = self.job.leads().then(checkpoint).flatten() else {
@@ -268,7 +270,7 @@ impl Census {
         Ok(())
     }
 
-    /// Waits until there is nothing left to do.
+    /// Waits until all buckets are counted and none is too large.
     #[cfg(test)]
     pub async fn settled(&self) {
         while self.cache().unknown().is_some() || self.cache().large().is_some() {
@@ -276,7 +278,7 @@ impl Census {
         }
     }
 
-    /// Reads a range for the counts, in as many views as it takes.
+    /// Counts a range, using as many views as needed.
     async fn read(&self, range: KeyRange) -> Result<()> {
         let mut left = Some(range);
         while let Some(range) = left.take() {
@@ -287,7 +289,7 @@ impl Census {
         Ok(())
     }
 
-    /// Reads so many pages of a range, or as far as one view goes; answers what is left of it.
+    /// Reads up to `pages` pages of a range within one view, and returns the unread remainder.
     async fn read_some(
         &self,
         range: KeyRange,
@@ -295,10 +297,11 @@ impl Census {
         pages: usize,
     ) -> Result<Option<KeyRange>> {
         let (store, layout) = (self.job.store.clone(), self.job.layout.clone());
-        // What a view shows is taken in as of its revision, so one that lags does as well and needs no quorum.
+        // Results are applied as of the view's revision, so a stale view is sufficient and needs no
+        // quorum.
         let view = store.view(Consistency::Serializable).await?;
         let state = read::state(&view, &layout).await?;
-        // What is ahead of the cache would not be taken in.
+        // The cache ignores data that is newer than its own revision.
         if !self.reach(state.revision).await {
             return Err(StoreError::ViewExpired.into());
         }
@@ -312,20 +315,20 @@ impl Census {
                 break;
             }
             left = cursor.rest().cloned();
-            // Other work on this thread comes first.
+            // Give priority to other tasks on this thread.
             tokio::task::yield_now().await;
         }
         Ok(left)
     }
 
-    /// Waits until the cache has come to a revision that a view has shown.
+    /// Waits for the cache to reach a revision seen in a view. Returns whether it did.
     async fn reach(&self, revision: i64) -> bool {
         let mut states = self.feed.states();
         if states.borrow().revision >= revision {
             return true;
         }
-        if let Some(follower) = &self.follower
-            && follower.look().await.is_err()
+        if let Some(tailer) = &self.follower
+            && tailer.look().await.is_err()
         {
             return false;
         }

@@ -1,16 +1,16 @@
-//! How many live keys there are in each bucket of the key space, as of one revision.
+//! Counts of live keys per bucket of the keyspace, at one revision.
 //!
-//! The buckets divide the whole key space, whatever is stored: each begins where the one before
-//! ends. Of each the number of keys is known, or not. Every key that comes or goes is told in
-//! revision order, so what is known stays exact, and nobody need know the keys themselves: a
-//! million of them take about a thousand buckets, which a count adds up.
+//! The buckets partition the whole keyspace: each starts where the previous one ends. A bucket's
+//! count is either known or unknown. Key creations and deletions are applied in revision order, so
+//! known counts stay exact without storing the keys. A million keys need about a thousand buckets,
+//! and a range count is a sum over buckets.
 //!
-//! A range whose bounds lie within buckets is counted once these are divided there: somebody must
-//! read the piece of the bucket before the bound. Buckets that grow too large are divided in the
-//! same way, and when there are too many, neighbours are joined.
+//! If a range bound lies inside a bucket, the bucket must first be split there, which requires
+//! reading its keys before the bound. Oversized buckets are split the same way, and neighbours are
+//! merged when there are too many buckets.
 //!
-//! The turns of late are remembered, so that counts of a little ago can be told too: a reader has
-//! the revision of its view, which is hardly ever the newest one.
+//! Recent creations and deletions are logged so that slightly older revisions can be counted too,
+//! because a reader's view is rarely at the latest revision.
 
 pub(crate) mod checkpoint;
 pub(crate) mod loader;
@@ -21,60 +21,61 @@ use bytes::Bytes;
 use checkpoint::Checkpoint;
 use std::collections::VecDeque;
 
-// Few in tests of this crate, so that they meet all that happens to buckets.
-/// Keys that neighbours may have together to be joined, at first.
+// The limits are small in unit tests so that they exercise splitting and merging.
+/// The initial maximum number of keys in a merged bucket.
 const GRAIN: usize = if cfg!(test) { 8 } else { 1024 };
-/// Buckets that are never too many.
+/// Up to this many buckets are always allowed.
 const BUCKETS_MIN: usize = if cfg!(test) { 24 } else { 16 * 1024 };
-/// Buckets that are always too many; with more keys their grain gets coarser.
+/// The hard limit on buckets. With more keys, the buckets grow instead.
 const BUCKETS_MAX: usize = if cfg!(test) { 64 } else { 64 * 1024 };
-/// No bucket begins at a longer bound: what clients ask up to may be longer than any key, and than a record of a
-/// checkpoint has room for.
+/// The maximum length of a bucket boundary. A client's range bound can be longer than any key and
+/// too long for a checkpoint record.
 const START_BYTES_MAX: usize = 64 << 10;
-/// Bytes of their beginnings that are too many.
+/// The limit on the total size of bucket boundaries.
 const STARTS_BYTES_MAX: usize = 16 << 20;
-/// Turns that are remembered.
+/// The limit on logged key creations and deletions.
 const RECENT_MAX: usize = if cfg!(test) { 200 } else { 32 * 1024 };
-/// Bytes of their keys.
+/// The limit on the total size of their keys.
 const RECENT_BYTES_MAX: usize = 8 << 20;
 
-/// Numbers of keys, by buckets. See the module.
+/// Key counts per bucket. See the module documentation.
 pub struct Counts {
     revision: i64,
-    /// Where each bucket begins, ascending; the first one at the empty key.
+    /// The start key of each bucket, ascending. The first is the empty key.
     starts: Vec<Bytes>,
     starts_bytes: usize,
-    /// The keys of each; `None` is not known.
+    /// The key count of each bucket, or `None` if unknown.
     keys: Vec<Option<usize>>,
-    /// In the order of revisions; all after `since`.
+    /// All key creations and deletions after `since`, in revision order.
     recent: VecDeque<Turn>,
     recent_bytes: usize,
     since: i64,
-    /// Neighbours with no more keys than this may be joined.
+    /// Neighbours can be merged if they have at most this many keys together.
     grain: usize,
 }
 
-/// An answer to how many keys there are.
+/// The result of counting a range.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Count {
-    /// So many.
+    /// The number of keys.
     Known(usize),
-    /// It can be told once these pieces are covered.
+    /// The range can be counted once these subranges have been loaded.
     Missing(Vec<KeyRange>),
-    /// It cannot be told: the revision is too old or too new, or no bucket begins there.
+    /// The range cannot be counted: the revision is too old or too new, or no bucket starts at its
+    /// start key.
     Unknowable,
 }
 
-/// Whole buckets, and what is beyond them.
+/// The count of the whole buckets in a range, and the remainder of the range.
 pub struct Sum {
-    /// Keys of the buckets, as of the newest revision.
+    /// Number of keys in the whole buckets at the latest revision.
     pub whole: usize,
-    /// The piece of a last bucket that belongs to the range too.
+    /// The part of the next bucket that is also in the range.
     pub cut: Option<(Bytes, Bytes)>,
 }
 
 impl Counts {
-    /// Nothing is known, as of a revision.
+    /// Creates counts at `revision` with a single unknown bucket.
     pub fn new(revision: i64) -> Self {
         Self {
             revision,
@@ -88,7 +89,7 @@ impl Counts {
         }
     }
 
-    /// As a checkpoint has it.
+    /// Restores counts from a checkpoint.
     pub fn restored(checkpoint: Checkpoint) -> Self {
         let (starts, keys): (Vec<_>, Vec<_>) = checkpoint.buckets.into_iter().unzip();
         Self {
@@ -99,7 +100,7 @@ impl Counts {
         }
     }
 
-    /// For a checkpoint, if all is known.
+    /// Returns a checkpoint if all buckets are counted.
     pub fn checkpoint(&self) -> Option<Checkpoint> {
         let keys = self.keys.iter().copied().collect::<Option<Vec<_>>>()?;
         Some(Checkpoint {
@@ -108,13 +109,13 @@ impl Counts {
         })
     }
 
-    /// All keys, if that is known.
+    /// Returns the total number of keys, if known.
     pub fn total(&self) -> Option<usize> {
         self.keys.iter().copied().sum()
     }
 
-    /// Takes the buckets of others that know all as of a revision of late; false when that is too
-    /// long ago.
+    /// Takes over the buckets of `others`, which are complete at a recent revision. Returns `false`
+    /// if that revision is too old.
     pub fn adopt(&mut self, others: &mut Self) -> bool {
         if !(self.since..=self.revision).contains(&others.revision) {
             return false;
@@ -131,25 +132,25 @@ impl Counts {
         true
     }
 
-    /// What is known and was a moment ago, is known up to `revision`.
+    /// Marks the counts as current up to `revision`.
     pub fn advance(&mut self, revision: i64) {
         self.revision = revision;
     }
 
-    /// Takes in a key that came or went; answers whether its bucket should be divided.
+    /// Records a key creation or deletion. Returns whether its bucket should be split.
     pub fn turn(&mut self, turn: Turn) -> bool {
         let bucket = self.bucket(&turn.key);
         let before = self.keys[bucket];
         let after = match (before, turn.came) {
             (Some(keys), true) => Some(keys + 1),
             (Some(keys), false) => {
-                debug_assert!(keys > 0, "a key went that was not there");
+                debug_assert!(keys > 0, "a key was deleted from an empty bucket");
                 keys.checked_sub(1)
             }
             (None, _) => None,
         };
         self.keys[bucket] = after;
-        let came = turn.came;
+        let created = turn.came;
         self.recent_bytes += turn.key.len();
         while (self.recent.len() >= RECENT_MAX || self.recent_bytes > RECENT_BYTES_MAX)
             && let Some(oldest) = self.recent.pop_front()
@@ -158,23 +159,23 @@ impl Counts {
             self.since = oldest.revision;
         }
         self.recent.push_back(Turn {
-            // The key of a request may hold much else in memory.
+            // Copy the key so that it does not pin the request's buffer.
             key: Bytes::copy_from_slice(&turn.key),
             ..turn
         });
-        // Again now and then, should the first call have come to nothing.
+        // Ask again every `grain` keys in case an earlier split did not happen.
         let beyond = after.and_then(|keys| keys.checked_sub(2 * self.grain + 1));
-        came && beyond.is_some_and(|beyond| beyond % self.grain == 0)
+        created && beyond.is_some_and(|beyond| beyond % self.grain == 0)
     }
 
-    /// The first beginning of a bucket within bounds, both included.
+    /// Returns the first bucket boundary in `from..=to`.
     pub fn boundary(&self, from: &[u8], to: &[u8]) -> Option<&Bytes> {
-        let place = self.starts.partition_point(|start| start < from);
-        self.starts.get(place).filter(|start| start.as_ref() <= to)
+        let position = self.starts.partition_point(|start| start < from);
+        self.starts.get(position).filter(|start| start.as_ref() <= to)
     }
 
-    /// The keys from the beginning of a bucket up to a key, as far as buckets tell; `None`: they
-    /// do not tell.
+    /// Sums the buckets from the boundary `from` up to `end`. Returns `None` if `from` is not a
+    /// boundary or a count is unknown.
     pub fn sum(&self, from: &[u8], end: Option<&[u8]>) -> Option<Sum> {
         let first = self.bucket(from);
         if self.starts[first] != from {
@@ -187,12 +188,12 @@ impl Counts {
             .sum::<Option<usize>>();
         Some(Sum {
             whole: whole?,
-            // In an empty bucket there is nothing to cut.
+            // Any part of an empty bucket is empty too.
             cut: cut.filter(|_| self.keys[last] != Some(0)),
         })
     }
 
-    /// The keys from the beginning of a bucket up to a key, at a revision.
+    /// Counts the keys from the boundary `from` up to `end` at `revision`.
     pub fn count(&self, revision: i64, from: &Bytes, end: Option<&Bytes>) -> Count {
         if !(self.since..=self.revision).contains(&revision) {
             return Count::Unknowable;
@@ -207,17 +208,17 @@ impl Counts {
         }
     }
 
-    /// What is not known of a range, from the beginning of a bucket on.
+    /// Returns the subranges that must be loaded to count from the boundary `from` up to `end`.
     fn missing(&self, from: &Bytes, end: Option<&Bytes>) -> Count {
         let first = self.bucket(from);
         if self.starts[first] != *from || end.is_some_and(|end| !self.can_begin(end)) {
             return Count::Unknowable;
         }
         let (last, cut) = self.last(first, end.map(AsRef::as_ref));
-        let mut pieces: Vec<(Bytes, Option<Bytes>)> = Vec::new();
-        let mut add = |start: Bytes, until: Option<Bytes>| match pieces.last_mut() {
-            Some(piece) if piece.1.as_ref() == Some(&start) => piece.1 = until,
-            _ => pieces.push((start, until)),
+        let mut ranges: Vec<(Bytes, Option<Bytes>)> = Vec::new();
+        let mut add = |start: Bytes, until: Option<Bytes>| match ranges.last_mut() {
+            Some(range) if range.1.as_ref() == Some(&start) => range.1 = until,
+            _ => ranges.push((start, until)),
         };
         for bucket in first..last {
             if self.keys[bucket].is_none() {
@@ -227,16 +228,16 @@ impl Counts {
         if let Some((start, until)) = cut.filter(|_| self.keys[last] != Some(0)) {
             add(start, Some(until));
         }
-        let pieces = pieces.into_iter();
-        Count::Missing(pieces.map(|(from, to)| KeyRange::Span(from, to)).collect())
+        let ranges = ranges.into_iter();
+        Count::Missing(ranges.map(|(from, to)| KeyRange::Span(from, to)).collect())
     }
 
-    /// A bucket of which nothing is known.
+    /// Returns the range of a bucket whose count is unknown.
     pub fn unknown(&self) -> Option<KeyRange> {
         self.find(Option::is_none)
     }
 
-    /// A bucket that has too many keys.
+    /// Returns the range of a bucket that has too many keys.
     pub fn large(&self) -> Option<KeyRange> {
         self.find(|keys| keys.is_some_and(|keys| keys > 2 * self.grain))
     }
@@ -247,14 +248,14 @@ impl Counts {
         Some(KeyRange::Span(start, end))
     }
 
-    /// The bucket that holds a key: where it begins and ends, and its keys.
+    /// Returns the start, end and count of the bucket that contains `key`.
     pub fn bucket_of(&self, key: &[u8]) -> (&Bytes, Option<&Bytes>, Option<usize>) {
         let bucket = self.bucket(key);
         (&self.starts[bucket], self.end(bucket), self.keys[bucket])
     }
 
-    /// Takes in all live keys of a range as they were at a revision: what is not known is known
-    /// then, and buckets are divided at the bounds where that can be done.
+    /// Updates the counts from `items`, which are all live keys of a range at `revision`. Splits
+    /// buckets at the range bounds where possible.
     pub fn cover(&mut self, revision: i64, start: &Bytes, end: Option<&Bytes>, items: &[Item]) {
         let is_usable = (self.since..=self.revision).contains(&revision)
             && self.can_begin(start)
@@ -263,8 +264,8 @@ impl Counts {
             return;
         }
         let now = |counts: &Self, from: &[u8], to: Option<&[u8]>| {
-            let place = |key: &[u8]| items.partition_point(|(at, _)| at.as_ref() < key);
-            let found = to.map_or(items.len(), place) - place(from);
+            let position = |key: &[u8]| items.partition_point(|(at, _)| at.as_ref() < key);
+            let found = to.map_or(items.len(), position) - position(from);
             found.checked_add_signed(counts.turned(revision, from, to))
         };
         let first = self.bucket(start);
@@ -298,7 +299,7 @@ impl Counts {
             let found = now(self, &from, to.as_deref());
             if self.keys[bucket].is_some() && self.keys[bucket] != found {
                 debug_assert_eq!(self.keys[bucket], found, "keys from {from:?} to {to:?}");
-                tracing::error!(known = ?self.keys[bucket], ?found, "a wrong number of keys");
+                tracing::error!(known = ?self.keys[bucket], ?found, "cached key count does not match the store; correcting it");
             }
             self.keys[bucket] = found;
             if found.is_some_and(|found| found > 2 * self.grain) {
@@ -314,7 +315,7 @@ impl Counts {
         self.join();
     }
 
-    /// Divides the bucket that holds a key, of which `below` keys are before it.
+    /// Splits the bucket that contains `key` at that key. `below` of its keys sort before `key`.
     pub fn divide(&mut self, key: &[u8], below: usize) {
         let bucket = self.bucket(key);
         if self.starts[bucket] != key {
@@ -326,7 +327,7 @@ impl Counts {
     fn split(&mut self, bucket: usize, key: &[u8], below: Option<usize>) {
         let keys = self.keys[bucket];
         let above = keys.zip(below).map(|(keys, below)| {
-            debug_assert!(below <= keys, "more keys in a part than in the whole");
+            debug_assert!(below <= keys, "part of a bucket has more keys than the bucket");
             keys.checked_sub(below)
         });
         let (below, above) = match above.flatten() {
@@ -339,7 +340,7 @@ impl Counts {
         self.keys.insert(bucket + 1, above);
     }
 
-    /// Joins neighbours, if there are too many buckets.
+    /// Merges neighbouring buckets if there are too many.
     fn join(&mut self) {
         if self.starts.len() <= BUCKETS_MIN && self.starts_bytes <= STARTS_BYTES_MAX {
             return;
@@ -351,12 +352,12 @@ impl Counts {
         }
         loop {
             self.join_up_to(self.grain);
-            // So far below the limits that it is long until they are reached again.
+            // Stop well below the limits so that merges are infrequent.
             if self.starts.len() <= limit / 4 * 3 && self.starts_bytes <= STARTS_BYTES_MAX / 4 * 3 {
                 return;
             }
             if self.grain > known {
-                // What is known lies in too many places.
+                // The known counts are too fragmented to merge, so start over.
                 (self.starts, self.keys) = (vec![Bytes::new()], vec![None]);
                 (self.starts_bytes, self.grain) = (0, GRAIN);
                 return;
@@ -387,7 +388,7 @@ impl Counts {
         self.starts_bytes = self.starts.iter().map(Bytes::len).sum();
     }
 
-    /// All buckets with their keys.
+    /// Returns every bucket's range and count.
     #[cfg(test)]
     pub fn buckets(&self) -> Vec<(KeyRange, Option<usize>)> {
         let range =
@@ -398,13 +399,13 @@ impl Counts {
             .collect()
     }
 
-    /// Whether a bucket may begin at a bound, or does.
+    /// Returns whether `bound` is, or can become, a bucket boundary.
     fn can_begin(&self, bound: &[u8]) -> bool {
         bound.len() <= START_BYTES_MAX || self.starts[self.bucket(bound)] == bound
     }
 
     fn bucket(&self, key: &[u8]) -> usize {
-        // The first one begins at or below every key.
+        // The first bucket starts at or before every key.
         self.starts.partition_point(|start| start <= key).max(1) - 1
     }
 
@@ -412,7 +413,7 @@ impl Counts {
         self.starts.get(bucket + 1)
     }
 
-    /// The first bucket that does not lie below a key as a whole, and what of it lies below.
+    /// Returns the first bucket that is not entirely before `end`, and the part of it that is.
     fn last(&self, first: usize, end: Option<&[u8]>) -> (usize, Option<(Bytes, Bytes)>) {
         let Some(end) = end else {
             return (self.starts.len(), None);
@@ -426,7 +427,7 @@ impl Counts {
         (last, cut)
     }
 
-    /// By how much the keys of a range have become more since a revision.
+    /// Returns the net change in a range's key count since `revision`.
     fn turned(&self, revision: i64, from: &[u8], end: Option<&[u8]>) -> isize {
         let later = self
             .recent

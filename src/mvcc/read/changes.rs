@@ -1,22 +1,23 @@
-//! What happened between two revisions, as the history tells it.
+//! Reads the changes between two revisions from the history.
 
 use crate::error::Result;
 use crate::mvcc::keyspace::{Change, Layout, Revision, successor};
 use crate::store::{Direction, PageLimit, View};
 use bytes::Bytes;
 
-/// What is asked of the store at once. Little enough that a view outlasts it also where each read takes long.
+/// The size of one store read, small enough to finish before the view expires even on a slow store.
 const PAGE: PageLimit = PageLimit {
     items: 4096,
     bytes: 1 << 20,
 };
 
-/// Where the changes after a revision begin.
+/// Returns the history key at which the changes after `revision` start.
 pub fn after(layout: &Layout, revision: i64) -> Bytes {
     layout.history(Revision::first_of(revision + 1))
 }
 
-/// Some changes from `start` on, up to a revision and with it, and where to go on if there are more.
+/// Returns a page of changes from `start` through revision `until`, and the start of the next page,
+/// if any.
 pub async fn page(
     view: &View,
     layout: &Layout,
@@ -35,7 +36,7 @@ pub async fn page(
     Ok((changes?, next))
 }
 
-/// A change and its revision, from a key of the history and what it holds.
+/// Decodes a history key and its record into a revision and a change.
 pub fn decode(layout: &Layout, key: &Bytes, record: Bytes) -> Result<(Revision, Change)> {
     let revision = layout.history_revision(key)?;
     Ok((revision, Change::decode(revision, record)?))

@@ -1,4 +1,4 @@
-//! Walking the keys of a range, as they are or as they were.
+//! Iterates over the keys of a range at the latest or an older revision.
 
 use super::{Item, current, look, missing_change, value};
 use crate::error::{Error, Result};
@@ -12,78 +12,82 @@ use std::ops::Bound;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-/// Items read from the store at a time: large enough to hide a round trip, small enough to
-/// stay far below the five seconds a view may live.
+/// The size of one store read: large enough to amortize a round trip, and small enough to finish
+/// well within a view's five-second lifetime.
 const PAGE: PageLimit = PageLimit {
     items: 1000,
     bytes: 1 << 20,
 };
 
-/// Pages of an older revision grow to so many times that while they come quickly: what lies between the
-/// changes of one page is read along, and again for the next.
+/// Pages at an older revision grow up to this multiple of [`PAGE`] while reads are fast. Larger
+/// pages help because the records between one page's changes are read too, and read again for the
+/// next page.
 const OLD_PAGES_MAX: usize = 4;
 const QUICK: Duration = Duration::from_millis(300);
 
-/// Items read at a time only to come to where the rest is counted: about what a store answers at
-/// once.
+/// The page size when reading only to reach a count bucket boundary: about what a store returns in
+/// one round trip.
 const TO_BOUNDARY_ITEMS: usize = 250;
 
-/// Keys from the cache after which others have their turn: its pages are small, and most lists are shorter.
+/// Number of cached keys after which the cursor yields to other tasks. Cache pages are too small to
+/// yield after each, and most lists are shorter than this.
 const CACHED_KEYS: usize = 10_000;
 
-/// Changes that are not in the view yet; `None` is a deleted key.
+/// Changes that are not in the view yet. `None` marks a deleted key.
 pub type Overlay = BTreeMap<Bytes, Option<Current>>;
 
-/// Which version of each key a cursor hands out.
+/// Which version of each key a cursor returns.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum At {
-    /// The live one, including the overlay.
+    /// The live version, including the overlay.
     Latest,
-    /// The newest at or below a revision.
+    /// The newest version at or below a revision.
     Revision(i64),
 }
 
-/// Walks the keys of a range in ascending order, page by page, as one consistent answer.
+/// Iterates over a consistent snapshot of a range in ascending key order, page by page.
 ///
-/// When its view expires it goes on in a new one, pinned at the revision it began with.
+/// If its view expires, the cursor continues in a new view, pinned to the revision it started at.
 pub struct Cursor<'a> {
-    /// Where to open further views; without it an expired view is the caller's problem.
+    /// The store for opening new views. If `None`, an expired view is an error for the caller to
+    /// handle.
     store: Option<Store>,
     layout: Layout,
     source: Source,
     overlay: Option<&'a Overlay>,
     at: At,
-    /// The revision `Latest` means.
+    /// The revision that `Latest` refers to.
     pinned: i64,
-    /// What is left to walk.
+    /// The part of the range not yet read.
     rest: Option<KeyRange>,
-    /// Whom to tell what is found.
+    /// The cache fill that receives the items read.
     fill: Option<Fill>,
-    /// Whom to ask how many keys are left.
+    /// Counts the remaining keys without scanning them.
     census: Option<Arc<Census>>,
-    /// Keys handed out.
+    /// Number of keys returned so far.
     walked: usize,
-    /// A key from where on the rest was counted lately, and the keys handed out before it.
+    /// The last count bucket boundary passed, and the number of keys returned before it.
     mark: Option<(Bytes, usize)>,
-    /// Keys that are asked for, besides their count.
+    /// Number of keys the caller needs. The rest are only counted.
     wanted: usize,
-    /// How many [`PAGE`]s are one.
+    /// The current page size, as a multiple of [`PAGE`].
     pages: usize,
-    /// Keys of an old revision that are read at a time at least: more with each page on which none was left.
+    /// The minimum page size, in keys, at an older revision. It grows after each page that yields
+    /// no keys.
     least: usize,
-    /// From then on it fails.
+    /// The time after which reads fail.
     deadline: Option<tokio::time::Instant>,
 }
 
 enum Source {
     View(View),
     Cached(Snapshot),
-    /// None for now, see [`Cursor::let_go`].
+    /// The view was released by [`Cursor::release_view`].
     Gone,
 }
 
 impl Cursor<'static> {
-    /// Over committed data only; `revision` is 0 for the newest, which is `state.revision`.
+    /// Opens a cursor over committed data. A `revision` of 0 means the latest, `state.revision`.
     pub fn open(
         store: Store,
         layout: Layout,
@@ -106,7 +110,7 @@ impl Cursor<'static> {
 }
 
 impl<'a> Cursor<'a> {
-    /// Over what the cache knows of a range, with `overlay` laid over it.
+    /// Creates a cursor over a cache snapshot with `overlay` applied.
     pub fn cached(
         layout: Layout,
         snapshot: Snapshot,
@@ -118,7 +122,7 @@ impl<'a> Cursor<'a> {
         Self::new(None, layout, source, overlay, revision, range, 0)
     }
 
-    /// Over committed data with `overlay` laid over the newest revision.
+    /// Creates a cursor over committed data with `overlay` applied to the latest revision.
     pub fn over(
         layout: Layout,
         view: View,
@@ -172,25 +176,26 @@ impl<'a> Cursor<'a> {
         }
     }
 
-    /// Fails from then on as if its view had expired. Only for one that goes on in no other.
+    /// Makes reads fail with `ViewExpired` after `deadline`. Only for cursors that do not open new
+    /// views.
     pub fn until(mut self, deadline: Option<tokio::time::Instant>) -> Self {
         self.deadline = deadline;
         self
     }
 
-    /// Tells `fill` what is found.
+    /// Passes the items read to `fill`.
     pub fn filling(mut self, fill: Option<Fill>) -> Self {
         self.fill = fill.filter(|_| self.at == At::Latest);
         self
     }
 
-    /// Asks `census` for [`count`](Self::count), which knows committed data only; so no more need
-    /// be walked than is `wanted`.
-    pub fn counted_by(mut self, census: Arc<Census>, wanted: usize) -> Self {
+    /// Uses `count_loader` for [`count`](Self::count), so that only `wanted` keys need to be
+    /// scanned. Has no effect with an overlay, because the counts cover only committed data.
+    pub fn counted_by(mut self, count_loader: Arc<Census>, wanted: usize) -> Self {
         if let (Some(KeyRange::Span(start, _)), None) = (&self.rest, self.overlay) {
-            let boundary = census.boundary(start, start);
+            let boundary = count_loader.boundary(start, start);
             self.mark = boundary.map(|boundary| (boundary, 0));
-            self.census = Some(census);
+            self.census = Some(count_loader);
             self.wanted = wanted;
         }
         self
@@ -201,7 +206,7 @@ impl<'a> Cursor<'a> {
             _ if matches!(self.rest, Some(KeyRange::Point(_))) => 1,
             _ if self.census.is_none() => PAGE.items * self.pages,
             0 => TO_BOUNDARY_ITEMS,
-            // One more shows that there are more.
+            // One extra key shows whether there are more.
             wanted => (wanted.saturating_add(1).max(self.least)).min(PAGE.items * self.pages),
         };
         PageLimit {
@@ -210,7 +215,7 @@ impl<'a> Cursor<'a> {
         }
     }
 
-    /// The revision of what it hands out.
+    /// Returns the revision being read.
     pub fn revision(&self) -> i64 {
         match self.at {
             At::Latest => self.pinned,
@@ -218,7 +223,7 @@ impl<'a> Cursor<'a> {
         }
     }
 
-    /// What the cache knows of the range, if that is all there is to hand out.
+    /// Returns the cache snapshot, if it alone makes up the result.
     pub fn known(&self) -> Option<&Snapshot> {
         match (&self.source, self.overlay) {
             (Source::Cached(snapshot), None) => Some(snapshot),
@@ -226,22 +231,22 @@ impl<'a> Cursor<'a> {
         }
     }
 
-    /// What is left to walk.
+    /// Returns the part of the range not yet read.
     pub fn rest(&self) -> Option<&KeyRange> {
         self.rest.as_ref()
     }
 
-    /// Whether what it finds is told: not in a second view any more.
+    /// Returns whether the cursor fills the cache. Filling stops when the first view ends.
     pub fn is_filling(&self) -> bool {
         self.fill.is_some()
     }
 
-    /// How many keys were handed out.
+    /// Returns the number of keys returned so far.
     pub fn walked(&self) -> usize {
         self.walked
     }
 
-    /// How many keys there are in the whole range, if that can be told before all are walked.
+    /// Returns the number of keys in the whole range, if it is available without scanning the rest.
     pub async fn count(&mut self) -> Result<Option<usize>> {
         if let Some(snapshot) = self.known() {
             return Ok(Some(snapshot.count));
@@ -251,10 +256,10 @@ impl<'a> Cursor<'a> {
         };
         let revision = self.revision();
         match (&self.census, &self.mark) {
-            (Some(census), Some((from, before))) => {
-                let behind = Box::pin(census.count(revision, from, rest.end())).await?;
-                let count = behind.map(|behind| before + behind);
-                // Asked in vain once, it would be asked again for every page.
+            (Some(count_loader), Some((from, before))) => {
+                let rest_count = Box::pin(count_loader.count(revision, from, rest.end())).await?;
+                let count = rest_count.map(|rest_count| before + rest_count);
+                // Drop the loader after a failed count, or it would be retried for every page.
                 self.census = self.census.take().filter(|_| count.is_some());
                 Ok(count)
             }
@@ -269,7 +274,8 @@ impl<'a> Cursor<'a> {
         }
     }
 
-    /// Lets go of its view, if it can go on in another: what a view sees is not deleted from a disk.
+    /// Releases the view if the cursor can open another, because an open view keeps an on-disk
+    /// store from deleting data.
     pub fn let_go(&mut self) {
         if matches!(self.source, Source::View(_)) && self.store.is_some() {
             self.source = Source::Gone;
@@ -277,7 +283,7 @@ impl<'a> Cursor<'a> {
         }
     }
 
-    /// The next keys; `None` at the end. A page may be empty.
+    /// Returns the next page, which may be empty, or `None` at the end.
     pub async fn next_page(&mut self) -> Result<Option<Vec<Item>>> {
         loop {
             let Some(rest) = self.rest.clone() else {
@@ -291,7 +297,7 @@ impl<'a> Cursor<'a> {
             }
             let page = match self.at {
                 At::Latest => self.latest_page(rest.clone()).await,
-                // In boxes, here and below: a read of what the cache knows is to be small.
+                // Store reads are boxed here and below to keep the future small for cache hits.
                 At::Revision(revision) => Box::pin(self.old_page(rest.clone(), revision)).await,
             };
             match (page, &self.store) {
@@ -307,12 +313,12 @@ impl<'a> Cursor<'a> {
                     let page = page?;
                     let before = self.walked;
                     self.handed_out(rest.start(), &page);
-                    let is_much = match self.source {
+                    let should_yield = match self.source {
                         Source::Cached(_) => self.walked / CACHED_KEYS > before / CACHED_KEYS,
                         Source::View(_) | Source::Gone => true,
                     };
-                    if self.rest.is_some() && is_much {
-                        // Neither memory nor a disk is ever waited for, and others want to go on too.
+                    if self.rest.is_some() && should_yield {
+                        // Reads from memory or a local disk never suspend, so yield to other tasks.
                         tokio::task::yield_now().await;
                     }
                     return Ok(Some(page));
@@ -322,8 +328,8 @@ impl<'a> Cursor<'a> {
     }
 
     fn handed_out(&mut self, start: &Bytes, page: &[Item]) {
-        if let (Some(census), Some(rest)) = (&self.census, &self.rest)
-            && let Some(boundary) = census.boundary(start, rest.start())
+        if let (Some(count_loader), Some(rest)) = (&self.census, &self.rest)
+            && let Some(boundary) = count_loader.boundary(start, rest.start())
         {
             let before = page.partition_point(|(key, _)| *key < boundary);
             self.mark = Some((boundary, self.walked + before));
@@ -331,7 +337,7 @@ impl<'a> Cursor<'a> {
         self.walked += page.len();
     }
 
-    /// The bytes of a value this cursor handed out.
+    /// Returns the value bytes of an item from this cursor.
     pub async fn value(&self, item: &Current) -> Result<Bytes> {
         if let Some(bytes) = item.value.bytes() {
             return Ok(bytes.clone());
@@ -380,13 +386,13 @@ impl<'a> Cursor<'a> {
         Ok(items)
     }
 
-    /// The first live keys of a range, and whether there may be more.
+    /// Returns the first live keys of a range and whether there may be more.
     async fn live_page(&self, range: &KeyRange) -> Result<(Vec<Item>, bool)> {
         let (start, end) = self.layout.current_range(range);
         let (view, limit) = (self.view()?, self.page_limit());
         let page = match self.at {
             At::Latest => view.scan_once(&start, &end, limit).await?,
-            // With pages that are short the changes beside them would be read more often.
+            // Short pages would cause the neighbouring changes to be read more often.
             At::Revision(_) => view.scan(&start, &end, limit, Direction::Forward).await?,
         };
         let decode = |(store_key, record): (Bytes, Bytes)| {
@@ -412,8 +418,8 @@ impl<'a> Cursor<'a> {
         }
     }
 
-    /// What was live at a revision lies on the way back from the first change after it that the index
-    /// names, or else from what is live now.
+    /// Reads a page at an older revision. Each key's version is found by walking back from its
+    /// first indexed change after that revision, or else from its live version.
     async fn old_page(&mut self, rest: KeyRange, revision: i64) -> Result<Vec<Item>> {
         let begin = Instant::now();
         let (mut changed, undecided) = self.changed_after(&rest, revision).await?;
@@ -425,23 +431,23 @@ impl<'a> Cursor<'a> {
         let last = live.last().filter(|_| more);
         let beyond = last.map(|(key, _)| successor(key)).or(undecided);
         let mut items = Vec::with_capacity(live.len());
-        let mut ways = Vec::new();
+        let mut chains = Vec::new();
         for (key, current) in live {
             if current.mod_revision <= revision {
                 items.push((key, current));
-            } else if let Some(named) = changed.remove(&key) {
-                ways.push((key, named));
+            } else if let Some(indexed) = changed.remove(&key) {
+                chains.push((key, indexed));
             } else if current.create_revision <= revision {
                 let newest = current.revision();
-                ways.push((key, newest));
+                chains.push((key, newest));
             }
         }
         if let Some(beyond) = &beyond {
             changed.split_off(beyond);
         }
-        ways.extend(changed);
-        if !ways.is_empty() {
-            items.extend(self.walk_back(ways, revision).await?);
+        chains.extend(changed);
+        if !chains.is_empty() {
+            items.extend(self.walk_back(chains, revision).await?);
             items.sort_unstable_by(|(a, _), (b, _)| a.cmp(b));
         }
         self.rest = beyond.and_then(|key| at_or_after(&rest, key));
@@ -456,14 +462,15 @@ impl<'a> Cursor<'a> {
         Ok(items)
     }
 
-    /// The first change after a revision that the index names, of each key of a range that has one;
-    /// and the key from which on that is not known, if there is one, behind the first of the range.
+    /// Returns the first indexed change after `revision` for each key in the range that has one. If
+    /// the scan is incomplete, also returns the first undecided key, which is always after the
+    /// start of the range.
     async fn changed_after(
         &self,
         range: &KeyRange,
         revision: i64,
     ) -> Result<(BTreeMap<Bytes, Revision>, Option<Bytes>)> {
-        // All of the first key are after the revision, so a page decides one key at least.
+        // The scan skips the first key's older entries, so every page decides at least one key.
         let after = Revision::first_of(revision.saturating_add(1));
         let start = self.layout.index(range.start(), after);
         let (_, end) = self.layout.index_range(range);
@@ -486,18 +493,19 @@ impl<'a> Cursor<'a> {
         Ok((changed, undecided))
     }
 
-    /// What keys were at a revision, each behind one of its changes after it. All go one step at a time.
+    /// Returns the versions of keys at `revision`, given a later change of each. All keys step back
+    /// together, with one batched read per step.
     async fn walk_back(
         &self,
-        mut ways: Vec<(Bytes, Revision)>,
+        mut chains: Vec<(Bytes, Revision)>,
         revision: i64,
     ) -> Result<Vec<Item>> {
-        let mut items = Vec::with_capacity(ways.len());
-        while !ways.is_empty() {
-            let at = ways.iter().map(|(_, at)| self.layout.history(*at));
+        let mut items = Vec::with_capacity(chains.len());
+        while !chains.is_empty() {
+            let at = chains.iter().map(|(_, at)| self.layout.history(*at));
             let records = self.view()?.get_many(&at.collect::<Vec<_>>()).await?;
-            let mut further = Vec::with_capacity(ways.len());
-            for ((key, at), record) in ways.into_iter().zip(records) {
+            let mut further = Vec::with_capacity(chains.len());
+            for ((key, at), record) in chains.into_iter().zip(records) {
                 let change = Change::decode(at, record.ok_or_else(missing_change)?)?;
                 match (change.put, change.replaced) {
                     (Some(put), _) if at.main <= revision => items.push((key, put)),
@@ -508,13 +516,13 @@ impl<'a> Cursor<'a> {
                     _ => {}
                 }
             }
-            ways = further;
+            chains = further;
         }
         Ok(items)
     }
 }
 
-/// A view in which an older revision can be read.
+/// Opens a view in which `revision` has not been compacted.
 async fn view_of(store: &Store, layout: &Layout, revision: i64) -> Result<View> {
     let (view, state) = look(store, layout, Consistency::Linearizable).await?;
     match revision < state.compacted {
@@ -523,7 +531,8 @@ async fn view_of(store: &Store, layout: &Layout, revision: i64) -> Result<View> 
     }
 }
 
-/// `items` with the changes of `overlay` up to `covered` (`None`: to the end of the range).
+/// Merges `overlay` into `items` through key `covered`, or to the end of the range if that is
+/// `None`.
 fn overlaid(
     items: Vec<Item>,
     overlay: &Overlay,
@@ -556,12 +565,12 @@ fn overlaid(
     merged
 }
 
-/// What is left of `range` behind `last`.
+/// Returns the part of `range` after `last`.
 fn after(range: &KeyRange, last: &Bytes) -> Option<KeyRange> {
     at_or_after(range, successor(last))
 }
 
-/// What is left of `range` from `key` on.
+/// Returns the part of `range` from `key` on.
 fn at_or_after(range: &KeyRange, key: Bytes) -> Option<KeyRange> {
     match range {
         KeyRange::Point(point) => (key <= *point).then(|| range.clone()),
@@ -577,7 +586,7 @@ mod tests {
     use futures_util::FutureExt;
 
     #[test]
-    fn a_long_walk_through_the_cache_lets_others_go_on() {
+    fn long_cache_scan_yields_to_other_tasks() {
         let is_done_at_once = |keys: usize| {
             let item = |number| {
                 let current = Current {

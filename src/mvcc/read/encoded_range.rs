@@ -1,4 +1,4 @@
-//! A range that the cache knows, encoded as it is sent: of all that it has to say, a piece at a time.
+//! Encodes a cached range into a `RangeResponse` chunk by chunk, as it is sent.
 
 use crate::mvcc::cache::{Part, Snapshot};
 use crate::mvcc::keyspace::Current;
@@ -13,11 +13,11 @@ use prost::encoding::{
 use std::collections::VecDeque;
 use std::hint::black_box;
 
-/// The most that is encoded at a time, unless one value has more.
+/// The target chunk size. A chunk can exceed it by one key-value pair.
 pub const PIECE_BYTES: usize = 64 * 1024;
-/// The longest answer: what the length field of every gRPC implementation can say.
+/// The largest response whose length every gRPC implementation can represent.
 pub const ANSWER_BYTES_MAX: usize = i32::MAX as usize;
-/// The field of a `RangeResponse` that repeats, and those of a `KeyValue`.
+/// Protobuf field numbers of `RangeResponse.kvs` and of the `KeyValue` fields.
 const KVS: u32 = 2;
 const KEY: u32 = 1;
 const CREATE_REVISION: u32 = 2;
@@ -26,35 +26,35 @@ const VERSION: u32 = 4;
 const VALUE: u32 = 5;
 const LEASE: u32 = 6;
 
-/// So many items are brought into the processor's cache at a time, so much of each.
+/// How many items are prefetched into the CPU cache at a time, and how many bytes of each.
 const TOUCHED_ITEMS: usize = 16;
 const TOUCHED_BYTES: usize = 512;
 const LINE_BYTES: usize = 64;
 
 static EMPTY: Bytes = Bytes::new();
 
-/// A `RangeResponse` on its way.
+/// A `RangeResponse` that is encoded incrementally.
 #[derive(Clone)]
 pub struct Listing {
     left_bytes: usize,
-    /// What comes before the keys.
+    /// The fields that precede the keys.
     begin: Option<RangeResponse>,
     parts: VecDeque<Part>,
-    /// What comes behind them.
+    /// The fields that follow the keys.
     end: Option<RangeResponse>,
 }
 
-/// The answer to a range.
+/// The result of a range request.
 pub enum Ranged {
-    /// As a message.
+    /// A complete message.
     Whole(RangeResponse),
-    /// In pieces.
+    /// A message that is encoded in chunks.
     Listing(Listing),
 }
 
 impl Listing {
-    /// Answers a request from what the cache knows of its range; `None` when it asks for more than keys
-    /// and values in their order, or for too many.
+    /// Builds the response from a cache snapshot. Returns `None` unless the request asks for plain
+    /// keys and values in key order, all values are inline and the response fits the size limit.
     pub fn new(
         request: &RangeRequest,
         header: ResponseHeader,
@@ -71,11 +71,11 @@ impl Listing {
         let limit = usize::try_from(request.limit)
             .ok()
             .filter(|limit| *limit > 0);
-        let mut room = limit.unwrap_or(usize::MAX);
+        let mut remaining = limit.unwrap_or(usize::MAX);
         let mut parts = snapshot.parts.clone();
         for part in &mut parts {
-            part.to = part.to.min(part.from.saturating_add(room));
-            room -= part.to - part.from;
+            part.to = part.to.min(part.from.saturating_add(remaining));
+            remaining -= part.to - part.from;
         }
         parts.retain(|part| part.from < part.to);
         let begin = RangeResponse {
@@ -100,51 +100,51 @@ impl Listing {
         })
     }
 
-    /// How long the pieces are that were not encoded yet.
+    /// Returns the number of bytes not yet encoded.
     pub fn left_bytes(&self) -> usize {
         self.left_bytes
     }
 
-    /// Encodes the next piece; `false` when nothing is left.
-    pub fn encode_piece(&mut self, piece: &mut BytesMut) -> bool {
-        let before = piece.len();
-        let is_piece = self.encode_next(piece);
-        self.left_bytes -= piece.len() - before;
-        is_piece
+    /// Encodes the next chunk. Returns `false` if nothing is left.
+    pub fn encode_piece(&mut self, chunk: &mut BytesMut) -> bool {
+        let before = chunk.len();
+        let has_chunk = self.encode_next(chunk);
+        self.left_bytes -= chunk.len() - before;
+        has_chunk
     }
 
-    fn encode_next(&mut self, piece: &mut BytesMut) -> bool {
+    fn encode_next(&mut self, chunk: &mut BytesMut) -> bool {
         let Some(end) = &self.end else {
             return false;
         };
         if let Some(begin) = self.begin.take() {
-            begin.encode_raw(piece);
+            begin.encode_raw(chunk);
         }
         while let Some(part) = self.parts.front_mut() {
             while let Some((key, current)) = part.items().first() {
-                if piece.len() >= PIECE_BYTES {
+                if chunk.len() >= PIECE_BYTES {
                     return true;
                 }
                 if part.from.is_multiple_of(TOUCHED_ITEMS) {
                     touch(part.items());
                 }
-                // All are inline, as was seen at first.
+                // `new` checked that all values are inline.
                 let value = current.value.inline().unwrap_or(&EMPTY);
-                encode_key(KVS, WireType::LengthDelimited, piece);
-                encode_varint(key_value_len(key, current, value) as u64, piece);
-                encode_key_value(key, current, value, piece);
+                encode_key(KVS, WireType::LengthDelimited, chunk);
+                encode_varint(key_value_len(key, current, value) as u64, chunk);
+                encode_key_value(key, current, value, chunk);
                 part.from += 1;
             }
             self.parts.pop_front();
         }
-        end.encode_raw(piece);
+        end.encode_raw(chunk);
         self.end = None;
         true
     }
 }
 
-/// Brings the next items into the processor's cache: those that were written one by one lie anywhere in
-/// memory, and waiting for many of them at once takes little longer than for one.
+/// Prefetches the next items into the CPU cache. Items written individually are scattered in
+/// memory, and overlapping their cache misses costs little more than a single miss.
 fn touch(items: &[Item]) {
     let values = items.iter().take(TOUCHED_ITEMS);
     let values = values.filter_map(|(_, current)| current.value.inline());
@@ -152,7 +152,7 @@ fn touch(items: &[Item]) {
     black_box(lines.fold(0, |sum, line| sum ^ line[0]));
 }
 
-/// The length of a `KeyValue`. What is empty or 0 is left out.
+/// Returns the encoded length of a `KeyValue`. Empty and zero fields are omitted.
 fn key_value_len(key: &Bytes, current: &Current, value: &Bytes) -> usize {
     let of_bytes = |tag, field: &Bytes| match field.is_empty() {
         true => 0,
@@ -172,7 +172,8 @@ fn key_value_len(key: &Bytes, current: &Current, value: &Bytes) -> usize {
 
 fn encode_key_value(key: &Bytes, current: &Current, value: &Bytes, out: &mut BytesMut) {
     let put_bytes = |tag, field: &Bytes, out: &mut BytesMut| {
-        // The library's would count a user of the memory up and down, which is mostly in no processor's cache.
+        // prost's encoder would update the `Bytes` reference count, which is usually a CPU cache
+        // miss.
         if !field.is_empty() {
             encode_key(tag, WireType::LengthDelimited, out);
             encode_varint(field.len() as u64, out);
@@ -201,24 +202,24 @@ mod tests {
     use std::sync::Arc;
 
     impl Ranged {
-        /// What a client makes of it.
+        /// Returns the message as a client would decode it.
         pub fn into_message(self) -> RangeResponse {
-            let mut listing = match self {
+            let mut encoded = match self {
                 Self::Whole(message) => return message,
-                Self::Listing(listing) => listing,
+                Self::Listing(encoded) => encoded,
             };
-            let encoded_bytes = listing.left_bytes();
+            let encoded_bytes = encoded.left_bytes();
             let mut message = BytesMut::new();
             loop {
-                let mut piece = BytesMut::new();
-                if !listing.encode_piece(&mut piece) {
+                let mut chunk = BytesMut::new();
+                if !encoded.encode_piece(&mut chunk) {
                     break;
                 }
-                assert!(!piece.is_empty());
-                message.extend_from_slice(&piece);
+                assert!(!chunk.is_empty());
+                message.extend_from_slice(&chunk);
             }
             assert_eq!(message.len(), encoded_bytes);
-            assert_eq!(listing.left_bytes(), 0);
+            assert_eq!(encoded.left_bytes(), 0);
             RangeResponse::decode(message).unwrap()
         }
     }
@@ -255,7 +256,7 @@ mod tests {
     }
 
     #[test]
-    fn a_listing_is_the_message_in_pieces_of_bounded_size() {
+    fn encodes_the_message_in_bounded_chunks() {
         let header = ResponseHeader {
             revision: 7,
             ..Default::default()
@@ -266,7 +267,7 @@ mod tests {
         let snapshot = snapshot(parts);
         for limit in [0, 1, 100, 250, 699, 700, 900] {
             let request = RangeRequest { limit, ..all() };
-            let mut listing = Listing::new(&request, header, &snapshot).unwrap();
+            let mut encoded = Listing::new(&request, header, &snapshot).unwrap();
             let wanted = if limit == 0 {
                 700
             } else {
@@ -283,18 +284,18 @@ mod tests {
                 more: wanted < 700,
                 count: 700,
             };
-            assert!(Ranged::Listing(listing.clone()).into_message() == expected);
-            let mut piece = BytesMut::new();
-            while listing.encode_piece(&mut piece) {
+            assert!(Ranged::Listing(encoded.clone()).into_message() == expected);
+            let mut chunk = BytesMut::new();
+            while encoded.encode_piece(&mut chunk) {
                 let longest = PIECE_BYTES + sizes[sizes.len() - 1] + 100;
-                assert!(piece.len() <= longest, "{}", piece.len());
-                piece.clear();
+                assert!(chunk.len() <= longest, "{}", chunk.len());
+                chunk.clear();
             }
         }
     }
 
     #[test]
-    fn what_is_more_than_keys_and_values_in_order_is_no_listing() {
+    fn only_plain_ranges_are_encoded_incrementally() {
         let header = ResponseHeader::default();
         let of = |request: &RangeRequest| {
             Listing::new(request, header, &snapshot(vec![vec![item(1, 10)]])).is_some()
@@ -323,11 +324,11 @@ mod tests {
             },
         ];
         assert!(!others.iter().any(of));
-        let mut apart = item(1, 0);
-        apart.1.value = Value::Blob(BlobRef {
+        let mut blob_item = item(1, 0);
+        blob_item.1.value = Value::Blob(BlobRef {
             id: 1,
             len_bytes: 9,
         });
-        assert!(Listing::new(&all(), header, &snapshot(vec![vec![apart]])).is_none());
+        assert!(Listing::new(&all(), header, &snapshot(vec![vec![blob_item]])).is_none());
     }
 }

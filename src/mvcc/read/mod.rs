@@ -1,4 +1,4 @@
-//! Reads through a view: one key, a range, at the newest or at an older revision.
+//! Point and range reads through a store view, at the latest or an older revision.
 
 pub(crate) mod changes;
 mod cursor;
@@ -22,17 +22,18 @@ use std::cmp::Ordering;
 /// A live key and its version.
 pub type Item = (Bytes, Current);
 
-/// The keyspace's state in this view.
+/// Returns the keyspace state in `view`.
 pub async fn state(view: &View, layout: &Layout) -> Result<State> {
     decode_state(view.get(&layout.state()).await?)
 }
 
-/// The state as its record has it, which is there as long as the instance.
+/// Decodes the state record. A missing record means that the instance was deleted.
 pub fn decode_state(record: Option<Bytes>) -> Result<State> {
     State::decode(record.ok_or(Error::InstanceDeleted)?)
 }
 
-/// A view, and the keyspace's state in it. What lags behind the view where the data is elsewhere is waited for.
+/// Opens a view and returns it with its keyspace state. If the node that holds the data lags behind
+/// the view, waits for it.
 pub async fn look(
     store: &Store,
     layout: &Layout,
@@ -47,13 +48,13 @@ pub async fn look(
     Ok((view, decode_state(record)?))
 }
 
-/// The live version of a key.
+/// Returns the live version of a key.
 pub async fn current(view: &View, layout: &Layout, key: &[u8]) -> Result<Option<Current>> {
     let record = view.get(&layout.current(key)).await?;
     record.map(Current::decode).transpose()
 }
 
-/// The bytes of a value, wherever they are.
+/// Returns the bytes of a value, reading its blob if it is not inline.
 pub async fn value(view: &View, layout: &Layout, value: &Value) -> Result<Bytes> {
     match value {
         Value::Inline(bytes) => Ok(bytes.clone()),
@@ -65,11 +66,11 @@ pub async fn value(view: &View, layout: &Layout, value: &Value) -> Result<Bytes>
 fn missing_change() -> Error {
     Error::CorruptRecord {
         subspace: 'h',
-        detail: "a change named by the index is missing",
+        detail: "the index refers to a missing change record",
     }
 }
 
-/// Refuses revisions that are compacted or not written yet.
+/// Rejects compacted and future revisions.
 pub fn check_revision(revision: i64, state: &State) -> Result<()> {
     if revision > state.revision {
         return Err(Error::FutureRevision);
@@ -80,7 +81,7 @@ pub fn check_revision(revision: i64, state: &State) -> Result<()> {
     Ok(())
 }
 
-/// Whether the request filters by revision.
+/// Returns whether the request filters by revision.
 pub fn has_filter(request: &RangeRequest) -> bool {
     request.min_mod_revision != 0
         || request.max_mod_revision != 0
@@ -88,7 +89,7 @@ pub fn has_filter(request: &RangeRequest) -> bool {
         || request.max_create_revision != 0
 }
 
-/// Whether the request asks for another order than that of the keys.
+/// Returns whether the request asks for an order other than ascending by key.
 pub fn has_custom_order(request: &RangeRequest) -> bool {
     match request.sort_order() {
         SortOrder::None => false,
@@ -104,16 +105,16 @@ fn passes(request: &RangeRequest, item: &Current) -> bool {
         && (request.min_create_revision == 0 || item.create_revision >= request.min_create_revision)
 }
 
-/// Answers from more items may take long.
+/// A request that needs more items than this is considered expensive.
 const SHORT_ITEMS: usize = 100;
 
-/// Whether a request may take long to answer.
+/// Returns whether a request may be expensive to serve.
 pub fn may_take_long(request: &RangeRequest) -> bool {
     let is_bounded = !request.count_only && items_wanted(request) <= SHORT_ITEMS;
     !request.range_end.is_empty() && !is_bounded
 }
 
-/// Whether a request is answered by what one key is now, all of it.
+/// Returns whether a request is a plain get of one key and its value at the latest revision.
 pub fn is_get(request: &RangeRequest) -> bool {
     request.range_end.is_empty()
         && request.revision <= 0
@@ -122,17 +123,17 @@ pub fn is_get(request: &RangeRequest) -> bool {
         && !has_filter(request)
 }
 
-/// How many items of its range, in key order, a request is answered from, besides their count.
+/// Returns how many items, in key order, are needed to serve a request. The rest are only counted.
 pub fn items_wanted(request: &RangeRequest) -> usize {
-    let cut_late = has_filter(request) || has_custom_order(request);
+    let limit_applies_last = has_filter(request) || has_custom_order(request);
     match usize::try_from(request.limit) {
         _ if request.count_only => 0,
-        Ok(limit @ 1..) if !cut_late => limit.saturating_add(1),
+        Ok(limit @ 1..) if !limit_applies_last => limit.saturating_add(1),
         _ => usize::MAX,
     }
 }
 
-/// Answers a range request whose revision has been checked; the header holds `revision` alone.
+/// Serves a range request whose revision has been checked. Only `revision` is set in the header.
 pub async fn range(
     mut cursor: Cursor<'_>,
     request: &RangeRequest,
@@ -146,7 +147,7 @@ pub async fn range(
         ..Default::default()
     };
     let target = request.sort_target();
-    // etcd sorts ascending when a target but no order is given, yet only what the limit let in.
+    // Given a target but no order, etcd sorts ascending, but only after it has applied the limit.
     let order = match (request.sort_order(), target) {
         (SortOrder::None, SortTarget::Key) => SortOrder::None,
         (SortOrder::None, _) => SortOrder::Ascend,
@@ -166,11 +167,11 @@ pub async fn range(
             response.count = cursor.walked() as i64;
             break;
         };
-        let room = keep - kept.len();
+        let remaining = keep - kept.len();
         kept.extend(
             page.into_iter()
                 .filter(|(_, item)| passes(request, item))
-                .take(room),
+                .take(remaining),
         );
     }
     let by_value = target == SortTarget::Value;
@@ -180,7 +181,7 @@ pub async fn range(
         }
     }
     if order != SortOrder::None {
-        // Keys that sort alike stay in key order, either way, as in short answers of etcd.
+        // Ties stay in ascending key order in both directions, as in etcd's short responses.
         kept.sort_by(|a, b| match order {
             SortOrder::Descend => compare(target, b, a),
             _ => compare(target, a, b),
@@ -192,13 +193,14 @@ pub async fn range(
     }
     response.kvs.reserve(kept.len());
     for item in kept {
-        let answer = key_value(&cursor, request, item).await?;
-        response.kvs.push(answer);
+        let kv = key_value(&cursor, request, item).await?;
+        response.kvs.push(kv);
     }
     Ok(response)
 }
 
-/// One key of an answer. etcd serves `keys_only` from its index, which knows no leases.
+/// Builds one `KeyValue` of a response. etcd serves `keys_only` from its index, which has no
+/// leases.
 pub async fn key_value(
     cursor: &Cursor<'_>,
     request: &RangeRequest,
@@ -211,11 +213,11 @@ pub async fn key_value(
         };
         return Ok(item.to_key_value(key, value));
     }
-    let mut answer = item.to_key_value(key, Bytes::new());
+    let mut kv = item.to_key_value(key, Bytes::new());
     if request.sort_target() != SortTarget::Value {
-        answer.lease = 0;
+        kv.lease = 0;
     }
-    Ok(answer)
+    Ok(kv)
 }
 
 fn compare(target: SortTarget, a: &Item, b: &Item) -> Ordering {
@@ -236,7 +238,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_reads_few_keys_is_short() {
+    fn only_unbounded_ranges_may_take_long() {
         let key = RangeRequest {
             key: Bytes::from_static(b"a"),
             ..Default::default()
@@ -249,7 +251,7 @@ mod tests {
         assert!(may_take_long(&range));
         let page = RangeRequest { limit: 10, ..range };
         assert!(!may_take_long(&page));
-        // These look at the whole range, whatever they answer.
+        // These requests scan the whole range regardless of their limit.
         let sorted = RangeRequest {
             sort_order: SortOrder::Descend.into(),
             ..page.clone()

@@ -1,4 +1,4 @@
-//! Reads of the history that take longer than a view lasts.
+//! History reads that outlive a single store view.
 
 use crate::error::{Error, Result};
 use crate::mvcc::keyspace::{Layout, Revision, State};
@@ -8,41 +8,42 @@ use crate::store::{Consistency, Store, StoreError, View};
 use std::time::Duration;
 use tokio::time::Instant;
 
-/// How often a read may begin anew. The second time nothing is deleted meanwhile, unless this server stands still.
+/// How many times a read may start. From the second attempt on, compaction is on hold unless this
+/// server stalls.
 const ATTEMPTS_MAX: usize = 10;
-/// New views that may expire at once.
+/// How many new views may expire in a row before their first read completes.
 const EXPIRED_MAX: usize = 100;
-/// Views that one read may take, some 14 hours long on FoundationDB: what it reads at the end has to fit into
-/// one, and compactions do not wait for ever.
+/// Maximum number of views per read, about 14 hours on FoundationDB. The limit is needed because
+/// the final part of a read must fit into one view, and compaction must not wait forever.
 const VIEWS_MAX: usize = 10_000;
-/// How long a read goes on asking a store that is out of reach.
+/// How long a read keeps retrying an unavailable store.
 const OUTAGE_MAX: Duration = Duration::from_secs(600);
-/// Pause before a store that was out of reach is asked again.
+/// Delay between retries while the store is unavailable.
 const OUTAGE_PAUSE: Duration = Duration::from_millis(500);
 
-/// Views one after the other, between which no history is lost.
+/// A sequence of views with no history lost between them.
 ///
-/// What a compaction deletes between two views would be missing, deletions of keys among it. So
-/// compactions [wait](compaction::hold) from the second one on.
+/// A compaction between two views could remove records that the read needs, including key
+/// deletions. Compaction is therefore [on hold](compaction::hold) from the second view on.
 pub struct Views<'a> {
     store: &'a Store,
     layout: &'a Layout,
-    /// The last one.
+    /// The current view.
     pub view: View,
-    /// The keyspace's state in it.
+    /// The keyspace state in the current view.
     pub state: State,
     /// The first change whose predecessor may still have to be deleted.
     pub next: Revision,
     attempts: usize,
     views: usize,
-    /// Since when the store has been out of reach again and again, and no view has lasted until it expired.
+    /// When the current outage began. Reset when a view lasts until it expires.
     outage: Option<Instant>,
-    /// This read, among all who hold compactions.
+    /// Identifies this read among the holders of compaction holds.
     holder: u64,
 }
 
 impl<'a> Views<'a> {
-    /// Begins with a view.
+    /// Starts the sequence with `view`.
     pub async fn begin(store: &'a Store, layout: &'a Layout, view: View) -> Result<Self> {
         let (view, state, next) = look(store, layout, view).await?;
         Ok(Self {
@@ -58,9 +59,12 @@ impl<'a> Views<'a> {
         })
     }
 
-    /// Takes a new view when reading has failed because the last one has expired, or the store was out of reach; any
-    /// other error is answered. False if a compaction was faster: then whatever was read has to be read anew. Fails if
-    /// the store was put back to an older state meanwhile.
+    /// Opens a new view after a read failed because the view expired or the store was unavailable.
+    /// Returns `false` if a compaction got ahead, in which case the caller must restart its read.
+    ///
+    /// # Errors
+    ///
+    /// Returns any other `error` unchanged, and fails if the store was restored to an older state.
     pub async fn renew(&mut self, error: Error) -> Result<bool> {
         match error {
             Error::Store(StoreError::ViewExpired) => self.outage = None,
@@ -84,23 +88,23 @@ impl<'a> Views<'a> {
             return Ok(true);
         }
         if self.attempts == ATTEMPTS_MAX {
-            let sentence = "compactions have deleted history all the time while it was being read";
-            return Err(StoreError::Unavailable(sentence.into()).into());
+            let message = "compaction repeatedly deleted history while it was being read";
+            return Err(StoreError::Unavailable(message.into()).into());
         }
         self.next = next;
         self.attempts += 1;
         Ok(false)
     }
 
-    /// A view for which compactions wait, with the state and how far they have come in it.
+    /// Puts compaction on hold and returns a new view with its state and compaction progress.
     async fn open(&self) -> Result<(View, State, Revision)> {
         compaction::hold(self.store, self.layout, self.holder).await?;
         let view = self.store.view(Consistency::Linearizable).await?;
         look(self.store, self.layout, view).await
     }
 
-    /// Pauses after an error that says that the store is out of reach. A member of a group answers that too: it may
-    /// have lost the others for good.
+    /// Backs off if the store is unavailable. A Raft member returns the error instead, because it
+    /// may have lost quorum permanently.
     async fn wait_out(&mut self, error: Error) -> Result<()> {
         let is_outage = matches!(error, Error::Store(StoreError::Unavailable(_)));
         let since = *self.outage.get_or_insert_with(Instant::now);
@@ -111,17 +115,18 @@ impl<'a> Views<'a> {
         Ok(())
     }
 
-    /// Lets compactions go on.
+    /// Releases the compaction hold.
     pub async fn end(self) {
         if self.views > 1
             && let Err(error) = compaction::release(self.store, self.layout, self.holder).await
         {
-            tracing::debug!(%error, "compactions wait a little longer");
+            tracing::debug!(%error, "failed to release the compaction hold; compaction resumes when it expires");
         }
     }
 }
 
-/// The keyspace's state in a view and how far compactions have come, or in one after it if that has expired.
+/// Reads the keyspace state and compaction progress from `view`, or from a new view if it has
+/// expired.
 async fn look(store: &Store, layout: &Layout, mut view: View) -> Result<(View, State, Revision)> {
     for _ in 0..EXPIRED_MAX {
         let found = tokio::try_join!(read::state(&view, layout), compaction::next(&view, layout));
@@ -156,9 +161,10 @@ mod tests {
         store.apply(batch).await.unwrap();
     }
 
-    /// How soon a store says that it is out of reach differs.
+    /// The limit is a duration, not a retry count, because stores differ in how quickly they report
+    /// an outage.
     #[tokio::test(start_paused = true)]
-    async fn a_read_waits_for_its_store_for_some_time_however_often_it_asks() {
+    async fn read_retries_unavailable_store_until_timeout() {
         let store = Store::Memory(Memory::new());
         let layout = Layout::new(Bytes::from_static(b"i"));
         write(&store, &layout, 1, 1).await;
@@ -169,14 +175,14 @@ mod tests {
             let begin = Instant::now();
             while views.renew(outage.clone()).await == Ok(true) {}
             assert!(begin.elapsed() >= OUTAGE_MAX);
-            // It has been read meanwhile.
+            // A view that lasted until it expired resets the outage timer.
             assert_eq!(views.renew(StoreError::ViewExpired.into()).await, Ok(true));
         }
     }
 
-    /// What a snapshot had copied until then would be in one file with what came instead.
+    /// Otherwise a snapshot file would mix data from before and after the restore.
     #[tokio::test]
-    async fn no_read_goes_on_in_a_store_that_was_put_back() {
+    async fn read_fails_after_store_is_restored() {
         let store = Store::Memory(Memory::new());
         let layout = Layout::new(Bytes::from_static(b"i"));
         for (writer, sequence) in [(1, 1), (2, 2)] {

@@ -1,4 +1,4 @@
-//! A range answered in pieces, with flat memory.
+//! Streams a range response in chunks, using constant memory.
 
 use crate::error::Result;
 use crate::mvcc::read::{self, Cursor, Item};
@@ -13,24 +13,24 @@ use tokio::sync::mpsc;
 use tokio::time::Instant;
 use tokio_stream::wrappers::ReceiverStream;
 
-/// Keys and values after which a piece is sent.
+/// Bytes of keys and values after which a chunk is sent.
 const CHUNK_BYTES: usize = 256 * 1024;
-/// Pieces that are made before they are asked for.
+/// Number of chunks produced ahead of the client.
 const CHUNKS_AHEAD: usize = 1;
-/// How long a view is held for a client that takes no piece. A store on a disk deletes nothing meanwhile
-/// that can be seen there.
+/// How long a view is kept while the client reads nothing. An on-disk store cannot delete data that
+/// an open view can see.
 const PATIENCE: Duration = Duration::from_secs(10);
-/// How long it is held for one that takes them slowly.
+/// How long a view is kept while the client reads slowly.
 const VIEW_TIME: Duration = Duration::from_secs(60);
 
-/// The pieces of one answer. The last one carries the header, `more` and the count.
+/// The chunks of one range response. The last chunk carries the header, `more` and the count.
 ///
-/// A sort target without an order is etcd's own riddle: it sorts each piece by itself, and so does
-/// this. Who wants all of it sorted names an order, and is told that a stream has none.
+/// As in etcd, a sort target without a sort order sorts each chunk separately. A request with an
+/// explicit order is rejected, because a stream cannot be sorted as a whole.
 pub struct RangeChunks {
     cursor: Cursor<'static>,
     request: RangeRequest,
-    /// The values are not asked for, but pieces are sorted by them.
+    /// Whether values are read only for sorting and must be removed from the response.
     drops_values: bool,
     header: ResponseHeader,
     read: VecDeque<Item>,
@@ -38,7 +38,7 @@ pub struct RangeChunks {
 }
 
 impl RangeChunks {
-    /// Nothing read yet.
+    /// Creates the chunk source without reading anything.
     pub fn new(cursor: Cursor<'static>, mut request: RangeRequest, header: ResponseHeader) -> Self {
         let drops_values = request.keys_only && request.sort_target() == SortTarget::Value;
         request.keys_only &= !drops_values;
@@ -52,13 +52,14 @@ impl RangeChunks {
         }
     }
 
-    /// The pieces. A task makes them, for nobody asks for anything while a client does not read.
+    /// Returns the chunks as a stream. A spawned task produces them, so that it can release the
+    /// view while the client is not polling.
     pub fn into_stream(mut self) -> impl Stream<Item = Result<RangeResponse>> + Send + 'static {
         let (chunks, taken) = mpsc::channel(CHUNKS_AHEAD);
         tokio::spawn(async move {
             tokio::select! {
                 () = self.send(&chunks) => {}
-                // The client has gone.
+                // The client disconnected.
                 () = chunks.closed() => {}
             }
         });
@@ -72,19 +73,19 @@ impl RangeChunks {
                 self.cursor.let_go();
                 held_since = Instant::now();
             }
-            let room = match tokio::time::timeout(PATIENCE, chunks.reserve()).await {
-                Ok(room) => room,
+            let permit = match tokio::time::timeout(PATIENCE, chunks.reserve()).await {
+                Ok(permit) => permit,
                 Err(_) => {
                     self.cursor.let_go();
                     chunks.reserve().await
                 }
             };
-            let Ok(room) = room else {
+            let Ok(permit) = permit else {
                 return;
             };
             let next = self.next().await;
             let is_over = !matches!(next, Ok((_, false)));
-            room.send(next.map(|(chunk, _)| chunk));
+            permit.send(next.map(|(chunk, _)| chunk));
             if is_over {
                 return;
             }
@@ -106,13 +107,13 @@ impl RangeChunks {
     async fn next_unsorted(&mut self) -> Result<(RangeResponse, bool)> {
         let mut chunk = RangeResponse::default();
         let mut bytes = 0;
-        // The piece that reaches the limit is the last one, however full it is: a client may stop reading once it has
-        // as many keys as it asked for.
+        // The chunk that reaches the limit must be the last one, whatever its size, because a
+        // client may stop reading once it has the number of keys it requested.
         while bytes < CHUNK_BYTES || self.room() == 0 {
             if let Some(item) = self.read.pop_front() {
-                let answer = read::key_value(&self.cursor, &self.request, item).await?;
-                bytes += answer.key.len() + answer.value.len();
-                chunk.kvs.push(answer);
+                let kv = read::key_value(&self.cursor, &self.request, item).await?;
+                bytes += kv.key.len() + kv.value.len();
+                chunk.kvs.push(kv);
                 self.sent += 1;
                 continue;
             }
@@ -135,7 +136,7 @@ impl RangeChunks {
         Ok((chunk, false))
     }
 
-    /// How many further keys the limit lets through.
+    /// Returns how many more keys the limit allows.
     fn room(&self) -> usize {
         match self.request.limit {
             _ if self.request.count_only => 0,
@@ -165,7 +166,7 @@ mod tests {
     use crate::store::{Store, memory::Memory};
     use futures_util::StreamExt;
 
-    /// More than is read before a client takes anything.
+    /// More keys than are read ahead of the client.
     const KEYS: usize = 40;
     const VALUE_BYTES: usize = 50_000;
 
@@ -175,11 +176,11 @@ mod tests {
             value: vec![b'v'; VALUE_BYTES].into(),
             ..PutRequest::default()
         };
-        let answer = instance.put(request).await.unwrap();
-        answer.header.unwrap().revision
+        let response = instance.put(request).await.unwrap();
+        response.header.unwrap().revision
     }
 
-    /// An instance that reads its store, with so many keys.
+    /// Opens an instance with `keys` keys and no cache.
     async fn open(keys: usize) -> Instance {
         let options = Options {
             cache_bytes: 0,
@@ -201,9 +202,10 @@ mod tests {
         }
     }
 
-    /// What it sees can be deleted then, and if it was not, he gets it all the same.
+    /// Data can be compacted once the view is released. If it was not, the client still receives
+    /// it.
     #[tokio::test(start_paused = true)]
-    async fn no_view_is_held_for_who_takes_nothing() {
+    async fn idle_client_does_not_hold_a_view() {
         let instance = open(KEYS).await;
         let before = instance.range_stream(all()).await.unwrap();
         let behind = instance.range_stream(all()).await.unwrap();
@@ -222,9 +224,10 @@ mod tests {
         instance.close().await;
     }
 
-    /// As in etcd. Kubernetes' API server stops reading there, and would miss the revision.
+    /// This matches etcd. The Kubernetes API server stops reading at the limit and would otherwise
+    /// miss the revision.
     #[tokio::test]
-    async fn the_piece_that_reaches_the_limit_closes_the_answer() {
+    async fn chunk_that_reaches_the_limit_is_last() {
         let filling = CHUNK_BYTES.div_ceil(VALUE_BYTES);
         let instance = open(filling + 1).await;
         let request = RangeRequest {

@@ -1,4 +1,5 @@
-//! How far a linearizable read must see: one look at the store for all who ask meanwhile.
+//! Determines the state that a linearizable read must observe. Concurrent reads share one store
+//! read.
 
 use crate::error::{Error, Result};
 use crate::mvcc::cluster::tailer::Follower;
@@ -11,17 +12,18 @@ use std::time::Duration;
 use tokio::sync::oneshot;
 use tokio::time::{Instant, timeout};
 
-/// How long a read waits for the feed to tell of what it has seen in the store: a moment, unless the
-/// sequencer does not know whether that was written, and looks.
+/// How long a read waits for a state that it saw in the store to be published. The wait is brief
+/// unless the sequencer is resolving an unknown commit outcome.
 const TOLD_WITHIN: Duration = Duration::from_secs(1);
 
-/// Answers with states that include everything acknowledged before the question.
+/// Provides states that include every write acknowledged before the call.
 #[derive(Clone)]
 pub struct ReadIndex(Arc<Shared>);
 
 struct Shared {
     feed: Arc<Feed>,
-    /// None where this server alone writes: the feed has everything that was acknowledged.
+    /// `None` if this server is the only writer, in which case every acknowledged write has been
+    /// published.
     follower: Option<Arc<Follower>>,
     stats: Arc<Stats>,
     rounds: Mutex<Rounds>,
@@ -34,26 +36,26 @@ struct Rounds {
 }
 
 impl ReadIndex {
-    /// Of an instance that others write too if it has a follower.
-    pub fn new(feed: Arc<Feed>, follower: Option<Arc<Follower>>, stats: Arc<Stats>) -> Self {
+    /// Creates a read index. `tailer` is required if other servers also write to the instance.
+    pub fn new(publisher: Arc<Feed>, tailer: Option<Arc<Follower>>, stats: Arc<Stats>) -> Self {
         Self(Arc::new(Shared {
-            feed,
-            follower,
+            feed: publisher,
+            follower: tailer,
             stats,
             rounds: Mutex::default(),
         }))
     }
 
-    /// A state no older than the call, if it is known without a look. What the feed tells is at this state
-    /// or beyond.
+    /// Returns a state no older than the call, if one is known without reading the store. The
+    /// publisher is at or past that state.
     pub fn known(&self) -> Option<State> {
         match &self.0.follower {
-            Some(follower) => follower.known(),
+            Some(tailer) => tailer.known(),
             None => Some(self.0.feed.state()),
         }
     }
 
-    /// A state no older than the call. What the feed tells is then at this state or beyond.
+    /// Returns a state no older than the call. On return, the publisher is at or past that state.
     pub async fn newest(&self) -> Result<State> {
         if let Some(state) = self.known() {
             return Ok(state);
@@ -64,28 +66,29 @@ impl ReadIndex {
             rounds.waiting.push(sender);
             !std::mem::replace(&mut rounds.is_running, true)
         };
-        if is_first && let Some(follower) = &self.0.follower {
-            tokio::spawn(self.clone().serve(follower.clone()));
+        if is_first && let Some(tailer) = &self.0.follower {
+            tokio::spawn(self.clone().serve(tailer.clone()));
         }
         state.await.unwrap_or(Err(Error::Stopped))
     }
 
-    /// Waits until the feed has told of a state that was seen in the store, where reads are answered by
-    /// what the feed has told alone, or will be after a look that is under way: one that comes later must not see less.
+    /// Waits until a state seen in the store has been published, so that a later read cannot
+    /// observe an older one. This applies only if reads are served from published state alone, or
+    /// will be once a pending store read completes.
     pub async fn told(&self, seen: &State) {
-        let feed = &self.0.feed;
-        let is_told = |told: &State| told.batch.sequence >= seen.batch.sequence;
-        let is_alone = |follower: &Arc<Follower>| follower.is_alone();
-        if !is_told(&feed.state()) && self.0.follower.as_ref().is_none_or(is_alone) {
-            let mut states = feed.states();
-            if let Err(error) = timeout(TOLD_WITHIN, states.wait_for(is_told)).await {
-                tracing::warn!(%error, "a read was ahead of what watchers are told");
+        let publisher = &self.0.feed;
+        let is_published = |published: &State| published.batch.sequence >= seen.batch.sequence;
+        let is_alone = |tailer: &Arc<Follower>| tailer.is_alone();
+        if !is_published(&publisher.state()) && self.0.follower.as_ref().is_none_or(is_alone) {
+            let mut states = publisher.states();
+            if let Err(error) = timeout(TOLD_WITHIN, states.wait_for(is_published)).await {
+                tracing::warn!(%error, "timed out waiting for a state seen by a read to be published");
             }
         }
     }
 
-    /// Looks once for all who wait, and again while others have come.
-    async fn serve(self, follower: Arc<Follower>) {
+    /// Reads the store once for all current waiters, and repeats while new ones arrive.
+    async fn serve(self, tailer: Arc<Follower>) {
         loop {
             let waiting = {
                 let mut rounds = self.0.rounds.lock();
@@ -97,13 +100,13 @@ impl ReadIndex {
                 return;
             }
             let begin = Instant::now();
-            let outcome = follower.look().await;
+            let outcome = tailer.look().await;
             match &outcome {
                 Ok(_) => self.0.stats.look_times.note_time(begin.elapsed()),
                 Err(_) => self.0.stats.looks_failed.add(1),
             }
             for sender in waiting {
-                // The reader may have given up meanwhile.
+                // The read may have been cancelled.
                 let _ = sender.send(outcome.clone());
             }
         }
@@ -142,19 +145,19 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn what_one_read_has_seen_no_later_one_misses() {
-        let feed = feed();
-        let index = ReadIndex::new(feed.clone(), None, Arc::default());
-        shows_no_less_later(&index, &feed).await;
+    async fn later_read_never_sees_older_state() {
+        let publisher = feed();
+        let index = ReadIndex::new(publisher.clone(), None, Arc::default());
+        shows_no_less_later(&index, &publisher).await;
     }
 
-    /// There the first read looks at the store, and others may come before it has ended.
+    /// Here the first read goes to the store, and other reads may arrive before it completes.
     #[tokio::test]
-    async fn in_a_group_of_one_no_later_read_misses_it_either() {
+    async fn later_read_never_sees_older_state_in_single_member_cluster() {
         let root = tempfile::tempdir().unwrap();
         let store = Store::Raft(alone(root.path()));
         let layout = Layout::new(Bytes::from_static(b"i"));
-        // It knows that it is alone when the second is answered.
+        // The member knows that it is alone once the second batch is acknowledged.
         for sequence in [1, 2] {
             let batch = Batch {
                 id: BatchId::NOBODY,
@@ -170,20 +173,20 @@ mod tests {
             writer: 1,
             is_everybodys: false,
         };
-        let feed = feed();
-        let follower = Arc::new(Follower::new(job, feed.clone(), Relay::new()));
-        let index = ReadIndex::new(feed.clone(), Some(follower), Arc::default());
-        shows_no_less_later(&index, &feed).await;
+        let publisher = feed();
+        let tailer = Arc::new(Follower::new(job, publisher.clone(), Relay::new()));
+        let index = ReadIndex::new(publisher.clone(), Some(tailer), Arc::default());
+        shows_no_less_later(&index, &publisher).await;
     }
 
-    /// A read that goes past the feed can see a batch before the feed has told of it; the next one
-    /// is answered by what was told.
-    async fn shows_no_less_later(index: &ReadIndex, feed: &Feed) {
+    /// A read that goes to the store can see a batch before it is published, while the next read is
+    /// served from published state.
+    async fn shows_no_less_later(index: &ReadIndex, publisher: &Feed) {
         index.told(&state(1)).await;
         let seen = state(2);
-        let mut told = Box::pin(index.told(&seen));
-        assert!(told.as_mut().now_or_never().is_none());
-        feed.publish(Committed {
+        let mut published = Box::pin(index.told(&seen));
+        assert!(published.as_mut().now_or_never().is_none());
+        publisher.publish(Committed {
             state: seen,
             from: 1,
             changes: Vec::new(),
@@ -192,7 +195,7 @@ mod tests {
             commits: Vec::new(),
             added_bytes: 0,
         });
-        told.await;
+        published.await;
         assert_eq!(index.newest().await.unwrap(), seen);
     }
 }

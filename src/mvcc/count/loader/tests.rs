@@ -1,4 +1,4 @@
-//! What a server knows of the counts when it starts, from what another left behind.
+//! Tests how a starting server recovers the key counts that another server saved.
 
 use super::*;
 use crate::mvcc::cluster::relay::Relay;
@@ -28,12 +28,12 @@ struct World {
 
 impl World {
     async fn new() -> Self {
-        let world = Self::on(Memory::new()).await;
-        world.put(0..KEYS).await;
-        world
+        let fixture = Self::on(Memory::new()).await;
+        fixture.put(0..KEYS).await;
+        fixture
     }
 
-    /// Without any keys.
+    /// Creates a fixture without keys.
     async fn on(memory: Memory) -> Self {
         let store = Store::Memory(memory);
         let opened = Instance::open(store.clone(), INSTANCE, Options::default()).await;
@@ -68,13 +68,13 @@ impl World {
         self.instance.delete_range(request).await.unwrap();
     }
 
-    /// Of a server that has just been started, and keeps no items.
+    /// Returns the loader of a newly started server that caches no items.
     async fn census(&self) -> Census {
-        let (job, feed) = self.start(0).await;
-        Census::new(job, feed, None)
+        let (job, publisher) = self.start(0).await;
+        Census::new(job, publisher, None)
     }
 
-    /// What a server begins with.
+    /// Returns the job and publisher of a newly started server.
     async fn start(&self, cache_bytes: usize) -> (Job, Arc<Feed>) {
         let view = self.store.view(Consistency::Linearizable).await.unwrap();
         let state = read::state(&view, &self.layout).await.unwrap();
@@ -93,26 +93,26 @@ impl World {
             .1,
         };
         let cache = Arc::new(Cache::new(cache_bytes, state.revision));
-        let feed = Feed::new(cache, Arc::new(Hub::new(state)), Size::default());
-        (job, Arc::new(feed))
+        let publisher = Feed::new(cache, Arc::new(Hub::new(state)), Size::default());
+        (job, Arc::new(publisher))
     }
 
-    /// What a server that starts now knows before it has read any key.
+    /// Returns the total count that a newly started server restores without reading any key.
     async fn restored(&self) -> Option<usize> {
-        let census = self.census().await;
-        census.restore().await.unwrap();
-        let (revision, total) = census.cache().total();
+        let loader = self.census().await;
+        loader.restore().await.unwrap();
+        let (revision, total) = loader.cache().total();
         assert_eq!(revision, self.instance.header().revision);
         total
     }
 
     async fn save(&self) {
-        let census = self.census().await;
-        census
+        let loader = self.census().await;
+        loader
             .read(KeyRange::Span(Bytes::new(), None))
             .await
             .unwrap();
-        census.save().await.unwrap();
+        loader.save().await.unwrap();
     }
 
     async fn pieces(&self) -> Vec<Bytes> {
@@ -139,38 +139,38 @@ impl World {
 }
 
 #[tokio::test]
-async fn a_server_begins_with_the_checkpoint_and_what_has_happened_since() {
-    let world = World::new().await;
-    assert_eq!(world.restored().await, None);
-    world.save().await;
-    assert!(world.pieces().await.len() > 1);
-    assert_eq!(world.restored().await, Some(KEYS));
-    world.put(KEYS..KEYS + 100).await;
-    world.delete("00010", "00050").await;
-    world.put(10..20).await;
-    assert_eq!(world.restored().await, Some(KEYS + 100 - 40 + 10));
-    // Every bucket, not only their sum.
-    let census = world.census().await;
-    census.restore().await.unwrap();
-    census
+async fn restore_loads_checkpoint_and_replays_history() {
+    let fixture = World::new().await;
+    assert_eq!(fixture.restored().await, None);
+    fixture.save().await;
+    assert!(fixture.pieces().await.len() > 1);
+    assert_eq!(fixture.restored().await, Some(KEYS));
+    fixture.put(KEYS..KEYS + 100).await;
+    fixture.delete("00010", "00050").await;
+    fixture.put(10..20).await;
+    assert_eq!(fixture.restored().await, Some(KEYS + 100 - 40 + 10));
+    // Recounting verifies every bucket, not only the sum.
+    let loader = fixture.census().await;
+    loader.restore().await.unwrap();
+    loader
         .read(KeyRange::Span(Bytes::new(), None))
         .await
         .unwrap();
-    assert_eq!(census.cache().total().1, Some(KEYS + 100 - 40 + 10));
+    assert_eq!(loader.cache().total().1, Some(KEYS + 100 - 40 + 10));
 }
 
-/// Else a server that starts meanwhile would read the same again and again.
+/// Otherwise a server that starts during an outage would reread the same history repeatedly.
 #[tokio::test(start_paused = true)]
-async fn what_has_happened_since_is_read_on_when_the_store_was_out_of_reach() {
+async fn replay_resumes_after_store_outage() {
     const PAGE_TIME: Duration = Duration::from_secs(1);
-    let mut world = World::new().await;
-    world.save().await;
-    world.put(KEYS..KEYS + 1).await;
-    let faulty = Faulty::new(world.store.clone(), 0, Rates::default());
+    let mut fixture = World::new().await;
+    fixture.save().await;
+    fixture.put(KEYS..KEYS + 1).await;
+    let faulty = Faulty::new(fixture.store.clone(), 0, Rates::default());
     faulty.slow_down(PAGE_TIME);
-    world.store = Store::Faulty(faulty.clone());
+    fixture.store = Store::Faulty(faulty.clone());
     let outage = async {
-        // The checkpoint is one page, which is being read.
+        // The outage starts while the checkpoint's only page is being read.
         tokio::time::sleep(PAGE_TIME / 2).await;
         faulty.set_rates(Rates {
             unavailable: 1.0,
@@ -179,166 +179,166 @@ async fn what_has_happened_since_is_read_on_when_the_store_was_out_of_reach() {
         tokio::time::sleep(2 * PAGE_TIME).await;
         faulty.set_rates(Rates::default());
     };
-    let (restored, ()) = tokio::join!(world.restored(), outage);
+    let (restored, ()) = tokio::join!(fixture.restored(), outage);
     assert_eq!(restored, Some(KEYS + 1));
 }
 
 #[tokio::test]
-async fn a_server_that_ends_leaves_a_checkpoint() {
-    let world = World::new().await;
-    world.instance.close().await;
-    assert_eq!(world.restored().await, Some(KEYS));
+async fn shutdown_writes_a_checkpoint() {
+    let fixture = World::new().await;
+    fixture.instance.close().await;
+    assert_eq!(fixture.restored().await, Some(KEYS));
 }
 
 #[tokio::test]
 async fn a_checkpoint_older_than_a_compaction_is_not_used() {
-    let world = World::new().await;
-    world.save().await;
-    let saved = world.instance.header().revision;
-    world.delete("00010", "00050").await;
+    let fixture = World::new().await;
+    fixture.save().await;
+    let saved = fixture.instance.header().revision;
+    fixture.delete("00010", "00050").await;
     for revision in [saved, saved + 1] {
         let request = CompactionRequest {
             revision,
             physical: true,
         };
-        world.instance.compact(request).await.unwrap();
+        fixture.instance.compact(request).await.unwrap();
         let expected = (revision == saved).then_some(KEYS - 40);
-        assert_eq!(world.restored().await, expected);
+        assert_eq!(fixture.restored().await, expected);
     }
 }
 
 #[tokio::test]
 async fn a_torn_checkpoint_is_not_used() {
-    let world = World::new().await;
-    world.save().await;
-    for piece in world.pieces().await {
-        let record = world.store.view(Consistency::Linearizable).await.unwrap();
-        let record = record.get(&piece).await.unwrap().unwrap();
-        world.apply(Op::Clear(piece.clone())).await;
-        assert_eq!(world.restored().await, None);
-        world.apply(Op::Set(piece, record)).await;
+    let fixture = World::new().await;
+    fixture.save().await;
+    for chunk in fixture.pieces().await {
+        let record = fixture.store.view(Consistency::Linearizable).await.unwrap();
+        let record = record.get(&chunk).await.unwrap().unwrap();
+        fixture.apply(Op::Clear(chunk.clone())).await;
+        assert_eq!(fixture.restored().await, None);
+        fixture.apply(Op::Set(chunk, record)).await;
     }
-    assert_eq!(world.restored().await, Some(KEYS));
-    world
-        .apply(Op::Set(world.layout.counts(), Bytes::new()))
+    assert_eq!(fixture.restored().await, Some(KEYS));
+    fixture
+        .apply(Op::Set(fixture.layout.counts(), Bytes::new()))
         .await;
-    assert_eq!(world.restored().await, None);
-    world.save().await;
-    assert_eq!(world.restored().await, Some(KEYS));
+    assert_eq!(fixture.restored().await, None);
+    fixture.save().await;
+    assert_eq!(fixture.restored().await, Some(KEYS));
 }
 
 #[tokio::test]
 async fn checkpoints_of_several_servers_do_not_mix() {
-    let world = World::new().await;
+    let fixture = World::new().await;
     let everything = || KeyRange::Span(Bytes::new(), None);
-    let (one, other) = (world.census().await, world.census().await);
+    let (one, other) = (fixture.census().await, fixture.census().await);
     one.read(everything()).await.unwrap();
     other.read(everything()).await.unwrap();
     let (first, second) = tokio::join!(one.save(), other.save());
     first.unwrap();
     second.unwrap();
-    assert_eq!(world.restored().await, Some(KEYS));
-    // What the one that was beaten has left behind goes with the next one.
+    assert_eq!(fixture.restored().await, Some(KEYS));
+    // The next checkpoint deletes the chunks of the save that lost the race.
     world.put(KEYS..KEYS + 1).await;
-    let whole = world.pieces().await.len();
-    world.save().await;
-    assert!(world.pieces().await.len() <= whole);
-    let pieces = world.pieces().await;
-    let token = |key: &Bytes| key.slice(world.layout.head_bytes()..key.len() - 4);
-    assert!(pieces.iter().all(|key| token(key) == token(&pieces[0])));
-    assert_eq!(world.restored().await, Some(KEYS + 1));
+    let whole = fixture.pieces().await.len();
+    fixture.save().await;
+    assert!(fixture.pieces().await.len() <= whole);
+    let chunks = fixture.pieces().await;
+    let token = |key: &Bytes| key.slice(fixture.layout.head_bytes()..key.len() - 4);
+    assert!(chunks.iter().all(|key| token(key) == token(&chunks[0])));
+    assert_eq!(fixture.restored().await, Some(KEYS + 1));
 }
 
-/// A client may ask up to a bound that no key reaches, and no record of a checkpoint has room for.
+/// A client's range bound can be longer than any key and too long for a checkpoint record.
 #[tokio::test]
-async fn no_bucket_begins_at_a_bound_that_is_longer_than_any_key() {
-    let world = World::new().await;
-    let census = world.census().await;
+async fn oversized_range_bound_is_not_a_bucket_boundary() {
+    let fixture = World::new().await;
+    let loader = fixture.census().await;
     let bound = Bytes::from(vec![b'0'; 150_000]);
     for range in [
         KeyRange::Span(Bytes::new(), None),
         KeyRange::Span(Bytes::new(), Some(bound.clone())),
         KeyRange::Span(bound.clone(), None),
     ] {
-        census.read(range).await.unwrap();
+        loader.read(range).await.unwrap();
     }
-    let revision = world.instance.header().revision;
-    let count = census.count(revision, &Bytes::new(), Some(&bound)).await;
+    let revision = fixture.instance.header().revision;
+    let count = loader.count(revision, &Bytes::new(), Some(&bound)).await;
     assert_eq!(count, Ok(None));
-    let checkpoint = census.cache().checkpoint().unwrap();
+    let checkpoint = loader.cache().checkpoint().unwrap();
     let starts = checkpoint.buckets.iter().map(|(start, _)| start.len());
     assert!(starts.max() < Some(10));
-    assert_eq!(census.cache().total().1, Some(KEYS));
+    assert_eq!(loader.cache().total().1, Some(KEYS));
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_checkpoint_that_cannot_be_written_does_not_end_the_census() {
-    // Enough for each key, but not for two of them in one record of a checkpoint.
+async fn checkpoint_write_failure_does_not_stop_the_loader() {
+    // The value limit fits one key, but not a checkpoint record with two.
     let limits = Limits {
         batch_bytes: 1 << 20,
         key_bytes: 1000,
         value_bytes: 300,
     };
-    let world = World::on(Memory::with_limits(limits)).await;
+    let fixture = World::on(Memory::with_limits(limits)).await;
     for number in 0..60 {
-        world.put_key(format!("{number:0170}")).await;
+        fixture.put_key(format!("{number:0170}")).await;
     }
-    world.instance.close().await;
-    let view = world.store.view(Consistency::Linearizable).await.unwrap();
-    let mut state = read::state(&view, &world.layout).await.unwrap();
-    // So many that a checkpoint is due.
+    fixture.instance.close().await;
+    let view = fixture.store.view(Consistency::Linearizable).await.unwrap();
+    let mut state = read::state(&view, &fixture.layout).await.unwrap();
+    // Advance the revision until a checkpoint is due.
     state.revision += CHECKPOINT_REVISIONS;
-    world
-        .apply(Op::Set(world.layout.state(), state.encode()))
+    fixture
+        .apply(Op::Set(fixture.layout.state(), state.encode()))
         .await;
-    let census = Arc::new(world.census().await);
-    census
+    let loader = Arc::new(fixture.census().await);
+    loader
         .read(KeyRange::Span(Bytes::new(), None))
         .await
         .unwrap();
-    assert_eq!(census.save().await, Err(Error::RequestTooLarge));
-    assert!(timeout(INTERVAL, census.run()).await.is_err());
+    assert_eq!(loader.save().await, Err(Error::RequestTooLarge));
+    assert!(timeout(INTERVAL, loader.run()).await.is_err());
 }
 
-/// The next summary of a batch would make the cache forget what was read for it.
+/// Without readers, the next batch summary would clear the preloaded items.
 #[tokio::test(start_paused = true)]
-async fn the_cache_is_filled_once_somebody_reads() {
-    let world = World::new().await;
-    let (job, feed) = world.start(1 << 20).await;
+async fn cache_is_warmed_only_after_a_read() {
+    let fixture = World::new().await;
+    let (job, publisher) = fixture.start(1 << 20).await;
     let relay = Relay::new();
     let mut relayed = relay.listen();
-    let follower = Arc::new(Follower::new(job.clone(), feed.clone(), relay.clone()));
-    let census = Census::new(job, feed.clone(), Some(follower.clone()));
+    let tailer = Arc::new(Follower::new(job.clone(), publisher.clone(), relay.clone()));
+    let loader = Census::new(job, publisher.clone(), Some(tailer.clone()));
     tokio::time::sleep(INTERVAL).await;
-    // With the batch it notices that nobody has read.
-    relay.nudge(&feed.state());
-    follower.hear(relayed.try_recv().unwrap().encoded(true));
+    // This batch makes the tailer notice that there are no readers.
+    relay.nudge(&publisher.state());
+    tailer.hear(relayed.try_recv().unwrap().encoded(true));
     let mut cold = Some(KeyRange::Span(Bytes::new(), None));
-    census.work(&mut cold).await.unwrap();
+    loader.work(&mut cold).await.unwrap();
     assert!(cold.is_some());
-    assert_eq!(feed.cache.coverage().items, 0);
-    feed.cache.get(b"k", feed.state().revision).unwrap();
-    census.work(&mut cold).await.unwrap();
-    assert_eq!((cold, feed.cache.coverage().items), (None, KEYS));
+    assert_eq!(publisher.cache.coverage().items, 0);
+    publisher.cache.get(b"k", publisher.state().revision).unwrap();
+    loader.work(&mut cold).await.unwrap();
+    assert_eq!((cold, publisher.cache.coverage().items), (None, KEYS));
 }
 
-/// Else a server that nobody has read from for a while would read each key by itself.
+/// Otherwise a server that was idle for a while would load each key separately.
 #[tokio::test]
-async fn what_follows_a_missed_key_is_read_along() {
-    let world = World::new().await;
-    let (job, feed) = world.start(1 << 20).await;
-    let census = Census::new(job, feed.clone(), None);
-    let miss = |key: &'static str| drop(feed.cache.fill(&KeyRange::Point(key.into())));
+async fn cache_miss_triggers_read_ahead() {
+    let fixture = World::new().await;
+    let (job, publisher) = fixture.start(1 << 20).await;
+    let loader = Census::new(job, publisher.clone(), None);
+    let miss = |key: &'static str| drop(publisher.cache.fill(&KeyRange::Point(key.into())));
     miss("00100");
-    census.read_on().await.unwrap();
-    assert_eq!(feed.cache.coverage().items, KEYS - 100);
+    loader.read_on().await.unwrap();
+    assert_eq!(publisher.cache.coverage().items, KEYS - 100);
     miss("00200");
-    assert_eq!(feed.cache.take_missed(), None);
-    // Up to what is known.
+    assert_eq!(publisher.cache.take_missed(), None);
+    // Read-ahead stops at the cached range.
     miss("00090");
-    census.read_on().await.unwrap();
-    assert_eq!(feed.cache.coverage().items, KEYS - 90);
+    loader.read_on().await.unwrap();
+    assert_eq!(publisher.cache.coverage().items, KEYS - 90);
     miss("00080");
     let before = KeyRange::Span("00080".into(), Some("00090".into()));
-    assert_eq!(feed.cache.take_missed(), Some(before));
+    assert_eq!(publisher.cache.take_missed(), Some(before));
 }
