@@ -1,34 +1,34 @@
-//! Batches over a state: which of them hold, and what they change.
+//! Evaluates batches against a state: checks their guards and collects their changes.
 
 use super::{ApplyError, Batch, Op};
 use bytes::Bytes;
 use std::collections::BTreeMap;
 
-/// New values of keys; `None` removes.
+/// New values by key. `None` deletes the key.
 pub(super) type ChangeSet = BTreeMap<Bytes, Option<Bytes>>;
 
-/// What became of a batch.
+/// The outcome of a batch.
 pub(super) type Answer = Result<(), ApplyError>;
 
 /// The state before the batches.
 pub(super) trait Base {
-    /// Why it cannot be read.
+    /// The error of a failed read.
     type Error;
 
-    /// The value of a key.
+    /// Returns the value of a key.
     fn get(&self, key: &Bytes) -> Result<Option<Bytes>, Self::Error>;
 
-    /// The keys in `[start, end)`, in order.
+    /// Returns the keys in `[start, end)`, in order.
     fn keys(&self, start: &Bytes, end: &Bytes) -> impl Iterator<Item = Result<Bytes, Self::Error>>;
 }
 
-/// The state as it will be after the batches so far. What it answers depends on the base and on
-/// the batches alone, so that every copy of a state comes to the same.
+/// The state after the batches added so far. Results depend only on the base and the batches, so
+/// every replica reaches the same state.
 pub(super) struct Overlay<'a, B> {
     base: &'a B,
-    /// How many bytes of keys one batch may clear by range.
+    /// Maximum total size of the keys that one batch may delete by range.
     cleared_bytes_max: usize,
-    /// What the batches have changed.
+    /// The accumulated changes.
     pub(super) changes: ChangeSet,
 }
 
@@ -41,7 +41,7 @@ impl<'a, B: Base> Overlay<'a, B> {
         }
     }
 
-    /// The value of a key after the batches so far.
+    /// Returns the value of a key after the batches added so far.
     pub(super) fn get(&self, key: &Bytes) -> Result<Option<Bytes>, B::Error> {
         match self.changes.get(key) {
             Some(value) => Ok(value.clone()),
@@ -49,17 +49,17 @@ impl<'a, B: Base> Overlay<'a, B> {
         }
     }
 
-    /// Lays a batch over the others, all of it or nothing.
+    /// Adds a batch atomically on top of the earlier ones.
     pub(super) fn add(&mut self, batch: Batch) -> Result<Answer, B::Error> {
         if let Some(guard) = batch.guard
             && self.get(&guard.key)? != guard.expected
         {
             return Ok(Err(ApplyError::Conflict));
         }
-        // Apart from the round's changes, because a range may prove too long half-way.
+        // Keep this batch's changes separate, because a range may exceed the limit partway through.
         let mut changes = ChangeSet::new();
-        // Those since the last range, which come in few runs that are in order: a map of all at once is
-        // made faster than key by key.
+        // Point writes since the last range deletion. They arrive in a few sorted runs, so building
+        // the map in bulk is faster than inserting each key.
         let mut latest = Vec::with_capacity(batch.ops.len());
         let mut cleared_bytes = 0;
         for op in batch.ops {
@@ -87,15 +87,15 @@ impl<'a, B: Base> Overlay<'a, B> {
         Ok(Ok(()))
     }
 
-    /// The keys of a range that may be present, some of them twice.
+    /// Returns the keys that may exist in a range, possibly with duplicates.
     fn keys(&self, start: &Bytes, end: &Bytes) -> impl Iterator<Item = Result<Bytes, B::Error>> {
-        let of_round = self.changes.range(start.clone()..end.clone());
-        let of_round = of_round.map(|(key, _)| Ok(key.clone()));
-        of_round.chain(self.base.keys(start, end))
+        let changed = self.changes.range(start.clone()..end.clone());
+        let changed = changed.map(|(key, _)| Ok(key.clone()));
+        changed.chain(self.base.keys(start, end))
     }
 }
 
-/// Lays changes over others.
+/// Merges `changes` into `below`, overwriting existing entries.
 fn lay(below: &mut ChangeSet, changes: ChangeSet) {
     match below.is_empty() {
         true => *below = changes,

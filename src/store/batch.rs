@@ -1,21 +1,21 @@
-//! The one way to write: changes that are applied together, under a guard.
+//! Write batches: operations that are applied atomically if a guard holds.
 
 use bytes::Bytes;
 use std::sync::Arc;
 
-/// One change of a batch.
+/// One operation of a batch.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Op {
     /// Sets a key to a value.
     Set(Bytes, Bytes),
-    /// Removes a key; nothing happens when it is absent.
+    /// Removes a key, if it exists.
     Clear(Bytes),
     /// Removes the keys in `[start, end)`.
     ClearRange(Bytes, Bytes),
 }
 
 impl Op {
-    /// The bytes this change adds to its batch.
+    /// Returns the number of bytes that this operation adds to its batch.
     pub fn size_bytes(&self) -> usize {
         match self {
             Op::Set(key, value) => key.len() + value.len(),
@@ -25,92 +25,95 @@ impl Op {
     }
 }
 
-/// The condition under which a batch is applied: `key` holds `expected` (`None`: is absent). It is
-/// no key of the [bulk](super::is_bulk).
+/// The precondition of a batch: `key` must hold `expected`. The key must not be a [bulk
+/// key](super::is_bulk).
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Guard {
-    /// The key looked at.
+    /// The key to compare.
     pub key: Bytes,
-    /// What it must hold.
+    /// The expected value, or `None` if the key must be absent.
     pub expected: Option<Bytes>,
 }
 
-/// Names one batch of one writer; `sequence` rises by one with each batch the writer tries.
+/// Identifies one batch of one writer.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct BatchId {
-    /// The writing process.
+    /// The ID of the writing process.
     pub writer: u64,
-    /// Its running number.
+    /// A counter that increases by one with each batch that the writer attempts.
     pub sequence: u64,
 }
 
 impl BatchId {
-    /// Of what is written by no opening of an instance.
+    /// The ID for batches that do not come from an open instance.
     pub const NOBODY: Self = Self {
         writer: 0,
         sequence: 0,
     };
 }
 
-/// Changes applied all together or not at all, in order.
+/// Operations that are applied atomically and in order.
 #[derive(Debug, Clone)]
 pub struct Batch {
-    /// Who writes this, for stores that must recognise a batch they already hold.
+    /// The ID of the batch, for stores that must detect duplicates.
     pub id: BatchId,
-    /// When to apply it; `None` is always.
+    /// The precondition, or `None` to apply the batch unconditionally.
     pub guard: Option<Guard>,
-    /// What to change; a later op wins over an earlier one.
+    /// The operations. A later operation overrides an earlier one.
     pub ops: Vec<Op>,
 }
 
-/// Why a batch was not acknowledged.
+/// The reason that a batch was not acknowledged.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum ApplyError {
-    /// The guard key holds something else; nothing was or will be applied.
-    #[error("another writer was first")]
+    /// The guard key holds a different value. The batch was not applied and never will be.
+    #[error("the write conflicts with a concurrent write")]
     Conflict,
-    /// No member of the group leads; nothing was applied.
-    #[error("no server leads")]
+    /// The cluster has no leader. The batch was not applied.
+    #[error("the cluster has no leader")]
     NoLeader,
     /// The batch may or may not have been applied, or may be later.
     #[error("the outcome of the write is unknown")]
     Unknown,
-    /// The batch exceeds [`Limits`]; nothing was applied.
-    #[error("the batch is larger than the store takes")]
+    /// The batch exceeds [`Limits`] and was not applied.
+    #[error("the batch exceeds the store's size limits")]
     TooLarge,
-    /// The instance was deleted, and nobody would find again what is written there; nothing was applied.
+    /// The instance was deleted, so the written keys would be unreachable. The batch was not
+    /// applied.
     #[error("the instance was deleted")]
     InstanceDeleted,
-    /// The store was put back to an older state while the instance was open, and the batch was applied to that.
-    #[error("the store was put back to an older state while it was open")]
+    /// The store was restored to an older state while the instance was open, and the batch was
+    /// applied to that state.
+    #[error("the store was restored to an older state while it was open")]
     InstanceRestored,
-    /// The store has failed and refuses all further work. The batch has not been acknowledged,
-    /// yet may be found applied after a restart.
+    /// The store has failed permanently. The batch was not acknowledged, but may turn out to be
+    /// applied after a restart.
     #[error("{0}")]
     Fatal(Arc<str>),
 }
 
-/// What one batch may hold.
+/// The size limits of one batch.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Limits {
-    /// Bytes of all keys and values of a batch. On a store that expands a
-    /// [`ClearRange`](Op::ClearRange) into its keys, the keys it finds count too: clear a long
-    /// range in pieces.
+    /// Maximum total size of the keys and values in a batch. If the store expands a
+    /// [`ClearRange`](Op::ClearRange) into its keys, those keys count too, so clear a long range in
+    /// chunks.
     pub batch_bytes: usize,
-    /// Bytes of one key; no key is empty.
+    /// Maximum key size in bytes. Keys must not be empty.
     pub key_bytes: usize,
-    /// Bytes of one value.
+    /// Maximum value size in bytes.
     pub value_bytes: usize,
 }
 
 impl Limits {
-    /// Whether a batch keeps to them.
+    /// Checks that a batch is within the limits.
     pub(super) fn check(&self, batch: &Batch) -> Result<(), ApplyError> {
         let key_fits = |key: &Bytes| (1..=self.key_bytes).contains(&key.len());
         let fits = batch.ops.iter().all(|op| match op {
             Op::Set(key, value) => key_fits(key) && value.len() <= self.value_bytes,
             Op::Clear(key) => key_fits(key),
-            // Bounds of ranges need not be keys, and the key after the longest is one longer.
+            // Range bounds need not be valid keys: the successor of the longest key is one byte
+            // longer.
             Op::ClearRange(start, end) => start.len().max(end.len()) <= self.key_bytes + 1,
         });
         let guard_fits = batch.guard.iter().all(|guard| key_fits(&guard.key));

@@ -1,13 +1,13 @@
-//! Which key prefix belongs to which instance, for stores that have no directory of their own.
+//! Maps instance names to key prefixes, for stores without a directory layer.
 //!
 //! ```text
-//! 0x00 'd' name  ->  number, 4 bytes, big endian
-//! 0x00 'n'       ->  the last number given
-//! 0x00 'x' number ->  empty: an instance without a name, whose keys are being deleted
+//! 0x00 'd' name   ->  instance number, 4 bytes, big endian
+//! 0x00 'n'        ->  the last number allocated
+//! 0x00 'x' number ->  empty: a removed instance whose keys are being deleted
 //! ```
 //!
-//! The prefix of an instance is the byte 0x01 and the low 3 bytes of its number, so prefixes are
-//! equally long and none begins another.
+//! An instance's prefix is the byte 0x01 followed by the low 3 bytes of its number. All prefixes
+//! have the same length, so none is a prefix of another.
 
 use super::{
     ApplyError, Batch, BatchId, Consistency, Direction, Guard, Op, PageLimit, Store, StoreError,
@@ -22,27 +22,29 @@ const NUMBER_MAX: u32 = 0xff_ffff;
 const NAME_BYTES_MAX: usize = 255;
 const PREFIX_BYTES: usize = 4;
 
-/// The byte behind an instance's prefix that only its appended keys have: those that are written once,
-/// each behind the ones before, and later deleted. A store may keep them apart.
+/// The byte after the instance prefix that marks appended keys. These keys are written once, in
+/// ascending order, and deleted later. A store may keep them separately.
 pub const APPENDED_SUBSPACE: u8 = b'h';
 
-/// Bytes of an appended key behind that one.
+/// The length of an appended key after its subspace byte.
 pub const APPENDED_KEY_BYTES: usize = 12;
 
-/// What is behind an instance's prefix in the key of its state, by which the writes of keys are guarded.
+/// The key of an instance's state record, without the instance prefix. This record guards key
+/// writes.
 pub const STATE_KEY: &[u8] = b"mrevision";
 
-/// The bytes behind an instance's prefix that the records of its keys and of their versions have.
+/// The bytes after the instance prefix that mark the records of user keys and their revisions.
 const BULK_SUBSPACES: [u8; 3] = [b'c', APPENDED_SUBSPACE, b'k'];
 
-/// Whether a key, without its instance's prefix, is of those of which no guard is: a store need not
-/// notice that two batches write the same one.
+/// Returns whether a key (without its instance prefix) is a bulk key. Bulk keys are never used as
+/// guards, so a store need not detect write conflicts on them.
 pub fn is_bulk(key: &[u8]) -> bool {
     key.first()
         .is_some_and(|byte| BULK_SUBSPACES.contains(byte))
 }
 
-/// The appended keys of the instance that a key is of, as `[start, end)`; `None`: it is of none.
+/// Returns the range `[start, end)` of the appended keys of the instance that contains `key`, or
+/// `None` if the key is in no instance.
 pub fn appended(key: &[u8]) -> Option<([u8; PREFIX_BYTES + 1], [u8; PREFIX_BYTES + 1])> {
     let &[1, a, b, c] = key.first_chunk()? else {
         return None;
@@ -52,35 +54,40 @@ pub fn appended(key: &[u8]) -> Option<([u8; PREFIX_BYTES + 1], [u8; PREFIX_BYTES
         [1, a, b, c, APPENDED_SUBSPACE + 1],
     ))
 }
-/// Entries read at once.
+/// Page size for reading directory entries.
 const PAGE: PageLimit = PageLimit {
     items: 1000,
     bytes: 1 << 20,
 };
-/// Keys looked at once while they are added up or deleted.
+/// Page size for measuring or deleting an instance's keys.
 const SWEEP: PageLimit = PageLimit {
     items: 1000,
     bytes: 1 << 20,
 };
-/// Other servers that make instances at the same moment cost one attempt each.
+/// Maximum attempts of a directory update. Each concurrent update by another server can cost one.
 const ATTEMPTS_MAX: u32 = 64;
 
-/// Refuses what cannot be the name of an instance.
+/// Validates an instance name.
+///
+/// # Errors
+///
+/// Fails unless the name is 1 to 255 bytes long.
 pub fn check_name(name: &str) -> Result<(), StoreError> {
     if !(1..=NAME_BYTES_MAX).contains(&name.len()) {
         let length = name.len();
         return Err(StoreError::Fatal(
-            format!("an instance name has 1 to {NAME_BYTES_MAX} bytes and this one has {length}")
+            format!("an instance name must be 1 to {NAME_BYTES_MAX} bytes long, but this one has \
+                 {length}")
                 .into(),
         ));
     }
     Ok(())
 }
 
-/// The prefix of the instance `name`, which is given one on first use.
+/// Returns the prefix of the instance `name`, allocating one on first use.
 pub async fn prefix(store: &Store, name: &str) -> Result<Bytes, StoreError> {
     let entry = Bytes::from([ENTRY, name.as_bytes()].concat());
-    // Found by looking, after a conflict and after an unknown outcome alike.
+    // Each attempt reads the entry first, which resolves both conflicts and unknown outcomes.
     for sequence in 0..ATTEMPTS_MAX {
         match attempt(store, &entry, sequence.into()).await {
             Ok(Some(number)) => return encode(number),
@@ -89,11 +96,11 @@ pub async fn prefix(store: &Store, name: &str) -> Result<Bytes, StoreError> {
         }
     }
     Err(StoreError::Unavailable(
-        format!("no prefix for instance {name} in {ATTEMPTS_MAX} attempts").into(),
+        format!("cannot allocate a prefix for instance {name} after {ATTEMPTS_MAX} attempts").into(),
     ))
 }
 
-/// Every instance with its prefix.
+/// Returns the name and prefix of every instance.
 pub async fn instances(view: &View) -> Result<Vec<(String, Bytes)>, StoreError> {
     let (mut from, end) = (ENTRY.to_vec(), [ENTRY, &[0xff]].concat());
     let mut instances = Vec::new();
@@ -111,7 +118,11 @@ pub async fn instances(view: &View) -> Result<Vec<(String, Bytes)>, StoreError> 
 }
 
 impl Store {
-    /// The key prefix of the instance `name`, if there is one; makes none.
+    /// Returns the key prefix of the instance `name`, if it exists.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the instance directory cannot be read or is corrupt.
     pub async fn find_instance(&self, name: &str) -> Result<Option<Bytes>, StoreError> {
         if let Store::Fdb(store) = self {
             return store.find_instance(name).await;
@@ -121,8 +132,13 @@ impl Store {
         number.map(|number| encode(decode(&number)?)).transpose()
     }
 
-    /// Whether a store that gives numbers has given none but the first, to the instance `name`, which is empty; or
-    /// none at all. Only then has that instance the same keys as in other new stores.
+    /// Returns whether the store has never had an instance, or only the still empty instance
+    /// `name`. Only then does that instance get the same prefix as in any other new store. This
+    /// applies only to stores that number their instances.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the instance directory cannot be read or is corrupt.
     pub async fn is_new_for(&self, name: &str) -> Result<bool, StoreError> {
         let view = self.view(Consistency::Linearizable).await?;
         let Some(last) = view.get(LAST_NUMBER).await? else {
@@ -135,10 +151,11 @@ impl Store {
     }
 }
 
-/// Takes the instance `name` away; false: there is none.
+/// Removes the instance `name`. Returns `false` if it does not exist.
 ///
-/// It loses its name and its state at once, so that nobody opens it any more, and who has it open notices before any
-/// of its keys is gone. Its number is not given again. The rest is left to [`sweep`].
+/// The name and the state record are deleted atomically, so the instance can no longer be opened,
+/// and servers that have it open notice before any of its keys disappear. Its number is never
+/// reused. [`sweep`] deletes the remaining keys.
 pub async fn remove(store: &Store, name: &str) -> Result<bool, StoreError> {
     let entry = Bytes::from([ENTRY, name.as_bytes()].concat());
     let mut found = None;
@@ -147,7 +164,8 @@ pub async fn remove(store: &Store, name: &str) -> Result<bool, StoreError> {
         let Some(value) = view.get(&entry).await? else {
             return Ok(found.is_some());
         };
-        // Should it be gone at the next look, or be another that was made anew, it was this that removed it, or somebody.
+        // If a later attempt finds the entry missing or recreated, the original was removed, by
+        // this call or a concurrent one.
         if *found.get_or_insert_with(|| value.clone()) != value {
             return Ok(true);
         }
@@ -161,7 +179,7 @@ pub async fn remove(store: &Store, name: &str) -> Result<bool, StoreError> {
             Op::Set(Bytes::from([DOOMED, &value].concat()), Bytes::new()),
             Op::Clear(Bytes::from([&prefix, STATE_KEY].concat())),
         ];
-        tracing::info!(name, ?prefix, "the instance is deleted");
+        tracing::info!(name, ?prefix, "deleting instance");
         match apply(store, Some(guard), ops).await {
             Ok(()) => return Ok(true),
             Err(ApplyError::Conflict | ApplyError::Unknown) => {}
@@ -173,26 +191,27 @@ pub async fn remove(store: &Store, name: &str) -> Result<bool, StoreError> {
     ))
 }
 
-/// Deletes what instances without a name have left, in bounded batches. Where its caller, the process or the store ends
-/// it, the next sweep goes on.
+/// Deletes the remaining keys of removed instances in bounded batches. If it is interrupted, the
+/// next sweep resumes the work.
 pub async fn sweep(store: &Store) -> Result<(), StoreError> {
     let end = [DOOMED, &[0xff; 5]].concat();
     loop {
         let view = store.view(Consistency::Linearizable).await?;
-        let doomed = view.scan(DOOMED, &end, PAGE, Direction::Forward).await?;
-        // It would keep on the disk what is deleted while it is there.
+        let pending = view.scan(DOOMED, &end, PAGE, Direction::Forward).await?;
+        // An open view would keep the deleted data on disk.
         drop(view);
-        let Some((mark, _)) = doomed.items.into_iter().next() else {
+        let Some((mark, _)) = pending.items.into_iter().next() else {
             return Ok(());
         };
         let prefix = encode(decode(&mark.slice(DOOMED.len()..))?)?;
-        // A pass misses what is written behind it, by who has not noticed yet, and deletions of an unknown outcome.
+        // Repeat until a pass finds nothing. A pass can miss late writes by servers that have not
+        // noticed the removal, and deletions with an unknown outcome.
         while clear_all(store, &prefix).await? {}
         clear(store, vec![Op::Clear(mark)]).await?;
     }
 }
 
-/// Deletes the keys with a prefix in one pass; false: there were none.
+/// Deletes the keys with `prefix` in one pass. Returns whether there were any.
 async fn clear_all(store: &Store, prefix: &Bytes) -> Result<bool, StoreError> {
     let (mut from, end) = (prefix.to_vec(), [prefix.as_ref(), &[0xff]].concat());
     let mut is_found = false;
@@ -203,16 +222,16 @@ async fn clear_all(store: &Store, prefix: &Bytes) -> Result<bool, StoreError> {
             return Ok(is_found);
         };
         is_found = true;
-        // A scan from the start would step over the tombstones of all pages before.
+        // Scanning from the start would have to skip the tombstones of all earlier pages.
         from = [last, b"\0".as_slice()].concat();
         let keys = page.items.into_iter().map(|(key, _)| key);
         clear(store, keys.map(Op::Clear).collect()).await?;
-        // Other work on this thread comes first.
+        // Let other tasks on this thread run.
         tokio::task::yield_now().await;
     }
 }
 
-/// Applies deletions; of an unknown outcome the next look shows it.
+/// Applies deletions. An unknown outcome is not an error, because the next scan resolves it.
 async fn clear(store: &Store, ops: Vec<Op>) -> Result<(), StoreError> {
     match apply(store, None, ops).await {
         Ok(()) | Err(ApplyError::Unknown) => Ok(()),
@@ -220,7 +239,7 @@ async fn clear(store: &Store, ops: Vec<Op>) -> Result<(), StoreError> {
     }
 }
 
-/// What the keys with a prefix, and their values, take.
+/// Returns the total size of the keys with `prefix` and their values.
 pub async fn size(store: &Store, prefix: &Bytes) -> Result<u64, StoreError> {
     let (mut from, end) = (prefix.to_vec(), [prefix.as_ref(), &[0xff]].concat());
     let mut bytes = 0;
@@ -236,7 +255,7 @@ pub async fn size(store: &Store, prefix: &Bytes) -> Result<u64, StoreError> {
             Some((last, _)) if page.more => from = [last, b"\0".as_slice()].concat(),
             _ => return Ok(bytes),
         }
-        // Other work on this thread comes first.
+        // Let other tasks on this thread run.
         tokio::task::yield_now().await;
     }
 }
@@ -251,15 +270,15 @@ async fn apply(store: &Store, guard: Option<Guard>, ops: Vec<Op>) -> Result<(), 
 
 fn failed(error: ApplyError) -> StoreError {
     match error {
-        ApplyError::Fatal(sentence) => StoreError::Fatal(sentence),
+        ApplyError::Fatal(message) => StoreError::Fatal(message),
         error => StoreError::Unavailable(error.to_string().into()),
     }
 }
 
 fn encode(number: u32) -> Result<Bytes, StoreError> {
     if number > NUMBER_MAX {
-        let sentence = format!("the store has given all {NUMBER_MAX} instance numbers");
-        return Err(StoreError::Fatal(sentence.into()));
+        let message = format!("the store has used all {NUMBER_MAX} instance numbers");
+        return Err(StoreError::Fatal(message.into()));
     }
     let [_, a, b, c] = number.to_be_bytes();
     Ok(Bytes::copy_from_slice(&[1, a, b, c]))
@@ -267,10 +286,10 @@ fn encode(number: u32) -> Result<Bytes, StoreError> {
 
 fn decode(value: &Bytes) -> Result<u32, StoreError> {
     let number = value.as_ref().try_into().map(u32::from_be_bytes);
-    number.map_err(|_| StoreError::Unreadable("the directory of instances is damaged".into()))
+    number.map_err(|_| StoreError::Unreadable("the instance directory is corrupt".into()))
 }
 
-/// Looks for the entry, and tries once to make it.
+/// Reads the entry and, if it is missing, tries once to create it.
 async fn attempt(store: &Store, entry: &Bytes, sequence: u64) -> Result<Option<u32>, StoreError> {
     let view = store.view(Consistency::Linearizable).await?;
     if let Some(value) = view.get(entry).await? {
@@ -300,7 +319,7 @@ async fn attempt(store: &Store, entry: &Bytes, sequence: u64) -> Result<Option<u
         Ok(()) => Ok(Some(number)),
         Err(ApplyError::Conflict | ApplyError::Unknown) => Ok(None),
         Err(ApplyError::TooLarge) => Err(StoreError::Fatal(
-            "the instance name is longer than a key of the store".into(),
+            "the instance name exceeds the store's key size limit".into(),
         )),
         Err(error) => Err(failed(error)),
     }
@@ -317,7 +336,7 @@ mod tests {
         [prefix, number.to_be_bytes().as_slice()].concat().into()
     }
 
-    /// The prefix of an instance that was removed with so many keys.
+    /// Creates an instance with `keys` keys, removes it and returns its prefix.
     async fn removed(store: &Store, keys: u16) -> Bytes {
         let prefix = store.instance_prefix("one").await.unwrap();
         let sets = (0..keys).map(|number| Op::Set(key(&prefix, number), Bytes::new()));
@@ -327,7 +346,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn an_instance_is_found_by_its_whole_name() {
+    async fn find_instance_matches_the_exact_name() {
         let store = Store::Memory(Memory::new());
         let prefix = store.instance_prefix("one").await.unwrap();
         assert_eq!(store.find_instance("one").await, Ok(Some(prefix)));
@@ -337,7 +356,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_store_is_new_for_its_first_instance_while_that_is_empty() {
+    async fn store_is_new_only_while_its_first_instance_is_empty() {
         let store = Store::Memory(Memory::new());
         assert_eq!(store.is_new_for("one").await, Ok(true));
         let prefix = store.instance_prefix("one").await.unwrap();
@@ -346,40 +365,40 @@ mod tests {
         let written = vec![Op::Set(prefix, Bytes::new())];
         apply(&store, None, written).await.unwrap();
         assert_eq!(store.is_new_for("one").await, Ok(false));
-        // Its number is not given again.
+        // Instance numbers are never reused.
         store.remove_instance("one").await.unwrap();
         store.sweep().await.unwrap();
         assert_eq!(store.is_new_for("one").await, Ok(false));
     }
 
-    /// Whoever removes it was asked to remove that one alone, also where he is not told whether he has.
+    /// A removal must delete only the instance that it first saw, even after an unknown outcome.
     #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-    async fn an_instance_that_is_made_anew_outlives_the_removal() {
+    async fn removal_does_not_delete_a_recreated_instance() {
         const REMOVALS: u32 = 1000;
         let rates = Rates {
             unknown_applied: 0.2,
             ..Rates::default()
         };
         let store = Store::Faulty(Faulty::new(Store::Memory(Memory::new()), 0, rates));
-        let returning = store.clone();
-        let returning = tokio::spawn(async move {
+        let recreator = store.clone();
+        let recreator = tokio::spawn(async move {
             loop {
-                returning.instance_prefix("one").await.unwrap();
+                recreator.instance_prefix("one").await.unwrap();
                 tokio::task::yield_now().await;
             }
         });
         for _ in 0..REMOVALS {
             while !store.remove_instance("one").await.unwrap() {}
         }
-        returning.abort();
-        assert!(returning.await.unwrap_err().is_cancelled());
+        recreator.abort();
+        assert!(recreator.await.unwrap_err().is_cancelled());
         let last = store.instance_prefix("one").await;
         assert_eq!(last, encode(REMOVALS + 1));
     }
 
-    /// It may have taken long to say so: whoever asked decides whether to go on.
+    /// The failure may have taken a long time, so the caller decides whether to retry.
     #[tokio::test]
-    async fn a_store_that_is_out_of_reach_is_asked_once() {
+    async fn unavailable_store_is_not_retried() {
         let rates = Rates {
             unavailable: 1.0,
             ..Rates::default()
@@ -389,13 +408,13 @@ mod tests {
         assert_eq!(store.instance_prefix("one").await, Err(refused));
     }
 
-    /// On a disk, each page would else step over the tombstones of all before it.
+    /// Otherwise, on disk, each page would have to skip the tombstones of all earlier pages.
     #[tokio::test]
-    async fn a_sweep_goes_on_behind_the_last_key_and_looks_again_from_the_start() {
+    async fn sweep_resumes_after_the_last_key_then_rescans() {
         let faulty = Faulty::new(Store::Memory(Memory::new()), 0, Rates::default());
         let store = Store::Faulty(faulty.clone());
         let prefix = removed(&store, 2500).await;
-        // The first page stays, the second one is deleted, and the third one ends the sweep.
+        // The first page's deletion is lost, the second succeeds, and the third fails the sweep.
         faulty.script([Some(Fault::UnknownLost), None, Some(Fault::Conflict)]);
         assert!(store.sweep().await.is_err());
         let view = store.view(Consistency::Linearizable).await.unwrap();

@@ -1,14 +1,15 @@
-//! What may be taken of a disk that a store is on. It goes on writing, and ends when it cannot.
+//! Free space checks for a store's disk. They are advisory: the store keeps writing and fails when
+//! the disk is full.
 
 use rustix::fs::{StatVfs, statvfs};
 use std::io;
 use std::path::Path;
 use std::time::{Duration, Instant};
 
-/// A disk with less than this is nearly full, or with less than a quarter of a small one. A merge writes several hundred MiB
-/// of new tables before the old ones go.
+/// A disk is nearly full below this much free space, or below a quarter of its size if that is
+/// less. An LSM compaction writes several hundred MiB of new tables before it deletes the old ones.
 const NEARLY_FULL_BYTES: u64 = 1 << 30;
-/// Time between two looks at a disk.
+/// Minimum interval between free space checks.
 const LOOK_INTERVAL: Duration = Duration::from_secs(1);
 
 fn free_bytes(disk: &StatVfs) -> u64 {
@@ -19,21 +20,25 @@ fn nearly_full_bytes(disk: &StatVfs) -> u64 {
     (disk.f_blocks * disk.f_frsize / 4).clamp(1, NEARLY_FULL_BYTES)
 }
 
-/// Bytes that the store may still take of a disk; `None` where its file system reports no size.
+/// Returns the bytes that the store may still use, or `None` if the file system reports no size.
 pub fn spare_bytes(disk: &StatVfs) -> Option<u64> {
     (disk.f_blocks > 0).then(|| free_bytes(disk).saturating_sub(nearly_full_bytes(disk)))
 }
 
-/// Whether whoever writes to a disk should leave what is left to the store's own merges and logs. Once it is so it stays so
-/// for a while, for each merge takes room and gives it back.
-fn is_nearly_full(disk: &StatVfs, was: bool) -> bool {
+/// Returns whether the remaining space should be reserved for the store's compactions and logs. The
+/// threshold has hysteresis, because each compaction uses space temporarily.
+fn is_nearly_full(disk: &StatVfs, was_full: bool) -> bool {
     let nearly_full = nearly_full_bytes(disk);
-    let margin = if was { nearly_full / 4 } else { 0 };
+    let margin = if was_full { nearly_full / 4 } else { 0 };
     disk.f_blocks > 0 && free_bytes(disk) < nearly_full + margin
 }
 
-/// Fails unless a disk has room for so many bytes, and is far from full then. Where its file system reports no size,
-/// that shows when they are written.
+/// Checks that `bytes` can be written with the disk staying well above the nearly-full threshold.
+/// Always passes if the file system reports no size.
+///
+/// # Errors
+///
+/// Fails with the required and the free space if there is too little.
 pub fn check_room(disk: &StatVfs, bytes: u64) -> io::Result<()> {
     if disk.f_blocks == 0 {
         return Ok(());
@@ -42,18 +47,19 @@ pub fn check_room(disk: &StatVfs, bytes: u64) -> io::Result<()> {
     let needed = bytes.saturating_add(nearly_full_bytes(disk) / 2 * 3);
     if free < needed {
         let [needed, free] = [needed, free].map(|bytes| bytes >> 20);
-        let sentence = format!("{needed} MiB of the disk must be free for it, and {free} MiB are");
-        return Err(io::Error::other(sentence));
+        let message = format!("not enough disk space: {needed} MiB must be free, but only {free} MiB are \
+             available");
+        return Err(io::Error::other(message));
     }
     Ok(())
 }
 
-/// The disk of a directory, looked at now and then.
+/// Periodically checks the free space of the disk that holds a directory.
 #[derive(Debug)]
 pub(super) struct Disk {
     directory: Box<Path>,
     looked_at: Option<Instant>,
-    /// It was nearly full when it was looked at last.
+    /// Whether the disk was nearly full at the last check.
     pub(super) is_full: bool,
 }
 
@@ -66,7 +72,7 @@ impl Disk {
         }
     }
 
-    /// Looks at it, unless that was just done; whether it did.
+    /// Checks the free space unless it was checked recently. Returns whether it checked.
     pub(super) fn look(&mut self) -> bool {
         if self
             .looked_at
@@ -79,7 +85,7 @@ impl Disk {
             statvfs(&*self.directory).is_ok_and(|disk| is_nearly_full(&disk, self.is_full));
         match (self.is_full, is_full) {
             (false, true) => tracing::warn!("the disk is nearly full"),
-            (true, false) => tracing::info!("the disk has room again"),
+            (true, false) => tracing::info!("the disk is no longer nearly full"),
             _ => {}
         }
         self.is_full = is_full;
@@ -93,7 +99,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_reserve_is_left_alone() {
+    fn free_space_checks_keep_a_reserve() {
         let mut disk = statvfs("/").unwrap();
         (disk.f_frsize, disk.f_blocks, disk.f_bavail) = (1, 1000, 378);
         assert_eq!(spare_bytes(&disk), Some(128));
@@ -102,7 +108,7 @@ mod tests {
         assert!(reason.contains("must be free"), "{reason}");
         let nearly_full = [249, 250, 311, 312].map(|free| {
             disk.f_bavail = free;
-            [false, true].map(|was| is_nearly_full(&disk, was))
+            [false, true].map(|was_full| is_nearly_full(&disk, was_full))
         });
         let expected = [[true, true], [false, true], [false, true], [false, false]];
         assert_eq!(nearly_full, expected);

@@ -1,7 +1,7 @@
-//! A store in this process's memory.
+//! An in-memory store.
 //!
-//! The map is persistent in the functional sense: a clone shares all its nodes with the
-//! original, so a snapshot costs one reference count and never slows the writer.
+//! The map is a persistent data structure: a clone shares its nodes with the original, so a
+//! snapshot costs one reference count and never blocks the writer.
 
 use super::{
     ApplyError, Batch, Changes, Direction, Leadership, Limits, Op, Page, PageLimit, StoreError,
@@ -15,10 +15,10 @@ use std::ops::Bound;
 use std::sync::Arc;
 use tokio::sync::watch;
 
-/// As large as the local store's, so that what works in tests works on a disk.
+/// The same limits as the local store, so that whatever passes in tests also works on disk.
 const LIMITS: Limits = super::local::LIMITS;
 
-/// A store in memory. Cheap to clone; clones are the same store.
+/// An in-memory store. Clones are cheap and share the same store.
 #[derive(Clone)]
 pub struct Memory(Arc<Shared>);
 
@@ -34,7 +34,7 @@ struct Shared {
 #[derive(Clone, Default)]
 struct State {
     map: OrdMap<Bytes, Bytes>,
-    /// Of all keys and values.
+    /// Total size of all keys and values.
     bytes: u64,
 }
 
@@ -72,17 +72,17 @@ impl Default for Memory {
 }
 
 impl Memory {
-    /// An empty store.
+    /// Creates an empty store.
     pub fn new() -> Self {
         Self::with(LIMITS, false)
     }
 
-    /// An empty store that takes batches of this size only.
+    /// Creates an empty store with the given batch limits.
     pub fn with_limits(limits: Limits) -> Self {
         Self::with(limits, false)
     }
 
-    /// An empty store whose clones stand for several servers, with the limits of FoundationDB.
+    /// Creates an empty store with FoundationDB's limits, whose clones simulate separate servers.
     pub fn shared() -> Self {
         Self::with(super::fdb::LIMITS, true)
     }
@@ -97,7 +97,11 @@ impl Memory {
         }))
     }
 
-    /// A snapshot.
+    /// Returns a snapshot.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the store is closed.
     pub fn view(&self) -> Result<MemoryView, StoreError> {
         let state = self.0.state.lock();
         let state = state.as_ref().ok_or_else(|| StoreError::Fatal(closed()))?;
@@ -105,6 +109,10 @@ impl Memory {
     }
 
     /// Applies a batch.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the batch is too large, its guard does not hold or the store is closed.
     pub fn apply(&self, batch: Batch) -> Result<(), ApplyError> {
         self.0.limits.check(&batch)?;
         let mut state = self.0.state.lock();
@@ -125,27 +133,31 @@ impl Memory {
         Ok(())
     }
 
-    /// Completes after the next batch of any key.
+    /// Completes after the next batch, whichever keys it writes.
     pub fn changed(&self) -> BoxFuture<'static, ()> {
         self.0.changes.next()
     }
 
-    /// Always leads.
+    /// Returns the leadership, which this server always holds.
     pub fn leadership(&self) -> watch::Receiver<Leadership> {
         self.0.leadership.subscribe()
     }
 
-    /// Whether another clone may be a server of its own.
+    /// Returns whether clones may act as separate servers.
     pub fn is_shared(&self) -> bool {
         self.0.is_shared
     }
 
-    /// What a batch may hold.
+    /// Returns the size limits of a batch.
     pub fn limits(&self) -> Limits {
         self.0.limits
     }
 
-    /// The bytes of all keys and values.
+    /// Returns the total size of all keys and values.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the store is closed.
     pub fn usage(&self) -> Result<Usage, StoreError> {
         let state = self.0.state.lock();
         let state = state.as_ref().ok_or_else(|| StoreError::Fatal(closed()))?;
@@ -155,7 +167,7 @@ impl Memory {
         })
     }
 
-    /// Drops everything but what views hold.
+    /// Closes the store and frees all data that no view references.
     pub fn close(&self) {
         *self.0.state.lock() = None;
         self.0.changes.announce();
@@ -167,12 +179,16 @@ impl Memory {
 pub struct MemoryView(OrdMap<Bytes, Bytes>);
 
 impl MemoryView {
-    /// The value of a key.
+    /// Returns the value of a key.
     pub fn get(&self, key: &[u8]) -> Option<Bytes> {
         self.0.get(key).cloned()
     }
 
-    /// One page of the keys in `[start, end)`.
+    /// Returns one page of the keys in `[start, end)`.
+    ///
+    /// # Errors
+    ///
+    /// Never fails. The signature matches the other views.
     pub fn scan(
         &self,
         start: &[u8],

@@ -1,16 +1,17 @@
-//! The store contract: an ordered map of bytes with consistent views and one way to write.
+//! The storage interface: an ordered byte map with snapshot reads and atomic, conditional writes.
 //!
-//! A [`View`] is a consistent snapshot. A [`Batch`] is applied atomically, and only if its
-//! guard key still holds the expected value. Everything above this module is written against
-//! these two and never knows which store it stands on.
+//! A [`View`] is a consistent snapshot. A [`Batch`] is applied atomically, and only if its guard
+//! key still holds the expected value. The layers above this module use only these two types, so
+//! they do not depend on the backend.
 //!
-//! ### What a store must keep, for every caller
+//! ### Guarantees of every backend
 //! - A `Linearizable` view sees every batch acknowledged before the call.
-//! - `apply` answers `Ok` only when the batch is durable.
-//! - Batches are atomic: a view sees all of a batch or nothing.
-//! - `Conflict`: the batch has not been applied and never will be.
-//! - `Unknown`: the batch may have been applied, or may still be; the caller finds out by looking.
-//! - After a failed write or fsync of its log a store answers `Fatal` to everything, for ever.
+//! - `apply` returns `Ok` only when the batch is durable.
+//! - Batches are atomic: a view sees all of a batch or none of it.
+//! - `Conflict` means that the batch was not applied and never will be.
+//! - `Unknown` means that the batch may have been applied, or may be later. The caller must read to
+//!   find out.
+//! - After a failed write or fsync of its log, a store returns `Fatal` for every later call.
 //! - Keys are ordered as unsigned bytes.
 
 mod apply;
@@ -38,40 +39,41 @@ use tokio::sync::watch;
 pub use view::{Consistency, Direction, Page, PageLimit, View};
 use view::{collect, page};
 
-/// Why a read failed.
+/// An error from a read.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum StoreError {
-    /// The view is too old to read from: open a new one and go on from there.
+    /// The view is too old to read from. The caller should open a new view and resume.
     #[error("the view has expired")]
     ViewExpired,
-    /// The store cannot be reached now, or one read of its disk has failed.
+    /// The store is temporarily unreachable, or a single disk read failed.
     #[error("the store is unavailable: {0}")]
     Unavailable(Arc<str>),
-    /// The store has failed and refuses all further work, or cannot be opened at all.
+    /// The store has failed permanently or cannot be opened.
     #[error("{0}")]
     Fatal(Arc<str>),
-    /// The data itself is damaged, or of a newer format.
+    /// The stored data is corrupt or has a newer format.
     #[error("{0}")]
     Unreadable(Arc<str>),
 }
 
-/// Who leads, for the jobs that only one server must do.
+/// The state of leader election, for jobs that must run on only one server.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Leadership {
-    /// This server leads.
+    /// Whether this server is the leader.
     pub is_leader: bool,
-    /// The leader's member id, when another server leads and is known.
+    /// The member ID of the leader, if another server is known to be the leader.
     pub leader: Option<u64>,
-    /// The leader was heard of since this server listens. A store that is a copy names who leads the original.
+    /// Whether the leader has shown activity since this server started observing it. In a copied
+    /// store, the record names the leader of the original.
     pub is_heard: bool,
-    /// Rises whenever leadership is taken anew.
+    /// The election term, which increases each time leadership is acquired.
     pub term: u64,
-    /// When this server's leadership ends unless it is renewed; `None` is never.
+    /// The time at which this server's leadership expires unless renewed. `None` means never.
     pub until: Option<Instant>,
 }
 
 impl Leadership {
-    /// Of a store that only one server can have open.
+    /// Returns the permanent leadership of a store that only one server can open.
     fn alone(term: u64) -> Self {
         Self {
             is_leader: true,
@@ -82,50 +84,50 @@ impl Leadership {
         }
     }
 
-    /// Whether this server knows who leads.
+    /// Returns whether the leader is known.
     pub fn is_known(&self) -> bool {
         self.is_leader || self.leader.is_some()
     }
 
-    /// Whether this server leads at this moment. A server that was frozen does not, though
-    /// nobody could tell it yet.
+    /// Returns whether this server is the leader right now. This checks the expiry time, so it is
+    /// false after a long process pause even before the election task has noticed.
     pub fn leads(&self) -> bool {
         self.is_leader && self.until.is_none_or(|until| Instant::now() < until)
     }
 }
 
-/// How far a member of a group is.
+/// A cluster member's position in the Raft log.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub struct Progress {
-    /// The last entry of the log that it knows to be committed.
+    /// The highest log index that the member knows to be committed.
     pub committed: u64,
-    /// The last one that its state holds.
+    /// The highest log index applied to its state.
     pub applied: u64,
-    /// It has no vote.
+    /// Whether the member is a learner (a non-voting member).
     pub is_learner: bool,
-    /// Since this entry there is nobody else who could acknowledge anything; set only while that
-    /// is so, and after all that was acknowledged before is in the state here.
+    /// The log index since which no other member can acknowledge writes. It is set only while that
+    /// holds, and only after all writes acknowledged earlier have been applied locally.
     pub alone_since: Option<u64>,
 }
 
-/// What the store occupies.
+/// The space that a store uses.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub struct Usage {
-    /// Bytes taken from the disk (or from memory).
+    /// Bytes allocated on disk or in memory.
     pub allocated_bytes: u64,
-    /// Bytes of that which hold live data, as far as the store can tell.
+    /// An estimate of the allocated bytes that hold live data.
     pub live_bytes: u64,
 }
 
-/// The first bound and the number of bounds of the times of writes to a disk; etcd's.
+/// The first bucket bound and the bucket count of the disk write latency histogram, as in etcd.
 const DISK_TIMES: (Duration, usize) = (Duration::from_millis(1), 14);
 
-/// The answer of a store that was closed.
+/// Returns the error message for calls on a closed store.
 fn closed() -> Arc<str> {
     "the store is closed".into()
 }
 
-/// Tells waiters that a batch was applied.
+/// Notifies waiters that a batch was applied.
 struct Changes(watch::Sender<()>);
 
 impl Changes {
@@ -137,11 +139,11 @@ impl Changes {
         self.0.send_replace(());
     }
 
-    /// Completes at the first announcement after this call, or when the store is gone.
+    /// Completes at the first notification after this call, or when the store is dropped.
     fn next(&self) -> BoxFuture<'static, ()> {
         let mut receiver = self.0.subscribe();
         Box::pin(async move {
-            // An error is the end of the store, which waiters must notice as well.
+            // An error means that the store was dropped, which must also wake waiters.
             let _ = receiver.changed().await;
         })
     }
@@ -156,27 +158,31 @@ pub enum Packing {
     Packed,
 }
 
-/// A home for keyspaces. Cheap to clone; clones are the same store.
+/// A storage backend for keyspaces. Clones are cheap and share the same store.
 #[derive(Clone)]
 pub enum Store {
-    /// In this process's memory, gone with it.
+    /// Process memory. The data is lost on exit.
     Memory(memory::Memory),
-    /// In one directory of one disk.
+    /// A directory on a local disk.
     Local(local::Local),
-    /// On the disks of a group of servers.
+    /// The disks of a Raft cluster.
     Raft(raft::Raft),
-    /// In a FoundationDB cluster.
+    /// A FoundationDB cluster.
     Fdb(fdb::Fdb),
-    /// A store that fails on purpose.
+    /// A store that injects faults.
     #[cfg(test)]
     Faulty(faulty::Faulty),
 }
 
 impl Store {
-    /// A consistent snapshot.
+    /// Returns a consistent snapshot.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the store is unavailable, closed or has failed.
     pub async fn view(&self, consistency: Consistency) -> Result<View, StoreError> {
         match (self, consistency) {
-            // With one copy of the data every view is linearizable.
+            // With a single copy of the data, every view is linearizable.
             (Store::Memory(store), _) => Ok(View::Memory(store.view()?)),
             (Store::Local(store), _) => Ok(View::Local(store.view()?)),
             (Store::Raft(store), consistency) => Ok(View::Local(store.view(consistency).await?)),
@@ -186,9 +192,15 @@ impl Store {
         }
     }
 
-    /// A view and what a key holds in it: one wait where the data is elsewhere. One that is
-    /// serializable has at least what [`changed_elsewhere`](Self::changed_elsewhere) has told of, and is linearizable
-    /// where the store has no [`member`](Self::member).
+    /// Returns a view and the value of `key` in it, in one round trip if the store is remote.
+    ///
+    /// A serializable view includes at least the changes that
+    /// [`changed_elsewhere`](Self::changed_elsewhere) has reported. If the store has no
+    /// [`member`](Self::member), the view is always linearizable.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the view cannot be opened or the key cannot be read.
     pub async fn look(
         &self,
         key: &[u8],
@@ -207,8 +219,8 @@ impl Store {
         Ok((view, value))
     }
 
-    /// A version that has all that this process has seen and written; `None` where no view lags behind
-    /// what another process has seen.
+    /// Returns a version that includes everything this process has read or written, or `None` if
+    /// views never lag behind what another process has seen.
     pub fn newest_version(&self) -> Option<i64> {
         match self {
             Store::Fdb(store) => store.newest_version(),
@@ -216,30 +228,40 @@ impl Store {
         }
     }
 
-    /// No view from now on lags behind a [`newest_version`](Self::newest_version) of another process.
+    /// Records the [`newest_version`](Self::newest_version) of another process, so that later views
+    /// do not lag behind it.
     pub fn note_version(&self, version: i64) {
         if let Store::Fdb(store) = self {
             store.note_version(version);
         }
     }
 
-    /// Whether appended keys of [`Packing::Packed`] batches are stored several in one record.
+    /// Returns whether the store packs several appended keys of a [`Packing::Packed`] batch into
+    /// one record.
     pub fn packs(&self) -> bool {
         match self {
             Store::Fdb(_) => true,
             Store::Memory(_) | Store::Local(_) | Store::Raft(_) => false,
-            // So that what is done for stores that do is tested without them.
+            // This lets tests cover the packing code paths without FoundationDB.
             #[cfg(test)]
             Store::Faulty(_) => true,
         }
     }
 
-    /// Applies a batch; `Ok` means that it is durable.
+    /// Applies a batch. `Ok` means that the batch is durable.
+    ///
+    /// # Errors
+    ///
+    /// Returns an [`ApplyError`], whose variant says whether the batch may have been applied.
     pub async fn apply(&self, batch: Batch) -> Result<(), ApplyError> {
         self.apply_with(batch, Packing::Plain).await
     }
 
     /// Like [`apply`](Self::apply), with a choice of how appended keys are stored.
+    ///
+    /// # Errors
+    ///
+    /// Fails as [`apply`](Self::apply) does.
     pub async fn apply_with(&self, batch: Batch, packing: Packing) -> Result<(), ApplyError> {
         match self {
             Store::Memory(store) => store.apply(batch),
@@ -251,11 +273,11 @@ impl Store {
         }
     }
 
-    /// Completes when `key` may have changed since this call (not since the first poll), so call
-    /// it before looking; wakes too often rather than too seldom.
+    /// Completes when `key` may have changed since this call (not since the first poll), so call it
+    /// before reading the key. Spurious wake-ups are possible.
     pub fn changed(&self, key: &[u8]) -> BoxFuture<'static, ()> {
         match (self, key) {
-            // One channel for all keys: with the few instances of one store it costs little.
+            // All keys share one channel, which is cheap because a store has few instances.
             (Store::Memory(store), _) => store.changed(),
             (Store::Local(store), _) => store.changed(),
             (Store::Raft(store), _) => store.changed(),
@@ -265,7 +287,8 @@ impl Store {
         }
     }
 
-    /// The same, but for changes that this process has made itself, where the store can tell.
+    /// Like [`changed`](Self::changed), but ignores this process's own writes if the store can
+    /// identify them.
     pub fn changed_elsewhere(&self, key: &[u8]) -> BoxFuture<'static, ()> {
         match (self, self.member()) {
             #[cfg(test)]
@@ -276,8 +299,8 @@ impl Store {
         }
     }
 
-    /// Stands for election as `candidate` among the servers that name the same key, where there
-    /// can be several; who leads, now and as it changes.
+    /// Joins the election among the servers that use the same `key` as `candidate`, if the store
+    /// can be shared. Returns a receiver of the current leadership and its changes.
     pub fn leadership(&self, key: &Bytes, candidate: u64) -> watch::Receiver<Leadership> {
         match (self, key) {
             (Store::Memory(store), _) => store.leadership(),
@@ -289,7 +312,8 @@ impl Store {
         }
     }
 
-    /// Whether other servers may write to the same keys, and be told of by [`changed`](Self::changed).
+    /// Returns whether other servers may write the same keys. [`changed`](Self::changed) also
+    /// reports their writes.
     pub fn is_shared(&self) -> bool {
         match self {
             Store::Memory(store) => store.is_shared(),
@@ -300,8 +324,8 @@ impl Store {
         }
     }
 
-    /// The member that this server is, where the store has members:
-    /// [`leadership`](Self::leadership) names their ids.
+    /// Returns this server's Raft member, if the store is replicated by Raft. In that case
+    /// [`leadership`](Self::leadership) reports member IDs.
     pub fn member(&self) -> Option<&raft::Raft> {
         match self {
             Store::Raft(store) => Some(store),
@@ -311,7 +335,7 @@ impl Store {
         }
     }
 
-    /// How far this server is in the log, where the store has one that servers share.
+    /// Returns this server's position in the Raft log, if the store has one.
     pub fn progress(&self) -> Option<Progress> {
         match self {
             Store::Raft(store) => Some(store.progress()),
@@ -319,7 +343,7 @@ impl Store {
         }
     }
 
-    /// What a batch may hold.
+    /// Returns the size limits of a batch.
     pub fn limits(&self) -> Limits {
         match self {
             Store::Memory(store) => store.limits(),
@@ -331,7 +355,8 @@ impl Store {
         }
     }
 
-    /// Whether nothing should be added, for want of room on the disk, or on those of too many members of the group.
+    /// Returns whether no data should be added because the local disk, or the disks of too many
+    /// members, are nearly full.
     pub fn is_full(&self) -> bool {
         match self {
             Store::Local(store) => store.is_full(),
@@ -340,13 +365,13 @@ impl Store {
         }
     }
 
-    /// Whether it is on a disk of this machine.
+    /// Returns whether the data is on a disk of this machine.
     pub fn is_on_disk(&self) -> bool {
         matches!(self, Store::Local(_) | Store::Raft(_))
     }
 
-    /// How long its writes to its disk took, each with its fsync, in nanoseconds; `None` where it
-    /// has no disk of its own.
+    /// Returns the latencies of disk writes, including fsync, in nanoseconds, or `None` if the
+    /// store has no local disk.
     pub fn disk_times(&self) -> Option<Distribution> {
         match self {
             Store::Local(store) => store.disk_times(),
@@ -357,8 +382,8 @@ impl Store {
         }
     }
 
-    /// How long it took to put changes into its own files, behind a log or with an fsync, in
-    /// nanoseconds; `None` where it has none.
+    /// Returns the latencies of commits to the store's data files (after a log write, or with an
+    /// fsync) in nanoseconds, or `None` if the store has no such files.
     pub fn commit_times(&self) -> Option<Distribution> {
         match self {
             Store::Local(store) => store.disk_times(),
@@ -369,7 +394,12 @@ impl Store {
         }
     }
 
-    /// What the keys with a prefix occupy; where the store cannot tell, all keys.
+    /// Returns the space used by the keys with `prefix`, or by all keys if the store cannot measure
+    /// a prefix.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the store is unavailable, closed or has failed.
     pub async fn usage(&self, prefix: &Bytes) -> Result<Usage, StoreError> {
         match (self, prefix) {
             (Store::Memory(store), _) => store.usage(),
@@ -381,12 +411,21 @@ impl Store {
         }
     }
 
-    /// What the keys with a prefix, and their values, take. Reads all of them.
+    /// Returns the total size of the keys with `prefix` and their values. This reads all of them.
+    ///
+    /// # Errors
+    ///
+    /// Fails if a read fails or the view expires during the scan.
     pub async fn size(&self, prefix: &Bytes) -> Result<u64, StoreError> {
         directory::size(self, prefix).await
     }
 
-    /// About what they take, where the store can tell without reading them.
+    /// Returns an estimate of [`size`](Self::size), if the store can provide one without reading
+    /// the keys.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the store is unavailable or closed.
     pub async fn estimated_size(&self, prefix: &Bytes) -> Result<Option<u64>, StoreError> {
         match self {
             Store::Fdb(store) => Ok(Some(store.usage(prefix).await?.live_bytes)),
@@ -396,10 +435,14 @@ impl Store {
         }
     }
 
-    /// Gives space freed by clears back, while reads and writes go on.
+    /// Reclaims the space of deleted keys without blocking reads and writes.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the store is closed or its files cannot be compacted.
     pub async fn reclaim(&self) -> Result<(), StoreError> {
         match self {
-            // FoundationDB gives space back by itself.
+            // FoundationDB reclaims space automatically.
             Store::Memory(_) | Store::Fdb(_) => Ok(()),
             Store::Local(store) => store.reclaim().await,
             Store::Raft(store) => store.reclaim().await,
@@ -408,7 +451,8 @@ impl Store {
         }
     }
 
-    /// Completes with the reason when the store can serve no more, where it notices by itself.
+    /// Completes with the reason when the store fails permanently. Never completes for stores that
+    /// do not detect failure in the background.
     pub async fn failed(&self) -> Arc<str> {
         match self {
             Store::Raft(store) => store.failed().await,
@@ -416,7 +460,12 @@ impl Store {
         }
     }
 
-    /// Flushes and closes; further calls answer `Fatal`. Data acknowledged before is safe without it.
+    /// Flushes and closes the store. Later calls return `Fatal`. Acknowledged data is durable even
+    /// without this call.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the flush fails. Some backends also fail if they are already closed.
     pub async fn close(&self) -> Result<(), StoreError> {
         match self {
             Store::Memory(store) => {
@@ -431,7 +480,11 @@ impl Store {
         }
     }
 
-    /// Every instance with its prefix, by name; makes none.
+    /// Returns the name and prefix of every instance, sorted by name.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the instance directory cannot be read or is corrupt.
     pub async fn instances(&self) -> Result<Vec<(String, Bytes)>, StoreError> {
         match self {
             Store::Fdb(store) => store.instances().await,
@@ -439,7 +492,11 @@ impl Store {
         }
     }
 
-    /// The key prefix that belongs to the instance `name` alone, made on first use.
+    /// Returns the key prefix of the instance `name`, creating the instance on first use.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the name is invalid or the instance directory cannot be read or written.
     pub async fn instance_prefix(&self, name: &str) -> Result<Bytes, StoreError> {
         check_name(name)?;
         match self {
@@ -448,8 +505,14 @@ impl Store {
         }
     }
 
-    /// Takes the instance `name` away; false: there is none. What has it open can write there no more, for the record
-    /// is gone that its writes are guarded by. What else it holds may be left to [`sweep`](Self::sweep).
+    /// Removes the instance `name`. Returns `false` if it does not exist.
+    ///
+    /// Servers that have the instance open can no longer write to it, because the record that
+    /// guards their writes is deleted. Its other keys may be left for [`sweep`](Self::sweep).
+    ///
+    /// # Errors
+    ///
+    /// Fails if the instance directory cannot be read or written.
     pub async fn remove_instance(&self, name: &str) -> Result<bool, StoreError> {
         match self {
             Store::Fdb(store) => store.remove_instance(name).await,
@@ -457,10 +520,14 @@ impl Store {
         }
     }
 
-    /// Deletes what instances have left that were removed.
+    /// Deletes the remaining keys of removed instances.
+    ///
+    /// # Errors
+    ///
+    /// Fails if a read or a write fails. The next call resumes the work.
     pub async fn sweep(&self) -> Result<(), StoreError> {
         match self {
-            // There all of an instance goes at once.
+            // FoundationDB deletes a whole instance in one transaction.
             Store::Fdb(_) => Ok(()),
             store => directory::sweep(store).await,
         }

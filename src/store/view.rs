@@ -1,4 +1,4 @@
-//! The one way to read: a consistent snapshot, by key or page by page.
+//! Consistent snapshots, read by key or in pages.
 
 #[cfg(test)]
 use super::testing::faulty;
@@ -10,25 +10,25 @@ use bytes::Bytes;
 pub enum Consistency {
     /// Sees every write acknowledged before the call.
     Linearizable,
-    /// May lag behind; needs no quorum.
+    /// May be stale, but needs no quorum.
     Serializable,
 }
 
-/// The bound of one page of a scan; at least one item is returned when there is one.
+/// The limits of one page of a scan. A page has at least one item unless the range is empty.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct PageLimit {
-    /// At most this many items.
+    /// Maximum number of items.
     pub items: usize,
-    /// Stop after the item that reaches this many bytes of keys and values.
+    /// The page ends with the item that brings the size of its keys and values to this many bytes.
     pub bytes: usize,
 }
 
 /// The direction of a scan.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Direction {
-    /// Ascending keys; continue after the last key.
+    /// Ascending key order. The next page starts after the last key.
     Forward,
-    /// Descending keys; continue below the last key.
+    /// Descending key order. The next page starts below the last key.
     Backward,
 }
 
@@ -37,11 +37,11 @@ pub enum Direction {
 pub struct Page {
     /// Keys and values in scan order.
     pub items: Vec<(Bytes, Bytes)>,
-    /// There are further items in the range behind the last one.
+    /// Whether the range has more items after the last one.
     pub more: bool,
 }
 
-/// One page of the items of a range, which come in the order of their keys.
+/// Returns one page of `items`, which must be sorted by key.
 pub(super) fn page(
     items: impl DoubleEndedIterator<Item = Result<(Bytes, Bytes), StoreError>>,
     limit: PageLimit,
@@ -74,19 +74,23 @@ pub(super) fn collect(
 /// A consistent snapshot of the store.
 #[derive(Clone)]
 pub enum View {
-    /// Of a [`memory::Memory`].
+    /// A view of a [`memory::Memory`].
     Memory(memory::MemoryView),
-    /// Of a [`local::Local`].
+    /// A view of a [`local::Local`].
     Local(local::LocalView),
-    /// Of a [`fdb::Fdb`].
+    /// A view of an [`fdb::Fdb`].
     Fdb(fdb::FdbView),
-    /// A view that fails on purpose.
+    /// A view that injects faults.
     #[cfg(test)]
     Faulty(Box<faulty::FaultyView>),
 }
 
 impl View {
-    /// The value of a key.
+    /// Returns the value of a key.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the view has expired or the store cannot be read.
     pub async fn get(&self, key: &[u8]) -> Result<Option<Bytes>, StoreError> {
         match self {
             View::Memory(view) => Ok(view.get(key)),
@@ -97,7 +101,11 @@ impl View {
         }
     }
 
-    /// The values of many keys, in the order asked for; asked of the store all at once.
+    /// Returns the values of `keys` in the same order. The reads are issued concurrently.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the view has expired or the store cannot be read.
     pub async fn get_many(&self, keys: &[Bytes]) -> Result<Vec<Option<Bytes>>, StoreError> {
         match self {
             View::Memory(view) => Ok(keys.iter().map(|key| view.get(key)).collect()),
@@ -108,7 +116,11 @@ impl View {
         }
     }
 
-    /// One page of the keys in `[start, end)`.
+    /// Returns one page of the keys in `[start, end)`.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the view has expired or the store cannot be read.
     pub async fn scan(
         &self,
         start: &[u8],
@@ -125,8 +137,15 @@ impl View {
         }
     }
 
-    /// What one read of the store brings of a page of the keys in `[start, end)`, none of them
-    /// [appended](super::APPENDED_SUBSPACE): one at least when there is one. There may be no more where it says so.
+    /// Returns as much of a page of `[start, end)` as a single store read yields, which is at least
+    /// one item unless the range is empty.
+    ///
+    /// The range must not contain [appended](super::APPENDED_SUBSPACE) keys. [`Page::more`] may be
+    /// set even though no items remain.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the view has expired or the store cannot be read.
     pub async fn scan_once(
         &self,
         start: &[u8],
@@ -143,8 +162,14 @@ impl View {
         }
     }
 
-    /// The changes that clear [appended](super::APPENDED_SUBSPACE) keys. Those in `[start, end)` stand as they
-    /// were appended; no others do, for they were within such a range before, and that was applied.
+    /// Returns the operations that delete the given [appended](super::APPENDED_SUBSPACE) keys.
+    ///
+    /// Keys in `[start, end)` must still be stored as they were appended. Any other key must have
+    /// been in the range of an earlier call whose operations were applied.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the view has expired or the store cannot be read.
     pub async fn prune(
         &self,
         start: &[u8],

@@ -1,4 +1,4 @@
-//! What a store asks of FoundationDB, noted where it is asked, for tests of what things cost.
+//! Records a store's requests to FoundationDB, so that tests can check the cost of operations.
 
 use crate::store::Op;
 use bytes::Bytes;
@@ -7,19 +7,19 @@ use parking_lot::Mutex;
 /// One request to the cluster.
 #[derive(Debug, Clone)]
 pub(crate) enum Call {
-    /// Leave to write is asked for.
+    /// A read version request for throttling.
     Begin,
     /// A read of one key.
     Get(Bytes),
-    /// A range read, from this key on.
+    /// A range read that starts at this key.
     RangeRead(Bytes),
-    /// A transaction is told of these changes of records.
+    /// The record mutations written to a transaction.
     Write(Vec<Op>),
-    /// A transaction is sent for a batch of these changes.
+    /// The commit of a batch with these operations.
     Commit(Vec<Op>),
 }
 
-/// The calls of one store since they were asked for; none are kept before.
+/// The calls of one store. Recording starts at the first `take`.
 #[derive(Default)]
 pub(crate) struct Costs(Mutex<Option<Vec<Call>>>);
 
@@ -30,7 +30,7 @@ impl Costs {
         }
     }
 
-    /// The calls since the last time, and from now on.
+    /// Returns the calls since the previous `take`, and starts or continues recording.
     pub(crate) fn take(&self) -> Vec<Call> {
         self.0.lock().replace(Vec::new()).unwrap_or_default()
     }

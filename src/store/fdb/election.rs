@@ -1,13 +1,13 @@
-//! Who does the jobs that one server must do.
+//! Leader election, for jobs that must run on only one server.
 //!
-//! A record under a key names the leader, its term and a beat, which the leader raises every
-//! [`BEAT`]. A server that has seen the same record for [`PATIENCE`] on its own clock takes its
-//! place, in the next term, by a write that is guarded by the record it has seen. A leader counts
-//! itself out [`TENURE`] after it began its last beat that was written, which is sooner than
-//! any other server can take its place. No two clocks are compared.
+//! A record holds the leader's ID, its term and a heartbeat counter, which the leader increments
+//! every [`HEARTBEAT_INTERVAL`]. A server that sees the same record for [`ELECTION_TIMEOUT`] takes
+//! over in the next term, with a write guarded by that record. A leader steps down
+//! [`LEASE_DURATION`] after the start of its last successful heartbeat, which is before any other
+//! server can take over. Each server uses only its own clock.
 //!
-//! A leader whose record has not changed since the first look may lead elsewhere: that of a cluster which is a
-//! copy is of who led the original.
+//! A record that has not changed since the first read may name the leader of another cluster,
+//! because a copied cluster contains the original's record.
 
 use super::{Fdb, Mode};
 use crate::store::{ApplyError, Batch, BatchId, Guard, Leadership, Op, Packing, StoreError};
@@ -18,21 +18,21 @@ use std::sync::Weak;
 use std::time::{Duration, Instant};
 use tokio::sync::watch;
 
-/// Time between beats, and between looks.
+/// Interval between heartbeats, and between reads of the record.
 const BEAT: Duration = Duration::from_millis(500);
-/// How long a leader leads after a beat.
+/// How long leadership remains valid after a heartbeat.
 const TENURE: Duration = Duration::from_secs(3);
-/// How long the others wait for the next beat.
+/// How long other servers wait for a heartbeat before taking over.
 const PATIENCE: Duration = Duration::from_secs(4);
-/// The same where the record names the server that looks: most likely it was killed, and is back.
+/// The election timeout if the record names this server, which has most likely been restarted.
 const PATIENCE_WITH_ITSELF: Duration = Duration::from_millis(1500);
 
-/// The elections in which this process stands, each for as long as somebody else has its receiver.
+/// The elections that this process takes part in. Each runs while a caller holds its receiver.
 #[derive(Default)]
 pub(super) struct Elections(Mutex<HashMap<Bytes, watch::Receiver<Leadership>>>);
 
 impl Elections {
-    /// Stands in the election of a key, from the first call on.
+    /// Joins the election for `key`, unless this process has already joined it.
     pub(super) fn stand(
         &self,
         store: &Fdb,
@@ -40,11 +40,11 @@ impl Elections {
         candidate: u64,
     ) -> watch::Receiver<Leadership> {
         let mut elections = self.0.lock();
-        // One that has failed is no longer under way.
-        let under_way = elections
+        // A failed election has dropped its sender and must be restarted.
+        let running = elections
             .get(key)
             .filter(|leadership| leadership.has_changed().is_ok());
-        if let Some(leadership) = under_way {
+        if let Some(leadership) = running {
             return leadership.clone();
         }
         let (sender, receiver) = watch::channel(Leadership {
@@ -66,7 +66,7 @@ impl Elections {
         receiver
     }
 
-    /// Lets others take over at once.
+    /// Resigns all leaderships, so that other servers can take over immediately.
     pub(super) async fn resign(&self, store: &Fdb) {
         let elections = std::mem::take(&mut *self.0.lock());
         for (key, leadership) in elections {
@@ -78,7 +78,7 @@ impl Elections {
         }
     }
 
-    /// Whether nobody wants to know any more who leads; then this process stands no longer.
+    /// Returns whether no caller holds a receiver any more, and if so leaves the election.
     fn is_over(&self, key: &Bytes, sender: &watch::Sender<Leadership>) -> bool {
         let mut elections = self.0.lock();
         let is_over = sender.receiver_count() <= 1;
@@ -93,7 +93,7 @@ impl Elections {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 struct Record {
     term: u64,
-    /// 0 when nobody leads.
+    /// The leader's ID, or 0 if there is no leader.
     leader: u64,
     beat: u64,
 }
@@ -110,7 +110,7 @@ impl Record {
     fn decode(mut record: Bytes) -> Result<Self, StoreError> {
         if record.len() != 24 {
             return Err(StoreError::Unreadable(
-                "the leader's record is damaged".into(),
+                "the leader election record is corrupt".into(),
             ));
         }
         Ok(Self {
@@ -124,22 +124,22 @@ impl Record {
 struct Candidacy {
     key: Bytes,
     candidate: u64,
-    /// The record as last seen, and since when.
+    /// The last record read, and the time at which it was first seen.
     seen: Option<(Option<Record>, Instant)>,
-    /// Whether it has changed since the first look.
+    /// Whether the record has changed since the first read.
     has_changed: bool,
-    /// Our own last beat.
+    /// The last record that this server wrote.
     own: Option<Record>,
 }
 
 impl Candidacy {
     async fn run(mut self, store: Weak<super::Shared>, sender: watch::Sender<Leadership>) {
-        let mut beats = tokio::time::interval(BEAT);
-        beats.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
-        let mut looked = Instant::now();
+        let mut ticker = tokio::time::interval(BEAT);
+        ticker.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
+        let mut last_read = Instant::now();
         loop {
             tokio::select! {
-                _ = beats.tick() => {}
+                _ = ticker.tick() => {}
                 () = sender.closed() => return,
             }
             let Some(store) = store.upgrade().map(Fdb) else {
@@ -153,12 +153,12 @@ impl Candidacy {
             }
             match tokio::time::timeout(TENURE, self.turn(&store)).await {
                 Ok(Ok(leadership)) => {
-                    looked = Instant::now();
+                    last_read = Instant::now();
                     publish(&sender, leadership);
                 }
                 Ok(Err(StoreError::Fatal(_))) => return,
-                Ok(Err(error)) => tracing::debug!(%error, "no look at the leader"),
-                Err(_) => tracing::debug!("no look at the leader in time"),
+                Ok(Err(error)) => tracing::debug!(%error, "cannot read or update the leader record"),
+                Err(_) => tracing::debug!("timed out reading or updating the leader record"),
             }
             if sender.borrow().is_leader && !sender.borrow().leads() {
                 sender.send_modify(|leadership| {
@@ -166,14 +166,14 @@ impl Candidacy {
                     leadership.leader = None;
                 });
             }
-            if looked.elapsed() > PATIENCE && sender.borrow().leader.is_some() {
-                // Whoever led may lead no more.
+            if last_read.elapsed() > PATIENCE && sender.borrow().leader.is_some() {
+                // The last known leader may have been replaced.
                 sender.send_modify(|leadership| leadership.leader = None);
             }
         }
     }
 
-    /// Looks, and beats or takes over.
+    /// Reads the record, then sends a heartbeat or takes over if appropriate.
     async fn turn(&mut self, store: &Fdb) -> Result<Leadership, StoreError> {
         let begin = Instant::now();
         let (_, stored) = store.fresh_view(Mode::Urgent, Some(&self.key)).await?;
@@ -183,13 +183,14 @@ impl Candidacy {
             self.seen = Some((record, begin));
         }
         let since = self.seen.map_or(begin, |(_, since)| since);
-        // A term is taken once, so it tells our own beats, also one whose outcome was unknown.
+        // Each term has one leader, so it identifies this server's heartbeats, including any with
+        // an unknown outcome.
         let leads = self
             .own
             .zip(record)
             .is_some_and(|(own, record)| (own.term, own.leader) == (record.term, record.leader));
         let is_vacant = record.is_none_or(|record| record.leader == 0);
-        let patience = match record {
+        let timeout = match record {
             Some(record) if record.leader == self.candidate => PATIENCE_WITH_ITSELF,
             _ => PATIENCE,
         };
@@ -198,7 +199,7 @@ impl Candidacy {
                 beat: record.beat + 1,
                 ..record
             },
-            _ if is_vacant || begin.duration_since(since) > patience => Record {
+            _ if is_vacant || begin.duration_since(since) > timeout => Record {
                 term: record.map_or(0, |record| record.term) + 1,
                 leader: self.candidate,
                 beat: 0,
@@ -225,8 +226,9 @@ impl Candidacy {
                     until: Some(begin + TENURE),
                 })
             }
-            // Looked at again at the next turn. Leadership that was held goes on until its end.
-            Err(ApplyError::Fatal(sentence)) => Err(StoreError::Fatal(sentence)),
+            // The next tick reads the record again. Existing leadership lasts until its lease
+            // expires.
+            Err(ApplyError::Fatal(message)) => Err(StoreError::Fatal(message)),
             Err(error @ (ApplyError::InstanceDeleted | ApplyError::InstanceRestored)) => {
                 Err(StoreError::Fatal(error.to_string().into()))
             }
@@ -235,13 +237,13 @@ impl Candidacy {
     }
 }
 
-/// Only news is published, but an extension is no news to who waits for a change.
+/// Publishes the leadership. A lease extension is stored but does not wake receivers.
 fn publish(sender: &watch::Sender<Leadership>, leadership: Leadership) {
     sender.send_if_modified(|held| {
-        let news = |it: &Leadership| (it.is_leader, it.leader, it.is_heard, it.term);
-        let is_news = news(held) != news(&leadership);
+        let identity = |it: &Leadership| (it.is_leader, it.leader, it.is_heard, it.term);
+        let has_changed = identity(held) != identity(&leadership);
         *held = leadership;
-        is_news
+        has_changed
     });
 }
 
@@ -265,7 +267,8 @@ async fn write(
     store.apply_as(Mode::Urgent, batch, Packing::Plain).await
 }
 
-/// Lets others take a term's place at once. If that fails they will notice.
+/// Resigns a term, so that another server can take over immediately. If this fails, the others take
+/// over after the election timeout.
 async fn vacate(store: &Fdb, key: &Bytes, term: u64) {
     let vacated = async {
         let (_, stored) = store.fresh_view(Mode::Urgent, Some(key)).await?;
@@ -284,6 +287,7 @@ async fn vacate(store: &Fdb, key: &Bytes, term: u64) {
         written.map_err(|error| StoreError::Unavailable(error.to_string().into()))
     };
     if let Err(error) = vacated.await {
-        tracing::debug!(%error, "cannot resign; the others will notice");
+        tracing::debug!(%error, "cannot resign leadership; another server will take over after the election \
+             timeout");
     }
 }

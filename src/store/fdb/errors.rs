@@ -1,11 +1,11 @@
-//! FoundationDB's errors as the contract's.
+//! Maps FoundationDB errors to store errors.
 
 use crate::store::{ApplyError, StoreError};
 use foundationdb::FdbError;
 use std::path::Path;
 use std::time::Duration;
 
-/// `transaction_too_old`: the view is past its five seconds.
+/// `transaction_too_old`: the view is more than five seconds old.
 const TOO_OLD: i32 = 1007;
 /// `future_version`: a storage server lags behind.
 const FUTURE_VERSION: i32 = 1009;
@@ -16,8 +16,9 @@ pub(super) const TIMED_OUT: i32 = 1031;
 /// `database_locked`.
 pub(super) const LOCKED: i32 = 1038;
 /// `grv_proxy_memory_limit_exceeded`, `proxy_tag_throttled`, `transaction_throttled_hot_shard` and
-/// `transaction_rejected_range_locked`: nothing was done, and it may be tried again. An older client library does not
-/// know them all, and may be told them by a newer one that is beside it.
+/// `transaction_rejected_range_locked`. Nothing was committed, so a retry is safe. They are listed
+/// because an older client library does not know all of them, but can receive them from a newer
+/// external client.
 const LATER: [i32; 4] = [1078, 1223, 1235, 1242];
 /// `no_cluster_file_found`.
 const NO_CLUSTER_FILE: i32 = 1515;
@@ -29,34 +30,35 @@ const TRANSACTION_TOO_LARGE: i32 = 2101;
 const KEY_TOO_LARGE: i32 = 2102;
 const VALUE_TOO_LARGE: i32 = 2103;
 
-/// Whether it passes, so that it is worth trying again after FoundationDB's own pause.
+/// Returns whether the error is transient, so that a retry after FoundationDB's backoff may
+/// succeed.
 pub(super) fn is_passing(error: FdbError) -> bool {
     LATER.contains(&error.code()) || error.is_retryable()
 }
 
-/// Of a read.
+/// Converts the error of a read.
 pub(super) fn read(error: FdbError) -> StoreError {
     match error.code() {
         TOO_OLD | FUTURE_VERSION => StoreError::ViewExpired,
-        TIMED_OUT => unavailable("no answer from the cluster in time"),
+        TIMED_OUT => unavailable("the request to FoundationDB timed out"),
         _ if is_passing(error) => unavailable(error.message()),
         code => StoreError::Fatal(sentence(error.message(), code).into()),
     }
 }
 
-/// What became of a commit.
+/// The outcome of a failed commit.
 pub(super) enum Outcome {
-    /// As the contract says it.
+    /// The commit failed with this error for the caller.
     Answer(ApplyError),
-    /// It was not applied and may be tried again after FoundationDB's own pause.
+    /// The commit was not applied and can be retried after FoundationDB's backoff.
     Later,
 }
 
-/// Of a commit.
+/// Classifies the error of a commit.
 pub(super) fn commit(error: FdbError) -> Outcome {
     Outcome::Answer(match error.code() {
         NOT_COMMITTED | TOO_OLD => ApplyError::Conflict,
-        // Our own deadline passed while the commit was under way.
+        // The client's timeout expired while the commit was in flight.
         TIMED_OUT => ApplyError::Unknown,
         TRANSACTION_TOO_LARGE | KEY_TOO_LARGE | VALUE_TOO_LARGE => ApplyError::TooLarge,
         code if LATER.contains(&code) => return Outcome::Later,
@@ -66,11 +68,11 @@ pub(super) fn commit(error: FdbError) -> Outcome {
     })
 }
 
-/// How an operator has named a cluster.
+/// How the operator specified the cluster.
 pub(super) enum Name<'a> {
-    /// By its cluster file; without one, by FoundationDB's default.
+    /// A cluster file, or FoundationDB's default one.
     File(Option<&'a Path>),
-    /// By a connection string.
+    /// A connection string.
     String,
 }
 
@@ -84,53 +86,56 @@ impl std::fmt::Display for Name<'_> {
     }
 }
 
-/// Of opening a cluster.
+/// Converts an error from connecting to a cluster.
 pub(super) fn open(error: FdbError, name: &Name) -> StoreError {
-    let sentence = match (error.code(), name) {
+    let message = match (error.code(), name) {
         (LOCKED, _) => {
             return unavailable(&format!(
-                "the FoundationDB database of {name} is locked, as during a restore or a switch to another \
-                 cluster: wait for the end of that, or unlock it with fdbcli"
+                "the FoundationDB database of {name} is locked, possibly for a restore or a \
+                 switchover: wait for that to finish, or unlock it with fdbcli"
             ));
         }
         (NO_CLUSTER_FILE, _) => format!(
-            "{name} cannot be read: name FoundationDB's cluster file with --fdb-cluster-file"
+            "{name} cannot be read: specify the FoundationDB cluster file with \
+             --fdb-cluster-file"
         ),
         (BAD_CONNECTION_STRING, Name::String) => {
             format!("{name} is not of the form DESCRIPTION:ID@HOST:PORT,...")
         }
         (BAD_CONNECTION_STRING, Name::File(_)) => {
-            format!("{name} is no cluster file: it holds one line DESCRIPTION:ID@HOST:PORT,...")
+            format!("{name} is not a valid cluster file: expected one line of the form \
+                 DESCRIPTION:ID@HOST:PORT,...")
         }
         (code, _) => sentence(error.message(), code),
     };
-    StoreError::Fatal(sentence.into())
+    StoreError::Fatal(message.into())
 }
 
-/// Nobody answered when the cluster was first asked.
+/// Returns the error for a cluster that did not respond to the first request.
 pub(super) fn unreachable(name: &Name, waited: Duration) -> StoreError {
     unavailable(&format!(
-        "the FoundationDB cluster of {name} did not answer in {} s: check that it runs, that its \
-         addresses can be reached, its TLS settings, and that the client library is of its version",
+        "the FoundationDB cluster of {name} did not respond within {} s: check that it is \
+         running and reachable, that the TLS settings are correct, and that the client \
+         library matches its version",
         waited.as_secs()
     ))
 }
 
-fn unavailable(sentence: &str) -> StoreError {
-    StoreError::Unavailable(sentence.into())
+fn unavailable(message: &str) -> StoreError {
+    StoreError::Unavailable(message.into())
 }
 
 fn sentence(message: &str, code: i32) -> String {
-    format!("FoundationDB refuses to go on: {message} (error {code})")
+    format!("FoundationDB request failed: {message} (error {code})")
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
-    /// Whatever the client library knows of them: it is not asked here.
+    /// This must hold even if the client library does not know the codes, so it is not loaded here.
     #[test]
-    fn who_may_not_begin_yet_tries_again() {
+    fn throttling_errors_are_retried() {
         for code in LATER {
             let error = FdbError::from_code(code);
             assert!(is_passing(error));

@@ -1,8 +1,8 @@
-//! What the guards of recent batches held, and other keys that are looked at again and again, and when.
+//! Caches the values and versions of guard keys and other frequently read keys.
 //!
-//! A batch is applied only if its guard key holds what the caller has read. Whoever has read it
-//! at some version need not read it again: a transaction at that version which declares the
-//! read conflicts with every later write of the key. So a commit costs no read before it.
+//! A batch is applied only if its guard key holds the value that the caller read. If that value is
+//! known at some version, the commit can use that read version and declare a read conflict on the
+//! key. It then conflicts with every later write of the key, without having to read it.
 
 use crate::store::Guard;
 use bytes::Bytes;
@@ -12,33 +12,34 @@ use std::ops::Bound;
 use std::time::{Duration, Instant};
 use tokio::sync::watch;
 
-/// Keys remembered; there are two for each instance served, and a few of background jobs.
+/// Maximum number of cached keys. Each served instance needs two, and background jobs need a few.
 const GUARDS_MAX: usize = 1024;
-/// A version this old may be too old when the commit arrives, or of a time before the cluster was put back.
+/// Maximum age of a cached version. An older one may expire before the commit arrives, or predate a
+/// restore of the cluster.
 const AGE_MAX: Duration = Duration::from_secs(3);
 
 struct Known {
     value: Option<Bytes>,
-    /// `None`: not seen yet.
+    /// The version of `value`, or `None` if the key has not been read yet.
     version: Option<i64>,
-    /// The cluster had the same version when the key was seen before: nothing at all was committed between.
+    /// Whether the last two reads had the same version, which means that the cluster was idle.
     is_steady: bool,
     at: Instant,
-    /// This process has written the value.
+    /// Whether this process wrote the value.
     is_own: bool,
-    /// Whether it is writing another.
+    /// Whether this process is writing a batch guarded by the key.
     writing: watch::Sender<bool>,
 }
 
-/// The remembered guards. A wrong entry could only cause a conflict, never a wrong write.
+/// The guard cache. A stale entry can cause a conflict, but never an incorrect write.
 #[derive(Default)]
 pub(super) struct Guards(Mutex<HashMap<Bytes, Known>>);
 
-/// A batch that is being written, until this is dropped: one that is given up midway ends too.
+/// Marks a batch as in flight until dropped, which also covers cancellation.
 pub(super) struct Writing<'a> {
     guards: &'a Guards,
     key: &'a Bytes,
-    /// The version at which its guard was seen to hold.
+    /// A version at which the batch's guard is known to hold.
     pub(super) seen_at: Option<i64>,
 }
 
@@ -51,7 +52,7 @@ impl Drop for Writing<'_> {
 }
 
 impl Guards {
-    /// A batch with this guard is written from now on.
+    /// Marks a batch with this guard as in flight.
     pub(super) fn begin<'a>(&'a self, guard: &'a Guard) -> Writing<'a> {
         Writing {
             guards: self,
@@ -60,7 +61,7 @@ impl Guards {
         }
     }
 
-    /// The version at which the guard of a batch, which is written now, was seen to hold.
+    /// Marks the guard key as being written and returns a recent version at which the guard held.
     pub(super) fn seen_at(&self, guard: &Guard) -> Option<i64> {
         let mut guards = self.0.lock();
         if let Some(known) = guards.get_mut(&guard.key) {
@@ -68,12 +69,13 @@ impl Guards {
             let holds = known.value == guard.expected && known.at.elapsed() < AGE_MAX;
             return known.version.filter(|_| holds);
         }
-        // From now on its reads are remembered.
+        // Start caching reads of this key.
         remember(&mut guards, &guard.key).writing.send_replace(true);
         None
     }
 
-    /// Where this process writes a key, or has since a version: whether it does, from now on.
+    /// Returns a receiver of the in-flight flag if this process is writing `key` or has written it
+    /// after version `since`.
     pub(super) fn writing(&self, key: &[u8], since: i64) -> Option<watch::Receiver<bool>> {
         let guards = self.0.lock();
         let known = guards.get(key)?;
@@ -82,7 +84,7 @@ impl Guards {
         (is_writing || has_written).then(|| known.writing.subscribe())
     }
 
-    /// A version after `version` at which the key held what this process had written.
+    /// Returns a version after `version` at which `key` held a value written by this process.
     pub(super) fn own_since(&self, key: &[u8], version: i64) -> Option<i64> {
         let guards = self.0.lock();
         let known = guards.get(key)?;
@@ -90,7 +92,7 @@ impl Guards {
         known.version.filter(|own| is_own && *own > version)
     }
 
-    /// Whether this process has written what the key holds.
+    /// Returns whether this process wrote `value` to `key`.
     pub(super) fn is_own(&self, key: &[u8], value: &Option<Bytes>) -> bool {
         let guards = self.0.lock();
         guards
@@ -98,17 +100,18 @@ impl Guards {
             .is_some_and(|known| known.is_own && known.value == *value)
     }
 
-    /// Notes what a read at a version has shown.
+    /// Records the result of a read at `version`.
     pub(super) fn seen(&self, key: &[u8], value: &Option<Bytes>, version: i64) {
         self.note(key, value, version, false);
     }
 
-    /// Notes what a commit at a version has written.
+    /// Records a value committed at `version`.
     pub(super) fn wrote(&self, key: &[u8], value: &Option<Bytes>, version: i64) {
         self.note(key, value, version, true);
     }
 
-    /// What a key that is looked at held at the version that the cluster will most likely still have.
+    /// Returns the cached version and value of `key` if the cluster appears idle and so probably
+    /// still has that version. Starts caching an unknown key.
     pub(super) fn steady(&self, key: &[u8]) -> Option<(i64, Option<Bytes>)> {
         let mut guards = self.0.lock();
         let Some(known) = guards.get(key) else {
@@ -119,7 +122,7 @@ impl Guards {
         Some((version, known.value.clone()))
     }
 
-    /// Makes what is known older.
+    /// Ages all cache entries by the given duration.
     #[cfg(test)]
     pub(super) fn age(&self, by: Duration) {
         let mut guards = self.0.lock();
@@ -139,7 +142,7 @@ impl Guards {
     }
 }
 
-/// Begins to remember a key.
+/// Adds an empty entry for `key`, clearing the cache first if it is full.
 fn remember<'a>(guards: &'a mut HashMap<Bytes, Known>, key: &[u8]) -> &'a mut Known {
     if guards.len() >= GUARDS_MAX {
         guards.clear();
@@ -157,18 +160,18 @@ fn remember<'a>(guards: &'a mut HashMap<Bytes, Known>, key: &[u8]) -> &'a mut Kn
         .or_insert_with(unknown)
 }
 
-/// The prefixes of the instances that this process has opened, none of which begins another: they
-/// tell which keys no guard is of.
+/// The prefixes of the instances that this process has opened, used to recognise bulk keys. None is
+/// a prefix of another.
 #[derive(Default)]
 pub(super) struct Prefixes(RwLock<BTreeSet<Bytes>>);
 
 impl Prefixes {
-    /// From now on an instance is known.
+    /// Registers an instance's prefix.
     pub(super) fn add(&self, prefix: &Bytes) {
         self.0.write().insert(prefix.clone());
     }
 
-    /// The prefix of the instance that a key is of, if it is known.
+    /// Returns the prefix of the known instance that contains `key`.
     pub(super) fn of(&self, key: &[u8]) -> Option<Bytes> {
         let prefixes = self.0.read();
         let up_to = (Bound::Unbounded, Bound::Included(key));
@@ -183,7 +186,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_key_is_of_the_instance_whose_prefix_it_begins_with() {
+    fn keys_map_to_their_instance_prefix() {
         let prefixes = Prefixes::default();
         assert_eq!(prefixes.of(b"\x15\x01m"), None);
         for prefix in [&b"\x15\x01"[..], b"\x15\x02", b"\x16\x01\x02"] {
@@ -204,7 +207,7 @@ mod tests {
     }
 
     #[test]
-    fn what_a_process_wrote_is_its_own_until_another_value_is_seen() {
+    fn value_stays_own_until_another_value_is_read() {
         let guards = Guards::default();
         let key = Bytes::from_static(b"k");
         let value = |text: &'static str| Some(Bytes::from_static(text.as_bytes()));
@@ -232,7 +235,7 @@ mod tests {
         assert_eq!(guards.steady(&key), None);
         guards.seen(&key, &value("b"), 7);
         assert_eq!(guards.steady(&key), Some((7, value("b"))));
-        // What was written before it is late, and no news.
+        // A late report of an older write is ignored.
         guards.wrote(&key, &value("a"), 6);
         assert!(!guards.is_own(&key, &value("a")));
     }

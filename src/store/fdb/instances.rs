@@ -1,4 +1,4 @@
-//! Instances: each is a directory `("kvtool", NAME)` of FoundationDB's directory layer.
+//! Maps each instance to the directory `("kvtool", NAME)` in FoundationDB's directory layer.
 
 use super::{Fdb, Mode, Shared, errors};
 use crate::store::{Batch, Op, StoreError};
@@ -12,16 +12,20 @@ use std::ops::ControlFlow;
 
 /// The directory that holds the directories of all instances.
 const ROOT: &str = "kvtool";
-/// Where the directory layer keeps its directories, by their prefixes, and what each of them has there.
+/// The directory layer's node subspace, keyed by prefix, and the entry that every node has.
 const DIRECTORIES: &[u8] = b"\xfe";
 const LAYER: &[u8] = b"layer";
-/// Tries to make the directory of an instance, or to delete it.
+/// Maximum attempts to create or delete an instance's directory.
 const ATTEMPTS: u32 = 20;
-/// Directories opened at once: each takes a few reads, one after the other.
+/// Number of directories opened concurrently. Each needs a few sequential reads.
 const OPENED_AT_ONCE: usize = if cfg!(test) { 2 } else { 256 };
 
 impl Fdb {
-    /// Every directory `("kvtool", NAME)` with its prefix.
+    /// Returns the name and prefix of every directory `("kvtool", NAME)`.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the cluster is unavailable or the directory layer reports an error.
     pub async fn instances(&self) -> Result<Vec<(String, Bytes)>, StoreError> {
         let (transaction, ..) = self.0.begin(Mode::Buffered, None).await?;
         let root = [ROOT.to_owned()];
@@ -44,14 +48,23 @@ impl Fdb {
         Ok(instances)
     }
 
-    /// The prefix of the directory `("kvtool", name)`, if there is one.
+    /// Returns the prefix of the directory `("kvtool", name)`, if it exists.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the cluster is unavailable or the directory layer reports an error.
     pub async fn find_instance(&self, name: &str) -> Result<Option<Bytes>, StoreError> {
         let (transaction, ..) = self.0.begin(Mode::Buffered, None).await?;
         let prefix = self.0.prefix_of(&transaction, name).await;
         prefix.map_err(unread)
     }
 
-    /// The prefix of the directory `("kvtool", name)`, which is made on first use.
+    /// Returns the prefix of the directory `("kvtool", name)`, creating it on first use.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the cluster is unavailable, the directory layer reports an error or all attempts
+    /// conflict.
     pub async fn instance_prefix(&self, name: &str) -> Result<Bytes, StoreError> {
         let path = path(name);
         let mut transaction = self.0.transaction(Mode::Buffered)?;
@@ -59,55 +72,62 @@ impl Fdb {
             let made = DirectoryLayer::default()
                 .create_or_open(&transaction, &path, None, None)
                 .await;
-            // Also when it was only opened: then there is nothing to commit.
+            // If the directory already existed, the commit is a no-op.
             match self.0.finish(transaction, made.and_then(prefix)).await? {
                 ControlFlow::Break(prefix) => {
                     self.0.prefixes.add(&prefix);
                     return Ok(prefix);
                 }
-                ControlFlow::Continue(again) => transaction = again,
+                ControlFlow::Continue(retry) => transaction = retry,
             }
         }
         Err(StoreError::Unavailable(
-            format!("no directory for instance {name} in {ATTEMPTS} attempts").into(),
+            format!("cannot create the directory of instance {name} after {ATTEMPTS} attempts").into(),
         ))
     }
 
-    /// Deletes the directory `("kvtool", name)` with all that it holds; false: there is none.
+    /// Deletes the directory `("kvtool", name)` and its contents. Returns `false` if it does not
+    /// exist.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the cluster is unavailable, the directory layer reports an error or all attempts
+    /// conflict.
     pub async fn remove_instance(&self, name: &str) -> Result<bool, StoreError> {
         let mut transaction = self.0.transaction(Mode::Buffered)?;
         let mut found = None;
         for _ in 0..ATTEMPTS {
             let removed = self.0.remove(&transaction, name).await;
-            // After an outcome that was unknown it may have been this that removed it.
+            // An earlier attempt with an unknown outcome may have removed the directory.
             if let Ok(Some(prefix)) = &removed
                 && *found.get_or_insert_with(|| prefix.clone()) != *prefix
             {
-                // Somebody has made it anew since.
+                // The instance has been recreated since.
                 return Ok(true);
             }
             match self.0.finish(transaction, removed).await? {
                 ControlFlow::Break(_) => return Ok(found.is_some()),
-                ControlFlow::Continue(again) => transaction = again,
+                ControlFlow::Continue(retry) => transaction = retry,
             }
-            // Who writes there all the time would always be first. So all is cleared, whoever was: that takes
-            // his guard away. He misses it only if both had the same version, and then it is done again.
+            // A continuous writer would win every conflict, so clear the contents unconditionally,
+            // which deletes its guard key. The writer misses this only if both commits have the
+            // same version, and then the loop repeats.
             if let Some(prefix) = &found {
                 transaction.clear_range(prefix, &end(prefix));
                 transaction = match self.0.finish(transaction, Ok(())).await? {
                     ControlFlow::Break(()) => self.0.transaction(Mode::Buffered)?,
-                    ControlFlow::Continue(again) => again,
+                    ControlFlow::Continue(retry) => retry,
                 };
             }
         }
         Err(StoreError::Unavailable(
-            format!("instance {name} not deleted in {ATTEMPTS} attempts").into(),
+            format!("cannot delete instance {name} after {ATTEMPTS} attempts").into(),
         ))
     }
 }
 
 impl Shared {
-    /// The prefix of an instance's directory, if there is one.
+    /// Returns the prefix of an instance's directory, if it exists.
     async fn prefix_of(
         &self,
         transaction: &Transaction,
@@ -128,8 +148,8 @@ impl Shared {
         }
     }
 
-    /// Whether there is a directory for what a batch sets, as far as this process knows instances. Who removes
-    /// it conflicts with this.
+    /// Returns whether the directory that a batch writes to still exists, or `true` if this process
+    /// does not know the instance. A concurrent removal conflicts with this read.
     pub(super) async fn has_instance(
         &self,
         transaction: &Transaction,
@@ -142,7 +162,8 @@ impl Shared {
         let Some(prefix) = set.and_then(|key| self.prefixes.of(key)) else {
             return Ok(true);
         };
-        // A partition keeps its directories behind its own prefix, with which theirs begin.
+        // A partition keeps its node subspace under its own prefix, which the prefixes of its
+        // directories extend.
         for partition_bytes in 0..prefix.len() {
             let directories = [&prefix[..partition_bytes], DIRECTORIES].concat();
             let layer = Subspace::from_bytes(directories).pack(&(&prefix[..], LAYER));
@@ -153,11 +174,12 @@ impl Shared {
         Ok(false)
     }
 
-    /// Removes an instance's directory, unless somebody writes there before this is committed; its prefix,
-    /// if there is one.
+    /// Removes an instance's directory and returns its prefix, if it exists. The transaction
+    /// conflicts with any concurrent write to the instance.
     ///
-    /// Without that condition a batch could come before the removal in the same version. Its writer would know
-    /// that its guard held at that version, which conflicts with later ones only, and go on writing.
+    /// Without that conflict, a batch could commit just before the removal in the same version. Its
+    /// writer would cache the guard as valid at that version, conflict only with later versions,
+    /// and keep writing.
     pub(super) async fn remove(
         &self,
         transaction: &Transaction,
@@ -165,7 +187,8 @@ impl Shared {
     ) -> Result<Option<Bytes>, DirectoryError> {
         let prefix = self.prefix_of(transaction, name).await?;
         if let Some(prefix) = &prefix {
-            // Before it is cleared: what a transaction has written itself it does not read.
+            // Add the range before clearing it, because reads of a transaction's own writes cause
+            // no conflicts.
             transaction.add_conflict_range(prefix, &end(prefix), ConflictRangeType::Read)?;
             let path = path(name);
             DirectoryLayer::default().remove(transaction, &path).await?;
@@ -173,13 +196,14 @@ impl Shared {
         Ok(prefix)
     }
 
-    /// Commits a change of directories; `Continue` with the transaction in which to make it again.
+    /// Commits a directory change. Returns `Continue` with a reset transaction if it must be
+    /// retried.
     async fn finish<T>(
         &self,
         transaction: Transaction,
         changed: Result<T, DirectoryError>,
     ) -> Result<ControlFlow<T, Transaction>, StoreError> {
-        let (error, again) = match changed {
+        let (error, retry) = match changed {
             Ok(changed) => match transaction.commit().await {
                 Ok(_) => return Ok(ControlFlow::Break(changed)),
                 Err(failed) => {
@@ -189,16 +213,16 @@ impl Shared {
             },
             Err(error) => {
                 let error = of_cluster(error)?;
-                let pause = transaction.on_error(error);
-                (error, self.again(Mode::Buffered, pause).await)
+                let backoff = transaction.on_error(error);
+                (error, self.again(Mode::Buffered, backoff).await)
             }
         };
-        let again = again.map_err(|_| errors::read(error))?;
-        Ok(ControlFlow::Continue(again))
+        let retry = retry.map_err(|_| errors::read(error))?;
+        Ok(ControlFlow::Continue(retry))
     }
 }
 
-/// The first key behind all of an instance.
+/// Returns the exclusive end of an instance's key range.
 pub(super) fn end(prefix: &[u8]) -> Vec<u8> {
     [prefix, &[u8::MAX]].concat()
 }
@@ -218,14 +242,14 @@ fn unread(error: DirectoryError) -> StoreError {
     }
 }
 
-/// The cluster's own error, which may pass; any other is told.
+/// Extracts the FoundationDB error, which may be transient. Any other directory error is fatal.
 fn of_cluster(error: DirectoryError) -> Result<FdbError, StoreError> {
     match error {
         DirectoryError::FdbError(error) | DirectoryError::HcaError(HcaError::FdbError(error)) => {
             Ok(error)
         }
         error => Err(StoreError::Fatal(
-            format!("FoundationDB's directory of instances: {error:?}").into(),
+            format!("FoundationDB directory layer error: {error:?}").into(),
         )),
     }
 }
@@ -235,13 +259,13 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_error_of_the_cluster_is_one_wherever_it_was_met() {
+    fn nested_fdb_errors_are_extracted() {
         let conflict = FdbError::from_code(1020);
-        let told = [
+        let errors = [
             DirectoryError::FdbError(conflict),
             DirectoryError::HcaError(HcaError::FdbError(conflict)),
         ];
-        for error in told {
+        for error in errors {
             assert!(of_cluster(error).is_ok_and(|error| error.code() == 1020));
         }
         assert!(of_cluster(DirectoryError::PrefixNotEmpty).is_err());

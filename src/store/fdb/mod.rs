@@ -1,15 +1,15 @@
-//! A store in FoundationDB: any number of servers over one cluster.
+//! The FoundationDB store, which lets any number of servers share one cluster.
 //!
-//! - `network`: the client library, found at run time, and its one thread.
-//! - `fault`: FoundationDB's errors as the contract's.
-//! - `view`: a snapshot is a read-only transaction, which lives five seconds.
-//! - `admission`: who writes is held up as FoundationDB wants him to be.
-//! - `unguarded`: which writes need no conflict range.
-//! - `packs`: appended keys, several in one record.
-//! - `guards`: why a commit seldom has to read its guard again.
-//! - `notices`: wake-ups by FoundationDB's watches.
-//! - `election`: who does the jobs that one server must do, by a record with a beat.
-//! - `instances`: each is a directory `("kvtool", NAME)` of FoundationDB's directory layer.
+//! - `network`: loads the client library at run time and runs its network thread.
+//! - `errors`: maps FoundationDB errors to store errors.
+//! - `view`: snapshots, which are read-only transactions and expire after five seconds.
+//! - `throttle`: subjects commits to FoundationDB's throttling.
+//! - `unguarded`: omits write conflict ranges for keys that are never guards.
+//! - `packs`: stores several appended keys in one record.
+//! - `guard_cache`: lets most commits skip reading their guard key.
+//! - `watches`: change notifications based on FoundationDB watches.
+//! - `election`: leader election through a heartbeat record.
+//! - `instances`: maps each instance to the directory `("kvtool", NAME)` in the directory layer.
 
 #[cfg(test)]
 pub(crate) mod call_counter;
@@ -56,61 +56,62 @@ pub use txn_builder::Draft;
 pub use view::FdbView;
 use watches::Notices;
 
-/// FoundationDB takes keys of 10,000 bytes, values of 100,000 and transactions of 10,000,000;
-/// the last counts keys several times, as conflict ranges.
+/// FoundationDB limits keys to 10,000 bytes, values to 100,000 and transactions to 10,000,000. The
+/// transaction limit counts keys several times, because it includes conflict ranges.
 pub(super) const LIMITS: Limits = Limits {
     batch_bytes: 8_000_000,
     key_bytes: 9_999,
     value_bytes: 100_000,
 };
 
-/// Longest wait for the first answer of a cluster.
+/// Timeout for the cluster's first response.
 const OPEN_TIMEOUT: Duration = Duration::from_secs(5);
-/// Longest wait for a read or a commit. Longer than a view lives, shorter than etcd's clients wait.
+/// Timeout for a read or a commit. It is longer than a view's lifetime and shorter than the timeout
+/// of etcd clients.
 const TRANSACTION_TIMEOUT: Duration = Duration::from_secs(6);
-/// How old a version may be that serves reads which may lag.
+/// Maximum age of a cached version that serves serializable reads.
 const LAG_MAX: Duration = Duration::from_secs(1);
-/// Tries of a commit that FoundationDB has put off.
+/// Maximum attempts of a commit that fails with retryable errors.
 const LATER_MAX: u32 = 20;
-/// Less than this is told as this: an instance has records of its own, and nothing is ever empty.
+/// Minimum reported usage. An instance always has metadata records, so it is never empty.
 const USAGE_MIN_BYTES: u64 = 4096;
 
-/// How to reach a cluster. What these mean, FoundationDB's own tools say.
+/// Connection options. They have the same meaning as in FoundationDB's own tools.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Options {
-    /// The client library; without one, what the system's loader finds.
+    /// The path of the client library. By default the system's dynamic loader searches for it.
     pub library: Option<PathBuf>,
-    /// The cluster file; without one, FoundationDB's default.
+    /// The cluster file. By default FoundationDB's default cluster file is used.
     pub cluster_file: Option<PathBuf>,
     /// A connection string, `DESCRIPTION:ID@HOST:PORT,...`, in place of a cluster file.
     pub connection_string: Option<String>,
-    /// TLS towards the cluster.
+    /// TLS settings for the connection to the cluster.
     pub tls: Tls,
-    /// Where the client library writes its traces; without one it writes none.
+    /// The directory for the client library's trace files. Tracing is off by default.
     pub trace_dir: Option<PathBuf>,
-    /// Client libraries of other versions, for clusters that are being upgraded.
+    /// A directory with client libraries of other versions, for cluster upgrades.
     pub external_client_dir: Option<PathBuf>,
     /// The transaction tag, for the cluster's quotas.
     pub tag: Option<String>,
-    /// Gives way to other work on the cluster, but for the beats of who leads.
+    /// Whether to run transactions at batch priority. Leader heartbeats are exempt.
     pub batch_priority: bool,
 }
 
-/// Files and rules of TLS towards a cluster. The client library finds the password of a key in
+/// TLS settings for the connection to a cluster. The client library reads the key's password from
 /// `FDB_TLS_PASSWORD`.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Tls {
     /// The certificate of this server.
     pub certificate_file: Option<PathBuf>,
-    /// Its private key.
+    /// The private key of the certificate.
     pub key_file: Option<PathBuf>,
-    /// The authorities that sign the cluster's certificates.
+    /// The CA certificates that sign the cluster's certificates.
     pub ca_file: Option<PathBuf>,
-    /// FoundationDB's rule for the certificates of peers.
+    /// FoundationDB's peer verification rule.
     pub verify_peers: Option<String>,
 }
 
-/// A store in FoundationDB. Cheap to clone; clones are the same store.
+/// A store in FoundationDB. Clones are cheap and share the same store.
 #[derive(Clone)]
 pub struct Fdb(Arc<Shared>);
 
@@ -129,22 +130,22 @@ struct Shared {
     costs: call_counter::Costs,
 }
 
-/// How a transaction works.
+/// Selects the options of a transaction.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Mode {
-    /// It reads what it has written, as the directory layer must. Only these can watch a key.
+    /// Read-your-writes is enabled, as the directory layer and watches require.
     Buffered,
-    /// It never reads what it has written or read before: the client keeps none of it.
+    /// Read-your-writes is disabled, so the client caches neither reads nor writes.
     Direct,
-    /// The same, but it comes before all others, whatever quotas and load hold these up: for the small records of
-    /// those who lead only as long as they say so.
+    /// Like `Direct`, but at system immediate priority, which bypasses throttling. This is for the
+    /// small election records, since a delayed heartbeat costs the leadership.
     Urgent,
 }
 
-/// A connection to a cluster, as the store uses it.
+/// A connection to a FoundationDB cluster.
 pub struct Connection {
     database: Database,
-    /// Kept while the client may read it.
+    /// The temporary cluster file, kept for as long as the client library may read it.
     _file: Option<NamedTempFile>,
 }
 
@@ -154,7 +155,8 @@ struct Newest {
     at: Instant,
 }
 
-/// Ends the client library's thread, if there is one: the last thing a process does with it.
+/// Stops the client library's network thread, if it is running. The library cannot be used
+/// afterwards.
 pub fn shut_down() {
     network::stop();
 }
@@ -200,20 +202,20 @@ impl Shared {
         Ok(())
     }
 
-    /// A transaction to try again with, once FoundationDB's own pause is over. That makes it forget its
-    /// options, but not its time limit.
+    /// Waits for FoundationDB's retry backoff and returns the transaction to retry with. The
+    /// backoff resets its options, except for the timeout, so they are set again.
     async fn again(
         &self,
         mode: Mode,
-        pause: impl Future<Output = Result<Transaction, FdbError>>,
+        backoff: impl Future<Output = Result<Transaction, FdbError>>,
     ) -> Result<Transaction, FdbError> {
-        let transaction = pause.await?;
+        let transaction = backoff.await?;
         self.set_options(&transaction, mode)?;
         Ok(transaction)
     }
 
-    /// A transaction at a fresh version, that version, and what a key holds in it: both are asked for at
-    /// once. Where FoundationDB wants to be asked later, it is, as long as the transaction has time.
+    /// Starts a transaction and returns it with its read version and the value of `key`, which are
+    /// requested concurrently. Retryable errors are retried until the transaction times out.
     async fn begin(
         &self,
         mode: Mode,
@@ -231,12 +233,12 @@ impl Shared {
                 }
                 Err(error) => error,
             };
-            let again = self.again(mode, transaction.on_error(error)).await;
-            transaction = again.map_err(|_| errors::read(error))?;
+            let retry = self.again(mode, transaction.on_error(error)).await;
+            transaction = retry.map_err(|_| errors::read(error))?;
         }
     }
 
-    /// The version of a transaction, and what a key holds in it.
+    /// Returns the read version of a transaction and the value of `key` in it.
     async fn ask(
         &self,
         transaction: &Transaction,
@@ -245,7 +247,8 @@ impl Shared {
         let Some(key) = key else {
             return Ok((transaction.get_read_version().await?, None));
         };
-        // A cluster in which nothing is committed keeps its version, and whoever knows that need not read.
+        // An idle cluster keeps its version. If the version is unchanged, the cached value is still
+        // valid.
         if let Some((seen_at, value)) = self.guards.steady(key)
             && transaction.get_read_version().await? == seen_at
         {
@@ -254,7 +257,7 @@ impl Shared {
         #[cfg(test)]
         self.costs
             .note(|| call_counter::Call::Get(Bytes::copy_from_slice(key)));
-        // Whoever has the value has the version too, so it is waited for once.
+        // The read needs the version anyway, so only the read has to be waited for.
         let version = transaction.get_read_version();
         let value = transaction.get(key, true).await?;
         let value = value.map(|value| Bytes::copy_from_slice(&value));
@@ -277,7 +280,7 @@ impl Shared {
         Some(newest.version)
     }
 
-    /// Commits a batch once; the version it has.
+    /// Commits a batch at most once and returns its commit version.
     async fn commit(
         &self,
         mode: Mode,
@@ -296,12 +299,12 @@ impl Shared {
                     Err(failed) => {
                         let error = *failed;
                         match errors::commit(error) {
-                            Outcome::Answer(answer) => return Err(answer),
+                            Outcome::Answer(rejection) => return Err(rejection),
                             Outcome::Later => {}
                         }
-                        // FoundationDB's pause, before it is asked again.
-                        let again = self.again(mode, failed.on_error()).await;
-                        transaction = again.map_err(refused)?;
+                        // Wait for FoundationDB's backoff before retrying.
+                        let retry = self.again(mode, failed.on_error()).await;
+                        transaction = retry.map_err(refused)?;
                         continue;
                     }
                 },
@@ -312,14 +315,15 @@ impl Shared {
             if !errors::is_passing(error) || error.code() == errors::TIMED_OUT {
                 return Err(refused(error));
             }
-            let again = self.again(mode, transaction.on_error(error)).await;
-            transaction = again.map_err(refused)?;
+            let retry = self.again(mode, transaction.on_error(error)).await;
+            transaction = retry.map_err(refused)?;
         }
         Err(ApplyError::Conflict)
     }
 
-    /// Fills a transaction, unless the batch is refused: its guard does not hold, or is not
-    /// `known` any more, or its instance is gone. Whoever expects a record is told of that by the guard.
+    /// Writes a batch into a transaction. Returns a rejection instead if the guard does not hold,
+    /// the `known` version is no longer valid or the instance was deleted. If the guard expects a
+    /// value, a deleted instance shows up as a conflict.
     async fn prepare(
         &self,
         transaction: &Transaction,
@@ -334,11 +338,12 @@ impl Shared {
                     let begin = || {
                         #[cfg(test)]
                         self.costs.note(|| call_counter::Call::Begin);
-                        // Of its options those count that say who asks: no others, for each costs a call.
+                        // Only the tag and the priority matter here. Each further option would cost
+                        // a call.
                         self.new_transaction(Mode::Buffered)
                     };
                     self.admission.wait(begin).await?;
-                    // That may take long, and the cluster may have been put back since.
+                    // The wait may be long, and the cluster may have been restored during it.
                     if self.guards.seen_at(guard).is_none() {
                         return Ok(Some(ApplyError::Conflict));
                     }
@@ -378,22 +383,24 @@ impl Shared {
     }
 }
 
-/// Of a batch that was certainly not written.
+/// Converts the error of a batch that was definitely not written.
 fn refused(error: FdbError) -> ApplyError {
     match errors::read(error) {
         StoreError::ViewExpired | StoreError::Unavailable(_) => ApplyError::Conflict,
-        StoreError::Fatal(sentence) | StoreError::Unreadable(sentence) => {
-            ApplyError::Fatal(sentence)
+        StoreError::Fatal(message) | StoreError::Unreadable(message) => {
+            ApplyError::Fatal(message)
         }
     }
 }
 
 impl Connection {
-    /// Loads the client library and connects to a cluster. The options that concern the library
-    /// and TLS are those of the first call in the process.
+    /// Loads the client library and connects to a cluster. The library and TLS options of the first
+    /// call apply to the whole process.
     ///
-    /// Fails with one sentence when there is no library or it is too old, when there is no
-    /// cluster file, and when the cluster does not answer or its database is locked.
+    /// # Errors
+    ///
+    /// Fails if the library is missing or too old, the cluster file is missing, the cluster does
+    /// not respond or the database is locked.
     pub async fn open(options: &Options) -> Result<Self, StoreError> {
         network::start(options)?;
         let opened = Self::connect(options).await;
@@ -438,14 +445,14 @@ impl Connection {
         })
     }
 
-    /// The database, for those who talk to FoundationDB itself.
+    /// Returns the database handle, for direct access to FoundationDB.
     pub fn database(&self) -> &Database {
         &self.database
     }
 }
 
 impl Fdb {
-    /// Another server of a cluster of tests.
+    /// Opens another store on a test cluster.
     #[cfg(test)]
     #[allow(clippy::unwrap_used)]
     pub(crate) async fn of(cluster: &cluster::Cluster) -> Self {
@@ -456,13 +463,17 @@ impl Fdb {
         Self::open(&options).await.unwrap()
     }
 
-    /// What this server asks of the cluster.
+    /// Returns the log of this store's requests to the cluster.
     #[cfg(test)]
     pub(crate) fn costs(&self) -> &call_counter::Costs {
         &self.0.costs
     }
 
-    /// Opens the store in a cluster, as [`Connection::open`] does.
+    /// Connects to a cluster and opens the store.
+    ///
+    /// # Errors
+    ///
+    /// Fails as [`Connection::open`] does.
     pub async fn open(options: &Options) -> Result<Self, StoreError> {
         let connection = Connection::open(options).await?;
         Ok(Self(Arc::new(Shared {
@@ -481,7 +492,12 @@ impl Fdb {
         })))
     }
 
-    /// A snapshot: at a fresh version, or at the newest that this process knows of.
+    /// Returns a snapshot at a fresh read version. A serializable snapshot reuses the newest known
+    /// version if that is recent.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the cluster is unavailable or the store is closed.
     pub async fn view(&self, consistency: Consistency) -> Result<FdbView, StoreError> {
         match (consistency, self.0.lagging_version()) {
             (Consistency::Serializable, Some(version)) => {
@@ -494,12 +510,16 @@ impl Fdb {
         }
     }
 
-    /// A snapshot at a fresh version, and what a key holds in it: both are asked for at once.
+    /// Returns a snapshot at a fresh read version and the value of `key` in it, in one round trip.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the cluster is unavailable or the store is closed.
     pub async fn look(&self, key: &[u8]) -> Result<(FdbView, Option<Bytes>), StoreError> {
         self.fresh_view(Mode::Direct, Some(key)).await
     }
 
-    /// A snapshot at a fresh version, and what a key holds in it if one is given.
+    /// Returns a snapshot at a fresh read version and the value of `key`, if one is given.
     async fn fresh_view(
         &self,
         mode: Mode,
@@ -511,22 +531,30 @@ impl Fdb {
         Ok((view, value))
     }
 
-    /// The newest version that this process knows of.
+    /// Returns the newest version that this process knows of.
     pub fn newest_version(&self) -> Option<i64> {
         self.0.newest.lock().as_ref().map(|newest| newest.version)
     }
 
-    /// Another process knows of this version.
+    /// Records a version that another process has seen.
     pub fn note_version(&self, version: i64) {
         self.0.note_version(version);
     }
 
     /// Applies a batch in one transaction.
+    ///
+    /// # Errors
+    ///
+    /// Returns an [`ApplyError`], whose variant says whether the batch may have been applied.
     pub async fn apply(&self, batch: Batch) -> Result<(), ApplyError> {
         self.apply_with(batch, Packing::Plain).await
     }
 
     /// Like [`apply`](Self::apply), with a choice of how appended keys are stored.
+    ///
+    /// # Errors
+    ///
+    /// Fails as [`apply`](Self::apply) does.
     pub async fn apply_with(&self, batch: Batch, packing: Packing) -> Result<(), ApplyError> {
         self.apply_as(Mode::Direct, batch, packing).await
     }
@@ -540,7 +568,8 @@ impl Fdb {
         let writing = guard.map(|guard| self.0.guards.begin(guard));
         let known = writing.as_ref().and_then(|writing| writing.seen_at);
         let committed = match self.0.commit(mode, &batch, known, packing).await {
-            // Somebody wrote the key since, but perhaps the same value; or too much time passed.
+            // The key may have been rewritten with the same value, or the cached version may be too
+            // old. Retry with a real read of the guard.
             Err(ApplyError::Conflict) if known.is_some() => {
                 self.0.commit(mode, &batch, None, packing).await
             }
@@ -548,7 +577,8 @@ impl Fdb {
         };
         drop(writing);
         let version = committed?;
-        // What changes nothing has version -1; any other is above all that were known before.
+        // A read-only commit has version -1. Any other commit version must exceed all earlier
+        // versions.
         if known.is_some_and(|known| (0..=known).contains(&version)) {
             return Err(ApplyError::InstanceRestored);
         }
@@ -566,30 +596,35 @@ impl Fdb {
         Ok(())
     }
 
-    /// Completes when the key's value may have changed, by whichever server.
+    /// Completes when any server may have changed the value of `key`.
     pub fn changed(&self, key: &[u8]) -> BoxFuture<'static, ()> {
         self.0.notices.next(&self.0, key, |noticed| noticed.any)
     }
 
-    /// The same, but for what this process alone has written, in batches that the key guards.
+    /// Like [`changed`](Self::changed), but ignores this process's own batches that `key` guards.
     pub fn changed_elsewhere(&self, key: &[u8]) -> BoxFuture<'static, ()> {
         self.0
             .notices
             .next(&self.0, key, |noticed| noticed.elsewhere)
     }
 
-    /// Stands for election; the record is kept under `key`.
+    /// Joins the election whose record is stored under `key`.
     pub fn leadership(&self, key: &Bytes, candidate: u64) -> watch::Receiver<Leadership> {
         self.0.elections.stand(self, key, candidate)
     }
 
-    /// What a batch may hold.
+    /// Returns the size limits of a batch.
     pub fn limits(&self) -> Limits {
         LIMITS
     }
 
-    /// What FoundationDB estimates that the keys with a prefix take, before replication. It
-    /// samples, and may not see a few keys at all; they count [`USAGE_MIN_BYTES`].
+    /// Returns FoundationDB's estimate of the size of the keys with `prefix`, before replication.
+    /// The estimate is sampled and can miss small ranges, so the result is at least
+    /// [`USAGE_MIN_BYTES`].
+    ///
+    /// # Errors
+    ///
+    /// Fails if the cluster is unavailable or the store is closed.
     pub async fn usage(&self, prefix: &Bytes) -> Result<Usage, StoreError> {
         let estimated = self.estimate(prefix, &instances::end(prefix)).await?;
         let bytes = estimated.max(USAGE_MIN_BYTES);
@@ -599,14 +634,22 @@ impl Fdb {
         })
     }
 
-    /// What FoundationDB estimates that the keys in `[start, end)` take.
+    /// Returns FoundationDB's estimate of the size of the keys in `[start, end)`.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the cluster is unavailable or the store is closed.
     pub async fn estimate(&self, start: &[u8], end: &[u8]) -> Result<u64, StoreError> {
         let transaction = self.0.transaction(Mode::Direct)?;
         let bytes = transaction.get_estimated_range_size_bytes(start, end).await;
         Ok(bytes.map_err(errors::read)?.unsigned_abs())
     }
 
-    /// Gives up leaderships and ends; further calls answer `Fatal`.
+    /// Resigns all leaderships and closes the store. Later calls return `Fatal`.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the store is already closed.
     pub async fn close(&self) -> Result<(), StoreError> {
         self.0.check_open()?;
         self.0.elections.resign(self).await;
@@ -616,21 +659,22 @@ impl Fdb {
     }
 }
 
-/// Waits for a cluster to answer. While the client library finds out which version it speaks, it
-/// asks to be asked again.
+/// Waits for the cluster's first response. The client library returns retryable errors while it
+/// detects the cluster's protocol version.
 async fn first_answer(database: &Database) -> Result<(), FdbError> {
     let mut transaction = database.create_trx()?;
     loop {
         match transaction.get_read_version().await {
             Ok(_) => return Ok(()),
-            // That may last, and then it would look as if nobody answered.
+            // A lock can last a long time, and retrying would misreport it as an unreachable
+            // cluster.
             Err(error) if error.code() == errors::LOCKED => return Err(error),
             Err(error) => transaction = transaction.on_error(error).await?,
         }
     }
 }
 
-/// A cluster file for a connection string; it goes with the store.
+/// Writes a connection string to a temporary cluster file, which is deleted with the store.
 fn connection_file(connection: &str) -> Result<NamedTempFile, StoreError> {
     let written = NamedTempFile::with_prefix("kvtool-fdb-").and_then(|mut file| {
         writeln!(file, "{connection}")?;

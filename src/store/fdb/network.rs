@@ -1,4 +1,4 @@
-//! The client library and its network thread: one of each in a process, for as long as it lives.
+//! Loads the client library and runs its network thread, once per process.
 #![allow(unsafe_code)]
 
 use super::Options;
@@ -9,28 +9,28 @@ use foundationdb_sys::LIBRARY_NAME;
 use parking_lot::Mutex;
 use std::thread::JoinHandle;
 
-/// The API as we call it: that of the oldest client library which has all of it. Newer libraries
-/// speak it too, and one that has older ones beside it, for clusters that are being upgraded, may
-/// speak nothing newer.
+/// The API version of the oldest client library that has every call used here. Newer libraries
+/// support it too, and a multi-version client with older external libraries cannot select a newer
+/// one.
 const API_VERSION: i32 = 710;
 
-/// A watch tells of a change when a read version has reached it. The library asks again so long after the
-/// last answer, 10 ms by itself: longer than all the rest of the way to another server's watchers.
+/// A watch fires only once a read version has reached the change. The library's default retry delay
+/// of 10 ms would exceed all other latency on the way to another server's watchers.
 const VERSION_KNOB: &str = "future_version_retry_delay=0.001";
 
-/// By itself the library keeps a question for a read version back for half as long as the last one took, for others that
-/// may come. Here one is asked for all who wait already (`mvcc/read_index.rs`).
+/// Disables the library's batching of read version requests, which delays each by half of the
+/// previous latency. These requests are already batched in `mvcc/read_index.rs`.
 const QUESTION_KNOB: &str = "grv_batch_timeout=0";
 
 static NETWORK: Mutex<Option<Network>> = Mutex::new(None);
 
-/// The thread that all callbacks come from.
+/// The network thread, which runs all callbacks.
 struct Network {
     stop: NetworkStop,
     thread: JoinHandle<()>,
 }
 
-/// Stops the thread, if there is one; the library is of no use from then on.
+/// Stops the network thread, if it is running. The library cannot be used afterwards.
 pub(super) extern "C" fn stop() {
     let Some(network) = NETWORK.lock().take() else {
         return;
@@ -40,17 +40,19 @@ pub(super) extern "C" fn stop() {
     }
 }
 
-/// Stops the thread when the process ends: the library's own destructors must find it stopped.
-/// They run in the reverse order of their registration, and some are registered while the
-/// library works; so this is called again whenever a store is given up. Who can, calls `stop`.
+/// Registers `stop` to run at exit, because the thread must stop before the library's destructors
+/// run.
+///
+/// Exit handlers run in reverse order of registration, and the library registers some while it is
+/// in use, so this is called again whenever a store is dropped. Prefer calling `stop` directly.
 pub(super) fn stop_at_exit() {
-    // SAFETY: `stop` neither unwinds nor calls exit, and may run more than once. If it cannot be
-    // registered, the process ends without it, as it does when it is killed.
+    // SAFETY: `stop` neither unwinds nor calls exit, and may run more than once. If registration
+    // fails, the process exits without it, as it does when killed.
     unsafe { libc::atexit(stop) };
 }
 
-/// Loads the library and starts its thread, unless a call before this one did; the options of
-/// the first call hold for the process.
+/// Loads the library and starts the network thread. Only the first call has an effect, and its
+/// options apply to the whole process.
 pub(super) fn start(options: &Options) -> Result<(), StoreError> {
     let mut network = NETWORK.lock();
     if network.is_some() {
@@ -58,42 +60,43 @@ pub(super) fn start(options: &Options) -> Result<(), StoreError> {
     }
     check_paths(options)?;
     let library = options.library.as_deref();
-    // SAFETY: it is the library that the operator named as FoundationDB's.
+    // SAFETY: the operator specified this file as the FoundationDB client library.
     unsafe { foundationdb_sys::load(library) }.map_err(|error| {
         let name = library.map_or(LIBRARY_NAME.into(), |path| path.display().to_string());
         fatal(format!(
-            "FoundationDB's client library {name} cannot be loaded ({error}): install FoundationDB's \
-             client package, 7.1 or later, or name the library with --fdb-client-library"
+            "FoundationDB's client library {name} cannot be loaded ({error}): install \
+             FoundationDB's client package, 7.1 or later, or specify the library with \
+             --fdb-client-library"
         ))
     })?;
     let newest = foundationdb::api::get_max_api_version();
     if newest < API_VERSION {
         return Err(fatal(format!(
-            "FoundationDB's client library is too old (its API ends at {newest}, {API_VERSION} \
-             is needed): install version 7.1 or later"
+            "FoundationDB's client library is too old (it supports API version {newest}, but \
+             {API_VERSION} is required): install version 7.1 or later"
         )));
     }
     let refused = |what: &'static str| {
         move |error: foundationdb::FdbError| {
             fatal(format!(
-                "FoundationDB's client library refuses {what}: {error}"
+                "FoundationDB's client library rejected {what}: {error}"
             ))
         }
     };
     let mut builder = FdbApiBuilder::default()
         .set_runtime_version(API_VERSION)
         .build()
-        .map_err(refused("its API version"))?;
+        .map_err(refused("the API version"))?;
     for (what, option) in network_options(options) {
         builder = builder.set_option(option).map_err(refused(what))?;
     }
-    let (runner, running) = builder.build().map_err(refused("to set up its network"))?;
+    let (runner, running) = builder.build().map_err(refused("the network setup"))?;
     let thread = std::thread::Builder::new().name("kvtool-fdb".into());
     let thread = thread.spawn(move || {
         give_way();
         // SAFETY: `stop` runs before the process ends, or the process is killed.
         if let Err(error) = unsafe { runner.run() } {
-            tracing::error!(%error, "FoundationDB's network thread has ended");
+            tracing::error!(%error, "the FoundationDB network thread failed");
         }
     });
     let thread = thread.map_err(|error| fatal(format!("cannot start a thread: {error}")))?;
@@ -105,19 +108,19 @@ pub(super) fn start(options: &Options) -> Result<(), StoreError> {
     Ok(())
 }
 
-/// Keeps this thread from interrupting another one whenever that wakes it. Who tells it of one change
-/// has more to tell, and being interrupted for each costs more than telling.
+/// Keeps this thread from preempting the thread that wakes it. That thread usually has more
+/// operations to submit, and a context switch for each costs more than the submission.
 fn give_way() {
     #[cfg(target_os = "linux")]
-    // SAFETY: plain numbers are passed, which concern this thread alone. Where it is refused, the
-    // thread works as any other.
+    // SAFETY: the arguments are plain values and affect only this thread. If the call fails, the
+    // thread keeps the default policy.
     unsafe {
         let parameters: libc::sched_param = std::mem::zeroed();
         libc::sched_setscheduler(0, libc::SCHED_BATCH, &parameters);
     }
 }
 
-/// The library itself would go on without what it cannot read, and say so in a language of its own.
+/// Checks the configured paths. The library would ignore unreadable ones or report them obscurely.
 fn check_paths(options: &Options) -> Result<(), StoreError> {
     let tls = &options.tls;
     let files = [
@@ -141,7 +144,7 @@ fn check_paths(options: &Options) -> Result<(), StoreError> {
         if let Some(path) = path
             && !path.is_dir()
         {
-            return Err(fatal(format!("{flag} {} is no directory", path.display())));
+            return Err(fatal(format!("{flag} {} is not a directory", path.display())));
         }
     }
     Ok(())
@@ -155,8 +158,8 @@ fn network_options(options: &Options) -> Vec<(&'static str, NetworkOption)> {
     let tls = &options.tls;
     let knob = |setting: &str| Some(NetworkOption::Knob(setting.into()));
     let named = [
-        ("one of its knobs", knob(VERSION_KNOB)),
-        ("one of its knobs", knob(QUESTION_KNOB)),
+        ("a knob setting", knob(VERSION_KNOB)),
+        ("a knob setting", knob(QUESTION_KNOB)),
         (
             "the TLS certificate",
             path(&tls.certificate_file).map(NetworkOption::TLSCertPath),
@@ -166,7 +169,7 @@ fn network_options(options: &Options) -> Vec<(&'static str, NetworkOption)> {
             path(&tls.key_file).map(NetworkOption::TLSKeyPath),
         ),
         (
-            "the TLS authorities",
+            "the TLS CA file",
             path(&tls.ca_file).map(NetworkOption::TLSCaPath),
         ),
         (
@@ -180,7 +183,7 @@ fn network_options(options: &Options) -> Vec<(&'static str, NetworkOption)> {
             path(&options.trace_dir).map(NetworkOption::TraceEnable),
         ),
         (
-            "the directory of external clients",
+            "the external client directory",
             path(&options.external_client_dir).map(NetworkOption::ExternalClientDirectory),
         ),
     ];
@@ -190,6 +193,6 @@ fn network_options(options: &Options) -> Vec<(&'static str, NetworkOption)> {
         .collect()
 }
 
-fn fatal(sentence: String) -> StoreError {
-    StoreError::Fatal(sentence.into())
+fn fatal(message: String) -> StoreError {
+    StoreError::Fatal(message.into())
 }

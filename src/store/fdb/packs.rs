@@ -1,33 +1,35 @@
-//! Appended keys, several in one record.
+//! Stores several appended keys in one record.
 //!
-//! FoundationDB's work for a batch goes by its records more than by their bytes. So appended keys that one
-//! batch writes, one behind the other, are one record: a pack. Its key is that of the last of them with a
-//! zero byte behind it, so whoever looks for the first record at or behind a key finds the pack that has it.
+//! FoundationDB's cost per batch depends more on the number of records than on their size. So
+//! consecutive appended keys of one batch are stored as one record, called a pack. The pack's key
+//! is its last key plus a zero byte, so the first record at or after any of its keys is the pack.
 //!
-//! What a compaction leaves of a pack are records of their own ([`prune`]), so that each can be
-//! cleared by itself later.
+//! Keys that survive a compaction are rewritten as individual records ([`prune`]), so that each can
+//! be deleted separately later.
 
 use super::Shared;
 use crate::store::{APPENDED_KEY_BYTES, APPENDED_SUBSPACE, Op, StoreError};
 use bytes::{Buf, BufMut, Bytes, BytesMut};
 use std::collections::BTreeSet;
 
-/// A pack has no more bytes, and a value of so many stands by itself. Whoever reads one key gets all of its
+/// Maximum size of a pack. Larger values get their own record. Reading one key fetches its whole
 /// pack.
 const PACK_BYTES: usize = 4 * 1024;
-/// Before the value of each key of a pack: the key behind the subspace's byte, and the value's length.
+/// Size of the header before each value in a pack: the key after the subspace byte, and the value's
+/// length.
 const HEAD_BYTES: usize = APPENDED_KEY_BYTES + size_of::<u32>();
-/// Keys whose first eight bytes are no further apart are mostly in the same pack, or one of the next.
+/// Keys whose first eight bytes differ by at most this much are usually in the same or a nearby
+/// pack.
 const NEAR: u64 = 64;
 
 /// The appended keys of one instance.
 pub(super) struct Appended {
-    /// What they all begin with.
+    /// The common prefix of the keys.
     head: Bytes,
 }
 
 impl Shared {
-    /// The appended keys of the instance that a key is of, if that is known.
+    /// Returns the appended keys of the instance that contains `key`, if the instance is known.
     pub(super) fn appended(&self, key: &[u8]) -> Option<Appended> {
         self.prefixes.of(key).as_deref().map(Appended::new)
     }
@@ -39,24 +41,24 @@ impl Appended {
         Self { head }
     }
 
-    /// The first key behind all of them.
+    /// Returns the exclusive end of the appended keys.
     pub(super) fn end(&self) -> Vec<u8> {
         let mut end = self.head.to_vec();
         end.push(u8::MAX);
         end
     }
 
-    /// Whether a key is one of them.
+    /// Returns whether `key` is an appended key of this instance.
     pub(super) fn has(&self, key: &[u8]) -> bool {
         self.is_of(key, APPENDED_KEY_BYTES)
     }
 
-    /// Whether there can be any on both sides of a key.
+    /// Returns whether appended keys can exist both before and after `key`.
     pub(super) fn surround(&self, key: &[u8]) -> bool {
         key.len() > self.head.len() && key.starts_with(&self.head)
     }
 
-    /// Whether a record is a pack.
+    /// Returns whether `key` is the key of a pack.
     pub(super) fn is_pack(&self, key: &[u8]) -> bool {
         self.is_of(key, APPENDED_KEY_BYTES + 1)
     }
@@ -65,7 +67,8 @@ impl Appended {
         key.len() == self.head.len() + bytes && key.starts_with(&self.head)
     }
 
-    /// Whether to read all from one key to another behind it is less work than to read each by itself.
+    /// Returns whether one range read from `key` to the later key `other` is cheaper than separate
+    /// reads.
     pub(super) fn are_near(&self, key: &[u8], other: &[u8]) -> bool {
         let number = |key: &[u8]| {
             key[self.head.len()..]
@@ -77,7 +80,7 @@ impl Appended {
         numbers.is_some_and(|(one, other)| other.saturating_sub(one) <= NEAR)
     }
 
-    /// The changes to the cluster's records that a batch comes to.
+    /// Converts the operations of a batch into operations on records.
     pub(super) fn pack(&self, ops: &[Op]) -> Vec<Op> {
         let mut records = Vec::with_capacity(ops.len());
         let mut pack = Pack::default();
@@ -96,7 +99,7 @@ impl Appended {
         records
     }
 
-    /// The keys and values in a pack.
+    /// Returns the keys and values in a pack.
     pub(super) fn unpack(&self, pack: &[u8]) -> Result<Vec<(Bytes, Bytes)>, StoreError> {
         let owned = |(key, value)| {
             let key = [&self.head[..], key].concat();
@@ -105,7 +108,7 @@ impl Appended {
         entries(pack).map(|entry| entry.map(owned)).collect()
     }
 
-    /// The value of a key, by the first record at or behind it.
+    /// Returns the value of `key`, given the first record at or after it.
     pub(super) fn value(
         &self,
         key: &[u8],
@@ -125,7 +128,7 @@ impl Appended {
     }
 }
 
-/// What a pack has: each key without what all begin with, and its value.
+/// Iterates over the entries of a pack: each key without the common prefix, and its value.
 fn entries(mut pack: &[u8]) -> impl Iterator<Item = Result<(&[u8], &[u8]), StoreError>> {
     let split = |pack| {
         let (key, mut rest) = <[u8]>::split_at_checked(pack, APPENDED_KEY_BYTES)?;
@@ -139,20 +142,20 @@ fn entries(mut pack: &[u8]) -> impl Iterator<Item = Result<(&[u8], &[u8]), Store
         }
         let (entry, rest) = split(pack).unzip();
         pack = rest.unwrap_or_default();
-        let damaged = || StoreError::Unreadable("a record of several changes is damaged".into());
-        Some(entry.ok_or_else(damaged))
+        let corrupt = || StoreError::Unreadable("a packed history record is corrupt".into());
+        Some(entry.ok_or_else(corrupt))
     })
 }
 
-/// The changes of records that clear keys before `end`, some of which are in `packs`, and give all others there
-/// records of their own.
+/// Returns the operations that delete `keys`, some of which are in `packs`, and rewrite the other
+/// packed keys before `end` as individual records.
 pub(super) fn prune(
     appended: &Appended,
     packs: Vec<(Bytes, Bytes)>,
     end: &[u8],
     keys: Vec<Bytes>,
 ) -> Result<Vec<Op>, StoreError> {
-    let mut doomed = BTreeSet::from_iter(keys);
+    let mut to_delete = BTreeSet::from_iter(keys);
     let mut ops = Vec::new();
     for (record, body) in packs {
         ops.push(Op::Clear(record));
@@ -160,17 +163,17 @@ pub(super) fn prune(
         for (key, value) in appended.unpack(&body)? {
             if key.as_ref() >= end {
                 rest.add(appended, &key, &value);
-            } else if !doomed.remove(&key) {
+            } else if !to_delete.remove(&key) {
                 ops.push(Op::Set(key, value));
             }
         }
         ops.extend(rest.end());
     }
-    ops.extend(doomed.into_iter().map(Op::Clear));
+    ops.extend(to_delete.into_iter().map(Op::Clear));
     Ok(ops)
 }
 
-/// A pack being made.
+/// A pack under construction.
 #[derive(Default)]
 struct Pack {
     keys: usize,
@@ -192,7 +195,8 @@ impl Pack {
         self.last = Some((key.clone(), value.clone()));
     }
 
-    /// The record it comes to, if it has any key. One key alone is none.
+    /// Returns the finished record, or `None` if the pack is empty. A single key is stored
+    /// unpacked.
     fn end(&mut self) -> Option<Op> {
         let (key, value) = self.last.take()?;
         let body = self.body.split().freeze();
@@ -220,11 +224,12 @@ mod tests {
     }
 
     #[test]
-    fn a_pack_is_found_from_each_of_its_keys() {
+    fn packs_are_keyed_after_their_last_key() {
         let value = |length: usize| Bytes::from(vec![b'v'; length]);
         let other = Op::Set(Bytes::from_static(b"\x15\x01ca"), value(9));
         let set = |number: u32, length: usize| Op::Set(key(number), value(length));
-        // Two fit into a pack, a large one stands alone, and so does one that does not follow.
+        // Two values fit in a pack. A large value and an out-of-order key each get their own
+        // record.
         let half = PACK_BYTES / 2 - HEAD_BYTES;
         let ops = [
             set(1, half),
@@ -255,7 +260,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn any_bytes_are_a_pack_or_damaged(bytes in prop::collection::vec(any::<u8>(), 0..64)) {
+        fn arbitrary_bytes_round_trip_or_are_rejected(bytes in prop::collection::vec(any::<u8>(), 0..64)) {
             let Ok(items) = appended().unpack(&bytes) else {
                 return Ok(());
             };

@@ -1,27 +1,28 @@
-//! FoundationDB's leave to begin a transaction.
+//! Subjects commits to FoundationDB's throttling.
 //!
-//! A cluster holds up who asks too much, by quotas of tags, priorities and its own load, where read versions
-//! are given out. Whoever commits at a version that he knows already asks for none, and nothing would hold him
-//! up. So a version is asked for nevertheless, for the next commit while this one is under way.
+//! FoundationDB enforces tag quotas, priorities and load limits when it issues read versions. A
+//! commit at a cached version requests none and would bypass throttling. So each commit requests a
+//! read version anyway, and the next commit waits for it.
 
 use foundationdb::{FdbResult, Transaction};
 use futures_util::future::BoxFuture;
 use parking_lot::Mutex;
 use std::collections::VecDeque;
 
-/// What was asked for and not used yet: no more than commits were once under way together.
+/// Read version requests that no commit has consumed yet. Their number is limited by the peak
+/// number of concurrent commits.
 #[derive(Default)]
 pub(super) struct Admission(Mutex<VecDeque<BoxFuture<'static, FdbResult<()>>>>);
 
 impl Admission {
-    /// Waits for leave to begin one transaction like those that `begin` makes.
+    /// Waits until FoundationDB admits one transaction of the kind that `begin` creates.
     pub(super) async fn wait(&self, begin: impl Fn() -> FdbResult<Transaction>) -> FdbResult<()> {
-        let asked = self.0.lock().pop_front();
-        let is_given = match asked {
-            Some(asked) => asked.await.is_ok(),
+        let pending = self.0.lock().pop_front();
+        let is_admitted = match pending {
+            Some(pending) => pending.await.is_ok(),
             None => false,
         };
-        if !is_given {
+        if !is_admitted {
             ask(begin()?).await?;
         }
         let next = ask(begin()?);
@@ -30,12 +31,12 @@ impl Admission {
     }
 }
 
-/// The question is on its way when this returns.
+/// Requests a read version. The request is sent before this function returns.
 fn ask(transaction: Transaction) -> BoxFuture<'static, FdbResult<()>> {
     let version = transaction.get_read_version();
     Box::pin(async move {
         let version = version.await;
-        // It would take its question back.
+        // Dropping the transaction earlier would cancel the request.
         drop(transaction);
         version.map(drop)
     })

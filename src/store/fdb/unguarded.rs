@@ -12,7 +12,7 @@ use std::borrow::Cow;
 pub(super) struct Unguarded(Option<Bytes>);
 
 impl Shared {
-    /// Which keys of an instance no guard is of, if a guard of it is given.
+    /// Returns the unguarded keys of the instance that contains `guard_key`, if there is a guard.
     pub(super) fn unguarded(&self, guard_key: Option<&[u8]>) -> Unguarded {
         let prefix = guard_key.and_then(|key| self.prefixes.of(key));
         let unguarded = Unguarded(prefix);
@@ -36,8 +36,9 @@ impl Unguarded {
         rest.is_some_and(is_bulk)
     }
 
-    /// Puts changes into a transaction. What no guard is of need not be told to those who look for
-    /// conflicts: comparing it is a quarter and more of what a commit costs the cluster.
+    /// Writes operations into a transaction. Keys that are never guards get no write conflict
+    /// range, because resolving those ranges is at least a quarter of a commit's cost to the
+    /// cluster.
     pub(super) fn fill(&self, transaction: &Transaction, ops: &[Op]) -> Result<(), FdbError> {
         for op in ops {
             if let Op::Set(key, _) | Op::Clear(key) = op

@@ -1,4 +1,4 @@
-//! A snapshot: a transaction that only reads.
+//! Snapshots, implemented as read-only transactions.
 
 use super::packs::{self, Appended};
 use super::{Shared, errors};
@@ -12,9 +12,9 @@ use std::borrow::Cow;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-/// A view this old may be refused any moment: who reads from it then must be ready to open another.
+/// A view of this age may expire at any moment, so its reader must be prepared to open another.
 const OLD: Duration = Duration::from_secs(3);
-/// Appended keys that are near each other are read so many at a time, and so many bytes.
+/// Maximum number of nearby appended keys, and maximum bytes, fetched by one range read.
 const TOGETHER_MAX: usize = 32;
 const TOGETHER_BYTES: usize = 64 << 10;
 
@@ -28,7 +28,8 @@ pub struct FdbView {
 }
 
 impl FdbView {
-    /// Of a transaction that was begun at this time, which may be long before it had its version.
+    /// Wraps a transaction that started at `begun`, which may be long before it got its read
+    /// version.
     pub(super) fn new(
         shared: Arc<Shared>,
         transaction: Transaction,
@@ -43,9 +44,9 @@ impl FdbView {
         }
     }
 
-    /// What a read came to that began when the view had this age. A transaction ends for good when
-    /// its time is over, also while nothing is asked of it: that a busy cluster's versions grow old
-    /// more slowly does not help, and says nothing of the cluster.
+    /// Converts the error of a read that started when the view had this age. A transaction times
+    /// out even while idle, and even if its version is still readable, so a timeout of an old view
+    /// does not mean that the cluster is unavailable.
     fn failed(&self, age: Duration, error: FdbError) -> StoreError {
         match error.code() {
             errors::TIMED_OUT if age >= OLD => StoreError::ViewExpired,
@@ -53,7 +54,11 @@ impl FdbView {
         }
     }
 
-    /// The value of a key.
+    /// Returns the value of a key.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the view has expired, the cluster is unavailable or a record is corrupt.
     pub async fn get(&self, key: &[u8]) -> Result<Option<Bytes>, StoreError> {
         self.shared.check_open()?;
         #[cfg(test)]
@@ -71,7 +76,11 @@ impl FdbView {
         Ok(value)
     }
 
-    /// The values of many keys, asked for all at once.
+    /// Returns the values of `keys`, which are read concurrently.
+    ///
+    /// # Errors
+    ///
+    /// Fails as [`get`](Self::get) does.
     pub async fn get_many(&self, keys: &[Bytes]) -> Result<Vec<Option<Bytes>>, StoreError> {
         let appended = keys.first().and_then(|key| self.shared.appended(key));
         match appended.filter(|appended| keys.iter().all(|key| appended.has(key))) {
@@ -80,55 +89,55 @@ impl FdbView {
         }
     }
 
-    /// The same of appended keys. Those that are near each other are in the same record, or in records that
-    /// are read together.
+    /// Returns the values of appended keys. Nearby keys share a record or a range read.
     async fn get_many_appended(
         &self,
         appended: &Appended,
         keys: &[Bytes],
     ) -> Result<Vec<Option<Bytes>>, StoreError> {
         self.shared.check_open()?;
-        let mut places = Vec::from_iter(0..keys.len());
-        places.sort_unstable_by_key(|place| &keys[*place]);
-        let groups = places
+        let mut indexes = Vec::from_iter(0..keys.len());
+        indexes.sort_unstable_by_key(|index| &keys[*index]);
+        let groups = indexes
             .chunk_by(|one, next| appended.are_near(&keys[*one], &keys[*next]))
             .flat_map(|near| near.chunks(TOGETHER_MAX))
-            .map(|places| self.get_together(appended, keys, places));
+            .map(|indexes| self.get_together(appended, keys, indexes));
         let found = try_join_all(groups).await?;
         let mut values = vec![None; keys.len()];
-        for (place, value) in places.into_iter().zip(found.into_iter().flatten()) {
-            values[place] = value;
+        for (index, value) in indexes.into_iter().zip(found.into_iter().flatten()) {
+            values[index] = value;
         }
         Ok(values)
     }
 
-    /// The same of the keys at these places, in their order.
+    /// Returns the values of the appended keys at `indexes`, in that order.
     async fn get_together(
         &self,
         appended: &Appended,
         keys: &[Bytes],
-        places: &[usize],
+        indexes: &[usize],
     ) -> Result<Vec<Option<Bytes>>, StoreError> {
-        let mut values = Vec::with_capacity(places.len());
-        while let (Some(first), Some(last)) = (places.get(values.len()), places.last()) {
+        let mut values = Vec::with_capacity(indexes.len());
+        while let (Some(first), Some(last)) = (indexes.get(values.len()), indexes.last()) {
             let mut span = Span::new(&keys[*first], &keys[*last]);
             span.reaches_over = true;
             let records = self.read(&span, usize::MAX, TOGETHER_BYTES, Direction::Forward);
             let records = records.await?;
             for record in records.iter() {
-                let missing = places[values.len()..].iter().map(|place| &keys[*place]);
+                let missing = indexes[values.len()..].iter().map(|index| &keys[*index]);
                 for key in missing.take_while(|key| key.as_ref() <= record.key()) {
                     values.push(appended.value(key, record.key(), record.value())?);
                 }
             }
             if records.is_empty() || !records.more() {
-                values.resize(places.len(), None);
+                values.resize(indexes.len(), None);
             }
         }
         Ok(values)
     }
 
-    /// The value of an appended key: the first record from there on is its own, or the pack that it is in.
+    /// Returns the value of an appended key. The first record at or after the key is either the key
+    /// itself or the pack that contains it.
     async fn get_appended(
         &self,
         appended: &Appended,
@@ -142,7 +151,12 @@ impl FdbView {
         }
     }
 
-    /// The first keys in `[start, end)`, none of them appended, by one range read.
+    /// Returns the first keys in `[start, end)` with one range read. The range must not contain
+    /// appended keys.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the view has expired or the cluster is unavailable.
     pub async fn scan_once(
         &self,
         start: &[u8],
@@ -159,9 +173,14 @@ impl FdbView {
         })
     }
 
-    /// One page of the keys in `[start, end)`: one range read for each 80,000 bytes, which is
-    /// the most that FoundationDB answers at once, and rarely one more for what a page that ends
-    /// by its bytes leaves open.
+    /// Returns one page of the keys in `[start, end)`.
+    ///
+    /// This takes one range read per 80,000 bytes, FoundationDB's reply limit. A page that ends at
+    /// its byte limit occasionally needs one more read to determine whether more items follow.
+    ///
+    /// # Errors
+    ///
+    /// Fails as [`get`](Self::get) does.
     pub async fn scan(
         &self,
         start: &[u8],
@@ -175,13 +194,13 @@ impl FdbView {
         }
         let appended = self.shared.appended(start);
         let mut span = Span::new(start, end);
-        // Keys before the end may be in a pack whose own key is not.
+        // Keys before `end` may be in a pack whose own key is at or after `end`.
         span.reaches_over = appended
             .as_ref()
             .is_some_and(|appended| appended.surround(end));
         let (mut items, mut bytes) = (Vec::new(), 0);
         loop {
-            // One more than the page holds, to know whether there is more.
+            // Read one extra item to find out whether more follow.
             let missing = limit.items.max(1).saturating_sub(items.len());
             let wanted = missing.saturating_add(1);
             let target_bytes = limit.bytes.saturating_sub(bytes).max(1);
@@ -203,9 +222,9 @@ impl FdbView {
                 bytes += items[first..].iter().map(size).sum::<usize>();
             }
             let last_bytes = items.last().map_or(0, size);
-            let is_behind = items.len() > 1 && bytes - last_bytes >= limit.bytes;
+            let is_past_limit = items.len() > 1 && bytes - last_bytes >= limit.bytes;
             match records.last().filter(|_| records.more()) {
-                Some(last) if !is_behind && items.len() <= limit.items.max(1) => {
+                Some(last) if !is_past_limit && items.len() <= limit.items.max(1) => {
                     span.pass(last.key(), direction);
                 }
                 _ => break,
@@ -214,7 +233,12 @@ impl FdbView {
         collect(items.into_iter().map(Ok), limit)
     }
 
-    /// The changes that clear appended keys, of which those in `[start, end)` may be in packs and no others.
+    /// Returns the operations that delete appended keys. Only keys in `[start, end)` may still be
+    /// packed.
+    ///
+    /// # Errors
+    ///
+    /// Fails as [`get`](Self::get) does.
     pub async fn prune(
         &self,
         start: &[u8],
@@ -280,11 +304,11 @@ fn size((key, value): &(Bytes, Bytes)) -> usize {
     key.len() + value.len()
 }
 
-/// Records that are still to be read.
+/// The range of records that remains to be read.
 struct Span {
     start: Vec<u8>,
     end: Vec<u8>,
-    /// With the first one from `end` on.
+    /// Whether to include the first record at or after `end`.
     reaches_over: bool,
 }
 
@@ -297,7 +321,7 @@ impl Span {
         }
     }
 
-    /// All up to a record, in the direction of reading, have been read.
+    /// Shrinks the range to exclude all records up to and including `last` in scan order.
     fn pass(&mut self, last: &[u8], direction: Direction) {
         match direction {
             Direction::Forward => self.start = [last, b"\0".as_slice()].concat(),

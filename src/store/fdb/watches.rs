@@ -1,8 +1,8 @@
-//! Wake-ups when a key changes, by whichever server.
+//! Notifications of key changes made by any server.
 //!
-//! One task for each key that is waited for holds a FoundationDB watch, and compares the value
-//! each time it looks. FoundationDB bounds the watches of a client and may lose one; so it looks
-//! now and then by itself.
+//! Each watched key has one task, which holds a FoundationDB watch and compares the value on every
+//! read. FoundationDB limits the number of watches per client and may lose one, so the task also
+//! polls.
 
 use super::{Mode, Shared, errors};
 use crate::store::StoreError;
@@ -17,30 +17,30 @@ use std::time::Duration;
 use tokio::sync::watch;
 use tokio::time::timeout;
 
-/// How long a change can go unnoticed if FoundationDB forgets a watch.
+/// Maximum time that a change goes unnoticed if FoundationDB loses a watch.
 pub(super) const POLL_INTERVAL: Duration = Duration::from_secs(1);
-/// A key that this process has not written for so long is looked at again.
+/// Watching resumes once this process has not written the key for this long.
 const QUIET: Duration = Duration::from_millis(5);
-/// Pause after a look that failed.
+/// Delay after a failed read.
 const RETRY_PAUSE: Duration = Duration::from_millis(100);
 
-/// The changes of a key that were noticed.
+/// Counts of the observed changes of a key.
 #[derive(Default)]
 pub(super) struct Noticed {
-    /// All of them.
+    /// All changes.
     pub(super) any: u64,
-    /// Without those to what this process has written, in batches that the key guards: whoever made
-    /// them knew what was there before.
+    /// Changes other than this process's own batches guarded by the key. The writer of such a batch
+    /// already knew the previous value.
     pub(super) elsewhere: u64,
 }
 
-/// The keys that are waited for.
+/// The watched keys.
 #[derive(Default)]
 pub(super) struct Notices(Mutex<HashMap<Bytes, watch::Sender<Noticed>>>);
 
 impl Notices {
-    /// Completes at the first change that `count` counts and that is noticed after this call, or when
-    /// the store ends.
+    /// Completes when the counter that `count` selects changes after this call, or when the store
+    /// closes.
     pub(super) fn next(
         &self,
         shared: &Arc<Shared>,
@@ -60,17 +60,17 @@ impl Notices {
         };
         let before = count(&receiver.borrow());
         Box::pin(async move {
-            // An error is the end of the store, which waiters must notice as well.
+            // An error means that the store was closed, which must also wake waiters.
             let _ = receiver.wait_for(|noticed| count(noticed) != before).await;
         })
     }
 
-    /// Wakes all who wait.
+    /// Wakes all waiters.
     pub(super) fn end(&self) {
         self.0.lock().clear();
     }
 
-    /// Forgets a key that nobody waits for any more.
+    /// Removes a key if it has no waiters. Returns whether the key is no longer watched.
     fn forget(&self, key: &Bytes) -> bool {
         let mut keys = self.0.lock();
         let unused = keys
@@ -83,7 +83,7 @@ impl Notices {
     }
 }
 
-/// Tells of changes until the store ends or nobody waits.
+/// Publishes changes of a key until the store closes or no waiters remain.
 async fn follow(shared: Weak<Shared>, key: Bytes, sender: watch::Sender<Noticed>) {
     let mut last = None;
     let mut has_fired = false;
@@ -94,17 +94,17 @@ async fn follow(shared: Weak<Shared>, key: Bytes, sender: watch::Sender<Noticed>
         if strong.check_open().is_err() || strong.notices.forget(&key) {
             return;
         }
-        // What this process wrote explains the change, and says where to look for the next one.
+        // If this process made the change, resume watching from the version of that write.
         let own = last
             .as_ref()
             .and_then(|last: &Look| strong.guards.own_since(&key, last.version));
-        let looked = look(&strong, &key, own).await;
-        match looked {
+        let observed = look(&strong, &key, own).await;
+        match observed {
             Ok((look, changed)) => {
                 let is_own = own.is_some() || strong.guards.is_own(&key, &look.value);
                 drop(strong);
-                // The first value is news to those who asked before it was read. A watch that
-                // fired is news too: the value may have changed and come back.
+                // The first value counts as a change for waiters that subscribed before it was
+                // read. So does a fired watch, because the value may have changed and changed back.
                 if has_fired || last.is_none_or(|last| last.value != look.value) {
                     sender.send_modify(|noticed| {
                         noticed.any += 1;
@@ -128,8 +128,8 @@ async fn follow(shared: Weak<Shared>, key: Bytes, sender: watch::Sender<Noticed>
     }
 }
 
-/// Waits while this process writes a key, one batch soon after the other: what others write meanwhile is in
-/// the way of its own, which tells it.
+/// Waits while this process writes the key in quick succession. No watch is needed then, because a
+/// write by another server causes a conflict.
 async fn pause(mut writing: watch::Receiver<bool>) {
     while writing.wait_for(|writing| !*writing).await.is_ok()
         && timeout(QUIET, writing.wait_for(|writing| *writing))
@@ -138,13 +138,13 @@ async fn pause(mut writing: watch::Receiver<bool>) {
     {}
 }
 
-/// What a key held.
+/// The value of a key at a version.
 struct Look {
     value: Option<Bytes>,
     version: i64,
 }
 
-/// The value of a key, at a fresh version or the one given, and its next change.
+/// Reads a key at version `at`, or at a fresh version, and returns a future for its next change.
 async fn look(
     shared: &Shared,
     key: &[u8],
@@ -157,7 +157,7 @@ async fn look(
     let value = transaction.get(key, true).await.map_err(errors::read)?;
     let value = value.map(|value| Bytes::copy_from_slice(&value));
     let version = transaction.get_read_version().await.map_err(errors::read)?;
-    // The watch outlives its transaction, and must not end with its time limit.
+    // The watch outlives its transaction and must not expire with the transaction's timeout.
     let changed = transaction.watch(key);
     let unlimited = TransactionOption::Timeout(0);
     transaction.set_option(unlimited).map_err(errors::read)?;
