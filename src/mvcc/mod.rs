@@ -1,11 +1,14 @@
-//! An etcd keyspace over any store: revisions, transactions, watches, leases, compaction.
+//! The etcd data model on top of any store: revisions, transactions, watches, leases and
+//! compaction.
 //!
-//! Reads open a view of the store and see one revision of it. Writes go through the
-//! [`sequencer`], which evaluates many of them over one [`scratch`] and commits them as one batch.
+//! A read opens a view of the store and sees a single revision. Writes go through the sequencer
+//! (`write::sequencer`), which evaluates many requests against one overlay and commits them as one
+//! batch.
 //!
-//! Several servers may have the same keyspace open, where the store can be shared. Nothing they
-//! write depends on which of them leads, or on how many there are; the [`follower`] of each hears
-//! of what the others have written, and [`forward`] spares them to be in each other's way.
+//! If the store can be shared, several servers may open the same keyspace. Correctness does not
+//! depend on how many there are or on which one is the leader. Each server learns of the others'
+//! writes through its tailer (`cluster::tailer`) and forwards its own writes to the leader
+//! (`cluster::forward`) to avoid conflicts.
 
 pub mod auth;
 mod cache;

@@ -1,9 +1,14 @@
-//! Work that the other calls of a connection need not wait for.
+//! Moves slow work off a connection's task, so that it does not delay the connection's other
+//! requests.
 
 use crate::error::{Error, Result};
 use tokio::task::JoinSet;
 
-/// Does what may take long in a task of the runtime; given up with whoever waits for it.
+/// Runs `work` in a task of its own. Dropping the returned future aborts the task.
+///
+/// # Errors
+///
+/// Returns the error of `work`, or [`Error::Stopped`] if the task panicked or was aborted.
 pub async fn apart<T: Send + 'static>(
     work: impl Future<Output = Result<T>> + Send + 'static,
 ) -> Result<T> {
@@ -25,9 +30,9 @@ mod tests {
     use tokio::sync::oneshot;
 
     #[tokio::test]
-    async fn what_goes_apart_is_given_up_with_its_call() {
+    async fn dropping_the_future_aborts_the_task() {
         assert_eq!(apart(async { Ok(1) }).await, Ok(1));
-        let (sender, told) = oneshot::channel::<()>();
+        let (sender, receiver) = oneshot::channel::<()>();
         let work = apart(async move {
             pending::<()>().await;
             drop(sender);
@@ -37,6 +42,6 @@ mod tests {
             let mut work = pin!(work);
             assert!(poll!(&mut work).is_pending());
         }
-        assert!(told.await.is_err());
+        assert!(receiver.await.is_err());
     }
 }

@@ -1,67 +1,67 @@
-//! What an instance counts: what was asked of it, and what became of its batches.
+//! Per-instance counters and histograms for requests and batches.
 
 use super::cluster::forward::Handover;
 use crate::stats::{Counter, Histogram};
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
-/// The first bound and the number of bounds of the times of commits and of looks.
+/// First bucket bound and bucket count of the commit and poll latency histograms.
 const TIMES: (Duration, usize) = (Duration::from_micros(100), 17);
-/// Bounds of the requests of a batch, from 1 on.
+/// Bucket count of the batch size histogram. The first bound is 1.
 const BATCH_BOUNDS: usize = 11;
 
-/// What some requests did, as etcd counts it.
+/// Operation counts for a group of requests, counted the way etcd counts them.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Tally {
-    /// Readings of a range, those of compares and of previous versions too.
+    /// Range reads, including those made for compares and for `prev_kv`.
     pub ranges: u64,
     /// Keys written.
     pub puts: u64,
-    /// Deletions of a key or of a range.
+    /// Deletes of a key or a range.
     pub deletes: u64,
-    /// Transactions of more than one of these.
+    /// Transactions with more than one range, put or delete.
     pub txns: u64,
-    /// Leases made.
+    /// Leases granted.
     pub granted: u64,
-    /// Leases kept alive.
+    /// Leases renewed.
     pub renewed: u64,
-    /// Leases ended, by a client or by time.
+    /// Leases revoked, whether by a client or by expiry.
     pub revoked: u64,
-    /// Leases ended by time.
+    /// Leases that expired.
     pub expired: u64,
-    /// Bytes of the values that puts with `ignore_value` wrote again.
+    /// Bytes of existing values rewritten by puts with `ignore_value`.
     pub kept_bytes: u64,
-    /// Ranges, puts and deletions of the transaction under way.
+    /// Ranges, puts and deletes in the current transaction.
     within: u64,
 }
 
 impl Tally {
-    /// Counts readings of ranges.
+    /// Counts range reads.
     pub fn add_ranges(&mut self, count: u64) {
         self.ranges += count;
         self.within += count;
     }
 
-    /// Counts a key written.
+    /// Counts a put.
     pub fn add_put(&mut self) {
         self.puts += 1;
         self.within += 1;
     }
 
-    /// Counts deletions.
+    /// Counts deletes.
     pub fn add_deletes(&mut self, count: u64) {
         self.deletes += count;
         self.within += count;
     }
 
-    /// Ends the transaction under way.
+    /// Ends the current transaction.
     pub fn end_transaction(&mut self) {
         self.txns += u64::from(self.within > 1);
         self.within = 0;
     }
 }
 
-/// The counters of an instance, since this server opened it.
+/// Statistics of an instance since this server opened it.
 #[derive(Debug)]
 pub struct Stats {
     /// See [`Tally::ranges`].
@@ -80,41 +80,41 @@ pub struct Stats {
     pub revoked: Counter,
     /// See [`Tally::expired`].
     pub expired: Counter,
-    /// Events handed to watch streams, once for each watcher.
+    /// Events sent to watch streams, counted once per watcher.
     pub events: Counter,
-    /// Leaders seen, one after the other.
+    /// Leader changes seen.
     pub leader_changes: Counter,
-    /// Requests that ended without an outcome.
+    /// Requests that timed out or lost their leader, so that their outcome is unknown.
     pub failed: Counter,
-    /// Requests the sequencer is at work on.
+    /// Requests that the sequencer is processing.
     at_work: AtomicUsize,
-    /// Requests of the batches that were committed.
+    /// Requests per committed batch.
     pub batch_requests: Histogram,
-    /// Times of commits.
+    /// Commit latency.
     pub commit_times: Histogram,
-    /// Batches that another server was ahead of.
+    /// Batches that conflicted with another server's write.
     pub conflicts: Counter,
-    /// Batches whose outcome was unknown at first.
+    /// Batches whose commit outcome was initially unknown.
     pub unknown: Counter,
-    /// Requests that the leader answered for this server.
+    /// Requests that this server forwarded and the leader responded to.
     pub forwarded: Counter,
-    /// Requests that the leader did not take; this server did them.
+    /// Forwarded requests that the leader refused, so this server executed them.
     pub forwards_refused: Counter,
-    /// Requests whose clients were told that the outcome is unknown.
+    /// Forwarded requests that failed with an unknown outcome.
     pub forwards_lost: Counter,
-    /// Requests of other servers that this one took.
+    /// Forwarded requests accepted from other servers.
     pub taken: Counter,
-    /// Times of looks for what other servers have written.
+    /// Latency of polls for other servers' writes.
     pub look_times: Histogram,
-    /// Looks that failed.
+    /// Polls that failed.
     pub looks_failed: Counter,
-    /// Requests of callers that came to be admitted.
+    /// Client requests that reached admission control.
     pub asked: Counter,
-    /// Bytes of the writes among them that were admitted.
+    /// Bytes of admitted writes.
     pub write_bytes: Counter,
-    /// Requests refused, for there were too many.
+    /// Requests rejected by a rate limit.
     pub refused_rate: Counter,
-    /// Writes refused, for there is no room.
+    /// Writes rejected for lack of space.
     pub refused_space: Counter,
 }
 
@@ -153,9 +153,9 @@ impl Default for Stats {
 }
 
 impl Stats {
-    /// Counts what requests did that are answered now.
+    /// Adds the counts of completed requests.
     pub fn count(&self, tally: &Tally) {
-        for (counter, more) in [
+        for (counter, count) in [
             (&self.ranges, tally.ranges),
             (&self.puts, tally.puts),
             (&self.deletes, tally.deletes),
@@ -165,27 +165,27 @@ impl Stats {
             (&self.revoked, tally.revoked),
             (&self.expired, tally.expired),
         ] {
-            if more > 0 {
-                counter.add(more);
+            if count > 0 {
+                counter.add(count);
             }
         }
     }
 
-    /// Counts a request that was handed over.
-    pub fn count_handover(&self, handover: &Handover) {
-        match handover {
+    /// Counts the outcome of a forwarded request.
+    pub fn count_handover(&self, outcome: &Handover) {
+        match outcome {
             Handover::Answered(..) => self.forwarded.add(1),
             Handover::Refused => self.forwards_refused.add(1),
             Handover::Lost => self.forwards_lost.add(1),
         }
     }
 
-    /// Says how many requests the sequencer is at work on.
+    /// Sets the number of requests that the sequencer is processing.
     pub fn set_at_work(&self, requests: usize) {
         self.at_work.store(requests, Ordering::Relaxed);
     }
 
-    /// Requests the sequencer is at work on.
+    /// Returns the number of requests that the sequencer is processing.
     pub fn at_work(&self) -> usize {
         self.at_work.load(Ordering::Relaxed)
     }

@@ -1,4 +1,4 @@
-//! What a scratch is laid over: the keyspace at one state, from the cache or from a view.
+//! The read-only state beneath an overlay, served from the cache or from a view of the store.
 
 use super::publish::Feed;
 use crate::error::Result;
@@ -13,60 +13,61 @@ use std::sync::{Arc, OnceLock};
 use tokio::sync::OnceCell;
 use tokio::time::Instant;
 
-/// The keyspace at one state. Its reads answer `ViewExpired` when they can no longer be
-/// answered as of that state.
+/// The keyspace at one state. Reads fail with `ViewExpired` once that state is no longer available.
 pub struct Base {
-    /// The layout of its records.
+    /// The key layout of the instance.
     pub layout: Layout,
-    /// How fresh the view is to be that it opens. One that does not hold this state is not read.
+    /// The consistency of the view that is opened on demand. A view at any other state is rejected.
     pub consistency: Consistency,
     state: State,
     feed: Arc<Feed>,
-    /// Where to read what the cache does not know; `None` when it is not to be asked.
+    /// The store to read on a cache miss, or `None` if the cache is not used.
     cached: Option<Store>,
     view: OnceCell<View>,
-    /// When it was begun to open that view.
+    /// When the first attempt to open `view` started.
     opening: OnceLock<Instant>,
 }
 
 impl Base {
-    /// As a view holds it.
-    pub fn of_view(view: View, feed: Arc<Feed>, layout: Layout, state: State) -> Self {
+    /// Creates a base that reads only from `view`.
+    pub fn of_view(view: View, publisher: Arc<Feed>, layout: Layout, state: State) -> Self {
         Self {
             layout,
             consistency: Consistency::Linearizable,
             state,
-            feed,
+            feed: publisher,
             cached: None,
             view: OnceCell::new_with(Some(view)),
             opening: OnceLock::new(),
         }
     }
 
-    /// As the cache knows it, and the store where it does not; `state` is where the cache is.
-    pub fn cached(store: Store, feed: Arc<Feed>, layout: Layout, state: State) -> Self {
+    /// Creates a base that reads from the cache, which must be at `state`, and falls back to the
+    /// store.
+    pub fn cached(store: Store, publisher: Arc<Feed>, layout: Layout, state: State) -> Self {
         Self {
             layout,
             consistency: Consistency::Linearizable,
             state,
-            feed,
+            feed: publisher,
             cached: Some(store),
             view: OnceCell::new(),
             opening: OnceLock::new(),
         }
     }
 
-    /// Whether anybody wants to see what is written. Whoever does later reads it from the store.
+    /// Returns whether the instance has any watchers. Watchers that start later read the events
+    /// from the store.
     pub fn is_watched(&self) -> bool {
         self.feed.is_watched()
     }
 
-    /// The time by which leases end.
+    /// Returns the clock that lease deadlines refer to.
     pub fn clock(&self) -> &Clock {
         &self.feed.clock
     }
 
-    /// A view that holds this state.
+    /// Returns a view at this state, opening it on first use.
     pub async fn view(&self) -> Result<&View> {
         let open = || async {
             let Some(store) = &self.cached else {
@@ -82,19 +83,20 @@ impl Base {
         self.view.get_or_try_init(open).await
     }
 
-    /// Until when it was read: now, or until it was begun to open a view that is not open. Nothing is read meanwhile,
-    /// however long that takes the store.
+    /// Returns the end of the time spent reading. This is now, unless a view is still being opened
+    /// or failed to open: that time is the store's delay and is not counted.
     pub fn read_until(&self) -> Instant {
         let opening = self.opening.get().filter(|_| !self.view.initialized());
         opening.copied().unwrap_or_else(Instant::now)
     }
 
-    /// Whether a read that failed did so for what it reads: a view is open, and the cache has not moved on.
+    /// Returns whether a view is open and the cache is still at this state. If so, a failed read
+    /// was caused by the keys it read.
     pub fn is_readable(&self) -> bool {
         self.view.initialized() && self.known(&[]).is_ok()
     }
 
-    /// The live version of a key.
+    /// Returns the live version of a key.
     pub async fn current(&self, key: &[u8]) -> Result<Option<Current>> {
         if self.cached.is_some()
             && let Some(known) = self.feed.cache.get(key, self.state.revision)?
@@ -104,7 +106,8 @@ impl Base {
         read::current(self.view().await?, &self.layout, key).await
     }
 
-    /// What is known without reading the store, of each of some keys.
+    /// Looks up `keys` in the cache. An outer `None` is a cache miss; an inner `None` means that
+    /// the key does not exist.
     pub fn known(&self, keys: &[Bytes]) -> Result<Vec<Option<Option<Current>>>> {
         match &self.cached {
             Some(_) => self.feed.cache.get_many(keys, self.state.revision),
@@ -112,7 +115,7 @@ impl Base {
         }
     }
 
-    /// A range, if it is known without reading the store, with its first `limit` items.
+    /// Returns the first `limit` items of a range, if the cache covers it.
     pub fn snapshot(&self, range: &KeyRange, limit: usize) -> Result<Option<Snapshot>> {
         match &self.cached {
             Some(_) => {
@@ -123,7 +126,7 @@ impl Base {
         }
     }
 
-    /// Who may do what.
+    /// Returns the auth rules.
     pub async fn rules(&self) -> Result<Arc<Rules>> {
         let state = self.state.auth;
         match self.feed.rules.get(state) {

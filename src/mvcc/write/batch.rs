@@ -1,4 +1,5 @@
-//! A batch being evaluated: requests in the order they came, each over what those before it did.
+//! Batch evaluation. Requests are evaluated in arrival order, and each sees the effects of the
+//! earlier ones.
 
 use super::base::Base;
 use super::overlay::Scratch;
@@ -15,42 +16,45 @@ use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::Instant;
 
-/// Keys after which those of no further request are read at once: a large batch of puts has so many. What they hold
-/// is read along, and there may be no memory for that of all transactions that wait.
+/// Number of keys at which a prefetch stops adding requests; enough for a full batch of puts. A
+/// prefetch also loads the values, and those of all queued transactions might not fit in memory.
 pub const KEYS_AT_ONCE: usize = 1024;
-/// Once requests have taken so long, no further one is evaluated before these are answered.
+/// Evaluation time after which a batch takes no more requests, so that slow requests complete one
+/// by one.
 const EVALUATION_TIME: Duration = Duration::from_millis(100);
-/// How long one request may go on reading while all others wait, before the sequencer sets it aside: as long as a view
-/// lasts on FoundationDB. One of a disk lasts for ever, and a small transaction may read all keys thousands of times.
+/// How long one request may keep reading, and so block all others, before the sequencer defers it.
+///
+/// This matches the lifetime of a FoundationDB view. Views of the disk store never expire, and even
+/// a small transaction can read the whole keyspace thousands of times.
 const READING_TIME: Duration = Duration::from_secs(5);
 
-/// What one batch may hold.
+/// Size limits for one batch.
 #[derive(Debug, Clone, Copy)]
 pub struct Room {
-    /// Requests.
+    /// Maximum number of requests.
     pub requests: usize,
-    /// Bytes of ops and answers after which it takes no further request.
+    /// Size of ops and responses above which the batch takes no more requests.
     pub bytes: usize,
-    /// Bytes of ops that the store takes.
+    /// The store's hard limit on the size of a batch's ops.
     pub batch_bytes: usize,
-    /// Whether other servers have copies of the data.
+    /// Whether other servers hold replicas of the data.
     pub has_replicas: bool,
 }
 
-/// The first requests of those that wait, evaluated over one state.
+/// The result of evaluating the requests at the front of the queue against one state.
 pub struct Evaluation {
-    /// The state it began with.
+    /// The state that the evaluation started from.
     pub before: State,
-    /// What the requests did.
+    /// The changes made by the requests.
     pub scratch: Scratch,
-    /// What they are answered once that is durable.
+    /// The responses to send once the changes are durable.
     pub answers: Vec<Result<Response>>,
-    /// When the request that comes next was begun.
+    /// When evaluation of the current request started.
     pub since: Instant,
 }
 
 impl Evaluation {
-    /// Of no request yet, over a base at the state `before`.
+    /// Creates an empty evaluation over `base`, which must be at the state `before`.
     pub fn new(base: Base, before: State) -> Self {
         Self {
             before,
@@ -60,103 +64,109 @@ impl Evaluation {
         }
     }
 
-    /// Evaluates those of `waiting` that come next, as many as there is room for.
-    pub async fn extend(&mut self, waiting: &VecDeque<Pending>, room: Room) -> Result<()> {
-        self.scratch.batch_bytes = room.batch_bytes;
-        self.scratch.has_replicas = room.has_replicas;
-        // What the first ones need is read for all at once, and is no reason to take fewer.
-        let mut begin: Option<Instant> = None;
+    /// Evaluates further requests from `waiting` until the batch reaches its limits.
+    pub async fn extend(&mut self, waiting: &VecDeque<Pending>, limits: Room) -> Result<()> {
+        self.scratch.batch_bytes = limits.batch_bytes;
+        self.scratch.has_replicas = limits.has_replicas;
+        // The timer starts after the first prefetch: all requests share that cost, so it is no
+        // reason to shrink the batch.
+        let mut started: Option<Instant> = None;
         let first = self.answers.len();
-        // The first whose keys are still to be read.
-        let mut read = first;
+        // Index of the first request whose keys have not been prefetched.
+        let mut prefetched = first;
         while let Some(pending) = waiting.get(self.answers.len())
-            && !self.is_full_for(&pending.call.request, room)
+            && !self.is_full_for(&pending.call.request, limits)
         {
             self.since = Instant::now();
-            if begin.is_some_and(|begin| self.since - begin >= EVALUATION_TIME) {
+            if started.is_some_and(|started| self.since - started >= EVALUATION_TIME) {
                 break;
             }
-            if self.answers.len() == read {
-                if read > first {
+            if self.answers.len() == prefetched {
+                if prefetched > first {
                     self.scratch.forget_unchanged();
                 }
                 let (mut keys, mut leases) = (Vec::new(), Vec::new());
-                let (mut judged, mut revoked) = (HashSet::default(), HashSet::default());
+                let (mut to_authorize, mut revoked) = (HashSet::default(), HashSet::default());
                 let rules = match self.scratch.state.auth.enabled {
                     true => Some(self.scratch.rules().await?),
                     false => None,
                 };
                 while keys.len() < KEYS_AT_ONCE
-                    && read < room.requests
-                    && let Some(next) = waiting.get(read)
+                    && prefetched < limits.requests
+                    && let Some(next) = waiting.get(prefetched)
                 {
                     let (call, known) = (&next.call, leases.len());
                     call.request.points(&mut keys, &mut leases);
-                    // Who may not do everything needs a right to all keys of the leases that he names.
+                    // A caller without the root role needs permission for every key attached to the
+                    // leases in its request.
                     if let Some(rules) = &rules
                         && rules.check_admin(&call.caller).is_err()
                     {
-                        judged.extend(&leases[known..]);
+                        to_authorize.extend(&leases[known..]);
                     }
                     if let Request::LeaseRevoke(id) = call.request {
                         revoked.insert(id);
                     }
-                    read += 1;
+                    prefetched += 1;
                 }
                 self.scratch.prefetch(keys, leases).await?;
-                self.scratch.prefetch_attached(&judged, &revoked).await?;
+                self.scratch.prefetch_attached(&to_authorize, &revoked).await?;
             }
             let now = Instant::now();
-            begin.get_or_insert(now);
+            started.get_or_insert(now);
             self.scratch.deadline = Some(now + READING_TIME);
             self.scratch.add_staged(pending.staged.iter().cloned());
             let request = &pending.call.request;
-            // What needs more than its own keys may take long, and would hold up those who still wait.
-            let is_passed_over = pending.is_given_up()
+            // Skip a cancelled request that reads more than single keys. It could be slow and would
+            // delay requests that still have a client.
+            let is_skipped = pending.is_given_up()
                 && matches!(request, Request::Txn(_) | Request::Delete(_))
                 && !request.points(&mut Vec::new(), &mut Vec::new());
-            let answer = match is_passed_over {
+            let response = match is_skipped {
                 true => Err(Error::Timeout),
                 false => pending.call.evaluate(&mut self.scratch).await,
             };
-            match answer {
+            match response {
                 Err(error) if is_failure(&error) => return Err(error),
-                answer => self.answers.push(answer),
+                response => self.answers.push(response),
             }
         }
         Ok(())
     }
 
-    fn is_full_for(&self, request: &Request, room: Room) -> bool {
-        self.answers.len() >= room.requests
-            || self.scratch.bytes() > room.bytes
+    fn is_full_for(&self, request: &Request, limits: Room) -> bool {
+        self.answers.len() >= limits.requests
+            || self.scratch.bytes() > limits.bytes
             || request.reads_ahead(&self.scratch)
     }
 }
 
-/// Not an answer: nothing can be said of the request yet.
+/// Returns whether `error` aborts the evaluation instead of being the request's response.
 fn is_failure(error: &Error) -> bool {
     matches!(error, Error::Store(_) | Error::CorruptRecord { .. })
 }
 
-/// A batch evaluated before its turn comes, over what the cache knows and what is being committed on
-/// top of that, as if that had succeeded. It takes requests that need no more than some keys, as long as
-/// these are known.
+/// A speculative evaluation of the next batch, which assumes that the commit in flight will
+/// succeed.
+///
+/// It reads only from the cache and from the changes being committed, so it never waits. It stops
+/// at the first request that needs anything other than single keys found there.
 pub struct Ahead<'a> {
     evaluation: Evaluation,
     cache: &'a Arc<Cache>,
-    /// Where the cache is.
+    /// The revision of the cache.
     revision: i64,
-    /// What is being committed, by key.
+    /// The changes being committed, by key.
     changes: HashMap<&'a [u8], &'a Option<Current>>,
-    /// A request came that must wait for the commit.
+    /// Whether a request was reached that has to wait for the commit.
     is_held: bool,
-    /// A request could not be evaluated to its end: all of it is worth nothing.
+    /// Whether a request was left partly evaluated, which invalidates the whole evaluation.
     is_spoilt: bool,
 }
 
 impl<'a> Ahead<'a> {
-    /// Goes on with an evaluation over a cache at `revision` and `changes`, each of another key.
+    /// Continues `evaluation` over the cache at `revision` plus `changes`, whose keys must be
+    /// distinct.
     pub fn new(
         evaluation: Evaluation,
         cache: &'a Arc<Cache>,
@@ -176,39 +186,41 @@ impl<'a> Ahead<'a> {
         }
     }
 
-    /// Evaluates what of `waiting` comes behind the `committing` requests being committed.
-    pub fn extend(&mut self, waiting: &VecDeque<Pending>, committing: usize, room: Room) {
-        self.evaluation.scratch.batch_bytes = room.batch_bytes;
+    /// Evaluates further requests from `waiting`, skipping the first `committing`, which are being
+    /// committed.
+    pub fn extend(&mut self, waiting: &VecDeque<Pending>, committing: usize, limits: Room) {
+        self.evaluation.scratch.batch_bytes = limits.batch_bytes;
         let mut keys = Vec::new();
         while !self.is_held {
-            let taken = self.evaluation.answers.len();
-            let Some(pending) = waiting.get(committing + taken) else {
+            let evaluated = self.evaluation.answers.len();
+            let Some(pending) = waiting.get(committing + evaluated) else {
                 break;
             };
             keys.clear();
-            let needs_keys_alone = pending.call.request.points(&mut keys, &mut Vec::new());
-            if !needs_keys_alone
-                || self.evaluation.is_full_for(&pending.call.request, room)
+            let needs_only_keys = pending.call.request.points(&mut keys, &mut Vec::new());
+            if !needs_only_keys
+                || self.evaluation.is_full_for(&pending.call.request, limits)
                 || !self.learn(&keys)
             {
                 self.is_held = true;
                 break;
             }
             let Evaluation {
-                scratch, answers, ..
+                scratch: overlay, answers, ..
             } = &mut self.evaluation;
-            scratch.add_staged(pending.staged.iter().cloned());
-            // It has all it needs, so it does not wait for anything.
-            match pending.call.evaluate(scratch).now_or_never() {
+            overlay.add_staged(pending.staged.iter().cloned());
+            // All of the request's keys are loaded, so the future should complete immediately.
+            match pending.call.evaluate(overlay).now_or_never() {
                 Some(Err(error)) if is_failure(&error) => self.is_spoilt = true,
                 None => self.is_spoilt = true,
-                Some(answer) => answers.push(answer),
+                Some(response) => answers.push(response),
             }
             self.is_held = self.is_spoilt;
         }
     }
 
-    /// Tells the scratch what the keys will be; `false` when that is not known.
+    /// Loads into the overlay the versions that `keys` will have after the commit. Returns `false`
+    /// if one is not available.
     fn learn(&mut self, keys: &[Bytes]) -> bool {
         for key in keys {
             if self.evaluation.scratch.knows(key) {
@@ -226,7 +238,8 @@ impl<'a> Ahead<'a> {
         true
     }
 
-    /// What it came to, now that the commit has succeeded.
+    /// Returns the evaluation, unless it is empty or invalid. It may be used only if the commit
+    /// succeeded.
     pub fn finish(self) -> Option<Evaluation> {
         let is_useful = !self.is_spoilt && !self.evaluation.answers.is_empty();
         is_useful.then_some(self.evaluation)

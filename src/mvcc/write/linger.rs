@@ -1,155 +1,159 @@
-//! How long a batch waits for company.
+//! Decides how long a batch waits for more requests before it is committed.
 //!
-//! Clients that wait for their answers come in two shifts where a commit takes long: one shift
-//! is committed while the other queues up, and each batch has half of what it could have. The
-//! clients just answered will soon ask again, so a batch waits for them, for a fraction of what
-//! the commit will take anyway: for all of them, until that was in vain.
+//! When commits are slow, closed-loop clients split into two alternating groups: one is being
+//! committed while the other queues up, so each batch is half the size it could be. The clients
+//! that just got their responses will soon send again, so the batch waits for them, for a fraction
+//! of the commit latency. If they do not arrive, the next few batches wait less.
 
 use std::time::Duration;
 
-/// A batch waits for [`CROWD`] requests or more for no longer than this part of a commit.
+/// Linger time as a fraction of the commit latency, when at least [`CROWD`] requests are expected.
 const PATIENCE: f64 = 0.75;
-/// The same of fewer, who would only be answered later, and where it was in vain.
+/// The fraction used for fewer requests, where waiting mostly adds latency, and after a wait that
+/// did not pay off.
 const PATIENCE_DOUBTFUL: f64 = 0.25;
-/// So many gain by larger batches, where a commit takes so long: a disk's own are mostly shorter.
+/// The request count and commit latency from which larger batches pay off. Commits to a local disk
+/// are usually faster.
 const CROWD: usize = 32;
 const LONG_COMMIT: Duration = Duration::from_millis(3);
-/// Batches for which nobody waits that long again, after it was in vain: not all who ask will soon ask again.
+/// Number of batches that use the short linger after a wait that did not pay off. Not every client
+/// sends again right away.
 const DOUBTS: u32 = 8;
-/// Waiting for less is not worth it, and finer than the timer.
+/// Shortest linger time. Less gains nothing and is below the timer's resolution.
 const PATIENCE_MIN: Duration = Duration::from_micros(500);
-/// Nobody waits for more requests than this: a batch of so many is worth a commit of its own, and what
-/// could be done meanwhile is not done.
+/// Maximum number of requests to wait for. A batch of this size is worth its own commit, and
+/// waiting longer leaves the store idle.
 const COMPANY_MAX: usize = 128;
-/// What is told of a batch is told while the next one is committed, if that has so many requests and a
-/// commit takes so long. In tests of this crate nearly always, so that they meet it.
+/// The batch size and commit latency from which a batch is sent before the previous one is
+/// published. Unit tests use low values to exercise this path.
 const SENT_FIRST_REQUESTS: usize = if cfg!(test) { 2 } else { COMPANY_MAX };
 const SENT_FIRST_COMMIT: Duration = Duration::from_millis(if cfg!(test) { 0 } else { 2 });
-/// Waiting for longer helps nobody.
+/// Longest linger time.
 const PATIENCE_MAX: Duration = Duration::from_millis(10);
 
-/// What recent commits tell of the next one.
+/// Predicts the size and latency of the next commit from recent ones.
 #[derive(Debug, Default)]
 pub struct Pace {
-    /// What a commit takes, smoothed.
+    /// Moving average of the commit latency.
     commit: Duration,
-    /// Requests that the last commit answered.
+    /// Number of requests in the last commit.
     answered: usize,
-    /// Batches for which it is not believed that these come again.
+    /// Number of batches that will still use the short linger.
     doubts: u32,
-    /// Requests that had come meanwhile.
+    /// Number of requests that were queued when the last commit finished.
     left: usize,
 }
 
 impl Pace {
-    /// Notes a commit: what it took, and how many requests it answered.
-    pub fn committed(&mut self, took: Duration, answered: usize) {
+    /// Records the latency and request count of a commit.
+    pub fn committed(&mut self, latency: Duration, requests: usize) {
         self.doubts = self.doubts.saturating_sub(1);
-        self.commit = (self.commit * 3 + took) / 4;
-        self.answered = answered;
+        self.commit = (self.commit * 3 + latency) / 4;
+        self.answered = requests;
     }
 
-    /// Notes how many requests wait after a commit.
+    /// Records the number of requests queued after a commit.
     pub fn left(&mut self, waiting: usize) {
         self.left = waiting;
     }
 
-    /// Whether a batch of so many requests goes off before anybody hears of the last one.
+    /// Returns whether a batch of this size should be sent before the previous batch is published.
     pub fn is_sent_first(&self, requests: usize) -> bool {
         requests >= SENT_FIRST_REQUESTS && self.commit >= SENT_FIRST_COMMIT
     }
 
-    /// Notes that the time is over and only so many have come.
-    pub fn waited(&mut self, came: usize) {
-        if self.doubts == 0 && came < most_of(self.answered + self.left).min(COMPANY_MAX) {
+    /// Records that the linger time ran out with only `arrived` requests.
+    pub fn waited(&mut self, arrived: usize) {
+        if self.doubts == 0 && arrived < most_of(self.answered + self.left).min(COMPANY_MAX) {
             self.doubts = DOUBTS;
         }
     }
 
-    /// Requests worth waiting for, and how long; `None` where that does not pay.
+    /// Returns the number of requests to wait for and the time limit, or `None` if waiting would
+    /// not pay off.
     pub fn patience(&self) -> Option<(usize, Duration)> {
-        let crowd = self.answered + self.left;
-        let pays = crowd >= CROWD && self.commit >= LONG_COMMIT;
-        let (wanted, part) = match self.doubts == 0 && pays {
-            true => (crowd, PATIENCE),
-            false => (most_of(crowd), PATIENCE_DOUBTFUL),
+        let expected = self.answered + self.left;
+        let pays_off = expected >= CROWD && self.commit >= LONG_COMMIT;
+        let (wanted, fraction) = match self.doubts == 0 && pays_off {
+            true => (expected, PATIENCE),
+            false => (most_of(expected), PATIENCE_DOUBTFUL),
         };
         let wanted = wanted.min(COMPANY_MAX);
-        let patience = self.commit.mul_f64(part).min(PATIENCE_MAX);
-        (patience >= PATIENCE_MIN && wanted > 1).then_some((wanted, patience))
+        let timeout = self.commit.mul_f64(fraction).min(PATIENCE_MAX);
+        (timeout >= PATIENCE_MIN && wanted > 1).then_some((wanted, timeout))
     }
 }
 
-/// Somebody is always late.
-fn most_of(crowd: usize) -> usize {
-    crowd - crowd / 8
+/// Returns seven eighths of `expected`, since a few clients are always late.
+fn most_of(expected: usize) -> usize {
+    expected - expected / 8
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
-    fn after(commit: Duration, answered: usize, waiting: usize) -> Pace {
-        let mut pace = Pace::default();
+    fn after(commit: Duration, requests: usize, waiting: usize) -> Pace {
+        let mut linger = Pace::default();
         for _ in 0..20 {
-            pace.committed(commit, answered);
-            pace.left(waiting);
+            linger.committed(commit, requests);
+            linger.left(waiting);
         }
-        pace
+        linger
     }
 
     #[test]
-    fn a_slow_commit_is_worth_waiting_for_all_others() {
-        let patience = after(Duration::from_millis(8), 30, 34).patience();
-        let (wanted, patience) = patience.expect("it pays");
+    fn slow_commits_wait_for_all_expected_requests() {
+        let timeout = after(Duration::from_millis(8), 30, 34).patience();
+        let (wanted, timeout) = timeout.expect("lingering should pay off");
         assert_eq!(wanted, 64);
-        assert!(patience > Duration::from_micros(5900) && patience <= Duration::from_millis(6));
+        assert!(timeout > Duration::from_micros(5900) && timeout <= Duration::from_millis(6));
     }
 
     #[test]
-    fn after_waiting_in_vain_fewer_are_waited_for_and_not_as_long() {
-        let mut pace = after(Duration::from_millis(8), 30, 34);
-        pace.waited(56);
-        assert_eq!(pace.patience().map(|(wanted, _)| wanted), Some(64));
-        pace.waited(55);
-        let patiences = std::iter::repeat_with(|| {
-            let patience = pace.patience().expect("it pays");
-            pace.committed(Duration::from_millis(8), 30);
-            patience
+    fn backs_off_after_an_unsuccessful_wait() {
+        let mut linger = after(Duration::from_millis(8), 30, 34);
+        linger.waited(56);
+        assert_eq!(linger.patience().map(|(wanted, _)| wanted), Some(64));
+        linger.waited(55);
+        let targets = std::iter::repeat_with(|| {
+            let timeout = linger.patience().expect("lingering should pay off");
+            linger.committed(Duration::from_millis(8), 30);
+            timeout
         });
-        let doubtful =
-            |(wanted, patience): &_| *wanted == 56 && *patience <= Duration::from_millis(2);
+        let is_short =
+            |(wanted, timeout): &_| *wanted == 56 && *timeout <= Duration::from_millis(2);
         assert_eq!(
-            patiences.take_while(doubtful).take(100).count(),
+            targets.take_while(is_short).take(100).count(),
             DOUBTS as usize
         );
     }
 
     #[test]
-    fn few_are_not_made_to_wait_long_nor_where_a_commit_is_short() {
+    fn few_requests_or_short_commits_use_the_short_linger() {
         let short = after(Duration::from_micros(2500), 30, 34).patience();
         assert_eq!(short.map(|(wanted, _)| wanted), Some(56));
-        let patience = after(Duration::from_millis(8), 3, 2).patience();
-        let (wanted, patience) = patience.expect("it pays");
+        let timeout = after(Duration::from_millis(8), 3, 2).patience();
+        let (wanted, timeout) = timeout.expect("lingering should pay off");
         assert_eq!(wanted, 5);
-        assert!(patience <= Duration::from_millis(2));
+        assert!(timeout <= Duration::from_millis(2));
     }
 
     #[test]
-    fn a_large_batch_waits_for_nobody() {
-        let patience = after(Duration::from_millis(20), 500, 400).patience();
-        assert!(patience.is_some_and(|(wanted, _)| wanted == COMPANY_MAX));
+    fn target_request_count_is_capped() {
+        let timeout = after(Duration::from_millis(20), 500, 400).patience();
+        assert!(timeout.is_some_and(|(wanted, _)| wanted == COMPANY_MAX));
     }
 
     #[test]
-    fn a_small_batch_does_not_go_off_before_the_last_one_is_told() {
+    fn small_batches_are_not_pipelined() {
         let slow = after(Duration::from_millis(20), 500, 400);
         assert!(slow.is_sent_first(SENT_FIRST_REQUESTS));
         assert!(!slow.is_sent_first(SENT_FIRST_REQUESTS - 1));
     }
 
     #[test]
-    fn a_fast_commit_or_a_single_client_is_not() {
+    fn no_linger_for_fast_commits_or_a_single_client() {
         assert_eq!(after(Duration::from_micros(300), 30, 34).patience(), None);
         assert_eq!(after(Duration::from_millis(8), 1, 0).patience(), None);
         assert_eq!(Pace::default().patience(), None);

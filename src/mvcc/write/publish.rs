@@ -1,4 +1,4 @@
-//! The one stream of committed batches, in order: what feeds the cache and the watchers.
+//! Publishes committed batches, in order, to the cache and the watchers.
 
 use crate::mvcc::auth::Shelf;
 use crate::mvcc::cache::{Cache, Intake};
@@ -11,44 +11,46 @@ use parking_lot::Mutex;
 use std::sync::Arc;
 use tokio::sync::watch;
 
-/// No revision: what comes from there joins nothing.
+/// A `from` revision that matches no real revision. It marks a batch that does not directly follow
+/// the previous one.
 pub const NOWHERE: i64 = -1;
 
-/// A batch that is durable.
+/// A durably committed batch.
 #[derive(Debug)]
 pub struct Committed {
-    /// The state it left.
+    /// The state after the batch.
     pub state: State,
-    /// The revision before it, or [`NOWHERE`].
+    /// The revision before the batch, or [`NOWHERE`].
     pub from: i64,
-    /// What each key it touched became.
+    /// The new version of each changed key, or `None` if it was deleted.
     pub changes: Vec<(Bytes, Option<Current>)>,
-    /// What of that the cache is to know.
+    /// Which of the changes the cache should store.
     pub intake: Intake,
-    /// Which keys came or went, in order.
+    /// Key creations and deletions, in order.
     pub turns: Vec<Turn>,
-    /// What watchers see, if that is at hand; else they read it from the store.
+    /// Events for watchers, if available. Otherwise watchers read them from the store.
     pub commits: Vec<Commit>,
-    /// What the instance takes more, in bytes.
+    /// Growth of the instance in bytes.
     pub added_bytes: u64,
 }
 
-/// Takes in committed batches. Several may publish; each batch is told once.
+/// Distributes committed batches. Several tasks may publish concurrently; each batch is published
+/// once.
 pub struct Feed {
-    /// Live versions of keys, as of the revision of [`Feed::state`] or, for a moment, a newer one.
+    /// Live key versions as of [`Feed::state`] or, briefly during a publish, a newer revision.
     pub cache: Arc<Cache>,
-    /// Who may do what.
+    /// Cached auth rules.
     pub rules: Shelf,
-    /// How many bytes the instance takes.
+    /// Storage used by the instance.
     pub size: Size,
-    /// When leases end.
+    /// The clock that lease deadlines refer to.
     pub clock: Clock,
     hub: Arc<Hub>,
     order: Mutex<()>,
 }
 
 impl Feed {
-    /// Begins at the state that the hub, the cache and the size were made with.
+    /// Creates a publisher. The cache, the hub and the size must all be at the same state.
     pub fn new(cache: Arc<Cache>, hub: Arc<Hub>, size: Size) -> Self {
         Self {
             cache,
@@ -60,13 +62,14 @@ impl Feed {
         }
     }
 
-    /// Tells of a batch, unless it or a newer one was told of already.
+    /// Publishes a batch, unless it or a newer one has already been published.
     pub fn publish(&self, batch: Committed) {
         let _order = self.order.lock();
         self.tell(batch);
     }
 
-    /// Tells of what follows a state; false, and nothing is told, if that is not the last one any more.
+    /// Publishes a batch only if `known` is still the latest published state. Returns whether it
+    /// was.
     pub fn publish_after(&self, known: &State, batch: Committed) -> bool {
         let _order = self.order.lock();
         let is_last = self.state() == *known;
@@ -81,7 +84,7 @@ impl Feed {
             return;
         }
         self.size.note(&batch);
-        // First, so that who hears of the state finds it there.
+        // Update the cache first, so that a task woken by the new state finds it in the cache.
         let Committed {
             from,
             state,
@@ -95,17 +98,17 @@ impl Feed {
         self.hub.publish(state, batch.commits);
     }
 
-    /// Whether anybody wants to see events.
+    /// Returns whether the instance has any watchers.
     pub fn is_watched(&self) -> bool {
         self.hub.is_watched()
     }
 
-    /// The state last told of.
+    /// Returns the latest published state.
     pub fn state(&self) -> State {
         self.hub.state()
     }
 
-    /// The state last told of, now and as it changes.
+    /// Subscribes to the latest published state.
     pub fn states(&self) -> watch::Receiver<State> {
         self.hub.states()
     }

@@ -1,4 +1,9 @@
-//! Where requests wait for the sequencer, of this server or of the one that leads.
+//! The write queue. It admits requests to the local sequencer, or forwards them if another server
+//! is the leader.
+//!
+//! The queue is bounded by request count and by bytes. A request that exceeds the byte limit waits
+//! in a bounded backlog. Beyond these limits requests are rejected, except for lease keep-alives,
+//! which wait.
 
 use super::overlay::Staged;
 use super::request::{Call, Request, Response};
@@ -21,31 +26,34 @@ use tokio::sync::{
 use tokio::task::coop::unconstrained;
 use tokio::time::{Instant, Sleep, sleep_until, timeout, timeout_at};
 
-/// Requests of one server's clients that may wait; one more is refused as etcd refuses it, but a keep-alive waits.
-/// Another server has as many under way here, see [`forward::UNDER_WAY_MAX`].
+/// Maximum number of queued requests from one server's clients. As in etcd, further requests are
+/// rejected; keep-alives wait instead. Another server can have as many forwarded requests in
+/// flight: see [`forward::UNDER_WAY_MAX`].
 const MAX_QUEUED_REQUESTS: usize = 5000;
-/// Bytes of requests that may wait; further ones wait for room in the backlog.
+/// Maximum total size of queued requests. Further requests wait in the backlog.
 const MAX_QUEUED_BYTES: usize = 256 << 20;
-/// Bytes of requests in the backlog; what is more is refused, but a keep-alive waits.
+/// Maximum total size of the backlog. Further requests are rejected; keep-alives wait instead.
 const MAX_BACKLOG_BYTES: usize = 64 << 20;
 
 /// The sequencer's end of the queue.
 pub type Receiver = mpsc::Receiver<Pending>;
 
-/// A waiting request.
+/// A queued request.
 pub struct Pending {
-    /// What is asked, and by whom.
+    /// The request and its caller.
     pub call: Call,
-    /// Its values that are in the store already.
+    /// The request's large values, which have already been written to the store.
     pub staged: Vec<Staged>,
     reply: oneshot::Sender<Outcome>,
     bytes: OwnedSemaphorePermit,
-    /// In the queue, until the sequencer has it.
+    /// The request's queue slot, held until the sequencer dequeues it.
     place: Option<OwnedSemaphorePermit>,
 }
 
-/// Places in the queue for the requests of one server's clients: this one's, or those that another one hands over by
-/// one connection. A request that is given up keeps its place until the sequencer comes to it. Clones are the same.
+/// Queue slots for the requests of one server's clients: either local requests or those forwarded
+/// over one connection.
+///
+/// A cancelled request keeps its slot until the sequencer dequeues it. Clones share the same slots.
 #[derive(Clone)]
 pub struct Places(Arc<Semaphore>);
 
@@ -56,61 +64,64 @@ impl Default for Places {
 }
 
 impl Places {
-    /// One, if it is free.
+    /// Acquires a slot, or fails if none is free.
     fn try_take(&self) -> Result<OwnedSemaphorePermit> {
-        let place = self.0.clone().try_acquire_owned();
-        place.map_err(|_| Error::TooManyRequests)
+        let slot = self.0.clone().try_acquire_owned();
+        slot.map_err(|_| Error::TooManyRequests)
     }
 
-    /// One for a request, which may wait for it.
+    /// Acquires a slot for `call`. Only a keep-alive waits for one.
     async fn take(&self, call: &Call) -> Result<OwnedSemaphorePermit> {
         if !waits_for_room(call) {
             return self.try_take();
         }
-        let place = self.0.clone().acquire_owned().await;
-        place.map_err(|_| Error::Stopped)
+        let slot = self.0.clone().acquire_owned().await;
+        slot.map_err(|_| Error::Stopped)
     }
 }
 
-/// What the sequencer says of a request.
+/// The sequencer's reply to a request.
 enum Outcome {
-    /// It is done, or cannot be.
+    /// The request succeeded or failed.
     Answer(Result<Response>),
-    /// Nothing was done, and the server that leads can be reached meanwhile.
+    /// The request was not applied, and should be forwarded because the leader has become
+    /// reachable.
     Elsewhere(Call, OwnedSemaphorePermit),
 }
 
-/// A request that was handed in.
+/// The result of trying to queue a request without waiting.
 enum Begun {
-    /// It waits for the sequencer.
+    /// The request is queued.
     Queued(oneshot::Receiver<Outcome>),
-    /// It will not be done.
+    /// The request was rejected.
     Refused(Error),
-    /// It waits for something else first.
+    /// The request must first wait for capacity or have its large values staged.
     Waiting(Box<Call>),
 }
 
-/// A request that the server that leads was asked to do; this one may still have to.
+/// A request that was forwarded to the leader. If the leader refuses it, this server executes it.
 struct HandedOver {
     outcome: oneshot::Receiver<Handover>,
-    /// For one that can be repeated: changes when it is better asked elsewhere.
+    /// Signals a change of the link to the leader. Set only for idempotent requests, which are then
+    /// retried.
     link: Option<forward::Current>,
     _place: OwnedSemaphorePermit,
 }
 
-/// What was begun anywhere: handed over, with the request and its room, or here.
+/// A request that was either forwarded (kept with its byte permit in case it comes back) or
+/// submitted locally.
 type Anywhere = Either<Box<(Call, OwnedSemaphorePermit, HandedOver)>, Begun>;
 
-/// A request of another server. What becomes of it is its answer, or `None` where it was not queued and
-/// never will be.
+/// A request forwarded by another server. It resolves to the response, or to `None` if the request
+/// was not applied and never will be.
 pub enum Taken {
-    /// It waits for the sequencer, which mostly answers in the order in which it was asked.
+    /// The request is queued. The sequencer usually responds in queue order.
     Queued(Queued),
-    /// It is not queued yet, or will not be.
+    /// The request is not queued yet, or was rejected.
     Later(BoxFuture<'static, Option<Result<Response>>>),
 }
 
-/// A request of another server that waits for the sequencer.
+/// A forwarded request that is waiting for the sequencer.
 pub struct Queued {
     outcome: oneshot::Receiver<Outcome>,
     deadline: Pin<Box<Sleep>>,
@@ -127,39 +138,42 @@ impl Future for Queued {
     type Output = Option<Result<Response>>;
 
     fn poll(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Self::Output> {
-        // One task looks at thousands. Once it has had its turn, an answer that is there would seem not to be.
+        // One task polls thousands of these. Opt out of tokio's cooperative budget: once it is
+        // spent, a ready response would appear to be pending.
         match unconstrained(&mut self.outcome).poll_unpin(context) {
-            Poll::Ready(Ok(Outcome::Answer(answer))) => Poll::Ready(Some(answer)),
+            Poll::Ready(Ok(Outcome::Answer(response))) => Poll::Ready(Some(response)),
             Poll::Ready(Ok(Outcome::Elsewhere(..))) => Poll::Ready(None),
             Poll::Ready(Err(_)) => Poll::Ready(Some(Err(Error::Stopped))),
             Poll::Pending => {
-                let is_over = unconstrained(&mut self.deadline).poll_unpin(context);
-                is_over.map(|()| Some(Err(Error::Timeout)))
+                let timed_out = unconstrained(&mut self.deadline).poll_unpin(context);
+                timed_out.map(|()| Some(Err(Error::Timeout)))
             }
         }
     }
 }
 
-/// Hands requests to the sequencer. Cheap to clone.
+/// The sending end of the queue. Cheap to clone.
 #[derive(Clone)]
 pub struct Handle {
     queue: mpsc::Sender<Pending>,
-    /// For this server's clients.
+    /// Queue slots for this server's own clients.
     places: Places,
     bytes: Arc<Semaphore>,
     backlog: Arc<Semaphore>,
-    /// Places for requests that another server has.
+    /// Slots for requests that are being forwarded to the leader.
     forwards: Arc<Semaphore>,
     link: forward::Current,
     heard: Arc<Heard>,
     job: Job,
-    /// How long a request may wait for its outcome.
+    /// How long a request may wait for its response.
     timeout: Duration,
     stats: Arc<Stats>,
 }
 
-/// Makes a queue: where requests go in, and the end that [`sequencer::run`](super::sequencer::run)
-/// takes them from. Nothing that this server says will be older than `known`.
+/// Creates a queue. Returns its handle and the receiver to pass to
+/// [`sequencer::run`](super::sequencer::run).
+///
+/// No response of this server will reflect a state older than `known`.
 pub fn open(
     job: &Job,
     known: State,
@@ -167,7 +181,8 @@ pub fn open(
     timeout: Duration,
     stats: Arc<Stats>,
 ) -> (Handle, Receiver) {
-    // It has no bound of its own: whoever queues has one of the places.
+    // The channel is effectively unbounded. The limit comes from the slot that every queued request
+    // holds.
     let (sender, receiver) = mpsc::channel(Semaphore::MAX_PERMITS);
     let handle = Handle {
         queue: sender,
@@ -185,13 +200,15 @@ pub fn open(
 }
 
 impl Handle {
-    /// Waits for the outcome of a request, which is queued before that, if it need not wait to be.
-    /// `Timeout` leaves it open.
+    /// Submits a request and returns a future for its response.
+    ///
+    /// If there is capacity, the request is queued before the future is first polled. After
+    /// `Timeout`, it may or may not be applied.
     pub fn submit(&self, call: Call) -> impl Future<Output = Result<Response>> + Send + use<'_> {
-        let begun = self.begin_anywhere(call);
+        let submission = self.begin_anywhere(call);
         async move {
-            let ended = pin!(self.end(begun));
-            let outcome = timeout(self.timeout, ended).await;
+            let response = pin!(self.end(submission));
+            let outcome = timeout(self.timeout, response).await;
             let outcome = outcome.unwrap_or(Err(Error::Timeout));
             if let Err(Error::Timeout | Error::LeaderLost | Error::LeaderChanged) = outcome {
                 self.stats.failed.add(1);
@@ -200,13 +217,13 @@ impl Handle {
         }
     }
 
-    /// Queues what has room, and nothing to be brought into the store first.
-    fn begin(&self, call: Call, places: &Places) -> Begun {
+    /// Queues the request immediately if there is capacity and it has no values to stage.
+    fn begin(&self, call: Call, slots: &Places) -> Begun {
         if call.size_bytes <= self.stage_above()
             && let Ok(permit) = self.try_permit(&call)
         {
-            let queued = match places.try_take() {
-                Ok(place) => self.enqueue(place, call, Vec::new(), permit),
+            let queued = match slots.try_take() {
+                Ok(slot) => self.enqueue(slot, call, Vec::new(), permit),
                 Err(_) if waits_for_room(&call) => return Begun::Waiting(Box::new(call)),
                 Err(error) => Err(error),
             };
@@ -215,7 +232,8 @@ impl Handle {
         Begun::Waiting(Box::new(call))
     }
 
-    /// The same, but the server that leads is asked first, if that is another one.
+    /// Forwards the request if another server is the leader, and otherwise tries to queue it
+    /// locally.
     fn begin_anywhere(&self, call: Call) -> Anywhere {
         if self.link.borrow().is_none() {
             return Either::Right(self.begin(call, &self.places));
@@ -224,40 +242,40 @@ impl Handle {
             return Either::Right(Begun::Waiting(Box::new(call)));
         };
         match self.hand_over(&call) {
-            Ok(Some(handed_over)) => Either::Left(Box::new((call, bytes, handed_over))),
+            Ok(Some(forwarded)) => Either::Left(Box::new((call, bytes, forwarded))),
             Ok(None) => Either::Right(Begun::Waiting(Box::new(call))),
             Err(error) => Either::Right(Begun::Refused(error)),
         }
     }
 
-    async fn end(&self, begun: Anywhere) -> Result<Response> {
-        let (call, permit) = match begun {
-            Either::Left(mut begun) => {
-                let (call, _, handed_over) = &mut *begun;
-                if let Some(answer) = self.answer(call, handed_over).await {
-                    return answer;
+    async fn end(&self, submission: Anywhere) -> Result<Response> {
+        let (call, permit) = match submission {
+            Either::Left(mut submission) => {
+                let (call, _, forwarded) = &mut *submission;
+                if let Some(response) = self.answer(call, forwarded).await {
+                    return response;
                 }
-                let (call, bytes, _) = *begun;
+                let (call, bytes, _) = *submission;
                 (call, Some(bytes))
             }
             Either::Right(Begun::Queued(outcome)) => match outcome.await {
-                Ok(Outcome::Answer(answer)) => return answer,
+                Ok(Outcome::Answer(response)) => return response,
                 Ok(Outcome::Elsewhere(back, permit)) => (back, Some(permit)),
                 Err(_) => return Err(Error::Stopped),
             },
             Either::Right(Begun::Refused(error)) => return Err(error),
             Either::Right(Begun::Waiting(call)) => (*call, None),
         };
-        // In a box, or every request would be as large.
+        // Box the slow path, or its state would enlarge the future of every request.
         Box::pin(self.submit_slowly(call, permit)).await
     }
 
-    /// Requests that wait for the sequencer.
+    /// Returns the number of queued requests.
     pub fn waiting(&self) -> usize {
         self.queue.max_capacity() - self.queue.capacity()
     }
 
-    /// Bytes of the requests that wait for an outcome.
+    /// Returns the total size of the requests that are waiting for a response.
     pub fn waiting_bytes(&self) -> usize {
         MAX_QUEUED_BYTES - self.bytes.available_permits()
     }
@@ -272,25 +290,27 @@ impl Handle {
             None => self.permit(&call).await?,
         };
         loop {
-            if let Some(mut handed_over) = self.hand_over(&call)?
-                && let Some(answer) = self.answer(&call, &mut handed_over).await
+            if let Some(mut forwarded) = self.hand_over(&call)?
+                && let Some(response) = self.answer(&call, &mut forwarded).await
             {
-                return answer;
+                return response;
             }
-            // First, for what is refused a place leaves nothing in the store.
-            let place = self.places.take(&call).await?;
+            // Acquire the slot before staging, so that a rejected request leaves nothing in the
+            // store.
+            let slot = self.places.take(&call).await?;
             let staged = self.staged(&call.request, &permit).await?;
-            match self.enqueue(place, call, staged, permit)?.await {
-                Ok(Outcome::Answer(answer)) => return answer,
+            match self.enqueue(slot, call, staged, permit)?.await {
+                Ok(Outcome::Answer(response)) => return response,
                 Ok(Outcome::Elsewhere(back, bytes)) => (call, permit) = (back, bytes),
                 Err(_) => return Err(Error::Stopped),
             }
         }
     }
 
-    /// Asks the server that leads to do a request, if another one leads that can be reached.
+    /// Forwards the request if another server is the leader and is reachable. Returns `None` if it
+    /// must be executed locally.
     fn hand_over(&self, call: &Call) -> Result<Option<HandedOver>> {
-        // First, so that no change is missed.
+        // Subscribe before reading the link, so that no change is missed.
         let current = call.request.can_be_repeated().then(|| {
             let mut current = self.link.clone();
             current.mark_unchanged();
@@ -301,66 +321,67 @@ impl Handle {
             return Ok(None);
         };
         match self.forwards.clone().try_acquire_owned() {
-            Ok(place) => Ok(Some(HandedOver {
+            Ok(slot) => Ok(Some(HandedOver {
                 outcome: link.call(call.clone()),
                 link: current,
-                _place: place,
+                _place: slot,
             })),
-            // Then it is done here.
+            // All forwarding slots are in use, so execute the keep-alive locally.
             Err(_) if waits_for_room(call) => Ok(None),
             Err(_) => Err(Error::TooManyRequests),
         }
     }
 
-    /// What that server says of it; `None` when this server has to do it.
-    async fn answer(&self, call: &Call, asked: &mut HandedOver) -> Option<Result<Response>> {
-        let handover = match &mut asked.link {
-            None => (&mut asked.outcome).await,
+    /// Waits for the leader's response. Returns `None` if the request must be submitted again.
+    async fn answer(&self, call: &Call, forwarded: &mut HandedOver) -> Option<Result<Response>> {
+        let outcome = match &mut forwarded.link {
+            None => (&mut forwarded.outcome).await,
             Some(link) => tokio::select! {
                 biased;
-                handover = &mut asked.outcome => handover,
-                // Whoever led may be gone, and it would take long until that is known for certain.
+                outcome = &mut forwarded.outcome => outcome,
+                // The leader may be gone. Retry now instead of waiting for the connection to time
+                // out.
                 _ = link.changed() => Ok(Handover::Lost),
             },
         };
-        let handover = handover.unwrap_or(Handover::Lost);
-        if matches!(handover, Handover::Lost) && call.request.can_be_repeated() {
-            // It is done again, and its client hears nothing of that, so it does not count as lost.
+        let outcome = outcome.unwrap_or(Handover::Lost);
+        if matches!(outcome, Handover::Lost) && call.request.can_be_repeated() {
+            // The retry is invisible to the client, so the request is not counted as lost.
             return None;
         }
-        self.stats.count_handover(&handover);
-        match handover {
-            Handover::Answered(answer, state) => {
+        self.stats.count_handover(&outcome);
+        match outcome {
+            Handover::Answered(response, state) => {
                 self.heard.note(state);
-                Some(answer)
+                Some(response)
             }
             Handover::Lost => Some(Err(Error::LeaderLost)),
             Handover::Refused => None,
         }
     }
 
-    /// Does what another server hands over by the connection that has these places.
-    pub fn take(&self, call: Call, places: &Places) -> Taken {
-        match self.begin(call, places) {
+    /// Accepts a request forwarded by another server, over the connection that owns `slots`.
+    pub fn take(&self, call: Call, slots: &Places) -> Taken {
+        match self.begin(call, slots) {
             Begun::Queued(outcome) => {
                 self.stats.taken.add(1);
                 Taken::Queued(Queued::new(outcome, Instant::now() + self.timeout))
             }
             Begun::Refused(error) => Taken::Later(ready(refused(error)).boxed()),
             Begun::Waiting(call) => {
-                let taken = self.clone().take_slowly(*call, places.clone());
+                let taken = self.clone().take_slowly(*call, slots.clone());
                 Taken::Later(taken.boxed())
             }
         }
     }
 
-    async fn take_slowly(self, call: Call, places: Places) -> Option<Result<Response>> {
+    async fn take_slowly(self, call: Call, slots: Places) -> Option<Result<Response>> {
         let deadline = Instant::now() + self.timeout;
         let queued = pin!(async {
             let permit = self.permit(&call).await?;
-            let place = places.take(&call).await?;
+            let slot = slots.take(&call).await?;
             let staged = self.staged(&call.request, &permit).await?;
-            self.enqueue(place, call, staged, permit)
+            self.enqueue(slot, call, staged, permit)
         });
         match timeout_at(deadline, queued).await {
             Ok(Ok(outcome)) => {
@@ -368,24 +389,27 @@ impl Handle {
                 Queued::new(outcome, deadline).await
             }
             Ok(Err(error)) => refused(error),
-            // A refusal would end the connection, and the next one has places of its own.
+            // Do not refuse the request: the sender would reconnect and get a fresh set of slots.
             Err(_) => Some(Err(Error::Timeout)),
         }
     }
 
-    /// The newest state that another server has answered from, or that was [seen](Self::see), or `known` if
-    /// that is newer. Nothing that this server says may be older, though it may not have been told of it yet.
+    /// Returns the newest of `known`, the states in the leader's responses and the states passed to
+    /// [`see`](Self::see).
+    ///
+    /// No response of this server may reflect an older state, even if this one has not been
+    /// published locally yet.
     pub fn heard(&self, known: State) -> State {
         self.heard.state(known)
     }
 
-    /// A client is told of what the store holds at this state.
+    /// Records that a client has been shown data at `state`.
     pub fn see(&self, state: State) {
         self.heard.note(state);
     }
 
-    /// Gives up a state that was [heard](Self::heard) of and never came here: what this server says may be as old as
-    /// `known` again.
+    /// Forgets a state returned by [`heard`](Self::heard) that never reached this server. Responses
+    /// may be as old as `known` again.
     pub fn forget(&self, missed: &State, known: State) {
         self.heard.forget(missed, known);
     }
@@ -395,7 +419,8 @@ impl Handle {
         bytes.try_acquire_many_owned(counted_bytes(call))
     }
 
-    /// A place in the backlog, for a request that cannot be queued yet; `None` for one that waits without.
+    /// Reserves backlog space for a request that cannot be queued yet. Returns `None` for a
+    /// keep-alive that finds the backlog full, since it waits regardless.
     pub fn hold_back(&self, call: &Call) -> Result<Option<SemaphorePermit<'_>>> {
         match self.hold_back_bytes(call.size_bytes) {
             Err(_) if waits_for_room(call) => Ok(None),
@@ -403,41 +428,42 @@ impl Handle {
         }
     }
 
-    /// The same for something of so many bytes that is no request yet.
+    /// Reserves `bytes` of backlog space for data that is not a request yet.
     pub fn hold_back_bytes(&self, bytes: usize) -> Result<SemaphorePermit<'_>> {
-        // However small they are, no more of them wait than may be queued.
-        let least_bytes = MAX_BACKLOG_BYTES / MAX_QUEUED_REQUESTS;
-        let backlog_bytes = bytes.clamp(least_bytes, MAX_BACKLOG_BYTES) as u32;
-        let place = self.backlog.try_acquire_many(backlog_bytes);
-        place.map_err(|_| Error::TooManyRequests)
+        // Charge a minimum size, so that the backlog holds no more requests than the queue.
+        let min_bytes = MAX_BACKLOG_BYTES / MAX_QUEUED_REQUESTS;
+        let backlog_bytes = bytes.clamp(min_bytes, MAX_BACKLOG_BYTES) as u32;
+        let slot = self.backlog.try_acquire_many(backlog_bytes);
+        slot.map_err(|_| Error::TooManyRequests)
     }
 
-    /// Room for a request, which is in the backlog until there is some.
+    /// Acquires queue bytes for the request, which counts against the backlog while it waits.
     async fn permit(&self, call: &Call) -> Result<OwnedSemaphorePermit> {
-        let _place = self.hold_back(call)?;
+        let _reservation = self.hold_back(call)?;
         let bytes = self.bytes.clone();
         let permit = bytes.acquire_many_owned(counted_bytes(call)).await;
         permit.map_err(|_| Error::Stopped)
     }
 
-    /// Bytes of a request of which larger values are brought into the store first.
+    /// Returns the size above which a value is staged, that is, written to the store before its
+    /// request is queued.
     fn stage_above(&self) -> usize {
         self.job.store.limits().batch_bytes / 4
     }
 
-    /// What of a request of so many bytes has to be in the store before it is queued.
+    /// Stages the request's large values, if the request is big enough to have any.
     async fn staged(&self, request: &Request, bytes: &OwnedSemaphorePermit) -> Result<Vec<Staged>> {
-        let stage_above = self.stage_above();
-        match bytes.num_permits() > stage_above {
-            true => self.stage(request, stage_above).await,
+        let threshold = self.stage_above();
+        match bytes.num_permits() > threshold {
+            true => self.stage(request, threshold).await,
             false => Ok(Vec::new()),
         }
     }
 
-    /// Queues a request; after an error it is not queued, and never will be.
+    /// Queues a request. After an error, the request is not queued and never will be.
     fn enqueue(
         &self,
-        place: OwnedSemaphorePermit,
+        slot: OwnedSemaphorePermit,
         call: Call,
         staged: Vec<Staged>,
         bytes: OwnedSemaphorePermit,
@@ -448,19 +474,19 @@ impl Handle {
             staged,
             reply,
             bytes,
-            place: Some(place),
+            place: Some(slot),
         });
         queued.map_err(|_| Error::Stopped)?;
         Ok(outcome)
     }
 
-    /// Brings values of more than so many bytes into the store, in pieces.
-    async fn stage(&self, request: &Request, stage_above: usize) -> Result<Vec<Staged>> {
+    /// Writes each value larger than `threshold` to the store as a chunked blob.
+    async fn stage(&self, request: &Request, threshold: usize) -> Result<Vec<Staged>> {
         let Job { store, layout, .. } = &self.job;
         let mut values = Vec::new();
         request.values(&mut values);
         let mut staged = Vec::new();
-        for value in values.into_iter().filter(|value| value.len() > stage_above) {
+        for value in values.into_iter().filter(|value| value.len() > threshold) {
             let id = self.job.batch_id();
             let blob = blob::stage(store, layout, id, value, clock::now_ms()).await?;
             let value = value.clone();
@@ -470,13 +496,14 @@ impl Handle {
     }
 }
 
-/// Whether a request waits where others are refused: a lease is not to be lost because others ask too much.
-/// etcd does not count these.
+/// Returns whether the request waits for capacity instead of being rejected. Keep-alives do, so
+/// that a lease is not lost to other clients' load. etcd does not count them against its limit
+/// either.
 fn waits_for_room(call: &Call) -> bool {
     matches!(call.request, Request::LeaseKeepAlive(_))
 }
 
-/// What becomes of a request of another server that could not be queued.
+/// Returns the outcome of a forwarded request that could not be queued.
 fn refused(error: Error) -> Option<Result<Response>> {
     match error {
         Error::Stopped => None,
@@ -484,29 +511,29 @@ fn refused(error: Error) -> Option<Result<Response>> {
     }
 }
 
-/// What of a call counts among the bytes that may wait.
+/// Returns the size that the request counts against [`MAX_QUEUED_BYTES`].
 fn counted_bytes(call: &Call) -> u32 {
     call.size_bytes.min(MAX_QUEUED_BYTES) as u32
 }
 
 impl Pending {
-    /// Frees its place in the queue for another.
+    /// Releases the request's queue slot.
     pub fn leave_queue(&mut self) {
         self.place = None;
     }
 
-    /// Answers whoever asked.
-    pub fn answer(self, answer: Result<Response>) {
-        // The client may have given up meanwhile.
-        let _ = self.reply.send(Outcome::Answer(answer));
+    /// Sends the response to the caller.
+    pub fn answer(self, response: Result<Response>) {
+        // The client may have cancelled the request.
+        let _ = self.reply.send(Outcome::Answer(response));
     }
 
-    /// Gives it back undone, for the server that leads.
+    /// Returns the unapplied request to its submitter, to be forwarded to the leader.
     pub fn hand_back(self) {
         let _ = self.reply.send(Outcome::Elsewhere(self.call, self.bytes));
     }
 
-    /// Whether nobody waits for the answer any more.
+    /// Returns whether the caller has stopped waiting for the response.
     pub fn is_given_up(&self) -> bool {
         self.reply.is_closed()
     }
@@ -525,7 +552,7 @@ mod tests {
     use tokio::sync::watch;
 
     #[tokio::test]
-    async fn a_lease_is_kept_alive_when_too_much_is_asked() {
+    async fn keep_alive_succeeds_when_queue_is_full() {
         let store = Store::Memory(Memory::new());
         let instance = Instance::open(store, "test", Options::default());
         let instance = instance.await.unwrap();
@@ -537,7 +564,7 @@ mod tests {
                 ..PutRequest::default()
             })
         };
-        // They are queued at once, and the sequencer has no turn meanwhile.
+        // The puts are queued synchronously, so the sequencer has no chance to drain them.
         let _waiting: Vec<_> = (0..MAX_QUEUED_REQUESTS).map(|_| put()).collect();
         assert_eq!(put().await.err(), Some(Error::TooManyRequests));
         let renewal = instance.lease_keep_alive(LeaseKeepAliveRequest { id: 7 });
@@ -545,7 +572,7 @@ mod tests {
         instance.close().await;
     }
 
-    /// A queue that no sequencer takes from.
+    /// Returns a queue without a sequencer.
     fn queue() -> (Handle, Receiver) {
         let job = Job {
             is_everybodys: false,
@@ -559,17 +586,17 @@ mod tests {
         open(&job, known, link, Duration::from_secs(7), Arc::default())
     }
 
-    /// Of several servers each has room for as many requests as one alone, whoever gives up meanwhile.
+    /// Each server gets the full number of slots, and cancelled requests keep theirs.
     #[tokio::test(start_paused = true)]
-    async fn what_other_servers_hand_over_takes_no_place_from_clients() {
+    async fn forwarded_requests_do_not_use_local_slots() {
         let (handle, _receiver) = queue();
         let put = || Call::of_server(Request::Put(PutRequest::default()));
-        for places in [Places::default(), Places::default()] {
+        for slots in [Places::default(), Places::default()] {
             for _ in 0..MAX_QUEUED_REQUESTS {
-                assert!(matches!(handle.take(put(), &places), Taken::Queued(_)));
+                assert!(matches!(handle.take(put(), &slots), Taken::Queued(_)));
             }
-            let Taken::Later(refused) = handle.take(put(), &places) else {
-                panic!("it has a place");
+            let Taken::Later(refused) = handle.take(put(), &slots) else {
+                panic!("the request should not get a slot");
             };
             let refused = refused.await;
             assert!(matches!(refused, Some(Err(Error::TooManyRequests))));
@@ -578,9 +605,9 @@ mod tests {
         assert_eq!(handle.waiting(), 2 * MAX_QUEUED_REQUESTS + 1);
     }
 
-    /// It would stay there for an hour, and so would that of every further try.
+    /// A staged value would stay in the store for an hour, and every retry would add another.
     #[tokio::test(start_paused = true)]
-    async fn a_large_value_that_finds_no_place_is_not_brought_into_the_store() {
+    async fn rejected_request_does_not_stage_its_value() {
         let (handle, _receiver) = queue();
         let put = |bytes: usize| {
             Call::of_server(Request::Put(PutRequest {
@@ -588,48 +615,48 @@ mod tests {
                 ..PutRequest::default()
             }))
         };
-        let places = Places::default();
+        let slots = Places::default();
         for _ in 0..MAX_QUEUED_REQUESTS {
             assert!(handle.submit(put(0)).now_or_never().is_none());
-            assert!(matches!(handle.take(put(0), &places), Taken::Queued(_)));
+            assert!(matches!(handle.take(put(0), &slots), Taken::Queued(_)));
         }
         let large_bytes = handle.stage_above() + 1;
         let refused = handle.submit(put(large_bytes)).await;
         assert_eq!(refused.err(), Some(Error::TooManyRequests));
-        let Taken::Later(refused) = handle.take(put(large_bytes), &places) else {
-            panic!("it has a place");
+        let Taken::Later(refused) = handle.take(put(large_bytes), &slots) else {
+            panic!("the request should not get a slot");
         };
         assert!(matches!(refused.await, Some(Err(Error::TooManyRequests))));
         let used = handle.job.store.usage(&"test".into()).await.unwrap();
         assert_eq!(used.live_bytes, 0);
     }
 
-    /// Clients that are not answered ask again and again, and so do servers that are refused.
+    /// Clients and servers retry failed keep-alives, so these must not accumulate.
     #[tokio::test(start_paused = true)]
-    async fn a_keep_alive_that_finds_no_place_leaves_nothing_behind() {
+    async fn timed_out_keep_alive_is_not_left_in_queue() {
         let (handle, mut receiver) = queue();
         let renewal = || Call::of_server(Request::LeaseKeepAlive(LeaseKeepAliveRequest { id: 7 }));
-        let places = Places::default();
+        let slots = Places::default();
         for _ in 0..MAX_QUEUED_REQUESTS {
             assert!(handle.submit(renewal()).now_or_never().is_none());
-            assert!(matches!(handle.take(renewal(), &places), Taken::Queued(_)));
+            assert!(matches!(handle.take(renewal(), &slots), Taken::Queued(_)));
         }
         assert_eq!(handle.submit(renewal()).await.err(), Some(Error::Timeout));
-        let Taken::Later(late) = handle.take(renewal(), &places) else {
-            panic!("it has a place");
+        let Taken::Later(late) = handle.take(renewal(), &slots) else {
+            panic!("the request should not get a slot");
         };
         assert!(matches!(late.await, Some(Err(Error::Timeout))));
         assert_eq!(handle.waiting(), 2 * MAX_QUEUED_REQUESTS);
-        // The first is of this server's clients.
+        // The first request in the queue is a local one.
         let mut taken = receiver.recv().await.unwrap();
         taken.leave_queue();
         assert!(handle.submit(renewal()).now_or_never().is_none());
         assert_eq!(handle.waiting(), 2 * MAX_QUEUED_REQUESTS);
     }
 
-    /// A client may have as many calls open as it likes.
+    /// A client can have any number of calls open, so the backlog needs its own limit.
     #[tokio::test]
-    async fn what_waits_for_room_is_bounded_too() {
+    async fn backlog_is_bounded() {
         const MIB: usize = 1 << 20;
         let store = Store::Memory(Memory::new());
         let instance = Instance::open(store, "test", Options::default());
@@ -641,9 +668,9 @@ mod tests {
         };
         assert_eq!(request.encoded_len(), MIB);
         let put = || Box::pin(instance.put(request.clone()));
-        // The sequencer has no turn meanwhile.
-        let room = (MAX_QUEUED_BYTES + MAX_BACKLOG_BYTES) / MIB;
-        let mut waiting: Vec<_> = (0..room).map(|_| put()).collect();
+        // Nothing yields here, so the sequencer does not run.
+        let capacity = (MAX_QUEUED_BYTES + MAX_BACKLOG_BYTES) / MIB;
+        let mut waiting: Vec<_> = (0..capacity).map(|_| put()).collect();
         assert!(waiting.iter_mut().all(|put| put.now_or_never().is_none()));
         assert_eq!(put().await.err(), Some(Error::TooManyRequests));
         let renewal = instance.lease_keep_alive(LeaseKeepAliveRequest { id: 7 });

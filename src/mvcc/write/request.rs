@@ -1,4 +1,4 @@
-//! What can be asked of an instance's sequencer, and what it answers.
+//! The requests that the sequencer executes, and their responses.
 
 use super::overlay::Scratch;
 use crate::error::{Error, Result};
@@ -10,82 +10,83 @@ use crate::pb::etcdserverpb::*;
 use bytes::Bytes;
 use tokio::time::Instant;
 
-/// What a lease needs of the quota, about; etcd's.
+/// etcd's estimate of the quota used by a lease.
 const LEASE_BYTES: usize = 64;
-/// Levels of transactions within one that is handed over; one with more is done here. Each is two levels of messages,
-/// of which a hundred are read: the other side could not read a request that is much deeper, nor this one its answer.
+/// Maximum nesting depth of a forwarded transaction; deeper ones are executed locally. Each level
+/// adds two levels of protobuf messages and decoding stops at 100, so a much deeper request or
+/// response could not be decoded.
 const NESTED_MAX: usize = 40;
 
-/// A request, and who makes it.
+/// A request together with its caller.
 #[derive(Debug, Clone)]
 pub struct Call {
-    /// Who.
+    /// The identity that the request is authorized against.
     pub caller: Caller,
-    /// What.
+    /// The operation to execute.
     pub request: Request,
-    /// About what the request takes in memory.
+    /// Approximate size of the request in memory.
     pub size_bytes: usize,
-    /// When it came to this server.
+    /// When this server received the request.
     pub since: Instant,
 }
 
-/// What the sequencer can be asked to do.
+/// An operation that the sequencer executes.
 #[derive(Debug, Clone)]
 pub enum Request {
-    /// Write a key.
+    /// Writes a key.
     Put(PutRequest),
-    /// Delete keys.
+    /// Deletes a key or a range.
     Delete(DeleteRangeRequest),
-    /// Compare, read and write.
+    /// Executes a transaction.
     Txn(TxnRequest),
-    /// Forget what is older than a revision.
+    /// Compacts the history before a revision.
     Compact(i64),
-    /// Make a lease.
+    /// Grants a lease.
     LeaseGrant(LeaseGrantRequest),
-    /// Extend a lease.
+    /// Renews a lease.
     LeaseKeepAlive(LeaseKeepAliveRequest),
-    /// End a lease.
+    /// Revokes a lease.
     LeaseRevoke(i64),
-    /// Look at a lease that is due, and end it if its time is over.
+    /// Checks a lease that is due, and revokes it if it has expired.
     LeaseExpire(Due),
-    /// Raise or clear an alarm.
+    /// Raises or clears an alarm.
     Alarm(AlarmRequest),
-    /// Begin or cancel a downgrade, or say whether one could begin.
+    /// Validates, enables or cancels a downgrade.
     Downgrade(DowngradeRequest),
-    /// Change users, roles, or whether they matter.
+    /// Changes users or roles, or enables or disables authentication.
     Auth(Change),
 }
 
-/// The answer to the request of the same name.
+/// The response to the [`Request`] variant of the same name.
 #[derive(Debug)]
 pub enum Response {
-    /// To `Put`.
+    /// The result of a put.
     Put(PutResponse),
-    /// To `Delete`.
+    /// The result of a delete.
     Delete(DeleteRangeResponse),
-    /// To `Txn`.
+    /// The result of a transaction.
     Txn(TxnResponse),
-    /// To `Compact`: the newest revision.
+    /// The current revision.
     Compact(i64),
-    /// To `LeaseGrant`.
+    /// The granted lease.
     LeaseGrant(LeaseGrantResponse),
-    /// To `LeaseKeepAlive`.
+    /// The renewed lease.
     LeaseKeepAlive(LeaseKeepAliveResponse),
-    /// To `LeaseRevoke`: the newest revision.
+    /// The current revision.
     LeaseRevoke(i64),
-    /// To `LeaseExpire`: whether it ended the lease.
+    /// Whether the lease was revoked.
     LeaseExpire(bool),
-    /// To `Alarm`.
+    /// The affected alarms.
     Alarm(AlarmResponse),
-    /// To `Downgrade`: the newest revision.
+    /// The current revision.
     Downgrade(i64),
-    /// To `Auth`: the newest revision.
+    /// The current revision.
     Auth(i64),
 }
 
 impl Call {
-    /// A request of somebody. A lease without an id gets one before it is queued, so that many can be looked up at
-    /// once.
+    /// Creates a call. A lease grant without an ID gets one here, before it is queued, so that the
+    /// sequencer can prefetch many leases at once.
     pub fn new(caller: Caller, mut request: Request) -> Self {
         if let Request::LeaseGrant(grant) = &mut request {
             while grant.id == 0 {
@@ -100,21 +101,22 @@ impl Call {
         }
     }
 
-    /// What a server asks for of its own accord.
+    /// Creates a call on behalf of the server itself.
     pub fn of_server(request: Request) -> Self {
         Self::new(Caller::Server, request)
     }
 
-    /// Does it over all that the batch did before, if the caller may have it.
-    pub async fn evaluate(&self, scratch: &mut Scratch) -> Result<Response> {
-        self.request.check_alarms(scratch)?;
-        check::check(scratch, &self.caller, &self.request).await?;
-        self.request.evaluate(scratch, self.since).await
+    /// Checks alarms and permissions, then applies the request on top of the batch's earlier
+    /// changes.
+    pub async fn evaluate(&self, overlay: &mut Scratch) -> Result<Response> {
+        self.request.check_alarms(overlay)?;
+        check::check(overlay, &self.caller, &self.request).await?;
+        self.request.evaluate(overlay, self.since).await
     }
 }
 
 impl Request {
-    /// About what it takes in memory.
+    /// Returns the approximate size of the request in memory.
     fn size_bytes(&self) -> usize {
         use prost::Message;
         match self {
@@ -126,7 +128,7 @@ impl Request {
         }
     }
 
-    /// The values it brings.
+    /// Appends the values that the request writes to `values`.
     pub fn values<'a>(&'a self, values: &mut Vec<&'a Bytes>) {
         match self {
             Request::Put(put) => values.push(&put.value),
@@ -135,8 +137,8 @@ impl Request {
         }
     }
 
-    /// The keys and leases it will read, as far as the request alone tells; whether it needs no
-    /// more than these keys.
+    /// Appends the single keys and the leases that the request will read, as far as they are known
+    /// before evaluation. Returns whether it reads nothing but those keys.
     pub fn points(&self, keys: &mut Vec<Bytes>, leases: &mut Vec<i64>) -> bool {
         match self {
             Request::Put(put) => txn::put_points(put, keys, leases),
@@ -155,7 +157,8 @@ impl Request {
         }
     }
 
-    /// Whether another server can do it; what a background job asks for stays here.
+    /// Returns whether the request can be forwarded to the leader. Requests of background tasks
+    /// stay local.
     pub fn can_be_handed_over(&self) -> bool {
         match self {
             Request::Txn(txn) => !is_nested_deeper(txn, NESTED_MAX),
@@ -164,12 +167,12 @@ impl Request {
         }
     }
 
-    /// Whether to do it twice is as good as once, for all who can see.
+    /// Returns whether executing the request twice is indistinguishable from executing it once.
     pub fn can_be_repeated(&self) -> bool {
         matches!(self, Request::LeaseKeepAlive(_))
     }
 
-    /// What it needs of the quota, as etcd estimates it; nothing, if it takes no space.
+    /// Returns etcd's estimate of the quota that the request needs, or 0 if it uses no space.
     pub fn cost(&self) -> u64 {
         let bytes = match self {
             Request::Put(put) => txn::put_cost(put),
@@ -180,8 +183,8 @@ impl Request {
         bytes as u64
     }
 
-    /// Refuses what a raised alarm forbids.
-    fn check_alarms(&self, scratch: &Scratch) -> Result<()> {
+    /// Rejects the request if an active alarm forbids it.
+    fn check_alarms(&self, overlay: &Scratch) -> Result<()> {
         let is_alarm_or_lease_upkeep = matches!(
             self,
             Request::Alarm(_)
@@ -190,58 +193,58 @@ impl Request {
                 | Request::LeaseExpire(_)
                 | Request::Auth(_)
         );
-        if scratch.state.corrupt && !is_alarm_or_lease_upkeep {
+        if overlay.state.corrupt && !is_alarm_or_lease_upkeep {
             return Err(Error::Corrupt);
         }
-        if scratch.state.no_space && self.cost() > 0 {
+        if overlay.state.no_space && self.cost() > 0 {
             return Err(Error::NoSpace);
         }
         Ok(())
     }
 
-    /// Whether a request reads an old revision that only this batch makes: it must be the first of
-    /// the next batch then.
-    pub fn reads_ahead(&self, scratch: &Scratch) -> bool {
+    /// Returns whether the request reads at a revision that this batch has yet to commit. If so, it
+    /// must start the next batch.
+    pub fn reads_ahead(&self, overlay: &Scratch) -> bool {
         match self {
-            Request::Txn(txn) => scratch.is_ahead_of(txn::newest_old_revision(txn)),
+            Request::Txn(txn) => overlay.is_ahead_of(txn::newest_old_revision(txn)),
             _ => false,
         }
     }
 
-    async fn evaluate(&self, scratch: &mut Scratch, since: Instant) -> Result<Response> {
+    async fn evaluate(&self, overlay: &mut Scratch, since: Instant) -> Result<Response> {
         Ok(match self {
-            Request::Put(put) => Response::Put(txn::put(scratch, put).await?),
-            Request::Delete(delete) => Response::Delete(txn::delete(scratch, delete).await?),
-            Request::Txn(txn) => Response::Txn(txn::txn(scratch, txn).await?),
-            Request::Compact(revision) => Response::Compact(compaction::begin(scratch, *revision)?),
-            Request::LeaseGrant(grant) => Response::LeaseGrant(lease::grant(scratch, grant).await?),
+            Request::Put(put) => Response::Put(txn::put(overlay, put).await?),
+            Request::Delete(delete) => Response::Delete(txn::delete(overlay, delete).await?),
+            Request::Txn(txn) => Response::Txn(txn::txn(overlay, txn).await?),
+            Request::Compact(revision) => Response::Compact(compaction::begin(overlay, *revision)?),
+            Request::LeaseGrant(grant) => Response::LeaseGrant(lease::grant(overlay, grant).await?),
             Request::LeaseKeepAlive(keep_alive) => {
-                let asked_ms = scratch.clock().judged_ms(since);
-                Response::LeaseKeepAlive(lease::keep_alive(scratch, keep_alive, asked_ms).await?)
+                let received_ms = overlay.clock().judged_ms(since);
+                Response::LeaseKeepAlive(lease::keep_alive(overlay, keep_alive, received_ms).await?)
             }
-            Request::LeaseRevoke(id) => match lease::revoke(scratch, *id).await? {
-                true => Response::LeaseRevoke(scratch.state.revision),
-                // Who asks again is told what is damaged.
+            Request::LeaseRevoke(id) => match lease::revoke(overlay, *id).await? {
+                true => Response::LeaseRevoke(overlay.state.revision),
+                // The lease has corrupt keys. A retry reports the corruption.
                 false => return Err(Error::Timeout),
             },
             Request::LeaseExpire(due) => {
-                let asked_ms = scratch.clock().judged_ms(since);
-                Response::LeaseExpire(lease::expire_or_put_off(scratch, *due, asked_ms).await?)
+                let received_ms = overlay.clock().judged_ms(since);
+                Response::LeaseExpire(lease::expire_or_put_off(overlay, *due, received_ms).await?)
             }
-            Request::Alarm(alarm) => Response::Alarm(alarm::change(scratch, alarm).await?),
+            Request::Alarm(alarm) => Response::Alarm(alarm::change(overlay, alarm).await?),
             Request::Downgrade(request) => {
-                downgrade::change(scratch, request).await?;
-                Response::Downgrade(scratch.state.revision)
+                downgrade::change(overlay, request).await?;
+                Response::Downgrade(overlay.state.revision)
             }
             Request::Auth(change) => {
-                auth::change(scratch, change).await?;
-                Response::Auth(scratch.state.revision)
+                auth::change(overlay, change).await?;
+                Response::Auth(overlay.state.revision)
             }
         })
     }
 }
 
-/// Whether a transaction has more than so many levels of others in it.
+/// Returns whether `txn` contains more than `levels` levels of nested transactions.
 fn is_nested_deeper(txn: &TxnRequest, levels: usize) -> bool {
     let mut ops = txn.success.iter().chain(&txn.failure);
     ops.any(|op| match &op.request {

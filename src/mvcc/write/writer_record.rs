@@ -1,8 +1,8 @@
-//! A writer's record, by which the writer finds out what became of its batches.
+//! The writer record, which lets a writer find out whether its batches were applied.
 //!
-//! A writer is one opening of an instance, under a random id, so nobody else writes its record.
-//! The record is there from the opening on: a writer that finds it gone knows that it was
-//! collected, and that it cannot know any more which of its batches were applied.
+//! Each time an instance is opened, it gets a new writer with a random ID, so only that writer
+//! updates the record. The record is created on open. If a writer finds it missing, it was
+//! garbage-collected, and the outcome of that writer's batches can no longer be determined.
 
 use crate::error::{Error, Result};
 use crate::mvcc::keyspace::background::{Job, in_parting};
@@ -12,17 +12,17 @@ use crate::store::{
     ApplyError, Batch, BatchId, Consistency, Direction, Guard, Op, PageLimit, Store, View,
 };
 
-/// The metadata record in which the last writer of all leaves its own.
+/// The metadata record in which the most recent writer saves its writer record on shutdown.
 const META_CLOCK: &str = "clock";
-/// A record that was not written for this long belongs to a writer that will not come back for it.
+/// Age after which a writer record is considered abandoned.
 pub const STALE_AGE_MS: i64 = 24 * 3_600_000;
-/// Records looked at in one view.
+/// Limit on the records scanned per view.
 const PAGE: PageLimit = PageLimit {
     items: 1000,
     bytes: 1 << 20,
 };
 
-/// Draws the id of a new writer and writes its record.
+/// Creates the record of a new writer and returns its random ID.
 pub async fn register(store: &Store, layout: &Layout, now_ms: i64) -> Result<u64> {
     let writer = rand::random();
     let key = layout.writer(writer);
@@ -35,55 +35,57 @@ pub async fn register(store: &Store, layout: &Layout, now_ms: i64) -> Result<u64
     Ok(writer)
 }
 
-/// The op by which a batch names itself as the last one of its writer, with the time by the wall clock and
-/// by that of the keyspace, and whether the writer leads.
-pub fn mark(layout: &Layout, id: BatchId, written_ms: i64, time_ms: i64, leads: bool) -> Op {
+/// Returns the op that records batch `id` as its writer's latest, along with the wall-clock time,
+/// the keyspace time and whether the writer is the leader.
+pub fn mark(layout: &Layout, id: BatchId, written_ms: i64, time_ms: i64, is_leader: bool) -> Op {
     let record = WriterRecord {
         sequence: id.sequence,
         written_ms,
         time_ms,
-        leads,
+        leads: is_leader,
     };
     Op::Set(layout.writer(id.writer), record.encode())
 }
 
-/// A writer's last applied batch; `None` when its record was collected.
+/// Returns the record of a writer's last applied batch, or `None` if it was garbage-collected.
 pub async fn last(view: &View, layout: &Layout, writer: u64) -> Result<Option<WriterRecord>> {
     let record = view.get(&layout.writer(writer)).await?;
     record.map(WriterRecord::decode).transpose()
 }
 
-/// The same, or what a writer has left that closed in good order: it says where the clock of the keyspace is.
+/// Like [`last`], but falls back to the record saved on a clean shutdown. Either one gives the
+/// keyspace time.
 pub async fn last_known(view: &View, layout: &Layout, writer: u64) -> Result<Option<WriterRecord>> {
     if let Some(last) = last(view, layout, writer).await? {
         return Ok(Some(last));
     }
-    let left = view.get(&layout.meta(META_CLOCK)).await?;
-    left.map(WriterRecord::decode).transpose()
+    let saved = view.get(&layout.meta(META_CLOCK)).await?;
+    saved.map(WriterRecord::decode).transpose()
 }
 
-/// Removes the record of a writer that will write no more and knows what became of its batches. The last of
-/// all leaves what the next one goes on with.
-pub async fn forget(store: &Store, layout: &Layout, writer: u64, left: Option<WriterRecord>) {
-    let left = left.map(|left| Op::Set(layout.meta(META_CLOCK), left.encode()));
+/// Removes the record of a writer that is shutting down and has no batch with an unknown outcome.
+/// The most recent writer passes `saved`, from which the next one resumes the keyspace clock.
+pub async fn forget(store: &Store, layout: &Layout, writer: u64, saved: Option<WriterRecord>) {
+    let saved = saved.map(|saved| Op::Set(layout.meta(META_CLOCK), saved.encode()));
     let batch = Batch {
         id: BatchId {
             writer,
             sequence: 0,
         },
         guard: None,
-        ops: left
+        ops: saved
             .into_iter()
             .chain([Op::Clear(layout.writer(writer))])
             .collect(),
     };
-    let forgotten = async { Ok(store.apply(batch).await?) };
-    if let Err(error) = in_parting(forgotten).await {
-        tracing::debug!(%error, "the writer's record is left to be collected");
+    let removal = async { Ok(store.apply(batch).await?) };
+    if let Err(error) = in_parting(removal).await {
+        tracing::debug!(%error, "could not remove the writer record; leaving it to garbage collection");
     }
 }
 
-/// Removes records older than [`STALE_AGE_MS`], but this writer's own; answers how many.
+/// Removes other writers' records that are older than [`STALE_AGE_MS`]. Returns how many were
+/// removed.
 pub async fn collect_stale(job: &Job, now_ms: i64) -> Result<usize> {
     let own = job.layout.writer(job.writer);
     let (mut from, end) = job.layout.subspace(b'w');
@@ -101,7 +103,8 @@ pub async fn collect_stale(job: &Job, now_ms: i64) -> Result<usize> {
             }
             let batch = Batch {
                 id: job.batch_id(),
-                // What the writer has written since tells it of a batch.
+                // If the writer has updated its record since the scan, it may need it to resolve a
+                // commit.
                 guard: Some(Guard {
                     key: key.clone(),
                     expected: Some(record.clone()),
@@ -110,7 +113,7 @@ pub async fn collect_stale(job: &Job, now_ms: i64) -> Result<usize> {
             };
             match job.store.apply(batch).await {
                 Ok(()) => collected += 1,
-                // It is alive, or the next round looks again.
+                // Either the writer is alive, or the next run retries.
                 Err(ApplyError::Conflict | ApplyError::Unknown) => {}
                 Err(error) => return Err(Error::from(error)),
             }

@@ -1,4 +1,4 @@
-//! Leases and the keys that hang on them, as they will be.
+//! Leases and their attached keys, including the batch's uncommitted changes.
 
 use super::Scratch;
 use crate::error::Result;
@@ -10,23 +10,25 @@ use bytes::Bytes;
 use foldhash::HashSet;
 use futures_util::future::try_join_all;
 
-/// Attachments read at a time.
+/// Page size for scanning a lease's attached keys.
 const PAGE: PageLimit = PageLimit {
     items: 1000,
     bytes: 1 << 20,
 };
 
-/// Attachments of one lease that are read with those of others: most leases have no more.
+/// Page size per lease when many leases are prefetched together. Most leases have no more keys than
+/// this.
 const FEW: PageLimit = PageLimit {
     items: 16,
     bytes: 16 << 10,
 };
 
-/// Bytes of attachments that a batch keeps of leases that have more: all puts on one need them.
+/// Limit on the attached keys that a batch caches for larger leases. Every put on such a lease
+/// needs them for its permission check.
 const ATTACHED_BYTES_MAX: usize = 16 << 20;
 
 impl Scratch {
-    /// A lease, if it exists.
+    /// Returns a lease, if it exists.
     pub async fn lease(&mut self, id: i64) -> Result<Option<LeaseRecord>> {
         if let Some(known) = self.leases.get(&id) {
             return Ok(*known);
@@ -37,7 +39,7 @@ impl Scratch {
         Ok(found)
     }
 
-    /// Makes, changes (`Some`) or ends (`None`) a lease.
+    /// Creates or updates a lease (`Some`), or deletes it (`None`).
     pub fn set_lease(&mut self, id: i64, lease: Option<LeaseRecord>) {
         let key = self.layout.lease(id);
         self.push(match &lease {
@@ -45,23 +47,24 @@ impl Scratch {
             None => Op::Clear(key),
         });
         let before = self.leases.insert(id, lease).flatten();
-        // One that is renewed takes no more. What is deleted counts too, as it does with rules.
+        // A renewal uses no more space. A deletion is counted too, for the reason given in
+        // `set_rules`.
         if before.is_some() != lease.is_some() {
             self.added_bytes += LEASE_BYTES;
         }
     }
 
-    /// Says when to look at a lease.
+    /// Schedules an expiry check for a lease.
     pub fn set_due(&mut self, due: Due) {
         self.push(Op::Set(self.layout.due(due), Bytes::new()));
     }
 
-    /// Takes that back.
+    /// Cancels a scheduled expiry check.
     pub fn clear_due(&mut self, due: Due) {
         self.push(Op::Clear(self.layout.due(due)));
     }
 
-    /// The keys that hang on a lease, ascending.
+    /// Returns the keys attached to a lease, in ascending order.
     pub async fn attached_keys(&mut self, lease: i64) -> Result<Vec<Bytes>> {
         let first = (lease, Bytes::new());
         let mut keys = match self.attached.get(&first) {
@@ -73,9 +76,9 @@ impl Scratch {
                 break;
             }
             match (keys.binary_search(key), attached) {
-                (Err(place), true) => keys.insert(place, key.clone()),
-                (Ok(place), false) => {
-                    keys.remove(place);
+                (Err(index), true) => keys.insert(index, key.clone()),
+                (Ok(index), false) => {
+                    keys.remove(index);
                 }
                 _ => {}
             }
@@ -83,22 +86,23 @@ impl Scratch {
         Ok(keys)
     }
 
-    /// The first key from `from` on that hangs on a lease.
+    /// Returns the first key at or after `from` that is attached to a lease.
     pub async fn next_attached(&mut self, lease: i64, from: &Bytes) -> Result<Option<Bytes>> {
-        let mut stays = self.next_hung(lease, from.clone()).await?;
-        while let Some(key) = &stays
+        let mut existing = self.next_hung(lease, from.clone()).await?;
+        while let Some(key) = &existing
             && self.attachments.get(&(lease, key.clone())) == Some(&false)
         {
-            stays = self.next_hung(lease, successor(key)).await?;
+            existing = self.next_hung(lease, successor(key)).await?;
         }
         let changed = self.attachments.range((lease, from.clone())..);
         let mut changed = changed.take_while(|((id, _), _)| *id == lease);
-        let came = changed.find(|(_, attached)| **attached);
-        let came = came.map(|((_, key), _)| key.clone());
-        Ok(stays.into_iter().chain(came).min())
+        let added = changed.find(|(_, attached)| **attached);
+        let added = added.map(|((_, key), _)| key.clone());
+        Ok(existing.into_iter().chain(added).min())
     }
 
-    /// The same as of before this batch. What is read for one request is kept for all that name the lease.
+    /// Like [`next_attached`](Self::next_attached), but ignores this batch's changes. Pages are
+    /// cached for later requests on the same lease.
     async fn next_hung(&mut self, lease: i64, from: Bytes) -> Result<Option<Bytes>> {
         let at = (lease, from);
         if let Some(((id, _), (keys, more))) = self.attached.range(..=&at).next_back()
@@ -122,13 +126,14 @@ impl Scratch {
         Ok(next)
     }
 
-    /// The first keys that hung on a lease before this batch; `None` if a page has all of them.
+    /// Returns the first page of keys that were attached to a lease before this batch, or `None` if
+    /// they all fit in one page.
     pub async fn first_attached(
         &mut self,
         lease: i64,
         page: PageLimit,
     ) -> Result<Option<Vec<Bytes>>> {
-        // Where more are known, they may be more than a page has.
+        // A longer cached list might not fit in one page.
         let first = (lease, Bytes::new());
         if let Some((keys, false)) = self.attached.get(&first)
             && keys.len() <= FEW.items
@@ -144,26 +149,30 @@ impl Scratch {
         Ok(None)
     }
 
-    /// Reads the keys of many leases, of those it knows, in one wait and not one for each. Callers are `judged` by
-    /// some; others will be deleted, for their lease is `revoked` or over, and of these it reads what they are, too.
+    /// Prefetches the attached keys of already loaded leases concurrently, to avoid a round trip
+    /// per lease.
+    ///
+    /// This covers the leases in `to_authorize`, whose keys are needed for permission checks, and
+    /// those that are in `revoked` or have expired. The keys of the latter are about to be deleted,
+    /// so their live versions are prefetched too.
     pub async fn prefetch_attached(
         &mut self,
-        judged: &HashSet<i64>,
+        to_authorize: &HashSet<i64>,
         revoked: &HashSet<i64>,
     ) -> Result<()> {
         let now_ms = self.clock().now_ms();
-        // With each, whether it ends.
+        // Pairs of a lease ID and whether the lease is about to be revoked.
         let mut wanted = Vec::new();
         for (id, lease) in &self.leases {
             let Some(lease) = lease.filter(|_| !self.attached.contains_key(&(*id, Bytes::new())))
             else {
                 continue;
             };
-            // One with damaged keys may be over and due later.
-            let is_over = lease.deadline_ms.max(lease.due_ms) <= now_ms;
-            let ends = is_over || revoked.contains(id);
-            if ends || judged.contains(id) {
-                wanted.push((*id, ends));
+            // An expired lease with corrupt keys may have been rescheduled for later.
+            let is_expired = lease.deadline_ms.max(lease.due_ms) <= now_ms;
+            let is_revoked = is_expired || revoked.contains(id);
+            if is_revoked || to_authorize.contains(id) {
+                wanted.push((*id, is_revoked));
             }
         }
         if wanted.is_empty() {
@@ -174,19 +183,21 @@ impl Scratch {
             .iter()
             .map(|(id, _)| first_attached(view, layout, *id, &[], FEW));
         let pages = try_join_all(pages).await?;
-        let mut ending = Vec::new();
-        for ((id, ends), (keys, more)) in wanted.into_iter().zip(pages) {
-            if ends {
-                let room = KEYS_AT_ONCE - ending.len();
-                ending.extend(keys.iter().take(room).cloned());
+        let mut revoked_keys = Vec::new();
+        for ((id, is_revoked), (keys, more)) in wanted.into_iter().zip(pages) {
+            if is_revoked {
+                let remaining = KEYS_AT_ONCE - revoked_keys.len();
+                revoked_keys.extend(keys.iter().take(remaining).cloned());
             }
             self.attached.insert((id, Bytes::new()), (keys, more));
         }
-        self.prefetch_ending(ending).await
+        self.prefetch_ending(revoked_keys).await
     }
 
-    /// Reads keys that will end with their lease, all at once. Where some are damaged, it is left to who deletes them to
-    /// read them one by one, and none are read together any more: a disk may take long to fail.
+    /// Prefetches keys that are about to be deleted with their lease.
+    ///
+    /// If any of them is corrupt, the caller reads them one by one, and this batch stops
+    /// prefetching such keys because a failing disk read can be slow.
     pub async fn prefetch_ending(&mut self, keys: Vec<Bytes>) -> Result<()> {
         if self.is_ending_damaged {
             return Ok(());
@@ -213,7 +224,8 @@ impl Scratch {
     }
 }
 
-/// The first keys from `from` on that hang on a lease in a view, and whether there are more.
+/// Returns one page of the keys attached to a lease, starting at `from`, and whether there are
+/// more.
 async fn first_attached(
     view: &View,
     layout: &Layout,
@@ -228,7 +240,7 @@ async fn first_attached(
     Ok((keys.collect(), page.more))
 }
 
-/// The keys that hang on a lease in a view, ascending.
+/// Returns the keys attached to a lease in `view`, in ascending order.
 pub async fn attached_keys(view: &View, layout: &Layout, lease: i64) -> Result<Vec<Bytes>> {
     let (mut from, end) = layout.attachment_range(lease);
     let mut keys = Vec::new();

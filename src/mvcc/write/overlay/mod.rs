@@ -1,4 +1,4 @@
-//! The keyspace as it will be once the batch being built is committed.
+//! The write overlay: the keyspace as it will be once the batch under construction is committed.
 
 mod leases;
 
@@ -29,102 +29,110 @@ use std::sync::Arc;
 use tokio::task::coop::consume_budget;
 use tokio::time::Instant;
 
-/// Keys for which there is room at first: those of the requests that a batch waits for.
+/// Initial capacity of the key map: the number of requests that a batch lingers for.
 const KEYS_EXPECTED: usize = 128;
 
-/// Bytes of events that a batch brings along. Where there are more, watchers read them from the store.
+/// Limit on the events that a batch keeps in memory. Above it, watchers read the events from the
+/// store.
 const EVENTS_BYTES_MAX: usize = 32 << 20;
 
-/// Bytes of memory that the answers of a batch may take: a transaction may read the same keys again and again.
+/// Limit on the memory used by a batch's responses. A small transaction can read the same keys many
+/// times.
 const ANSWERS_BYTES_MAX: usize = 256 << 20;
 
-/// A value whose pieces are in the store already.
+/// A large value whose chunks were written to the store before its request was queued.
 #[derive(Debug, Clone)]
 pub struct Staged {
-    /// The value, as the request holds it.
+    /// The value, sharing its buffer with the request.
     pub value: Bytes,
-    /// Where its pieces are.
+    /// The location of the chunks.
     pub blob: BlobRef,
 }
 
-/// A base, the changes made over it, and the ops that will make them true.
+/// Uncommitted changes on top of a [`Base`], and the store ops that will commit them.
 pub struct Scratch {
     base: Base,
     layout: Layout,
-    /// As if all changes were committed.
+    /// The state including all changes so far.
     pub state: State,
-    /// What the requests did so far.
+    /// Operation counts so far.
     pub tally: Tally,
-    /// Where ranges go on that outlast their view, as of the same revision. For those alone who change nothing.
+    /// If set, a range that outlives its view resumes from this store at the same revision. Only
+    /// for read-only use.
     pub lasting: Option<Store>,
-    /// Until when the request under way may begin to read more; `None` for those who hold up nobody.
+    /// The time after which the current request may not start another read. `None` if it blocks no
+    /// other requests.
     pub deadline: Option<Instant>,
-    /// Bytes of ops that the store takes in a batch.
+    /// The store's limit on the size of a batch's ops.
     pub batch_bytes: usize,
-    /// Once puts have written so many bytes of values again that they did not bring, further ones are refused.
+    /// Budget for the bytes that puts with `ignore_value` rewrite. Once it is spent, further such
+    /// puts are rejected.
     pub kept_bytes_max: u64,
-    /// Whether other servers have copies of the data, which may be whole where this one is damaged.
+    /// Whether other servers hold replicas, which may be intact where this copy is corrupt.
     pub has_replicas: bool,
-    /// What it has changed.
+    /// The changed keys.
     keys: Overlay,
-    /// What keys are that it has changed or read.
+    /// The current version of every key that was read or changed.
     known: HashMap<Bytes, Option<Current>>,
-    /// Keys that came or went, transaction by transaction.
+    /// Key creations and deletions, in revision order.
     turns: Vec<Turn>,
     leases: HashMap<i64, Option<LeaseRecord>>,
-    /// Keys that hung on leases before this batch, where they were read: the first ones from a key on, and whether there
-    /// are more.
+    /// Cached pages of the keys that were attached to leases before this batch. Maps a lease and a
+    /// start key to the page and whether more keys follow.
     attached: BTreeMap<(i64, Bytes), (Vec<Bytes>, bool)>,
-    /// About what those take that are many and kept.
+    /// Approximate size of the cached pages of large leases.
     attached_bytes: usize,
-    /// Whether some of the keys that end with their lease are damaged.
+    /// Whether prefetching the keys of a revoked lease hit corrupt data.
     is_ending_damaged: bool,
-    /// Who may do what, if the batch has changed it.
+    /// The auth rules, if the batch has changed them.
     rules: Option<Arc<Rules>>,
+    /// Keys that the batch attached to (`true`) or detached from (`false`) a lease.
     attachments: BTreeMap<(i64, Bytes), bool>,
+    /// Staged values, and whether a put has used each.
     staged: Vec<(Staged, bool)>,
     ops: Vec<Op>,
     ops_bytes: usize,
-    /// About what the live records will have, for which the ops are made last.
+    /// Approximate size of the live records, whose ops are only built in [`finish`](Self::finish).
     live_bytes: usize,
-    /// About what the keys take that its requests are answered.
+    /// Approximate size of the key-value pairs in the responses.
     answer_bytes: usize,
-    /// Of which keys and records are made.
+    /// The arena from which store keys and records are allocated.
     pieces: Pieces,
     added_bytes: u64,
-    /// The revision it began with.
+    /// The revision of the base.
     from: i64,
-    /// Changes of the transaction under way.
+    /// Number of changes in the current transaction.
     written: u32,
-    /// Whether anybody wants to see events.
+    /// Whether events are being collected for watchers.
     is_watched: bool,
     commits: Vec<Commit>,
-    /// Events of the transaction under way.
+    /// Events of the current transaction.
     events: Vec<Event>,
-    /// Where among them the first one of each key is; only once the transaction has written a key again.
+    /// Index in `events` of each key's first event. Built only once the transaction writes a key
+    /// twice.
     first_events: HashMap<Bytes, usize>,
-    /// Of all events.
+    /// Total size of the batch's events.
     events_bytes: usize,
 }
 
-/// What a batch came to.
+/// The result of a finished batch.
 pub struct Outcome {
     /// The state to commit.
     pub state: State,
-    /// The ops to commit, but for the state's own.
+    /// The ops to commit, except the one that writes the state record.
     pub ops: Vec<Op>,
-    /// What each key became.
+    /// The new version of each changed key, or `None` if it was deleted.
     pub changes: Vec<(Bytes, Option<Current>)>,
-    /// Which keys came or went.
+    /// Key creations and deletions, in revision order.
     pub turns: Vec<Turn>,
-    /// What watchers will see; nothing, if there were none.
+    /// Events for watchers. Empty if there were no watchers or the events were too large.
     pub commits: Vec<Commit>,
-    /// What the instance takes more, in bytes.
+    /// Growth of the instance in bytes.
     pub added_bytes: u64,
 }
 
 impl Scratch {
-    /// Nothing changed yet.
+    /// Creates an empty overlay over `base`, which must be at `state`.
     pub fn new(base: Base, state: State) -> Self {
         Self {
             layout: base.layout.clone(),
@@ -162,24 +170,24 @@ impl Scratch {
         }
     }
 
-    /// The time by which leases end.
+    /// Returns the clock that lease deadlines refer to.
     pub fn clock(&self) -> &Clock {
         self.base.clock()
     }
 
-    /// Until when its base [was read](Base::read_until).
+    /// See [`Base::read_until`].
     pub fn read_until(&self) -> Instant {
         self.base.read_until()
     }
 
-    /// Whether its base [can be read](Base::is_readable).
+    /// See [`Base::is_readable`].
     pub fn is_readable(&self) -> bool {
         self.base.is_readable()
     }
 
-    /// Reads keys and leases that requests will ask for, all at once.
+    /// Loads keys and leases that upcoming requests will need, in a single read.
     pub async fn prefetch(&mut self, keys: Vec<Bytes>, mut leases: Vec<i64>) -> Result<()> {
-        // The batch may have changed those it knows.
+        // Do not reload known leases: the batch may have changed them.
         leases.retain(|id| !self.leases.contains_key(id));
         let mut missing = BTreeSet::new();
         for (key, known) in keys.iter().zip(self.base.known(&keys)?) {
@@ -212,41 +220,43 @@ impl Scratch {
         Ok(())
     }
 
-    /// Whether it can tell a key without reading.
+    /// Returns whether `key` is available without a read.
     pub fn knows(&self, key: &Bytes) -> bool {
         self.known.contains_key(key)
     }
 
-    /// Tells it what a key was before the batch.
+    /// Records the version that `key` had before the batch.
     pub fn learn(&mut self, key: Bytes, found: Option<Current>) {
         self.known.insert(key, found);
     }
 
-    /// Forgets keys that the batch has read and not changed: their values take memory, and can be read again.
+    /// Drops keys that were read but not changed, to free their values. They can be read again.
     pub fn forget_unchanged(&mut self) {
         let is_changed = |current: &Current| current.mod_revision > self.from;
         self.known
             .retain(|_, found| found.as_ref().is_none_or(is_changed));
     }
 
-    /// Makes values known whose pieces are in the store already.
+    /// Registers values whose chunks are already in the store.
     pub fn add_staged(&mut self, staged: impl IntoIterator<Item = Staged>) {
         self.staged
             .extend(staged.into_iter().map(|staged| (staged, false)));
     }
 
-    /// About how many bytes the ops of the batch and its answers have so far.
+    /// Returns the approximate size of the batch's ops and responses so far.
     pub fn bytes(&self) -> usize {
         self.ops_bytes + self.live_bytes + self.answer_bytes
     }
 
-    /// Whether the batch will be refused, whatever follows. Its requests are evaluated again then, in smaller
-    /// ones, or refused: nobody hears what they are answered here, so none need be done to its end.
+    /// Returns whether the batch is already certain to be rejected as too large.
+    ///
+    /// Its requests will then be retried in smaller batches or rejected. The responses computed
+    /// here are discarded, so evaluation can stop early.
     pub fn is_too_large(&self) -> bool {
         self.ops_bytes > self.batch_bytes || self.answer_bytes > ANSWERS_BYTES_MAX
     }
 
-    /// Refuses answers that take too much memory.
+    /// Fails if the responses use too much memory.
     pub fn check_answers(&self) -> Result<()> {
         let (bytes, max) = (self.answer_bytes, ANSWERS_BYTES_MAX);
         match bytes > max {
@@ -255,17 +265,18 @@ impl Scratch {
         }
     }
 
-    /// Whether a read at `revision` would have to see changes that are only here.
+    /// Returns whether a read at `revision` would need uncommitted changes.
     pub fn is_ahead_of(&self, revision: i64) -> bool {
         revision > self.from && self.state.revision > self.from
     }
 
-    /// The revision a read sees now: that of the transaction under way once it changed something.
+    /// Returns the revision that reads see. Once the current transaction has written, this is its
+    /// own revision.
     pub fn read_revision(&self) -> i64 {
         self.state.revision + i64::from(self.written > 0)
     }
 
-    /// The live version of a key.
+    /// Returns the live version of a key.
     pub async fn get(&mut self, key: &Bytes) -> Result<Option<Current>> {
         if let Some(known) = self.known.get(key) {
             return Ok(known.clone());
@@ -275,7 +286,7 @@ impl Scratch {
         Ok(found)
     }
 
-    /// The bytes of a value.
+    /// Returns the bytes of a value, reading its chunks if necessary.
     pub async fn value(&self, value: &Value) -> Result<Bytes> {
         match value.bytes() {
             Some(bytes) => Ok(bytes.clone()),
@@ -286,7 +297,8 @@ impl Scratch {
         }
     }
 
-    /// Ends a request that has read for too long, as its view does on FoundationDB.
+    /// Fails with `ViewExpired` if the current request has been reading for too long, as it would
+    /// on FoundationDB.
     pub fn check_deadline(&self) -> Result<()> {
         match self.deadline {
             Some(deadline) if deadline <= Instant::now() => Err(StoreError::ViewExpired.into()),
@@ -294,34 +306,35 @@ impl Scratch {
         }
     }
 
-    /// A key as clients see it.
+    /// Converts a key's live version to the form that clients see.
     async fn key_value(&self, key: &Bytes, current: &Current) -> Result<KeyValue> {
         let value = self.value(&current.value).await?;
         Ok(current.to_key_value(key.clone(), value))
     }
 
-    /// What a key was before a change, for the answer.
+    /// Returns the `prev_kv` for a response and counts its size.
     pub async fn prev_kv(&mut self, key: &Bytes, before: &Current) -> Result<KeyValue> {
         let prev_kv = self.key_value(key, before).await?;
         self.answer_bytes += key_value_bytes(&prev_kv);
         Ok(prev_kv)
     }
 
-    /// What it has changed in a range.
+    /// Returns a copy of the uncommitted changes within `range`.
     pub fn changed(&self, range: &KeyRange) -> Overlay {
-        let behind = self.keys.range::<Bytes, _>(range.start()..);
-        let changed = behind.take_while(|(key, _)| range.contains(key));
+        let tail = self.keys.range::<Bytes, _>(range.start()..);
+        let changed = tail.take_while(|(key, _)| range.contains(key));
         changed
             .map(|(key, change)| (key.clone(), change.clone()))
             .collect()
     }
 
-    /// Walks the live keys of a range in which this is [`changed`](Self::changed). It does not see what changes later.
+    /// Returns a cursor over the live keys in `range`, given the result of
+    /// [`changed`](Self::changed). It does not see later changes.
     pub async fn items<'a>(&self, range: KeyRange, changed: &'a Overlay) -> Result<Cursor<'a>> {
         self.cursor(changed, range, 0, usize::MAX).await
     }
 
-    /// Answers a range request whose revision has been checked.
+    /// Executes a range request. The caller must have validated its revision.
     pub async fn range(&mut self, request: &RangeRequest) -> Result<RangeResponse> {
         let range = KeyRange::new(request.key.clone(), request.range_end.clone());
         let wanted = read::items_wanted(request);
@@ -332,7 +345,7 @@ impl Scratch {
         Ok(response)
     }
 
-    /// A range that is one key, if that is known with its value.
+    /// Returns a snapshot of a single-key range, if the key is loaded and its value is not a blob.
     fn point(&self, range: &KeyRange) -> Option<Snapshot> {
         let KeyRange::Point(key) = range else {
             return None;
@@ -342,12 +355,12 @@ impl Scratch {
             .get(key)?
             .clone()
             .map(|current| (key.clone(), current));
-        let in_pieces = |(_, current): &Item| matches!(current.value, Value::Blob(_));
-        (!found.as_ref().is_some_and(in_pieces))
+        let is_blob = |(_, current): &Item| matches!(current.value, Value::Blob(_));
+        (!found.as_ref().is_some_and(is_blob))
             .then(|| Snapshot::point(self.state.revision, found))
     }
 
-    /// Over a range of which `wanted` items are asked for, and their count.
+    /// Returns a cursor that can yield the first `wanted` items of `range` and its total count.
     async fn cursor<'a>(
         &self,
         overlay: &'a Overlay,
@@ -362,9 +375,10 @@ impl Scratch {
             return Ok(Cursor::cached(layout, snapshot, None, range));
         }
         self.check_deadline()?;
-        // A transaction may have very many ranges, and short ones are walked without a pause.
+        // A transaction can have very many ranges, and short ones never yield on their own.
         consume_budget().await;
-        // What is changed here is in no count.
+        // The cache's counts exclude uncommitted changes, so with any changes the whole range has
+        // to be scanned.
         let is_changed = !overlay.is_empty();
         let limit = if is_changed { usize::MAX } else { wanted };
         if revision <= 0
@@ -383,8 +397,8 @@ impl Scratch {
         Ok(cursor.until(self.deadline))
     }
 
-    /// A key and its value as events are to have them: with bytes of their own, for those of a request may hold
-    /// much else in memory, and events are kept. Large values are spared that.
+    /// Copies a key and value for use in an event. Events are retained, and slices of a request
+    /// would keep its whole buffer alive. Large values are not copied.
     fn detached(&self, key: Bytes, value: Bytes) -> (Bytes, Bytes) {
         if !self.is_watched || value.len() > BLOB_THRESHOLD_BYTES {
             return (key, value);
@@ -393,7 +407,7 @@ impl Scratch {
         (own.split_to(key.len()), own)
     }
 
-    /// Writes a key; answers what it was.
+    /// Writes a key and returns its previous version.
     pub async fn put(&mut self, key: Bytes, value: Bytes, lease: i64) -> Result<Option<Current>> {
         let (key, value) = self.detached(key, value);
         let before = self.get(&key).await?;
@@ -427,7 +441,8 @@ impl Scratch {
 
     /// Deletes a live key.
     pub async fn delete(&mut self, key: Bytes, before: &Current) -> Result<()> {
-        // The batch keeps the keys, and one that was read may hold all that was read with it.
+        // Copy the key: the batch retains it, and a slice would keep the whole page it was read
+        // from alive.
         let key = Bytes::copy_from_slice(&key);
         let revision = self.next_revision();
         if self.is_watched {
@@ -442,7 +457,8 @@ impl Scratch {
             };
             self.tell(event);
         }
-        // Nothing is changed before all is read that may be damaged: the key stays then.
+        // Make changes only after every read that can fail, so that a corrupt key is left
+        // untouched.
         self.move_lease(&key, before.lease, 0);
         self.record(revision, key, None, Some(before));
         Ok(())
@@ -463,15 +479,15 @@ impl Scratch {
             let first = self.first_events.entry(kv.key.clone());
             first.or_insert(self.events.len());
         }
-        // Most transactions have one, and events are large.
+        // Most transactions have a single event, and events are large.
         if self.events.is_empty() {
             self.events.reserve_exact(1);
         }
         self.events.push(event);
     }
 
-    /// What a watcher sees as the previous version: that before the transaction, even when the
-    /// transaction has written the key already.
+    /// Returns the `prev_kv` for a watch event. This is the version before the transaction, even if
+    /// the transaction has already written the key.
     async fn seen_before(
         &mut self,
         key: &Bytes,
@@ -484,16 +500,16 @@ impl Scratch {
             return Ok(Some(self.key_value(key, before).await?));
         }
         if self.first_events.is_empty() {
-            // Of several events of a key the first one stays.
+            // Iterate in reverse, so that each key's first event ends up in the map.
             let events = self.events.iter().enumerate().rev();
-            let keyed = events.filter_map(|(place, event)| event.kv.as_ref().zip(Some(place)));
-            self.first_events = keyed.map(|(kv, place)| (kv.key.clone(), place)).collect();
+            let keyed = events.filter_map(|(index, event)| event.kv.as_ref().zip(Some(index)));
+            self.first_events = keyed.map(|(kv, index)| (kv.key.clone(), index)).collect();
         }
         let first = self.first_events.get(key);
         Ok(first.and_then(|first| self.events[*first].prev_kv.clone()))
     }
 
-    /// Ends the transaction under way; it takes a revision if it changed something.
+    /// Ends the current transaction. The revision advances only if it changed something.
     pub fn end_transaction(&mut self) {
         self.tally.end_transaction();
         if self.written == 0 {
@@ -510,7 +526,7 @@ impl Scratch {
         }
     }
 
-    /// Who may do what.
+    /// Returns the auth rules.
     pub async fn rules(&self) -> Result<Arc<Rules>> {
         match &self.rules {
             Some(rules) => Ok(rules.clone()),
@@ -518,10 +534,11 @@ impl Scratch {
         }
     }
 
-    /// Changes who may do what.
-    pub fn set_rules(&mut self, former: &Rules, rules: Rules) {
-        for op in rules.ops(former, &self.layout.clone()) {
-            // What is deleted counts too, or the size that was measured before would still be taken for exact.
+    /// Replaces the auth rules.
+    pub fn set_rules(&mut self, previous: &Rules, rules: Rules) {
+        for op in rules.ops(previous, &self.layout.clone()) {
+            // Count deletions too. Otherwise the last measured size would still be considered
+            // exact.
             self.added_bytes += op.size_bytes() as u64;
             self.push(op);
         }
@@ -529,7 +546,7 @@ impl Scratch {
         self.rules = Some(Arc::new(rules));
     }
 
-    /// A metadata record.
+    /// Reads a metadata record.
     pub async fn meta(&self, name: &str) -> Result<Option<Bytes>> {
         let key = self.layout.meta(name);
         let written = self.ops.iter().rev().find_map(|op| match op {
@@ -548,21 +565,22 @@ impl Scratch {
         self.push(Op::Set(key, value));
     }
 
-    /// Whether anything is to be committed; `before` is the state the scratch began with.
+    /// Returns whether there is nothing to commit. `before` is the state that the overlay started
+    /// from.
     pub fn is_unchanged(&self, before: &State) -> bool {
-        // Pieces that no request used must be removed.
-        let unused_pieces = !self.staged.is_empty();
-        self.ops.is_empty() && self.keys.is_empty() && !unused_pieces && self.state == *before
+        // Staged chunks that no request used must be removed.
+        let has_unused_chunks = !self.staged.is_empty();
+        self.ops.is_empty() && self.keys.is_empty() && !has_unused_chunks && self.state == *before
     }
 
-    /// Ends the batch.
+    /// Finishes the batch and builds its remaining ops.
     pub fn finish(mut self) -> Outcome {
         let changes: Vec<_> = std::mem::take(&mut self.keys).into_iter().collect();
         for (key, change) in &changes {
             let layout = &self.layout;
-            let at = self.pieces.make(|piece| layout.put_current(key, piece));
+            let at = self.pieces.make(|buffer| layout.put_current(key, buffer));
             let op = match change {
-                Some(current) => Op::Set(at, self.pieces.make(|piece| current.put(piece))),
+                Some(current) => Op::Set(at, self.pieces.make(|buffer| current.put(buffer))),
                 None => Op::Clear(at),
             };
             self.push(op);
@@ -616,13 +634,13 @@ impl Scratch {
         let layout = &self.layout;
         let at = self
             .pieces
-            .make(|piece| layout.put_history(revision, piece));
-        let record = self.pieces.make(|piece| change.put(piece));
+            .make(|buffer| layout.put_history(revision, buffer));
+        let record = self.pieces.make(|buffer| change.put(buffer));
         self.push(Op::Set(at, record));
         if let Some(record) = change.index_record() {
             self.push(Op::Set(self.layout.index(&change.key, revision), record));
         }
-        // The live record, written once at the end of the batch, holds the value again.
+        // The live record, written at the end of the batch, holds a second copy of the value.
         self.live_bytes += change.key.len() + change.value_bytes();
         self.known.insert(change.key.clone(), change.put.clone());
         self.keys.insert(change.key, change.put);
@@ -632,7 +650,7 @@ impl Scratch {
         if value.len() <= BLOB_THRESHOLD_BYTES {
             return Value::Inline(value.clone());
         }
-        // The very bytes of the request, so that the address tells them apart.
+        // A staged value shares its buffer with the request, so its address identifies it.
         let staged = self.staged.iter_mut().find(|(staged, used)| {
             !used && staged.value.as_ptr() == value.as_ptr() && staged.value.len() == value.len()
         });
@@ -642,8 +660,8 @@ impl Scratch {
         }
         let blob = blob::name(value);
         let layout = self.layout.clone();
-        for piece in blob::pieces(&layout, &blob, value) {
-            self.push(piece);
+        for chunk in blob::pieces(&layout, &blob, value) {
+            self.push(chunk);
         }
         Value::Fresh(Box::new((blob, value.clone())))
     }
@@ -654,7 +672,7 @@ impl Scratch {
     }
 }
 
-/// What a key of an answer takes in memory.
+/// Returns the memory used by a key-value pair in a response.
 fn key_value_bytes(kv: &KeyValue) -> usize {
     size_of::<KeyValue>() + kv.key.len() + kv.value.len()
 }

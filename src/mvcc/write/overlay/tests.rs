@@ -1,4 +1,4 @@
-//! What a batch reads, keeps and refuses.
+//! Tests of the overlay's reads, memory use and size limits.
 
 use super::*;
 use crate::mvcc::cache::Cache;
@@ -14,7 +14,7 @@ use crate::store::{Batch, BatchId, View};
 use futures_util::FutureExt;
 use std::time::{Duration, Instant};
 
-/// A live key with this value.
+/// Returns a live key version with the given value.
 fn live(value: Value) -> Current {
     Current {
         create_revision: 1,
@@ -26,7 +26,7 @@ fn live(value: Value) -> Current {
     }
 }
 
-/// Over so many keys.
+/// Returns an overlay over a store with `keys` keys.
 fn scratch(keys: u32) -> Scratch {
     let layout = Layout::new(Bytes::from_static(b"i"));
     let record = live(Value::Inline(Bytes::new())).encode();
@@ -40,23 +40,23 @@ fn scratch(keys: u32) -> Scratch {
     store.apply(batch).unwrap();
     let state = State::new(BatchId::NOBODY);
     let (cache, hub) = (Cache::new(0, state.revision), Hub::new(state));
-    let feed = Feed::new(Arc::new(cache), Arc::new(hub), Size::default());
+    let publisher = Feed::new(Arc::new(cache), Arc::new(hub), Size::default());
     let view = View::Memory(store.view().unwrap());
-    Scratch::new(Base::of_view(view, Arc::new(feed), layout, state), state)
+    Scratch::new(Base::of_view(view, Arc::new(publisher), layout, state), state)
 }
 
-/// A later request of the batch is told what an earlier one has done.
+/// Later requests in a batch must see the changes of earlier ones.
 #[tokio::test]
-async fn what_a_batch_has_changed_is_not_read_anew() {
-    let mut scratch = scratch(0);
+async fn prefetch_keeps_uncommitted_lease_changes() {
+    let mut overlay = scratch(0);
     let lease = Some(LeaseRecord {
         ttl_seconds: 5,
         deadline_ms: 1,
         due_ms: 1,
     });
-    scratch.set_lease(7, lease);
-    scratch.prefetch(Vec::new(), vec![7]).await.unwrap();
-    assert_eq!(scratch.lease(7).await.unwrap(), lease);
+    overlay.set_lease(7, lease);
+    overlay.prefetch(Vec::new(), vec![7]).await.unwrap();
+    assert_eq!(overlay.lease(7).await.unwrap(), lease);
 }
 
 fn delete_all() -> DeleteRangeRequest {
@@ -67,25 +67,25 @@ fn delete_all() -> DeleteRangeRequest {
     }
 }
 
-/// What it would delete may be more than there is memory for.
+/// The keys to delete might not fit in memory.
 #[tokio::test]
-async fn a_deletion_that_the_store_will_refuse_is_not_done_to_its_end() {
+async fn oversized_delete_stops_early() {
     const KEYS: u32 = 5000;
     for (batch_bytes, is_too_large) in [(1 << 20, false), (10_000, true)] {
-        let mut scratch = scratch(KEYS);
-        scratch.batch_bytes = batch_bytes;
-        let deleted = txn::delete(&mut scratch, &delete_all()).await;
+        let mut overlay = scratch(KEYS);
+        overlay.batch_bytes = batch_bytes;
+        let deleted = txn::delete(&mut overlay, &delete_all()).await;
         let deleted = deleted.unwrap().deleted;
-        assert_eq!(scratch.is_too_large(), is_too_large);
+        assert_eq!(overlay.is_too_large(), is_too_large);
         assert_eq!(deleted < i64::from(KEYS) / 2, is_too_large, "{deleted}");
     }
 }
 
-/// Neither memory nor a disk is ever waited for.
+/// Reads from memory or disk never yield on their own.
 #[tokio::test]
-async fn a_transaction_of_many_short_ranges_lets_others_go_on() {
+async fn txn_with_many_short_ranges_yields() {
     const RANGES: usize = 1000;
-    let mut scratch = scratch(1);
+    let mut overlay = scratch(1);
     let range = RequestOp {
         request: Some(Request::RequestRange(RangeRequest {
             key: Bytes::from_static(b"\0"),
@@ -97,20 +97,20 @@ async fn a_transaction_of_many_short_ranges_lets_others_go_on() {
         success: vec![range; RANGES],
         ..TxnRequest::default()
     };
-    let done = txn::txn(&mut scratch, &request).now_or_never();
+    let done = txn::txn(&mut overlay, &request).now_or_never();
     assert!(done.is_none());
 }
 
-/// Each writes a value again that is much longer than its request.
+/// Each put rewrites a value that is much larger than the request.
 #[tokio::test]
-async fn puts_that_the_store_will_refuse_are_not_all_done() {
+async fn oversized_txn_of_puts_stops_early() {
     const KEYS: u32 = 100;
-    let mut scratch = scratch(0);
-    scratch.batch_bytes = 100_000;
+    let mut overlay = scratch(0);
+    overlay.batch_bytes = 100_000;
     let value = Value::Inline(vec![b'v'; 10_000].into());
     let put = |number: u32| {
         let key = Bytes::from(number.to_string());
-        scratch.learn(key.clone(), Some(live(value.clone())));
+        overlay.learn(key.clone(), Some(live(value.clone())));
         let put = PutRequest {
             key,
             ignore_value: true,
@@ -124,17 +124,17 @@ async fn puts_that_the_store_will_refuse_are_not_all_done() {
         success: (0..KEYS).map(put).collect(),
         ..TxnRequest::default()
     };
-    let done = txn::txn(&mut scratch, &request).await.unwrap().responses;
-    assert!(scratch.is_too_large());
+    let done = txn::txn(&mut overlay, &request).await.unwrap().responses;
+    assert!(overlay.is_too_large());
     assert!(done.len() < 20, "{}", done.len());
 }
 
-/// Here its pieces are missing.
+/// The blob's chunks are missing, so any read of the value fails.
 #[tokio::test]
-async fn a_value_in_pieces_is_read_only_to_be_compared() {
-    let mut scratch = scratch(0);
+async fn compare_reads_blob_only_for_value_target() {
+    let mut overlay = scratch(0);
     let value = Value::Blob(blob::name(&Bytes::from_static(b"value")));
-    scratch.learn("key".into(), Some(live(value)));
+    overlay.learn("key".into(), Some(live(value)));
     for (target, is_read) in [
         (CompareTarget::Version, false),
         (CompareTarget::Create, false),
@@ -151,74 +151,75 @@ async fn a_value_in_pieces_is_read_only_to_be_compared() {
             compare: vec![compare],
             ..TxnRequest::default()
         };
-        let compared = txn::txn(&mut scratch, &request).await;
+        let compared = txn::txn(&mut overlay, &request).await;
         assert_eq!(compared.is_err(), is_read, "{target:?}");
     }
 }
 
-/// It may put many keys and then delete all of them, and all others wait meanwhile.
+/// A transaction can put many keys and then delete them all, while every other request waits.
 #[tokio::test]
-async fn what_a_large_transaction_had_found_is_soon_told() {
+async fn prev_kv_lookup_is_fast_in_large_txn() {
     const KEYS: u32 = 20_000;
-    let mut scratch = scratch(1);
-    scratch.is_watched = true;
+    let mut overlay = scratch(1);
+    overlay.is_watched = true;
     let key = |number: u32| Bytes::from(number.to_be_bytes().to_vec());
-    let before = scratch.get(&key(0)).await.unwrap().unwrap();
-    scratch.delete(key(0), &before).await.unwrap();
+    let before = overlay.get(&key(0)).await.unwrap().unwrap();
+    overlay.delete(key(0), &before).await.unwrap();
     for number in 0..KEYS {
-        scratch.put(key(number), Bytes::new(), 0).await.unwrap();
+        overlay.put(key(number), Bytes::new(), 0).await.unwrap();
     }
     let begin = Instant::now();
-    txn::delete(&mut scratch, &delete_all()).await.unwrap();
+    txn::delete(&mut overlay, &delete_all()).await.unwrap();
     assert!(begin.elapsed() < Duration::from_secs(5));
-    let commits = scratch.finish().commits;
+    let commits = overlay.finish().commits;
     let deletions = commits[0].events.iter().skip(1 + KEYS as usize);
     let is_shown = deletions.map(|event| event.prev_kv.is_some());
     assert!(is_shown.eq((0..KEYS).map(|number| number == 0)));
 }
 
-/// Or all values that are deleted would be in memory, for they lie beside the keys.
+/// Keys share a buffer with their values, so retaining them would keep every deleted value in
+/// memory.
 #[tokio::test]
-async fn a_deletion_keeps_nothing_of_what_was_read() {
-    let mut scratch = scratch(0);
+async fn delete_does_not_retain_read_buffer() {
+    let mut overlay = scratch(0);
     let block = Bytes::from(b"key value".to_vec());
     let before = live(Value::Inline(Bytes::new()));
-    scratch.delete(block.slice(..3), &before).await.unwrap();
+    overlay.delete(block.slice(..3), &before).await.unwrap();
     assert!(block.is_unique());
 }
 
 #[tokio::test]
-async fn what_was_read_and_not_changed_can_be_forgotten() {
-    let mut scratch = scratch(2);
+async fn forget_unchanged_keeps_only_changed_keys() {
+    let mut overlay = scratch(2);
     let [read, written] = [0u32, 1].map(|key| Bytes::from(key.to_be_bytes().to_vec()));
     for key in [&read, &written] {
-        assert!(scratch.get(key).await.unwrap().is_some());
+        assert!(overlay.get(key).await.unwrap().is_some());
     }
-    scratch.put(written.clone(), "v".into(), 0).await.unwrap();
-    scratch.end_transaction();
-    scratch.forget_unchanged();
-    assert!(!scratch.knows(&read) && scratch.knows(&written));
+    overlay.put(written.clone(), "v".into(), 0).await.unwrap();
+    overlay.end_transaction();
+    overlay.forget_unchanged();
+    assert!(!overlay.knows(&read) && overlay.knows(&written));
 }
 
 #[tokio::test]
-async fn a_batch_does_without_events_when_they_are_large() {
-    let mut scratch = scratch(0);
-    scratch.is_watched = true;
+async fn events_are_dropped_above_size_limit() {
+    let mut overlay = scratch(0);
+    overlay.is_watched = true;
     let value = Bytes::from(vec![0u8; EVENTS_BYTES_MAX / 4]);
     for key in ["a", "b", "c", "d", "e"] {
-        scratch.put(key.into(), value.clone(), 0).await.unwrap();
-        scratch.end_transaction();
+        overlay.put(key.into(), value.clone(), 0).await.unwrap();
+        overlay.end_transaction();
     }
-    // This value could not be read.
+    // Reading this value would fail, so the delete must not build an event.
     let before = live(Value::Blob(blob::name(&value)));
-    scratch.delete("f".into(), &before).await.unwrap();
-    scratch.end_transaction();
-    assert!(scratch.finish().commits.is_empty());
+    overlay.delete("f".into(), &before).await.unwrap();
+    overlay.end_transaction();
+    assert!(overlay.finish().commits.is_empty());
 }
 
-/// Or they would keep all that a client has sent along.
+/// Otherwise an event would keep the client's whole message in memory.
 #[tokio::test]
-async fn events_keep_nothing_of_a_request() {
+async fn events_do_not_retain_request_buffer() {
     let store = Store::Memory(Memory::new());
     let opened = Instance::open(store, "test", Options::default());
     let instance = opened.await.unwrap();

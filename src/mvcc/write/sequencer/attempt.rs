@@ -1,4 +1,4 @@
-//! An evaluated batch on its way to the store.
+//! One attempt to commit an evaluated batch.
 
 use super::Context;
 use crate::error::Result;
@@ -13,45 +13,48 @@ use crate::mvcc::write::request::Response;
 use crate::mvcc::write::writer_record;
 use crate::store::{Batch, BatchId, Guard, Op};
 
-/// What a batch answers to the first requests, and what it tells watchers.
+/// The responses and notifications to deliver if a batch commits.
 pub struct Attempt {
-    /// The batch's number.
+    /// The batch's sequence number.
     pub sequence: u64,
-    /// The state that it follows: once there is another one, the batch can be applied no more.
+    /// The state that the batch is guarded by. Once the state changes, the batch can no longer be
+    /// applied.
     pub before: State,
-    /// What the requests are answered.
+    /// Responses to the requests at the front of the queue, in order.
     pub answers: Vec<Result<Response>>,
-    /// What they did.
+    /// Operation counts of those requests.
     pub tally: Tally,
-    /// What the feed is told of it.
+    /// The changes to publish locally.
     pub committed: Committed,
-    /// What other servers are told of it.
+    /// The changes to relay to other servers.
     pub report: Option<Report>,
-    /// It grants a lease, whether or not somebody still waits for the answer.
+    /// Whether the batch grants a lease. Kept separately because `responses` is cleared if the
+    /// requests time out.
     pub has_grant: bool,
 }
 
 impl Attempt {
-    /// What requests came to over the state `before`, and the batch that makes it true.
+    /// Turns an evaluation over the state `before` into an attempt and the store batch that commits
+    /// it.
     pub fn new(
         context: &Context,
         id: BatchId,
         before: State,
-        scratch: Scratch,
-        answers: Vec<Result<Response>>,
+        overlay: Scratch,
+        responses: Vec<Result<Response>>,
     ) -> (Self, Batch) {
         let layout = &context.job.layout;
-        let tally = scratch.tally;
-        let mut outcome = scratch.finish();
+        let tally = overlay.tally;
+        let mut outcome = overlay.finish();
         outcome.state.batch = id;
         outcome
             .ops
             .push(Op::Set(layout.state(), outcome.state.encode()));
         let time_ms = context.feed.clock.now_ms();
-        let leads = context.job.leadership.borrow().is_leader;
-        let mark = writer_record::mark(layout, id, clock::now_ms(), time_ms, leads);
+        let is_leader = context.job.leadership.borrow().is_leader;
+        let mark = writer_record::mark(layout, id, clock::now_ms(), time_ms, is_leader);
         outcome.ops.push(mark);
-        let is_grant = |answer: &Response| matches!(answer, Response::LeaseGrant(_));
+        let is_grant = |response: &Response| matches!(response, Response::LeaseGrant(_));
         let committed = Committed {
             state: outcome.state,
             from: before.revision,
@@ -64,8 +67,8 @@ impl Attempt {
         let attempt = Self {
             sequence: id.sequence,
             before,
-            has_grant: answers.iter().flatten().any(is_grant),
-            answers,
+            has_grant: responses.iter().flatten().any(is_grant),
+            answers: responses,
             tally,
             report: context.relay.report(layout, &committed, &outcome.ops),
             committed,

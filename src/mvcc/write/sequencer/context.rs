@@ -1,4 +1,4 @@
-//! What the sequencer works with, and the evaluations that begin there.
+//! The sequencer's dependencies, and how it starts an evaluation.
 
 use crate::error::{Error, Result};
 use crate::mvcc::cluster::forward;
@@ -16,42 +16,44 @@ use crate::store::{Consistency, View};
 use std::sync::Arc;
 use tokio::sync::{Notify, watch};
 
-/// What the sequencer works with.
+/// The parts of an instance that the sequencer uses.
 pub struct Context {
-    /// Where the keyspace is, and as whom to write there.
+    /// The store, the key layout and this server's writer ID.
     pub job: Job,
-    /// Whom to tell of commits.
+    /// Publishes committed batches locally.
     pub feed: Arc<Feed>,
-    /// Where others write too, who hears of them.
+    /// Reads other servers' writes. Present only if the store is shared.
     pub follower: Option<Arc<Follower>>,
-    /// Where those hear of commits who hand their writes over.
+    /// Sends committed batches to the servers that forward their writes to this one.
     pub relay: Relay,
-    /// The way to another server that leads.
+    /// The link to the leader, if that is another server.
     pub link: forward::Current,
-    /// Where it counts.
+    /// The instance's statistics.
     pub stats: Arc<Stats>,
-    /// What puts may write that they have not brought.
+    /// The rate limit on values rewritten by puts with `ignore_value`.
     pub kept: KeptValues,
-    /// Is notified of leases that were granted.
+    /// Notified when a lease is granted.
     pub granted: Arc<Notify>,
-    /// Gets the reason when the store has failed for good.
+    /// Receives the error if the store fails permanently.
     pub failed: watch::Sender<Option<Error>>,
 }
 
 impl Context {
-    /// An evaluation over what the cache knows, at a state.
+    /// Starts an evaluation over the cache at `state`.
     pub fn cached(&self, state: State) -> Evaluation {
         let Job { store, layout, .. } = &self.job;
         let base = Base::cached(store.clone(), self.feed.clone(), layout.clone(), state);
         self.evaluation(base, state)
     }
 
-    /// An evaluation over the newest state. Where others write too, a first attempt
-    /// may lag: that costs a conflict and no more, and what it needs may be at hand.
+    /// Starts an evaluation over the newest state.
+    ///
+    /// With `may_lag`, the state may miss other servers' latest writes. This can save a round trip,
+    /// and at worst causes a conflict.
     pub async fn base(&self, may_lag: bool) -> Result<Evaluation> {
         if self.feed.cache.is_enabled() {
-            if let Some(follower) = self.follower.as_ref().filter(|_| !may_lag) {
-                follower.catch_up().await?;
+            if let Some(tailer) = self.follower.as_ref().filter(|_| !may_lag) {
+                tailer.catch_up().await?;
             }
             return Ok(self.cached(self.feed.state()));
         }
@@ -64,13 +66,13 @@ impl Context {
         self.base_of(view).await
     }
 
-    /// An evaluation over what a view holds. What others wrote is told before what is
-    /// to follow it.
+    /// Starts an evaluation over `view`. Other servers' writes are published first, so that batches
+    /// are published in order.
     pub async fn base_of(&self, view: View) -> Result<Evaluation> {
         let layout = &self.job.layout;
         let state = read::state(&view, layout).await?;
-        if let Some(follower) = &self.follower {
-            follower.bring(&view, &state).await?;
+        if let Some(tailer) = &self.follower {
+            tailer.bring(&view, &state).await?;
         }
         let base = Base::of_view(view, self.feed.clone(), layout.clone(), state);
         Ok(self.evaluation(base, state))

@@ -1,4 +1,5 @@
-//! Requests that would hold up all others: they read for too long, or what cannot be read.
+//! Defers requests that would block all others, because they read for too long or need unreadable
+//! keys.
 
 use super::answer;
 use crate::error::Error;
@@ -8,72 +9,77 @@ use std::collections::VecDeque;
 use std::time::Duration;
 use tokio::time::Instant;
 
-/// Evaluations that took so long before their view ended, or the cache moved on: the request that was under way reads
-/// for too long.
+/// If a request has been reading for this long when its view expires or the cache advances, it is
+/// deferred.
 pub const LONG_EVALUATION: Duration = Duration::from_secs(2);
 
-/// Those that are set aside, and what is known of keys that cannot be read.
+/// The deferred requests, and the state of any unreadable keys.
 #[derive(Default)]
 pub struct Aside {
-    /// Each is tried again when nobody else waits. There are few, for each was tried for [`LONG_EVALUATION`] before it
-    /// came here, and goes when its client gives up.
+    /// Retried when no other request is waiting. The list stays short: each entry first ran for
+    /// [`LONG_EVALUATION`], and is dropped when its client cancels.
     requests: VecDeque<Pending>,
-    /// Since when there have been keys that cannot be read.
+    /// When keys were first found to be unreadable.
     unreadable_since: Option<Instant>,
-    /// Whether the log says that there is damage: clients may ask for it again and again.
+    /// Whether corruption has been logged. It is logged once, because clients may retry
+    /// indefinitely.
     is_damage_told: bool,
 }
 
 impl Aside {
-    /// Drops those whose clients have given up.
+    /// Drops the requests that were cancelled.
     pub fn drop_given_up(&mut self) {
         self.requests.retain(|pending| !pending.is_given_up());
     }
 
-    /// The one to be tried again first.
+    /// Removes and returns the next request to retry.
     pub fn take_first(&mut self) -> Option<Pending> {
         self.requests.pop_front()
     }
 
-    /// All of them.
+    /// Returns all deferred requests.
     pub fn into_requests(self) -> VecDeque<Pending> {
         self.requests
     }
 
-    /// A view ended during an evaluation, or the cache moved on: the request that was under way is set aside if it is
-    /// the one that takes long.
+    /// Defers the request that was being evaluated when the view expired or the cache advanced, if
+    /// it was the slow one.
     pub fn postpone(&mut self, evaluation: &Evaluation, waiting: &mut VecDeque<Pending>) {
         if evaluation.scratch.read_until() - evaluation.since >= LONG_EVALUATION {
-            let place = evaluation.answers.len();
-            self.requests.extend(waiting.remove(place));
+            let index = evaluation.answers.len();
+            self.requests.extend(waiting.remove(index));
         }
     }
 
-    /// Some keys cannot be read, though others can: the first request, if it is found to need them, is set aside once
-    /// this has lasted, and others go first from then on.
-    pub fn single_out(&mut self, is_found: bool, waiting: &mut VecDeque<Pending>) {
+    /// Handles a read failure that affects only some keys. If the first request is known to need
+    /// them (`is_isolated`) and the failure has persisted, defers that request so that others can
+    /// proceed.
+    pub fn single_out(&mut self, is_isolated: bool, waiting: &mut VecDeque<Pending>) {
         let since = *self.unreadable_since.get_or_insert_with(Instant::now);
-        if is_found && since.elapsed() >= LONG_EVALUATION {
+        if is_isolated && since.elapsed() >= LONG_EVALUATION {
             self.requests.extend(waiting.pop_front());
         }
     }
 
-    /// Some keys are damaged: the first request, which needs them, is answered so, as a read of them would be.
+    /// Fails the first request, which needs corrupt keys, with the error that a read of them would
+    /// return.
     pub fn refuse(&mut self, waiting: &mut VecDeque<Pending>, error: Error) {
         if !std::mem::replace(&mut self.is_damage_told, true) {
-            tracing::error!(%error, "requests that need damaged data are refused");
+            tracing::error!(%error, "rejecting requests that read corrupt data");
         }
         answer(vec![Err(error)], waiting);
     }
 
-    /// A batch was applied: unless somebody is set aside, all keys are taken to be readable again.
+    /// Records a successful commit. Unless a request is still deferred, all keys are assumed to be
+    /// readable again.
     pub fn applied(&mut self) {
         if self.requests.is_empty() {
             self.unreadable_since = None;
         }
     }
 
-    /// All who wait are given up: who comes next has the whole time again.
+    /// Restarts the timer for unreadable keys after all waiting requests were failed, so that the
+    /// next request gets the full time.
     pub fn given_up(&mut self) {
         self.unreadable_since = None;
     }

@@ -1,11 +1,16 @@
-//! The one writer of an instance: group commit, dense revisions, settled outcomes.
+//! The sequencer: the single task that writes an instance on this server. It provides group commit
+//! and gap-free revisions.
 //!
-//! It takes what waits in the queue, evaluates it over one state and applies the result as one
-//! batch, guarded by the state record. While that is committed, the next one is evaluated over it.
-//! Whoever else wrote in between makes that a conflict, and the batch is evaluated again, in the end
-//! with fewer requests. A write whose outcome is unknown is settled by looking: the batch leaves its
-//! number under its writer's key, and no later attempt can commit before an earlier one without its
-//! guard failing.
+//! The sequencer takes the queued requests, evaluates them against one state and commits the result
+//! as one batch, guarded by the state record. While that commit is in flight, it speculatively
+//! evaluates the next batch. A commit has three main outcomes:
+//!
+//! - **Applied.** The batch is published and its requests get their responses.
+//! - **Conflict.** Another server wrote first. The requests are evaluated again, in smaller batches
+//!   if conflicts persist.
+//! - **Unknown.** Every batch stores its sequence number in the writer record, so reading that
+//!   record shows whether it was applied. Retrying is safe, because the guard lets at most one of
+//!   the attempts commit.
 
 mod attempt;
 mod contention;
@@ -41,19 +46,20 @@ use tokio::time::{Instant, timeout_at};
 use unknown_outcome::Looked;
 use unpublished::Untold;
 
-/// Requests evaluated into one batch.
+/// Maximum number of requests in a batch.
 const MAX_BATCH_REQUESTS: usize = 1024;
-/// Bytes of ops and answers after which a batch takes no further request.
+/// Size of ops and responses above which a batch takes no more requests.
 const MAX_BATCH_BYTES: usize = 8 << 20;
-/// Evaluations of one batch that follow each other at once, but for those that met a conflict.
+/// Number of times a batch is retried without a pause. Conflicts have their own backoff.
 const ATTEMPTS_AT_ONCE: u32 = 16;
-/// Conflicts in a row after which a batch is made smaller: one that takes long to evaluate would
-/// lose to a busy neighbour again and again.
+/// Number of consecutive conflicts after which the batch is halved. A batch that is slow to
+/// evaluate would otherwise keep losing to a busy server.
 const LARGE_BATCH_CONFLICTS: u32 = 4;
-/// Pause before the store is asked again after it was out of reach or the outcome unknown.
+/// Pause before a retry when the store is unavailable or a commit's outcome is unknown.
 const RETRY_PAUSE: Duration = Duration::from_millis(5);
 
-/// Serves the queue until `closing` says so or the store fails; what waits then is still done.
+/// Runs the sequencer until `closing` is set or the store fails permanently. Requests that are
+/// already queued at closing are still executed.
 pub async fn run(context: Context, mut receiver: Receiver, mut closing: watch::Receiver<bool>) {
     let mut sequencer = Sequencer {
         context,
@@ -67,25 +73,25 @@ pub async fn run(context: Context, mut receiver: Receiver, mut closing: watch::R
         untold: None,
     };
     let mut waiting = VecDeque::new();
-    let mut taken = Vec::new();
+    let mut received = Vec::new();
     loop {
         sequencer.aside.drop_given_up();
         if waiting.is_empty() && receiver.is_empty() {
             waiting.extend(sequencer.aside.take_first());
         }
         if waiting.is_empty() {
-            let is_end = tokio::select! {
+            let is_drained = tokio::select! {
                 biased;
-                count = receive(&mut receiver, &mut taken, MAX_BATCH_REQUESTS) => count.is_none(),
+                count = receive(&mut receiver, &mut received, MAX_BATCH_REQUESTS) => count.is_none(),
                 _ = closing.wait_for(|closing| *closing), if !receiver.is_closed() => {
                     receiver.close();
                     false
                 }
             };
-            if is_end {
+            if is_drained {
                 return sequencer.end().await;
             }
-            waiting.extend(taken.drain(..));
+            waiting.extend(received.drain(..));
         }
         while waiting.len() < MAX_BATCH_REQUESTS
             && let Ok(mut pending) = receiver.try_recv()
@@ -106,102 +112,104 @@ pub async fn run(context: Context, mut receiver: Receiver, mut closing: watch::R
 
 struct Sequencer {
     context: Context,
-    /// Of the last batch tried.
+    /// Sequence number of the last attempt.
     sequence: u64,
-    /// Batches that may have been applied, or may yet be: at most one of them, for they
-    /// exclude each other by their guards.
+    /// Attempts with an unknown outcome. Their guards are mutually exclusive, so at most one is
+    /// ever applied.
     unsettled: Vec<Attempt>,
-    /// Requests the next batch may take; lowered when a batch is too large for the store, or to
-    /// be in time.
+    /// Request limit for the next batch. Lowered when a batch is too large for the store or too
+    /// slow to evaluate.
     cap: usize,
     rivals: Rivals,
     pace: Pace,
-    /// Requests that would hold up all others.
+    /// Requests that would block all others.
     aside: Aside,
-    /// The beginning of the next batch.
+    /// The part of the next batch that has already been evaluated.
     evaluated: Option<Evaluation>,
-    /// The last batch, which is durable, while the next one is sent off before anybody hears of it.
+    /// The last committed batch, if its publication is delayed until the next batch has been sent.
     untold: Option<Untold>,
 }
 
-/// What to do after one attempt.
+/// What to do after an attempt.
 enum Step {
-    /// The first requests are answered.
+    /// The requests at the front of the queue have completed.
     Done,
-    /// Evaluate again at once.
+    /// Retry immediately.
     Again,
-    /// Another server was first, with a batch of so many requests of ours: evaluate again, at last
-    /// after a pause.
+    /// A batch with this many requests conflicted with another server's. Retry, with backoff if
+    /// conflicts persist.
     Beaten(usize),
-    /// Evaluate again after [`RETRY_PAUSE`].
+    /// Retry after [`RETRY_PAUSE`].
     Wait,
 }
 
-/// What an attempt evaluates over, if there is nothing evaluated yet.
+/// The state to evaluate against when there is no speculative evaluation to continue.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Over {
-    /// A state that may lag, where others write too.
+    /// The last known state, which may miss other servers' latest writes.
     Known,
-    /// The newest one, and a view of it if one is needed.
+    /// The newest state. A view is opened only if needed.
     Newest,
-    /// A view, which stays while others write: they may do so before each that is opened later.
+    /// A view opened up front. Under constant writes from other servers, a view opened on demand
+    /// might never match the cached state.
     View,
 }
 
 impl Sequencer {
-    /// Waits for those who will come soon, where a commit takes long, and evaluates them as they come.
+    /// Waits briefly for more requests if commits are slow, and evaluates them as they arrive.
     async fn gather(&mut self, waiting: &mut VecDeque<Pending>, receiver: &mut Receiver) {
-        let Some((wanted, patience)) = self.pace.patience().filter(|_| self.untold.is_none())
+        let Some((wanted, linger_time)) = self.pace.patience().filter(|_| self.untold.is_none())
         else {
             return;
         };
-        let deadline = Instant::now() + patience;
+        let deadline = Instant::now() + linger_time;
         let wanted = wanted.min(MAX_BATCH_REQUESTS);
-        let room = self.room();
+        let limits = self.room();
         let evaluated = self.take_evaluated();
-        let feed = &self.context.feed;
-        let state = feed.state();
-        let mut ahead = (feed.cache.is_enabled() && self.unsettled.is_empty()).then(|| {
+        let publisher = &self.context.feed;
+        let state = publisher.state();
+        let mut speculation = (publisher.cache.is_enabled() && self.unsettled.is_empty()).then(|| {
             let evaluation = evaluated.unwrap_or_else(|| self.context.cached(state));
-            Ahead::new(evaluation, &feed.cache, state.revision, &[])
+            Ahead::new(evaluation, &publisher.cache, state.revision, &[])
         });
-        let mut taken = Vec::new();
+        let mut received = Vec::new();
         loop {
-            if let Some(ahead) = &mut ahead {
-                ahead.extend(waiting, 0, room);
+            if let Some(speculation) = &mut speculation {
+                speculation.extend(waiting, 0, limits);
             }
             let space = wanted.saturating_sub(waiting.len());
             if space == 0 {
                 break;
             }
-            let more = timeout_at(deadline, receive(receiver, &mut taken, space)).await;
+            let more = timeout_at(deadline, receive(receiver, &mut received, space)).await;
             let Ok(Some(_)) = more else {
                 self.pace.waited(waiting.len());
                 break;
             };
-            waiting.extend(taken.drain(..));
+            waiting.extend(received.drain(..));
         }
-        self.evaluated = ahead.and_then(Ahead::finish);
+        self.evaluated = speculation.and_then(Ahead::finish);
     }
 
-    /// Commits a batch made of the first requests of `waiting` and answers them.
+    /// Commits one batch from the front of `waiting`, retrying as needed. Fails only if the store
+    /// has failed permanently.
     async fn commit(
         &mut self,
         waiting: &mut VecDeque<Pending>,
         receiver: &mut Receiver,
     ) -> Result<()> {
-        let mut over = Over::Known;
+        let mut base_kind = Over::Known;
         let (mut attempts, mut conflicts) = (0, 0);
         loop {
-            let begin = Instant::now();
-            let tried = self.attempt(waiting, receiver, over).await;
-            over = match tried {
+            let started = Instant::now();
+            let result = self.attempt(waiting, receiver, base_kind).await;
+            base_kind = match result {
                 Err(Error::Store(StoreError::ViewExpired)) => Over::View,
                 _ => Over::Newest,
             };
-            match tried {
+            match result {
                 Ok(Step::Done) => {
-                    self.rivals.make_room(begin.elapsed()).await;
+                    self.rivals.make_room(started.elapsed()).await;
                     return Ok(());
                 }
                 Ok(Step::Beaten(requests)) if self.unsettled.is_empty() => {
@@ -211,8 +219,8 @@ impl Sequencer {
                         self.cap = (requests / 2).max(1);
                     }
                     contention::hand_back(&self.context.link, waiting);
-                    // Nothing of it was done, so who waits no more need not be heeded. That ends
-                    // this, for all wait only so long.
+                    // The batch was not applied, so cancelled requests can be dropped. Every
+                    // request has a deadline, so this loop terminates.
                     waiting.retain(|pending| !pending.is_given_up());
                     if waiting.is_empty() {
                         return Ok(());
@@ -225,12 +233,13 @@ impl Sequencer {
                     attempts += 1;
                 }
                 Ok(_) | Err(Error::Store(StoreError::ViewExpired | StoreError::Unavailable(_))) => {
-                    // Nobody waits for ever.
+                    // Stop retrying once every request has timed out or been cancelled.
                     if waiting.iter().all(Pending::is_given_up) {
                         let is_renewal = |pending: &Pending| {
                             matches!(pending.call.request, Request::LeaseKeepAlive(_))
                         };
-                        // It was asked for in time, and will not be done.
+                        // The keep-alive arrived in time but could not be written, so its lease
+                        // must not expire yet.
                         if waiting.iter().any(is_renewal) {
                             self.context.feed.clock.spare_leases(LOST_LEADER_GRACE);
                         }
@@ -239,24 +248,28 @@ impl Sequencer {
                     }
                     tokio::time::sleep(RETRY_PAUSE).await;
                 }
-                // Also a state that cannot be read: no write may be built on it.
+                // This includes an unreadable state record, which no write may build on.
                 Err(error) => return Err(error),
             }
         }
     }
 
-    /// Only what does not lag settles earlier attempts, and answers what needs no commit.
+    /// Makes one attempt to evaluate and commit a batch.
+    ///
+    /// A possibly stale state is safe only for a batch that is committed, because the guard
+    /// validates it. Resolving earlier attempts and responding without a commit both need the
+    /// newest state.
     async fn attempt(
         &mut self,
         waiting: &mut VecDeque<Pending>,
         receiver: &mut Receiver,
-        over: Over,
+        base_kind: Over,
     ) -> Result<Step> {
         let is_lagging =
-            over == Over::Known && self.context.follower.is_some() && self.unsettled.is_empty();
+            base_kind == Over::Known && self.context.follower.is_some() && self.unsettled.is_empty();
         let mut evaluation = if let Some(evaluation) = self.take_evaluated() {
             evaluation
-        } else if self.unsettled.is_empty() && over != Over::View {
+        } else if self.unsettled.is_empty() && base_kind != Over::View {
             self.context.base(is_lagging).await?
         } else {
             let job = &self.context.job;
@@ -264,12 +277,12 @@ impl Sequencer {
             if !self.unsettled.is_empty() {
                 match unknown_outcome::look(job, &view, &mut self.unsettled).await? {
                     Looked::Applied(attempt) => {
-                        tracing::debug!(attempt.sequence, "a batch of unknown outcome was applied");
+                        tracing::debug!(attempt.sequence, "a batch with an unknown outcome was applied");
                         self.settled(*attempt, waiting).tell(&self.context);
                         return Ok(Step::Done);
                     }
                     Looked::Unknowable => {
-                        // If one of them was applied, the follower tells the watchers.
+                        // If one of the attempts was applied, the tailer publishes it.
                         self.unsettled.clear();
                         self.give_up(waiting, &Error::Timeout);
                         return Ok(Step::Done);
@@ -279,18 +292,21 @@ impl Sequencer {
             }
             self.context.base_of(view).await?
         };
-        let untold = self.untold.take();
-        // What the cache has not heard of yet cannot be read.
-        if untold.is_none() {
-            let begin = Instant::now();
+        let unpublished = self.untold.take();
+        // The cache does not have the unpublished batch yet, so no further requests can be
+        // evaluated.
+        if unpublished.is_none() {
+            let started = Instant::now();
             match evaluation.extend(waiting, self.room()).await {
-                // That the store took long to open a view, while others wrote, is no request's fault.
+                // Time spent waiting for the store to open a view does not count against the
+                // requests.
                 Err(Error::Store(StoreError::ViewExpired))
-                    if evaluation.scratch.read_until() - begin >= LONG_EVALUATION =>
+                    if evaluation.scratch.read_until() - started >= LONG_EVALUATION =>
                 {
-                    // A smaller batch may be in time.
+                    // A smaller batch may finish before its view expires.
                     self.cap = (evaluation.answers.len() / 2).max(1);
-                    // While an outcome is unknown all keep their places.
+                    // Unresolved attempts match responses to requests by position, so the queue
+                    // must not be reordered.
                     if self.unsettled.is_empty() {
                         self.aside.postpone(&evaluation, waiting);
                     }
@@ -299,16 +315,18 @@ impl Sequencer {
                 Err(Error::Store(StoreError::ViewExpired | StoreError::Unavailable(_)))
                     if evaluation.scratch.is_readable() =>
                 {
-                    let is_found = self.narrow_down(evaluation.answers.len(), waiting);
-                    self.aside.single_out(is_found, waiting);
-                    // Whoever is set aside may be tried again at once, and fail as fast.
+                    let is_isolated = self.narrow_down(evaluation.answers.len(), waiting);
+                    self.aside.single_out(is_isolated, waiting);
+                    // A deferred request may be retried right away and fail just as fast, so avoid
+                    // a busy loop.
                     tokio::time::sleep(RETRY_PAUSE).await;
                     return Ok(Step::Again);
                 }
-                // In a group this server ends, so that one leads whose data is whole.
+                // In a replicated cluster this server exits instead, so that a member with intact
+                // data takes over.
                 Err(error) if error.is_lasting() && !self.context.job.has_replicas() => {
                     let Job { store, layout, .. } = &self.context.job;
-                    // Where this fails too, it is the store that has failed, and not what some requests need.
+                    // If this read fails too, the whole store has failed, not just some keys.
                     read::look(store, layout, Consistency::Linearizable).await?;
                     if self.narrow_down(evaluation.answers.len(), waiting) {
                         self.aside.refuse(waiting, error);
@@ -320,55 +338,57 @@ impl Sequencer {
         }
         let Evaluation {
             before,
-            scratch,
-            answers,
+            scratch: overlay,
+            answers: responses,
             ..
         } = evaluation;
-        let answerable = scratch.check_answers();
-        // While an earlier attempt is unsettled even an empty batch is written: it is the fence.
-        if answerable.is_ok() && scratch.is_unchanged(&before) && self.unsettled.is_empty() {
-            if let Some(untold) = untold {
-                untold.tell(&self.context);
+        let size_check = overlay.check_answers();
+        // While an earlier attempt is unresolved, even an empty batch is committed, to fence that
+        // attempt.
+        if size_check.is_ok() && overlay.is_unchanged(&before) && self.unsettled.is_empty() {
+            if let Some(unpublished) = unpublished {
+                unpublished.tell(&self.context);
             }
             if is_lagging {
                 return Ok(Step::Again);
             }
-            self.context.stats.count(&scratch.tally);
-            answer(answers, waiting);
+            self.context.stats.count(&overlay.tally);
+            answer(responses, waiting);
             return Ok(Step::Done);
         }
-        // It rises with every batch of any writer: it is the applied index, and orders states.
+        // The sequence number increases with every batch of any writer. It orders states and serves
+        // as the applied index.
         self.sequence = self.sequence.max(before.batch.sequence) + 1;
         let id = BatchId {
             writer: self.context.job.writer,
             sequence: self.sequence,
         };
-        // Before its last request there was room.
-        let is_last_large = scratch.bytes() > self.room().bytes;
-        let (attempt, batch) = Attempt::new(&self.context, id, before, scratch, answers);
-        let begin = Instant::now();
+        // The batch was within the limit before its last request.
+        let is_last_large = overlay.bytes() > self.room().bytes;
+        let (attempt, batch) = Attempt::new(&self.context, id, before, overlay, responses);
+        let started = Instant::now();
         let store = &self.context.job.store;
         let commit = async {
-            match &answerable {
+            match &size_check {
                 Ok(()) => store.apply_with(batch, Packing::Packed).await,
                 Err(_) => Err(ApplyError::TooLarge),
             }
         };
-        let meanwhile = self.meanwhile(commit, untold, &attempt, waiting, receiver);
-        let (outcome, next) = meanwhile.await;
+        let pipelined = self.meanwhile(commit, unpublished, &attempt, waiting, receiver);
+        let (outcome, next) = pipelined.await;
         match outcome {
             Ok(()) => {
-                let took = begin.elapsed();
-                self.pace.committed(took, attempt.answers.len());
-                self.context.stats.commit_times.note_time(took);
-                let is_next_first = next.as_ref().is_some_and(|next| {
+                let latency = started.elapsed();
+                self.pace.committed(latency, attempt.answers.len());
+                self.context.stats.commit_times.note_time(latency);
+                let should_pipeline = next.as_ref().is_some_and(|next| {
                     self.pace.is_sent_first(next.answers.len()) && !self.rivals.are_near()
                 });
                 self.evaluated = next;
-                let untold = self.settled(attempt, waiting);
-                match is_next_first {
-                    true => self.untold = Some(untold),
-                    false => untold.tell(&self.context),
+                let unpublished = self.settled(attempt, waiting);
+                match should_pipeline {
+                    true => self.untold = Some(unpublished),
+                    false => unpublished.tell(&self.context),
                 }
                 Ok(Step::Done)
             }
@@ -378,14 +398,14 @@ impl Sequencer {
             }
             Err(ApplyError::Unknown) => {
                 self.context.stats.unknown.add(1);
-                tracing::debug!(attempt.sequence, "the outcome of a batch is unknown");
+                tracing::debug!(attempt.sequence, "commit outcome is unknown");
                 self.unsettled.push(attempt);
                 Ok(Step::Wait)
             }
             Err(ApplyError::TooLarge) if attempt.answers.len() > 1 => {
                 let requests = attempt.answers.len();
                 self.cap = match is_last_large {
-                    // Then it comes first, and alone.
+                    // Leave out the last request. It then starts the next batch and fills it alone.
                     true => requests - 1,
                     false => requests / 2,
                 };
@@ -393,7 +413,7 @@ impl Sequencer {
             }
             Err(ApplyError::TooLarge) if is_lagging => Ok(Step::Again),
             Err(ApplyError::TooLarge) => {
-                let error = match waiting.front().map(|begun| &begun.call.request) {
+                let error = match waiting.front().map(|pending| &pending.call.request) {
                     Some(Request::Auth(Change::RoleGrantPermission(grant))) => {
                         Error::RoleTooLarge {
                             role: grant.name.clone(),
@@ -403,11 +423,12 @@ impl Sequencer {
                     Some(Request::Auth(_)) => Error::RequestTooLarge,
                     _ => Error::TooManyChanges,
                 };
-                answer(vec![Err(answerable.err().unwrap_or(error))], waiting);
+                answer(vec![Err(size_check.err().unwrap_or(error))], waiting);
                 Ok(Step::Done)
             }
             Err(ApplyError::NoLeader) => {
-                // An earlier attempt may yet be applied.
+                // An earlier attempt may still be applied, so the error must not imply that the
+                // write failed.
                 let error = match self.unsettled.is_empty() {
                     true => Error::NoLeader,
                     false => Error::Timeout,
@@ -423,10 +444,11 @@ impl Sequencer {
         }
     }
 
-    /// The batch that was evaluated while the one before was committed, unless somebody wrote since.
+    /// Takes the speculative evaluation, unless its base state is out of date or an attempt is
+    /// unresolved.
     fn take_evaluated(&mut self) -> Option<Evaluation> {
         let newest = match &self.untold {
-            Some(untold) => untold.state(),
+            Some(unpublished) => unpublished.state(),
             None => self.context.feed.state(),
         };
         self.evaluated
@@ -434,17 +456,20 @@ impl Sequencer {
             .filter(|next| self.unsettled.is_empty() && next.before == newest)
     }
 
-    /// Narrows down which request cannot be evaluated for what it reads: the next batch ends before this place. Answers
-    /// whether it is found, which is the first one, and may go: while an outcome is unknown all keep their places. The
-    /// keys of many are read together, so the first one is tried alone. It is not found by halves: each try may take a
-    /// second, and those before it are to be answered in time.
-    fn narrow_down(&mut self, place: usize, waiting: &VecDeque<Pending>) -> bool {
+    /// Narrows down which request has a failing read, by ending the next batch before `index`.
+    /// Returns whether the first request is the cause and may be removed, which it may not while an
+    /// attempt is unresolved.
+    ///
+    /// Keys are prefetched for many requests together, so a request is only blamed once it has
+    /// failed alone. Bisection would be too slow: each try can take a second, and the preceding
+    /// requests must not time out.
+    fn narrow_down(&mut self, index: usize, waiting: &VecDeque<Pending>) -> bool {
         let is_alone = self.cap.min(waiting.len()) == 1;
-        self.cap = place.max(1);
+        self.cap = index.max(1);
         is_alone && self.unsettled.is_empty()
     }
 
-    /// What a batch may hold now.
+    /// Returns the limits for the next batch.
     fn room(&self) -> Room {
         let batch_bytes = self.context.job.store.limits().batch_bytes;
         Room {
@@ -455,22 +480,22 @@ impl Sequencer {
         }
     }
 
-    /// Waits for a commit of the first requests. Meanwhile the batch before it is told of, and what comes
-    /// and what waits already is evaluated for the next one.
+    /// Drives `commit` to completion. While it is in flight, publishes the previous batch and
+    /// speculatively evaluates the next one.
     async fn meanwhile(
         &self,
         commit: impl Future<Output = Result<(), ApplyError>>,
-        untold: Option<Untold>,
+        unpublished: Option<Untold>,
         attempt: &Attempt,
         waiting: &mut VecDeque<Pending>,
         receiver: &mut Receiver,
     ) -> (Result<(), ApplyError>, Option<Evaluation>) {
         let cache = &self.context.feed.cache;
         tokio::pin!(commit);
-        // It goes off before anything else is done.
+        // Poll once, so that the commit is sent before any other work.
         let sent = futures_util::poll!(&mut commit);
-        if let Some(untold) = untold {
-            untold.tell(&self.context);
+        if let Some(unpublished) = unpublished {
+            unpublished.tell(&self.context);
         }
         if let Poll::Ready(outcome) = sent {
             return (outcome, None);
@@ -482,26 +507,26 @@ impl Sequencer {
             changes,
             ..
         } = &attempt.committed;
-        let mut ahead = cache
+        let mut speculation = cache
             .is_enabled()
             .then(|| Ahead::new(self.context.cached(*state), cache, *from, changes));
-        let room = self.room();
-        let mut taken = Vec::new();
+        let limits = self.room();
+        let mut received = Vec::new();
         loop {
-            if let Some(ahead) = &mut ahead {
-                ahead.extend(waiting, committing, room);
+            if let Some(speculation) = &mut speculation {
+                speculation.extend(waiting, committing, limits);
             }
             let space = (committing + MAX_BATCH_REQUESTS).saturating_sub(waiting.len());
             tokio::select! {
                 biased;
-                outcome = &mut commit => return (outcome, ahead.and_then(Ahead::finish)),
-                // At the end of the queue too it is the commit that is waited for.
-                Some(_) = receive(receiver, &mut taken, space) => waiting.extend(taken.drain(..)),
+                outcome = &mut commit => return (outcome, speculation.and_then(Ahead::finish)),
+                // If the queue is closed, this branch is disabled and only the commit is awaited.
+                Some(_) = receive(receiver, &mut received, space) => waiting.extend(received.drain(..)),
             }
         }
     }
 
-    /// An attempt has been applied: it takes those along who wait for its answers.
+    /// Records that `attempt` was applied and removes its requests from `waiting`.
     fn settled(&mut self, attempt: Attempt, waiting: &mut VecDeque<Pending>) -> Untold {
         self.unsettled.clear();
         self.cap = (self.cap * 2).min(MAX_BATCH_REQUESTS);
@@ -509,8 +534,8 @@ impl Sequencer {
         Untold::new(attempt, waiting)
     }
 
-    /// Answers all that wait with `error`. An outcome that is unknown stays so to them, but
-    /// watchers will hear of it once it is settled.
+    /// Fails all waiting requests with `error`. Their clients never learn the outcome of an
+    /// unresolved attempt, but watchers see it if it turns out to be applied.
     fn give_up(&mut self, waiting: &mut VecDeque<Pending>, error: &Error) {
         self.aside.given_up();
         for attempt in &mut self.unsettled {
@@ -521,22 +546,22 @@ impl Sequencer {
         }
     }
 
-    /// The queue is closed and empty.
+    /// Removes the writer record after the queue has been closed and drained.
     async fn end(self) {
         if self.unsettled.is_empty() {
-            let Context { job, feed, .. } = &self.context;
-            let last = feed.state().batch;
-            let left = (last.writer == job.writer).then(|| WriterRecord {
+            let Context { job, feed: publisher, .. } = &self.context;
+            let last = publisher.state().batch;
+            let saved = (last.writer == job.writer).then(|| WriterRecord {
                 sequence: last.sequence,
                 written_ms: clock::now_ms(),
-                time_ms: feed.clock.now_ms(),
+                time_ms: publisher.clock.now_ms(),
                 leads: false,
             });
-            writer_record::forget(&job.store, &job.layout, job.writer, left).await;
+            writer_record::forget(&job.store, &job.layout, job.writer, saved).await;
         }
     }
 
-    /// The store has failed for good: nothing is acknowledged any more.
+    /// Fails all remaining requests after a permanent store failure.
     async fn fail(self, reason: Error, waiting: VecDeque<Pending>, mut receiver: Receiver) {
         tracing::error!(%reason, "the store has failed");
         let error = Error::Store(StoreError::Fatal(reason.to_string().into()));
@@ -551,19 +576,19 @@ impl Sequencer {
     }
 }
 
-/// Takes at least one and at most so many requests; `None` at the end of the queue.
-async fn receive(receiver: &mut Receiver, taken: &mut Vec<Pending>, most: usize) -> Option<usize> {
-    let count = receiver.recv_many(taken, most).await;
-    taken.iter_mut().for_each(Pending::leave_queue);
+/// Receives between one and `limit` requests. Returns `None` once the queue is closed and empty.
+async fn receive(receiver: &mut Receiver, received: &mut Vec<Pending>, limit: usize) -> Option<usize> {
+    let count = receiver.recv_many(received, limit).await;
+    received.iter_mut().for_each(Pending::leave_queue);
     (count > 0).then_some(count)
 }
 
-/// Answers the first of those who wait. The last of them comes first: a server that has handed over many
-/// is woken by the answer to its first request, and then finds all of them.
-fn answer(answers: Vec<Result<Response>>, waiting: &mut VecDeque<Pending>) {
-    let count = answers.len().min(waiting.len());
-    for (answer, pending) in answers.into_iter().zip(waiting.drain(..count)).rev() {
-        pending.answer(answer);
+/// Responds to the requests at the front of `waiting`, in reverse order. A connection that
+/// forwarded many requests is woken by the response to its first, and then finds all of them ready.
+fn answer(responses: Vec<Result<Response>>, waiting: &mut VecDeque<Pending>) {
+    let count = responses.len().min(waiting.len());
+    for (response, pending) in responses.into_iter().zip(waiting.drain(..count)).rev() {
+        pending.answer(response);
     }
 }
 

@@ -1,4 +1,4 @@
-//! What becomes of writes that the store cannot take, or not yet.
+//! Tests of writes that are too large, too slow, or hit a failing store.
 
 use super::LONG_EVALUATION;
 use crate::error::Error;
@@ -22,7 +22,7 @@ use std::time::Duration;
 use tokio::time::{advance, sleep};
 
 #[tokio::test(start_paused = true)]
-async fn a_write_waits_for_a_store_that_is_out_of_reach_until_its_time_is_over() {
+async fn write_retries_unavailable_store_until_timeout() {
     let options = Options {
         cache_bytes: 0,
         ..Options::default()
@@ -44,12 +44,12 @@ async fn a_write_waits_for_a_store_that_is_out_of_reach_until_its_time_is_over()
     }
 }
 
-/// Its client has asked in time, and asks again.
+/// The client renewed in time and will retry.
 #[tokio::test(start_paused = true)]
-async fn a_keep_alive_that_cannot_be_written_in_time_costs_no_lease() {
+async fn lease_survives_keep_alive_timeout() {
     let server = without_cache(&Memory::new()).await;
     let lease = server.grant(5).await;
-    // It can be read.
+    // Only writes fail.
     server.store.set_rates(Rates {
         unknown_lost: 1.0,
         ..Rates::default()
@@ -59,19 +59,19 @@ async fn a_keep_alive_that_cannot_be_written_in_time_costs_no_lease() {
     assert_eq!(renewed.unwrap_err(), Error::Timeout);
     sleep(Duration::from_secs(1)).await;
     server.store.set_rates(Rates::default());
-    // Whoever ends leases has looked when this is over.
+    // Give the expiry task time to run.
     sleep(Duration::from_secs(1)).await;
     assert_eq!(server.keep_alive(lease).await, 5);
 }
 
-/// It is not the one that reads for too long, and would have to wait until nobody else does.
+/// The request is not at fault, and deferring it would make it wait until the queue is empty.
 #[tokio::test(start_paused = true)]
-async fn a_request_for_which_no_view_can_be_opened_keeps_its_place() {
+async fn request_is_not_deferred_when_view_fails_to_open() {
     let memory = Memory::shared();
     let server = Server::open(&memory, "a", LEADS).await;
-    // No cache knows it.
+    // Leases are not cached, so this put needs a view.
     let lease = server.grant(1000).await;
-    // Whoever opens a view reads this.
+    // Opening a view reads the state record.
     server.store.outlast(layout(&memory).await.state());
     let back = async {
         sleep(Duration::from_secs(1)).await;
@@ -84,27 +84,27 @@ async fn a_request_for_which_no_view_can_be_opened_keeps_its_place() {
     assert!(first < second, "{first} came after {second}");
 }
 
-/// On FoundationDB the servers of a few keys may lag, while all others answer.
+/// On FoundationDB, the storage servers of some keys can lag while all others respond.
 #[tokio::test(start_paused = true)]
-async fn who_writes_a_key_that_cannot_be_read_holds_nobody_up_for_long() {
+async fn unreadable_key_does_not_block_other_writes() {
     let memory = Memory::new();
     let server = without_cache(&memory).await;
     server.store.lag(layout(&memory).await.current(b"k"));
     let before = server.put("j", "v", 0);
     let unreadable = server.instance.put(put("k", Bytes::new()));
     let behind = join_all(["l", "m"].map(|key| server.put(key, "v", 0)));
-    // The others are answered before their time is over.
+    // The other puts must complete before they time out.
     let (_, unreadable, _) = tokio::join!(before, unreadable, behind);
     assert_eq!(unreadable.unwrap_err(), Error::Timeout);
 }
 
 #[tokio::test(start_paused = true)]
-async fn who_writes_a_damaged_key_is_refused_and_all_others_are_served() {
+async fn corrupt_key_fails_only_its_own_write() {
     let memory = Memory::new();
     let server = without_cache(&memory).await;
     server.put("k", "v", 0).await;
-    let damaged = layout(&memory).await.current(b"k");
-    apply(&memory, vec![Op::Set(damaged, Bytes::new())]);
+    let corrupt = layout(&memory).await.current(b"k");
+    apply(&memory, vec![Op::Set(corrupt, Bytes::new())]);
     let before = server.put("j", "v", 0);
     let refused = server.instance.put(put("k", Bytes::new()));
     let behind = join_all(["l", "m"].map(|key| server.put(key, "v", 0)));
@@ -120,9 +120,9 @@ fn write(number: usize) -> Request {
     })
 }
 
-/// A server whose cache knows many keys, and a list of them all.
+/// Returns a server with many cached keys, and a range request that scans them all.
 async fn with_long_list(memory: &Memory) -> (Server, RangeRequest) {
-    // Others have their turn within a list of so many.
+    // Enough keys that the scan yields to other tasks.
     const KEYS: usize = 11_000;
     let options = Options {
         max_txn_ops: KEYS,
@@ -140,22 +140,23 @@ async fn with_long_list(memory: &Memory) -> (Server, RangeRequest) {
         sort_order: SortOrder::Descend.into(),
         ..RangeRequest::default()
     };
-    // The cache knows what was read.
+    // Reading the range fills the cache.
     server.instance.range(list.clone()).await.unwrap();
     (server, list)
 }
 
-/// While a neighbour writes, each of its lists may find that the cache has moved on, and no view is ever opened.
+/// While another server writes, each range may find that the cache has advanced, without ever
+/// opening a view.
 #[tokio::test(start_paused = true)]
-async fn a_request_that_takes_long_over_the_cache_lets_others_go_first() {
+async fn slow_cached_request_is_deferred() {
     const LISTS: usize = 4;
     const WRITES: usize = 4;
     let memory = Memory::shared();
     let (server, list) = with_long_list(&memory).await;
-    let neighbour = Server::open(&memory, "b", FOLLOWS).await;
+    let other_server = Server::open(&memory, "b", FOLLOWS).await;
     let writes = async {
         for _ in 0..WRITES {
-            tokio::join!(advance(LONG_EVALUATION), neighbour.put("m", "v", 0));
+            tokio::join!(advance(LONG_EVALUATION), other_server.put("m", "v", 0));
         }
     };
     let lists = iter::repeat_n(Request::RequestRange(list), LISTS);
@@ -167,14 +168,15 @@ async fn a_request_that_takes_long_over_the_cache_lets_others_go_first() {
     assert!(short < long, "{short} came after {long}");
 }
 
-/// It may be small and read all keys thousands of times, or very many once, and what it reads never expires.
+/// A small transaction can scan the keyspace thousands of times, or a huge range once, and its view
+/// never expires.
 #[tokio::test(start_paused = true)]
-async fn a_transaction_that_reads_for_long_lets_others_go_first() {
+async fn long_reading_txn_is_deferred() {
     for (lists, seconds_each) in [(12, 1), (1, 12)] {
         let (server, list) = with_long_list(&Memory::new()).await;
         let state = || server.instance.state();
         let before = state().revision;
-        // Each list takes so long, until one of the two is done.
+        // Advance the clock during each range, until one of the two requests commits.
         let time = async {
             while state().revision == before {
                 advance(Duration::from_secs(seconds_each)).await;
@@ -191,7 +193,7 @@ async fn a_transaction_that_reads_for_long_lets_others_go_first() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn more_keys_than_a_batch_takes_are_deleted_in_parts() {
+async fn oversized_delete_fails_but_succeeds_in_parts() {
     const KEYS: usize = 300;
     let limits = Limits {
         batch_bytes: 100_000,
@@ -218,7 +220,7 @@ async fn more_keys_than_a_batch_takes_are_deleted_in_parts() {
             ..DeleteRangeRequest::default()
         };
         let deleted = server.instance.delete_range(request).await;
-        deleted.map(|answer| answer.deleted)
+        deleted.map(|response| response.deleted)
     };
     let revoke = async || {
         let request = LeaseRevokeRequest { id: lease };
@@ -231,9 +233,9 @@ async fn more_keys_than_a_batch_takes_are_deleted_in_parts() {
     assert_eq!(delete(KEYS).await, Ok(0));
 }
 
-/// It takes long to evaluate, and meanwhile all others wait.
+/// Such a delete is slow to evaluate, and blocks all other requests each time.
 #[tokio::test(start_paused = true)]
-async fn a_deletion_that_is_too_large_is_not_tried_again_and_again() {
+async fn oversized_delete_is_not_retried_repeatedly() {
     const KEYS: usize = 600;
     let limits = Limits {
         batch_bytes: 100_000,
@@ -251,7 +253,7 @@ async fn a_deletion_that_is_too_large_is_not_tried_again_and_again() {
     for written in join_all((0..KEYS).map(write)).await {
         written.unwrap();
     }
-    // Every batch that the store is asked to apply has a number, also one that it refuses.
+    // Every attempt uses a sequence number, even one that the store rejects.
     let batches = || server.instance.state().batch.sequence;
     let before = batches();
     let others = join_all((KEYS..KEYS + 64).map(write));
@@ -264,13 +266,13 @@ async fn a_deletion_that_is_too_large_is_not_tried_again_and_again() {
     assert!(others.iter().all(Result::is_ok));
     assert_eq!(deleted.unwrap_err(), Error::TooManyChanges);
     write(0).await.unwrap();
-    // With the others, then those alone, then the deletion alone, and the last write.
+    // The four attempts: puts and delete together, the puts, the delete, and the final put.
     assert_eq!(batches() - before, 4);
 }
 
-/// Or none would be, and all would be asked for again. Who has given up meanwhile holds up nobody.
+/// In one batch they would all time out and be retried. Cancelled requests must not block others.
 #[tokio::test(start_paused = true)]
-async fn what_takes_long_is_answered_one_by_one() {
+async fn slow_requests_complete_one_by_one() {
     const COUNT: usize = 15;
     let options = Options {
         cache_bytes: 0,
@@ -289,15 +291,15 @@ async fn what_takes_long_is_answered_one_by_one() {
         let read = Request::RequestRange(list.clone());
         server.instance.txn(txn([write, read]))
     };
-    let answers = join_all((0..COUNT).map(slow)).await;
-    let done = answers.iter().filter(|answer| answer.is_ok()).count();
+    let responses = join_all((0..COUNT).map(slow)).await;
+    let done = responses.iter().filter(|response| response.is_ok()).count();
     assert!(done > COUNT / 3, "{done}");
     server.put("k", "v", 0).await;
 }
 
-/// Or a lock would stay with a client that has released it and did not wait for the answer.
+/// Otherwise a lock would stay held if its client released it without waiting for the response.
 #[tokio::test(start_paused = true)]
-async fn a_key_is_deleted_though_who_asked_has_given_up() {
+async fn cancelled_single_key_delete_is_applied() {
     let server = without_cache(&Memory::new()).await;
     for key in ["k", "l"] {
         server.put(key, "v", 0).await;
@@ -309,16 +311,16 @@ async fn a_key_is_deleted_though_who_asked_has_given_up() {
     drop(server.instance.delete_range(delete("k")));
     let in_transaction = txn([Request::RequestDeleteRange(delete("l"))]);
     drop(server.instance.txn(in_transaction));
-    // It comes behind them.
+    // This put is queued after the deletes.
     server.put("m", "v", 0).await;
     for key in ["k", "l"] {
         assert_eq!(server.get(key).await, Ok(None));
     }
 }
 
-/// It may read the same keys again and again, which here share their bytes.
+/// The transaction reads one key many times. The copies share a buffer, which keeps the test small.
 #[tokio::test(start_paused = true)]
-async fn a_transaction_that_reads_too_much_changes_nothing() {
+async fn txn_with_oversized_response_changes_nothing() {
     const READS: usize = 5000;
     let options = Options {
         max_txn_ops: 2 * READS,

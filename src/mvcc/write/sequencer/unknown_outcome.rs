@@ -1,4 +1,4 @@
-//! Batches that may have been applied, or may yet be.
+//! Resolves commits with an unknown outcome, which may have been applied or may still be.
 
 use super::attempt::Attempt;
 use crate::error::Result;
@@ -7,28 +7,29 @@ use crate::mvcc::read;
 use crate::mvcc::write::writer_record;
 use crate::store::View;
 
-/// What a look at the writer's record shows of its attempts.
+/// What the writer record shows about the unresolved attempts.
 pub enum Looked {
-    /// This one was applied; the others never will be.
+    /// This attempt was applied, so the others never will be.
     Applied(Box<Attempt>),
-    /// None, so far; those that never will be are forgotten.
+    /// None has been applied so far. Those that no longer can be were dropped.
     NotYet,
-    /// The record was collected: it can be found out no more.
+    /// The writer record was garbage-collected, so the outcome cannot be determined.
     Unknowable,
 }
 
-/// What became of earlier attempts.
-pub async fn look(job: &Job, view: &View, unsettled: &mut Vec<Attempt>) -> Result<Looked> {
+/// Checks the writer record to see whether one of the `unresolved` attempts was applied.
+pub async fn look(job: &Job, view: &View, unresolved: &mut Vec<Attempt>) -> Result<Looked> {
     let Some(last) = writer_record::last(view, &job.layout, job.writer).await? else {
         return Ok(Looked::Unknowable);
     };
     let is_last = |attempt: &Attempt| attempt.sequence == last.sequence;
-    if let Some(applied) = unsettled.iter().position(is_last) {
-        let applied = unsettled.swap_remove(applied);
+    if let Some(applied) = unresolved.iter().position(is_last) {
+        let applied = unresolved.swap_remove(applied);
         return Ok(Looked::Applied(Box::new(applied)));
     }
-    // A server that is always beaten would never settle them by a batch of its own.
+    // Drop attempts whose guard can no longer match. A server that keeps losing conflicts would
+    // never fence them with a commit of its own.
     let state = read::state(view, &job.layout).await?;
-    unsettled.retain(|attempt| attempt.before == state);
+    unresolved.retain(|attempt| attempt.before == state);
     Ok(Looked::NotYet)
 }

@@ -1,4 +1,4 @@
-//! A batch that is durable, and of which nobody has heard yet.
+//! A batch that is committed but not yet published.
 
 use super::attempt::Attempt;
 use super::{Context, answer};
@@ -6,14 +6,14 @@ use crate::mvcc::keyspace::State;
 use crate::mvcc::write::queue::Pending;
 use std::collections::VecDeque;
 
-/// It, and who waits for its answers.
+/// A committed batch and the requests that are waiting for its responses.
 pub struct Untold {
     attempt: Attempt,
     waiting: VecDeque<Pending>,
 }
 
 impl Untold {
-    /// An attempt that has been applied takes those along who wait for its answers.
+    /// Pairs a committed attempt with its requests, which are removed from the front of `waiting`.
     pub fn new(attempt: Attempt, waiting: &mut VecDeque<Pending>) -> Self {
         let count = attempt.answers.len().min(waiting.len());
         Self {
@@ -22,12 +22,12 @@ impl Untold {
         }
     }
 
-    /// The state it left.
+    /// Returns the state after the batch.
     pub fn state(&self) -> State {
         self.attempt.committed.state
     }
 
-    /// Tells watchers of it, then those who wait.
+    /// Publishes the batch to watchers and other servers, then responds to its requests.
     pub fn tell(self, context: &Context) {
         let Self {
             attempt,
