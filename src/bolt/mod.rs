@@ -1,21 +1,20 @@
-//! Files of bbolt, in which etcd keeps and hands out its keyspace: read without trust, and
-//! written from sorted records.
+//! The bbolt file format, which etcd uses for its database and snapshots. The reader validates
+//! untrusted files, and the writer builds one from sorted records.
 //!
 //! ```text
-//! page     id u64, flags u16, number of elements u16, further pages u32, then the elements;
-//!          little-endian, as everything here
-//! meta     pages 0 and 1, of which the one with the higher transaction counts: magic u32,
-//!          version u32, page size u32, flags u32, root bucket, free list u64, number of pages u64,
-//!          transaction u64, FNV-1a of all before u64
-//! bucket   page of its root u64, sequence u64; as the value of its name in the bucket above.
-//!          Root 0: the one page it has follows.
-//! branch   elements: offset of the key u32, its length u32, page u64; then the keys
-//! leaf     elements: flags u32 (1: a bucket), offset of the key u32, length of key u32 and value
-//!          u32; then keys and values
+//! page     id u64, flags u16, element count u16, overflow pages u32, then the elements
+//! meta     pages 0 and 1; the one with the higher transaction ID is current: magic u32,
+//!          version u32, page size u32, flags u32, root bucket, free list u64, page count u64,
+//!          transaction ID u64, FNV-1a of the preceding fields u64
+//! bucket   root page u64, sequence u64; stored under its name in the parent bucket.
+//!          A root of 0 means that its only page follows inline.
+//! branch   elements: key offset u32, key length u32, child page u64; then the keys
+//! leaf     elements: flags u32 (1: bucket), key offset u32, key length u32, value length u32;
+//!          then the keys and values
 //! ```
 //!
-//! Offsets count from their element on. A page whose elements need more room goes on in the pages
-//! behind it.
+//! Integers are little-endian, and offsets are relative to their element. A page that needs more
+//! space continues in the overflow pages after it.
 
 mod read;
 mod write;
@@ -34,23 +33,23 @@ const META_BYTES: usize = 64;
 const BRANCH: u16 = 1;
 const LEAF: u16 = 2;
 const META: u16 = 4;
-/// Of an element: its value is a bucket.
+/// The leaf element flag that marks its value as a bucket.
 const IS_BUCKET: u32 = 1;
-/// In the place of the free list: there is none.
+/// The free list page ID that means no free list is stored.
 const NO_FREE_LIST: u64 = u64::MAX;
 
-/// Why a file cannot be read.
+/// An error reading a bbolt file.
 #[derive(Debug, thiserror::Error)]
 pub enum BoltError {
-    /// The disk has failed.
+    /// An I/O error.
     #[error("{0}")]
     Io(#[from] io::Error),
-    /// It is no such file, or a damaged one.
-    #[error("the file is no snapshot or a damaged one: {0}")]
+    /// The file is not a bbolt file, or is corrupt.
+    #[error("the file is corrupt or not a snapshot: {0}")]
     Damaged(&'static str),
 }
 
-/// The checksum of a meta page.
+/// Returns the FNV-1a checksum used in meta pages.
 fn checksum(bytes: &[u8]) -> u64 {
     let fnv = |sum: u64, byte: &u8| (sum ^ u64::from(*byte)).wrapping_mul(0x0100_0000_01b3);
     bytes.iter().fold(0xcbf2_9ce4_8422_2325, fnv)
@@ -103,7 +102,8 @@ mod tests {
         Ok(records)
     }
 
-    /// Buckets without a page of their own, with one, with branches, and with a value of many pages.
+    /// Returns an empty bucket, a single-page one, one with branch pages and one with multi-page
+    /// values.
     fn buckets(many: u32, large: usize) -> [(&'static str, Records); 4] {
         let numbered = |count: u32, value: usize| {
             let record = |number: u32| (number.to_be_bytes().to_vec(), vec![7; value]);
@@ -117,9 +117,9 @@ mod tests {
         ]
     }
 
-    /// An etcd that deletes from one ends, and again after each start.
+    /// etcd crashes when it deletes from such a branch, and again on every restart.
     #[test]
-    fn no_branch_has_a_single_page() {
+    fn no_branch_has_a_single_child() {
         for leaves in (1..400).chain([123 * 123 + 1]) {
             let record = |number: u32| (number.to_be_bytes().to_vec(), vec![7; PAGE_BYTES]);
             let (file, bytes) = written(&[("a", (0..leaves).map(record).collect())]);
@@ -127,7 +127,7 @@ mod tests {
                 let mut header = [0; PAGE_HEADER_BYTES];
                 let at = page * PAGE_BYTES as u64;
                 file.read_exact_at(&mut header, at).unwrap();
-                // What is no page has other numbers here.
+                // Overflow pages have no header, so their first bytes do not match.
                 let is_branch =
                     header[..8] == page.to_le_bytes() && header[8..10] == BRANCH.to_le_bytes();
                 let elements = u16::from_le_bytes([header[10], header[11]]);
@@ -137,11 +137,11 @@ mod tests {
     }
 
     #[test]
-    fn a_file_says_what_was_written() {
+    fn written_records_are_read_back() {
         let buckets = buckets(40_000, 50_000);
         let (file, bytes) = written(&buckets);
         assert_eq!(bytes % PAGE_BYTES as u64, 0);
-        // A copy that lost its first meta page, too.
+        // The second iteration reads the file without its first meta page.
         let damaged = tempfile::tempfile().unwrap();
         std::io::copy(&mut &file, &mut &damaged).unwrap();
         for file in [file.try_clone().unwrap(), file] {
@@ -155,39 +155,39 @@ mod tests {
     }
 
     #[test]
-    fn keys_of_which_no_two_fit_into_a_page_have_a_root() {
+    fn tree_height_is_finite_with_one_key_per_page() {
         let records = (0..5).map(|number| (vec![number; 3000], Vec::new()));
         let records: Records = records.collect();
-        // Levels without end would fill a disk, and end here.
-        let mut room = vec![0; 32 * PAGE_BYTES];
-        let mut writer = Writer::new(Cursor::new(&mut room[..])).unwrap();
+        // Use a fixed buffer, so that endless levels fail here instead of filling the disk.
+        let mut buffer = vec![0; 32 * PAGE_BYTES];
+        let mut writer = Writer::new(Cursor::new(&mut buffer[..])).unwrap();
         writer.bucket("a").unwrap();
         for (key, value) in &records {
             writer.put(key.clone(), value.clone()).unwrap();
         }
         writer.finish().unwrap();
         let file = tempfile::tempfile().unwrap();
-        file.write_all_at(&room, 0).unwrap();
-        let database = Database::open(file, room.len() as u64).unwrap();
+        file.write_all_at(&buffer, 0).unwrap();
+        let database = Database::open(file, buffer.len() as u64).unwrap();
         assert!(read(&database, "a").unwrap() == records);
     }
 
     #[test]
-    fn a_value_is_never_taken_for_a_meta_page() {
+    fn value_is_never_mistaken_for_a_meta_page() {
         let (file, bytes) = written(&[("a", vec![(vec![1], vec![7; 50_000])])]);
         let mut forged = [0; PAGE_HEADER_BYTES + META_BYTES];
         file.read_exact_at(&mut forged, 0).unwrap();
         let (fields, sum) = forged[PAGE_HEADER_BYTES..].split_at_mut(META_BYTES - 8);
-        // Another root, and the newest transaction.
+        // Forge a different root and the highest transaction ID.
         fields[16..24].copy_from_slice(&2u64.to_le_bytes());
         fields[48..].copy_from_slice(&u64::MAX.to_le_bytes());
         sum.copy_from_slice(&checksum(fields).to_le_bytes());
-        // Within the value, where the second one stands in a file of larger pages.
+        // Put it inside the value, where a file with larger pages has its second meta page.
         file.write_all_at(&forged, 4 * PAGE_BYTES as u64).unwrap();
         for _ in 0..2 {
             let database = Database::open(file.try_clone().unwrap(), bytes).unwrap();
             assert_eq!(read(&database, "a").unwrap().len(), 1);
-            // The same without the first one.
+            // Repeat without the first meta page.
             file.write_all_at(&[0; PAGE_BYTES], 0).unwrap();
         }
     }
@@ -195,7 +195,7 @@ mod tests {
     proptest! {
         #![proptest_config(ProptestConfig::with_cases(400))]
         #[test]
-        fn any_bytes_are_read_or_refused(
+        fn corrupt_files_never_panic_or_hang(
             changes in prop::collection::vec((0..40_000u64, any::<u8>()), 0..6),
             cut in 0..40_000u64,
         ) {
@@ -206,7 +206,7 @@ mod tests {
             if cut < bytes / 4 {
                 file.set_len(cut).unwrap();
             }
-            // Only a panic, or a walk without an end, can fail this.
+            // Only a panic or an endless walk fails this test.
             if let Ok(database) = Database::open(file, bytes) {
                 for name in database.buckets().unwrap_or_default() {
                     let _ = read(&database, &name);

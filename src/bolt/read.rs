@@ -1,14 +1,14 @@
-//! Reads a file that may be anything: every offset is checked, and every walk is bounded.
+//! Reads untrusted bbolt files. Every offset is checked, and every walk terminates.
 
 use super::*;
 use std::fs::File;
 use std::os::unix::fs::FileExt;
 
-/// Branches above each other; a file of that many levels has more records than bytes.
+/// The maximum tree depth. A valid tree this deep would have more records than the file has bytes.
 const DEPTH_MAX: usize = 32;
-/// The largest run of pages that is read as one: above the largest request of any etcd.
+/// The maximum size of a page including its overflow. It exceeds etcd's largest request.
 const RUN_BYTES_MAX: usize = 1 << 30;
-/// Sizes of pages that systems have.
+/// The supported page sizes.
 const PAGE_BYTES_RANGE: std::ops::RangeInclusive<usize> = 1024..=65536;
 
 type Result<T> = std::result::Result<T, BoltError>;
@@ -17,7 +17,7 @@ fn damaged<T>(what: &'static str) -> Result<T> {
     Err(BoltError::Damaged(what))
 }
 
-/// A file, open for reading.
+/// A bbolt file opened for reading.
 pub struct Database {
     file: File,
     page_bytes: usize,
@@ -25,15 +25,15 @@ pub struct Database {
     root: u64,
 }
 
-/// A bucket of a file.
+/// A bucket in a bbolt file.
 pub struct Bucket<'a> {
     database: &'a Database,
-    /// The page it lies in, when it has no root of its own.
+    /// The page of an inline bucket, which has no root page.
     inline: Option<Vec<u8>>,
     root: u64,
 }
 
-/// A page with all its elements.
+/// A page including its overflow pages.
 struct Page {
     bytes: Vec<u8>,
     flags: u16,
@@ -41,15 +41,20 @@ struct Page {
 }
 
 impl Database {
-    /// Reads the meta pages of a file, of which `bytes` count.
+    /// Opens a file by reading its meta pages. Only the first `bytes` bytes belong to the database.
+    ///
+    /// # Errors
+    ///
+    /// Fails if neither meta page is valid or the file is truncated.
     pub fn open(file: File, bytes: u64) -> Result<Self> {
         let meta_at = |at: usize| {
             let mut page = [0; PAGE_HEADER_BYTES + META_BYTES];
             file.read_exact_at(&mut page, at as u64).ok()?;
             meta(&page[PAGE_HEADER_BYTES..])
         };
-        // The second meta page stands where the size of pages in the first one says. Should that be damaged, it
-        // is the first that stands where its own says. Whatever else looks like one may be a value.
+        // The first meta page gives the page size, and so the offset of the second. If the first is
+        // corrupt, take the earliest candidate whose offset equals its own page size. Anything else
+        // that looks like a meta page may be part of a value.
         let first = meta_at(0);
         let second = match first {
             Some((_, page_bytes, ..)) => meta_at(page_bytes),
@@ -58,12 +63,12 @@ impl Database {
                 found.filter(|(_, page_bytes, ..)| *page_bytes == at)
             }),
         };
-        // The one with the higher transaction.
+        // The higher transaction ID wins.
         let Some((_, page_bytes, root, pages)) = first.max(second) else {
-            return damaged("neither of its meta pages is whole");
+            return damaged("neither meta page is valid");
         };
         if pages.saturating_mul(page_bytes as u64) > bytes {
-            return damaged("it ends too early");
+            return damaged("it is truncated");
         }
         Ok(Self {
             file,
@@ -73,7 +78,11 @@ impl Database {
         })
     }
 
-    /// A bucket at the top; `None`: there is none of that name.
+    /// Returns the top-level bucket called `name`, if it exists.
+    ///
+    /// # Errors
+    ///
+    /// Fails on an I/O error or a corrupt file.
     pub fn bucket(&self, name: &str) -> Result<Option<Bucket<'_>>> {
         let mut found = None;
         self.top().walk(|key, value, is_bucket| {
@@ -86,7 +95,7 @@ impl Database {
             return Ok(None);
         };
         let (Some(root), true) = (u64_at(&value, 0), value.len() >= 16) else {
-            return damaged("a bucket is cut short");
+            return damaged("a bucket header is truncated");
         };
         Ok(Some(Bucket {
             database: self,
@@ -95,7 +104,11 @@ impl Database {
         }))
     }
 
-    /// The names of the buckets at the top.
+    /// Returns the names of the top-level buckets.
+    ///
+    /// # Errors
+    ///
+    /// Fails on an I/O error or a corrupt file.
     pub fn buckets(&self) -> Result<Vec<String>> {
         let mut names = Vec::new();
         self.top()
@@ -104,7 +117,7 @@ impl Database {
                     names.push(name.to_owned());
                     Ok(())
                 }
-                _ => damaged("a bucket has no name"),
+                _ => damaged("a top-level entry is not a bucket with a valid name"),
             })?;
         Ok(names)
     }
@@ -119,7 +132,7 @@ impl Database {
 
     fn page(&self, id: u64) -> Result<Page> {
         if id < 2 || id >= self.pages {
-            return damaged("a page that it names is not there");
+            return damaged("a page ID is out of range");
         }
         let at = id * self.page_bytes as u64;
         let mut header = [0; PAGE_HEADER_BYTES];
@@ -127,26 +140,26 @@ impl Database {
         let overflow = u32_at(&header, 12).unwrap_or_default();
         let run = (u64::from(overflow) + 1).saturating_mul(self.page_bytes as u64);
         if id + u64::from(overflow) >= self.pages || run > RUN_BYTES_MAX as u64 {
-            return damaged("a page is larger than it can be");
+            return damaged("a page's overflow count is too large");
         }
         let mut bytes = vec![0; run as usize];
         self.file.read_exact_at(&mut bytes, at)?;
         if u64_at(&bytes, 0) != Some(id) {
-            return damaged("a page is not where it belongs");
+            return damaged("a page's ID does not match its position");
         }
         Page::new(bytes)
     }
 }
 
-/// Transaction, size of pages, root and number of pages of a meta page that is whole.
+/// Returns the transaction ID, page size, root page and page count of a valid meta page.
 fn meta(bytes: &[u8]) -> Option<(u64, usize, u64, u64)> {
     let page_bytes = u32_at(bytes, 8)? as usize;
-    let is_whole = u32_at(bytes, 0)? == MAGIC
+    let is_valid = u32_at(bytes, 0)? == MAGIC
         && u32_at(bytes, 4)? == VERSION
         && PAGE_BYTES_RANGE.contains(&page_bytes)
         && page_bytes.is_power_of_two()
         && u64_at(bytes, META_BYTES - 8)? == checksum(bytes.get(..META_BYTES - 8)?);
-    is_whole.then_some((
+    is_valid.then_some((
         u64_at(bytes, 48)?,
         page_bytes,
         u64_at(bytes, 16)?,
@@ -157,11 +170,11 @@ fn meta(bytes: &[u8]) -> Option<(u64, usize, u64, u64)> {
 impl Page {
     fn new(bytes: Vec<u8>) -> Result<Self> {
         let (Some(flags), Some(count)) = (u16_at(&bytes, 8), u16_at(&bytes, 10)) else {
-            return damaged("a page is cut short");
+            return damaged("a page is truncated");
         };
         let count = usize::from(count);
         if PAGE_HEADER_BYTES + count * ELEMENT_BYTES > bytes.len() {
-            return damaged("a page has more elements than room");
+            return damaged("a page's element count exceeds its size");
         }
         Ok(Self {
             bytes,
@@ -175,10 +188,10 @@ impl Page {
         self.bytes.get(start..start.checked_add(length)?)
     }
 
-    /// Flags, key and value of an element of a leaf.
+    /// Returns the flags, key and value of a leaf element.
     fn record(&self, index: usize) -> Option<(u32, &[u8], &[u8])> {
         let at = PAGE_HEADER_BYTES + index * ELEMENT_BYTES;
-        let number = |place| Some(u32_at(&self.bytes, at + place)? as usize);
+        let number = |field| Some(u32_at(&self.bytes, at + field)? as usize);
         let (offset, key, value) = (number(4)?, number(8)?, number(12)?);
         Some((
             u32_at(&self.bytes, at)?,
@@ -187,23 +200,27 @@ impl Page {
         ))
     }
 
-    /// The page that an element of a branch names.
+    /// Returns the child page ID of a branch element.
     fn child(&self, index: usize) -> Option<u64> {
         u64_at(&self.bytes, PAGE_HEADER_BYTES + index * ELEMENT_BYTES + 8)
     }
 }
 
 impl Bucket<'_> {
-    /// Visits all records in order, and those that are buckets, too. Keys that are not in order
-    /// are an error.
+    /// Calls `visit` with each record in key order: its key, its value and whether it is a nested
+    /// bucket.
+    ///
+    /// # Errors
+    ///
+    /// Fails on an I/O error, on corruption such as unordered keys, or if `visit` fails.
     pub fn walk<E: From<BoltError>>(
         &self,
         mut visit: impl FnMut(&[u8], &[u8], bool) -> std::result::Result<(), E>,
     ) -> std::result::Result<(), E> {
         let mut last: Option<Vec<u8>> = None;
-        // Pages on the way down, and the next element of each.
+        // The pages from the root down, each with the index of its next element.
         let mut path = vec![(self.root()?, 0)];
-        // A file whose pages name each other in circles has more visits than pages.
+        // More visits than pages means that the page references form a cycle.
         let mut visits_left = self.database.pages;
         while let Some((page, next)) = path.last_mut() {
             if *next == page.count {
@@ -214,7 +231,7 @@ impl Bucket<'_> {
             *next += 1;
             if page.flags & LEAF != 0 {
                 let Some((flags, key, value)) = page.record(index) else {
-                    return Err(BoltError::Damaged("a record lies outside of its page").into());
+                    return Err(BoltError::Damaged("a record lies outside its page").into());
                 };
                 if last.as_deref().is_some_and(|last| last >= key) {
                     return Err(BoltError::Damaged("its keys are not in order").into());
@@ -226,7 +243,7 @@ impl Bucket<'_> {
             }
             let child = page.child(index).unwrap_or_default();
             if path.len() == DEPTH_MAX || visits_left == 0 {
-                return Err(BoltError::Damaged("its pages name each other in a circle").into());
+                return Err(BoltError::Damaged("its page references form a cycle").into());
             }
             visits_left -= 1;
             path.push((self.checked(self.database.page(child)?)?, 0));
@@ -244,7 +261,7 @@ impl Bucket<'_> {
     fn checked(&self, page: Page) -> Result<Page> {
         match page.flags & (BRANCH | LEAF) {
             BRANCH | LEAF => Ok(page),
-            _ => damaged("a page is of another kind than its place"),
+            _ => damaged("a tree page is neither a branch nor a leaf"),
         }
     }
 }

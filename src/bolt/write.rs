@@ -1,34 +1,35 @@
-//! Writes a file from records in order, with a page of each level in memory.
+//! Writes a bbolt file from sorted records, keeping one page per tree level in memory.
 
 use super::*;
 use std::collections::BTreeMap;
 use std::io::{Seek, SeekFrom, Write};
 
-/// The most an element of a page can refer to.
+/// The maximum combined size of a key and its value.
 const ITEM_BYTES_MAX: usize = u32::MAX as usize / 2;
-/// The elements that a branch takes however long their keys are. Each gives one to the next, and an etcd that deletes from a
-/// branch with a single one ends.
+/// The number of elements that a branch accepts regardless of key size. A full branch passes one
+/// element on to the next, and must keep two: etcd crashes when it deletes from a branch with a
+/// single element.
 const BRANCH_ELEMENTS_MIN: usize = 3;
 
-/// A file being written. The records of each bucket come in the order of their keys.
+/// A bbolt file writer. The records of each bucket must be added in key order.
 pub struct Writer<F> {
     file: F,
     next_page: u64,
-    /// The root of each that is written, under its name.
+    /// The root page of each finished bucket, by name.
     buckets: BTreeMap<Vec<u8>, u64>,
     open: Option<(Vec<u8>, Tree)>,
 }
 
-/// A bucket being written: the page of each level that is not full yet, the leaf first.
+/// A bucket being written: the unfinished page of each level, starting with the leaf.
 #[derive(Default)]
 struct Tree {
     levels: Vec<Page>,
 }
 
-/// The elements of a page.
+/// A page being filled.
 struct Page {
     flags: u16,
-    /// Flags or page, and key and value.
+    /// Each element's leaf flags or child page ID, key and value.
     elements: Vec<(u64, Vec<u8>, Vec<u8>)>,
     bytes: usize,
 }
@@ -92,9 +93,13 @@ fn header(id: u64, flags: u16, count: usize, overflow: usize) -> Vec<u8> {
 }
 
 impl<F: Write + Seek> Writer<F> {
-    /// Begins a file at its start.
+    /// Creates a writer. `file` must be positioned at its start.
+    ///
+    /// # Errors
+    ///
+    /// Fails on an I/O error.
     pub fn new(mut file: F) -> io::Result<Self> {
-        // The meta pages are written when all is known.
+        // Reserve the meta pages, which `finish` fills in.
         file.write_all(&[0; 2 * PAGE_BYTES])?;
         Ok(Self {
             file,
@@ -104,27 +109,39 @@ impl<F: Write + Seek> Writer<F> {
         })
     }
 
-    /// Begins the next bucket.
+    /// Finishes the current bucket and starts a new one.
+    ///
+    /// # Errors
+    ///
+    /// Fails on an I/O error.
     pub fn bucket(&mut self, name: &str) -> io::Result<()> {
         self.close_bucket()?;
         self.open = Some((name.as_bytes().to_vec(), Tree::default()));
         Ok(())
     }
 
-    /// Adds a record to the bucket that was begun last.
+    /// Adds a record to the current bucket.
+    ///
+    /// # Errors
+    ///
+    /// Fails on an I/O error, if the record is too large, or if no bucket was started.
     pub fn put(&mut self, key: Vec<u8>, value: Vec<u8>) -> io::Result<()> {
         if key.len() + value.len() > ITEM_BYTES_MAX {
             return Err(io::ErrorKind::FileTooLarge.into());
         }
         let Some((name, mut tree)) = self.open.take() else {
-            return Err(io::Error::other("a record before the first bucket"));
+            return Err(io::Error::other("a record was added before the first bucket"));
         };
         let put = self.add(&mut tree, 0, LEAF, 0, key, value);
         self.open = Some((name, tree));
         put
     }
 
-    /// Writes what is left, and answers with the file.
+    /// Writes the remaining pages and the meta pages, and returns the file.
+    ///
+    /// # Errors
+    ///
+    /// Fails on an I/O error.
     pub fn finish(mut self) -> io::Result<F> {
         self.close_bucket()?;
         let mut buckets = Tree::default();
@@ -161,7 +178,7 @@ impl<F: Write + Seek> Writer<F> {
         Ok(())
     }
 
-    /// Adds an element to a level; a page that is full is written, and named in the level above.
+    /// Adds an element to a level. A full page is written out and linked from the level above.
     fn add(
         &mut self,
         tree: &mut Tree,
@@ -189,7 +206,7 @@ impl<F: Write + Seek> Writer<F> {
         Ok(())
     }
 
-    /// Writes the pages that are not full; answers with the root.
+    /// Writes the unfinished pages and returns the root page ID.
     fn close(&mut self, mut tree: Tree) -> io::Result<u64> {
         if tree.levels.is_empty() {
             tree.levels.push(Page::new(LEAF));
@@ -207,7 +224,7 @@ impl<F: Write + Seek> Writer<F> {
         }
     }
 
-    /// Writes a page; answers with its number and its first key.
+    /// Writes a page and returns its ID and first key.
     fn write(&mut self, page: Page) -> io::Result<(u64, Vec<u8>)> {
         let id = self.next_page;
         let bytes = page.encode(id);

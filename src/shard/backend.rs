@@ -1,4 +1,4 @@
-//! What is asked of a keyspace, and what may come back.
+//! The interface to a group's keyspace, and helpers that build its transactions.
 
 use crate::error::Error;
 use crate::pb::etcdserverpb::compare::{CompareResult, CompareTarget, TargetUnion};
@@ -14,22 +14,23 @@ use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::Instant;
 
-/// How long somebody is asked for an answer.
+/// How long an operation is retried before it fails.
 pub(super) const PATIENCE: Duration = Duration::from_secs(30);
-/// Pause before he is asked again.
+/// The delay between retries.
 pub(super) const PAUSE: Duration = Duration::from_millis(if cfg!(test) { 1 } else { 50 });
 
-/// Why a keyspace has not done what it was asked.
+/// The reason a keyspace request failed.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Fault {
-    /// Nobody can serve now, or the answer was lost, for this reason: what was asked may have happened, or may yet.
+    /// No server is available, or the response was lost. The request may have taken effect, or may
+    /// still do so. Holds the reason.
     Unsettled(Arc<str>),
-    /// It was refused, and nothing happened.
+    /// The request was rejected and had no effect.
     Refused(Error),
 }
 
 impl Fault {
-    /// What it means where no other try follows, and nothing was written.
+    /// Converts the fault to a final error. Use it only if nothing can have been written.
     pub(super) fn of(self, group: &str) -> super::Error {
         let group = group.to_owned();
         match self {
@@ -39,22 +40,27 @@ impl Fault {
     }
 }
 
-/// An etcd keyspace, however it is reached. Clones are the same one.
+/// An etcd keyspace, independent of the transport. Clones refer to the same keyspace.
 pub trait Keyspace: Clone + Send + Sync + 'static {
-    /// Another keyspace, reached in the same way. Nothing is sent yet.
+    /// Returns a handle to the keyspace at `endpoints`, with the same connection settings. Does not
+    /// connect yet.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the endpoints are invalid.
     fn beside(&self, endpoints: &[String]) -> Result<Self, Fault>;
 
-    /// Does a transaction.
+    /// Executes a transaction.
     fn txn(&self, request: TxnRequest) -> impl Future<Output = Result<TxnResponse, Fault>> + Send;
 
-    /// Grants a lease of so many seconds, and answers with its id.
+    /// Grants a lease with the given TTL and returns its ID.
     fn grant(&self, seconds: i64) -> impl Future<Output = Result<i64, Fault>> + Send;
 
-    /// Ends a lease.
+    /// Revokes a lease.
     fn revoke(&self, lease: i64) -> impl Future<Output = Result<(), Fault>> + Send;
 }
 
-/// The key holds this value.
+/// Returns a compare that succeeds if the key's value equals `value`.
 pub(super) fn holds(key: &Bytes, value: impl Into<Bytes>) -> Compare {
     compare(
         key,
@@ -64,7 +70,7 @@ pub(super) fn holds(key: &Bytes, value: impl Into<Bytes>) -> Compare {
     )
 }
 
-/// The key holds a value below this one.
+/// Returns a compare that succeeds if the key's value is less than `value`.
 pub(super) fn is_below(key: &Bytes, value: impl Into<Bytes>) -> Compare {
     compare(
         key,
@@ -74,7 +80,8 @@ pub(super) fn is_below(key: &Bytes, value: impl Into<Bytes>) -> Compare {
     )
 }
 
-/// The key was last written at this revision; 0: there is none.
+/// Returns a compare that succeeds if the key's mod revision is `revision`. 0 matches a missing
+/// key.
 pub(super) fn is_of(key: &Bytes, revision: i64) -> Compare {
     compare(
         key,
@@ -99,7 +106,7 @@ fn compare(
     }
 }
 
-/// Writes a key, under a lease if that is not 0.
+/// Returns a put operation. A `lease` of 0 means no lease.
 pub(super) fn put(key: &Bytes, value: impl Into<Bytes>, lease: i64) -> RequestOp {
     operation(Request::RequestPut(PutRequest {
         key: key.clone(),
@@ -109,7 +116,7 @@ pub(super) fn put(key: &Bytes, value: impl Into<Bytes>, lease: i64) -> RequestOp
     }))
 }
 
-/// Reads a key.
+/// Returns an operation that reads one key.
 pub(super) fn get(key: &Bytes) -> RequestOp {
     range(RangeRequest {
         key: key.clone(),
@@ -117,12 +124,12 @@ pub(super) fn get(key: &Bytes) -> RequestOp {
     })
 }
 
-/// Reads a range.
+/// Returns an operation that reads a range.
 pub(super) fn range(request: RangeRequest) -> RequestOp {
     operation(Request::RequestRange(request))
 }
 
-/// Deletes the keys in `[start, end)`, or one key if `end` is empty.
+/// Returns an operation that deletes `[start, end)`, or one key if `end` is empty.
 pub(super) fn delete(start: &Bytes, end: &Bytes) -> RequestOp {
     operation(Request::RequestDeleteRange(DeleteRangeRequest {
         key: start.clone(),
@@ -137,55 +144,56 @@ fn operation(request: Request) -> RequestOp {
     }
 }
 
-/// What the reads of a transaction have found, in their order.
-pub(super) fn found(answer: TxnResponse) -> impl Iterator<Item = RangeResponse> {
-    let responses = answer.responses.into_iter();
+/// Returns the range responses of a transaction, in order.
+pub(super) fn found(response: TxnResponse) -> impl Iterator<Item = RangeResponse> {
+    let responses = response.responses.into_iter();
     responses.filter_map(|operation| match operation.response {
         Some(Response::ResponseRange(found)) => Some(found),
         _ => None,
     })
 }
 
-/// The same of reads of one key each.
-pub(super) fn found_keys(answer: TxnResponse) -> impl Iterator<Item = Option<KeyValue>> {
-    found(answer).map(|found| found.kvs.into_iter().next())
+/// Returns the results of a transaction's single-key reads, in order.
+pub(super) fn found_keys(response: TxnResponse) -> impl Iterator<Item = Option<KeyValue>> {
+    found(response).map(|found| found.kvs.into_iter().next())
 }
 
-/// A keyspace with the name that errors tell.
+/// A keyspace and the name that identifies it in errors.
 #[derive(Debug, Clone)]
 pub struct Group<K> {
-    /// Its name.
+    /// The group name.
     pub name: String,
-    /// How to reach it.
+    /// The handle to its keyspace.
     pub keyspace: K,
 }
 
 impl<K: Keyspace> Group<K> {
-    /// Does a transaction that does no harm when it is done twice, trying again while nobody answers.
+    /// Executes an idempotent transaction, retrying while the outcome is unknown.
     pub async fn txn(&self, request: TxnRequest) -> Result<TxnResponse, super::Error> {
-        let until = Instant::now() + PATIENCE;
+        let deadline = Instant::now() + PATIENCE;
         loop {
             match self.keyspace.txn(request.clone()).await {
-                Ok(answer) => return Ok(answer),
-                Err(fault) => self.pause(fault, until).await?,
+                Ok(response) => return Ok(response),
+                Err(fault) => self.pause(fault, deadline).await?,
             }
         }
     }
 
-    /// Grants a lease, trying again likewise: one of which nobody hears ends by itself.
+    /// Grants a lease, retrying while the outcome is unknown. A lease whose response was lost
+    /// simply expires.
     pub async fn grant(&self, seconds: i64) -> Result<i64, super::Error> {
-        let until = Instant::now() + PATIENCE;
+        let deadline = Instant::now() + PATIENCE;
         loop {
             match self.keyspace.grant(seconds).await {
                 Ok(lease) => return Ok(lease),
-                Err(fault) => self.pause(fault, until).await?,
+                Err(fault) => self.pause(fault, deadline).await?,
             }
         }
     }
 
-    /// Waits a moment before the next try, unless there is none.
-    async fn pause(&self, fault: Fault, until: Instant) -> Result<(), super::Error> {
-        if matches!(fault, Fault::Refused(_)) || Instant::now() >= until {
+    /// Sleeps before a retry. Fails if the request was rejected or the deadline has passed.
+    async fn pause(&self, fault: Fault, deadline: Instant) -> Result<(), super::Error> {
+        if matches!(fault, Fault::Refused(_)) || Instant::now() >= deadline {
             return Err(fault.of(&self.name));
         }
         tokio::time::sleep(PAUSE).await;

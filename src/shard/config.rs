@@ -1,4 +1,4 @@
-//! Which group has which partition of the keys, and how that may change.
+//! The assignment of partitions to groups, and its valid transitions.
 
 use super::layout::number_text;
 use super::{Error, Result};
@@ -7,102 +7,104 @@ use bytes::Bytes;
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de::Error as _};
 use std::collections::BTreeMap;
 
-/// The partition that the first group gets. The others have the numbers of later configurations.
+/// The ID of the initial partition. Later partitions take the number of the configuration that
+/// creates them.
 pub(super) const FIRST: u64 = 1;
 
-/// What the master knows. Its number rises with each that is stored.
+/// One numbered version of the partition assignment, stored in the master keyspace.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Configuration {
-    /// Tells this plane from others.
+    /// A random ID that distinguishes this plane from others.
     pub plane: String,
-    /// Rises by one with each.
+    /// The version number, which increases by one with each configuration.
     pub number: u64,
-    /// The groups, with the URLs of their servers.
+    /// The server URLs of each group, by group name.
     pub groups: BTreeMap<String, Vec<String>>,
-    /// The partitions in the order of their keys. Together they have all keys.
+    /// The partitions in key order. Together they cover all keys.
     pub partitions: Vec<Partition>,
-    /// What is being done.
+    /// The change in progress.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub change: Option<Change>,
 }
 
-/// A stretch of the keys, up to where the next one starts.
+/// A key range that extends to the start of the next partition.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Partition {
-    /// Its number, which no other ever has.
+    /// The partition ID, which is never reused.
     pub id: u64,
-    /// Its first key.
+    /// The first key.
     #[serde(
         rename = "start_base64",
         serialize_with = "encode",
         deserialize_with = "decode"
     )]
     pub start: Bytes,
-    /// Who has it.
+    /// The owning group.
     pub group: String,
-    /// The configuration that gave it this group and these bounds.
+    /// The number of the configuration that assigned the current owner and bounds.
     pub since: u64,
 }
 
-/// A change, which takes several steps. Whoever finds one can do what is left of it.
+/// A multi-step change. Any process can resume it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Change {
-    /// The configuration that ordered it.
+    /// The number of the configuration that started the change.
     pub number: u64,
-    /// What it is.
+    /// The work to do.
     pub task: Task,
 }
 
-/// What is to be done.
+/// The kind and parameters of a change.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Task {
-    /// The first group gets all keys.
+    /// Assigns all keys to the first group.
     Found {
-        /// Its name.
+        /// The group name.
         group: String,
     },
-    /// A partition becomes two.
+    /// Splits a partition in two.
     Split {
-        /// The one that is there.
+        /// The existing partition.
         partition: u64,
-        /// Where the other one starts.
+        /// The first key of the new partition.
         #[serde(
             rename = "at_base64",
             serialize_with = "encode",
             deserialize_with = "decode"
         )]
         at: Bytes,
-        /// The number of that.
+        /// The ID of the new partition.
         new: u64,
     },
-    /// A partition takes in the one behind it.
+    /// Merges a partition with its successor.
     Merge {
-        /// The one that stays.
+        /// The partition that remains.
         partition: u64,
-        /// The one behind it.
+        /// The successor, which is removed.
         next: u64,
     },
-    /// A partition goes to another group.
+    /// Moves a partition to another group.
     Move {
-        /// Which one.
+        /// The partition to move.
         partition: u64,
-        /// Where to.
+        /// The destination group.
         to: String,
     },
-    /// A group is to have what it had, after a change was given up or its keyspace was replaced.
+    /// Restores a group's ownership of its partitions after a canceled change or after its keyspace
+    /// was replaced.
     Keep {
-        /// Its name.
+        /// The group name.
         group: String,
-        /// A partition that was on its way, and the group that has a part of it.
+        /// The partition of a canceled move, and the destination group that holds a partial copy.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         left: Option<(u64, String)>,
     },
-    /// A partition has gone, and what its old group still has is deleted.
+    /// Deletes a partition's keys from a group that does not own it.
     Clear {
-        /// Which one.
+        /// The partition to delete.
         partition: u64,
-        /// Who had it.
+        /// The group that holds the leftover keys.
         group: String,
     },
 }
@@ -110,15 +112,15 @@ pub enum Task {
 impl std::fmt::Display for Task {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         match self {
-            Self::Found { group } => write!(f, "{group} gets all keys"),
-            Self::Split { partition, .. } => write!(f, "partition {partition} is split"),
+            Self::Found { group } => write!(f, "assigning all keys to {group}"),
+            Self::Split { partition, .. } => write!(f, "splitting partition {partition}"),
             Self::Merge { partition, next } => {
-                write!(f, "partition {partition} takes in partition {next}")
+                write!(f, "merging partition {next} into partition {partition}")
             }
-            Self::Move { partition, to } => write!(f, "partition {partition} moves to {to}"),
-            Self::Keep { group, .. } => write!(f, "{group} is told what it has"),
+            Self::Move { partition, to } => write!(f, "moving partition {partition} to {to}"),
+            Self::Keep { group, .. } => write!(f, "restoring the partition ownership of {group}"),
             Self::Clear { partition, group } => {
-                write!(f, "{group} deletes what it had of partition {partition}")
+                write!(f, "deleting the leftover keys of partition {partition} from {group}")
             }
         }
     }
@@ -135,63 +137,75 @@ fn decode<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Bytes, D::Error>
 }
 
 impl Configuration {
-    /// The partition of a key; `None` before there is a group.
+    /// Returns the partition that contains `key`, or `None` if there are no groups yet.
     pub fn partition_of(&self, key: &[u8]) -> Option<&Partition> {
-        let behind = self
+        let after = self
             .partitions
             .partition_point(|partition| partition.start <= key);
-        self.partitions.get(behind.checked_sub(1)?)
+        self.partitions.get(after.checked_sub(1)?)
     }
 
-    /// Whether another one of the same plane came later.
+    /// Returns whether `other` is a later configuration of the same plane.
     pub fn is_behind(&self, other: &Self) -> bool {
         self.plane == other.plane && self.number < other.number
     }
 
-    /// Whether keys are in one partition.
+    /// Returns whether all the keys are in one partition.
     pub fn are_together(&self, first: &[u8], others: &[&[u8]]) -> bool {
         let id = |key: &[u8]| self.partition_of(key).map(|partition| partition.id);
         let first = id(first);
         others.iter().all(|key| id(key) == first)
     }
 
-    /// A partition, and where the next one starts, if there is one.
+    /// Returns a partition and the start of its successor, if any.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the partition does not exist.
     pub fn find(&self, id: u64) -> Result<(&Partition, Option<&Bytes>)> {
-        let place = self.place(id)?;
-        let next = self.partitions.get(place + 1);
-        Ok((&self.partitions[place], next.map(|next| &next.start)))
+        let index = self.place(id)?;
+        let next = self.partitions.get(index + 1);
+        Ok((&self.partitions[index], next.map(|next| &next.start)))
     }
 
     fn place(&self, id: u64) -> Result<usize> {
         let mut partitions = self.partitions.iter();
-        let place = partitions.position(|partition| partition.id == id);
-        place.ok_or(Error::NoSuchPartition(id))
+        let index = partitions.position(|partition| partition.id == id);
+        index.ok_or(Error::NoSuchPartition(id))
     }
 
-    /// The URLs of a group.
+    /// Returns the server URLs of a group.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the group does not exist.
     pub fn endpoints(&self, group: &str) -> Result<&[String]> {
         let endpoints = self.groups.get(group);
         let endpoints = endpoints.ok_or_else(|| Error::NoSuchGroup(group.to_owned()))?;
         Ok(endpoints)
     }
 
-    /// The partitions of a group.
+    /// Returns the partitions that a group owns.
     pub(super) fn of(&self, group: &str) -> impl Iterator<Item = &Partition> {
         let partitions = self.partitions.iter();
         partitions.filter(move |partition| partition.group == group)
     }
 
-    /// How many partitions a group has.
+    /// Returns the number of partitions that a group owns.
     pub fn load(&self, group: &str) -> usize {
         self.of(group).count()
     }
 
-    /// What the fence of a partition says that a group has since the configuration of a number.
+    /// Returns the fence value of a partition assigned by configuration `since`.
     pub(super) fn claim(&self, since: u64) -> String {
         format!("{} {}", self.plane, number_text(since))
     }
 
-    /// With this name for the plane, if it has none.
+    /// Returns the next configuration, with `plane` as its ID unless it already has one.
+    ///
+    /// # Errors
+    ///
+    /// Fails if a change is in progress.
     pub fn named(&self, plane: &str) -> Result<Self> {
         let mut next = self.next()?;
         if next.plane.is_empty() {
@@ -200,8 +214,12 @@ impl Configuration {
         Ok(next)
     }
 
-    /// With a group, or with other URLs of one that is there. The first one gets all keys, and one that has some already is
-    /// told so again.
+    /// Returns the next configuration, with a group added or its URLs updated. The first group is
+    /// assigned all keys. A group that already owns partitions has its ownership restored.
+    ///
+    /// # Errors
+    ///
+    /// Fails if a change is in progress.
     pub fn joined(&self, group: &str, endpoints: Vec<String>) -> Result<Self> {
         let mut next = self.next()?;
         next.groups.insert(group.to_owned(), endpoints);
@@ -214,11 +232,17 @@ impl Configuration {
         Ok(next)
     }
 
-    /// Without the change under way. The group that it has begun with is told what it has; to do that, or to delete what a
-    /// group does not have any more, can be given up, too.
+    /// Returns the next configuration, with the current change canceled.
+    ///
+    /// Canceling a split, merge or move starts a [`Task::Keep`] for the owning group. That task and
+    /// [`Task::Clear`] can be canceled too.
+    ///
+    /// # Errors
+    ///
+    /// Fails if no change is in progress.
     pub fn cancelled(&self) -> Result<Self> {
         let change = self.change.as_ref();
-        let change = change.ok_or(Error::Refused("nothing is under way"))?;
+        let change = change.ok_or(Error::Refused("no change is in progress"))?;
         let mut next = Self {
             number: self.number + 1,
             change: None,
@@ -234,7 +258,11 @@ impl Configuration {
         Ok(next)
     }
 
-    /// Without a group that has no partition any more.
+    /// Returns the next configuration, with a group removed.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the group does not exist or still owns partitions, or a change is in progress.
     pub fn left(&self, group: &str) -> Result<Self> {
         self.endpoints(group)?;
         if self.load(group) > 0 {
@@ -247,11 +275,16 @@ impl Configuration {
         Ok(next)
     }
 
-    /// With an order to split a partition so that another one starts at a key.
+    /// Returns the next configuration, which starts a split at key `at`.
+    ///
+    /// # Errors
+    ///
+    /// Fails if there are no groups, a partition already starts at `at`, or a change is in
+    /// progress.
     pub fn split(&self, at: &[u8]) -> Result<Self> {
         let partition = self.partition_of(at).ok_or(Error::NoGroups)?;
         if partition.start == at {
-            return Err(Error::Refused("a partition starts there already"));
+            return Err(Error::Refused("a partition already starts at that key"));
         }
         let task = Task::Split {
             partition: partition.id,
@@ -261,14 +294,19 @@ impl Configuration {
         self.ordered(task)
     }
 
-    /// With an order to take the partition behind one into it.
+    /// Returns the next configuration, which starts merging a partition with its successor.
+    ///
+    /// # Errors
+    ///
+    /// Fails if either partition is missing, they are in different groups, or a change is in
+    /// progress.
     pub fn merged(&self, id: u64) -> Result<Self> {
-        let place = self.place(id)?;
-        let next = self.partitions.get(place + 1);
-        let next = next.ok_or(Error::Refused("there is no partition behind that one"))?;
-        if next.group != self.partitions[place].group {
+        let index = self.place(id)?;
+        let next = self.partitions.get(index + 1);
+        let next = next.ok_or(Error::Refused("that is the last partition: there is no next one to merge with"))?;
+        if next.group != self.partitions[index].group {
             return Err(Error::Refused(
-                "the partition behind it is in another group: move one of them first",
+                "the next partition is in another group: move one of them first",
             ));
         }
         self.ordered(Task::Merge {
@@ -277,12 +315,17 @@ impl Configuration {
         })
     }
 
-    /// With an order to move a partition.
+    /// Returns the next configuration, which starts moving a partition.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the partition or group is missing, the group already owns it, or a change is in
+    /// progress.
     pub fn moved(&self, id: u64, to: &str) -> Result<Self> {
         let (partition, _) = self.find(id)?;
         self.endpoints(to)?;
         if partition.group == to {
-            return Err(Error::Refused("the group has that partition already"));
+            return Err(Error::Refused("the group already owns that partition"));
         }
         self.ordered(Task::Move {
             partition: id,
@@ -290,8 +333,8 @@ impl Configuration {
         })
     }
 
-    /// A move that brings all groups nearer to having as many partitions as each other; with `leaving`, one that takes a
-    /// partition from that group. Done until there is none, these are the fewest that do it.
+    /// Returns a move that evens out the groups' partition counts or, with `leaving`, one that
+    /// drains that group. Repeating this until it returns `None` takes the fewest possible moves.
     pub fn next_move(&self, leaving: Option<&str>) -> Option<(u64, String)> {
         let others = self
             .groups
@@ -310,7 +353,8 @@ impl Configuration {
         Some((partition.id, least.clone()))
     }
 
-    /// With what the change under way was to bring; its last step may be left.
+    /// Returns the next configuration, with the current change applied. A cleanup task may follow
+    /// it.
     pub(super) fn done(&self) -> Result<Self> {
         let mut next = self.clone();
         next.number += 1;
@@ -327,28 +371,28 @@ impl Configuration {
                 }]
             }
             Task::Split { partition, at, new } => {
-                let place = next.place(partition)?;
-                next.partitions[place].since = number;
+                let index = next.place(partition)?;
+                next.partitions[index].since = number;
                 let new = Partition {
                     id: new,
                     start: at,
-                    ..next.partitions[place].clone()
+                    ..next.partitions[index].clone()
                 };
-                next.partitions.insert(place + 1, new);
+                next.partitions.insert(index + 1, new);
             }
             Task::Merge {
                 partition,
                 next: gone,
             } => {
-                let place = next.place(gone)?;
-                next.partitions.remove(place);
-                let place = next.place(partition)?;
-                next.partitions[place].since = number;
+                let index = next.place(gone)?;
+                next.partitions.remove(index);
+                let index = next.place(partition)?;
+                next.partitions[index].since = number;
             }
             Task::Move { partition, to } => {
-                let place = next.place(partition)?;
-                next.partitions[place].since = number;
-                let group = std::mem::replace(&mut next.partitions[place].group, to);
+                let index = next.place(partition)?;
+                next.partitions[index].since = number;
+                let group = std::mem::replace(&mut next.partitions[index].group, to);
                 let task = Task::Clear { partition, group };
                 next.change = Some(Change { number, task });
             }
@@ -378,7 +422,7 @@ impl Configuration {
         self.change = Some(Change { number, task });
     }
 
-    /// The next one, while nothing else is being done.
+    /// Returns a copy with the next number. Fails if a change is in progress.
     pub(super) fn next(&self) -> Result<Self> {
         match &self.change {
             Some(change) => Err(Error::Busy(change.task.to_string())),
@@ -417,7 +461,7 @@ mod tests {
     }
 
     #[test]
-    fn one_thing_is_done_at_a_time() {
+    fn only_one_change_runs_at_a_time() {
         let ordered = founded(1).split(b"m").unwrap();
         let busy = |result: Result<Configuration>| matches!(result, Err(Error::Busy(_)));
         assert!(busy(ordered.split(b"x")) && busy(ordered.joined("new", Vec::new())));
@@ -425,7 +469,7 @@ mod tests {
     }
 
     #[test]
-    fn what_cannot_be_is_refused() {
+    fn invalid_changes_are_rejected() {
         let one = founded(2);
         assert_eq!(Configuration::default().split(b"m"), Err(Error::NoGroups));
         assert_eq!(one.moved(7, "g1"), Err(Error::NoSuchPartition(7)));
@@ -444,7 +488,7 @@ mod tests {
     }
 
     #[test]
-    fn a_group_that_leaves_gives_all_away_evenly() {
+    fn leaving_group_is_drained_evenly() {
         let mut configuration = founded(3);
         for at in [b"b", b"d", b"f", b"h", b"j", b"l", b"n", b"p"] {
             configuration = finished(configuration.split(at));

@@ -1,64 +1,67 @@
-//! Where everything is in the keyspace of a group.
+//! The key layout within a group's keyspace.
 
 use bytes::Bytes;
 
-/// What all keys of this plane begin with.
+/// The prefix of all keys that the sharded plane stores.
 const PREFIX: &str = "kvtool/shard/";
 
-/// The place of a key.
+/// Returns the storage key of a user key.
 pub(super) fn data_key(key: &[u8]) -> Bytes {
     [PREFIX.as_bytes(), b"d/", key].concat().into()
 }
 
-/// The places of the keys in `[start, end)`; `None` is the end of all.
+/// Returns the storage range of the user keys in `[start, end)`. `None` means no upper bound.
 pub(super) fn data_range(start: &[u8], end: Option<&[u8]>) -> (Bytes, Bytes) {
-    // What follows the slash comes behind all that begins with it.
+    // '0' is the byte after '/', so "d0" sorts after every key that starts with "d/".
     let all = || [PREFIX.as_bytes(), b"d0"].concat().into();
     (data_key(start), end.map_or_else(all, data_key))
 }
 
-/// The fence of a partition: there only while the group has it, with the plane and the number of the configuration that
-/// says so. Every transaction on its keys checks it, so whoever goes by another configuration is refused.
+/// Returns the key of a partition's fence, which exists only while the group owns the partition.
+///
+/// Its value is the plane ID and the number of the assigning configuration. Every transaction on
+/// the partition compares it, so a client with a different configuration is rejected.
 pub(super) fn fence_key(partition: u64) -> Bytes {
     format!("{PREFIX}p/{partition:016x}").into()
 }
 
-/// The places of all fences.
+/// Returns the range of all fences.
 pub(super) fn fence_range() -> (Bytes, Bytes) {
     (format!("{PREFIX}p/").into(), format!("{PREFIX}p0").into())
 }
 
-/// The place of the name that a keyspace has as a group, and in which plane.
+/// Returns the key that records which group of which plane this keyspace is.
 pub(super) fn name_key() -> Bytes {
     format!("{PREFIX}group").into()
 }
 
-/// What stands there.
+/// Returns the value stored under [`name_key`].
 pub(super) fn name_text(plane: &str, group: &str) -> String {
     format!("{plane} {group}")
 }
 
-/// The place of the newest change that was worked on in the group, and by whom.
+/// Returns the key that records the latest change to touch this group, and the process that runs
+/// it.
 pub(super) fn change_key() -> Bytes {
     format!("{PREFIX}change").into()
 }
 
-/// The place of the lowest number that a session may still write with.
+/// Returns the key of a session's floor: the lowest sequence number it may still write with.
 pub(super) fn floor_key(session: u64) -> Bytes {
     format!("{PREFIX}f/{session:016x}").into()
 }
 
-/// The place of the note that a session's write was done.
+/// Returns the key of the marker that records a completed write of a session.
 pub(super) fn done_key(session: u64, number: u64) -> Bytes {
     format!("{PREFIX}s/{session:016x}/{}", number_text(number)).into()
 }
 
-/// The places of all such notes.
+/// Returns the range of all completion markers.
 pub(super) fn done_range() -> (Bytes, Bytes) {
     (format!("{PREFIX}s/").into(), format!("{PREFIX}s0").into())
 }
 
-/// A number of which the order is that of its text.
+/// Encodes a number so that text order matches numeric order.
 pub(super) fn number_text(number: u64) -> String {
     format!("{number:016x}")
 }
@@ -68,7 +71,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn all_keys_are_between_the_ends() {
+    fn ranges_contain_all_their_keys() {
         let (start, end) = data_range(b"", None);
         for key in [&b""[..], b"a", &[0xff; 9]] {
             assert!((&start..&end).contains(&&data_key(key)));

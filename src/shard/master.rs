@@ -1,4 +1,4 @@
-//! The configuration in the keyspace of the master.
+//! Stores configurations in the master keyspace.
 
 use super::backend::{Group, Keyspace, found_keys, get, is_of, put};
 use super::config::Configuration;
@@ -7,23 +7,23 @@ use crate::pb::etcdserverpb::TxnRequest;
 use crate::pb::mvccpb::KeyValue;
 use bytes::Bytes;
 
-/// The newest configuration.
+/// The key of the latest configuration.
 const NEWEST: Bytes = Bytes::from_static(b"kvtool/shard/configuration");
 
-/// A configuration as it was read.
+/// A configuration and the revision at which it was stored.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Stored {
-    /// What it says.
+    /// The configuration.
     pub configuration: Configuration,
-    /// The revision at which it was written; 0: there is none yet.
+    /// The mod revision, or 0 if no configuration is stored yet.
     pub revision: i64,
 }
 
-/// Where all configurations are.
+/// The keyspace that holds all configurations.
 #[derive(Debug, Clone)]
 pub struct Master<K>(pub Group<K>);
 
-/// The place of the configuration of a number.
+/// Returns the key of the configuration with this number.
 fn numbered(number: u64) -> Bytes {
     format!("kvtool/shard/configurations/{number:016x}").into()
 }
@@ -42,7 +42,7 @@ impl Stored {
 }
 
 impl<K: Keyspace> Master<K> {
-    /// The newest configuration, or that of a number.
+    /// Loads the configuration with the given number, or the latest one.
     pub async fn load(&self, number: Option<u64>) -> Result<Stored> {
         let key = number.map_or(NEWEST, numbered);
         let request = TxnRequest {
@@ -52,7 +52,8 @@ impl<K: Keyspace> Master<K> {
         Stored::read(found_keys(self.0.txn(request).await?).next().flatten())
     }
 
-    /// Stores the configuration that follows one; `None`: another one does.
+    /// Stores `next` as the successor of `before`. Returns `None` if another process stored a
+    /// different successor first.
     pub async fn store(&self, before: &Stored, next: Configuration) -> Result<Option<Stored>> {
         let text = serde_json::to_vec(&next);
         let text = Bytes::from(text.map_err(|_| Error::Unreadable("the configuration"))?);
@@ -64,16 +65,16 @@ impl<K: Keyspace> Master<K> {
             ],
             failure: vec![get(&NEWEST)],
         };
-        let answer = self.0.txn(request).await?;
-        if answer.succeeded {
-            let header = answer.header.unwrap_or_default();
+        let response = self.0.txn(request).await?;
+        if response.succeeded {
+            let header = response.header.unwrap_or_default();
             return Ok(Some(Stored {
                 configuration: next,
                 revision: header.revision,
             }));
         }
-        // It is there if the answer to a try before was lost.
-        let found = Stored::read(found_keys(answer).next().flatten())?;
+        // An earlier attempt may have stored it and lost the response.
+        let found = Stored::read(found_keys(response).next().flatten())?;
         Ok((found.configuration == next).then_some(found))
     }
 }

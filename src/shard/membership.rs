@@ -1,7 +1,8 @@
-//! Keyspaces that become groups, and cease to be.
+//! Adds and removes groups.
 //!
-//! A keyspace has the name that it has as a group, so that none is two of them, or that of another plane. Its record of
-//! changes says how far it was one: another keyspace under its name has not seen what the group was given since.
+//! A keyspace stores its group name and plane ID, so it cannot serve as two groups or in two
+//! planes. Its change record shows how current it is: a different keyspace with the same name has
+//! not seen the group's latest assignments.
 
 use super::backend::{Group, Keyspace, delete, is_of, put};
 use super::config::Configuration;
@@ -13,12 +14,17 @@ use bytes::Bytes;
 use std::time::Duration;
 use tokio::time::timeout;
 
-/// How long each of the other groups is asked.
+/// The timeout for reading the change record of each other group.
 const LOOK_TIME: Duration = Duration::from_secs(2);
 
 impl<K: Keyspace> Operator<K> {
-    /// Adds a group, or says where one is now. The first one gets all keys. With `force` a keyspace takes the place of one
-    /// that is lost, with what it has.
+    /// Adds a group or updates its URLs. The first group is assigned all keys. With `force`, the
+    /// keyspace replaces a lost one and serves whatever data it holds.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the keyspace is unavailable, outdated or belongs to another group, or a change is
+    /// in progress.
     pub async fn join(&self, name: &str, endpoints: Vec<String>, force: bool) -> Result<()> {
         if self.configuration(None).await?.plane.is_empty() {
             let plane = number_text(rand::random());
@@ -30,19 +36,19 @@ impl<K: Keyspace> Operator<K> {
         let before = state(&self.recognize(&group, force).await?);
         let joined = |known: &Configuration| match state(known) == before {
             true => known.joined(name, endpoints.clone()),
-            false => Err(Error::Refused("the group has changed meanwhile: try again")),
+            false => Err(Error::Refused("the group was changed concurrently: try again")),
         };
         self.order(joined).await
     }
 
-    /// Refuses if one of the other groups that answer has seen a later configuration: what was put back is not the keyspace of
-    /// a group alone, and by the old configuration what was written since would be deleted.
+    /// Fails if another reachable group has seen a later configuration. The master keyspace was
+    /// then restored from a backup, and following its old configuration would delete newer writes.
     async fn check_newest(&self, joining: &str) -> Result<()> {
         let known = self.configuration(None).await?;
         for name in known.groups.keys().filter(|name| *name != joining) {
             let group = self.0.group(&known, name)?;
-            let looked = timeout(LOOK_TIME, look(&group, &change_key())).await;
-            if let Ok(Ok(Some(record))) = looked
+            let result = timeout(LOOK_TIME, look(&group, &change_key())).await;
+            if let Ok(Ok(Some(record))) = result
                 && Record::read(&record.value)?.number > known.number
                 && self.configuration(None).await? == known
             {
@@ -52,11 +58,13 @@ impl<K: Keyspace> Operator<K> {
         Ok(())
     }
 
-    /// Makes sure that a keyspace is the one of its group, or becomes it: that is only for a group without partitions, of
-    /// which it may have been lost, or by force. By which configuration that is so; nothing may be under way.
+    /// Verifies that a keyspace belongs to its group, or claims it for the group. Claiming needs
+    /// `force` if the group owns partitions.
+    ///
+    /// Returns the configuration that was checked against. Fails if a change is in progress.
     async fn recognize(&self, group: &Group<K>, force: bool) -> Result<Configuration> {
         loop {
-            // What is changed there after this is noticed below.
+            // The transaction below detects any change made after these reads.
             let record = look(group, &change_key()).await?;
             let record_at = record.as_ref().map_or(0, |it| it.mod_revision);
             let found = look(group, &name_key()).await?;
@@ -74,11 +82,11 @@ impl<K: Keyspace> Operator<K> {
             }
             if is_named == Some(false) {
                 return Err(Error::Refused(
-                    "that keyspace is a group already, here or in another plane: delete what begins with kvtool/shard/ \
-                     there if nobody needs it",
+                    "that keyspace is already a group of this or another plane: if its data \
+                     is no longer needed, delete its keys under kvtool/shard/",
                 ));
             }
-            // What was ordered before is over for it.
+            // The new record fences off all earlier changes.
             let newest = Record {
                 number: seen.max(known.number),
                 process: rand::random(),
@@ -101,7 +109,11 @@ impl<K: Keyspace> Operator<K> {
         }
     }
 
-    /// Moves all partitions of a group to others, and removes it.
+    /// Moves a group's partitions to other groups and removes the group.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the group does not exist, no other group can take its partitions, or a move fails.
     pub async fn leave(&self, name: &str) -> Result<()> {
         loop {
             let known = self.configuration(None).await?;
@@ -113,23 +125,23 @@ impl<K: Keyspace> Operator<K> {
                 return match found {
                     Ok(Some(found)) => release(&group, found.mod_revision).await,
                     Ok(None) => Ok(()),
-                    // It may be lost, and is no group any more.
+                    // The keyspace may be lost, and it is no longer a group anyway.
                     Err(error) => {
-                        tracing::debug!(%error, name, "a group has left that does not answer");
+                        tracing::debug!(%error, name, "removed an unreachable group without cleaning up its keyspace");
                         Ok(())
                     }
                 };
             }
             let next = known.next_move(Some(name));
             let (id, to) =
-                next.ok_or(Error::Refused("no other group could take its partitions"))?;
+                next.ok_or(Error::Refused("no other group can take its partitions"))?;
             self.relocate(id, &to).await?;
         }
     }
 }
 
-/// Takes the name of a group from its keyspace, unless it was given anew, and before that what a change that was given up
-/// has left there. What is left of sessions ends by itself.
+/// Deletes the leftovers of canceled changes from a keyspace, then its group name. Stops if the
+/// keyspace has rejoined. Session keys expire with their leases.
 async fn release<K: Keyspace>(group: &Group<K>, named_at: i64) -> Result<()> {
     let delete = async |start: &Bytes, end: &Bytes| {
         let request = TxnRequest {

@@ -1,20 +1,20 @@
-//! The sharded plane: one space of plain keys over many groups, each of them an etcd keyspace of its own.
+//! The sharded plane: one flat key space spread over many groups, each a separate etcd keyspace.
 //!
-//! The keys are cut into partitions, and a numbered configuration says which group has which. It is kept in the
-//! keyspace of the master, which may be one of the groups. All of it is done by transactions of etcd's API, so
-//! a group is any server of that: a Raft group of kvtool's, servers over FoundationDB, or an etcd.
+//! Keys are divided into partitions, and a numbered configuration assigns each partition to a
+//! group. It is stored in the master keyspace, which may also be a group. Everything uses etcd
+//! transactions, so a group can be a kvtool Raft cluster, kvtool servers on FoundationDB, or etcd.
 //!
-//! - `configuration`: who has what, and how that may change; decides nothing by looking at the world.
-//! - `layout`: what is where in a group's keyspace. Each transaction checks there that the group has the partition, so
-//!   nobody has to be told in time when that leaves.
-//! - `keyspace`: what is asked of a keyspace, and what may come back.
-//! - `master`: the configuration in its keyspace.
-//! - `session`: who has written, so that a write that is tried again happens once.
-//! - `router`: finds the group of a key, and reads and writes there.
-//! - `member`: keyspaces that become groups, and cease to be.
-//! - `change`: moves, splits and merges partitions, and goes on where another process has stopped.
+//! - `config`: the partition assignment and its transitions, without I/O.
+//! - `layout`: the keys in a group's keyspace. Every transaction checks the partition's fence, so
+//!   clients need no timely notice of a move.
+//! - `backend`: the interface to a keyspace.
+//! - `master`: storage of the configuration.
+//! - `session`: deduplication of retried writes.
+//! - `router`: routing of reads and writes to the owning group.
+//! - `membership`: adding and removing groups.
+//! - `operator`: moving, splitting and merging partitions, and resuming interrupted changes.
 //!
-//! Why it is like this: `docs/adr/0037-sharded-plane.md`; what is stored: `docs/LAYOUT.md`.
+//! ADR 37 explains the design, and `docs/LAYOUT.md` describes the stored records.
 
 mod backend;
 mod config;
@@ -36,81 +36,82 @@ pub use router::{Router, Write};
 use std::sync::Arc;
 use tonic::Code;
 
-/// `Result` with this plane's [`Error`].
+/// `Result` with the sharded plane's [`Error`].
 pub type Result<T, E = Error> = std::result::Result<T, E>;
 
-/// Why something was not done.
+/// An error from the sharded plane.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum Error {
-    /// There is no group yet.
+    /// No group has joined yet.
     #[error("there are no groups yet: add one with `kvtool shard join`")]
     NoGroups,
-    /// No group has that name.
-    #[error("there is no group of the name {0}")]
+    /// The group does not exist.
+    #[error("group {0} not found")]
     NoSuchGroup(String),
-    /// No partition has that number.
-    #[error("there is no partition {0}")]
+    /// The partition does not exist.
+    #[error("partition {0} not found")]
     NoSuchPartition(u64),
-    /// No configuration had that number.
-    #[error("there is no configuration {0}")]
+    /// No configuration has this number.
+    #[error("configuration {0} not found")]
     NoSuchConfiguration(u64),
-    /// What was asked of the configuration makes no sense as it is.
+    /// The request is invalid in the current configuration.
     #[error("{0}")]
     Refused(&'static str),
-    /// Partitions change one after the other.
+    /// Another change is in progress; only one runs at a time.
     #[error(
-        "another change is under way ({0}): wait for it, or finish it with `kvtool shard resume` if its process is gone, or \
-         give it up with `kvtool shard cancel`"
+        "another change is in progress ({0}): wait for it, finish it with `kvtool shard \
+         resume` if its process has exited, or abort it with `kvtool shard cancel`"
     )]
     Busy(String),
     /// A group has seen a later configuration than the master has.
     #[error(
-        "{0} has seen a later configuration than this one: a later change is being done, or the keyspace of the configuration \
-         was put back from a backup"
+        "{0} has seen a later configuration than this one: either a later change is in \
+         progress, or the master keyspace was restored from a backup"
     )]
     Ahead(String),
-    /// The master has an older configuration than this process knew.
+    /// The master has an older configuration than this process has already seen.
     #[error(
-        "the keyspace of the configuration was put back from a backup: if all groups were, too, start this process again"
+        "the master keyspace was restored from a backup: if all groups were restored too, \
+         restart this process"
     )]
     PutBack,
-    /// Another process has taken the change over, or given it up.
-    #[error("another process has taken this over, or given it up: see `kvtool shard list`")]
+    /// Another process took over or canceled the change.
+    #[error("another process took over or canceled this change: see `kvtool shard list`")]
     Overtaken,
-    /// Keys that are written together are in one partition.
-    #[error("these keys are in several partitions, and only those of one can be written together")]
+    /// An atomic write spans more than one partition.
+    #[error("the keys span several partitions: only keys of one partition can be written together")]
     SeveralPartitions,
-    /// The keyspace behind a group refused.
+    /// A group's keyspace rejected the request.
     #[error("{group}: {error}")]
     Keyspace {
-        /// Its name, or `the master`.
+        /// The group name, or `the master`.
         group: String,
-        /// Its answer.
+        /// The error that the keyspace returned.
         error: crate::error::Error,
     },
-    /// Nobody answered in time. Nothing was written.
-    #[error("{group} cannot serve now: {reason}")]
+    /// The group did not respond in time. Nothing was written.
+    #[error("{group} is unavailable: {reason}")]
     Unavailable {
-        /// Its name, or `the master`.
+        /// The group name, or `the master`.
         group: String,
-        /// What was last heard.
+        /// The last failure.
         reason: Arc<str>,
     },
-    /// A write was sent, and nobody says what became of it.
-    #[error("the outcome of the write is unknown: {group} does not answer ({reason})")]
+    /// A write was sent, but its outcome is unknown.
+    #[error("the outcome of the write is unknown: {group} is not responding ({reason})")]
     Unknown {
-        /// Its name.
+        /// The group name.
         group: String,
-        /// What was last heard.
+        /// The last failure.
         reason: Arc<str>,
     },
-    /// A record of this plane cannot be read.
-    #[error("{0} is damaged, or of a newer kvtool")]
+    /// A stored record cannot be decoded.
+    #[error("{0} is corrupt or was written by a newer kvtool")]
     Unreadable(&'static str),
 }
 
 impl Error {
-    /// Whether a group has no room for what would be added.
+    /// Returns whether a group rejected the write because it is out of space.
     pub fn is_full(&self) -> bool {
         matches!(self, Self::Keyspace { error, .. } if *error == crate::error::Error::NoSpace)
     }

@@ -1,10 +1,11 @@
 //! Moves, splits and merges partitions.
 //!
-//! A change is ordered by a configuration, then done in steps that can each be repeated, and what it brings is the next
-//! configuration. So whoever finds one whose process has gone does what is left.
+//! One configuration starts a change, idempotent steps carry it out, and the next configuration
+//! records the result. Any process can therefore resume a change whose process has died.
 //!
-//! A partition that moves is served by its old group while its keys are copied. Then that group stops, what was written
-//! meanwhile is copied, and the new group begins.
+//! During a move, the source group serves the partition while its keys are copied. The source then
+//! stops serving, the writes made during the copy are transferred, and the destination starts
+//! serving.
 
 use super::backend::{Group, Keyspace, delete, found, found_keys, get, holds, is_of, put, range};
 use super::config::{Change, Configuration, FIRST, Task};
@@ -23,50 +24,54 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 use tokio::time::Instant;
 
-/// Keys of a page without their values.
+/// The page size of keys-only reads.
 pub(super) const PAGE_KEYS: i64 = 1000;
-/// So many pieces are cut out of a range at a time.
+/// The number of chunks that one read cuts from a range.
 const PIECES: i64 = if cfg!(test) { 2 } else { 4 };
-/// About so many bytes of keys and values are read at once.
+/// The target size of a page of keys and values.
 const PAGE_BYTES: usize = 4 << 20;
-/// Keys of the first page with values: nothing is known yet of how large they are.
+/// The size of the first page with values. It is small because value sizes are still unknown.
 const FIRST_PAGE_KEYS: usize = 16;
-/// Keys, and their bytes, that are written at once: etcd takes 128 and 1.5 MiB. No more are read with their values,
-/// for those may be much larger than the ones before.
+/// The maximum keys and bytes per write, below etcd's limits of 128 and 1.5 MiB. The key limit also
+/// applies to reads with values, which may be much larger than earlier ones.
 const WRITE_KEYS: usize = 100;
 const WRITE_BYTES: usize = 1 << 20;
-/// How often a change that another process does is looked at, and after how long without a sign of life it is taken over.
+/// How often another process's change is polled, and how long it may go without a heartbeat before
+/// this process takes it over.
 const LOOK_INTERVAL: Duration = Duration::from_secs(5);
 const GONE_AFTER: Duration = Duration::from_secs(30);
 
-/// Changes who has what. Several may work at a time: one change is done after the other.
+/// Changes the partition assignment. Several operators may run at once; their changes are
+/// serialized.
 #[derive(Clone)]
 pub struct Operator<K>(pub(super) Router<K>);
 
-/// Of what a group has of a change.
-const UNREADABLE: Error = Error::Unreadable("the record of a change");
-/// Where a group has lost what it had, or its URLs lead elsewhere.
+/// The error for a change record that cannot be decoded.
+const UNREADABLE: Error = Error::Unreadable("the change record");
+/// The error for a group that has lost its data or whose URLs lead to a different keyspace.
 pub(super) const STRANGER: Error = Error::Refused(
-    "the keyspace there is not that of the group, or has lost what that had: see `kvtool shard join --help`",
+    "the keyspace at these URLs does not belong to the group, or has lost its data: see \
+     `kvtool shard join --help`",
 );
 
-/// The places of keys in a keyspace.
+/// A range of storage keys.
 type Range = (Bytes, Bytes);
 
-/// The right to work on a change in a group, until another process takes it, or a later change is worked on there.
+/// The exclusive right to work on a change in one group. It ends when another process takes it or a
+/// later change touches the group.
 struct Hold<'a, K> {
     group: &'a Group<K>,
     record: Record,
 }
 
-/// What a group has of the newest change that was worked on there.
+/// A group's record of the latest change that touched it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Record {
-    /// The change.
+    /// The number of the change.
     pub(super) number: u64,
-    /// Who works on it. He takes another number for himself now and then.
+    /// A random ID of the process that runs the change. The process replaces it between phases.
     pub(super) process: u64,
-    /// The newest one of the old group when copying from there began, in both groups; 0: it has not.
+    /// The source group's revision when the copy began, or 0 before that. Both groups store it.
     pub(super) revision: i64,
 }
 
@@ -82,7 +87,7 @@ impl Record {
 }
 
 impl<'a, K: Keyspace> Hold<'a, K> {
-    /// Takes a change over in a group, if that has what a configuration says.
+    /// Takes over a change in a group, after checking that its keyspace matches the configuration.
     async fn take(known: &Configuration, group: &'a Group<K>, number: u64) -> Result<Self> {
         let mut record = Record {
             number,
@@ -121,13 +126,13 @@ impl<'a, K: Keyspace> Hold<'a, K> {
         }
     }
 
-    /// Writes.
+    /// Applies `operations` if the lock is still held.
     async fn write(&self, operations: Vec<RequestOp>) -> Result<()> {
         self.write_as(self.record, operations).await
     }
 
-    /// Writes for the last time as who it is. A try of before, of which nobody heard, may still be on its way, and is not
-    /// to come behind what follows.
+    /// Applies `operations` and switches to a new process ID. This fences off earlier attempts that
+    /// are still in flight, so they cannot apply after later writes.
     async fn renew(&mut self, revision: i64, operations: Vec<RequestOp>) -> Result<()> {
         let next = Record {
             process: rand::random(),
@@ -139,7 +144,8 @@ impl<'a, K: Keyspace> Hold<'a, K> {
         Ok(())
     }
 
-    /// The record is written each time, which shows that somebody is at work.
+    /// Applies `operations` and stores `next`. Rewriting the record every time serves as a
+    /// heartbeat.
     async fn write_as(&self, next: Record, mut operations: Vec<RequestOp>) -> Result<()> {
         operations.push(put(&change_key(), next.text()?, 0));
         let request = TxnRequest {
@@ -147,18 +153,18 @@ impl<'a, K: Keyspace> Hold<'a, K> {
             success: operations,
             failure: vec![get(&change_key())],
         };
-        let answer = self.group.txn(request).await?;
-        if answer.succeeded {
+        let response = self.group.txn(request).await?;
+        if response.succeeded {
             return Ok(());
         }
-        let found = found_keys(answer).next().flatten();
+        let found = found_keys(response).next().flatten();
         match found.map(|found| Record::read(&found.value)).transpose()? {
             Some(found) if found == next => Ok(()),
             _ => Err(Error::Overtaken),
         }
     }
 
-    /// Puts pairs, some at a time.
+    /// Puts key-value pairs in batches.
     async fn put_all(&self, pairs: Vec<KeyValue>, lease: i64) -> Result<()> {
         for part in parts(pairs, WRITE_KEYS, |it| it.key.len() + it.value.len()) {
             let pairs = part.into_iter();
@@ -168,7 +174,7 @@ impl<'a, K: Keyspace> Hold<'a, K> {
         Ok(())
     }
 
-    /// Deletes keys, some at a time.
+    /// Deletes keys in batches.
     async fn delete_all(&self, keys: Vec<&Bytes>) -> Result<()> {
         for part in parts(keys, WRITE_KEYS, |key| key.len()) {
             let gone = part.into_iter().map(|key| delete(key, &Bytes::new()));
@@ -177,7 +183,7 @@ impl<'a, K: Keyspace> Hold<'a, K> {
         Ok(())
     }
 
-    /// Deletes a range, some keys at a time.
+    /// Deletes a range, one page at a time.
     async fn clear(&self, (start, end): &Range) -> Result<()> {
         loop {
             let page = read(self.group, names(start, end, PAGE_KEYS)).await?;
@@ -190,12 +196,16 @@ impl<'a, K: Keyspace> Hold<'a, K> {
 }
 
 impl<K: Keyspace> Operator<K> {
-    /// Of the plane that a router works in.
+    /// Creates an operator for the router's plane.
     pub fn new(router: Router<K>) -> Self {
         Self(router)
     }
 
-    /// The newest configuration, or that of a number.
+    /// Returns the configuration with the given number, or the latest one.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the master is unavailable or the configuration does not exist.
     pub async fn configuration(&self, number: Option<u64>) -> Result<Configuration> {
         let known = self.0.master().load(number).await?.configuration;
         match number {
@@ -204,7 +214,12 @@ impl<K: Keyspace> Operator<K> {
         }
     }
 
-    /// Moves partitions until all groups have as many as each other, or one more. Answers with how many.
+    /// Moves partitions until the groups' counts differ by at most one. Returns the number of
+    /// moves.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the master is unavailable or a move fails.
     pub async fn balance(&self) -> Result<usize> {
         let mut moved = 0;
         while let Some((id, to)) = self.configuration(None).await?.next_move(None) {
@@ -215,22 +230,40 @@ impl<K: Keyspace> Operator<K> {
     }
 
     /// Moves a partition to a group.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the move is invalid, a keyspace is unavailable, or another change interferes.
     pub async fn relocate(&self, id: u64, to: &str) -> Result<()> {
         self.order(|known| known.moved(id, to)).await
     }
 
-    /// Splits the partition of a key there.
+    /// Splits the partition that contains `at`, so that a new one starts there.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the split is invalid, a keyspace is unavailable, or another change interferes.
     pub async fn split(&self, at: &[u8]) -> Result<()> {
         self.order(|known| known.split(at)).await
     }
 
-    /// Takes the partition behind one into it.
+    /// Merges a partition with its successor.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the merge is invalid, a keyspace is unavailable, or another change interferes.
     pub async fn merge(&self, id: u64) -> Result<()> {
         self.order(|known| known.merged(id)).await
     }
 
-    /// Gives up the change under way: all partitions are where they were before. That is a change by itself. Where a group
-    /// cannot do its part of that, the next time gives it up, too, and the group has to be joined again.
+    /// Cancels the current change and leaves all partitions where they were.
+    ///
+    /// The rollback is itself a change. If a group cannot perform it, a second call cancels the
+    /// rollback too, and the group must then be joined again.
+    ///
+    /// # Errors
+    ///
+    /// Fails if no change is in progress, another one has started, or the rollback fails.
     pub async fn cancel(&self) -> Result<()> {
         let stored = self.0.master().load(None).await?;
         let change = stored.configuration.change.clone();
@@ -246,7 +279,7 @@ impl<K: Keyspace> Operator<K> {
                 ended => return ended,
             }
         }
-        // What follows from telling a group what it has is a part of that.
+        // The cleanup that follows a `Keep` task belongs to the same change.
         let is_same = |newest: &Change| {
             let begun = change.as_ref();
             let is_part = |it: &Change| *it == *newest || is_keep(it) && it.number == newest.number;
@@ -259,7 +292,11 @@ impl<K: Keyspace> Operator<K> {
         self.order(cancelled).await
     }
 
-    /// Does what is left of a change that another process has begun. Answers with what it was.
+    /// Finishes a change that another process started. Returns its task, if there was one.
+    ///
+    /// # Errors
+    ///
+    /// Fails if a keyspace is unavailable, or another process cancels or takes over the change.
     pub async fn resume(&self) -> Result<Option<Task>> {
         let stored = self.0.master().load(None).await?;
         let task = stored.configuration.change.clone().map(|it| it.task);
@@ -267,33 +304,35 @@ impl<K: Keyspace> Operator<K> {
         Ok(task)
     }
 
-    /// Looks after changes of which the process has gone, for ever.
+    /// Runs forever, resuming changes whose process has died.
     pub async fn attend(&self) {
         let mut last = (None, Instant::now());
         loop {
             tokio::time::sleep(LOOK_INTERVAL).await;
-            let sign = match self.sign_of_life().await {
-                Ok(sign) => sign,
+            let heartbeat = match self.sign_of_life().await {
+                Ok(heartbeat) => heartbeat,
                 Err(error) => {
-                    tracing::warn!(%error, "cannot look after changes of partitions");
+                    tracing::warn!(%error, "cannot check for abandoned partition changes");
                     continue;
                 }
             };
-            if sign != last.0 {
-                last = (sign, Instant::now());
-            } else if sign.is_some() && last.1.elapsed() > GONE_AFTER {
+            if heartbeat != last.0 {
+                last = (heartbeat, Instant::now());
+            } else if heartbeat.is_some() && last.1.elapsed() > GONE_AFTER {
                 match self.resume().await {
-                    Ok(task) => tracing::info!(?task, "finished what another process had begun"),
-                    Err(error) => tracing::warn!(%error, "cannot finish a change of partitions"),
+                    Ok(task) => tracing::info!(?task, "finished an abandoned partition change"),
+                    Err(error) => tracing::warn!(%error, "cannot finish an abandoned partition change"),
                 }
                 last.1 = Instant::now();
             }
         }
     }
 
-    /// Something that differs as long as somebody does what is ordered; `None`: nothing is.
+    /// Returns revisions that keep advancing while a process works on the current change, or `None`
+    /// if there is no change.
     async fn sign_of_life(&self) -> Result<Option<Vec<i64>>> {
-        // Who serves goes by this one from now on: a group may have been replaced, and come back.
+        // This also refreshes the router's configuration, because a replaced group may have come
+        // back.
         let stored = match self.0.load().await {
             Err(Error::NoGroups) => return Ok(None),
             stored => stored?,
@@ -314,7 +353,7 @@ impl<K: Keyspace> Operator<K> {
         Ok(Some(revisions))
     }
 
-    /// Stores the configuration that follows the newest one, and does what it orders.
+    /// Stores the configuration that `next` derives from the latest one, and runs its change.
     pub(super) async fn order(
         &self,
         next: impl Fn(&Configuration) -> Result<Configuration>,
@@ -328,7 +367,7 @@ impl<K: Keyspace> Operator<K> {
         }
     }
 
-    /// Does what a configuration orders, and what follows from that.
+    /// Runs a configuration's change and any follow-up task.
     pub(super) async fn finish(&self, mut stored: Stored) -> Result<()> {
         while let Some(change) = stored.configuration.change.clone() {
             let done = self.perform(&stored.configuration, &change).await;
@@ -339,7 +378,7 @@ impl<K: Keyspace> Operator<K> {
                     continue;
                 }
             }
-            // Another process does the same, and may be further.
+            // Another process is running the same change and may be further along.
             let newest = self.0.master().load(None).await?;
             let next = newest.configuration.change.as_ref();
             if next.is_none_or(|next| next.task != change.task) {
@@ -353,7 +392,7 @@ impl<K: Keyspace> Operator<K> {
         Ok(())
     }
 
-    /// Fails if a task that others have ended was given up.
+    /// Fails if another process ended the task by canceling it.
     async fn check_done(&self, ordered: &Configuration, task: &Task) -> Result<()> {
         let mut number = ordered.number;
         loop {
@@ -395,7 +434,8 @@ impl<K: Keyspace> Operator<K> {
                 for own in own.chunks(WRITE_KEYS) {
                     hold.write(own.iter().copied().map(has).collect()).await?;
                 }
-                // One by one: a try of which nobody heard may come when all are there.
+                // Delete stale fences by key: a delayed range delete could apply after the fences
+                // are rewritten.
                 let own: Vec<_> = own.into_iter().map(fence_key).collect();
                 let (start, end) = fence_range();
                 let mut others = read(&group, names(&start, &end, 0)).await?.kvs;
@@ -408,7 +448,7 @@ impl<K: Keyspace> Operator<K> {
                 let (it, end) = known.find(*partition)?;
                 let group = self.0.group(known, group)?;
                 let hold = Hold::take(known, &group, number).await?;
-                // It may have been on its way there.
+                // A canceled move may have left a fence here.
                 let gone = delete(&fence_key(*partition), &Bytes::new());
                 hold.write(vec![gone]).await?;
                 let keys = data_range(&it.start, end.map(AsRef::as_ref));
@@ -420,43 +460,45 @@ impl<K: Keyspace> Operator<K> {
         hold.write(write).await
     }
 
-    /// Brings a partition to a group, which serves it from then on.
+    /// Copies a partition to group `to` and transfers ownership.
     async fn bring(&self, known: &Configuration, number: u64, id: u64, to: &str) -> Result<()> {
         let (partition, end) = known.find(id)?;
         let from = self.0.group(known, &partition.group)?;
         let to = self.0.group(known, to)?;
         let keys = data_range(&partition.start, end.map(AsRef::as_ref));
         let fence = fence_key(id);
-        let mut giving = Hold::take(known, &from, number).await?;
-        let mut taking = Hold::take(known, &to, number).await?;
+        let mut source = Hold::take(known, &from, number).await?;
+        let mut destination = Hold::take(known, &to, number).await?;
         let has = known.claim(number);
         if look(&to, &fence).await?.is_some_and(|it| it.value == has) {
             return Ok(());
         }
-        let mut revision = taking.record.revision;
-        if revision == 0 || giving.record.revision != revision {
-            // It begins, or the old group was put back from a backup since it did. One that was given up may have left something.
+        let mut revision = destination.record.revision;
+        if revision == 0 || source.record.revision != revision {
+            // Either the copy is starting, or the source was restored from a backup since it
+            // started. A canceled move may have left keys behind.
             taking.clear(&keys).await?;
             revision = newest(&from).await?;
             let serves = put(&fence, known.claim(partition.since), 0);
-            giving.renew(revision, vec![serves]).await?;
-            taking.renew(revision, Vec::new()).await?;
+            source.renew(revision, vec![serves]).await?;
+            destination.renew(revision, Vec::new()).await?;
         }
-        let pieces = pieces(&from, &taking, keys).await?;
-        for piece in &pieces {
-            copy(&from, &taking, piece).await?;
+        let pieces = pieces(&from, &destination, keys).await?;
+        for chunk in &pieces {
+            copy(&from, &destination, chunk).await?;
         }
-        giving.write(vec![delete(&fence, &Bytes::new())]).await?;
-        taking.renew(revision, Vec::new()).await?;
-        for piece in &pieces {
-            correct(&from, &taking, piece, revision).await?;
+        source.write(vec![delete(&fence, &Bytes::new())]).await?;
+        destination.renew(revision, Vec::new()).await?;
+        for chunk in &pieces {
+            correct(&from, &destination, chunk, revision).await?;
         }
-        bring_notes(&from, &taking).await?;
-        taking.renew(revision, vec![put(&fence, has, 0)]).await
+        bring_notes(&from, &destination).await?;
+        destination.renew(revision, vec![put(&fence, has, 0)]).await
     }
 }
 
-/// Cuts a range into pieces of a page each: for each page of a range an etcd looks at all keys up to its end.
+/// Cuts a range into chunks of one page each, because etcd walks all keys to the end of the range
+/// for every page.
 async fn pieces<K: Keyspace>(
     from: &Group<K>,
     to: &Hold<'_, K>,
@@ -466,7 +508,7 @@ async fn pieces<K: Keyspace>(
     let mut next = start.clone();
     loop {
         let page = read(from, names(&next, &end, PIECES * PAGE_KEYS)).await?;
-        // A sign of life.
+        // An empty write is a heartbeat.
         to.write(Vec::new()).await?;
         let ends = page.kvs.iter().skip(PAGE_KEYS as usize);
         for it in ends.step_by(PAGE_KEYS as usize) {
@@ -484,10 +526,10 @@ async fn pieces<K: Keyspace>(
     Ok(pieces)
 }
 
-/// Copies what a range has, from where that was left.
+/// Copies a range, resuming after the last key that the destination has.
 async fn copy<K: Keyspace>(from: &Group<K>, to: &Hold<'_, K>, (start, end): &Range) -> Result<()> {
     let mut next = start.clone();
-    // An etcd reads a whole range to find its last key.
+    // Page forward, because etcd reads a whole range to find its last key.
     while let Some(last) = read(to.group, names(&next, end, PAGE_KEYS))
         .await?
         .kvs
@@ -517,7 +559,8 @@ async fn copy<K: Keyspace>(from: &Group<K>, to: &Hold<'_, K>, (start, end): &Ran
     }
 }
 
-/// Copies what was written since a revision, and deletes what was deleted. Nothing is written there any more.
+/// Copies the keys written after `revision` and removes the deleted ones. The source must have
+/// stopped accepting writes.
 async fn correct<K: Keyspace>(
     from: &Group<K>,
     to: &Hold<'_, K>,
@@ -534,7 +577,7 @@ async fn correct<K: Keyspace>(
             .map(|it| behind(&it.key));
         let changed = page.kvs.iter().filter(|it| it.mod_revision > revision);
         let changed = changed.map(|it| &it.key).collect();
-        // A sign of life, also where nothing has changed.
+        // Send a heartbeat even if nothing has changed.
         to.write(Vec::new()).await?;
         for changed in parts(changed, FIRST_PAGE_KEYS, |key| key.len()) {
             let request = TxnRequest {
@@ -545,7 +588,8 @@ async fn correct<K: Keyspace>(
             to.put_all(values.collect(), 0).await?;
         }
     }
-    // Now it has all of them, so between two of its own keys there is none that it lacks.
+    // The destination now has every source key, so each unlimited read below returns at most a
+    // page.
     let mut next = Some(start.clone());
     while let Some(start) = next {
         let page = read(to.group, names(&start, end, PAGE_KEYS)).await?;
@@ -563,7 +607,7 @@ async fn correct<K: Keyspace>(
     Ok(())
 }
 
-/// Copies the notes of writes that are done, so that none is done again in the other group.
+/// Copies the completion markers, so that no write is applied again in the destination group.
 async fn bring_notes<K: Keyspace>(from: &Group<K>, to: &Hold<'_, K>) -> Result<()> {
     let (mut start, end) = done_range();
     let mut lease = None;
@@ -578,21 +622,22 @@ async fn bring_notes<K: Keyspace>(from: &Group<K>, to: &Hold<'_, K>) -> Result<(
             None => *lease.insert(to.group.grant(LEASE_SECONDS).await?),
         };
         to.put_all(page.kvs, lease).await?;
-        // What other partitions write meanwhile is no part of it, and may have no end.
+        // Stop here: markers added later belong to other partitions and may never stop arriving.
         if !page.more {
             return Ok(());
         }
     }
 }
 
-/// Cuts what is sent into parts that are sent at once: of so many at most, and together no larger than a group takes.
-pub(super) fn parts<T>(items: Vec<T>, most: usize, size: impl Fn(&T) -> usize) -> Vec<Vec<T>> {
+/// Splits `items` into batches of at most `max_items` items and `WRITE_BYTES` bytes. A larger item
+/// gets its own batch.
+pub(super) fn parts<T>(items: Vec<T>, max_items: usize, size: impl Fn(&T) -> usize) -> Vec<Vec<T>> {
     let mut parts: Vec<Vec<T>> = Vec::new();
     let mut bytes = 0;
     for item in items {
         let size = size(&item);
         match parts.last_mut() {
-            Some(part) if part.len() < most && bytes + size <= WRITE_BYTES => part.push(item),
+            Some(part) if part.len() < max_items && bytes + size <= WRITE_BYTES => part.push(item),
             _ => {
                 parts.push(vec![item]);
                 bytes = 0;
@@ -603,7 +648,7 @@ pub(super) fn parts<T>(items: Vec<T>, most: usize, size: impl Fn(&T) -> usize) -
     parts
 }
 
-/// The keys of a range without their values; a limit of 0 is none.
+/// Returns a keys-only range request. A `limit` of 0 means no limit.
 pub(super) fn names(start: &Bytes, end: &Bytes, limit: i64) -> RangeRequest {
     RangeRequest {
         key: start.clone(),
@@ -622,8 +667,8 @@ pub(super) async fn read<K: Keyspace>(
         success: vec![range(request)],
         ..TxnRequest::default()
     };
-    let answer = group.txn(request).await?;
-    Ok(found(answer).next().unwrap_or_default())
+    let response = group.txn(request).await?;
+    Ok(found(response).next().unwrap_or_default())
 }
 
 pub(super) async fn look<K: Keyspace>(group: &Group<K>, key: &Bytes) -> Result<Option<KeyValue>> {
@@ -634,7 +679,7 @@ pub(super) async fn look<K: Keyspace>(group: &Group<K>, key: &Bytes) -> Result<O
     Ok(found_keys(group.txn(request).await?).next().flatten())
 }
 
-/// The newest revision of a group.
+/// Returns the current revision of a group.
 async fn newest<K: Keyspace>(group: &Group<K>) -> Result<i64> {
     let request = TxnRequest {
         success: vec![get(&fence_key(0))],
@@ -644,7 +689,7 @@ async fn newest<K: Keyspace>(group: &Group<K>) -> Result<i64> {
     Ok(header.unwrap_or_default().revision)
 }
 
-/// The next key after one.
+/// Returns the smallest key after `key`.
 pub(super) fn behind(key: &Bytes) -> Bytes {
     [key, &b"\0"[..]].concat().into()
 }

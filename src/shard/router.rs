@@ -1,4 +1,4 @@
-//! Finds the group of a key, and reads and writes there.
+//! Routes reads and writes to the group that owns the key.
 
 use super::backend::{
     Fault, Group, Keyspace, PATIENCE, PAUSE, delete, found_keys, get, holds, is_below, is_of, put,
@@ -18,10 +18,10 @@ use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::{Instant, timeout, timeout_at};
 
-/// How long the master may take to say where a group is that does not answer.
+/// The timeout for reloading the configuration when a group does not respond.
 const REFRESH_TIME: Duration = Duration::from_secs(1);
 
-/// Reads and writes keys, wherever they are. Clones are the same one, with the same session.
+/// Reads and writes keys in any group. Clones share their state and session.
 pub struct Router<K>(Arc<Inner<K>>);
 
 impl<K> Clone for Router<K> {
@@ -34,7 +34,7 @@ struct Inner<K> {
     master: Master<K>,
     known: Mutex<Known>,
     loading: tokio::sync::Mutex<()>,
-    /// How to reach groups, by their URLs.
+    /// Keyspace handles, by server URLs.
     keyspaces: Mutex<HashMap<Vec<String>, K>>,
     sessions: Sessions,
 }
@@ -45,18 +45,18 @@ struct Known {
     at: Option<Instant>,
 }
 
-/// What to write.
+/// A write operation.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Write {
-    /// Keys of one partition with their values, all at once.
+    /// Atomically puts keys of one partition.
     Put(BTreeMap<Bytes, Bytes>),
-    /// Puts a value behind what a key has.
+    /// Appends to a key's value.
     Append(Bytes, Bytes),
-    /// Deletes a key, if it is there.
+    /// Deletes a key if it exists.
     Remove(Bytes),
 }
 
-/// The group that has a partition, and what it must know of that.
+/// The group that owns a partition, and the fence that proves it.
 struct Place<K> {
     group: Group<K>,
     fence: Bytes,
@@ -69,14 +69,15 @@ impl<K> Place<K> {
     }
 }
 
-/// One request on its way, by configurations that may be old.
+/// The retry state of one request.
 struct Trip {
     until: Instant,
-    /// The configuration that was wrong, and when that was noticed.
+    /// The revision of the configuration that proved stale, and when that was detected.
     stale: Option<(i64, Instant)>,
-    /// Who was asked last without an answer, and why.
+    /// The last group that failed to respond, and the reason.
     silent: Option<(String, Arc<str>)>,
-    /// The group that may have done a write, and the lease of the session there, under which it has a note of that.
+    /// The group that may have applied the write, and the session lease that its completion marker
+    /// would be attached to.
     noted: Option<(String, i64)>,
 }
 
@@ -90,21 +91,22 @@ impl Trip {
         }
     }
 
-    /// The configuration of this revision was wrong. Whether one has been before.
+    /// Records that the configuration at `revision` is stale. Returns whether an earlier one was
+    /// stale too.
     fn was_stale(&mut self, revision: i64) -> bool {
         let now = Instant::now();
         self.stale.replace((revision, now)).is_some()
     }
 
-    /// Waits a moment before the next try, unless there is none.
+    /// Sleeps before a retry. Fails if the deadline has passed.
     async fn pause(&self) -> Result<()> {
         self.check()?;
         tokio::time::sleep(PAUSE).await;
-        // It may have been much longer: a process can be frozen.
+        // Check again: a suspended process may have slept much longer.
         self.check()
     }
 
-    /// Fails if there is no time for another try.
+    /// Fails if the deadline has passed.
     fn check(&self) -> Result<()> {
         if Instant::now() < self.until {
             return Ok(());
@@ -116,7 +118,7 @@ impl Trip {
         Err(Error::Unavailable { group, reason })
     }
 
-    /// Nobody there has answered; a refusal is the answer.
+    /// Records that a group did not respond. A rejection is final and is returned as an error.
     fn failed(&mut self, group: &str, fault: Fault) -> Result<()> {
         let Fault::Unsettled(reason) = fault else {
             return Err(fault.of(group));
@@ -127,7 +129,7 @@ impl Trip {
 }
 
 impl<K: Keyspace> Router<K> {
-    /// By the configuration in a keyspace.
+    /// Creates a router that reads its configuration from `master`.
     pub fn new(master: K) -> Self {
         let master = Group {
             name: "the master".to_owned(),
@@ -149,13 +151,13 @@ impl<K: Keyspace> Router<K> {
         &self.0.master
     }
 
-    /// A group of a configuration.
+    /// Returns a handle to a group of `configuration`.
     pub(super) fn group(&self, configuration: &Configuration, name: &str) -> Result<Group<K>> {
         let endpoints = configuration.endpoints(name)?;
         self.reach(name, endpoints)
     }
 
-    /// A group with these URLs.
+    /// Returns a handle to the group at `endpoints`.
     pub(super) fn reach(&self, name: &str, endpoints: &[String]) -> Result<Group<K>> {
         let mut keyspaces = self.0.keyspaces.lock();
         let keyspace = match keyspaces.get(endpoints) {
@@ -173,35 +175,44 @@ impl<K: Keyspace> Router<K> {
         })
     }
 
-    /// The value of a key.
+    /// Returns the value of a key.
+    ///
+    /// # Errors
+    ///
+    /// Fails if there are no groups, or the master or owning group is unavailable or rejects the
+    /// read.
     pub async fn get(&self, key: &[u8]) -> Result<Option<Bytes>> {
-        let mut trip = Trip::new();
+        let mut retry = Trip::new();
         let at = data_key(key);
         loop {
-            let (place, revision) = self.place(&trip, std::iter::once(key)).await?;
+            let (route, revision) = self.place(&retry, std::iter::once(key)).await?;
             let request = TxnRequest {
-                compare: vec![place.holds()],
+                compare: vec![route.holds()],
                 success: vec![get(&at)],
                 failure: Vec::new(),
             };
-            match place.group.keyspace.txn(request).await {
-                Ok(answer) if answer.succeeded => {
-                    let found = found_keys(answer).next().flatten();
+            match route.group.keyspace.txn(request).await {
+                Ok(response) if response.succeeded => {
+                    let found = found_keys(response).next().flatten();
                     return Ok(found.map(|found| found.value));
                 }
-                // The first time a newer configuration may be all that is missing.
-                Ok(_) if !trip.was_stale(revision) => {
-                    trip.check()?;
+                // Retry the first fence failure at once: reloading the configuration may be enough.
+                Ok(_) if !retry.was_stale(revision) => {
+                    retry.check()?;
                     continue;
                 }
                 Ok(_) => {}
-                Err(fault) => trip.failed(&place.group.name, fault)?,
+                Err(fault) => retry.failed(&route.group.name, fault)?,
             }
-            trip.pause().await?;
+            retry.pause().await?;
         }
     }
 
-    /// Writes once, however often it must be tried. After [`Error::Unknown`] it may have happened.
+    /// Applies a write at most once, however often it is retried.
+    ///
+    /// # Errors
+    ///
+    /// After [`Error::Unknown`] the write may have taken effect. After any other error it has not.
     pub async fn write(&self, write: Write) -> Result<()> {
         let ticket = self.0.sessions.ticket();
         let session = ticket.session.clone();
@@ -221,13 +232,13 @@ impl<K: Keyspace> Router<K> {
         }
     }
 
-    /// Deletes a key of a group that is full, which takes no note of a write. So it is the version found that goes, however
-    /// often that is tried.
+    /// Deletes a key from a full group, which cannot store a completion marker. The delete is
+    /// conditional on the key's mod revision, so retrying it is safe.
     async fn free(&self, key: &Bytes) -> Result<()> {
-        let mut trip = Trip::new();
+        let mut retry = Trip::new();
         let mut found = Found::default();
-        let freed = self.free_found(key, &mut trip, &mut found).await;
-        match (freed, trip.silent) {
+        let freed = self.free_found(key, &mut retry, &mut found).await;
+        match (freed, retry.silent) {
             (Err(_), Some((group, reason))) if found.may_be_gone => {
                 Err(Error::Unknown { group, reason })
             }
@@ -235,68 +246,68 @@ impl<K: Keyspace> Router<K> {
         }
     }
 
-    async fn free_found(&self, key: &Bytes, trip: &mut Trip, found: &mut Found) -> Result<()> {
+    async fn free_found(&self, key: &Bytes, retry: &mut Trip, found: &mut Found) -> Result<()> {
         let at = data_key(key);
         loop {
-            let (place, revision) = self.place(trip, std::iter::once(key.as_ref())).await?;
-            if found.own != place.own {
+            let (route, revision) = self.place(retry, std::iter::once(key.as_ref())).await?;
+            if found.own != route.own {
                 if found.may_be_gone {
-                    // In another group its revision says nothing.
+                    // The partition has moved, and revisions are not comparable between groups.
                     return Err(Error::Overtaken);
                 }
-                found.own = place.own.clone();
+                found.own = route.own.clone();
                 found.revision = 0;
             }
             let request = TxnRequest {
-                compare: vec![place.holds(), is_of(&at, found.revision)],
+                compare: vec![route.holds(), is_of(&at, found.revision)],
                 success: vec![delete(&at, &Bytes::new())],
-                failure: vec![get(&place.fence), get(&at)],
+                failure: vec![get(&route.fence), get(&at)],
             };
-            let answer = match place.group.keyspace.txn(request).await {
-                Ok(answer) if answer.succeeded => return Ok(()),
-                Ok(answer) => answer,
+            let response = match route.group.keyspace.txn(request).await {
+                Ok(response) if response.succeeded => return Ok(()),
+                Ok(response) => response,
                 Err(fault) => {
-                    trip.failed(&place.group.name, fault)?;
+                    retry.failed(&route.group.name, fault)?;
                     found.may_be_gone = found.revision > 0;
-                    trip.pause().await?;
+                    retry.pause().await?;
                     continue;
                 }
             };
-            let mut keys = found_keys(answer);
+            let mut keys = found_keys(response);
             let (fence, data) = (keys.next().flatten(), keys.next().flatten());
-            if fence.is_none_or(|fence| fence.value != place.own) {
-                if trip.was_stale(revision) {
-                    trip.pause().await?;
+            if fence.is_none_or(|fence| fence.value != route.own) {
+                if retry.was_stale(revision) {
+                    retry.pause().await?;
                 }
             } else if found.may_be_gone {
-                // It was deleted, or is another one by now.
+                // The key was deleted, or has been overwritten since.
                 return Ok(());
             } else {
                 found.revision = data.map_or(0, |data| data.mod_revision);
             }
-            trip.check()?;
+            retry.check()?;
         }
     }
 
     async fn settle_noted(&self, ticket: &Ticket, write: &Write) -> Result<()> {
-        let mut trip = Trip::new();
-        // A try that may have been done, or may yet.
+        let mut retry = Trip::new();
+        // Set once an attempt may have been applied, or may still be.
         let mut unknown = None;
         let mut before = None;
         loop {
-            let tried = self.attempt(ticket, write, &mut trip, &mut before).await;
-            let paused = match tried {
+            let outcome = self.attempt(ticket, write, &mut retry, &mut before).await;
+            let paused = match outcome {
                 Ok(Tried::Done) => return Ok(()),
-                Ok(Tried::Again) => trip.check(),
-                Ok(Tried::Later) => trip.pause().await,
+                Ok(Tried::Again) => retry.check(),
+                Ok(Tried::Later) => retry.pause().await,
                 Ok(Tried::Forgotten) => match unknown {
-                    None => trip.check(),
-                    // With the session the note of that try may be gone.
+                    None => retry.check(),
+                    // That attempt's completion marker may have expired with the session.
                     Some((group, reason)) => return Err(Error::Unknown { group, reason }),
                 },
                 Ok(Tried::Silent) => {
-                    unknown.clone_from(&trip.silent);
-                    trip.pause().await
+                    unknown.clone_from(&retry.silent);
+                    retry.pause().await
                 }
                 Err(error) => Err(error),
             };
@@ -309,19 +320,20 @@ impl<K: Keyspace> Router<K> {
         }
     }
 
-    /// One try. `before` is what the key of an append was seen to have, and where: revisions of another group say nothing.
+    /// Makes one attempt. For an append, `before` holds the last observed value and its fence,
+    /// because revisions are not comparable between groups.
     async fn attempt(
         &self,
         ticket: &Ticket,
         write: &Write,
-        trip: &mut Trip,
+        retry: &mut Trip,
         before: &mut Option<Seen>,
     ) -> Result<Tried> {
-        let (place, revision) = self.place(trip, write.keys()).await?;
-        let (session, group) = (&ticket.session, &place.group);
-        let seen = before.take().filter(|seen| seen.own == place.own);
+        let (route, revision) = self.place(retry, write.keys()).await?;
+        let (session, group) = (&ticket.session, &route.group);
+        let seen = before.take().filter(|seen| seen.own == route.own);
         let known = session.lease(&group.name);
-        let Ok(mut held) = timeout_at(trip.until, known.lock()).await else {
+        let Ok(mut held) = timeout_at(retry.until, known.lock()).await else {
             return Ok(Tried::Later);
         };
         let lease = match *held {
@@ -329,15 +341,16 @@ impl<K: Keyspace> Router<K> {
             None => match introduce(session, group).await {
                 Ok(granted) => *held.insert(granted),
                 Err(fault) => {
-                    trip.failed(&group.name, fault)?;
+                    retry.failed(&group.name, fault)?;
                     return Ok(Tried::Later);
                 }
             },
         };
         drop(held);
-        // The lease has ended since, and the note with it: a process can be frozen for longer than it lasts.
+        // A different lease means the old one expired and took the marker with it. A process can be
+        // suspended for longer than the lease TTL.
         let is_noted = |(name, noted): &(String, i64)| *name != group.name || *noted == lease;
-        if !trip.noted.as_ref().is_none_or(is_noted) {
+        if !retry.noted.as_ref().is_none_or(is_noted) {
             return Ok(Tried::Forgotten);
         }
         let lost = async || {
@@ -348,11 +361,11 @@ impl<K: Keyspace> Router<K> {
         let floor = floor_key(session.id);
         let done = done_key(session.id, ticket.number);
         let mut compare = vec![
-            place.holds(),
+            route.holds(),
             is_below(&floor, number_text(ticket.number + 1)),
             is_of(&done, 0),
         ];
-        let mut failure = vec![get(&place.fence), get(&floor), get(&done)];
+        let mut failure = vec![get(&route.fence), get(&floor), get(&done)];
         let mut success = write.operations(seen.as_ref());
         success.push(put(&done, Bytes::new(), lease));
         if let Write::Append(key, _) = write {
@@ -365,24 +378,24 @@ impl<K: Keyspace> Router<K> {
             success,
             failure,
         };
-        let answer = match group.keyspace.txn(request).await {
-            Ok(answer) if answer.succeeded => return Ok(Tried::Done),
-            Ok(answer) => answer,
-            // Somebody has ended it.
+        let response = match group.keyspace.txn(request).await {
+            Ok(response) if response.succeeded => return Ok(Tried::Done),
+            Ok(response) => response,
+            // The lease was revoked or has expired.
             Err(Fault::Refused(error::Error::LeaseNotFound)) => return lost().await,
             Err(fault) => {
-                trip.failed(&group.name, fault)?;
-                trip.noted = Some((group.name.clone(), lease));
+                retry.failed(&group.name, fault)?;
+                retry.noted = Some((group.name.clone(), lease));
                 return Ok(Tried::Silent);
             }
         };
-        let mut found = found_keys(answer);
+        let mut found = found_keys(response);
         let (fence, floor, done) = (found.next(), found.next(), found.next());
         if done.flatten().is_some() {
             return Ok(Tried::Done);
         }
-        if fence.flatten().is_none_or(|fence| fence.value != place.own) {
-            return Ok(match trip.was_stale(revision) {
+        if fence.flatten().is_none_or(|fence| fence.value != route.own) {
+            return Ok(match retry.was_stale(revision) {
                 true => Tried::Later,
                 false => Tried::Again,
             });
@@ -394,12 +407,13 @@ impl<K: Keyspace> Router<K> {
         *before = data.map(|data| Seen {
             value: data.value,
             revision: data.mod_revision,
-            own: place.own,
+            own: route.own,
         });
         Ok(Tried::Again)
     }
 
-    /// Lets the groups forget what is over below a number. If one is not reached, the next time does.
+    /// Deletes the session's completion markers below `floor` in every group. An unreachable group
+    /// is cleaned up next time.
     async fn forget(self, session: Arc<Session>, floor: u64) {
         let stored = self.0.known.lock().stored.clone();
         for (name, lease) in session.leases() {
@@ -416,12 +430,13 @@ impl<K: Keyspace> Router<K> {
                 failure: Vec::new(),
             };
             if let Err(fault) = group.keyspace.txn(request).await {
-                tracing::debug!(?fault, name, "a session is cleaned up later");
+                tracing::debug!(?fault, name, "session cleanup failed; retrying later");
             }
         }
     }
 
-    /// Ends the session, so that the groups keep nothing of it. While a write is under way somewhere they do, for an hour.
+    /// Ends the session and revokes its leases. If a write is still in flight, they are left to
+    /// expire within an hour.
     pub async fn close(&self) {
         let session = self.0.sessions.end();
         let Some(session) = session.filter(|session| session.is_idle()) else {
@@ -430,33 +445,33 @@ impl<K: Keyspace> Router<K> {
         let stored = self.0.known.lock().stored.clone();
         for (name, lease) in session.leases() {
             if let Ok(group) = self.group(&stored.configuration, &name) {
-                // Else it ends by itself.
+                // If this fails, the lease expires by itself.
                 let _ = group.keyspace.revoke(lease).await;
             }
         }
     }
 
-    /// Who has the partition of these keys, by the configuration of which revision.
+    /// Returns the route to the partition of `keys`, and the revision of the configuration used.
     async fn place<'a>(
         &self,
-        trip: &Trip,
+        retry: &Trip,
         mut keys: impl Iterator<Item = &'a [u8]> + Send,
     ) -> Result<(Place<K>, i64)> {
-        if trip.silent.is_some() {
+        if retry.silent.is_some() {
             self.refresh().await;
         }
         let in_time = async |reading| {
-            let read = timeout_at(trip.until, reading).await;
+            let read = timeout_at(retry.until, reading).await;
             read.unwrap_or_else(|_| {
                 Err(Error::Unavailable {
                     group: self.0.master.0.name.clone(),
-                    reason: "no answer in time".into(),
+                    reason: "timed out".into(),
                 })
             })
         };
         let first = keys.next().unwrap_or_default();
         let keys: Vec<_> = keys.collect();
-        let mut stored = in_time(self.configuration(trip.stale).boxed()).await?;
+        let mut stored = in_time(self.configuration(retry.stale).boxed()).await?;
         if !stored.configuration.are_together(first, &keys) {
             // Their partitions may have been merged.
             stored = in_time(self.load().boxed()).await?;
@@ -469,15 +484,16 @@ impl<K: Keyspace> Router<K> {
         let Partition {
             id, group, since, ..
         } = partition;
-        let place = Place {
+        let route = Place {
             group: self.group(configuration, group)?,
             fence: fence_key(*id),
             own: configuration.claim(*since),
         };
-        Ok((place, stored.revision))
+        Ok((route, stored.revision))
     }
 
-    /// The configuration as far as it is known, or one read since another was found to be wrong.
+    /// Returns the cached configuration, reloading it if it is missing or no newer than the `stale`
+    /// one.
     async fn configuration(&self, stale: Option<(i64, Instant)>) -> Result<Arc<Stored>> {
         let known = || {
             let known = self.0.known.lock().clone();
@@ -490,19 +506,23 @@ impl<K: Keyspace> Router<K> {
             return Ok(stored);
         }
         let _one = self.0.loading.lock().await;
-        // Who was first has read it for all who came meanwhile.
+        // Another task may have reloaded it while this one waited for the lock.
         if let Some(stored) = known() {
             return Ok(stored);
         }
         self.load().await
     }
 
-    /// Fails where no key can be served.
+    /// Checks that the plane can serve requests.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the master is unavailable or was restored from a backup, or there are no groups.
     pub async fn check(&self) -> Result<()> {
         self.load().await.map(drop)
     }
 
-    /// Reads the newest configuration.
+    /// Loads and caches the latest configuration.
     pub(super) async fn load(&self) -> Result<Arc<Stored>> {
         let before = self.0.known.lock().stored.clone();
         let at = Some(Instant::now());
@@ -514,7 +534,7 @@ impl<K: Keyspace> Router<K> {
             return Err(Error::PutBack);
         }
         let mut known = self.0.known.lock();
-        // Another one may have begun later.
+        // A concurrent load may have cached a newer one.
         if !stored.configuration.is_behind(&known.stored.configuration) {
             *known = Known {
                 stored: stored.clone(),
@@ -525,8 +545,8 @@ impl<K: Keyspace> Router<K> {
         Ok(stored)
     }
 
-    /// Looks whether a group that does not answer is elsewhere now, or has nothing any more. Where the master does not answer
-    /// either, what is known stays.
+    /// Reloads the configuration, in case an unresponsive group has new URLs or has lost its
+    /// partitions. Keeps the cached one if the master does not respond either.
     async fn refresh(&self) {
         if let Ok(_one) = self.0.loading.try_lock() {
             let _ = timeout(REFRESH_TIME, self.load()).await;
@@ -534,7 +554,7 @@ impl<K: Keyspace> Router<K> {
     }
 }
 
-/// Tells a group of a session, and answers with the lease that it has there.
+/// Registers a session with a group and returns its lease there.
 async fn introduce<K: Keyspace>(session: &Session, group: &Group<K>) -> Result<i64, Fault> {
     let lease = group.keyspace.grant(LEASE_SECONDS).await?;
     let floor = floor_key(session.id);
@@ -547,34 +567,34 @@ async fn introduce<K: Keyspace>(session: &Session, group: &Group<K>) -> Result<i
     Ok(lease)
 }
 
-/// The version of a key that is to be deleted.
+/// The version of a key to delete.
 #[derive(Default)]
 struct Found {
     revision: i64,
-    /// In which group that was its revision.
+    /// The fence value under which `revision` was read.
     own: String,
-    /// A try may have been done.
+    /// Whether an earlier attempt may have deleted the key.
     may_be_gone: bool,
 }
 
-/// What a key had while a group had its partition.
+/// A key's value and revision, and the fence value under which they were read.
 struct Seen {
     value: Bytes,
     revision: i64,
     own: String,
 }
 
-/// What became of a try.
+/// The outcome of one write attempt.
 enum Tried {
-    /// It is done, by this one or one before.
+    /// This attempt or an earlier one applied the write.
     Done,
-    /// It was not, for what was assumed is not so, and is known better now.
+    /// Not applied because of outdated information; retry immediately.
     Again,
-    /// It was not, and a moment may help.
+    /// Not applied; retry after a delay.
     Later,
-    /// It was not, and the group knows nothing of the session any more.
+    /// Not applied, and the group no longer knows the session.
     Forgotten,
-    /// Nobody said.
+    /// No response arrived, so the outcome is unknown.
     Silent,
 }
 

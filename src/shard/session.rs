@@ -1,7 +1,8 @@
-//! Who writes: each write has a number, so that it is done once however often it is sent.
+//! Write sessions. Each write has a sequence number, so it is applied once however often it is
+//! sent.
 //!
-//! A group keeps a note of each write that is done, and the lowest number that may still come. Both are under a lease of
-//! the group, so nothing is left of who is gone.
+//! A group stores a marker for each completed write, and the session's floor: the lowest number
+//! that may still arrive. Both are attached to a lease, so a dead client leaves nothing behind.
 
 use parking_lot::Mutex;
 use std::collections::{BTreeSet, HashMap};
@@ -9,14 +10,15 @@ use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::Instant;
 
-/// How long a group keeps what it has of a session.
+/// The TTL of a session's lease in each group.
 pub(super) const LEASE_SECONDS: i64 = 3600;
-/// From then on writes begin under a new one. What was begun before has long ended when the lease does.
+/// The age at which new writes switch to a new session. Its writes then finish long before its
+/// leases expire.
 const AGE_MAX: Duration = Duration::from_secs(1800);
-/// So many writes are done before the groups are told to forget them.
+/// The number of completed writes after which their markers are pruned.
 const FORGOTTEN_TOGETHER: u64 = 64;
 
-/// The writes of one process over a while.
+/// The writes that one process starts within `AGE_MAX`.
 pub(super) struct Session {
     pub(super) id: u64,
     begun: Instant,
@@ -27,14 +29,14 @@ pub(super) struct Session {
 struct Numbers {
     next: u64,
     unfinished: BTreeSet<u64>,
-    /// Below this all is forgotten.
+    /// Markers below this number have been pruned.
     forgotten: u64,
 }
 
-/// The lease in a group that knows the session. Who tells the group of it holds the lock.
+/// The session's lease in one group. The lock is held while the session is being registered there.
 pub(super) type Lease = Arc<tokio::sync::Mutex<Option<i64>>>;
 
-/// The place of one write, until it is over.
+/// The sequence number of a write, which counts as unfinished until this is dropped.
 pub(super) struct Ticket {
     pub(super) session: Arc<Session>,
     pub(super) number: u64,
@@ -46,7 +48,7 @@ impl Drop for Ticket {
     }
 }
 
-/// The session that writes begin under.
+/// The current session, which new writes use.
 #[derive(Default)]
 pub(super) struct Sessions(Mutex<Option<Arc<Session>>>);
 
@@ -64,7 +66,7 @@ impl Sessions {
         Ticket { session, number }
     }
 
-    /// The session, which nothing begins under any more.
+    /// Removes and returns the current session, so no more writes start in it.
     pub(super) fn end(&self) -> Option<Arc<Session>> {
         self.0.lock().take()
     }
@@ -84,13 +86,13 @@ impl Session {
         })
     }
 
-    /// The lowest number that a write may still have.
+    /// Returns the lowest sequence number that a write may still have.
     pub(super) fn floor(&self) -> u64 {
         let numbers = self.numbers.lock();
         numbers.unfinished.first().copied().unwrap_or(numbers.next)
     }
 
-    /// The same, if that is far beyond what the groups were told: they are to be told now.
+    /// Returns the floor if it has advanced enough that the caller should prune markers now.
     pub(super) fn to_forget(&self) -> Option<u64> {
         let floor = self.floor();
         let mut numbers = self.numbers.lock();
@@ -101,7 +103,7 @@ impl Session {
         })
     }
 
-    /// Its lease in a group.
+    /// Returns the session's lease slot for a group.
     pub(super) fn lease(&self, group: &str) -> Lease {
         self.leases
             .lock()
@@ -110,7 +112,7 @@ impl Session {
             .clone()
     }
 
-    /// Those of all groups that know it.
+    /// Returns the lease in each group where the session is registered.
     pub(super) fn leases(&self) -> Vec<(String, i64)> {
         let leases = self.leases.lock();
         let known =
@@ -118,7 +120,7 @@ impl Session {
         leases.iter().filter_map(known).collect()
     }
 
-    /// Whether all its writes are over.
+    /// Returns whether all writes have finished.
     pub(super) fn is_idle(&self) -> bool {
         self.numbers.lock().unfinished.is_empty()
     }

@@ -1,5 +1,5 @@
-//! Clients write and read while partitions split, merge and move, processes that do this are given up midway, and answers
-//! and requests are lost or late.
+//! Tests of reads and writes during splits, merges and moves, with interrupted operators and lost
+//! or delayed messages.
 
 use super::layout::{change_key, data_key, data_range, fence_range};
 use super::*;
@@ -22,20 +22,21 @@ use tonic::Code;
 const GROUPS: [&str; 3] = ["a", "b", "c"];
 const KEYS: [&str; 4] = ["", "k", "m", "z"];
 
-/// Keyspaces in this process, to which the way is bad.
+/// In-process keyspaces behind an unreliable network.
 #[derive(Clone)]
 struct Room {
-    /// The URL of this one.
+    /// The URL of the keyspace that this handle addresses.
     url: String,
-    /// Which is behind each URL; it refuses everything where there is none.
+    /// The keyspace behind each URL. A URL without one rejects all requests.
     all: Arc<Mutex<HashMap<String, Instance>>>,
-    /// One request in so many has a fault; 0: none has.
+    /// The fault injection settings.
     faults: Arc<Mutex<Faults>>,
-    /// These take nothing more.
+    /// The URLs of keyspaces that are out of space.
     full: Arc<Mutex<HashSet<String>>>,
 }
 
-/// Chance, one request in so many, and the numbers of the faults that it may have.
+/// The random generator, the fault rate as one in N requests (0 disables faults), and the range of
+/// fault kinds.
 type Faults = (StdRng, u32, Range<u32>);
 
 fn fault(error: crate::error::Error) -> Fault {
@@ -93,7 +94,7 @@ impl Room {
         found.kvs.into_iter().map(|kv| kv.key).collect()
     }
 
-    /// From now on that keyspace refuses everything.
+    /// Makes the keyspace at `url` reject all requests, and returns it.
     fn close(&self, url: &str) -> Instance {
         self.all.lock().remove(url).unwrap()
     }
@@ -132,7 +133,7 @@ impl Keyspace for Room {
         match self.draw() {
             1 => return Err(lost()),
             2 => {
-                // It comes when nobody waits for it any more.
+                // The request arrives after the caller has given up.
                 let instance = self.instance()?;
                 tokio::spawn(async move {
                     tokio::time::sleep(Duration::from_millis(20)).await;
@@ -170,7 +171,8 @@ impl Keyspace for Room {
     }
 }
 
-/// Appends words to some keys, and reads; what was answered, by key.
+/// Appends words to random keys and reads them. Returns each key, word and whether the append was
+/// acknowledged.
 async fn work(router: Router<Room>, client: usize, seed: u64) -> Vec<(&'static str, String, bool)> {
     let mut random = StdRng::seed_from_u64(seed);
     let mut read: HashMap<&str, Bytes> = HashMap::new();
@@ -180,7 +182,7 @@ async fn work(router: Router<Room>, client: usize, seed: u64) -> Vec<(&'static s
         if random.random_ratio(1, 3) {
             let value = router.get(key.as_bytes()).await.unwrap();
             let value = value.unwrap_or_default();
-            // Nothing that was seen is missing later.
+            // A value that was read once must stay a prefix of all later values.
             let before = read.insert(key, value.clone()).unwrap_or_default();
             assert!(value.starts_with(&before), "{before:?} became {value:?}");
             continue;
@@ -198,7 +200,7 @@ async fn work(router: Router<Room>, client: usize, seed: u64) -> Vec<(&'static s
     written
 }
 
-/// Changes who has what, and is given up now and then.
+/// Makes random changes to the partition assignment, abandoning some midway.
 async fn shuffle(operator: Operator<Room>, seed: u64) {
     let mut random = StdRng::seed_from_u64(seed);
     loop {
@@ -206,7 +208,7 @@ async fn shuffle(operator: Operator<Room>, seed: u64) {
         let id = known.partitions[random.random_range(0..known.partitions.len())].id;
         let group = GROUPS[random.random_range(0..GROUPS.len())];
         let at = [random.random_range(b'a'..=b'z')];
-        let patience = Duration::from_millis(random.random_range(1..60));
+        let timeout = Duration::from_millis(random.random_range(1..60));
         let change = async {
             match random.random_range(0..8) {
                 0 => operator.split(&at).await,
@@ -218,7 +220,7 @@ async fn shuffle(operator: Operator<Room>, seed: u64) {
                 _ => operator.relocate(id, group).await,
             }
         };
-        match tokio::time::timeout(patience, change).await {
+        match tokio::time::timeout(timeout, change).await {
             Err(_)
             | Ok(
                 Ok(())
@@ -237,28 +239,28 @@ async fn shuffle(operator: Operator<Room>, seed: u64) {
 }
 
 async fn founded(seed: u64) -> Room {
-    let room = Room::new(seed).await;
+    let network = Room::new(seed).await;
     for group in GROUPS {
-        let operator = room.operator();
+        let operator = network.operator();
         operator
             .join(group, vec![group.to_owned()], false)
             .await
             .unwrap();
     }
-    room
+    network
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn what_is_written_while_partitions_move_is_there_once() {
+async fn writes_apply_exactly_once_while_partitions_move() {
     let seed = std::env::var("KVTOOL_SHARD_SEED")
         .map_or_else(|_| rand::random(), |it| it.parse().unwrap());
     println!("KVTOOL_SHARD_SEED={seed}");
-    let room = founded(seed).await;
-    room.set_faults(20);
-    let shuffling = [1, 2].map(|it| tokio::spawn(shuffle(room.operator(), seed ^ it)));
+    let network = founded(seed).await;
+    network.set_faults(20);
+    let shuffling = [1, 2].map(|it| tokio::spawn(shuffle(network.operator(), seed ^ it)));
     let clients = [0, 1, 2, 3].map(|client| {
-        // Two of them share a session.
-        let router = room.router();
+        // Each pair of clients shares a session.
+        let router = network.router();
         let work = |part: usize| {
             work(
                 router.clone(),
@@ -277,14 +279,14 @@ async fn what_is_written_while_partitions_move_is_there_once() {
         task.abort();
         assert!(task.await.is_err_and(|error| error.is_cancelled()));
     }
-    room.set_faults(0);
-    // What is late has come by then.
+    network.set_faults(0);
+    // Wait for delayed requests to arrive.
     tokio::time::sleep(Duration::from_millis(100)).await;
-    room.operator().resume().await.unwrap();
+    network.operator().resume().await.unwrap();
 
     let mut values = HashMap::new();
     for key in KEYS {
-        let value = room.router().get(key.as_bytes()).await.unwrap();
+        let value = network.router().get(key.as_bytes()).await.unwrap();
         values.insert(
             key,
             String::from_utf8(value.unwrap_or_default().to_vec()).unwrap(),
@@ -298,17 +300,17 @@ async fn what_is_written_while_partitions_move_is_there_once() {
             "{word}: {times} times"
         );
     }
-    check_places(&room).await;
+    check_places(&network).await;
 }
 
-/// No group has anything of a partition that it does not have.
-async fn check_places(room: &Room) {
-    let known = room.operator().configuration(None).await.unwrap();
+/// Asserts that no group holds keys or fences of a partition that it does not own.
+async fn check_places(network: &Room) {
+    let known = network.operator().configuration(None).await.unwrap();
     assert_eq!(known.change, None);
     for group in GROUPS {
-        let fences = room.names(group, fence_range()).await;
+        let fences = network.names(group, fence_range()).await;
         assert_eq!(fences.len(), known.load(group), "{group}: {fences:?}");
-        for key in room.names(group, data_range(b"", None)).await {
+        for key in network.names(group, data_range(b"", None)).await {
             let key = &key[data_key(b"").len()..];
             assert_eq!(known.partition_of(key).unwrap().group, group);
         }
@@ -316,9 +318,9 @@ async fn check_places(room: &Room) {
 }
 
 #[tokio::test]
-async fn a_partition_brings_all_its_keys_and_leaves_none() {
-    let room = founded(1).await;
-    let (router, operator) = (room.router(), room.operator());
+async fn move_transfers_all_keys_and_leaves_none() {
+    let network = founded(1).await;
+    let (router, operator) = (network.router(), network.operator());
     let pairs = |range: std::ops::Range<u32>, value: &str| {
         let pair = |number| (format!("{number:05}").into(), Bytes::from(value.to_owned()));
         Write::Put(BTreeMap::from_iter(range.map(pair)))
@@ -332,7 +334,7 @@ async fn a_partition_brings_all_its_keys_and_leaves_none() {
     }
     operator.split(b"01500").await.unwrap();
     assert_eq!(operator.balance().await, Ok(1));
-    check_places(&room).await;
+    check_places(&network).await;
     let refused = router.write(pairs(1450..1550, "")).await;
     assert_eq!(refused, Err(Error::SeveralPartitions));
     router.write(Write::Remove("01600".into())).await.unwrap();
@@ -354,9 +356,10 @@ async fn a_partition_brings_all_its_keys_and_leaves_none() {
     assert_eq!((known.groups.len(), known.load("c")), (1, 2));
     let first = known.partitions[0].id;
     operator.merge(first).await.unwrap();
-    check_places(&room).await;
-    assert_eq!(room.names("c", data_range(b"", None)).await.len(), 2999);
-    // Neither a keyspace that is a group already, nor another one than the group's own.
+    check_places(&network).await;
+    assert_eq!(network.names("c", data_range(b"", None)).await.len(), 2999);
+    // Join rejects a keyspace that is already a group, and a different keyspace for an existing
+    // group.
     for (name, url) in [("a", "c"), ("c", "a")] {
         let joined = operator.join(name, vec![url.to_owned()], false).await;
         assert!(matches!(joined, Err(Error::Refused(_))), "{joined:?}");
@@ -365,7 +368,8 @@ async fn a_partition_brings_all_its_keys_and_leaves_none() {
         .join("a", vec!["a".to_owned()], false)
         .await
         .unwrap();
-    // One without partitions may have been lost, and one with partitions has not seen what it was given elsewhere.
+    // A group without partitions may switch keyspaces. Once it owns one, its old keyspace is
+    // outdated.
     operator
         .join("a", vec!["b".to_owned()], false)
         .await
@@ -373,7 +377,7 @@ async fn a_partition_brings_all_its_keys_and_leaves_none() {
     operator.relocate(first, "a").await.unwrap();
     let joined = operator.join("a", vec!["a".to_owned()], false).await;
     assert!(matches!(joined, Err(Error::Refused(_))), "{joined:?}");
-    // The session is unknown there, and the router finds out.
+    // The router detects that the new keyspace does not know its session.
     router.write(Write::Remove("00001".into())).await.unwrap();
     assert_eq!(router.get(b"00001").await, Ok(None));
     let first = operator.configuration(Some(2)).await.unwrap();
@@ -383,11 +387,11 @@ async fn a_partition_brings_all_its_keys_and_leaves_none() {
 }
 
 #[tokio::test]
-async fn who_was_overtaken_changes_nothing_any_more() {
-    let room = founded(1).await;
-    let (router, operator) = (room.router(), room.operator());
+async fn superseded_operator_changes_nothing() {
+    let network = founded(1).await;
+    let (router, operator) = (network.router(), network.operator());
     router.write(put("old")).await.unwrap();
-    // One process orders a move, and is frozen; another one does it, and then others follow.
+    // One process starts a move and is suspended. Another finishes it and makes further changes.
     let known = router.master().load(None).await.unwrap();
     let next = known.configuration.moved(1, "b").unwrap();
     let ordered = router.master().store(&known, next).await.unwrap();
@@ -395,7 +399,7 @@ async fn who_was_overtaken_changes_nothing_any_more() {
     operator.relocate(1, "a").await.unwrap();
     router.write(put("new")).await.unwrap();
     operator.finish(ordered.unwrap()).await.unwrap();
-    check_places(&room).await;
+    check_places(&network).await;
     assert_eq!(router.get(b"k").await.unwrap().unwrap(), "new");
 }
 
@@ -403,109 +407,110 @@ fn put(value: &str) -> Write {
     Write::Put([("k".into(), value.to_owned().into())].into())
 }
 
-/// Or no other change would be possible any more.
+/// Otherwise a stuck change would block all later ones.
 #[tokio::test]
-async fn a_change_that_cannot_be_done_is_given_up() {
-    let room = founded(1).await;
-    let (router, operator) = (room.router(), room.operator());
+async fn stuck_change_can_be_canceled() {
+    let network = founded(1).await;
+    let (router, operator) = (network.router(), network.operator());
     router.write(put("value")).await.unwrap();
     let refuses = |refused| matches!(refused, Err(Error::Keyspace { .. }));
-    let there = room.close("b");
+    let there = network.close("b");
     assert!(refuses(operator.relocate(1, "b").await));
     assert!(matches!(operator.split(b"m").await, Err(Error::Busy(_))));
-    // It stays where it is. What the other group may have of it cannot be deleted.
+    // The partition stays in place, but cleaning up the destination fails.
     assert!(refuses(operator.cancel().await));
     assert_eq!(router.get(b"k").await.unwrap().unwrap(), "value");
     operator.cancel().await.unwrap();
     operator.split(b"m").await.unwrap();
     let idle = operator.cancel().await;
     assert!(matches!(idle, Err(Error::Refused(_))), "{idle:?}");
-    room.open("b", there);
+    network.open("b", there);
 
-    let there = room.close("a");
+    let there = network.close("a");
     assert!(refuses(operator.relocate(1, "b").await));
     assert!(refuses(operator.cancel().await));
     operator.cancel().await.unwrap();
-    room.open("a", there);
+    network.open("a", there);
     operator.join("a", vec!["a".into()], false).await.unwrap();
     router.write(put("new")).await.unwrap();
     assert_eq!(router.get(b"k").await.unwrap().unwrap(), "new");
-    check_places(&room).await;
+    check_places(&network).await;
 }
 
 #[tokio::test]
-async fn what_a_full_group_has_can_be_deleted() {
-    let room = founded(1).await;
-    let router = room.router();
+async fn keys_can_be_deleted_from_a_full_group() {
+    let network = founded(1).await;
+    let router = network.router();
     router.write(put("value")).await.unwrap();
-    room.full.lock().insert("a".to_owned());
+    network.full.lock().insert("a".to_owned());
     let refused = router.write(put("new")).await.unwrap_err();
     assert!(refused.is_full(), "{refused}");
-    room.set_faults(3);
+    network.set_faults(3);
     router.write(Write::Remove("k".into())).await.unwrap();
-    // One who never wrote there has no lease.
-    let other = room.router();
+    // A router that never wrote to the group has no lease there.
+    let other = network.router();
     other.write(Write::Remove("k".into())).await.unwrap();
-    room.set_faults(0);
+    network.set_faults(0);
     assert_eq!(other.get(b"k").await, Ok(None));
 }
 
-/// What was written elsewhere since the backup would be served no more, and deleted by the next move.
+/// Otherwise writes made since the backup would become invisible, and the next move would delete
+/// them.
 #[tokio::test]
-async fn an_old_configuration_is_noticed() {
-    let room = founded(1).await;
-    let router = room.router();
+async fn restored_configuration_is_detected() {
+    let network = founded(1).await;
+    let router = network.router();
     let old = router.master().load(None).await.unwrap();
-    room.operator().relocate(1, "b").await.unwrap();
+    network.operator().relocate(1, "b").await.unwrap();
     router.write(put("new")).await.unwrap();
-    // The master is put back.
+    // Simulate restoring the master from a backup.
     let newest = router.master().load(None).await.unwrap();
     let put_back = router.master().store(&newest, old.configuration);
     put_back.await.unwrap().unwrap();
     assert_eq!(router.check().await, Err(Error::PutBack));
-    let joined = room.operator().join("a", vec!["a".into()], false).await;
+    let joined = network.operator().join("a", vec!["a".into()], false).await;
     assert!(matches!(joined, Err(Error::Ahead(_))), "{joined:?}");
 }
 
-/// With the lease it is gone, and nobody can tell any more what was done.
+/// The marker expires with the lease, after which the outcome cannot be determined.
 #[tokio::test]
-async fn an_append_is_not_done_again_when_its_note_is_gone() {
-    let room = founded(1).await;
-    let router = room.router();
+async fn append_is_not_repeated_after_its_marker_expires() {
+    let network = founded(1).await;
+    let router = network.router();
     router.write(put("")).await.unwrap();
-    // Whatever is asked is done, and nobody hears of it.
+    // Every request is applied, but its response is lost.
     room.faults.lock().2 = 3..4;
-    room.set_faults(1);
+    network.set_faults(1);
     let mut appending = Box::pin(router.write(Write::Append("word".into(), "word".into())));
-    while room.names("a", data_range(b"w", None)).await.is_empty() {
+    while network.names("a", data_range(b"w", None)).await.is_empty() {
         tokio::select! {
             written = &mut appending => panic!("{written:?}"),
             () = tokio::time::sleep(Duration::from_millis(1)) => {}
         }
     }
-    room.set_faults(0);
-    let group = room.all.lock()["a"].clone();
+    network.set_faults(0);
+    let group = network.all.lock()["a"].clone();
     let leases = group.lease_leases(LeaseLeasesRequest {}).await.unwrap();
     for LeaseStatus { id } in leases.leases {
         group.lease_revoke(LeaseRevokeRequest { id }).await.unwrap();
     }
-    // Another write finds out first, and the session gets another lease.
+    // Another write detects the loss first and gives the session a new lease.
     router.write(put("new")).await.unwrap();
     let outcome = appending.await;
     assert!(matches!(outcome, Err(Error::Unknown { .. })), "{outcome:?}");
     assert_eq!(router.get(b"word").await.unwrap().unwrap(), "word");
 }
 
-/// Nobody is told that keys are not there which are only lost.
+/// Lost keys must not be reported as absent.
 #[tokio::test]
-async fn a_group_that_has_lost_its_keys_is_not_taken_for_an_empty_one() {
-    let room = founded(1).await;
-    let (router, operator) = (room.router(), room.operator());
+async fn group_with_lost_data_is_not_treated_as_empty() {
+    let network = founded(1).await;
+    let (router, operator) = (network.router(), network.operator());
     router.write(put("value")).await.unwrap();
-    room.close("a");
+    network.close("a");
     let store = Store::Memory(Memory::new());
     let opened = Instance::open(store, "a", Options::default()).await;
-    room.open("a", opened.unwrap());
+    network.open("a", opened.unwrap());
     let urls = || vec!["a".to_owned()];
     let refuses = |refused| matches!(refused, Err(Error::Refused(_)));
     assert!(refuses(operator.relocate(1, "b").await));
@@ -515,19 +520,19 @@ async fn a_group_that_has_lost_its_keys_is_not_taken_for_an_empty_one() {
     operator.join("a", urls(), true).await.unwrap();
     assert_eq!(router.get(b"k").await, Ok(None));
     operator.relocate(1, "b").await.unwrap();
-    check_places(&room).await;
+    check_places(&network).await;
 }
 
-/// Its revisions begin lower again, and tell nothing about what was copied from there.
+/// A restore rewinds the source's revisions, so they no longer show what was copied.
 #[tokio::test]
-async fn a_move_begins_anew_when_its_source_was_put_back() {
-    let room = founded(1).await;
-    let router = room.router();
+async fn move_restarts_after_its_source_is_restored() {
+    let network = founded(1).await;
+    let router = network.router();
     let known = router.master().load(None).await.unwrap();
     let next = known.configuration.moved(1, "b").unwrap();
     let number = next.number;
     router.master().store(&known, next).await.unwrap();
-    // What the move had brought by then, from a revision that the group has not come to again.
+    // Simulate a partial copy made at a revision that the source has not reached again.
     let record = operator::Record {
         number,
         process: 1,
@@ -540,35 +545,35 @@ async fn a_move_begins_anew_when_its_source_was_put_back() {
         ],
         ..TxnRequest::default()
     };
-    let to = room.beside(&["b".to_owned()]).unwrap();
+    let to = network.beside(&["b".to_owned()]).unwrap();
     to.txn(copied).await.unwrap();
     router.write(put("new")).await.unwrap();
-    room.operator().resume().await.unwrap();
-    check_places(&room).await;
+    network.operator().resume().await.unwrap();
+    check_places(&network).await;
     assert_eq!(router.get(b"k").await.unwrap().unwrap(), "new");
 }
 
-/// Both number their partitions and configurations alike.
+/// Both planes use the same partition IDs and configuration numbers.
 #[tokio::test]
-async fn keys_of_another_plane_are_out_of_reach() {
-    let room = founded(1).await;
-    let (router, operator) = (room.router(), room.operator());
+async fn planes_cannot_read_each_others_keys() {
+    let network = founded(1).await;
+    let (router, operator) = (network.router(), network.operator());
     router.write(put("own")).await.unwrap();
     operator.leave("a").await.unwrap();
     let store = Store::Memory(Memory::new());
     let master = Instance::open(store, "other", Options::default()).await;
-    room.open("other", master.unwrap());
-    let other = Router::new(room.beside(&["other".to_owned()]).unwrap());
+    network.open("other", master.unwrap());
+    let other = Router::new(network.beside(&["other".to_owned()]).unwrap());
     let joined = Operator::new(other.clone());
     joined.join("a", vec!["a".into()], false).await.unwrap();
     assert_eq!(other.get(b"k").await, Ok(None));
     other.write(put("other")).await.unwrap();
-    // It still goes by the configuration in which the group was its own.
+    // This router still has the configuration in which the group belonged to its plane.
     assert_eq!(router.get(b"k").await.unwrap().unwrap(), "own");
 }
 
 #[test]
-fn what_is_sent_is_cut_by_number_and_length() {
+fn batches_are_limited_by_count_and_size() {
     let sizes = |items: &[usize], most| -> Vec<Vec<usize>> {
         operator::parts(items.to_vec(), most, |size| *size)
     };
