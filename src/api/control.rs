@@ -1,6 +1,7 @@
-//! `kvtool.control.v1`: which instances a server's store has, and what each is allowed.
+//! The `kvtool.control.v1` service, which lists, creates and deletes instances and sets their
+//! limits.
 //!
-//! On listeners of its own, for whoever reaches them may do all of it.
+//! The service has its own listeners because any client that can reach it has full access.
 
 use super::tenant::Tenancy;
 use crate::error::{Error, Result};
@@ -19,7 +20,8 @@ use tokio::task::JoinSet;
 use tonic::service::Routes;
 use tonic::{Request, Response, Status, async_trait};
 
-/// The service, of a server that works in an instance itself and opens others by a tenancy.
+/// Returns the control service of a server that uses the instance `own` and opens others through
+/// `tenancy`.
 pub fn routes(own: &Instance, tenancy: &Arc<dyn Tenancy>) -> Routes {
     Routes::new(InstancesServer::new(Control {
         own: own.clone(),
@@ -32,12 +34,12 @@ pub fn routes(own: &Instance, tenancy: &Arc<dyn Tenancy>) -> Routes {
 struct Control {
     own: Instance,
     tenancy: Arc<dyn Tenancy>,
-    /// The task that deletes what deleted instances have left.
+    /// The task that deletes the keys of deleted instances.
     sweeping: Arc<Mutex<JoinSet<()>>>,
 }
 
 impl Control {
-    /// Those that are open here, by name.
+    /// Returns the instances that are open on this server, by name.
     async fn open(&self) -> HashMap<String, Instance> {
         let mut open = self.tenancy.open_instances().await;
         open.push(self.own.clone());
@@ -52,7 +54,7 @@ impl Control {
     fn told_beside(&self, entry: Entry, open: &HashMap<String, Instance>) -> v1::Instance {
         let open = open.get(&entry.name);
         let now = |open: &Instance| open.state().revision;
-        // It only grows until the instance is measured again.
+        // This estimate only grows until the instance is measured again.
         let summed = open.and_then(Instance::size_estimate);
         let allowance = entry.overrides.over(self.default_of(&entry.name));
         v1::Instance {
@@ -69,7 +71,7 @@ impl Control {
         }
     }
 
-    /// What the instance of a name is allowed while nobody has said so.
+    /// Returns the limits that apply to the named instance unless they are overridden.
     fn default_of(&self, name: &str) -> Allowance {
         match name == self.own.name() {
             true => Allowance::default(),
@@ -77,33 +79,36 @@ impl Control {
         }
     }
 
-    /// Takes an instance away, and whoever is in it out of it.
+    /// Deletes an instance and disconnects its clients from it.
     async fn remove(&self, name: &str) -> Result<()> {
-        // Its writes end first, else they would end in the middle.
+        // Close the instance first so that its writes are not interrupted midway.
         self.tenancy.release(name).await;
         let removed = catalog::delete(self.own.store(), name).await;
-        // Somebody may have come back meanwhile, who is not to wait until all keys are gone.
+        // A client may have reopened the instance. Close it again without waiting for the keys to
+        // be deleted.
         self.tenancy.release(name).await;
-        // Also if there was none: the last deletion may have been cut off.
+        // Sweep even if the instance did not exist, since an earlier deletion may have been
+        // interrupted.
         self.sweep();
         removed
     }
 
-    /// Deletes what deleted instances have left, which may take longer than any client waits.
+    /// Deletes the keys of deleted instances in the background, since that can outlast any client
+    /// timeout.
     fn sweep(&self) {
         let store = self.own.store().clone();
         let mut sweeping = JoinSet::new();
         sweeping.spawn(async move {
             if let Err(error) = store.sweep().await {
-                tracing::warn!(%error, "cannot delete the keys of deleted keyspaces, which is tried again later");
+                tracing::warn!(%error, "failed to delete the keys of deleted keyspaces; will retry later");
             }
         });
-        // This ends the task before, if it is still at work: the new one goes on with what that has left.
+        // Replacing the set aborts any previous sweep. The new task finishes its work.
         *self.sweeping.lock() = sweeping;
     }
 }
 
-/// What a request says of an instance.
+/// Returns the limit overrides that a request specifies.
 fn said(request: Option<v1::Allowance>) -> Overrides {
     let request = request.unwrap_or_default();
     Overrides {
@@ -118,8 +123,8 @@ impl instances_server::Instances for Control {
     async fn list(&self, _: Request<ListRequest>) -> Result<Response<ListResponse>, Status> {
         let entries = catalog::list(self.own.store()).await?;
         let open = self.open().await;
-        let told = |entry| self.told_beside(entry, &open);
-        let instances = entries.into_iter().map(told);
+        let describe = |entry| self.told_beside(entry, &open);
+        let instances = entries.into_iter().map(describe);
         Ok(Response::new(ListResponse {
             instances: instances.collect(),
         }))
@@ -144,7 +149,8 @@ impl instances_server::Instances for Control {
             return Err(Error::InstanceInUse.into());
         }
         let control = self.clone();
-        // Who asks may give up. Half deleted, an instance would stay open without its name.
+        // Run in a separate task because the client may cancel. A half-deleted instance would stay
+        // open without its name.
         let removing = tokio::spawn(async move { control.remove(&name).await });
         removing.await.unwrap_or(Err(Error::Stopped))?;
         Ok(Response::new(DeleteResponse {}))

@@ -1,23 +1,18 @@
-//! gRPC services and HTTP endpoints over an instance. Translates; the rules are in `mvcc`.
+//! The gRPC services and HTTP endpoints of an instance. This layer only translates requests; `mvcc`
+//! implements their semantics.
 //!
-//! - [`server`]: serves everything below on its listeners until told to stop.
-//! - [`listener`]: client ports, TLS, the connection limit.
-//! - [`transport`]: HTTP/2 and HTTP/1.1 on a connection; `http2` does its calls, the short ones itself, `unary`
-//!   reads and writes their messages.
-//! - `opening`: lets clients in that name the server by a URL or a path.
-//! - [`tenancy`]: which instance a connection works in.
-//! - [`front`]: what is checked or put right for every gRPC call alike.
-//! - [`calls`]: counts gRPC calls.
-//! - [`etcd`]: the etcd v3 services.
-//! - [`health`]: the health protocol of gRPC.
-//! - [`control`]: what an operator asks about the instances of a server.
-//! - [`peer`]: what servers of one instance say to each other.
-//! - [`raft`]: what members of a group say to each other.
-//! - [`channel`]: connections from one server to another.
-//! - [`ops`]: health, version and metrics over plain HTTP.
-//! - [`metrics`]: the page for Prometheus.
-//! - [`tls`]: certificates of the client ports.
-//! - [`version`]: the etcd version a server reports.
+//! - `server`: runs all services on their listeners until shutdown.
+//! - `transport`: listeners, outgoing connections, HTTP/2 and HTTP/1.1.
+//! - `tls`: TLS configuration and certificate verification.
+//! - `tenant`: selects the instance of each connection.
+//! - `grpc`: routing, middleware, call metrics and gRPC health checks.
+//! - `etcd`: the etcd v3 services.
+//! - `gateway`: etcd's JSON gateway.
+//! - `control`: the operator service for managing instances.
+//! - `forward`: forwards writes to the leader.
+//! - `raft`: the Raft transport between cluster members.
+//! - `probes`: health, version and metrics endpoints over plain HTTP.
+//! - `metrics`: the Prometheus metrics page.
 
 pub mod control;
 pub mod etcd;

@@ -24,25 +24,25 @@ type Pairs = Query<Vec<(String, String)>>;
 const TEXT: (header::HeaderName, &str) = (header::CONTENT_TYPE, "text/plain; charset=utf-8");
 const NO_SNIFF: (header::HeaderName, &str) = (header::X_CONTENT_TYPE_OPTIONS, "nosniff");
 
-/// What the endpoints tell of.
+/// State shared by the endpoint handlers.
 #[derive(Clone)]
 struct Told {
     instance: Instance,
     metrics: Arc<Metrics>,
-    /// Whose instances are told of too.
+    /// The tenancy whose instances are also included in the metrics.
     tenancy: Option<Arc<dyn Tenancy>>,
 }
 
-/// The HTTP endpoints of a client port, and the answer to every path that nothing else serves.
-/// What the server as a whole does is not for a tenant, who has a part of it.
+/// Returns the HTTP endpoints of a client port, with the fallback for unknown paths. Tenants do not
+/// get the server-wide metrics.
 pub fn router(
     instance: Instance,
     version: EtcdVersion,
     metrics: Arc<Metrics>,
     is_tenant: bool,
 ) -> Router {
-    let (told, asked) = (instance.clone(), instance.unasked());
-    let version = get(move || version_body(version, told.clone()));
+    let (state, asked) = (instance.clone(), instance.unasked());
+    let version = get(move || version_body(version, state.clone()));
     let router = endpoints(instance, metrics, None, !is_tenant);
     let router = router.route("/version", only_get(version));
     match is_tenant {
@@ -51,7 +51,8 @@ pub fn router(
     }
 }
 
-/// Counts a page among the requests of its tenant: it reads his keyspace as they do.
+/// Counts a request against the tenant's rate limit, since the endpoints read the tenant's
+/// keyspace.
 async fn counted(State(tenant): State<Instance>, request: Request, next: Next) -> Response {
     match tenant.check_rate(0) {
         Ok(()) => next.run(request).await,
@@ -59,13 +60,16 @@ async fn counted(State(tenant): State<Instance>, request: Request, next: Next) -
     }
 }
 
-/// The endpoints of a port for those who watch over the server.
+/// Returns the endpoints of a monitoring port.
 pub fn watched(instance: Instance, tenancy: Arc<dyn Tenancy>, metrics: Arc<Metrics>) -> Router {
     endpoints(instance, metrics, Some(tenancy), true)
 }
 
-/// The same while there is no keyspace yet, as where a member waits for others: whoever ended it for that would keep them
-/// from meeting.
+/// Returns the monitoring endpoints used before the keyspace is open, such as while a member waits
+/// for a quorum.
+///
+/// Liveness probes succeed, because restarting a waiting member would keep the cluster from
+/// forming.
 pub fn waiting(leadership: Option<watch::Receiver<Leadership>>) -> Router {
     const REASON: &str = "the keyspace is not open yet";
     let alive = || async { text(StatusCode::OK, "ok\n") };
@@ -108,7 +112,7 @@ fn endpoints(
         .route("/health", only_get(get(health)))
         .fallback(not_found);
     if shows_metrics {
-        // As with etcd, whatever the method.
+        // Like etcd, accept any method.
         router = router.route("/metrics", any(metrics_page));
     }
     for (path, checks) in [("/livez", LIVE), ("/readyz", READY)] {
@@ -125,17 +129,17 @@ fn endpoints(
     })
 }
 
-async fn metrics_page(State(told): State<Told>) -> Response {
-    let tenants = match &told.tenancy {
+async fn metrics_page(State(state): State<Told>) -> Response {
+    let tenants = match &state.tenancy {
         Some(tenancy) => tenancy.open_instances().await,
         None => Vec::new(),
     };
-    let page = told.metrics.page(&told.instance, tenants).await;
+    let page = state.metrics.page(&state.instance, tenants).await;
     ([(header::CONTENT_TYPE, CONTENT_TYPE)], page).into_response()
 }
 
 fn only_get<S: Clone + Send + Sync + 'static>(route: MethodRouter<S>) -> MethodRouter<S> {
-    // Without its own HEAD, axum would answer it through GET.
+    // Without an explicit HEAD handler, axum would route HEAD to the GET handler.
     route.head(method_not_allowed).fallback(method_not_allowed)
 }
 
@@ -145,7 +149,8 @@ async fn method_not_allowed() -> Response {
     (allow, body).into_response()
 }
 
-/// One port serves two protocols, so a path nobody knows is answered in the protocol it came in.
+/// Responds to an unknown path in the protocol of the request, since one port serves both gRPC and
+/// HTTP.
 pub(super) async fn not_found(request: Request) -> Response {
     let content_type = request.headers().get(header::CONTENT_TYPE);
     if content_type.is_some_and(|value| value.as_bytes().starts_with(b"application/grpc")) {
@@ -156,7 +161,7 @@ pub(super) async fn not_found(request: Request) -> Response {
     text(StatusCode::NOT_FOUND, "404 page not found\n")
 }
 
-/// Says why there is no page.
+/// Converts an error to a plain HTTP response.
 pub(super) fn refusal(error: Error) -> Response {
     let status = StatusCode::from_u16(error.http_status());
     let status = status.unwrap_or(StatusCode::INTERNAL_SERVER_ERROR);
@@ -167,7 +172,7 @@ fn text(status: StatusCode, body: impl Into<String>) -> Response {
     (status, [TEXT, NO_SNIFF], body.into()).into_response()
 }
 
-/// What etcd tells there of itself, as far as it is not Go's.
+/// Serves the parts of etcd's `/debug/vars` that are not specific to Go.
 async fn variables(State(told): State<Told>) -> Response {
     let instance = &told.instance;
     let leadership = *instance.leadership().borrow();
@@ -199,14 +204,14 @@ async fn version_body(version: EtcdVersion, instance: Instance) -> Response {
     ([(header::CONTENT_TYPE, "application/json")], body).into_response()
 }
 
-async fn health(State(told): State<Told>, Query(query): Pairs) -> Response {
-    match healthy(&told.instance, &query).await {
+async fn health(State(state): State<Told>, Query(query): Pairs) -> Response {
+    match healthy(&state.instance, &query).await {
         Ok(()) => {
-            told.metrics.healthy.add(1);
+            state.metrics.healthy.add(1);
             ([TEXT], health_body(true, "")).into_response()
         }
         Err(reason) => {
-            told.metrics.unhealthy.add(1);
+            state.metrics.unhealthy.add(1);
             tracing::warn!(reason, "/health is false");
             text(
                 StatusCode::SERVICE_UNAVAILABLE,
@@ -220,7 +225,7 @@ fn health_body(health: bool, reason: &str) -> String {
     serde_json::json!({ "health": health.to_string(), "reason": reason }).to_string()
 }
 
-/// Whether this server can be used; the error is the reason why not.
+/// Checks whether this server is usable, and returns the reason if it is not.
 async fn healthy(instance: &Instance, query: &[(String, String)]) -> Result<(), String> {
     let asked = |name: &str, value: &str| query.iter().any(|(n, v)| n == name && v == value);
     let failed = |error: Error| format!("RANGE ERROR:{error}");
@@ -261,9 +266,9 @@ enum Check {
     NonLearner,
 }
 
-/// What a server needs to be left running.
+/// The liveness checks.
 const LIVE: &[Check] = &[Check::SerializableRead];
-/// What a server needs to be sent requests.
+/// The readiness checks.
 const READY: &[Check] = &[
     Check::DataCorruption,
     Check::SerializableRead,
@@ -302,13 +307,14 @@ impl Check {
 
 fn checked(checks: &'static [Check]) -> MethodRouter<Told> {
     only_get(get(
-        async move |State(told): State<Told>, Query(query): Pairs| {
-            report(&told.instance, checks, &query).await
+        async move |State(state): State<Told>, Query(query): Pairs| {
+            report(&state.instance, checks, &query).await
         },
     ))
 }
 
-/// Runs the checks that are not excluded; a failure shows all of them, success only on `verbose`.
+/// Runs the checks that are not excluded. Individual results are listed on failure or with
+/// `verbose`.
 async fn report(instance: &Instance, checks: &[Check], query: &[(String, String)]) -> Response {
     let mut lines = String::new();
     let mut status = StatusCode::OK;
@@ -347,11 +353,11 @@ mod tests {
     use std::time::Duration;
     use tonic::codegen::Service;
 
-    /// More than are asked for in the second that brings the next one.
+    /// More requests than the rate limit admits during the test.
     const PAGES: usize = 10;
 
     #[tokio::test]
-    async fn the_pages_of_a_tenant_are_within_his_rate() {
+    async fn tenant_http_requests_are_rate_limited() {
         let options = Options {
             allowance: Allowance {
                 requests_per_second: Some(1),

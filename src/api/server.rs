@@ -1,4 +1,4 @@
-//! Serves an instance on its listeners until told to stop.
+//! Serves instances on their listeners until shutdown.
 
 use super::etcd::version::EtcdVersion;
 use super::gateway::{Gateway, Web};
@@ -22,49 +22,50 @@ use tokio::sync::watch;
 use tonic::codec::CompressionEncoding;
 use tonic::service::Routes;
 
-/// How long running requests may still take after the server was told to stop.
+/// How long in-flight requests may run after shutdown begins.
 pub const SHUTDOWN_GRACE: Duration = Duration::from_secs(5);
-/// Most servers are ready before that, and nobody is cut off when they are.
+/// Delay before startup probes are served. Most servers are ready sooner, so no probe is cut off
+/// when the real endpoints take over.
 const ATTENDED_AFTER: Duration = Duration::from_secs(2);
-/// Connections of each kind of ports that are apart from those of gRPC clients. More than one process may have open as
-/// systems are set up, so that none keeps health probes out alone.
+/// Connection limit for each kind of auxiliary port (HTTP, monitoring, control). It exceeds the
+/// usual per-process descriptor limit, so a single client cannot lock out health probes.
 const APART_CONNECTIONS_MAX: usize = 2048;
 
-/// Where a server listens, and how it serves plain HTTP there.
+/// The listeners of a server and its plain HTTP settings.
 #[derive(Default)]
 pub struct Ports {
-    /// For clients.
+    /// Client ports.
     pub clients: Vec<Listener>,
-    /// For clients that speak plain HTTP; those above then speak gRPC alone.
+    /// Ports for plain HTTP clients. If there are any, the client ports serve only gRPC.
     pub http: Vec<Listener>,
-    /// For those who watch over the server: health and metrics alone.
+    /// Monitoring ports, which serve only health and metrics.
     pub watched: Vec<Listener>,
-    /// For those who say which instances there are. Whoever reaches these may do that.
+    /// Control ports for managing instances. They perform no authorization.
     pub control: Vec<Listener>,
-    /// How plain HTTP is served, but to those.
+    /// Plain HTTP settings for the client and HTTP ports.
     pub web: Web,
 }
 
-/// The bounds of a server.
+/// Request and connection limits of a server.
 #[derive(Debug, Clone, Copy)]
 pub struct Limits {
-    /// Largest request, in bytes of its encoding.
+    /// Maximum encoded size of a request.
     pub max_request_bytes: usize,
-    /// Most calls a client has open on one connection.
+    /// Maximum number of concurrent calls on one connection.
     pub max_concurrent_streams: u32,
-    /// Most open connections.
+    /// Maximum number of open connections.
     pub max_connections: usize,
-    /// Time between pings on a silent connection; `None` is never.
+    /// Interval between pings on an idle connection. `None` disables pings.
     pub keepalive_interval: Option<Duration>,
-    /// A ping without an answer after this long closes the connection.
+    /// How long to wait for a ping acknowledgement before closing the connection.
     pub keepalive_timeout: Duration,
 }
 
-/// Serves the instances of a tenancy on its ports until `shutdown` completes; what it counts and which
-/// version of etcd it is said to be is in `metrics`.
+/// Serves the instances of `tenancy` on `ports` until `shutdown` completes. `metrics` holds the
+/// counters and the etcd version to report.
 ///
-/// Then the ports are closed, watch and keep-alive streams end with `server stopped`, and
-/// requests under way get [`SHUTDOWN_GRACE`] to finish. The instances stay open.
+/// On shutdown the ports are closed, watch and keep-alive streams end with `server stopped`, and
+/// in-flight requests get [`SHUTDOWN_GRACE`] to finish. The instances stay open.
 pub async fn run(
     ports: Ports,
     tenancy: impl Tenancy,
@@ -83,51 +84,52 @@ pub async fn run(
         None => tenancy.clone(),
     };
     let front = |tenancy, maker| Front::new(tenancy, metrics.calls.clone(), maker);
-    let apart = [&ports.watched, &ports.control, &ports.http];
-    let apart = apart.iter().filter(|listeners| !listeners.is_empty());
-    let (clients_max, apart_max) = divide(limits.max_connections, apart.count());
+    let auxiliary = [&ports.watched, &ports.control, &ports.http];
+    let auxiliary = auxiliary.iter().filter(|listeners| !listeners.is_empty());
+    let (clients_max, auxiliary_max) = divide(limits.max_connections, auxiliary.count());
     let with = |max_connections| Limits {
         max_connections,
         ..limits
     };
-    let (limits, apart) = (with(clients_max), with(apart_max));
-    let (told, tenants) = (metrics.clone(), tenancy.clone());
+    let (limits, auxiliary) = (with(clients_max), with(auxiliary_max));
+    let (shared_metrics, tenants) = (metrics.clone(), tenancy.clone());
     let watched: Maker = Box::new(move |instance| {
-        let routes = probes::watched(instance.clone(), tenants.clone(), told.clone());
+        let routes = probes::watched(instance.clone(), tenants.clone(), shared_metrics.clone());
         Routes::from(routes).into()
     });
     let watched = front(of_operators.clone(), watched);
-    let watched = serve(watched, ports.watched, &of_operators, &apart, &stopping);
+    let watched = serve(watched, ports.watched, &of_operators, &auxiliary, &stopping);
     let tenants = tenancy.clone();
     let control: Maker = Box::new(move |instance| {
         let routes = control::routes(instance, &tenants).into_axum_router();
         Routes::from(routes.reset_fallback().fallback(probes::not_found)).into()
     });
     let control = front(of_operators.clone(), control);
-    let control = serve(control, ports.control, &of_operators, &apart, &stopping);
-    let told = metrics.clone();
+    let control = serve(control, ports.control, &of_operators, &auxiliary, &stopping);
+    let shared_metrics = metrics.clone();
     let http: Maker = Box::new(move |instance| {
-        let routes = probes::router(instance.clone(), version, told.clone(), is_shared);
+        let routes = probes::router(instance.clone(), version, shared_metrics.clone(), is_shared);
         Routes::from(routes).into()
     });
     let http = front(tenancy.clone(), http);
     let is_http_apart = !ports.http.is_empty();
-    let (told, stopped) = (metrics.clone(), stopping.clone());
-    let taking = forward::Taking::default();
-    let others = taking.clone();
+    let (shared_metrics, stopped) = (metrics.clone(), stopping.clone());
+    let receiver = forward::Taking::default();
+    let others = receiver.clone();
     let clients: Maker = Box::new(move |instance| {
         let keys = etcd::keys(instance, limits.max_request_bytes);
         let grpc = grpc(instance, version, &limits, &stopped).into_axum_router();
-        let taking = others.apart();
-        taking.begin(instance);
-        // Tonic's fallback gives way to ours, which knows both protocols; of two axum takes none.
+        let receiver = others.apart();
+        receiver.begin(instance);
+        // axum cannot merge two routers that both have a fallback. Drop tonic's, since ours handles
+        // both protocols.
         let grpc = grpc
-            .merge(forward::routes(&taking, &stopped))
+            .merge(forward::routes(&receiver, &stopped))
             .reset_fallback();
         if is_http_apart {
             return Services::new(keys, grpc.fallback(probes::not_found));
         }
-        let http = probes::router(instance.clone(), version, told.clone(), is_shared);
+        let http = probes::router(instance.clone(), version, shared_metrics.clone(), is_shared);
         Services::new(keys, grpc.merge(http))
     });
     let clients = front(tenancy.clone(), clients);
@@ -136,7 +138,7 @@ pub async fn run(
         Gateway::new(ports.web.clone(), rest, clients.clone(), max_request_bytes)
     };
     let http = with_gateway(http);
-    let http = serve(http, ports.http, &tenancy, &apart, &stopping);
+    let http = serve(http, ports.http, &tenancy, &auxiliary, &stopping);
     let listeners = ports.clients;
     let clients = match is_http_apart {
         true => serve(clients, listeners, &tenancy, &limits, &stopping).left_future(),
@@ -147,7 +149,7 @@ pub async fn run(
     };
     let serving = async {
         tokio::join!(clients, http, watched, control);
-        taking.drained().await;
+        receiver.drained().await;
     };
     tokio::pin!(serving);
     tokio::select! {
@@ -156,12 +158,12 @@ pub async fn run(
     }
     stop.send_replace(true);
     if tokio::time::timeout(SHUTDOWN_GRACE, serving).await.is_err() {
-        tracing::warn!(grace = ?SHUTDOWN_GRACE, "requests are still running, they are cut off");
+        tracing::warn!(grace = ?SHUTDOWN_GRACE, "shutdown grace period expired; aborting in-flight requests");
     }
 }
 
-/// Answers those who watch over the server where it takes long until there is a keyspace, until this is dropped. Who calls
-/// just then has to call again.
+/// Serves the monitoring ports during a slow startup, until the future is dropped. A probe that is
+/// in flight at that moment must be retried.
 pub async fn attend(
     watched: &[Listener],
     limits: &Limits,
@@ -183,15 +185,16 @@ pub async fn attend(
     pending().await
 }
 
-/// How many connections clients may have open, and how many each of the kinds of ports that are apart from theirs. All
-/// are out of one bound, for the store needs the other descriptors.
-fn divide(connections_max: usize, apart: usize) -> (usize, usize) {
-    let apart_max = APART_CONNECTIONS_MAX.min(connections_max / 4).max(1);
-    let clients_max = connections_max.saturating_sub(apart * apart_max);
-    (clients_max.max(1), apart_max)
+/// Splits the connection limit into the limit for client ports and the limit for each kind of
+/// auxiliary port. All ports share one budget because the store needs the remaining file
+/// descriptors.
+fn divide(connections_max: usize, auxiliary: usize) -> (usize, usize) {
+    let auxiliary_max = APART_CONNECTIONS_MAX.min(connections_max / 4).max(1);
+    let clients_max = connections_max.saturating_sub(auxiliary * auxiliary_max);
+    (clients_max.max(1), auxiliary_max)
 }
 
-/// Serves on some ports until the server stops, each tenant within his part of their connections.
+/// Serves `listeners` until shutdown, limiting each tenant to its share of the connections.
 fn serve<S: Answers>(
     service: S,
     listeners: Vec<Listener>,
@@ -213,25 +216,25 @@ fn grpc(instance: &Instance, version: EtcdVersion, limits: &Limits, stopping: &S
     etcd::routes(instance, version, limits.max_request_bytes, stopping).add_service(health)
 }
 
-/// Tells streams without an end of their own that the server stops.
+/// Shutdown signal for streams that would otherwise never end.
 #[derive(Clone)]
 pub struct Stopping(watch::Receiver<bool>);
 
 impl Stopping {
-    /// With who says when.
+    /// Returns the signal together with the sender that triggers it.
     pub(super) fn new() -> (watch::Sender<bool>, Self) {
         let (stop, stopping) = watch::channel(false);
         (stop, Self(stopping))
     }
 
-    /// Whether the server stops.
+    /// Returns whether the server is shutting down.
     pub fn is_stopping(&self) -> bool {
         *self.0.borrow()
     }
 
-    /// Completes when the server stops.
+    /// Completes when shutdown begins.
     pub async fn wait(&self) {
-        // An error means that `run` is gone, and the server with it.
+        // An error means that `run` has returned, so the server has stopped.
         let _ = self.0.clone().wait_for(|stopping| *stopping).await;
     }
 }
@@ -253,19 +256,19 @@ mod tests {
     /// How long a probe may take on a slow machine.
     const PATIENCE: Duration = Duration::from_secs(30);
 
-    /// A store that gets none for its files ends.
+    /// The store fails if it runs out of file descriptors.
     #[test]
-    fn connections_leave_the_store_its_descriptors() {
+    fn connection_limits_stay_within_total() {
         for connections_max in [4, 600, 1 << 20] {
-            for apart in 0..=3 {
-                let (clients_max, apart_max) = divide(connections_max, apart);
-                assert!(clients_max + apart * apart_max <= connections_max);
-                assert!(clients_max >= connections_max / 4 * (4 - apart) && apart_max >= 1);
+            for auxiliary in 0..=3 {
+                let (clients_max, auxiliary_max) = divide(connections_max, auxiliary);
+                assert!(clients_max + auxiliary * auxiliary_max <= connections_max);
+                assert!(clients_max >= connections_max / 4 * (4 - auxiliary) && auxiliary_max >= 1);
             }
         }
     }
 
-    /// Serves as long as the test runs, with so many connections at most.
+    /// Runs a server with the given connection limit until the test ends.
     fn start(ports: Ports, tenancy: impl Tenancy, max_connections: usize) {
         let limits = Limits {
             max_request_bytes: 1 << 20,
@@ -278,7 +281,7 @@ mod tests {
         tokio::spawn(run(ports, tenancy, metrics, limits, pending()));
     }
 
-    /// A connection that stays, as it has begun to speak HTTP/2.
+    /// Opens a connection and sends the HTTP/2 preface so that it stays open.
     async fn connect(address: SocketAddr) -> io::Result<TcpStream> {
         let mut client = TcpStream::connect(address).await?;
         let preface = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
@@ -287,7 +290,7 @@ mod tests {
         Ok(client)
     }
 
-    /// Two tenants, of whom one calls at this address and the other elsewhere.
+    /// Two tenants: one that connects to this address and one that connects to any other.
     struct ByPort(SocketAddr);
 
     impl Tenancy for ByPort {
@@ -302,7 +305,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_tenant_whose_client_leaks_connections_shuts_out_no_other() {
+    async fn tenant_leaking_connections_does_not_block_others() {
         let first = Listener::bind("127.0.0.1", 0, None).await.unwrap();
         let second = Listener::bind("127.0.0.1", 0, None).await.unwrap();
         let addresses = [&first, &second].map(|listener| listener.address().unwrap());
@@ -317,14 +320,14 @@ mod tests {
         assert!(connect(addresses[0]).await.is_err());
         connect(addresses[1]).await.unwrap();
         drop(leaked);
-        // The server has yet to notice.
+        // Retry until the server notices the closed connection.
         let let_in = async { while connect(addresses[0]).await.is_err() {} };
         tokio::time::timeout(PATIENCE, let_in).await.unwrap();
     }
 
-    /// Who gets no answer there takes the server for dead.
+    /// A probe that gets no response would consider the server dead.
     #[tokio::test]
-    async fn clients_of_grpc_keep_no_health_probe_out_of_a_port_for_http() {
+    async fn grpc_clients_cannot_exhaust_http_port_connections() {
         let clients = Listener::bind("127.0.0.1", 0, None).await.unwrap();
         let http = Listener::bind("127.0.0.1", 0, None).await.unwrap();
         let addresses = [&clients, &http].map(|listener| listener.address().unwrap());
@@ -341,8 +344,8 @@ mod tests {
             let mut probe = TcpStream::connect(addresses[1]).await.unwrap();
             let request = b"GET /health HTTP/1.1\r\nhost: a\r\n\r\n";
             probe.write_all(request).await.unwrap();
-            let answered = tokio::time::timeout(PATIENCE, probe.read_u8()).await;
-            answered.unwrap().unwrap();
+            let response = tokio::time::timeout(PATIENCE, probe.read_u8()).await;
+            response.unwrap().unwrap();
         }
     }
 }

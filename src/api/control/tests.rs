@@ -10,16 +10,16 @@ use futures_util::future::BoxFuture;
 use std::time::Duration;
 use tokio::time::timeout;
 
-/// How long each look at keys takes, so that others can look before they are gone.
+/// Delay of each read, so that a test can observe the keys before they are deleted.
 const LOOK_TIME: Duration = Duration::from_secs(1);
-/// Longer than anything here takes that ends.
+/// Upper bound for any operation in these tests.
 const PATIENCE: Duration = Duration::from_secs(60);
 
-/// Looks at an instance whenever that is to be closed.
+/// A tenancy that records the state of an instance each time it is released.
 struct Looking {
     store: Store,
     prefix: Bytes,
-    /// Whether it had its name, and any keys.
+    /// For each release, whether the name existed and whether any keys did.
     seen: Mutex<Vec<(bool, bool)>>,
 }
 
@@ -38,7 +38,7 @@ impl Tenancy for Looking {
     }
 }
 
-/// A server in a store that has the instance `tenant`, too.
+/// Returns a control service whose store also holds the instance `tenant`.
 async fn beside_tenant() -> (Control, Arc<Looking>) {
     let faulty = Faulty::new(Store::Memory(Memory::new()), 0, Rates::default());
     let store = Store::Faulty(faulty.clone());
@@ -68,13 +68,13 @@ fn delete_tenant() -> Request<DeleteRequest> {
     Request::new(DeleteRequest { name })
 }
 
-/// Clients come back at once, and one may be there again before the name is gone.
+/// Clients reconnect immediately, so one may reopen the instance before its name is deleted.
 #[tokio::test(start_paused = true)]
-async fn an_instance_is_closed_again_before_its_keys_go() {
+async fn delete_closes_instance_again_before_deleting_keys() {
     let (control, tenancy) = beside_tenant().await;
     control.delete(delete_tenant()).await.unwrap();
     assert_eq!(*tenancy.seen.lock(), [(true, true), (false, true)]);
-    // Whoever has asked for it does not wait for them.
+    // The request returns before the keys are deleted.
     assert!(tenancy.store.size(&tenancy.prefix).await.unwrap() > 0);
     let mut sweeping = std::mem::take(&mut *control.sweeping.lock());
     sweeping.join_next().await.unwrap().unwrap();
@@ -83,19 +83,19 @@ async fn an_instance_is_closed_again_before_its_keys_go() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_deletion_that_nobody_waits_for_is_finished() {
+async fn cancelled_delete_still_completes() {
     let (control, tenancy) = beside_tenant().await;
     let begun = control.delete(delete_tenant()).now_or_never();
-    assert!(begun.is_none(), "it takes a while");
+    assert!(begun.is_none(), "the deletion should still be pending");
     let gone = async { while tenancy.store.size(&tenancy.prefix).await != Ok(0) {} };
-    timeout(PATIENCE, gone).await.expect("its keys go");
+    timeout(PATIENCE, gone).await.expect("the keys should be deleted");
     assert_eq!(*tenancy.seen.lock(), [(true, true), (false, true)]);
     control.own.close().await;
 }
 
-/// The sum of an instance that is open hardly ever shrinks.
+/// The running size total of an open instance rarely shrinks.
 #[tokio::test]
-async fn what_the_store_estimates_now_is_told() {
+async fn list_reports_current_store_size_estimate() {
     let faulty = Faulty::new(Store::Memory(Memory::new()), 0, Rates::default());
     faulty.estimate(1000);
     let options = Options {
@@ -118,7 +118,7 @@ async fn what_the_store_estimates_now_is_told() {
 }
 
 #[tokio::test]
-async fn what_is_not_said_is_not_written_down() {
+async fn unspecified_limits_are_not_stored() {
     let store = Store::Memory(Memory::new());
     let opened = Instance::open(store.clone(), "own", Options::default()).await;
     let own = opened.unwrap();

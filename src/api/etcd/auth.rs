@@ -11,13 +11,13 @@ pub struct Auth {
 }
 
 impl Auth {
-    /// The service behind `door`.
-    pub fn new(door: Door) -> Self {
-        Self { door }
+    /// Creates the service.
+    pub fn new(authenticator: Door) -> Self {
+        Self { door: authenticator }
     }
 }
 
-/// Calls that change something, and those that do not.
+/// Implements the service from a list of mutating calls and a list of other calls.
 macro_rules! calls {
     (
         changes { $($change:ident($change_request:ident) -> $change_response:ident as $kind:ident;)* }

@@ -1,4 +1,4 @@
-//! The way into an instance: for a caller, and with no more than he may do there.
+//! Authenticates requests and returns an instance handle restricted to the caller's permissions.
 
 use crate::api::grpc::unary::Asker;
 use crate::api::tenant::Origin;
@@ -14,21 +14,21 @@ use tonic::codegen::http::{HeaderMap, HeaderName, header::AUTHORIZATION};
 use tonic::metadata::MetadataMap;
 use tonic::{Extensions, Request, Status};
 
-/// Where clients of etcd put the token of a login: the first in gRPC, the second in HTTP.
+/// The headers in which etcd clients send the auth token, for gRPC and HTTP respectively.
 static TOKEN: [HeaderName; 2] = [HeaderName::from_static("token"), AUTHORIZATION];
-/// What stands before the token in HTTP.
+/// Prefix of the token in HTTP.
 const BEARER: &str = "Bearer ";
 
-/// An instance whose callers are asked who they are.
+/// Wraps an instance and authenticates its callers.
 #[derive(Clone)]
 pub struct Door {
     instance: Instance,
-    /// The same for whoever comes while nobody is asked.
+    /// The handle that all callers use while authentication is disabled.
     unasked: Instance,
 }
 
 impl Door {
-    /// To an instance.
+    /// Creates an authenticator for `instance`.
     pub fn new(instance: Instance) -> Self {
         Self {
             unasked: instance.unasked(),
@@ -36,53 +36,55 @@ impl Door {
         }
     }
 
-    /// The instance for whoever makes a call.
+    /// Returns the instance handle for the caller of `request`.
     pub async fn open<T>(&self, request: &Request<T>) -> Result<Instance, Status> {
         self.open_for(&credentials(request.metadata(), request.extensions()))
             .await
     }
 
-    /// The instance for everybody, while nobody is asked.
+    /// Returns the shared handle if authentication is disabled.
     pub fn unasked(&self) -> Option<&Instance> {
         (!self.instance.state().auth.enabled).then_some(&self.unasked)
     }
 
-    /// The instance for whoever asks.
-    pub async fn open_to(&self, asker: Asker) -> Result<Instance, Status> {
-        self.open_for(&credentials_of(&asker.headers, Some(&asker.origin)))
+    /// Returns the instance handle for the caller that a request context identifies.
+    pub async fn open_to(&self, context: Asker) -> Result<Instance, Status> {
+        self.open_for(&credentials_of(&context.headers, Some(&context.origin)))
             .await
     }
 
-    /// Does a read for whoever asks: a second time if the rules have changed since he was let in.
+    /// Runs a read as the caller, and repeats it if the auth rules changed after the caller was
+    /// authenticated.
     pub async fn read_for<T, F>(
         &self,
-        asker: Asker,
+        context: Asker,
         read: impl FnMut(Instance) -> F,
     ) -> Result<T, Status>
     where
         F: Future<Output = Result<T, Error>>,
     {
-        let credentials = credentials_of(&asker.headers, Some(&asker.origin));
-        drop(asker);
+        let credentials = credentials_of(&context.headers, Some(&context.origin));
+        drop(context);
         Ok(self.instance.read_as(&credentials, read).await?)
     }
 
-    /// The instance for who comes with these credentials.
+    /// Returns the instance handle for `credentials`.
     pub async fn open_for(&self, credentials: &Credentials) -> Result<Instance, Status> {
         Ok(self.instance.admit(credentials).await?)
     }
 
-    /// Takes away what a caller has left behind, whatever he may do himself by then.
+    /// Runs a cleanup transaction with the server's privileges, since the caller may have lost its
+    /// permissions.
     pub async fn clean_up(&self, request: TxnRequest) -> Result<TxnResponse, Error> {
         self.instance.txn(request).await
     }
 
-    /// Who leads, now and as it changes.
+    /// Returns a receiver of leadership changes.
     pub fn leadership(&self) -> watch::Receiver<Leadership> {
         self.instance.leadership()
     }
 
-    /// Serves one watch stream of who comes with these credentials.
+    /// Serves one watch stream for a client with these credentials.
     pub fn watch(
         &self,
         credentials: Credentials,
@@ -91,13 +93,13 @@ impl Door {
         self.instance.watch(Some(credentials), requests)
     }
 
-    /// What watch streams end with when the server stops.
+    /// Returns the error that ends watch streams on shutdown.
     pub fn end_of_watches(&self) -> Error {
         self.instance.end_of_watches()
     }
 }
 
-/// What a call brings along. A token that is no text is one that says nothing.
+/// Returns the credentials of a gRPC call. A token that is not text is treated as empty.
 pub fn credentials(metadata: &MetadataMap, extensions: &Extensions) -> Credentials {
     credentials_of(
         metadata.as_ref(),
@@ -105,7 +107,7 @@ pub fn credentials(metadata: &MetadataMap, extensions: &Extensions) -> Credentia
     )
 }
 
-/// The same, of a request that is no message yet.
+/// Returns the credentials in the headers and origin of a request.
 pub fn credentials_of(headers: &HeaderMap, origin: Option<&Origin>) -> Credentials {
     let token = TOKEN.iter().find_map(|name| headers.get(name));
     let text = token.map(|token| token.to_str().unwrap_or_default());

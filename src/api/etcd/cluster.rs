@@ -1,23 +1,24 @@
-//! `etcdserverpb.Cluster`: the members of the group, or the servers that have the instance open.
+//! `etcdserverpb.Cluster`. The members are those of the Raft cluster, or else the servers that have
+//! the instance open.
 
 use super::authenticate::Door;
 use crate::mvcc::Instance;
 use crate::pb::etcdserverpb::*;
 use tonic::{Request, Response, Status, async_trait};
 
-/// The member list, and changes of it.
+/// The service that lists and changes members.
 pub struct Cluster {
     door: Door,
 }
 
 impl Cluster {
-    /// The service behind `door`.
-    pub fn new(door: Door) -> Self {
-        Self { door }
+    /// Creates the service.
+    pub fn new(authenticator: Door) -> Self {
+        Self { door: authenticator }
     }
 }
 
-/// etcd's cluster answers carry no revision.
+/// Returns a response header without a revision, as in etcd's cluster responses.
 fn header(instance: &Instance) -> Option<ResponseHeader> {
     Some(ResponseHeader {
         revision: 0,

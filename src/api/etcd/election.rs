@@ -1,4 +1,5 @@
-//! `v3electionpb.Election`: who has the turn leads, and its value is what the leader proclaims.
+//! `v3electionpb.Election`. The candidate with the oldest key is the leader, and the key holds the
+//! proclaimed value.
 
 use super::authenticate::Door;
 use super::until;
@@ -19,7 +20,7 @@ use tokio_stream::wrappers::ReceiverStream;
 use tonic::codegen::BoxStream;
 use tonic::{Request, Response, Status, async_trait};
 
-/// Leaders that an observer has not read yet; further ones wait.
+/// Number of leader updates buffered for an observer before the sender blocks.
 const UNREAD_LEADERS_MAX: usize = 16;
 
 /// Elections among holders of leases.
@@ -29,14 +30,14 @@ pub struct Election {
 }
 
 impl Election {
-    /// The service behind `door`; nobody waits longer than the server serves.
-    pub fn new(door: Door, stopping: Stopping) -> Self {
-        Self { door, stopping }
+    /// Creates the service. Waiting calls end when the server shuts down.
+    pub fn new(authenticator: Door, stopping: Stopping) -> Self {
+        Self { door: authenticator, stopping }
     }
 }
 
 async fn campaign(
-    door: &Door,
+    authenticator: &Door,
     instance: &Instance,
     request: CampaignRequest,
 ) -> Result<CampaignResponse> {
@@ -55,7 +56,7 @@ async fn campaign(
         Some(own) => own.create_revision,
         None => waiters::revision(entered.header.as_ref()),
     };
-    let place = waiters::Place::new(door, &key, rev);
+    let waiter = waiters::Place::new(authenticator, &key, rev);
     let leader = LeaderKey {
         name,
         key,
@@ -66,12 +67,12 @@ async fn campaign(
         proclaim(instance, &leader, lease, value).await?;
     }
     let prefix = waiters::prefix(&leader.name);
-    // etcd does not look whether the key is still there.
+    // Unlike etcd, check that the key still exists.
     let elected = waiters::acquire(instance, &prefix, &leader.key, rev, Error::NotElected).await;
-    // An error ends the call and not the candidacy, which may have been won by an earlier one; but who may not
-    // stand any more must not be in the way of others.
+    // An error ends the call but not the candidacy, which an earlier call may have won. A candidate
+    // that has lost its permissions is removed so that it does not block others.
     if !matches!(elected, Err(Error::PermissionDenied | Error::UserEmpty)) {
-        place.keep();
+        waiter.keep();
     }
     elected?;
     Ok(CampaignResponse {
@@ -91,14 +92,14 @@ async fn proclaim(
         success: waiters::ops([waiters::put(&leader.key, value, lease)]),
         failure: Vec::new(),
     };
-    let answer = instance.txn(request).await?;
-    match answer.succeeded {
-        true => Ok(answer.header),
+    let response = instance.txn(request).await?;
+    match response.succeeded {
+        true => Ok(response.header),
         false => Err(Error::NotElected),
     }
 }
 
-/// Sends who leads, and what he proclaims, until nobody listens.
+/// Sends each leader and its proclaimed values until the receiver is dropped.
 async fn observe(
     mut instance: Instance,
     name: &[u8],
@@ -127,7 +128,7 @@ async fn observe(
                     ..WatchCreateRequest::default()
                 };
                 let (header, kv) = first_put(&instance, from).await?;
-                // Meanwhile he may have lost the permission to read it.
+                // The caller may have lost read permission while waiting.
                 instance.range(waiters::get(&kv.key)).await?;
                 (header, kv)
             }
@@ -140,15 +141,15 @@ async fn observe(
         if !send(header, kv).await {
             return Ok(());
         }
-        let mut answers = Box::pin(waiters::watch(&instance, from));
-        'leader: while let Some(answer) = answers.next().await {
-            let answer = answer?;
-            for event in answer.events {
+        let mut responses = Box::pin(waiters::watch(&instance, from));
+        'leader: while let Some(response) = responses.next().await {
+            let response = response?;
+            for event in response.events {
                 if event.r#type() == EventType::Delete {
                     break 'leader;
                 }
                 if let Some(kv) = event.kv
-                    && !send(answer.header, kv).await
+                    && !send(response.header, kv).await
                 {
                     return Ok(());
                 }
@@ -162,15 +163,15 @@ async fn first_put(
     instance: &Instance,
     from: WatchCreateRequest,
 ) -> Result<(Option<ResponseHeader>, KeyValue)> {
-    let mut answers = Box::pin(waiters::watch(instance, from));
-    while let Some(answer) = answers.next().await {
-        let answer = answer?;
-        let mut events = answer.events.into_iter();
+    let mut responses = Box::pin(waiters::watch(instance, from));
+    while let Some(response) = responses.next().await {
+        let response = response?;
+        let mut events = response.events.into_iter();
         let put = events.find(|event| event.r#type() == EventType::Put);
         if let Some(kv) = put.and_then(|event| event.kv) {
-            // There may be later events in the same answer.
+            // The same response may contain later events.
             let revision = kv.mod_revision;
-            let header = answer
+            let header = response
                 .header
                 .map(|header| ResponseHeader { revision, ..header });
             return Ok((header, kv));
@@ -187,11 +188,11 @@ impl election_server::Election for Election {
     ) -> Result<Response<CampaignResponse>, Status> {
         let instance = self.door.open(&request).await?;
         let elected = campaign(&self.door, &instance, request.into_inner());
-        let answer = tokio::select! {
-            answer = elected => answer.map_err(waiters::failed)?,
+        let response = tokio::select! {
+            response = elected => response.map_err(waiters::failed)?,
             () = self.stopping.wait() => return Err(Error::Stopped.into()),
         };
-        Ok(Response::new(answer))
+        Ok(Response::new(response))
     }
 
     async fn proclaim(
@@ -239,7 +240,7 @@ impl election_server::Election for Election {
             };
             // As with etcd, the stream just ends.
             if let Err(error) = observed {
-                tracing::debug!(%error, "an observer is told nothing more");
+                tracing::debug!(%error, "election observe stream ended with an error");
             }
         });
         let stopped = self.stopping.clone();
@@ -261,8 +262,8 @@ impl election_server::Election for Election {
             success: waiters::ops([Op::RequestDeleteRange(waiters::delete(&leader.key))]),
             failure: Vec::new(),
         };
-        let answer = instance.txn(request).await;
-        let header = answer.map_err(waiters::failed)?.header;
+        let response = instance.txn(request).await;
+        let header = response.map_err(waiters::failed)?.header;
         Ok(Response::new(ResignResponse { header }))
     }
 }

@@ -11,7 +11,7 @@ use futures_util::{StreamExt, TryFutureExt};
 use tonic::codegen::BoxStream;
 use tonic::{Request, Response, Status, async_trait};
 
-/// Whether what a transaction reads may take long.
+/// Returns whether the reads of a transaction may be slow.
 fn is_long_txn(request: &TxnRequest) -> bool {
     let mut compares = request.compare.iter();
     let compares_range = compares.any(|compare| !compare.range_end.is_empty());
@@ -24,7 +24,7 @@ fn is_long_txn(request: &TxnRequest) -> bool {
         })
 }
 
-/// Does a transaction, apart if it may take long.
+/// Runs a transaction, offloading it if it may be slow.
 async fn txn(instance: Instance, request: TxnRequest) -> error::Result<TxnResponse> {
     match is_long_txn(&request) {
         true => apart(async move { instance.txn(request).await }).await,
@@ -32,23 +32,24 @@ async fn txn(instance: Instance, request: TxnRequest) -> error::Result<TxnRespon
     }
 }
 
-/// Keys and values.
+/// The key-value service.
 pub struct Kv {
     door: Door,
 }
 
 impl Kv {
-    /// The service behind `door`.
-    pub fn new(door: Door) -> Self {
-        Self { door }
+    /// Creates the service.
+    pub fn new(authenticator: Door) -> Self {
+        Self { door: authenticator }
     }
 }
 
-// While nobody is asked who he is, a request goes on at once, and its head need not wait with it.
+// With authentication disabled, a request starts immediately and its headers can be dropped before
+// it waits.
 impl Keys for Kv {
     fn range(
         &self,
-        asker: Asker,
+        context: Asker,
         request: RangeRequest,
     ) -> impl Future<Output = Result<Ranged, Status>> + Send {
         match self.door.unasked() {
@@ -56,7 +57,7 @@ impl Keys for Kv {
                 let ranged = instance.range(request);
                 Either::Left(ranged.map_ok(Ranged::Whole).map_err(Status::from))
             }
-            _ => Either::Right(Box::pin(self.door.read_for(asker, move |instance| {
+            _ => Either::Right(Box::pin(self.door.read_for(context, move |instance| {
                 let request = request.clone();
                 async move {
                     if !request.serializable && instance.is_learner() {
@@ -73,20 +74,20 @@ impl Keys for Kv {
 
     fn put(
         &self,
-        asker: Asker,
+        context: Asker,
         request: PutRequest,
     ) -> impl Future<Output = Result<PutResponse, Status>> + Send {
         match self.door.unasked() {
             Some(instance) => Either::Left(instance.put(request).map_err(Status::from)),
             None => Either::Right(Box::pin(async move {
-                Ok(self.door.open_to(asker).await?.put(request).await?)
+                Ok(self.door.open_to(context).await?.put(request).await?)
             })),
         }
     }
 
     fn delete_range(
         &self,
-        asker: Asker,
+        context: Asker,
         request: DeleteRangeRequest,
     ) -> impl Future<Output = Result<DeleteRangeResponse, Status>> + Send {
         match self.door.unasked() {
@@ -94,7 +95,7 @@ impl Keys for Kv {
             None => Either::Right(Box::pin(async move {
                 Ok(self
                     .door
-                    .open_to(asker)
+                    .open_to(context)
                     .await?
                     .delete_range(request)
                     .await?)
@@ -104,7 +105,7 @@ impl Keys for Kv {
 
     fn txn(
         &self,
-        asker: Asker,
+        context: Asker,
         request: TxnRequest,
     ) -> impl Future<Output = Result<TxnResponse, Status>> + Send {
         match self.door.unasked() {
@@ -114,24 +115,24 @@ impl Keys for Kv {
             _ => Either::Right(Box::pin(async move {
                 if Instance::is_read_only(&request) {
                     let read = move |instance| txn(instance, request.clone());
-                    return self.door.read_for(asker, read).await;
+                    return self.door.read_for(context, read).await;
                 }
-                Ok(txn(self.door.open_to(asker).await?, request).await?)
+                Ok(txn(self.door.open_to(context).await?, request).await?)
             })),
         }
     }
 }
 
-/// The same, where tonic has read the message.
+/// The same methods for requests that tonic has decoded.
 #[async_trait]
 impl kv_server::Kv for Kv {
     async fn range(
         &self,
         request: Request<RangeRequest>,
     ) -> Result<Response<RangeResponse>, Status> {
-        let (asker, request) = Asker::of(request);
-        let answer = Keys::range(self, asker, request).await?;
-        Ok(range_body::response(answer))
+        let (context, request) = Asker::of(request);
+        let response = Keys::range(self, context, request).await?;
+        Ok(range_body::response(response))
     }
 
     type RangeStreamStream = BoxStream<RangeStreamResponse>;
@@ -140,37 +141,37 @@ impl kv_server::Kv for Kv {
         &self,
         request: Request<RangeRequest>,
     ) -> Result<Response<Self::RangeStreamStream>, Status> {
-        let (asker, request) = Asker::of(request);
-        let pieces = self.door.read_for(asker, move |instance| {
+        let (context, request) = Asker::of(request);
+        let chunks = self.door.read_for(context, move |instance| {
             let request = request.clone();
             async move { instance.range_stream(request).await.map(StreamExt::boxed) }
         });
-        Ok(Response::new(Box::pin(pieces.await?.map(|piece| {
+        Ok(Response::new(Box::pin(chunks.await?.map(|chunk| {
             Ok(RangeStreamResponse {
-                range_response: Some(piece?),
+                range_response: Some(chunk?),
             })
         }))))
     }
 
     async fn put(&self, request: Request<PutRequest>) -> Result<Response<PutResponse>, Status> {
-        let (asker, request) = Asker::of(request);
-        let answer = Keys::put(self, asker, request).await?;
-        Ok(Response::new(answer))
+        let (context, request) = Asker::of(request);
+        let response = Keys::put(self, context, request).await?;
+        Ok(Response::new(response))
     }
 
     async fn delete_range(
         &self,
         request: Request<DeleteRangeRequest>,
     ) -> Result<Response<DeleteRangeResponse>, Status> {
-        let (asker, request) = Asker::of(request);
-        let answer = Keys::delete_range(self, asker, request).await?;
-        Ok(Response::new(answer))
+        let (context, request) = Asker::of(request);
+        let response = Keys::delete_range(self, context, request).await?;
+        Ok(Response::new(response))
     }
 
     async fn txn(&self, request: Request<TxnRequest>) -> Result<Response<TxnResponse>, Status> {
-        let (asker, request) = Asker::of(request);
-        let answer = Keys::txn(self, asker, request).await?;
-        Ok(Response::new(answer))
+        let (context, request) = Asker::of(request);
+        let response = Keys::txn(self, context, request).await?;
+        Ok(Response::new(response))
     }
 
     async fn compact(
@@ -178,8 +179,8 @@ impl kv_server::Kv for Kv {
         request: Request<CompactionRequest>,
     ) -> Result<Response<CompactionResponse>, Status> {
         let instance = self.door.open(&request).await?;
-        let answer = instance.compact(request.into_inner()).await?;
-        Ok(Response::new(answer))
+        let response = instance.compact(request.into_inner()).await?;
+        Ok(Response::new(response))
     }
 }
 
@@ -189,7 +190,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_transaction_may_take_long_to_compare() {
+    fn txn_with_range_compare_is_long() {
         let comparing = |range_end: &'static str| TxnRequest {
             compare: vec![Compare {
                 key: "a".into(),

@@ -12,22 +12,23 @@ use std::time::{Duration, Instant};
 use tonic::codegen::BoxStream;
 use tonic::{Request, Response, Status, Streaming, async_trait};
 
-/// Keep-alives of one stream under way; more are read when there are fewer. They go into the same commits: one
-/// after the other, many leases would end before their turn comes.
+/// Maximum number of in-flight keep-alives per stream. They share commits; renewed one at a time,
+/// many leases would expire while queued.
 const RENEWALS_MAX: usize = 256;
-/// How long a lease with very many keys may take to end before its client has to ask again.
+/// How long a keep-alive waits for an expired lease with many keys to be revoked before the client
+/// must retry.
 const ENDS_WITHIN: Duration = Duration::from_secs(5);
 
-/// Leases.
+/// The lease service.
 pub struct Lease {
     door: Door,
     stopping: Stopping,
 }
 
 impl Lease {
-    /// The service behind `door`; its streams end when the server stops.
-    pub fn new(door: Door, stopping: Stopping) -> Self {
-        Self { door, stopping }
+    /// Creates the service. Its streams end when the server shuts down.
+    pub fn new(authenticator: Door, stopping: Stopping) -> Self {
+        Self { door: authenticator, stopping }
     }
 }
 
@@ -38,8 +39,8 @@ impl lease_server::Lease for Lease {
         request: Request<LeaseGrantRequest>,
     ) -> Result<Response<LeaseGrantResponse>, Status> {
         let instance = self.door.open(&request).await?;
-        let answer = instance.lease_grant(request.into_inner()).await?;
-        Ok(Response::new(answer))
+        let response = instance.lease_grant(request.into_inner()).await?;
+        Ok(Response::new(response))
     }
 
     async fn lease_revoke(
@@ -47,8 +48,8 @@ impl lease_server::Lease for Lease {
         request: Request<LeaseRevokeRequest>,
     ) -> Result<Response<LeaseRevokeResponse>, Status> {
         let instance = self.door.open(&request).await?;
-        let answer = instance.lease_revoke(request.into_inner()).await?;
-        Ok(Response::new(answer))
+        let response = instance.lease_revoke(request.into_inner()).await?;
+        Ok(Response::new(response))
     }
 
     type LeaseKeepAliveStream = BoxStream<LeaseKeepAliveResponse>;
@@ -57,29 +58,30 @@ impl lease_server::Lease for Lease {
         &self,
         request: Request<Streaming<LeaseKeepAliveRequest>>,
     ) -> Result<Response<Self::LeaseKeepAliveStream>, Status> {
-        let door = self.door.clone();
+        let authenticator = self.door.clone();
         let ending = ending(request.metadata(), &self.door, &self.stopping);
         let credentials = Arc::new(credentials(request.metadata(), request.extensions()));
-        let answers = request.into_inner().map(move |request| {
-            let (door, credentials) = (door.clone(), credentials.clone());
+        let responses = request.into_inner().map(move |request| {
+            let (authenticator, credentials) = (authenticator.clone(), credentials.clone());
             async move {
                 let request = request.map_err(in_etcd_words)?;
-                // A login may end before its streams.
-                let instance = door.open_for(&credentials).await?;
+                // Authenticate each request, since a token may expire before the stream ends.
+                let instance = authenticator.open_for(&credentials).await?;
                 let begin = Instant::now();
                 loop {
                     match instance.lease_keep_alive(request).await {
-                        // It is over, and has more keys than end at once. The stream renews others, too.
+                        // The lease has expired and has too many keys to revoke at once. Retry
+                        // instead of failing the stream, which also renews other leases.
                         Err(Error::Timeout) if begin.elapsed() < ENDS_WITHIN => {}
-                        answer => return Ok(answer?),
+                        response => return Ok(response?),
                     }
                 }
             }
         });
-        // Answers come in the order of their requests.
-        let answers = answers.buffered(RENEWALS_MAX);
+        // Responses are sent in request order.
+        let responses = responses.buffered(RENEWALS_MAX);
         let end = async { ending.await.into() };
-        Ok(Response::new(until(answers, end)))
+        Ok(Response::new(until(responses, end)))
     }
 
     async fn lease_time_to_live(
@@ -87,8 +89,8 @@ impl lease_server::Lease for Lease {
         request: Request<LeaseTimeToLiveRequest>,
     ) -> Result<Response<LeaseTimeToLiveResponse>, Status> {
         let instance = self.door.open(&request).await?;
-        let answer = instance.lease_time_to_live(request.into_inner()).await?;
-        Ok(Response::new(answer))
+        let response = instance.lease_time_to_live(request.into_inner()).await?;
+        Ok(Response::new(response))
     }
 
     async fn lease_leases(
@@ -96,8 +98,8 @@ impl lease_server::Lease for Lease {
         request: Request<LeaseLeasesRequest>,
     ) -> Result<Response<LeaseLeasesResponse>, Status> {
         let instance = self.door.open(&request).await?;
-        let answer = instance.lease_leases(request.into_inner()).await?;
-        Ok(Response::new(answer))
+        let response = instance.lease_leases(request.into_inner()).await?;
+        Ok(Response::new(response))
     }
 }
 
@@ -112,7 +114,7 @@ mod tests {
     use tonic_prost::ProstDecoder;
 
     #[tokio::test]
-    async fn the_leases_of_a_stream_are_renewed_together() {
+    async fn keep_alives_on_one_stream_are_batched() {
         const LEASES: i64 = 500;
         let store = Store::Memory(Memory::new());
         let instance = Instance::open(store, "test", Options::default());
@@ -132,9 +134,9 @@ mod tests {
         let leases = Lease::new(Door::new(instance.clone()), stopping);
         let batches = || instance.state().batch.sequence;
         let before = batches();
-        let answers = leases.lease_keep_alive(Request::new(requests)).await;
-        let answers = answers.unwrap().into_inner();
-        let renewed: Vec<_> = answers.map(|answer| answer.unwrap().id).collect().await;
+        let responses = leases.lease_keep_alive(Request::new(requests)).await;
+        let responses = responses.unwrap().into_inner();
+        let renewed: Vec<_> = responses.map(|response| response.unwrap().id).collect().await;
         assert_eq!(renewed, Vec::from_iter(1..=LEASES));
         assert!(batches() - before < 50, "{}", batches() - before);
         instance.close().await;

@@ -1,4 +1,4 @@
-//! `v3lockpb.Lock`: a lock is a turn.
+//! `v3lockpb.Lock`. The waiter with the oldest key holds the lock.
 
 use super::authenticate::Door;
 use super::waiters;
@@ -12,20 +12,20 @@ use crate::pb::v3lockpb::*;
 use bytes::Bytes;
 use tonic::{Request, Response, Status, async_trait};
 
-/// Locks that end with a lease.
+/// The lock service. A lock is released when its lease ends.
 pub struct Lock {
     door: Door,
     stopping: Stopping,
 }
 
 impl Lock {
-    /// The service behind `door`; nobody waits longer than the server serves.
-    pub fn new(door: Door, stopping: Stopping) -> Self {
-        Self { door, stopping }
+    /// Creates the service. Waiting calls end when the server shuts down.
+    pub fn new(authenticator: Door, stopping: Stopping) -> Self {
+        Self { door: authenticator, stopping }
     }
 }
 
-async fn lock(door: &Door, instance: &Instance, request: LockRequest) -> Result<LockResponse> {
+async fn lock(authenticator: &Door, instance: &Instance, request: LockRequest) -> Result<LockResponse> {
     let lease = waiters::lease(instance, request.lease).await?;
     let (key, prefix) = (
         waiters::key(&request.name, lease),
@@ -46,11 +46,11 @@ async fn lock(door: &Door, instance: &Instance, request: LockRequest) -> Result<
     let header = if is_owner {
         entered.header
     } else {
-        let place = waiters::Place::new(door, &key, created);
+        let waiter = waiters::Place::new(authenticator, &key, created);
         let instance = instance.lasting();
         let gone = Error::SessionExpired;
         let own = waiters::acquire(&instance, &prefix, &key, created, gone).await?;
-        place.keep();
+        waiter.keep();
         own.header
     };
     Ok(LockResponse { header, key })
@@ -61,11 +61,11 @@ impl lock_server::Lock for Lock {
     async fn lock(&self, request: Request<LockRequest>) -> Result<Response<LockResponse>, Status> {
         let instance = self.door.open(&request).await?;
         let locked = lock(&self.door, &instance, request.into_inner());
-        let answer = tokio::select! {
-            answer = locked => answer.map_err(waiters::failed)?,
+        let response = tokio::select! {
+            response = locked => response.map_err(waiters::failed)?,
             () = self.stopping.wait() => return Err(Error::Stopped.into()),
         };
-        Ok(Response::new(answer))
+        Ok(Response::new(response))
     }
 
     async fn unlock(
@@ -74,8 +74,8 @@ impl lock_server::Lock for Lock {
     ) -> Result<Response<UnlockResponse>, Status> {
         let instance = self.door.open(&request).await?;
         let request = waiters::delete(&request.into_inner().key);
-        let answer = instance.delete_range(request).await;
-        let header = answer.map_err(waiters::failed)?.header;
+        let response = instance.delete_range(request).await;
+        let header = response.map_err(waiters::failed)?.header;
         Ok(Response::new(UnlockResponse { header }))
     }
 }

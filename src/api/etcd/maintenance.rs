@@ -17,17 +17,17 @@ use tokio_stream::wrappers::ReceiverStream;
 use tonic::codegen::BoxStream;
 use tonic::{Request, Response, Status, async_trait};
 
-/// What etcd reports as its quota when none is set. kvtool has none then, and clients expect one.
+/// etcd's default quota. kvtool reports it when no quota is set, because clients expect one.
 const QUOTA_BYTES: i64 = 2 * 1024 * 1024 * 1024;
 
-/// What one message of a snapshot holds; etcd's.
+/// Payload size of one snapshot message, as in etcd.
 const SNAPSHOT_BLOB_BYTES: u64 = 32 * 1024;
-/// What is read of a snapshot at a time.
+/// Size of the buffer for reading the snapshot file.
 const SNAPSHOT_READ_BYTES: usize = 512 * 1024;
-/// Messages of a snapshot that were read and not sent yet.
+/// Maximum number of snapshot messages waiting to be sent.
 const UNSENT_BLOBS_MAX: usize = 16;
-/// How long a snapshot is kept for a client that takes no message of it. Its file is as large as the keyspace, and
-/// there may be few of them at a time.
+/// How long a snapshot is kept for a stalled client. Each file is as large as the keyspace, and
+/// only a few may exist at once.
 const SNAPSHOT_PATIENCE: Duration = Duration::from_secs(300);
 
 /// Status, alarms, hashes, snapshots, defragmentation and downgrades.
@@ -37,13 +37,14 @@ pub struct Maintenance {
 }
 
 impl Maintenance {
-    /// The service behind `door`.
-    pub fn new(door: Door, version: EtcdVersion) -> Self {
-        Self { door, version }
+    /// Creates the service.
+    pub fn new(authenticator: Door, version: EtcdVersion) -> Self {
+        Self { door: authenticator, version }
     }
 }
 
-/// The version that a cluster can go back to, if it is that.
+/// Validates that `version` is the minor release before `cluster`, and returns it in normalized
+/// form.
 fn downgrade_target(cluster: EtcdVersion, version: &str) -> Result<String, Error> {
     let target = EtcdVersion::of_cluster(version).ok_or(Error::WrongDowngradeVersion)?;
     match cluster.minor_release_before() {
@@ -52,44 +53,44 @@ fn downgrade_target(cluster: EtcdVersion, version: &str) -> Result<String, Error
     }
 }
 
-/// A size as the wire has it; no disk is larger than that.
+/// Converts a size to the signed type of the protocol, saturating on overflow.
 fn bytes(size: u64) -> i64 {
     i64::try_from(size).unwrap_or(i64::MAX)
 }
 
-/// Sends a snapshot to whoever takes it from the other end of `blobs`.
+/// Streams a snapshot to `blobs`.
 async fn send(
     snapshot: SnapshotFile,
     version: String,
     blobs: mpsc::Sender<Result<SnapshotResponse, Status>>,
 ) {
     let sent = send_file(&snapshot.file, &version, &blobs).await;
-    // Closing it deletes it, which may take the disk a while.
+    // Closing the file deletes it, which may block.
     tokio::task::spawn_blocking(|| drop(snapshot));
     if let Err(error) = sent
         && !blobs.is_closed()
     {
-        tracing::warn!(%error, "a snapshot was not sent to its end");
-        let status = Status::unavailable("the snapshot ends early, the server's log says why");
-        // A client that has stood still hears of it when it goes on.
+        tracing::warn!(%error, "failed to send the complete snapshot");
+        let status = Status::unavailable("snapshot transfer was aborted; see the server log");
+        // A stalled client receives the error when it resumes reading.
         let _ = blobs.send(Err(status)).await;
     }
 }
 
-/// Sends a file, and the hash of it behind it. Fails when none of it is taken any more.
+/// Sends a file followed by its SHA-256 hash. Fails if the client stops reading.
 async fn send_file(
     file: &std::fs::File,
     version: &str,
     blobs: &mpsc::Sender<Result<SnapshotResponse, Status>>,
 ) -> io::Result<()> {
     let give = async |remaining_bytes: u64, blob: Bytes| {
-        let answer = SnapshotResponse {
+        let response = SnapshotResponse {
             remaining_bytes,
             blob,
             version: version.to_owned(),
             header: None,
         };
-        let given = blobs.send_timeout(Ok(answer), SNAPSHOT_PATIENCE).await;
+        let given = blobs.send_timeout(Ok(response), SNAPSHOT_PATIENCE).await;
         given.map_err(|_| io::Error::from(io::ErrorKind::TimedOut))
     };
     let mut file = File::from_std(file.try_clone()?);
@@ -123,8 +124,8 @@ impl maintenance_server::Maintenance for Maintenance {
         request: Request<AlarmRequest>,
     ) -> Result<Response<AlarmResponse>, Status> {
         let instance = self.door.open(&request).await?;
-        let answer = instance.alarm(request.into_inner()).await?;
-        Ok(Response::new(answer))
+        let response = instance.alarm(request.into_inner()).await?;
+        Ok(Response::new(response))
     }
 
     async fn status(
@@ -137,7 +138,7 @@ impl maintenance_server::Maintenance for Maintenance {
         let leader = if status.leadership.leads() {
             member_id
         } else {
-            // Not this server either, if its leadership has run out unnoticed.
+            // Do not report this server as the leader if its leadership has expired unnoticed.
             status.leadership.leader.filter(others).unwrap_or(0)
         };
         let no_leader = (leader == 0).then(|| Error::NoLeader.to_string());
@@ -179,8 +180,8 @@ impl maintenance_server::Maintenance for Maintenance {
         request: Request<HashKvRequest>,
     ) -> Result<Response<HashKvResponse>, Status> {
         let instance = self.door.open(&request).await?;
-        let answer = instance.hash_kv(request.into_inner()).await?;
-        Ok(Response::new(answer))
+        let response = instance.hash_kv(request.into_inner()).await?;
+        Ok(Response::new(response))
     }
 
     type SnapshotStream = BoxStream<SnapshotResponse>;
@@ -219,7 +220,7 @@ impl maintenance_server::Maintenance for Maintenance {
             Ok(DowngradeAction::Cancel) => Ok(String::new()),
             _ => downgrade_target(cluster, &version),
         };
-        // Who may not ask is not told what is wrong with the request.
+        // Pass validation errors along so that the permission check comes first.
         instance.change_downgrade(action, target).await?;
         Ok(Response::new(DowngradeResponse {
             header: Some(instance.header()),
@@ -239,7 +240,7 @@ mod tests {
     use tokio::sync::Semaphore;
 
     #[tokio::test(start_paused = true)]
-    async fn a_snapshot_that_nobody_takes_makes_room_for_others() {
+    async fn stalled_snapshot_releases_its_slot() {
         let options = Options {
             request_timeout: 2 * SNAPSHOT_PATIENCE,
             snapshots: Arc::new(Semaphore::new(1)),
@@ -249,7 +250,7 @@ mod tests {
         let instance = Instance::open(store, "test", options).await.unwrap();
         let put = PutRequest {
             key: "key".into(),
-            // More than is read before its client takes anything.
+            // Larger than what is buffered before the client reads.
             value: vec![0; 2 * UNSENT_BLOBS_MAX * SNAPSHOT_BLOB_BYTES as usize].into(),
             ..PutRequest::default()
         };
@@ -258,7 +259,7 @@ mod tests {
         let (blobs, unsent) = mpsc::channel(UNSENT_BLOBS_MAX);
         tokio::spawn(send(take().await, "3.7.0".to_owned(), blobs));
         take().await;
-        // Nor does its client take what it has for the whole.
+        // The stalled client gets an error instead of a truncated snapshot.
         let taken: Vec<_> = ReceiverStream::new(unsent).collect().await;
         assert!(taken.last().unwrap().is_err());
         instance.close().await;

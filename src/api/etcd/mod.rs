@@ -1,5 +1,5 @@
-//! The etcd v3 services over an [`Instance`]. They translate only: what a request means, and the
-//! header of its answer, come from `mvcc`.
+//! The etcd v3 services of an [`Instance`]. They only translate: request semantics and response
+//! headers come from `mvcc`.
 
 mod auth;
 mod authenticate;
@@ -38,22 +38,22 @@ use tonic::metadata::MetadataMap;
 use tonic::service::Routes;
 use version::EtcdVersion;
 
-/// What a request may be larger by than `--max-request-bytes` before the transport refuses it.
+/// How far a request may exceed `--max-request-bytes` before the transport rejects it.
 ///
-/// Between the two, the request is read and refused with etcd's own error.
+/// A request within this margin is read and then rejected with etcd's own error.
 pub const REQUEST_OVERHEAD_BYTES: usize = 512 * 1024;
 
-/// How long streams whose clients require a leader go on without one. To connect anew costs more than
-/// a call that fails; etcd waits for three election timeouts.
+/// How long a stream that requires a leader survives without one. Reconnecting costs more than a
+/// failed call; etcd waits for three election timeouts.
 const LEADERLESS_MAX: Duration = Duration::from_secs(3);
 
-/// Keys and values.
+/// Returns the KV service.
 pub fn keys(instance: &Instance, max_request_bytes: usize) -> KeyService<kv::Kv> {
     let kv = kv::Kv::new(Door::new(instance.clone()));
     KeyService::new(kv, max_request_bytes.saturating_add(REQUEST_OVERHEAD_BYTES))
 }
 
-/// All other services.
+/// Returns all etcd services except KV.
 pub fn routes(
     instance: &Instance,
     version: EtcdVersion,
@@ -69,9 +69,9 @@ pub fn routes(
                 .accept_compressed(CompressionEncoding::Gzip)
         };
     }
-    let door = Door::new(instance.clone());
+    let authenticator = Door::new(instance.clone());
     let watch = watch::Watch::new(
-        door.clone(),
+        authenticator.clone(),
         stopping.clone(),
         decode_bytes_max,
         ANSWER_BYTES_MAX,
@@ -79,54 +79,55 @@ pub fn routes(
     Routes::new(watch)
         .add_service(limited!(
             LeaseServer,
-            lease::Lease::new(door.clone(), stopping.clone())
+            lease::Lease::new(authenticator.clone(), stopping.clone())
         ))
         .add_service(limited!(
             LockServer,
-            lock::Lock::new(door.clone(), stopping.clone())
+            lock::Lock::new(authenticator.clone(), stopping.clone())
         ))
         .add_service(limited!(
             ElectionServer,
-            election::Election::new(door.clone(), stopping.clone())
+            election::Election::new(authenticator.clone(), stopping.clone())
         ))
-        .add_service(limited!(ClusterServer, cluster::Cluster::new(door.clone())))
+        .add_service(limited!(ClusterServer, cluster::Cluster::new(authenticator.clone())))
         .add_service(limited!(
             MaintenanceServer,
-            maintenance::Maintenance::new(door.clone(), version)
+            maintenance::Maintenance::new(authenticator.clone(), version)
         ))
-        .add_service(limited!(AuthServer, auth::Auth::new(door)))
+        .add_service(limited!(AuthServer, auth::Auth::new(authenticator)))
 }
 
-/// Why a stream ends that has no end of its own: the server stops, or there is no leader any more and
-/// the client requires one.
+/// Returns a future that yields the error that ends a long-lived stream: either the server is
+/// shutting down, or the client requires a leader and there is none.
 fn ending(
     metadata: &MetadataMap,
-    door: &Door,
+    authenticator: &Door,
     stopping: &Stopping,
 ) -> impl Future<Output = Error> + Send + use<> {
-    let (mut lost, told) = oneshot::channel();
+    let (mut lost, receiver) = oneshot::channel();
     if requires_leader(metadata.as_ref()) {
-        let leadership = door.leadership();
-        // A task of its own: the end of a stream is looked for with each of its answers.
+        let leadership = authenticator.leadership();
+        // Use a separate task, because the returned future is polled for every response of the
+        // stream.
         tokio::spawn(async move {
             tokio::select! {
                 () = leaderless(leadership) => {}
                 () = lost.closed() => return,
             }
-            // An error when the stream has ended just now.
+            // Sending fails if the stream has just ended.
             let _ = lost.send(());
         });
     }
     let stopping = stopping.clone();
     async move {
         tokio::select! {
-            Ok(()) = told => Error::NoLeader,
+            Ok(()) = receiver => Error::NoLeader,
             () = stopping.wait() => Error::Stopped,
         }
     }
 }
 
-/// Completes when nobody has led for [`LEADERLESS_MAX`], as far as this server knows.
+/// Completes when this server has known of no leader for [`LEADERLESS_MAX`].
 async fn leaderless(mut leadership: state_watch::Receiver<Leadership>) {
     while leadership.wait_for(|now| !now.is_known()).await.is_ok() {
         let led = timeout(LEADERLESS_MAX, leadership.wait_for(Leadership::is_known));
@@ -134,23 +135,23 @@ async fn leaderless(mut leadership: state_watch::Receiver<Leadership>) {
             return;
         }
     }
-    // Nobody tells any more: the store is closed.
+    // The store is closed, so leadership no longer changes.
     future::pending().await
 }
 
-/// Passes `answers` on until `reason` completes; the stream then ends with that status.
+/// Yields `responses` until `reason` completes, then ends the stream with that status.
 fn until<T: Send + 'static>(
-    answers: impl Stream<Item = Result<T, Status>> + Send + 'static,
+    responses: impl Stream<Item = Result<T, Status>> + Send + 'static,
     reason: impl Future<Output = Status> + Send + 'static,
 ) -> BoxStream<T> {
-    let (said, why) = tokio::sync::oneshot::channel();
+    let (sender, why) = tokio::sync::oneshot::channel();
     let reason = async move {
-        // The other end is this stream's own tail, so it is there to hear it.
-        let _ = said.send(reason.await);
+        // The receiver is the tail of this same stream, so it still exists.
+        let _ = sender.send(reason.await);
     };
-    // An error when `answers` ended by itself: then there is nothing to add.
+    // Receiving fails if `responses` ended on its own, in which case there is no status to add.
     let tail = stream::once(why).filter_map(|why| future::ready(why.ok().map(Err)));
-    Box::pin(answers.take_until(reason).chain(tail))
+    Box::pin(responses.take_until(reason).chain(tail))
 }
 
 #[cfg(test)]
@@ -159,11 +160,11 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn a_stream_ends_with_the_reason_it_was_stopped_for() {
+    async fn stopped_stream_ends_with_the_given_status() {
         let (stop, stopped) = tokio::sync::oneshot::channel::<()>();
-        let (send, mut answers) = tokio::sync::mpsc::channel(1);
-        let answers = stream::poll_fn(move |context| answers.poll_recv(context));
-        let mut stream = until(answers, async {
+        let (send, mut responses) = tokio::sync::mpsc::channel(1);
+        let responses = stream::poll_fn(move |context| responses.poll_recv(context));
+        let mut stream = until(responses, async {
             stopped.await.ok();
             Status::unavailable("stopped")
         });
@@ -176,7 +177,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn a_leader_may_be_away_for_a_while() {
+    async fn brief_leader_loss_is_tolerated() {
         let leadership = |leader| Leadership {
             is_leader: false,
             leader,
@@ -184,24 +185,25 @@ mod tests {
             term: 1,
             until: None,
         };
-        let (tell, told) = state_watch::channel(leadership(None));
-        let mut lost = std::pin::pin!(leaderless(told));
+        let (sender, receiver) = state_watch::channel(leadership(None));
+        let mut lost = std::pin::pin!(leaderless(receiver));
         for leader in [Some(1), None, Some(2)] {
             assert!(timeout(LEADERLESS_MAX / 2, &mut lost).await.is_err());
-            tell.send_replace(leadership(leader));
+            sender.send_replace(leadership(leader));
         }
         assert!(timeout(2 * LEADERLESS_MAX, &mut lost).await.is_err());
-        tell.send_replace(leadership(None));
-        // Of a candidate that nobody hears, each vote is news.
+        sender.send_replace(leadership(None));
+        // An isolated candidate publishes an update for every election, which must not reset the
+        // timer.
         for _ in 0..3 {
             assert!(timeout(LEADERLESS_MAX / 4, &mut lost).await.is_err());
-            tell.send_replace(leadership(None));
+            sender.send_replace(leadership(None));
         }
         assert!(timeout(LEADERLESS_MAX / 2, &mut lost).await.is_ok());
     }
 
     #[tokio::test]
-    async fn a_stream_that_ends_by_itself_ends_without_an_error() {
+    async fn finished_stream_ends_without_error() {
         let mut stream = until(stream::iter([Ok(7)]), future::pending());
         assert_eq!(stream.next().await.unwrap().unwrap(), 7);
         assert!(stream.next().await.is_none());

@@ -1,7 +1,7 @@
-//! Answers to ranges that are encoded as they are sent.
+//! Range responses that are encoded while they are sent.
 //!
-//! A service of gRPC answers with a message, which is encoded as a whole. So one that is not made yet
-//! travels beside an empty message, until [`unfold`] puts it in that one's place.
+//! A tonic service returns a message that is encoded in one step. To avoid that, the service
+//! returns an empty message with the real response in an extension, and [`unfold`] substitutes it.
 
 use crate::api::grpc::unary::well;
 use crate::mvcc::{Listing, PIECE_BYTES, Ranged};
@@ -14,53 +14,53 @@ use std::task::{Context, Poll};
 use tonic::body::Body;
 use tonic::codegen::http::Response;
 
-/// What is sent before a message: that it is not compressed, and its length.
+/// Size of the gRPC message prefix: the compression flag and the length.
 const HEAD_BYTES: usize = 5;
-/// The room in which a piece is encoded: the last key and value go beyond its length.
+/// Buffer size for one chunk, with slack because the last key-value pair overshoots the chunk size.
 const ROOM_BYTES: usize = PIECE_BYTES + 4 * 1024;
 
-/// What the service answers.
-pub fn response(answer: Ranged) -> tonic::Response<RangeResponse> {
-    match answer {
+/// Converts a range result to the response that the service returns.
+pub fn response(ranged: Ranged) -> tonic::Response<RangeResponse> {
+    match ranged {
         Ranged::Whole(response) => tonic::Response::new(response),
-        Ranged::Listing(listing) => {
+        Ranged::Listing(range) => {
             let mut response = tonic::Response::new(RangeResponse::default());
-            response.extensions_mut().insert(listing);
+            response.extensions_mut().insert(range);
             response
         }
     }
 }
 
-/// What the client is answered.
+/// Replaces the empty placeholder body with the streamed range, if the response carries one.
 pub fn unfold(mut response: Response<Body>) -> Response<Body> {
-    let listing = response.extensions_mut().remove::<Listing>();
-    match listing {
-        Some(listing) => response.map(|_| Body::new(Listed::new(listing))),
+    let range = response.extensions_mut().remove::<Listing>();
+    match range {
+        Some(range) => response.map(|_| Body::new(Listed::new(range))),
         None => response,
     }
 }
 
-/// The body of an answer.
+/// The body of a streamed range response.
 pub enum Listed {
-    /// The message that is to be sent.
+    /// Nothing has been sent yet.
     Begin(Listing),
-    /// What is left of it.
+    /// Part of the message has been sent.
     Rest(Listing),
-    /// All was sent.
+    /// The entire message has been sent.
     Over,
 }
 
 impl Listed {
-    /// Of which nothing was sent yet.
-    pub fn new(listing: Listing) -> Self {
-        Self::Begin(listing)
+    /// Creates a body that sends the given range.
+    pub fn new(range: Listing) -> Self {
+        Self::Begin(range)
     }
 
-    /// Bytes of the message that are still to be sent.
+    /// Returns the number of bytes that remain to be sent.
     pub fn left_bytes(&self) -> usize {
         match self {
-            Self::Begin(listing) => HEAD_BYTES + listing.left_bytes(),
-            Self::Rest(listing) => listing.left_bytes(),
+            Self::Begin(range) => HEAD_BYTES + range.left_bytes(),
+            Self::Rest(range) => range.left_bytes(),
             Self::Over => 0,
         }
     }
@@ -74,20 +74,20 @@ impl http_body::Body for Listed {
         mut self: Pin<&mut Self>,
         _: &mut Context<'_>,
     ) -> Poll<Option<Result<Frame<Bytes>, Infallible>>> {
-        let (mut listing, is_first) = match std::mem::replace(&mut *self, Self::Over) {
-            Self::Begin(listing) => (listing, true),
-            Self::Rest(listing) => (listing, false),
+        let (mut range, is_first) = match std::mem::replace(&mut *self, Self::Over) {
+            Self::Begin(range) => (range, true),
+            Self::Rest(range) => (range, false),
             Self::Over => return Poll::Ready(None),
         };
-        let room_bytes = (HEAD_BYTES + listing.left_bytes()).min(ROOM_BYTES);
-        let mut piece = BytesMut::with_capacity(room_bytes);
+        let room_bytes = (HEAD_BYTES + range.left_bytes()).min(ROOM_BYTES);
+        let mut chunk = BytesMut::with_capacity(room_bytes);
         if is_first {
-            piece.put_u8(0);
-            piece.put_u32(listing.left_bytes() as u32);
+            chunk.put_u8(0);
+            chunk.put_u32(range.left_bytes() as u32);
         }
-        if listing.encode_piece(&mut piece) {
-            *self = Self::Rest(listing);
-            return Poll::Ready(Some(Ok(Frame::data(piece.freeze()))));
+        if range.encode_piece(&mut chunk) {
+            *self = Self::Rest(range);
+            return Poll::Ready(Some(Ok(Frame::data(chunk.freeze()))));
         }
         Poll::Ready(Some(Ok(Frame::trailers(well()))))
     }

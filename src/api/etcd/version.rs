@@ -4,7 +4,7 @@ use crate::pb::etcdserverpb::DowngradeInfo;
 use std::fmt;
 use std::str::FromStr;
 
-/// An etcd release, `major.minor.patch`. Clients decide by it which features they use.
+/// An etcd release, `major.minor.patch`. Clients use it to decide which features are available.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub struct EtcdVersion {
     major: u32,
@@ -20,7 +20,8 @@ impl EtcdVersion {
         Self { patch: 0, ..self }
     }
 
-    /// What a file says that an etcd of this version takes, and one of 3.6: the format has not changed since.
+    /// Returns the storage version to write to a snapshot file. It is capped at 3.6, since the
+    /// format has not changed since then.
     pub fn storage(self) -> Self {
         let (major, minor, patch) = (3, 6, 0);
         self.min(Self {
@@ -30,26 +31,26 @@ impl EtcdVersion {
         })
     }
 
-    /// The same where a downgrade may be under way: then it is the version that goes to.
+    /// Returns the cluster version, which is the target version while a downgrade is in progress.
     pub fn cluster_during(self, downgrade: &DowngradeInfo) -> Self {
         Self::of_cluster(&downgrade.target_version).unwrap_or(self.cluster())
     }
 
-    /// The version of a cluster that a client names, with or without the number of a patch.
+    /// Parses a cluster version, with or without a patch number.
     pub fn of_cluster(text: &str) -> Option<Self> {
-        // What stands behind the numbers tells apart what is one version to a cluster.
+        // Pre-release and build suffixes do not affect the cluster version.
         let numbers = text.split(['-', '+']).next().unwrap_or_default();
         let whole = numbers.parse().or_else(|_| format!("{numbers}.0").parse());
         whole.ok().map(Self::cluster)
     }
 
-    /// That of a cluster one minor release before this one.
+    /// Returns the cluster version of the previous minor release.
     pub fn minor_release_before(self) -> Option<Self> {
         let minor = self.minor.checked_sub(1)?;
         Some(Self { minor, ..self }.cluster())
     }
 
-    /// Its minor release, as etcd's metrics name it.
+    /// Returns `major.minor`, as used in etcd's metrics.
     pub fn minor_release(self) -> String {
         format!("{}.{}", self.major, self.minor)
     }
@@ -63,7 +64,7 @@ impl fmt::Display for EtcdVersion {
 
 /// The text is not a version of the form `3.7.1`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
-#[error("not a version: write three numbers, such as 3.7.1")]
+#[error("invalid version: expected major.minor.patch, such as 3.7.1")]
 pub struct InvalidVersion;
 
 impl FromStr for EtcdVersion {
@@ -71,7 +72,7 @@ impl FromStr for EtcdVersion {
 
     fn from_str(text: &str) -> Result<Self, InvalidVersion> {
         let mut parts = text.split('.').map(|part| {
-            // `parse` alone would let a sign through.
+            // `parse` alone would accept a sign.
             let digits = part.bytes().all(|byte| byte.is_ascii_digit());
             part.parse::<u32>().ok().filter(|_| digits)
         });
@@ -92,7 +93,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_release_is_read_and_written() {
+    fn version_parses_and_formats() {
         let version: EtcdVersion = "3.7.1".parse().unwrap();
         assert_eq!(version.to_string(), "3.7.1");
         assert_eq!(version.cluster().to_string(), "3.7.0");
@@ -108,7 +109,7 @@ mod tests {
     }
 
     #[test]
-    fn anything_but_three_numbers_is_refused() {
+    fn malformed_versions_are_rejected() {
         for text in [
             "", "3", "3.7", "3.7.", "3.7.1.0", "v3.7.1", "3.7.x", "3.+7.1", "3.7.-1",
         ] {

@@ -1,5 +1,5 @@
-//! Turns under a name, which locks and elections are: each contender makes a key `name/LEASE`,
-//! and the oldest has the turn. The others wait until it is theirs.
+//! The wait queue behind locks and elections. Each contender creates a key `name/LEASE`, and the
+//! oldest key is the owner. The others wait until all older keys are deleted.
 
 use super::authenticate::Door;
 use crate::error::{Error, Result};
@@ -16,10 +16,11 @@ use bytes::Bytes;
 use futures_util::{Stream, StreamExt, stream};
 use tonic::Status;
 
-/// The lease of a contender that brings none, in seconds; nobody keeps it alive for him.
+/// TTL of the lease granted to a contender that supplies none. The lease is not renewed
+/// automatically.
 const LEASE_TTL_SECONDS: i64 = 60;
 
-/// The lease that a contender brings, or a new one.
+/// Returns the contender's lease, granting a new one if it supplied none.
 pub(crate) async fn lease(instance: &Instance, brought: i64) -> Result<i64> {
     if brought != 0 {
         return Ok(brought);
@@ -31,27 +32,27 @@ pub(crate) async fn lease(instance: &Instance, brought: i64) -> Result<i64> {
     Ok(instance.lease_grant(request).await?.id)
 }
 
-/// An error as these services say it: in etcd they are clients of the server themselves, whose
-/// errors come with their words and without their codes.
+/// Converts an error to a status with code `Unknown`. In etcd these services are themselves clients
+/// of the server, so their errors keep the message but lose the code.
 pub(super) fn failed(error: Error) -> Status {
     Status::unknown(Status::from(error).message())
 }
 
-/// What all keys under a name begin with.
+/// Returns the prefix of all contender keys for a name.
 pub(super) fn prefix(name: &[u8]) -> Bytes {
     [name, b"/"].concat().into()
 }
 
 /// The key of a contender.
 pub(crate) fn key(name: &[u8], lease: i64) -> Bytes {
-    // As Go writes it: with a sign.
+    // Go formats negative numbers in hexadecimal with a sign.
     let sign = if lease < 0 { "-" } else { "" };
     let lease = format!("/{sign}{:x}", lease.unsigned_abs());
     [name, lease.as_bytes()].concat().into()
 }
 
-/// Reads one of the keys under a prefix: the first by creation, or the last, of those up to a
-/// revision (0: of all).
+/// Returns a request for the oldest or newest key under `prefix` that was created at or before
+/// `max_create_revision` (0 means no limit).
 pub(crate) fn one(prefix: &Bytes, order: SortOrder, max_create_revision: i64) -> RangeRequest {
     let mut range_end = prefix.to_vec();
     if let Some(slash) = range_end.last_mut() {
@@ -68,7 +69,8 @@ pub(crate) fn one(prefix: &Bytes, order: SortOrder, max_create_revision: i64) ->
     }
 }
 
-/// Holds when a key was created at a revision; 0: when it is not there.
+/// Returns a comparison that holds if `key` was created at `revision`, or does not exist if
+/// `revision` is 0.
 pub(super) fn is_created_at(key: &Bytes, revision: i64) -> Compare {
     Compare {
         result: CompareResult::Equal.into(),
@@ -111,21 +113,23 @@ pub(crate) fn delete(key: &Bytes) -> DeleteRangeRequest {
     }
 }
 
-/// The first key that an operation of a transaction has read.
-pub(crate) fn read(answer: &TxnResponse, op: usize) -> Option<&KeyValue> {
-    match answer.responses.get(op)?.response.as_ref()? {
+/// Returns the first key read by operation `op` of a transaction.
+pub(crate) fn read(response: &TxnResponse, op: usize) -> Option<&KeyValue> {
+    match response.responses.get(op)?.response.as_ref()? {
         Done::ResponseRange(range) => range.kvs.first(),
         _ => None,
     }
 }
 
-/// The revision of an answer.
+/// Returns the revision in a response header.
 pub(super) fn revision(header: Option<&ResponseHeader>) -> i64 {
     header.map_or(0, |header| header.revision)
 }
 
-/// Waits until the key that was created at a revision has the turn under its prefix, and reads it. Its lease may end
-/// before that, and the key with it; one that was made anew stands behind others: both are `gone`.
+/// Waits until `key`, created at revision `created`, is the oldest under `prefix`, and reads it.
+///
+/// Fails with `gone` if the key was deleted with its lease, or was recreated and so lost its
+/// position.
 pub(crate) async fn acquire(
     instance: &Instance,
     prefix: &Bytes,
@@ -141,7 +145,7 @@ pub(crate) async fn acquire(
     }
 }
 
-/// Waits until no key under a prefix is left that was created up to a revision.
+/// Waits until all keys under `prefix` that were created at or before `up_to` are deleted.
 async fn wait(instance: &Instance, prefix: &Bytes, up_to: i64) -> Result<()> {
     loop {
         let request = one(prefix, SortOrder::Descend, up_to);
@@ -154,14 +158,14 @@ async fn wait(instance: &Instance, prefix: &Bytes, up_to: i64) -> Result<()> {
             start_revision: revision(found.header.as_ref()) + 1,
             ..WatchCreateRequest::default()
         };
-        let mut answers = Box::pin(watch(instance, from));
-        while let Some(answer) = answers.next().await {
-            let answer = match answer {
-                // The key may be there yet, or not: that is looked up anew.
+        let mut responses = Box::pin(watch(instance, from));
+        while let Some(response) = responses.next().await {
+            let response = match response {
+                // The key may or may not still exist, so read it again.
                 Err(Error::Compacted) => break,
-                answer => answer?,
+                response => response?,
             };
-            let mut events = answer.events.into_iter();
+            let mut events = response.events.into_iter();
             if events.any(|event| event.r#type() == EventType::Delete) {
                 break;
             }
@@ -169,8 +173,10 @@ async fn wait(instance: &Instance, prefix: &Bytes, up_to: i64) -> Result<()> {
     }
 }
 
-/// One watcher, of what the caller was just let read: nobody asks him again. Its end is an error: `Compacted` when
-/// another one can go on from a newer revision.
+/// Watches keys that the caller has just been allowed to read, without another permission check.
+///
+/// The stream always ends with an error. After `Compacted`, a new watcher can continue from a later
+/// revision.
 pub(crate) fn watch(
     instance: &Instance,
     request: WatchCreateRequest,
@@ -180,38 +186,40 @@ pub(crate) fn watch(
     };
     let requests = stream::once(async { request }).chain(stream::pending());
     let ended = stream::once(async { Err(Error::Stopped) });
-    let answers = instance.watch(None, requests).map(|answer| {
-        let answer = match answer.map(|answer| answer.into_response()) {
-            Ok(Ok(answer)) => answer,
+    let responses = instance.watch(None, requests).map(|response| {
+        let response = match response.map(|response| response.into_response()) {
+            Ok(Ok(response)) => response,
             Err(Error::TooManyRequests) => return Err(Error::TooManyRequests),
-            // Any other error ends all watchers, those to come too. What is encoded was encoded by this process.
+            // Any other error ends all current and future watchers. Decoding cannot fail, since
+            // this process did the encoding.
             _ => return Err(Error::Stopped),
         };
-        match (answer.canceled, answer.compact_revision) {
-            (false, _) => Ok(answer),
-            // Of the reasons to refuse a watcher, only the want of room can hold for these.
-            (true, 0) if answer.created => Err(Error::TooManyRequests),
+        match (response.canceled, response.compact_revision) {
+            (false, _) => Ok(response),
+            // These watchers can only be rejected for lack of capacity.
+            (true, 0) if response.created => Err(Error::TooManyRequests),
             (true, 0) => Err(Error::Stopped),
             (true, _) => Err(Error::Compacted),
         }
     });
-    answers.chain(ended)
+    responses.chain(ended)
 }
 
-/// Gives a place up when its contender is not heard of any more.
+/// Deletes a contender's key when its call is cancelled.
 ///
-/// That is tried once, at once, and not for an entry that is still under way. A client that asks again with the same
-/// lease is given the same key: were it deleted after that, he would hold a lock that others get too.
+/// The deletion is tried once, immediately, and not while the key is still being created. A client
+/// that retries with the same lease gets the same key, so a later deletion would let others acquire
+/// a lock that this client holds.
 pub(super) struct Place {
     door: Door,
     given_up: Option<TxnRequest>,
 }
 
 impl Place {
-    /// The place of the key that was created at a revision.
-    pub(crate) fn new(door: &Door, key: &Bytes, created: i64) -> Self {
+    /// Guards the key that was created at revision `created`.
+    pub(crate) fn new(authenticator: &Door, key: &Bytes, created: i64) -> Self {
         Self {
-            door: door.clone(),
+            door: authenticator.clone(),
             given_up: Some(TxnRequest {
                 compare: vec![is_created_at(key, created)],
                 success: ops([Op::RequestDeleteRange(delete(key))]),
@@ -220,7 +228,7 @@ impl Place {
         }
     }
 
-    /// Leaves it to the lease.
+    /// Disarms the guard, so the key remains until its lease ends.
     pub(crate) fn keep(mut self) {
         self.given_up = None;
     }
@@ -231,10 +239,11 @@ impl Drop for Place {
         let Some(given_up) = self.given_up.take() else {
             return;
         };
-        let door = self.door.clone();
+        let authenticator = self.door.clone();
         tokio::spawn(async move {
-            if let Err(error) = door.clean_up(given_up).await {
-                tracing::debug!(%error, "a place that nobody waits for ends with its lease");
+            if let Err(error) = authenticator.clean_up(given_up).await {
+                tracing::debug!(%error, "failed to delete the key of a cancelled waiter; it will expire with its \
+                     lease");
             }
         });
     }

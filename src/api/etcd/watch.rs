@@ -1,7 +1,7 @@
 //! `etcdserverpb.Watch`.
 //!
-//! Written out where the others are generated: most of its answers are encoded before they come
-//! here.
+//! Unlike the other services, this one does not use generated code, because most of its responses
+//! arrive already encoded.
 
 use super::authenticate::{Door, credentials};
 use super::{ending, until};
@@ -25,7 +25,7 @@ use tonic_prost::ProstDecoder;
 
 const PATH: &str = "/etcdserverpb.Watch/Watch";
 
-/// Events of keys.
+/// The watch service.
 #[derive(Clone)]
 pub struct Watch {
     door: Door,
@@ -35,16 +35,16 @@ pub struct Watch {
 }
 
 impl Watch {
-    /// The service behind `door`; its streams end when the server stops. Messages are refused
-    /// above these sizes.
+    /// Creates the service with the given message size limits. Its streams end when the server
+    /// shuts down.
     pub fn new(
-        door: Door,
+        authenticator: Door,
         stopping: Stopping,
         decode_bytes_max: usize,
         encode_bytes_max: usize,
     ) -> Self {
         Self {
-            door,
+            door: authenticator,
             stopping,
             decode_bytes_max,
             encode_bytes_max,
@@ -90,23 +90,23 @@ impl StreamingService<WatchRequest> for Watch {
         let credentials = credentials(request.metadata(), request.extensions());
         let ending = ending(request.metadata(), &self.door, &self.stopping);
         let (requests, broken) = until_broken(request.into_inner());
-        let answers = self.door.watch(credentials, requests);
-        let answers = answers.map(|answer| Ok(answer?));
-        let door = self.door.clone();
+        let responses = self.door.watch(credentials, requests);
+        let responses = responses.map(|response| Ok(response?));
+        let authenticator = self.door.clone();
         let end = async move {
             tokio::select! {
                 status = broken => status,
                 error = ending => match error {
-                    Error::Stopped => door.end_of_watches().into(),
+                    Error::Stopped => authenticator.end_of_watches().into(),
                     error => error.into(),
                 },
             }
         };
-        future::ready(Ok(Response::new(until(answers, end))))
+        future::ready(Ok(Response::new(until(responses, end))))
     }
 }
 
-/// Reads requests, and writes answers as they come.
+/// Decodes watch requests and writes responses that may already be encoded.
 struct Answers;
 
 impl Codec for Answers {
@@ -128,15 +128,16 @@ impl Encoder for Answers {
     type Item = WatchAnswer;
     type Error = Status;
 
-    fn encode(&mut self, answer: WatchAnswer, buffer: &mut EncodeBuf<'_>) -> Result<(), Status> {
-        let encoded = answer.encode(buffer);
+    fn encode(&mut self, response: WatchAnswer, buffer: &mut EncodeBuf<'_>) -> Result<(), Status> {
+        let encoded = response.encode(buffer);
         encoded.map_err(|error| Status::internal(error.to_string()))
     }
 }
 
-/// The requests of a stream up to the first that cannot be read, and the status of that one.
+/// Splits a request stream into the requests before the first read error and a future for that
+/// error.
 ///
-/// The status never comes when the client ends its side in order.
+/// The future never completes if the client closes its side normally.
 fn until_broken<T: Send + 'static>(
     requests: Streaming<T>,
 ) -> (
@@ -149,9 +150,9 @@ fn until_broken<T: Send + 'static>(
             Ok(Some(request)) => Some((request, (requests, broken))),
             Ok(None) => None,
             Err(status) => {
-                // Nobody listens any more when the answers have ended before.
+                // The receiver is gone if the response stream has already ended.
                 let _ = broken.send(in_etcd_words(status));
-                // To end here would look like a client that ends its side in order.
+                // Ending the stream here would look like a normal close by the client.
                 future::pending().await
             }
         }
@@ -173,23 +174,23 @@ mod tests {
     use crate::mvcc::{Instance, Options};
     use crate::store::{Store, memory::Memory};
 
-    /// The server works in that keyspace itself, and stops before it closes it.
+    /// The server's own keyspace is deleted, so the server stops before it closes the instance.
     #[tokio::test]
-    async fn a_server_whose_keyspace_was_deleted_tells_who_watches_that_history_is_gone() {
+    async fn watch_ends_as_compacted_when_keyspace_is_deleted() {
         let store = Store::Memory(Memory::shared());
         let instance = Instance::open(store.clone(), "test", Options::default());
         let instance = instance.await.unwrap();
         let (stop, stopping) = Stopping::new();
-        let door = Door::new(instance.clone());
-        let mut watch = Watch::new(door, stopping, usize::MAX, usize::MAX);
+        let authenticator = Door::new(instance.clone());
+        let mut watch = Watch::new(authenticator, stopping, usize::MAX, usize::MAX);
         let decoder = ProstDecoder::<WatchRequest>::default();
         let requests = Streaming::new_request(decoder, Body::empty(), None, None);
-        let answers = StreamingService::call(&mut watch, Request::new(requests)).await;
-        let mut answers = answers.unwrap().into_inner();
+        let responses = StreamingService::call(&mut watch, Request::new(requests)).await;
+        let mut responses = responses.unwrap().into_inner();
         catalog::delete(&store, "test").await.unwrap();
         instance.failed().await;
         stop.send_replace(true);
-        let end = answers.next().await.and_then(Result::err).unwrap();
+        let end = responses.next().await.and_then(Result::err).unwrap();
         assert_eq!(end.message(), Error::Compacted.to_string());
         instance.close().await;
     }

@@ -1,10 +1,11 @@
-//! Messages that are encoded already, on the wire of gRPC.
+//! A gRPC codec for messages that are already encoded.
 
 use bytes::{Buf, BufMut, Bytes};
 use tonic::Status;
 use tonic::codec::{Codec, DecodeBuf, Decoder, EncodeBuf, Encoder};
 
-/// Leaves requests and answers as they are: to translate a large one takes long.
+/// Passes messages through unchanged, so that the slow JSON conversion of large ones can run
+/// elsewhere.
 pub(super) struct Encoded;
 
 impl Codec for Encoded {

@@ -1,36 +1,36 @@
-//! Which pages and which names of this server are let in, as etcd's flags `--cors` and
-//! `--host-whitelist` say. Both are of no use but against browsers.
+//! Origin and host checks for etcd's `--cors` and `--host-whitelist` flags. Both protect only
+//! against browsers.
 
 use std::collections::BTreeSet;
 use std::net::IpAddr;
 use tonic::body::Body;
 use tonic::codegen::http::{HeaderMap, HeaderValue, Request, header};
 
-/// What etcd lets pages do.
+/// The methods that etcd allows in cross-origin requests.
 const METHODS: HeaderValue = HeaderValue::from_static("POST, GET, OPTIONS, PUT, DELETE");
 const HEADERS: HeaderValue = HeaderValue::from_static("accept, content-type, authorization");
 const ANY: HeaderValue = HeaderValue::from_static("*");
 
-/// Who may use what is served over HTTP.
+/// Access rules for plain HTTP.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Access {
-    /// The origins of pages that may read answers.
+    /// The origins that may read responses.
     pub origins: Allowed,
-    /// The hosts that requests may name, where they are not encrypted.
+    /// The hosts that unencrypted requests may name.
     pub hosts: Allowed,
 }
 
-/// All, or some.
+/// An allowlist.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Allowed {
-    /// All.
+    /// Allows every name.
     Any,
-    /// Some, or none.
+    /// Allows only the listed names.
     Only(BTreeSet<String>),
 }
 
 impl Default for Access {
-    /// No page, and every host.
+    /// Allows no origin and every host.
     fn default() -> Self {
         Self {
             origins: Allowed::Only(BTreeSet::new()),
@@ -49,12 +49,12 @@ impl Allowed {
 }
 
 impl Access {
-    /// Whether a request names a host that is known.
+    /// Returns whether the host of a request is allowed.
     pub(super) fn knows_host(&self, request: &Request<Body>) -> bool {
         self.hosts.allows(host(request))
     }
 
-    /// What is to be said of the origin of a page; `None` where it is not let in.
+    /// Returns the `Access-Control-Allow-Origin` value, or `None` if the origin is not allowed.
     pub(super) fn allowed_origin(&self, headers: &HeaderMap) -> Option<HeaderValue> {
         if self.origins == Allowed::Any {
             return Some(ANY);
@@ -65,7 +65,7 @@ impl Access {
     }
 }
 
-/// The host that a request names, without a port.
+/// Returns the host of a request without the port.
 pub fn host<B>(request: &Request<B>) -> &str {
     let host = authority(request);
     let is_port = |text: &str| text.bytes().all(|byte| byte.is_ascii_digit());
@@ -76,7 +76,7 @@ pub fn host<B>(request: &Request<B>) -> &str {
     name.trim_matches(['[', ']'])
 }
 
-/// The host that a request names, with its port.
+/// Returns the host of a request with the port.
 fn authority<B>(request: &Request<B>) -> &str {
     let named = request.headers().get(header::HOST);
     let named = named.and_then(|host| host.to_str().ok());
@@ -89,8 +89,8 @@ fn authority<B>(request: &Request<B>) -> &str {
     named.or_else(authority).unwrap_or_default()
 }
 
-/// Whether a request says that it comes from a page of this very server, called by an address. A name
-/// proves nothing: whoever has one can let it lead here.
+/// Returns whether a request is same-origin and addresses the server by IP address or `localhost`.
+/// Other names prove nothing, because of DNS rebinding.
 pub(super) fn is_own_page(request: &Request<Body>) -> bool {
     let host = host(request);
     let is_address = host == "localhost" || host.parse::<IpAddr>().is_ok();
@@ -103,7 +103,7 @@ pub(super) fn is_own_page(request: &Request<Body>) -> bool {
     is_address && from == Some(authority(request))
 }
 
-/// Lets the pages of an origin read an answer.
+/// Adds the CORS headers that let `origin` read a response.
 pub(super) fn allow(headers: &mut HeaderMap, origin: HeaderValue) {
     if origin != ANY {
         headers.append(header::VARY, header::ORIGIN.into());
@@ -123,7 +123,7 @@ mod tests {
     }
 
     #[test]
-    fn a_host_is_known_by_its_name_whatever_the_port() {
+    fn host_check_ignores_port() {
         let request = |host: &str| {
             let request = Request::builder().uri("/").header(header::HOST, host);
             request.body(Body::empty()).unwrap()
@@ -148,7 +148,7 @@ mod tests {
     }
 
     #[test]
-    fn a_page_is_this_servers_own_by_its_address_alone() {
+    fn same_origin_requires_ip_address_or_localhost() {
         for (origin, host, is_own) in [
             ("http://127.0.0.1:2379", "127.0.0.1:2379", true),
             ("https://[::1]:2379", "[::1]:2379", true),
@@ -164,7 +164,7 @@ mod tests {
     }
 
     #[test]
-    fn an_origin_is_let_in_by_its_whole_name() {
+    fn origin_must_match_exactly() {
         let asked = |access: &Access, origin: &'static str| {
             let headers = [(header::ORIGIN, HeaderValue::from_static(origin))];
             access.allowed_origin(&headers.into_iter().collect())
@@ -183,7 +183,7 @@ mod tests {
             ..Access::default()
         };
         assert_eq!(any.allowed_origin(&HeaderMap::new()).unwrap(), "*");
-        // What depends on who asks must not be kept for others.
+        // A response that depends on the origin must not be cached for other origins.
         for (origin, varies) in [(found, true), (ANY, false)] {
             let mut headers = HeaderMap::new();
             allow(&mut headers, origin);

@@ -1,4 +1,4 @@
-//! JSON into messages and back, by protobuf's rules for it.
+//! Converts between JSON and protobuf messages using the protobuf JSON mapping.
 
 use bytes::{Bytes, BytesMut};
 use futures_util::{Stream, StreamExt, stream};
@@ -13,38 +13,39 @@ use tokio::task::spawn_blocking;
 use tonic::Status;
 use tonic::body::Body;
 
-/// As etcd has it: names as they stand in `proto/`, and nothing that is zero.
+/// Matches etcd's output: field names as in `proto/`, with default values omitted.
 const WRITTEN: SerializeOptions = SerializeOptions::new().use_proto_field_name(true);
-/// What is unknown is not heeded.
+/// Unknown fields are ignored.
 const READ: DeserializeOptions = DeserializeOptions::new().deny_unknown_fields(false);
 
-/// A longer message takes more than a moment: it is translated where no other call waits for the thread.
+/// Larger messages are converted on the blocking pool so that they do not delay other calls.
 const SHORT_BYTES_MAX: usize = 16 << 10;
-/// One that is longer still may take seconds, and only others of that kind wait for it.
+/// Larger messages may take seconds to convert, so they have a separate queue.
 const MEDIUM_BYTES_MAX: usize = 1 << 20;
-/// Parts of a message that is to be read, counted by its braces and commas: an object, however short its text, takes
-/// nearly a kilobyte as long as that lasts.
+/// Maximum number of JSON elements in a request, counted by braces and commas. Even an empty object
+/// uses nearly a kilobyte during conversion.
 const PARTS_MAX: usize = 256 << 10;
-/// How many of either kind are translated at a time. Each takes a processor, and several times its size in memory.
+/// Maximum number of concurrent conversions in each size class. Each uses a CPU core and several
+/// times the message size in memory.
 const MEDIUM_MAX: usize = 8;
 const LONG_MAX: usize = 2;
 static MEDIUM: Semaphore = Semaphore::const_new(MEDIUM_MAX);
 static LONG: Semaphore = Semaphore::const_new(LONG_MAX);
 
-/// An answer of some kind as JSON.
+/// Converts an encoded response of type `kind` to JSON.
 pub(super) async fn translated(
     kind: &'static MessageDescriptor,
-    answer: Bytes,
+    response: Bytes,
 ) -> Result<Vec<u8>, Status> {
-    let bytes = answer.len();
+    let bytes = response.len();
     let translate = move || {
-        let message = DynamicMessage::decode(kind.clone(), answer).map_err(internal)?;
+        let message = DynamicMessage::decode(kind.clone(), response).map_err(internal)?;
         text(&message)
     };
     in_turn(bytes, translate).await
 }
 
-/// Translates a message of so many bytes, a longer one when it is its turn.
+/// Runs the conversion of a message of `bytes` bytes. Large messages first wait for a permit.
 async fn in_turn<T: Send + 'static>(
     bytes: usize,
     translate: impl FnOnce() -> Result<T, Status> + Send + 'static,
@@ -52,21 +53,21 @@ async fn in_turn<T: Send + 'static>(
     if bytes <= SHORT_BYTES_MAX {
         return translate();
     }
-    let places = match bytes <= MEDIUM_BYTES_MAX {
+    let permits = match bytes <= MEDIUM_BYTES_MAX {
         true => &MEDIUM,
         false => &LONG,
     };
-    let place = places.acquire().await.map_err(internal)?;
+    let permit = permits.acquire().await.map_err(internal)?;
     let translating = spawn_blocking(move || {
         let translated = translate();
-        // Held to the end, also when nobody waits any more.
-        drop(place);
+        // Hold the permit until the conversion ends, even if the caller has cancelled.
+        drop(permit);
         translated
     });
     translating.await.map_err(internal)?
 }
 
-/// A message as JSON.
+/// Serializes a message as JSON.
 fn text(message: &DynamicMessage) -> Result<Vec<u8>, Status> {
     let mut text = Vec::new();
     let written = message.serialize_with_options(&mut Serializer::new(&mut text), &WRITTEN);
@@ -84,7 +85,8 @@ fn message(kind: &MessageDescriptor, text: &[u8]) -> Result<DynamicMessage, Stat
         .map_err(|error| Status::invalid_argument(error.to_string()))
 }
 
-/// The same where base64 stands in lines, as some programs write it; Go passes over their ends.
+/// Parses a message whose base64 fields contain line breaks. Some tools write them, and Go ignores
+/// them.
 fn wrapped(kind: &MessageDescriptor, text: &[u8]) -> Option<DynamicMessage> {
     if !text.windows(2).any(|pair| pair == br"\n") {
         return None;
@@ -98,7 +100,8 @@ fn join_lines(json: &mut Value, kind: &MessageDescriptor) {
     let Value::Object(members) = json else {
         return;
     };
-    // Not field by field: most have the same name in both ways, and what is in them would be gone through twice.
+    // Iterate over the JSON members, not the fields. Most fields have identical proto and JSON
+    // names and would be visited twice.
     for (name, value) in members {
         let by_json_name = || kind.get_field_by_json_name(name);
         let Some(field) = kind.get_field_by_name(name).or_else(by_json_name) else {
@@ -115,8 +118,8 @@ fn join_lines(json: &mut Value, kind: &MessageDescriptor) {
     }
 }
 
-/// The messages of a body as they come, encoded. None of them may take more than so many bytes of JSON; they end
-/// with the first that is none.
+/// Returns the encoded messages of a JSON body as they arrive. Each is limited to `bytes_max` bytes
+/// of JSON, and the stream ends after the first error.
 pub(super) fn messages(
     body: Body,
     kind: &MessageDescriptor,
@@ -132,7 +135,7 @@ pub(super) fn messages(
                 let value = values.take();
                 if values.parts > PARTS_MAX {
                     return Err(Status::resource_exhausted(format!(
-                        "the JSON of a message has more parts than max ({PARTS_MAX})"
+                        "JSON message has more elements than max ({PARTS_MAX})"
                     )));
                 }
                 if let Some(value) = value {
@@ -140,12 +143,12 @@ pub(super) fn messages(
                 }
                 if values.held.len() > bytes_max {
                     return Err(Status::resource_exhausted(format!(
-                        "the JSON of a message is larger than max ({bytes_max} bytes)"
+                        "JSON message is larger than max ({bytes_max} bytes)"
                     )));
                 }
                 match body.next().await {
                     Some(Ok(bytes)) => values.feed(&bytes),
-                    // Nobody is there any more to be told.
+                    // The client has disconnected.
                     Some(Err(error)) => return Err(Status::cancelled(error.to_string())),
                     None => match values.rest() {
                         Some(rest) => break rest,
@@ -162,14 +165,14 @@ pub(super) fn messages(
     })
 }
 
-/// Tells where one JSON object ends and the next begins.
+/// Splits a byte stream into JSON objects.
 #[derive(Default)]
 struct Values {
     held: BytesMut,
-    /// How much of it was looked at.
+    /// Number of bytes of `held` already scanned.
     seen: usize,
     depth: usize,
-    /// About how many objects and fields there are in that.
+    /// Approximate number of objects and fields in the scanned bytes.
     parts: usize,
     in_text: bool,
     is_escaped: bool,
@@ -180,8 +183,8 @@ impl Values {
         self.held.extend_from_slice(bytes);
     }
 
-    /// The next value, once it is whole. What begins as no object is none of ours: all of it is then
-    /// one value, for others to refuse.
+    /// Returns the next complete value. Input that does not start with an object is returned whole,
+    /// for the parser to reject.
     fn take(&mut self) -> Option<BytesMut> {
         if self.seen == 0 {
             self.parts = 0;
@@ -216,7 +219,7 @@ impl Values {
         None
     }
 
-    /// What is left when nothing comes any more.
+    /// Returns the remaining input at the end of the body.
     fn rest(&mut self) -> Option<BytesMut> {
         let rest = self.held.split();
         *self = Self::default();
@@ -250,7 +253,7 @@ mod tests {
     }
 
     #[test]
-    fn objects_are_told_apart_however_they_come() {
+    fn objects_are_split_with_any_chunk_size() {
         let nested = r#"{"a":[{"b":"}\"]{"},{}],"c":"\\"}"#;
         for step in [1, 2, 7, 1000] {
             assert_eq!(values("", step), [""; 0]);
@@ -263,33 +266,34 @@ mod tests {
         assert_eq!(values("{} null", 1000), ["{}", "null"]);
     }
 
-    /// As many as there are threads would stop the server, and its group would elect another leader.
+    /// One large conversion per runtime thread would stall the server and trigger a leader
+    /// election.
     #[tokio::test]
-    async fn a_long_answer_waits_for_its_turn_and_shorter_ones_do_not() {
+    async fn large_response_waits_for_permit_without_blocking_smaller_ones() {
         let kind = &routes::method("/v3/auth/authenticate").unwrap().answer;
-        let answer = |token_bytes: usize| {
-            let answer = AuthenticateResponse {
+        let response = |token_bytes: usize| {
+            let response = AuthenticateResponse {
                 token: "a".repeat(token_bytes),
                 ..AuthenticateResponse::default()
             };
-            translated(kind, answer.encode_to_vec().into())
+            translated(kind, response.encode_to_vec().into())
         };
         let around = br#"{"token":""}"#.len();
         let others = LONG.acquire_many(LONG_MAX as u32).await.unwrap();
-        let mut long = Box::pin(answer(MEDIUM_BYTES_MAX));
+        let mut long = Box::pin(response(MEDIUM_BYTES_MAX));
         assert!((&mut long).now_or_never().is_none());
-        let medium = timeout(FOREVER, answer(SHORT_BYTES_MAX)).await.unwrap();
+        let medium = timeout(FOREVER, response(SHORT_BYTES_MAX)).await.unwrap();
         assert_eq!(medium.unwrap().len(), around + SHORT_BYTES_MAX);
         let all = MEDIUM.acquire_many(MEDIUM_MAX as u32).await.unwrap();
-        assert!(answer(SHORT_BYTES_MAX).now_or_never().is_none());
-        let short = answer(1).now_or_never().expect("it needs no turn");
+        assert!(response(SHORT_BYTES_MAX).now_or_never().is_none());
+        let short = response(1).now_or_never().expect("a small message needs no permit");
         assert_eq!(short.unwrap(), br#"{"token":"a"}"#);
         drop((others, all));
         assert_eq!(long.await.unwrap().len(), around + MEDIUM_BYTES_MAX);
     }
 
     #[tokio::test]
-    async fn a_long_request_waits_for_its_turn_too() {
+    async fn large_request_waits_for_permit() {
         let kind = &routes::method("/v3/auth/authenticate").unwrap().request;
         let name = "a".repeat(MEDIUM_BYTES_MAX);
         let text = format!(r#"{{"name":"{name}"}}"#);
@@ -302,9 +306,9 @@ mod tests {
         assert_eq!(AuthenticateRequest::decode(request).unwrap().name, name);
     }
 
-    /// Nobody has asked yet who sends it.
+    /// Parsing happens before authentication, so its memory use must be bounded.
     #[tokio::test]
-    async fn a_request_of_very_many_parts_is_not_taken_apart() {
+    async fn request_with_too_many_elements_is_rejected() {
         let kind = &routes::method("/v3/kv/txn").unwrap().request;
         let first = async |objects: usize, end: &str| {
             let text = format!("{{\"compare\":[{{}}{}{end}", ",{}".repeat(objects));
@@ -324,7 +328,7 @@ mod tests {
     }
 
     #[test]
-    fn base64_may_stand_in_lines_and_names_keep_theirs() {
+    fn line_breaks_are_removed_only_from_base64() {
         let read = |path, given: &str| {
             let kind = &routes::method(path).unwrap().request;
             message(kind, given.as_bytes()).and_then(|message| text(&message))
@@ -351,9 +355,9 @@ mod tests {
         assert!(read("/v3/kv/range", r#"{"key":"Z*9v\n"}"#).is_err());
     }
 
-    /// If each level went through the next one twice, this would not end.
+    /// Visiting each level twice would take exponential time.
     #[test]
-    fn lines_are_joined_once_however_deep_they_are() {
+    fn join_lines_is_linear_in_nesting_depth() {
         const LEVELS: usize = 40;
         let begin = r#"{"success":[{"requestTxn":"#.repeat(LEVELS);
         let range = r#"{"success":[{"requestRange":{"key":"Zm9v\n"}}]}"#;

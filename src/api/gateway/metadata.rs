@@ -1,16 +1,17 @@
-//! What of an HTTP request's head a gRPC call is told.
+//! Converts HTTP request headers to gRPC metadata.
 
 use tonic::codegen::http::{HeaderMap, HeaderName, HeaderValue, header};
 use tonic::metadata::MetadataMap;
 
-/// What stands before the name of metadata.
+/// Prefix of the headers that carry metadata.
 const PREFIX: &str = "grpc-metadata-";
 
-/// The token of a login, and what is called metadata; nothing else means anything to a call.
+/// Returns the authorization header and the prefixed metadata headers. All other headers are
+/// dropped.
 pub(super) fn of(headers: &HeaderMap) -> MetadataMap {
-    let told = headers.iter().filter_map(|(name, value)| {
+    let forwarded = headers.iter().filter_map(|(name, value)| {
         let name = match name.as_str().strip_prefix(PREFIX) {
-            // What is no name is not passed on, as grpc-gateway does it.
+            // Like grpc-gateway, drop invalid names.
             Some(name) if is_text(value) => name.parse().ok()?,
             None if name == header::AUTHORIZATION => name.clone(),
             _ => return None,
@@ -18,7 +19,7 @@ pub(super) fn of(headers: &HeaderMap) -> MetadataMap {
         Some((name, value.clone()))
     });
     let mut metadata = HeaderMap::new();
-    told.for_each(|(name, value): (HeaderName, _)| {
+    forwarded.for_each(|(name, value): (HeaderName, _)| {
         metadata.append(name, value);
     });
     MetadataMap::from_headers(metadata)
@@ -37,7 +38,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_call_is_told_its_token_and_metadata_and_no_more() {
+    fn only_token_and_metadata_headers_are_forwarded() {
         let headers: HeaderMap = [
             ("authorization", &b"one"[..]),
             ("grpc-metadata-token", b"two"),
@@ -53,17 +54,17 @@ mod tests {
             (HeaderName::from_static(name), value.unwrap())
         })
         .collect();
-        let told = of(&headers).into_headers();
-        let mut told: Vec<_> = told
+        let forwarded = of(&headers).into_headers();
+        let mut forwarded: Vec<_> = forwarded
             .iter()
             .map(|(name, value)| (name.as_str(), value.to_str().unwrap()))
             .collect();
-        told.sort_unstable();
+        forwarded.sort_unstable();
         let expected = [
             ("authorization", "one"),
             ("hasleader", "true"),
             ("token", "two"),
         ];
-        assert_eq!(told, expected);
+        assert_eq!(forwarded, expected);
     }
 }

@@ -1,7 +1,8 @@
-//! etcd's JSON gateway: HTTP requests with JSON bodies become gRPC calls, and their answers JSON.
+//! etcd's JSON gateway, which converts HTTP requests with JSON bodies to gRPC calls and their
+//! responses to JSON.
 //!
-//! It translates and has no rules: what comes out of it goes through the same [`Front`] as what
-//! came as gRPC. Who may do what, what is counted, and which instance is meant is decided there.
+//! The gateway only translates. Its calls pass through the same middleware as native gRPC calls, so
+//! authorization, metrics and instance selection are identical.
 
 mod codec;
 mod cors;
@@ -39,38 +40,39 @@ use tonic::codegen::http::request::Parts;
 use tonic::codegen::http::{self, Request, Response, Uri, header};
 use tonic::{Extensions, Status};
 
-/// Where the gateway is, and where etcd 3.3 had it.
+/// The path prefix of the gateway. `OLD_ROOT` is the prefix that etcd 3.3 used.
 const ROOT: &str = "/v3/";
 const OLD_ROOT: &str = "/v3beta/";
-/// What JSON may be larger by than the message it stands for: base64 and the names of fields.
+/// How many times larger than its message JSON may be, due to base64 and field names.
 const JSON_FACTOR: usize = 4;
 
-/// How plain HTTP is served on the ports of clients.
+/// Plain HTTP settings for client ports.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Web {
-    /// Whether there is a gateway.
+    /// Whether the JSON gateway is enabled.
     pub gateway: bool,
-    /// Who may use what is served.
+    /// The allowed origins and hosts.
     pub access: Access,
 }
 
-/// The way in for HTTP; gRPC passes through.
+/// The entry point for HTTP requests. gRPC requests pass through unchanged.
 #[derive(Clone)]
 pub struct Gateway {
-    /// What serves all that is not for the gateway.
+    /// Serves the requests that are not for the gateway.
     rest: Front,
     shared: Arc<Shared>,
 }
 
 struct Shared {
     web: Web,
-    /// What serves the calls that come out of the gateway.
+    /// Serves the gRPC calls that the gateway makes.
     grpc: Front,
     json_bytes_max: usize,
 }
 
 impl Gateway {
-    /// In front of `rest`; calls go to `grpc`, which takes requests of so many bytes.
+    /// Creates a gateway in front of `rest` that sends its calls to `grpc`, which accepts requests
+    /// of up to `max_request_bytes`.
     pub fn new(web: Web, rest: Front, grpc: Front, max_request_bytes: usize) -> Self {
         let request_bytes_max = max_request_bytes.saturating_add(REQUEST_OVERHEAD_BYTES);
         let shared = Shared {
@@ -120,7 +122,7 @@ impl Answers for Gateway {
 }
 
 impl Shared {
-    /// Serves a request as etcd does: first who asks, then what for.
+    /// Serves a request. As in etcd, access checks come before routing.
     async fn serve(
         self: Arc<Self>,
         mut request: Request<Body>,
@@ -137,14 +139,15 @@ impl Shared {
             return Ok(ours(response::name_is_ignored()));
         }
         let allowed = self.web.access.allowed_origin(request.headers());
-        let mut answer = if request.method() == http::Method::OPTIONS {
+        let mut reply = if request.method() == http::Method::OPTIONS {
             ours(Response::default())
         } else if is_gateways
             && allowed.is_none()
             && let Some(origin) = request.headers().get(header::ORIGIN)
             && !cors::is_own_page(&request)
         {
-            // Its browser may keep the answer from such a page, but not the call from us.
+            // A browser hides the response from a disallowed origin but still sends the request, so
+            // reject it here.
             ours(response::unknown_origin(origin))
         } else if is_gateways && websocket::is_asked(request.headers()) {
             let bytes_max = self.json_bytes_max;
@@ -163,23 +166,23 @@ impl Shared {
             rest.call(request).await?
         };
         if let Some(origin) = allowed {
-            cors::allow(answer.headers_mut(), origin);
+            cors::allow(reply.headers_mut(), origin);
         }
-        Ok(answer)
+        Ok(reply)
     }
 
-    /// Whether a certificate names a user whom gRPC would take the caller for. etcd does not do so
-    /// here, and rather refuses than do something else than was meant.
+    /// Returns whether gRPC would authenticate the caller by its certificate. etcd's gateway does
+    /// not, and rejects the request rather than run it as a different user.
     async fn is_user_by_certificate(&self, origin: &Origin) -> bool {
         if origin.certified.as_ref().is_none_or(|name| name.is_empty()) {
             return false;
         }
         let instance = self.grpc.instance(origin).await;
-        // Why there is none is told to who makes a call.
+        // If there is no instance, the call itself reports the reason.
         instance.is_ok_and(|instance| instance.state().auth.enabled)
     }
 
-    /// Makes the call that a request stands for.
+    /// Translates a request to a gRPC call and makes that call.
     async fn translate(&self, request: Request<Body>, origin: Arc<Origin>) -> Response<Body> {
         let Some(method) = routes::method(request.uri().path()) else {
             return response::error(&Status::not_found("Not Found"));
@@ -198,7 +201,7 @@ impl Shared {
         if method.streams_requests {
             return call.stream(requests).await;
         }
-        // Whatever stands behind the first message is not heeded; none is one without fields.
+        // Data after the first message is ignored, and an empty body is an empty message.
         let first = pin!(requests).next().await.transpose();
         match first.map(Option::unwrap_or_default) {
             Err(status) => response::error(&status),
@@ -210,7 +213,7 @@ impl Shared {
     }
 }
 
-/// A call to be made.
+/// A gRPC call that the gateway is about to make.
 struct Call {
     method: &'static Method,
     parts: Parts,
@@ -219,7 +222,8 @@ struct Call {
 }
 
 impl Call {
-    /// As the request of a gRPC client on the same connection, but that a certificate names nobody.
+    /// Builds the request that a gRPC client on the same connection would send, except that the
+    /// certificate identifies no user.
     fn request<T>(&self, message: T) -> tonic::Request<T> {
         let mut extensions = Extensions::new();
         extensions.insert(Arc::new(Origin {
@@ -230,21 +234,21 @@ impl Call {
         tonic::Request::from_parts(metadata, extensions, message)
     }
 
-    /// One message, and one answer.
+    /// Makes a unary call.
     async fn once(mut self, message: Bytes) -> Response<Body> {
         let request = self.request(message);
         let path = self.method.path.clone();
-        let answered = async {
-            let answer = self.grpc.unary(request, path, Encoded).await?;
-            json::translated(&self.method.answer, answer.into_inner()).await
+        let result = async {
+            let reply = self.grpc.unary(request, path, Encoded).await?;
+            json::translated(&self.method.answer, reply.into_inner()).await
         };
-        match answered.await {
+        match result.await {
             Ok(text) => response::message(text),
             Err(status) => response::error(&status),
         }
     }
 
-    /// Messages as they come, and answers as they come.
+    /// Makes a streaming call.
     async fn stream(
         mut self,
         messages: impl Stream<Item = Result<Bytes, Status>> + Send + 'static,
@@ -259,49 +263,49 @@ impl Call {
         });
         let request = self.request(messages);
         let path = self.method.path.clone();
-        let answers = match self.grpc.streaming(request, path, Encoded).await {
-            Ok(answers) => answers.into_inner(),
+        let replies = match self.grpc.streaming(request, path, Encoded).await {
+            Ok(replies) => replies.into_inner(),
             Err(status) => return response::broken_off(&status),
         };
         let refused = refused.shared();
         let last = refused.clone();
         let refused = async {
-            // An error when there were no more messages: that ends nothing.
+            // An error means that the requests ended normally, which does not end the call.
             if refused.await.is_err() {
                 pending::<()>().await;
             }
         };
-        // A service may end with its last message, before it is asked why there was no other.
+        // The service may end its stream before the request error is polled, so check once more.
         let last = async { last.now_or_never().and_then(Result::ok).map(Err) };
         let last = stream::once(last).filter_map(ready);
-        let mut answers = Box::pin(answers.take_until(refused).chain(last));
-        // The first answer says which status this is.
-        match answers.next().await {
+        let mut replies = Box::pin(replies.take_until(refused).chain(last));
+        // The first response determines the HTTP status.
+        match replies.next().await {
             None => Response::default(),
             Some(Err(status)) => response::broken_off(&status),
             Some(first) => {
-                let answers = stream::once(ready(first)).chain(answers);
-                response::lines(&self.method.answer, answers)
+                let replies = stream::once(ready(first)).chain(replies);
+                response::lines(&self.method.answer, replies)
             }
         }
     }
 }
 
-/// Moves the paths of etcd 3.3 to where they are now.
+/// Rewrites etcd 3.3's `/v3beta/` paths to `/v3/`.
 fn move_old_path(request: &mut Request<Body>) {
     let target = request.uri().path_and_query();
     let Some(rest) = target.and_then(|target| target.as_str().strip_prefix(OLD_ROOT)) else {
         return;
     };
     let mut parts = request.uri().clone().into_parts();
-    // A part of a good path is a good path.
+    // A suffix of a valid path is valid, so parsing cannot fail.
     parts.path_and_query = format!("{ROOT}{rest}").parse().ok();
     if let Ok(uri) = Uri::from_parts(parts) {
         *request.uri_mut() = uri;
     }
 }
 
-/// An answer that no call was made for here: those are counted behind the front.
-fn ours(answer: Response<Body>) -> Response<Answered> {
-    call_metrics::answered(answer, None)
+/// Wraps a gateway response without counting it, since the middleware counts the underlying call.
+fn ours(reply: Response<Body>) -> Response<Answered> {
+    call_metrics::answered(reply, None)
 }

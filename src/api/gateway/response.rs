@@ -1,4 +1,4 @@
-//! Answers in the shapes of grpc-gateway, which etcd's gateway is made of.
+//! Responses in the format of grpc-gateway, which etcd's gateway is built on.
 
 use super::json;
 use bytes::Bytes;
@@ -12,73 +12,74 @@ use tonic::{Code, Status};
 
 const JSON: HeaderValue = HeaderValue::from_static("application/json");
 const TEXT: HeaderValue = HeaderValue::from_static("text/plain; charset=utf-8");
-/// Stands where the answer of a call is shown, as what was said of its type.
+/// Header in which grpc-gateway reports the content type of the underlying gRPC response.
 const CALLED: HeaderName = HeaderName::from_static("grpc-metadata-content-type");
 const GRPC: HeaderValue = HeaderValue::from_static("application/grpc");
 
-/// The answer of a call, as JSON.
+/// Returns the JSON response of a unary call.
 pub(super) fn message(text: Vec<u8>) -> Response<Body> {
-    let mut answer = with_type(StatusCode::OK, JSON, text);
-    answer.headers_mut().insert(CALLED, GRPC);
-    answer
+    let mut response = with_type(StatusCode::OK, JSON, text);
+    response.headers_mut().insert(CALLED, GRPC);
+    response
 }
 
-/// The answers of a call, which are of one kind, one a line. The last says why, if they end with an error.
+/// Returns a streaming response with one message per line. If the stream fails, the last line holds
+/// the error.
 pub(super) fn lines(
     kind: &'static MessageDescriptor,
-    answers: impl Stream<Item = Result<Bytes, Status>> + Send + 'static,
+    responses: impl Stream<Item = Result<Bytes, Status>> + Send + 'static,
 ) -> Response<Body> {
     let mut is_broken = false;
-    let lines = answers
-        .then(move |answer| async move { json::translated(kind, answer?).await })
-        .take_while(move |answer| {
-            // A message that cannot be shown ends the stream too.
+    let lines = responses
+        .then(move |response| async move { json::translated(kind, response?).await })
+        .take_while(move |response| {
+            // A message that cannot be converted also ends the stream.
             let goes_on = !is_broken;
-            is_broken |= answer.is_err();
+            is_broken |= response.is_err();
             future::ready(goes_on)
         })
-        .map(|answer| match answer {
+        .map(|response| match response {
             Ok(text) => [&b"{\"result\":"[..], &text, b"}\n"].concat(),
             Err(status) => error_line(&status),
         })
         .map(|line| Ok::<_, Infallible>(Bytes::from(line)));
     let lines = axum::body::Body::from_stream(lines);
-    let mut answer = with_type(StatusCode::OK, JSON, lines);
-    answer.headers_mut().insert(CALLED, GRPC);
-    answer
+    let mut response = with_type(StatusCode::OK, JSON, lines);
+    response.headers_mut().insert(CALLED, GRPC);
+    response
 }
 
-/// A call that was refused, or was none.
+/// Returns the response for a failed unary call or an invalid request.
 pub(super) fn error(status: &Status) -> Response<Body> {
-    let mut answer = with_type(http_status(status.code()), JSON, shown(status));
-    let words = HeaderValue::from_str(status.message());
-    if let (Code::Unauthenticated, Ok(words)) = (status.code(), words) {
-        answer.headers_mut().insert(header::WWW_AUTHENTICATE, words);
+    let mut response = with_type(http_status(status.code()), JSON, shown(status));
+    let message = HeaderValue::from_str(status.message());
+    if let (Code::Unauthenticated, Ok(message)) = (status.code(), message) {
+        response.headers_mut().insert(header::WWW_AUTHENTICATE, message);
     }
-    answer
+    response
 }
 
-/// A call with many answers that ended before the first.
+/// Returns the response for a streaming call that failed before its first message.
 pub(super) fn broken_off(status: &Status) -> Response<Body> {
     with_type(http_status(status.code()), JSON, error_line(status))
 }
 
-/// A request that names a host which is not this one's.
+/// Returns the response for a request whose host is not allowed.
 pub(super) fn unknown_host(host: &str) -> Response<Body> {
     let text = format!(
-        "This server is not known as {host:?}. A page that was led here under a foreign name must not \
-         use it.\nEnable TLS, or add the name to --host-whitelist.\n"
+        "Host {host:?} is not allowed. The request was rejected to prevent DNS \
+         rebinding.\nEnable TLS, or add the name to --host-whitelist.\n"
     );
     plain(StatusCode::MISDIRECTED_REQUEST, text)
 }
 
-/// A call by a page that is not let in.
+/// Returns the response for a request whose origin is not allowed.
 pub(super) fn unknown_origin(origin: &HeaderValue) -> Response<Body> {
-    let text = format!("Pages of {origin:?} may make no calls here.\nAdd the origin to --cors.\n");
+    let text = format!("Origin {origin:?} is not allowed.\nAdd the origin to --cors.\n");
     plain(StatusCode::FORBIDDEN, text)
 }
 
-/// In etcd's words.
+/// Returns etcd's error for a gateway client whose certificate has a common name.
 pub(super) fn name_is_ignored() -> Response<Body> {
     let text = "CommonName of client sending a request against gateway will be ignored and not \
                 used as expected\n";
@@ -86,12 +87,12 @@ pub(super) fn name_is_ignored() -> Response<Body> {
 }
 
 fn plain(status: StatusCode, text: String) -> Response<Body> {
-    let mut answer = with_type(status, TEXT, text);
+    let mut response = with_type(status, TEXT, text);
     let no_sniff = HeaderValue::from_static("nosniff");
-    answer
+    response
         .headers_mut()
         .insert(header::X_CONTENT_TYPE_OPTIONS, no_sniff);
-    answer
+    response
 }
 
 fn with_type(
@@ -99,15 +100,15 @@ fn with_type(
     content_type: HeaderValue,
     body: impl Into<axum::body::Body>,
 ) -> Response<Body> {
-    let mut answer = Response::new(Body::new(body.into()));
-    *answer.status_mut() = status;
-    answer
+    let mut response = Response::new(Body::new(body.into()));
+    *response.status_mut() = status;
+    response
         .headers_mut()
         .insert(header::CONTENT_TYPE, content_type);
-    answer
+    response
 }
 
-/// `google.rpc.Status`; nothing here has details.
+/// `google.rpc.Status` without the details, which are never set.
 #[derive(Serialize)]
 struct Shown<'a> {
     code: i32,
@@ -120,7 +121,7 @@ fn shown(status: &Status) -> Vec<u8> {
         code: status.code().into(),
         message: status.message(),
     };
-    // Numbers and texts can always be written.
+    // Serializing numbers and strings cannot fail.
     serde_json::to_vec(&shown).unwrap_or_default()
 }
 
@@ -128,11 +129,11 @@ fn error_line(status: &Status) -> Vec<u8> {
     [&b"{\"error\":"[..], &shown(status), b"}\n"].concat()
 }
 
-/// What grpc-gateway makes of a code.
+/// Maps a gRPC code to an HTTP status as grpc-gateway does.
 fn http_status(code: Code) -> StatusCode {
     match code {
         Code::Ok => StatusCode::OK,
-        // There is no name for 499.
+        // The `http` crate has no constant for 499.
         Code::Cancelled => StatusCode::from_u16(499).unwrap_or(StatusCode::BAD_REQUEST),
         Code::InvalidArgument | Code::FailedPrecondition | Code::OutOfRange => {
             StatusCode::BAD_REQUEST

@@ -1,11 +1,11 @@
-//! Which path of the gateway is which method.
+//! Maps gateway paths to gRPC methods.
 
 use prost_reflect::{DescriptorPool, MessageDescriptor};
 use std::collections::HashMap;
 use std::sync::LazyLock;
 use tonic::codegen::http::uri::PathAndQuery;
 
-/// The paths behind `/v3`, as etcd has them. `RangeStream` has none.
+/// etcd's paths below `/v3`. `RangeStream` has none.
 const PATHS: &[(&str, &str)] = &[
     ("/kv/range", "etcdserverpb.KV/Range"),
     ("/kv/put", "etcdserverpb.KV/Put"),
@@ -84,22 +84,22 @@ const PATHS: &[(&str, &str)] = &[
     ("/election/resign", "v3electionpb.Election/Resign"),
 ];
 
-/// A method of gRPC.
+/// A gRPC method.
 #[derive(Debug)]
 pub(super) struct Method {
-    /// Where it is called.
+    /// The gRPC path.
     pub path: PathAndQuery,
-    /// What it is sent.
+    /// The request type.
     pub request: MessageDescriptor,
-    /// What it answers.
+    /// The response type.
     pub answer: MessageDescriptor,
-    /// Whether it is sent many.
+    /// Whether the client sends a stream.
     pub streams_requests: bool,
-    /// Whether it answers with many.
+    /// Whether the server sends a stream.
     pub streams_answers: bool,
 }
 
-/// The method at a path.
+/// Returns the method for a gateway path.
 pub(super) fn method(path: &str) -> Option<&'static Method> {
     METHODS.get(path.strip_prefix("/v3")?)
 }
@@ -132,11 +132,11 @@ mod tests {
     use super::*;
     use std::collections::BTreeSet;
 
-    /// Called by servers of kvtool's own, or by nobody over JSON.
+    /// The only etcd method without a gateway path.
     const WITHOUT: &str = "etcdserverpb.KV/RangeStream";
 
     #[test]
-    fn every_method_of_etcds_has_a_path_and_every_path_a_method() {
+    fn paths_cover_exactly_the_etcd_methods() {
         let of_etcd =
             |package: &str| !package.starts_with("kvtool") && !package.starts_with("grpc");
         let services = DESCRIPTORS.services();

@@ -1,7 +1,8 @@
-//! WebSockets: what comes over one are the messages of a call, and what goes the lines of its answer.
+//! WebSocket support. Incoming messages are the requests of a call, and each response line is sent
+//! as one message.
 //!
-//! As with etcd the method of the request does not matter, of its head the call is told the token
-//! alone, and the end of either side is the end of both.
+//! As in etcd, the HTTP method is ignored, only the token is passed on from the headers, and
+//! closing either direction closes both.
 
 use axum::extract::FromRequestParts;
 use axum::extract::ws::{Message, Utf8Bytes, WebSocket, WebSocketUpgrade};
@@ -17,16 +18,16 @@ use tonic::body::Body;
 use tonic::codegen::http::request::Parts;
 use tonic::codegen::http::{HeaderMap, HeaderValue, Method, Request, Response, header};
 
-/// What names a token among the protocols that a client offers, and in a request's head.
+/// Marks the token in the subprotocol list and in the authorization header.
 const BEARER: &str = "Bearer";
 /// The cookie that holds a token.
 const COOKIE: &str = "token=";
-/// Messages that wait for the call to take them.
+/// Number of incoming messages buffered for the call.
 const MESSAGES_MAX: usize = 1;
 /// How long a client may take to close a socket whose call is over.
 const CLOSING_TIMEOUT: Duration = Duration::from_secs(1);
 
-/// Whether a request asks for a socket.
+/// Returns whether a request asks for a WebSocket upgrade.
 pub(super) fn is_asked(headers: &HeaderMap) -> bool {
     let names = |header, name: &str| {
         let listed = headers
@@ -38,11 +39,12 @@ pub(super) fn is_asked(headers: &HeaderMap) -> bool {
     names(header::CONNECTION, "upgrade") && names(header::UPGRADE, "websocket")
 }
 
-/// Opens a socket for the call that `answer` makes of a request; messages are within a bound.
+/// Upgrades a request to a WebSocket and runs `handler` on it. Incoming messages are limited to
+/// `message_bytes_max`.
 pub(super) async fn open<A>(
     request: Request<Body>,
     message_bytes_max: usize,
-    answer: impl FnOnce(Request<Body>) -> A + Send + 'static,
+    handler: impl FnOnce(Request<Body>) -> A + Send + 'static,
 ) -> Response<Body>
 where
     A: Future<Output = Response<Body>> + Send + 'static,
@@ -58,11 +60,12 @@ where
         .protocols([BEARER])
         .max_message_size(message_bytes_max)
         .max_frame_size(message_bytes_max)
-        .on_upgrade(move |socket| converse(socket, parts, answer));
+        .on_upgrade(move |socket| converse(socket, parts, handler));
     opening.map(Body::new)
 }
 
-/// The token that comes with a request for a socket, as a head that says nothing else.
+/// Returns headers that contain only the token from the upgrade request's cookie or subprotocol
+/// list.
 fn authorization(headers: &HeaderMap) -> HeaderMap {
     let text = |name| headers.get(name).and_then(|value| value.to_str().ok());
     let offered = text(header::SEC_WEBSOCKET_PROTOCOL);
@@ -79,13 +82,13 @@ fn authorization(headers: &HeaderMap) -> HeaderMap {
         .collect()
 }
 
-/// Makes the call, until it is over or the client is gone.
-async fn converse<A>(socket: WebSocket, head: Parts, answer: impl FnOnce(Request<Body>) -> A)
+/// Runs the call until it ends or the client disconnects.
+async fn converse<A>(socket: WebSocket, head: Parts, handler: impl FnOnce(Request<Body>) -> A)
 where
     A: Future<Output = Response<Body>>,
 {
     let (mut lines, mut messages) = socket.split();
-    let (feed, taken) = mpsc::channel(MESSAGES_MAX);
+    let (sender, taken) = mpsc::channel(MESSAGES_MAX);
     let reading = async move {
         while let Some(Ok(message)) = messages.next().await {
             let text: Bytes = match message {
@@ -96,18 +99,18 @@ where
             };
             let mut line = BytesMut::from(text);
             line.extend_from_slice(b"\n");
-            // A call that takes no more messages may still answer those before.
-            let _ = feed.send(Ok::<_, Infallible>(line)).await;
+            // A call that accepts no more messages may still respond to earlier ones.
+            let _ = sender.send(Ok::<_, Infallible>(line)).await;
         }
     };
-    let answering = async move {
+    let responding = async move {
         let body = axum::body::Body::from_stream(ReceiverStream::new(taken));
-        let answer = answer(Request::from_parts(head, Body::new(body))).await;
-        let mut frames = axum::body::Body::new(answer.into_body()).into_data_stream();
-        // Each frame of an answer is a line.
+        let response = handler(Request::from_parts(head, Body::new(body))).await;
+        let mut frames = axum::body::Body::new(response.into_body()).into_data_stream();
+        // Each frame of the response body is one line.
         while let Some(Ok(line)) = frames.next().await {
             let line = line.slice(..line.trim_ascii_end().len());
-            // JSON is text.
+            // JSON is always valid UTF-8.
             let Ok(line) = Utf8Bytes::try_from(line) else {
                 break;
             };
@@ -115,15 +118,15 @@ where
                 return;
             }
         }
-        // A client that is gone needs no farewell.
+        // Closing fails if the client has already disconnected.
         let _ = lines.close().await;
     };
     let mut reading = pin!(reading);
     tokio::select! {
         () = &mut reading => return,
-        () = answering => {}
+        () = responding => {}
     }
-    // What was sent is lost if the connection ends before the client has read it.
+    // Wait for the client to close, since closing first could discard data that it has not read.
     let _ = tokio::time::timeout(CLOSING_TIMEOUT, reading).await;
 }
 
@@ -133,7 +136,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_token_is_a_cookie_or_an_offered_protocol() {
+    fn token_is_read_from_cookie_or_subprotocol() {
         for (head, expected) in [
             (&[][..], None),
             (

@@ -1,5 +1,5 @@
-//! `grpc.health.v1.Health`. As with etcd, the one service that it knows is the server as a whole, which serves as
-//! long as it answers.
+//! `grpc.health.v1.Health`. As in etcd, the only known service is the server itself, which always
+//! reports `SERVING`.
 
 use crate::api::server::Stopping;
 use crate::error::Error;
@@ -9,16 +9,16 @@ use futures_util::{StreamExt, stream};
 use tonic::codegen::BoxStream;
 use tonic::{Request, Response, Status, async_trait};
 
-/// The name of the server as a whole.
+/// The service name that stands for the whole server.
 const SERVER: &str = "";
 
-/// The health of a server.
+/// The gRPC health service.
 pub struct Health {
     stopping: Stopping,
 }
 
 impl Health {
-    /// Of a server that says when it stops.
+    /// Creates the service. Its streams end when the server shuts down.
     pub fn new(stopping: Stopping) -> Self {
         Self { stopping }
     }

@@ -1,4 +1,4 @@
-//! What is checked or put right for every gRPC call alike, in front of the services.
+//! Checks and error translation that apply to every gRPC call.
 
 use super::call_metrics;
 use super::call_metrics::{Answered, Call, Calls, Received, UNKNOWN};
@@ -25,12 +25,12 @@ use tonic::codegen::http::header::ORIGIN;
 use tonic::codegen::http::{HeaderMap, HeaderName, Request, Response, StatusCode, Version};
 use tonic::{Code, Status};
 
-/// Set by a client that says which API it was built for.
+/// Header in which a client sends its API version.
 static CLIENT_API_VERSION: HeaderName = HeaderName::from_static("client-api-version");
 /// Set to `true` by a client that would rather fail than hang on a server without a leader.
 static REQUIRE_LEADER: HeaderName = HeaderName::from_static("hasleader");
-/// The calls that a learner serves; of ranges those that may be stale, which `etcd/kv.rs` tells by
-/// their messages.
+/// The methods that a learner serves. Ranges must also be serializable, which `etcd/kv.rs` checks
+/// after decoding.
 const SERVED_BY_LEARNERS: [&str; 3] = [
     "/etcdserverpb.KV/Range",
     "/etcdserverpb.Maintenance/Status",
@@ -38,21 +38,21 @@ const SERVED_BY_LEARNERS: [&str; 3] = [
 ];
 
 type Answer<B = Body> = Result<Response<B>, Infallible>;
-/// An answer of the services on its way, and the call it ends.
+/// A pending service response, paired with the call that it completes.
 type Served<F> = Map<Join<F, Ready<Option<Call>>>, fn((Answer, Option<Call>)) -> Answer<Answered>>;
-/// An answer on its way.
+/// A pending response or an immediate rejection.
 type Answering =
     Either<Ready<Answer<Answered>>, Served<<Services as Service<Request<Received>>>::Future>>;
 
-/// Makes the services of an instance.
+/// Builds the services of an instance.
 pub type Maker = Box<dyn Fn(&Instance) -> Services + Send + Sync>;
 
-/// The services of each connection's instance, with etcd's checks of call metadata before and its
-/// transport errors behind them.
+/// Routes each call to the services of its connection's instance. It applies etcd's metadata checks
+/// before the call and converts transport errors to etcd's afterwards.
 #[derive(Clone)]
 pub struct Front {
     shared: Arc<Shared>,
-    /// Whose services this connection was given last.
+    /// The tenant of the previous call on this connection.
     last: Option<Arc<Tenant>>,
 }
 
@@ -60,7 +60,7 @@ struct Shared {
     tenancy: Arc<dyn Tenancy>,
     calls: Arc<Calls>,
     maker: Maker,
-    /// The services made so far, by the openings of their instances.
+    /// The services built so far, keyed by the ID of each open of an instance.
     tenants: RwLock<HashMap<u128, Arc<Tenant>>>,
 }
 
@@ -71,7 +71,7 @@ struct Tenant {
 }
 
 impl Front {
-    /// Chooses by `tenancy` whose services a call goes to, and counts it.
+    /// Creates middleware that selects instances through `tenancy` and counts calls in `calls`.
     pub fn new(tenancy: Arc<dyn Tenancy>, calls: Arc<Calls>, maker: Maker) -> Self {
         let closed = tenancy.closed();
         let shared = Arc::new(Shared {
@@ -84,7 +84,11 @@ impl Front {
         Self { shared, last: None }
     }
 
-    /// The instance that a connection works in.
+    /// Returns the instance of a connection, opening it if necessary.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the connection maps to no instance or the instance cannot be opened.
     pub async fn instance(&self, origin: &Origin) -> Result<Instance, Error> {
         match self.shared.tenancy.instance(origin)? {
             Some(instance) => Ok(instance),
@@ -92,7 +96,7 @@ impl Front {
         }
     }
 
-    /// The instance of a connection and its services.
+    /// Returns the services of `instance` and caches them for the next call.
     fn tenant(&mut self, instance: Instance) -> Arc<Tenant> {
         let opening = instance.opening();
         match &self.last {
@@ -101,7 +105,8 @@ impl Front {
         }
     }
 
-    /// Whether a connection works in an instance, which is that of the last call then.
+    /// Returns whether the connection is bound to an instance. If so, `self.last` holds that
+    /// instance afterwards.
     fn is_seated(&mut self, origin: &Origin) -> bool {
         let tenancy = &self.shared.tenancy;
         if let Some(last) = &self.last
@@ -116,7 +121,7 @@ impl Front {
         true
     }
 
-    /// Gives a call to the services of an instance, if it may be made there.
+    /// Checks a call and passes it to the services of `instance`.
     fn answer(&mut self, instance: Result<Instance, Error>, request: Request<Body>) -> Answering {
         let path = request.uri().path();
         let origin = request.extensions().get::<Arc<Origin>>();
@@ -124,7 +129,7 @@ impl Front {
         let call = self.shared.calls.begin(path, client);
         let checked = instance.and_then(|instance| {
             let tenant = self.tenant(instance);
-            // A call that is not counted is HTTP, or nothing we know.
+            // `call` is `None` for plain HTTP and for unknown methods.
             tenant.check(call.as_ref(), path, request.headers())?;
             if call.is_some() && is_of_page(&request) {
                 return Err(Error::PermissionDenied);
@@ -141,15 +146,15 @@ impl Front {
             }
             Ok(tenant) => {
                 let mut services = tenant.services.clone();
-                let answering = services.call(call_metrics::received(request, call.as_ref()));
-                Either::Right(join(answering, ready(call)).map(end))
+                let responding = services.call(call_metrics::received(request, call.as_ref()));
+                Either::Right(join(responding, ready(call)).map(end))
             }
         }
     }
 }
 
 impl Shared {
-    /// An instance and its services.
+    /// Returns the services of `instance`, building them on first use.
     fn tenant(&self, instance: Instance) -> Arc<Tenant> {
         let opening = instance.opening();
         if let Some(tenant) = self.tenants.read().get(&opening) {
@@ -158,7 +163,8 @@ impl Shared {
         let services = (self.maker)(&instance);
         let made = Arc::new(Tenant { services, instance });
         let mut tenants = self.tenants.write();
-        // That it is closed is told once, and may have been told already.
+        // Do not cache a closed instance: its only close notification may already have been
+        // handled.
         if made.instance.is_closed() {
             return made;
         }
@@ -166,8 +172,8 @@ impl Shared {
     }
 }
 
-/// Lets go of instances when they are closed: as long as somebody keeps one, its server stands for election
-/// there, and its cache takes room.
+/// Drops closed instances. While a reference remains, the server stays a candidate in the
+/// instance's election and its cache uses memory.
 async fn forget_closed(front: Weak<Shared>, mut closed: watch::Receiver<()>) {
     while closed.changed().await.is_ok()
         && let Some(front) = front.upgrade()
@@ -178,7 +184,7 @@ async fn forget_closed(front: Weak<Shared>, mut closed: watch::Receiver<()>) {
 }
 
 impl Tenant {
-    /// Refuses a call that may not be made there.
+    /// Rejects a call that is not allowed on this instance.
     fn check(&self, call: Option<&Call>, path: &str, metadata: &HeaderMap) -> Result<(), Error> {
         check_learner(path, call.is_some() && self.instance.is_learner())?;
         let version = client_version(metadata)?;
@@ -198,7 +204,7 @@ impl Answers for Front {
         origin: &Arc<Origin>,
     ) -> Either<impl Future<Output = Response<UnaryAnswer>> + Send + 'static + use<>, Request<Inflow>>
     {
-        // Whatever else there may be is for who can wait, or tell of it.
+        // Leave all other cases to the general path, which can wait and report errors.
         if !self.is_seated(origin) {
             return Either::Right(request);
         }
@@ -216,7 +222,7 @@ impl Answers for Front {
     }
 }
 
-/// Refuses a gRPC call that a learner does not serve.
+/// Rejects a gRPC call that a learner does not serve.
 fn check_learner(path: &str, is_learner: bool) -> Result<(), Error> {
     match is_learner && !SERVED_BY_LEARNERS.contains(&path) {
         true => Err(Error::NotSupportedForLearner),
@@ -224,23 +230,24 @@ fn check_learner(path: &str, is_learner: bool) -> Result<(), Error> {
     }
 }
 
-/// Whether a page makes a call by itself. Browsers let it send anywhere what does not look like gRPC, and
-/// the services would do that. To its own name, which may lead here by a trick, it may send what does, but over
-/// HTTP/1.
+/// Returns whether a web page is calling a gRPC method directly.
+///
+/// Browsers let a page send non-gRPC content types to any origin, and the services would execute
+/// them. With DNS rebinding a page can also send the gRPC content type, but only over HTTP/1.
 fn is_of_page<B>(request: &Request<B>) -> bool {
     let headers = request.headers();
     let is_grpc = request.version() == Version::HTTP_2 && is_grpc(headers);
     !is_grpc && headers.contains_key(ORIGIN)
 }
 
-/// The version of the API that a client was built for.
+/// Returns the client's API version.
 fn client_version(metadata: &HeaderMap) -> Result<&str, Error> {
     let version = metadata.get(&CLIENT_API_VERSION);
     let version = version.map_or(UNKNOWN.as_bytes(), |version| version.as_bytes());
     std::str::from_utf8(version).map_err(|_| Error::InvalidClientApiVersion)
 }
 
-/// Refuses who would rather fail than hang on a server without a leader, if this is one.
+/// Rejects a call that requires a leader if none is known.
 fn check_leader(
     metadata: &HeaderMap,
     leadership: impl FnOnce() -> Leadership,
@@ -251,7 +258,7 @@ fn check_leader(
     }
 }
 
-/// Whether a client would rather fail than hang on a server without a leader.
+/// Returns whether the client asked to fail rather than wait when there is no leader.
 pub(crate) fn requires_leader(metadata: &HeaderMap) -> bool {
     let required = metadata.get(&REQUIRE_LEADER);
     required.is_some_and(|value| value == "true")
@@ -263,12 +270,12 @@ impl Service<Request<Body>> for Front {
     type Future = Either<Answering, BoxFuture<'static, Answer<Answered>>>;
 
     fn poll_ready(&mut self, _: &mut Context<'_>) -> Poll<Result<(), Infallible>> {
-        // So are routes always.
+        // Routes are always ready.
         Poll::Ready(Ok(()))
     }
 
     fn call(&mut self, request: Request<Body>) -> Self::Future {
-        // Every connection of ours says where it comes from.
+        // The transport attaches an origin to every request.
         let origin = request.extensions().get::<Arc<Origin>>();
         let known = origin.ok_or(Error::Stopped).and_then(|origin| {
             let instance = self.shared.tenancy.instance(origin)?;
@@ -277,7 +284,7 @@ impl Service<Request<Body>> for Front {
         let (mut front, origin) = match known {
             Ok((Some(instance), _)) => return Either::Left(self.answer(Ok(instance), request)),
             Err(error) => return Either::Left(self.answer(Err(error), request)),
-            // Another server looks for the one that leads: its certificate stands for no tenant.
+            // Another server is looking for the leader. Its certificate does not identify a tenant.
             Ok((None, _)) if request.uri().path() == forward::PATH => {
                 let mut refusal = Response::new(Body::empty());
                 *refusal.status_mut() = StatusCode::PRECONDITION_FAILED;
@@ -294,25 +301,26 @@ impl Service<Request<Body>> for Front {
     }
 }
 
-fn end((answer, call): (Answer, Option<Call>)) -> Answer<Answered> {
-    answer.map(|answer| call_metrics::answered(mend(answer), call))
+fn end((response, call): (Answer, Option<Call>)) -> Answer<Answered> {
+    response.map(|response| call_metrics::answered(mend(response), call))
 }
 
-/// Rewrites the status of an answer that failed before it had a body.
-fn mend(answer: Response<Body>) -> Response<Body> {
-    let code = answer.headers().get(Status::GRPC_STATUS);
-    // Only these two come from tonic with words of its own; see `in_etcd_words`.
+/// Rewrites the status of a trailers-only error response to match etcd.
+fn mend(response: Response<Body>) -> Response<Body> {
+    let code = response.headers().get(Status::GRPC_STATUS);
+    // Only these two codes carry messages generated by tonic; see `to_etcd_status`.
     let candidates = [Code::OutOfRange, Code::Unimplemented];
     if !code.is_some_and(|code| candidates.contains(&Code::from_bytes(code.as_bytes()))) {
-        return answer;
+        return response;
     }
-    match Status::from_header_map(answer.headers()) {
+    match Status::from_header_map(response.headers()) {
         Some(status) => in_etcd_words(status).into_http(),
-        None => answer,
+        None => response,
     }
 }
 
-/// A status that tonic made, as a server of etcd's makes it: its clients match on code and text.
+/// Converts a status generated by tonic to the one etcd returns, since clients match on the code
+/// and message.
 pub(crate) fn in_etcd_words(status: Status) -> Status {
     match status.code() {
         Code::OutOfRange => match oversize(status.message()) {
@@ -322,15 +330,15 @@ pub(crate) fn in_etcd_words(status: Status) -> Status {
             None => status,
         },
         Code::Unimplemented if status.message().is_empty() => {
-            Status::unimplemented("this server does not offer the method")
+            Status::unimplemented("method is not implemented by this server")
         }
         // The connection broke while requests were read from it.
-        Code::Unknown => Status::cancelled("the client has gone"),
+        Code::Unknown => Status::cancelled("client disconnected"),
         _ => status,
     }
 }
 
-/// The size found and the limit, out of tonic's sentence on a message that is too large.
+/// Extracts the actual size and the limit from tonic's error for an oversized message.
 fn oversize(message: &str) -> Option<(&str, &str)> {
     message
         .strip_prefix("Error, decoded message length too large: found ")?

@@ -1,4 +1,4 @@
-//! The services of one instance.
+//! Routes calls to the services of one instance.
 
 use super::call_metrics::Call;
 use super::unary::{self, Answer, Keys, Method};
@@ -26,17 +26,17 @@ pub struct Services<K: Kv = kv::Kv> {
     rest: Routes,
 }
 
-/// Keys and values, apart from the rest: nearly all calls are for them, and the router wraps what
-/// comes and what goes anew at each of its steps.
+/// The KV service. It bypasses the router because it gets nearly all calls, and each router layer
+/// wraps the request and response again.
 pub struct KeyService<K: Kv> {
     keys: Arc<K>,
     request_bytes_max: usize,
-    /// The same for who comes with more than one plain message each way.
+    /// The tonic server, for streaming and compressed calls and those without a fast path.
     server: KvServer<K>,
 }
 
 impl<K: Kv> KeyService<K> {
-    /// Takes requests of so many bytes.
+    /// Creates the service with a request size limit.
     pub fn new(keys: K, request_bytes_max: usize) -> Self {
         let keys = Arc::new(keys);
         Self {
@@ -61,7 +61,7 @@ impl<K: Kv> Clone for KeyService<K> {
 }
 
 impl<K: Kv + Keys> KeyService<K> {
-    /// Makes a call by itself, and counts it.
+    /// Handles and counts a unary call without going through tonic.
     pub(crate) fn answer(
         &self,
         method: Method,
@@ -75,7 +75,7 @@ impl<K: Kv + Keys> KeyService<K> {
 }
 
 impl<K: Kv> Services<K> {
-    /// Of keys, and of whatever else.
+    /// Combines the KV service with the remaining routes.
     pub fn new(keys: KeyService<K>, rest: impl Into<Routes>) -> Self {
         Self {
             keys: Some(keys),
@@ -83,7 +83,7 @@ impl<K: Kv> Services<K> {
         }
     }
 
-    /// Keys and values, where there are any.
+    /// Returns the KV service, if there is one.
     pub(crate) fn keys(&self) -> Option<&KeyService<K>> {
         self.keys.as_ref()
     }
@@ -138,7 +138,7 @@ where
     >;
 
     fn poll_ready(&mut self, _: &mut Context<'_>) -> Poll<Result<(), Infallible>> {
-        // So are all of them always.
+        // All inner services are always ready.
         Poll::Ready(Ok(()))
     }
 
@@ -152,7 +152,7 @@ where
     }
 }
 
-/// The service that a path of gRPC's names.
+/// Returns the service name in a gRPC path.
 fn service(path: &str) -> Option<&str> {
     path.strip_prefix('/')?
         .split_once('/')

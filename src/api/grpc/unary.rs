@@ -1,5 +1,5 @@
-//! Calls with one message each way, of keys and values: nearly all calls are such, and what tonic keeps
-//! ready for streams of messages, and boxes for it, is most of what it does for them.
+//! Fast path for unary KV calls. They make up nearly all traffic, and tonic's streaming machinery
+//! and boxing would dominate their cost.
 
 use super::call_metrics::Call;
 use crate::api::etcd::range_body::Listed;
@@ -26,22 +26,22 @@ use tonic::codegen::http::header::CONTENT_TYPE;
 use tonic::codegen::http::request::Parts;
 use tonic::codegen::http::{HeaderMap, HeaderName, HeaderValue, Request, Response};
 
-/// In front of a message: whether it is compressed, and its length.
+/// Size of the gRPC message prefix: the compression flag and the length.
 const PREFIX_BYTES: usize = 5;
-/// An answer with more keys takes long to encode.
+/// Responses with more keys than this are encoded in a separate task.
 const SHORT_ITEMS: usize = 1000;
-/// Names how messages are compressed; nothing of that is done here.
+/// Header that names the message compression, which the fast path does not support.
 static ENCODING: HeaderName = HeaderName::from_static("grpc-encoding");
-/// The code of a call that went well.
+/// The `grpc-status` of a successful call.
 const OK: &str = "0";
 
-/// Whether a request says that it is gRPC.
+/// Returns whether the content type is gRPC.
 pub(crate) fn is_grpc(headers: &HeaderMap) -> bool {
     let content_type = headers.get(CONTENT_TYPE);
     content_type.is_some_and(|value| value.as_bytes().starts_with(b"application/grpc"))
 }
 
-/// The methods.
+/// The methods that have a fast path.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Method {
     /// Reads keys.
@@ -55,7 +55,7 @@ pub enum Method {
 }
 
 impl Method {
-    /// That of a request, if it can be answered here.
+    /// Returns the method of a request that can take the fast path.
     pub fn of<B>(request: &Request<B>) -> Option<Self> {
         let method = match request.uri().path() {
             "/etcdserverpb.KV/Range" => Self::Range,
@@ -70,28 +70,28 @@ impl Method {
     }
 }
 
-/// Who asks, and with what head.
+/// The headers and origin of a request.
 pub struct Asker {
     /// The headers of the request.
     pub headers: HeaderMap,
-    /// Where it comes from.
+    /// The connection that the request arrived on.
     pub origin: Arc<Origin>,
 }
 
 impl Asker {
-    /// Who makes a call, apart from its message.
+    /// Splits a tonic request into its context and its message.
     pub fn of<T>(request: tonic::Request<T>) -> (Self, T) {
         let (metadata, extensions, message) = request.into_parts();
-        let asker = Self {
+        let context = Self {
             headers: metadata.into_headers(),
             origin: extensions.get().cloned().unwrap_or_default(),
         };
-        (asker, message)
+        (context, message)
     }
 }
 
-/// What the methods do. Who asks is let go before anything is waited for that may take long: the head of
-/// a request is large.
+/// The handlers of the fast path. They drop the request context before any long wait, because the
+/// headers are large.
 pub trait Keys: Send + Sync + 'static {
     /// Reads keys.
     fn range(
@@ -122,7 +122,7 @@ pub trait Keys: Send + Sync + 'static {
     ) -> impl Future<Output = Result<TxnResponse, Status>> + Send;
 }
 
-/// Answers a request with a message of so many bytes at most, and counts that.
+/// Handles and counts a request whose message is limited to `bytes_max`.
 pub(crate) fn answer<K: Keys, B>(
     keys: Arc<K>,
     method: Method,
@@ -137,19 +137,19 @@ where
 {
     let (Parts { headers, .. }, body) = request.into_parts();
     async move {
-        let answered = match read(body, bytes_max).await {
+        let result = match read(body, bytes_max).await {
             Ok(message) => {
                 if let Some(call) = &call {
                     call.received(PREFIX_BYTES + message.len());
                 }
                 match call_method(&*keys, method, Asker { headers, origin }, message) {
-                    Ok(answering) => answering.await,
+                    Ok(responding) => responding.await,
                     Err(status) => Err(status),
                 }
             }
             Err(status) => Err(status),
         };
-        match answered {
+        match result {
             Ok(answer) => {
                 if let Some(call) = &mut call {
                     call.answered(answer.bytes());
@@ -164,7 +164,7 @@ where
     }
 }
 
-/// Says why there is no answer.
+/// Builds an error response and ends the call with its code.
 pub(crate) fn refusal(status: Status, call: Option<Call>) -> Response<Answer> {
     if let Some(mut call) = call {
         call.end(status.code());
@@ -172,16 +172,16 @@ pub(crate) fn refusal(status: Status, call: Option<Call>) -> Response<Answer> {
     status.into_http()
 }
 
-/// Begins to do what a message asks for.
+/// Decodes a message and starts its method.
 fn call_method<K: Keys>(
     keys: &K,
     method: Method,
-    asker: Asker,
+    context: Asker,
     message: Bytes,
 ) -> Result<impl Future<Output = Result<Answer, Status>> + Send + use<'_, K>, Status> {
     Ok(match method {
         Method::Range => {
-            let ranged = keys.range(asker, decode(message)?);
+            let ranged = keys.range(context, decode(message)?);
             Either::Left(Either::Left(ranged.then(|ranged| match ranged {
                 Ok(Ranged::Whole(response)) if response.kvs.len() > SHORT_ITEMS => {
                     Either::Right(encode_apart(response))
@@ -193,21 +193,22 @@ fn call_method<K: Keys>(
             })))
         }
         Method::Put => {
-            let put = keys.put(asker, decode(message)?);
+            let put = keys.put(context, decode(message)?);
             Either::Left(Either::Right(put.map(|response| encode(&response?))))
         }
         Method::DeleteRange => {
-            let deleted = keys.delete_range(asker, decode(message)?);
+            let deleted = keys.delete_range(context, decode(message)?);
             Either::Right(Either::Left(deleted.map(|response| encode(&response?))))
         }
         Method::Txn => {
-            // Most have one of each, for which they would set aside four times as much.
+            // Most transactions have one of each, and a default `Vec` would allocate space for
+            // four.
             let begun = TxnRequest {
                 compare: Vec::with_capacity(1),
                 success: Vec::with_capacity(1),
                 failure: Vec::with_capacity(1),
             };
-            let txn = keys.txn(asker, decode_into(begun, message)?);
+            let txn = keys.txn(context, decode_into(begun, message)?);
             Either::Right(Either::Right(txn.then(|response| match response {
                 Ok(response) if items(&response) > SHORT_ITEMS => {
                     Either::Right(encode_apart(response))
@@ -228,7 +229,7 @@ fn decode_into<M: Message>(mut begun: M, message: Bytes) -> Result<M, Status> {
     Ok(begun)
 }
 
-/// The keys and values that an answer to a transaction has.
+/// Returns the number of key-value pairs in a transaction response.
 fn items(response: &TxnResponse) -> usize {
     let responses = response.responses.iter();
     let items = responses.map(|response| match &response.response {
@@ -239,13 +240,14 @@ fn items(response: &TxnResponse) -> usize {
     items.sum()
 }
 
-/// A long message with its prefix: the other calls of the connection need not wait until it is copied.
+/// Encodes a large message in a separate task so that it does not delay other calls on the
+/// connection.
 fn encode_apart(message: impl Message + 'static) -> BoxFuture<'static, Result<Answer, Status>> {
     let encoding = apart(async move { Ok(encode(&message)) });
     encoding.map(|encoded| encoded?).boxed()
 }
 
-/// A message with its prefix.
+/// Encodes a message with its gRPC prefix.
 fn encode(message: &impl Message) -> Result<Answer, Status> {
     let length = message.encoded_len();
     if length > ANSWER_BYTES_MAX {
@@ -269,7 +271,7 @@ where
     B::Error: Into<StdError>,
 {
     let mut body = pin!(body);
-    // Mostly all of it comes in one piece.
+    // The message usually arrives in a single chunk.
     let mut first = Bytes::new();
     let mut all = BytesMut::new();
     let mut announced = None;
@@ -278,20 +280,20 @@ where
     {
         let frame = frame.map_err(|error| Status::from_error(error.into()))?;
         let read_bytes = first.len().max(all.len());
-        // What comes behind the message is not heeded.
+        // Data after the first message is ignored.
         let is_read = announced.is_some_and(|announced| announced <= read_bytes);
-        let Some(piece) = frame.into_data().ok().filter(|_| !is_read) else {
+        let Some(chunk) = frame.into_data().ok().filter(|_| !is_read) else {
             continue;
         };
         if first.is_empty() {
-            announced = announced_bytes(&piece, bytes_max)?;
-            first = piece;
+            announced = announced_bytes(&chunk, bytes_max)?;
+            first = chunk;
             continue;
         }
         if all.is_empty() {
             all.extend_from_slice(&first);
         }
-        all.extend_from_slice(&piece);
+        all.extend_from_slice(&chunk);
         announced = announced_bytes(&all, bytes_max)?;
         all.reserve(announced.unwrap_or_default().saturating_sub(all.len()));
     }
@@ -309,7 +311,8 @@ where
     }
 }
 
-/// How long a message says it is, with its prefix, once that is there.
+/// Returns the declared length of a message including its prefix, or `None` if the prefix is
+/// incomplete.
 fn announced_bytes(mut begun: &[u8], bytes_max: usize) -> Result<Option<usize>, Status> {
     if begun.len() < PREFIX_BYTES {
         return Ok(None);
@@ -328,16 +331,16 @@ fn announced_bytes(mut begun: &[u8], bytes_max: usize) -> Result<Option<usize>, 
     Ok(Some(PREFIX_BYTES + length))
 }
 
-/// The body of an answer.
+/// The body of a fast path response.
 #[derive(Default)]
 pub(crate) enum Answer {
-    /// A message with its prefix, and then that all is well.
+    /// A prefixed message, followed by the OK trailers.
     Message(Bytes),
-    /// That all is well.
+    /// Only the OK trailers remain.
     Status,
     /// A message that is encoded as it is sent.
     Listed(Box<Listed>),
-    /// All was said, or is in the head.
+    /// Nothing remains to be sent, or the status is in the headers.
     #[default]
     Over,
 }
@@ -352,7 +355,7 @@ impl Answer {
     }
 }
 
-/// The end of an answer that went well.
+/// Returns the trailers of a successful call.
 pub(crate) fn well() -> HeaderMap {
     let mut trailers = HeaderMap::with_capacity(1);
     trailers.insert(Status::GRPC_STATUS, HeaderValue::from_static(OK));
@@ -401,7 +404,7 @@ mod tests {
 
     const BYTES_MAX: usize = 100;
 
-    /// A body that comes in pieces.
+    /// A body that arrives in chunks.
     struct Pieces(VecDeque<Bytes>);
 
     impl Body for Pieces {
@@ -412,7 +415,7 @@ mod tests {
             mut self: Pin<&mut Self>,
             _: &mut Context<'_>,
         ) -> Poll<Option<Result<Frame<Bytes>, Status>>> {
-            Poll::Ready(self.0.pop_front().map(|piece| Ok(Frame::data(piece))))
+            Poll::Ready(self.0.pop_front().map(|chunk| Ok(Frame::data(chunk))))
         }
     }
 
@@ -429,7 +432,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_message_is_read_however_it_comes() {
+    async fn message_is_read_with_any_chunk_size() {
         let request = PutRequest {
             key: "key".into(),
             value: vec![7; 50].into(),
@@ -441,7 +444,7 @@ mod tests {
             assert_eq!(decode::<PutRequest>(message).unwrap(), request);
             let empty = read_in(&framed(&PutRequest::default()), piece_bytes).await;
             assert_eq!(empty.unwrap(), "");
-            // What comes behind it is not heeded, as with tonic.
+            // Trailing data is ignored, as in tonic.
             let twice = [&bytes[..], &bytes[..]].concat();
             let message = read_in(&twice, piece_bytes).await.unwrap();
             assert_eq!(decode::<PutRequest>(message).unwrap(), request);
@@ -449,7 +452,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn what_is_no_message_is_refused() {
+    async fn oversized_or_malformed_message_is_rejected() {
         let bytes = framed(&PutRequest {
             value: vec![7; BYTES_MAX].into(),
             ..PutRequest::default()
@@ -475,9 +478,9 @@ mod tests {
     }
 
     proptest! {
-        /// Whatever comes, and however it is cut.
+        /// Covers arbitrary input and chunk boundaries.
         #[test]
-        fn the_pieces_make_no_difference(
+        fn result_is_independent_of_chunking(
             flag in 0..2_u8,
             announced in 0..120_u32,
             rest in prop::collection::vec(any::<u8>(), 0..130),
@@ -505,7 +508,7 @@ mod tests {
     }
 
     #[test]
-    fn plain_calls_of_known_methods_are_answered() {
+    fn only_uncompressed_kv_calls_take_fast_path() {
         let method = |path: &str, headers: &[(&str, &str)]| {
             let mut request = Request::post(path);
             for (name, value) in headers {

@@ -1,12 +1,12 @@
-//! What an instance counts and is doing: under etcd's names where they mean the same, else under
-//! our own.
+//! The metrics of an instance. They use etcd's names where the meaning is the same, and `kvtool_`
+//! names otherwise.
 
 use super::text::Page;
 use crate::mvcc::stats::Stats;
 use crate::mvcc::{Audience, Coverage, Instance, Observation};
 use crate::stats::Distribution;
 
-/// Writes all of it.
+/// Writes all metrics of an instance.
 pub async fn write(page: &mut Page, instance: &Instance) {
     let now = instance.observe().await;
     let stats = instance.stats();
@@ -24,23 +24,23 @@ fn server(page: &mut Page, instance: &Instance, now: &Observation, stats: &Stats
     let leadership = now.leadership;
     page.fact(
         "etcd_server_id",
-        "This server's member id, as the label.",
+        "Member ID of this server, in the server_id label.",
         "server_id",
         format!("{:x}", instance.member_id()),
     );
     page.gauge(
         "etcd_server_has_leader",
-        "Whether this server knows who leads.",
+        "Whether a leader is known (1) or not (0).",
         u8::from(leadership.is_known()),
     );
     page.gauge(
         "etcd_server_is_leader",
-        "Whether this server leads.",
+        "Whether this server is the leader (1) or not (0).",
         u8::from(leadership.leads()),
     );
     page.gauge(
         "etcd_server_is_learner",
-        "Whether this server has no vote.",
+        "Whether this server is a learner (1) or not (0).",
         u8::from(instance.is_learner()),
     );
     let state = instance.state();
@@ -51,54 +51,54 @@ fn server(page: &mut Page, instance: &Instance, now: &Observation, stats: &Stats
     }
     page.gauge(
         "kvtool_disks_full",
-        "Whether nothing is added for want of room on the disks.",
+        "Whether writes that add data are rejected because the disks are full.",
         u8::from(instance.store().is_full()),
     );
     page.counter(
         "etcd_server_leader_changes_seen_total",
-        "Leaders seen, one after the other.",
+        "Number of leader changes seen.",
         stats.leader_changes.get(),
     );
     let progress = instance.progress();
     page.gauge(
         "etcd_server_proposals_committed_total",
-        "Number of the last durable batch that this server has heard of.",
+        "Sequence number of the last durable batch known to this server.",
         progress.committed,
     );
     page.gauge(
         "etcd_server_proposals_applied_total",
-        "Number of the last batch that this server has.",
+        "Sequence number of the last batch applied by this server.",
         progress.applied,
     );
     page.gauge(
         "etcd_server_proposals_pending",
-        "Writes that wait for their batch or are in it.",
+        "Number of writes that are queued or being committed.",
         now.pending,
     );
     page.counter(
         "etcd_server_proposals_failed_total",
-        "Writes that ended without an outcome.",
+        "Number of writes that ended without a known outcome.",
         stats.failed.get(),
     );
     page.counter(
         "etcd_server_read_indexes_failed_total",
-        "Looks for what other servers have written that failed.",
+        "Number of failed checks for writes by other servers.",
         stats.looks_failed.get(),
     );
 }
 
 fn operations(page: &mut Page, now: &Observation, stats: &Stats) {
     for (name, help, counter) in [
-        ("etcd_mvcc_range_total", "Ranges read.", &stats.ranges),
-        ("etcd_mvcc_put_total", "Keys put.", &stats.puts),
+        ("etcd_mvcc_range_total", "Number of range requests.", &stats.ranges),
+        ("etcd_mvcc_put_total", "Number of puts.", &stats.puts),
         (
             "etcd_mvcc_delete_total",
-            "Keys or ranges deleted.",
+            "Number of key or range deletions.",
             &stats.deletes,
         ),
         (
             "etcd_mvcc_txn_total",
-            "Transactions of more than one of these.",
+            "Number of transactions with more than one operation.",
             &stats.txns,
         ),
     ] {
@@ -106,15 +106,15 @@ fn operations(page: &mut Page, now: &Observation, stats: &Stats) {
     }
     page.gauge(
         "etcd_debugging_mvcc_current_revision",
-        "The newest revision.",
+        "Current revision.",
         now.state.revision,
     );
     if let Some(keys) = now.keys {
-        page.gauge("etcd_debugging_mvcc_keys_total", "Live keys.", keys);
+        page.gauge("etcd_debugging_mvcc_keys_total", "Number of live keys.", keys);
     }
     page.gauge(
         "etcd_debugging_mvcc_compact_revision",
-        "The revision last compacted to; -1 is none.",
+        "Revision of the last compaction, or -1 if there was none.",
         now.state.compacted,
     );
 }
@@ -123,22 +123,22 @@ fn leases(page: &mut Page, stats: &Stats) {
     for (name, help, counter) in [
         (
             "etcd_debugging_lease_granted_total",
-            "Leases made.",
+            "Number of leases granted.",
             &stats.granted,
         ),
         (
             "etcd_debugging_lease_renewed_total",
-            "Leases kept alive.",
+            "Number of lease renewals.",
             &stats.renewed,
         ),
         (
             "etcd_debugging_lease_revoked_total",
-            "Leases ended, by a client or by time.",
+            "Number of leases revoked or expired.",
             &stats.revoked,
         ),
         (
             "etcd_debugging_server_lease_expired_total",
-            "Leases ended by time.",
+            "Number of leases expired.",
             &stats.expired,
         ),
     ] {
@@ -146,34 +146,34 @@ fn leases(page: &mut Page, stats: &Stats) {
     }
 }
 
-fn watchers(page: &mut Page, audience: &Audience, stats: &Stats) {
+fn watchers(page: &mut Page, counts: &Audience, stats: &Stats) {
     for (name, help, number) in [
         (
             "etcd_debugging_mvcc_watch_stream_total",
-            "Open watch streams.",
-            audience.streams,
+            "Number of open watch streams.",
+            counts.streams,
         ),
         (
             "etcd_debugging_mvcc_watcher_total",
-            "Watchers.",
-            audience.watchers,
+            "Number of watchers.",
+            counts.watchers,
         ),
         (
             "etcd_debugging_mvcc_slow_watcher_total",
-            "Watchers that are behind.",
-            audience.slow_watchers,
+            "Number of unsynced watchers.",
+            counts.slow_watchers,
         ),
         (
             "etcd_debugging_mvcc_pending_events_total",
-            "Events that wait for their streams.",
-            audience.pending_events,
+            "Number of events waiting to be sent.",
+            counts.pending_events,
         ),
     ] {
         page.gauge(name, help, number);
     }
     page.counter(
         "etcd_debugging_mvcc_events_total",
-        "Events sent, once for each watcher.",
+        "Number of events sent, counted once per watcher.",
         stats.events.get(),
     );
 }
@@ -182,33 +182,33 @@ fn disk(page: &mut Page, now: &Observation) {
     if let Some(usage) = now.usage {
         page.gauge(
             "etcd_mvcc_db_total_size_in_bytes",
-            "Bytes taken from the store.",
+            "Bytes allocated in the store.",
             usage.allocated_bytes,
         );
         page.gauge(
             "etcd_mvcc_db_total_size_in_use_in_bytes",
-            "Bytes of that which hold live data, as far as the store can tell.",
+            "Estimated bytes of live data in the store.",
             usage.live_bytes,
         );
     }
     if let Some(quota) = now.quota_bytes {
         page.gauge(
             "etcd_server_quota_backend_bytes",
-            "Bytes that the store may take.",
+            "Storage quota in bytes.",
             quota,
         );
     }
     if let Some(times) = &now.disk_times {
         page.times(
             "etcd_disk_wal_fsync_duration_seconds",
-            "Writes to the journal, each with its fsync.",
+            "Latency of journal writes, including fsync.",
             times,
         );
     }
     if let Some(times) = &now.commit_times {
         page.times(
             "etcd_disk_backend_commit_duration_seconds",
-            "Writes to the files of the state.",
+            "Latency of writes to the state files.",
             times,
         );
     }
@@ -217,32 +217,32 @@ fn disk(page: &mut Page, now: &Observation) {
 fn batches(page: &mut Page, now: &Observation, stats: &Stats) {
     page.gauge(
         "kvtool_queue_requests",
-        "Writes that wait for a batch.",
+        "Number of writes waiting for a batch.",
         now.waiting,
     );
     page.gauge(
         "kvtool_queue_bytes",
-        "Bytes of the writes without an outcome yet.",
+        "Bytes of writes that have not completed.",
         now.pending_bytes,
     );
     page.histogram(
         "kvtool_batch_requests",
-        "Writes of the batches that this server committed.",
+        "Number of writes per batch committed by this server.",
         &stats.batch_requests.get(),
     );
     page.times(
         "kvtool_commit_duration_seconds",
-        "Commits of batches by the store.",
+        "Latency of batch commits in the store.",
         &stats.commit_times.get(),
     );
     page.counter(
         "kvtool_batch_conflicts_total",
-        "Batches that another server was ahead of.",
+        "Number of batches that conflicted with a commit by another server.",
         stats.conflicts.get(),
     );
     page.counter(
         "kvtool_batch_unknown_outcomes_total",
-        "Batches whose outcome had to be looked for.",
+        "Number of batches whose commit outcome was unknown and had to be looked up.",
         stats.unknown.get(),
     );
 }
@@ -251,22 +251,22 @@ fn cache(page: &mut Page, coverage: &Coverage) {
     for (name, help, number) in [
         (
             "kvtool_cache_capacity_bytes",
-            "Bytes that the cache may take.",
+            "Cache capacity in bytes.",
             coverage.capacity_bytes,
         ),
         (
             "kvtool_cache_bytes",
-            "Bytes that the cache takes.",
+            "Bytes used by the cache.",
             coverage.bytes,
         ),
         (
             "kvtool_cache_keys",
-            "Live keys in the cache.",
+            "Number of live keys in the cache.",
             coverage.items,
         ),
         (
             "kvtool_cache_stretches",
-            "Stretches of the key space that the cache knows.",
+            "Number of key range segments in the cache.",
             coverage.stretches,
         ),
     ] {
@@ -275,17 +275,17 @@ fn cache(page: &mut Page, coverage: &Coverage) {
     for (name, help, number) in [
         (
             "kvtool_cache_hits_total",
-            "Ranges and keys that the cache knew.",
+            "Number of range and key reads served from the cache.",
             coverage.hits,
         ),
         (
             "kvtool_cache_misses_total",
-            "Ranges and keys that were read from the store.",
+            "Number of range and key reads served from the store.",
             coverage.misses,
         ),
         (
             "kvtool_cache_forgotten_stretches_total",
-            "Stretches forgotten for want of room.",
+            "Number of segments evicted from the cache.",
             coverage.forgotten,
         ),
     ] {
@@ -294,17 +294,17 @@ fn cache(page: &mut Page, coverage: &Coverage) {
 }
 
 fn others(page: &mut Page, stats: &Stats) {
-    let looks: Distribution = stats.look_times.get();
+    let latencies: Distribution = stats.look_times.get();
     page.times(
         "kvtool_read_index_duration_seconds",
-        "Looks for what other servers have written, before reads.",
-        &looks,
+        "Latency of the check for writes by other servers that precedes a read.",
+        &latencies,
     );
     let name = "kvtool_forwarded_requests_total";
     page.family(
         name,
         "counter",
-        "Writes handed to the leader, by what became of them.",
+        "Number of writes forwarded to the leader, by outcome.",
     );
     for (outcome, counter) in [
         ("answered", &stats.forwarded),
@@ -315,7 +315,7 @@ fn others(page: &mut Page, stats: &Stats) {
     }
     page.counter(
         "kvtool_taken_requests_total",
-        "Writes taken from other servers.",
+        "Number of forwarded writes received from other servers.",
         stats.taken.get(),
     );
 }

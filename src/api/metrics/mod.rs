@@ -1,8 +1,8 @@
-//! `/metrics`: what the server and an instance have counted, for Prometheus.
+//! The Prometheus `/metrics` page.
 //!
-//! Names are etcd's where the meaning is, so that its dashboards work. `docs/METRICS.md` lists them.
-//! Who counts owns its counters and knows nothing of this module; a page is made when it is asked
-//! for.
+//! Metrics use etcd's names where the meaning is the same, so etcd dashboards work.
+//! `docs/METRICS.md` lists them. Each component owns its counters and does not depend on this
+//! module, which renders the page on request.
 
 mod keyspace;
 mod peers;
@@ -23,35 +23,35 @@ use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 use text::Page;
 
-/// What a server counts, of all its instances together.
+/// Server-wide metrics, shared by all instances.
 #[derive(Debug)]
 pub struct Metrics {
     /// gRPC calls.
     pub calls: Arc<Calls>,
-    /// Questions for `/health` that were answered with true.
+    /// Number of successful `/health` checks.
     pub healthy: Counter,
-    /// Those that were answered with false.
+    /// Number of failed `/health` checks.
     pub unhealthy: Counter,
     version: EtcdVersion,
     started: SystemTime,
     traffic: Arc<Traffic>,
 }
 
-/// What is known before there is a keyspace.
+/// Returns the metrics page served before the keyspace is open.
 pub fn waiting(has_leader: bool) -> String {
     let mut page = Page::default();
     let name = "etcd_server_has_leader";
     page.gauge(
         name,
-        "Whether this server knows who leads.",
+        "Whether a leader is known (1) or not (0).",
         u8::from(has_leader),
     );
     page.into_text()
 }
 
 impl Metrics {
-    /// Of a server that starts now, as an etcd of this version, and tells of unary calls that take
-    /// longer than `slow_after`; `traffic` is that with the other members.
+    /// Creates the metrics of a server that starts now and reports the etcd version `version`.
+    /// Unary calls slower than `slow_after` are logged, and `traffic` holds the peer statistics.
     pub fn new(version: EtcdVersion, slow_after: Duration, traffic: Arc<Traffic>) -> Self {
         Self {
             calls: Arc::new(Calls::new(slow_after)),
@@ -63,12 +63,12 @@ impl Metrics {
         }
     }
 
-    /// The version of etcd that clients are told.
+    /// Returns the etcd version reported to clients.
     pub fn version(&self) -> EtcdVersion {
         self.version
     }
 
-    /// All metrics of the server and of one of its instances, and some of those of its tenants.
+    /// Renders the metrics of the server and `instance`, with a summary for each of `tenants`.
     pub async fn page(&self, instance: &Instance, tenants: Vec<Instance>) -> String {
         let mut page = Page::default();
         self.write_server(&mut page, &instance.told_downgrade().await);
@@ -83,30 +83,30 @@ impl Metrics {
     fn write_server(&self, page: &mut Page, downgrade: &DowngradeInfo) {
         page.fact(
             "kvtool_build_info",
-            "The version of kvtool, as the label.",
+            "kvtool version, in the version label.",
             "version",
             env!("CARGO_PKG_VERSION"),
         );
         page.fact(
             "etcd_server_version",
-            "The etcd version reported to clients, as the label.",
+            "etcd version reported to clients, in the server_version label.",
             "server_version",
             self.version,
         );
         page.fact(
             "etcd_cluster_version",
-            "The minor release of that version, or of one that a downgrade goes to, as the label.",
+            "Cluster version, or the target of a downgrade, in the cluster_version label.",
             "cluster_version",
             self.version.cluster_during(downgrade).minor_release(),
         );
         page.counter(
             "etcd_server_health_success",
-            "Questions for /health answered with true.",
+            "Number of successful /health checks.",
             self.healthy.get(),
         );
         page.counter(
             "etcd_server_health_failures",
-            "Questions for /health answered with false.",
+            "Number of failed /health checks.",
             self.unhealthy.get(),
         );
     }
@@ -118,19 +118,19 @@ impl Metrics {
         let sent = clients.map(|calls| calls.sent_bytes).sum();
         page.counter(
             "etcd_network_client_grpc_received_bytes_total",
-            "Bytes of messages from clients.",
+            "Bytes received from gRPC clients.",
             received,
         );
         page.counter(
             "etcd_network_client_grpc_sent_bytes_total",
-            "Bytes of messages to clients.",
+            "Bytes sent to gRPC clients.",
             sent,
         );
         let name = "etcd_server_client_requests_total";
         page.family(
             name,
             "counter",
-            "Calls of clients, by the version of the API that they were built for.",
+            "Number of client requests, by client API version.",
         );
         for (version, counts) in self.calls.versions() {
             for (kind, count) in ["unary", "stream"].into_iter().zip(counts) {
@@ -139,7 +139,7 @@ impl Metrics {
             }
         }
         let name = "grpc_server_started_total";
-        page.family(name, "counter", "Calls that have begun.");
+        page.family(name, "counter", "Number of RPCs started.");
         for calls in &calls {
             let method = calls.method;
             let labels = [
@@ -150,12 +150,12 @@ impl Metrics {
             page.sample(name, &labels, calls.started);
         }
         let name = "grpc_server_handled_total";
-        page.family(name, "counter", "Calls that have ended, by their code.");
+        page.family(name, "counter", "Number of RPCs completed, by status code.");
         for calls in &calls {
             let method = calls.method;
-            for (place, (code, count)) in CODES.iter().zip(calls.handled).enumerate() {
-                // Of all codes that never came the first is enough to show that there are none.
-                if count > 0 || place == 0 {
+            for (index, (code, count)) in CODES.iter().zip(calls.handled).enumerate() {
+                // Omit codes that never occurred, except OK, so that every method has a sample.
+                if count > 0 || index == 0 {
                     let labels = [
                         ("grpc_code", *code),
                         ("grpc_method", method.name),
@@ -167,7 +167,7 @@ impl Metrics {
             }
         }
         let name = "grpc_server_handling_seconds";
-        page.family(name, "histogram", "Times of the calls that have ended.");
+        page.family(name, "histogram", "Latency of completed RPCs.");
         for calls in calls.iter().filter(|calls| calls.times.count > 0) {
             let method = calls.method;
             let labels = [

@@ -1,11 +1,11 @@
-//! The other members of a group, under etcd's names.
+//! Peer traffic metrics, under etcd's names.
 
 use super::text::Page;
 use crate::api::raft::{Exchange, Traffic};
 use crate::stats::Counter;
 use std::sync::Arc;
 
-/// A counter of what is exchanged: its name, its label, what it is, and where it is.
+/// A per-peer counter: its name, label, help text and accessor.
 type Counted = (
     &'static str,
     &'static str,
@@ -17,24 +17,24 @@ const COUNTED: [Counted; 3] = [
     (
         "etcd_network_peer_sent_bytes_total",
         "To",
-        "Bytes of messages sent to a member.",
+        "Bytes sent to a peer.",
         |exchange| &exchange.sent_bytes,
     ),
     (
         "etcd_network_peer_received_bytes_total",
         "From",
-        "Bytes of messages received of a member.",
+        "Bytes received from a peer.",
         |exchange| &exchange.received_bytes,
     ),
     (
         "etcd_network_peer_sent_failures_total",
         "To",
-        "Messages to a member that were lost before they were sent.",
+        "Number of messages to a peer that were dropped before being sent.",
         |exchange| &exchange.lost_messages,
     ),
 ];
 
-/// Writes what the member `own` exchanges with the others, if there are any.
+/// Writes the metrics for traffic between the member `own` and its peers, if it has any.
 pub fn write(page: &mut Page, own: u64, traffic: &Traffic) {
     let others = traffic.get();
     if others.is_empty() {
@@ -46,13 +46,13 @@ pub fn write(page: &mut Page, own: u64, traffic: &Traffic) {
         .collect();
     let own = format!("{own:x}");
     let name = "etcd_network_active_peers";
-    page.family(name, "gauge", "Whether there is a stream to a member.");
+    page.family(name, "gauge", "Whether a stream to a peer is open.");
     for (id, exchange) in &others {
         let labels = [("Local", &*own), ("Remote", id)];
         page.sample(name, &labels, u8::from(exchange.is_connected()));
     }
     let name = "etcd_network_disconnected_peers_total";
-    page.family(name, "counter", "Streams to a member that have ended.");
+    page.family(name, "counter", "Number of disconnections from a peer.");
     for (id, exchange) in &others {
         let labels = [("Local", &*own), ("Remote", id)];
         page.sample(name, &labels, exchange.disconnections.get());
@@ -64,7 +64,7 @@ pub fn write(page: &mut Page, own: u64, traffic: &Traffic) {
         }
     }
     let name = "etcd_network_peer_round_trip_time_seconds";
-    page.family(name, "histogram", "Times until a member has answered.");
+    page.family(name, "histogram", "Round-trip time to a peer.");
     for (id, exchange) in &others {
         page.times_of(name, &[("To", id)], &exchange.round_trips.get());
     }

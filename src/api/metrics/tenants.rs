@@ -1,17 +1,17 @@
-//! What each of many instances is doing: few numbers, for there may be many of them.
+//! Per-tenant metrics. There are only a few, because a server may have many tenants.
 
 use super::text::Page;
 use crate::mvcc::Instance;
 use crate::mvcc::stats::Stats;
 
-/// Instances that are told of one by one, the first by name. Each costs a time series of every
-/// name here.
+/// Maximum number of instances reported individually, in name order. Each adds one time series per
+/// metric.
 const TOLD_MAX: usize = 256;
 
-/// The label.
+/// The label that holds the instance name.
 const LABEL: &str = "instance_name";
 
-/// Writes some metrics of those that are open.
+/// Writes the metrics of the open tenant instances.
 pub fn write(page: &mut Page, mut instances: Vec<Instance>) {
     if instances.is_empty() {
         return;
@@ -19,12 +19,13 @@ pub fn write(page: &mut Page, mut instances: Vec<Instance>) {
     instances.sort_by(|one, other| one.name().cmp(other.name()));
     page.gauge(
         "kvtool_instances_open",
-        "Instances that are open for connections.",
+        "Number of open tenant instances.",
         instances.len(),
     );
     page.gauge(
         "kvtool_instances_untold",
-        "Those of them that have no metrics of their own, as they are too many.",
+        "Number of open instances omitted from the per-instance metrics because there are \
+         too many.",
         instances.len().saturating_sub(TOLD_MAX),
     );
     instances.truncate(TOLD_MAX);
@@ -48,22 +49,22 @@ type Count = fn(&Stats) -> u64;
 const COUNTERS: [(&str, &str, Count); 4] = [
     (
         "kvtool_instance_requests_total",
-        "Requests of all kinds but keep-alives, those refused too.",
+        "Number of requests other than keep-alives, including rejected ones.",
         |stats| stats.asked.get(),
     ),
     (
         "kvtool_instance_write_bytes_total",
-        "Bytes of the writes that were admitted.",
+        "Bytes of admitted writes.",
         |stats| stats.write_bytes.get(),
     ),
     (
         "kvtool_instance_refused_rate_total",
-        "Requests refused, as there were more than the instance is allowed.",
+        "Number of requests rejected by the instance's rate limits.",
         |stats| stats.refused_rate.get(),
     ),
     (
         "kvtool_instance_refused_space_total",
-        "Writes refused, as there is no room.",
+        "Number of writes rejected for lack of space.",
         |stats| stats.refused_space.get(),
     ),
 ];
@@ -72,22 +73,22 @@ type Read = fn(&Instance) -> Option<u64>;
 const GAUGES: [(&str, &str, Read); 4] = [
     (
         "kvtool_instance_size_bytes",
-        "Bytes that the instance takes, as far as that is known.",
+        "Estimated size of the instance in bytes.",
         Instance::size_estimate,
     ),
     (
         "kvtool_instance_quota_bytes",
-        "Bytes that it may take, if that is bounded.",
+        "Size limit of the instance in bytes, if it has one.",
         |instance| instance.allowance().size_bytes,
     ),
     (
         "kvtool_instance_keys",
-        "Its live keys, if they are counted.",
+        "Number of live keys in the instance, if counted.",
         |instance| instance.keys().map(|keys| keys as u64),
     ),
     (
         "kvtool_instance_revision",
-        "Its newest revision.",
+        "Current revision of the instance.",
         |instance| u64::try_from(instance.state().revision).ok(),
     ),
 ];

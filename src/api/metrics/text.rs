@@ -5,38 +5,38 @@ use std::fmt::{Display, Write};
 
 /// The content type of a [`Page`].
 pub const CONTENT_TYPE: &str = "text/plain; version=0.0.4; charset=utf-8";
-/// Nanoseconds of a second.
+/// Nanoseconds per second.
 const NANOSECONDS: f64 = 1e9;
 
-/// All metrics at one moment.
+/// A metrics page being rendered.
 #[derive(Debug, Default)]
 pub struct Page(String);
 
 impl Page {
-    /// A number that only rises.
+    /// Writes a counter.
     pub fn counter(&mut self, name: &str, help: &str, value: u64) {
         self.family(name, "counter", help);
         self.sample(name, &[], value);
     }
 
-    /// A number that rises and falls.
+    /// Writes a gauge.
     pub fn gauge(&mut self, name: &str, help: &str, value: impl Display) {
         self.family(name, "gauge", help);
         self.sample(name, &[], value);
     }
 
-    /// A text, as the label of a 1.
+    /// Writes an info metric: a gauge of 1 with `text` as a label value.
     pub fn fact(&mut self, name: &str, help: &str, label: &str, text: impl Display) {
         self.family(name, "gauge", help);
         self.sample(name, &[(label, &text.to_string())], 1);
     }
 
-    /// Numbers of no unit.
+    /// Writes a histogram of unitless values.
     pub fn histogram(&mut self, name: &str, help: &str, found: &Distribution) {
         self.scaled(name, help, found, 1.0);
     }
 
-    /// Times in nanoseconds, told in seconds.
+    /// Writes a histogram of durations, converted from nanoseconds to seconds.
     pub fn times(&mut self, name: &str, help: &str, found: &Distribution) {
         self.scaled(name, help, found, NANOSECONDS);
     }
@@ -46,7 +46,7 @@ impl Page {
         self.buckets(name, &[], found, scale);
     }
 
-    /// Times in nanoseconds, told in seconds: those of one set of labels in a family of histograms.
+    /// Writes one labelled series of a duration histogram, converted from nanoseconds to seconds.
     pub fn times_of(&mut self, name: &str, labels: &[(&str, &str)], found: &Distribution) {
         self.buckets(name, labels, found, NANOSECONDS);
     }
@@ -62,24 +62,24 @@ impl Page {
         self.sample(&format!("{name}_count"), labels, found.count);
     }
 
-    /// Begins the samples of one name.
+    /// Writes the `HELP` and `TYPE` lines of a metric family.
     pub fn family(&mut self, name: &str, kind: &str, help: &str) {
         // Writing to a string cannot fail.
         let _ = writeln!(self.0, "# HELP {name} {help}\n# TYPE {name} {kind}");
     }
 
-    /// One sample.
+    /// Writes one sample.
     pub fn sample(&mut self, name: &str, labels: &[(&str, &str)], value: impl Display) {
         self.0 += name;
-        for (place, (label, text)) in labels.iter().enumerate() {
-            let before = if place == 0 { '{' } else { ',' };
+        for (index, (label, text)) in labels.iter().enumerate() {
+            let before = if index == 0 { '{' } else { ',' };
             let _ = write!(self.0, "{before}{label}=\"{}\"", escaped(text));
         }
         let end = if labels.is_empty() { "" } else { "}" };
         let _ = writeln!(self.0, "{end} {value}");
     }
 
-    /// What is sent.
+    /// Returns the rendered page.
     pub fn into_text(self) -> String {
         self.0
     }
@@ -97,7 +97,7 @@ mod tests {
     use std::time::Duration;
 
     #[test]
-    fn a_page_is_what_prometheus_reads() {
+    fn page_uses_prometheus_text_format() {
         let mut page = Page::default();
         page.counter("a_total", "How many.", 3);
         page.family("b", "gauge", "What.");

@@ -1,4 +1,4 @@
-//! An instance for each certificate: opened when its owner first calls, closed when he is gone.
+//! One instance per client certificate, opened on the first call and closed when idle.
 
 use super::{Origin, Taken, Tenancy};
 use crate::api::forward::Taking;
@@ -16,19 +16,20 @@ use std::time::Duration;
 use tokio::sync::{oneshot, watch};
 use tokio::time::Instant;
 
-/// How long an instance stays open that nobody is connected to.
+/// How long an instance stays open without connections.
 const IDLE: Duration = Duration::from_secs(60);
-/// The log says at most this often why an instance cannot be opened: clients try again and again.
+/// Minimum interval between warnings about failed opens, since clients retry continuously.
 const WARNING_INTERVAL: Duration = Duration::from_secs(10);
 
-/// Which of its names a certificate's instance has.
+/// Selects the certificate field that names the instance. The certificate must have exactly one
+/// such value.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Rule {
-    /// The one common name of the subject.
+    /// The subject common name.
     CommonName,
-    /// The one DNS name.
+    /// The DNS subject alternative name.
     Dns,
-    /// The one URI.
+    /// The URI subject alternative name.
     Uri,
 }
 
@@ -40,13 +41,13 @@ impl FromStr for Rule {
             "client-cert" | "client-cert:cn" => Ok(Self::CommonName),
             "client-cert:san-dns" => Ok(Self::Dns),
             "client-cert:san-uri" => Ok(Self::Uri),
-            _ => Err("it is client-cert, and then :cn, :san-dns or :san-uri"),
+            _ => Err("expected client-cert, optionally followed by :cn, :san-dns or :san-uri"),
         }
     }
 }
 
 impl Rule {
-    /// The name of the instance; `None` where a certificate names none, or several.
+    /// Returns the instance name, or `None` unless the certificate has exactly one non-empty value.
     fn name(self, shown: &Shown) -> Option<&str> {
         let names = match self {
             Self::CommonName => &shown.common_names,
@@ -60,7 +61,7 @@ impl Rule {
     }
 }
 
-/// The instances of those who show certificates.
+/// A tenancy that selects the instance by client certificate.
 #[derive(Clone)]
 pub struct Certified(Arc<Shared>);
 
@@ -71,24 +72,25 @@ struct Shared {
     open_max: usize,
     operators: Instance,
     taking: Taking,
-    /// Never locked while something is waited for, so nobody has to wait for a look at it.
+    /// The open instances. The lock is never held across an await, so lookups do not wait.
     open: Mutex<OpenByName>,
-    /// Held by who opens or closes some: two openings of one instance would not hear of each other.
+    /// Serializes opens and closes, because two opens of one instance would not see each other's
+    /// writes.
     changing: Arc<tokio::sync::Mutex<()>>,
     closed: watch::Sender<()>,
-    /// When the log last said why an instance could not be opened.
+    /// When a failed open was last logged.
     warned: Mutex<Option<Instant>>,
-    /// Whether all are closed, and none is opened any more.
+    /// Set on shutdown, after which no instance is opened.
     closing: watch::Sender<bool>,
 }
 
-/// Those that are open.
+/// The open instances by name.
 type OpenByName = HashMap<String, Open>;
 
 /// An open instance.
 struct Open {
     instance: Instance,
-    /// Held once by each connection.
+    /// Each connection holds one reference.
     held: Arc<()>,
     used: Instant,
 }
@@ -100,8 +102,9 @@ impl Open {
 }
 
 impl Certified {
-    /// Instances of a store, at most so many of them open at a time; `operators` is the instance of
-    /// those who watch over the server, and `taking` takes what other servers hand over to them.
+    /// Creates a tenancy that keeps at most `open_max` instances of `store` open. `operators` is
+    /// the operators' instance, and `taking` receives the writes that other servers forward to the
+    /// tenants.
     pub fn new(
         rule: Rule,
         store: Store,
@@ -116,7 +119,8 @@ impl Certified {
             options: Options {
                 audit: None,
                 is_tenant: true,
-                // Of their own: they are not to take those of the operators.
+                // Tenants get separate snapshot permits so that they cannot use up those of the
+                // operators.
                 snapshots: Options::default().snapshots,
                 ..options
             },
@@ -131,7 +135,7 @@ impl Certified {
         }))
     }
 
-    /// Closes what nobody uses, until it is told to stop: then all of them.
+    /// Closes idle instances until `stop` completes, then closes all instances.
     pub async fn close_idle(self, stop: oneshot::Receiver<()>) {
         tokio::pin!(stop);
         while tokio::time::timeout(IDLE, &mut stop).await.is_err() {
@@ -141,7 +145,7 @@ impl Certified {
             };
             let unused = self.0.take_unused();
             for name in unused.keys() {
-                tracing::debug!(name, "nobody uses the instance, it is closed");
+                tracing::debug!(name, "closing idle instance");
             }
             self.close_all(unused).await;
         }
@@ -155,7 +159,8 @@ impl Certified {
         self.close_all(open).await;
     }
 
-    /// At once: each waits for a while where the store is out of reach.
+    /// Closes instances concurrently, since each close waits for a while if the store is
+    /// unreachable.
     async fn close_all(&self, some: OpenByName) {
         join_all(some.values().map(|entry| self.close_one(&entry.instance))).await;
     }
@@ -166,7 +171,7 @@ impl Certified {
         self.0.closed.send_replace(());
     }
 
-    /// Closes the instance of a name if it can serve no more.
+    /// Closes the named instance if it has failed.
     async fn close_over(&self, name: &str) {
         let is_over = |known: &String, entry: &mut Open| known == name && entry.instance.is_over();
         let over = self.0.open.lock().extract_if(is_over).next();
@@ -175,7 +180,8 @@ impl Certified {
         }
     }
 
-    /// Closes an instance as soon as it can serve no more: who only watches there would never know.
+    /// Closes an instance as soon as it fails. Clients that only watch would otherwise never
+    /// notice.
     async fn close_when_over(self, instance: Instance) {
         let mut closed = self.0.closed.subscribe();
         let reason = tokio::select! {
@@ -183,12 +189,12 @@ impl Certified {
             _ = closed.wait_for(|()| instance.is_closed()) => return,
         };
         let name = instance.name();
-        tracing::warn!(name, %reason, "the instance can serve no more, it is closed");
+        tracing::warn!(name, %reason, "closing failed instance");
         let _changing = self.0.changing.lock().await;
         self.close_over(name).await;
     }
 
-    /// The instance of a name, which is opened if it is not.
+    /// Returns the named instance, opening it if necessary.
     async fn open(&self, name: &str) -> Result<Taken> {
         if let Some(taken) = self.0.take(name) {
             return Ok(taken);
@@ -198,7 +204,8 @@ impl Certified {
             return Err(Error::Stopped);
         }
         let (tenants, name) = (self.clone(), name.to_owned());
-        // Who asks may give up. Half closed, an instance would run on; half opened, it would be begun anew each time.
+        // Run in a separate task because the client may cancel. A half-closed instance would keep
+        // running, and an interrupted open would restart on every retry.
         let opening = tokio::spawn(async move {
             let opened = tenants.open_alone(&name).await;
             drop(changing);
@@ -207,7 +214,7 @@ impl Certified {
         opening.await.unwrap_or(Err(Error::Stopped))
     }
 
-    /// The same for one that nobody else opens or closes meanwhile.
+    /// Opens the named instance. The caller must hold the `changing` lock.
     async fn open_alone(&self, name: &str) -> Result<Taken> {
         if let Some(taken) = self.0.take(name) {
             return Ok(taken);
@@ -239,7 +246,7 @@ impl Certified {
 }
 
 impl Shared {
-    /// The instance of a name, if it is open and can serve.
+    /// Returns the named instance if it is open and has not failed.
     fn take(&self, name: &str) -> Option<Taken> {
         let mut open = self.open.lock();
         let entry = open.get_mut(name);
@@ -248,10 +255,10 @@ impl Shared {
         Some((entry.instance.clone(), entry.held.clone()))
     }
 
-    /// Takes out those that nobody has used for a while.
+    /// Removes and returns the instances that have been idle for [`IDLE`].
     fn take_unused(&self) -> OpenByName {
         let mut open = self.open.lock();
-        // Those who are connected use it now.
+        // An instance with connections counts as used now.
         for entry in open.values_mut().filter(|entry| !entry.is_idle()) {
             entry.used = Instant::now();
         }
@@ -259,7 +266,7 @@ impl Shared {
         open.extract_if(is_over).collect()
     }
 
-    /// Takes one out that nobody uses, if there is no room for another.
+    /// Removes and returns the least recently used idle instance if the limit is reached.
     fn make_room(&self) -> Result<Option<Open>> {
         let mut open = self.open.lock();
         if open.len() < self.open_max {
@@ -272,12 +279,12 @@ impl Shared {
         unused.map(Some).ok_or(Error::TooManyInstances)
     }
 
-    /// Writes down why an instance cannot be opened, which its clients are not always told.
+    /// Logs why an instance cannot be opened, since clients do not always receive the reason.
     fn warn(&self, name: &str, error: &Error) {
         let mut warned = self.warned.lock();
         if warned.is_none_or(|warned| warned.elapsed() >= WARNING_INTERVAL) {
             *warned = Some(Instant::now());
-            tracing::warn!(name, %error, "the instance cannot be opened");
+            tracing::warn!(name, %error, "failed to open instance");
         }
     }
 }
@@ -290,7 +297,8 @@ impl Tenancy for Certified {
     fn tenant<'a>(&self, origin: &'a Origin) -> Option<&'a str> {
         let shown = origin.shown.as_deref();
         let name = shown.and_then(|shown| self.0.rule.name(shown));
-        // Those whose certificates name no instance are refused whatever they ask, and together count as one tenant.
+        // Clients whose certificates name no instance are always rejected, and together count as
+        // one tenant.
         Some(name.unwrap_or_default())
     }
 
@@ -298,7 +306,8 @@ impl Tenancy for Certified {
         async move {
             let name = self.tenant(origin).filter(|name| !name.is_empty());
             let name = name.ok_or(Error::NoInstance)?;
-            // It is the operators', and two openings on one store would not hear of each other.
+            // The operators' instance is already open, and two opens on one store would not see
+            // each other's writes.
             if name == self.0.operators.name() {
                 return Err(Error::InstanceInUse);
             }
@@ -334,13 +343,14 @@ impl Tenancy for Certified {
                 return;
             };
             let tenants = self.clone();
-            // To its end too, and until then nobody opens it again.
+            // A separate task finishes the close even if the caller cancels, and the lock prevents
+            // a reopen until then.
             let closing = tokio::spawn(async move {
                 entry.instance.end_watches();
                 tenants.close_one(&entry.instance).await;
                 drop(changing);
             });
-            // An error is a panic, which has been told.
+            // An error is a panic, which has already been logged.
             let _ = closing.await;
         }
         .boxed()

@@ -1,27 +1,27 @@
-//! How many of a server's connections one tenant may have.
+//! The per-tenant connection limit.
 
 use super::Tenancy;
 use crate::api::transport::listener::Connection;
 use std::collections::HashMap;
 use std::sync::Arc;
 
-/// One tenant may have one in so many of the connections that there may be: a client that leaks them is not to shut out
-/// the other tenants.
+/// A tenant may use `1 / SHARES` of the connection limit, so a client that leaks connections cannot
+/// lock out other tenants.
 const SHARES: usize = 4;
 
-/// The connections of the tenants who share some ports.
+/// Counts the connections of each tenant on a set of ports.
 pub(crate) struct Shares {
     tenancy: Arc<dyn Tenancy>,
     each_max: usize,
     by_name: HashMap<String, Share>,
 }
 
-/// Those of one tenant.
+/// The connections of one tenant.
 #[derive(Default)]
 struct Share {
-    /// Held once by each connection.
+    /// Each connection holds one reference.
     held: Arc<()>,
-    /// Whether the log has said that there are as many as may be.
+    /// Whether reaching the limit has been logged.
     is_told: bool,
 }
 
@@ -32,7 +32,7 @@ impl Share {
 }
 
 impl Shares {
-    /// Of ports that have so many connections open at most.
+    /// Creates a limiter for ports with a total limit of `connections_max`.
     pub fn new(tenancy: Arc<dyn Tenancy>, connections_max: usize) -> Self {
         Self {
             tenancy,
@@ -41,19 +41,20 @@ impl Shares {
         }
     }
 
-    /// Counts a connection until it ends; closes it if its tenant has as many as he may.
+    /// Counts a connection until it ends, or closes it if its tenant is at the limit.
     pub fn admit(&mut self, connection: Connection) -> Option<Connection> {
         let Some(name) = self.tenancy.tenant(connection.origin()) else {
             return Some(connection);
         };
         if !self.by_name.contains_key(name) {
-            // Else there would be no end of those who came once.
+            // Remove tenants without connections so that the map stays bounded.
             self.by_name.retain(|_, share| share.count() > 0);
         }
         let share = self.by_name.entry(name.to_owned()).or_default();
         let count = share.count();
         if count < self.each_max {
-            // Who is at the bound for long is now and then below it, which is no news.
+            // A tenant that hovers around the limit is not logged again until it drops to half of
+            // it.
             share.is_told &= count > self.each_max / 2;
             return Some(connection.holding(share.held.clone()));
         }
@@ -61,7 +62,7 @@ impl Shares {
             tracing::warn!(
                 name,
                 connections = self.each_max,
-                "the tenant has as many connections as he may, further ones are closed"
+                "tenant reached its connection limit; closing new connections"
             );
         }
         None

@@ -1,4 +1,4 @@
-//! Which instance a connection works in.
+//! Selects the instance of each connection.
 
 mod by_certificate;
 mod connection_limit;
@@ -16,110 +16,114 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 use tokio::sync::watch;
 
-/// What is known of a connection before its first request.
+/// The properties of a connection that are known before its first request.
 #[derive(Debug, Default, Clone)]
 pub struct Origin {
-    /// The address of this server that was called; `None` for a socket of the file system.
+    /// The local address, or `None` for a Unix socket.
     pub listener: Option<SocketAddr>,
-    /// Who called; `None` as above.
+    /// The remote address, or `None` for a Unix socket.
     pub peer: Option<SocketAddr>,
-    /// Whether nobody on the way can read it.
+    /// Whether the connection uses TLS.
     pub encrypted: bool,
-    /// The name in the certificate that the caller has shown, where it stands for a user.
+    /// The user name from the client certificate, if certificates identify users.
     pub certified: Option<Arc<str>>,
-    /// What the certificate says that the caller has shown, if he had to show one.
+    /// The names in the client certificate, if one was required.
     pub shown: Option<Arc<Shown>>,
-    /// Where the connection works, once it has entered.
+    /// The instance that the connection is bound to.
     pub seat: Seat,
 }
 
-/// A place of one connection in an instance, which stays open meanwhile.
+/// Binds a connection to an instance and keeps that instance open.
 ///
-/// An instance may end under it, when it is deleted; the connection then enters anew.
+/// If the instance is deleted, the connection binds again on its next request.
 #[derive(Clone, Default)]
 pub struct Seat(Arc<Mutex<Option<Taken>>>);
 
-/// An instance, and what holds it open.
+/// An instance and the reference that keeps it open.
 type Taken = (Instance, Arc<()>);
 
 impl Seat {
-    /// Where the connection works.
+    /// Returns the bound instance, unless it has failed or closed.
     fn instance(&self) -> Option<Instance> {
-        let seat = self.0.lock();
-        let instance = seat.as_ref().map(|(instance, _)| instance);
+        let binding = self.0.lock();
+        let instance = binding.as_ref().map(|(instance, _)| instance);
         instance.filter(|instance| !instance.is_over()).cloned()
     }
 
-    /// Takes a place. Of several requests that enter at once, all enter the same.
+    /// Binds the connection to `instance`. Concurrent requests all get the instance that was bound
+    /// first.
     fn take(&self, instance: Instance, held: Arc<()>) -> Instance {
-        let mut seat = self.0.lock();
-        match seat.as_ref() {
+        let mut binding = self.0.lock();
+        match binding.as_ref() {
             Some((taken, _)) if !taken.is_over() => taken.clone(),
-            _ => seat.insert((instance, held)).0.clone(),
+            _ => binding.insert((instance, held)).0.clone(),
         }
     }
 }
 
 impl std::fmt::Debug for Seat {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("Seat").finish_non_exhaustive()
+        f.debug_struct("TenantBinding").finish_non_exhaustive()
     }
 }
 
-/// Chooses an instance for each connection. What a connection does then, it does in that instance
-/// alone.
+/// Selects an instance for each connection. A connection can access only that instance.
 pub trait Tenancy: Send + Sync + 'static {
-    /// The instance of a connection, always the same, if it can be told at once; an error answers
-    /// the request that asks.
+    /// Returns the instance of a connection, which never changes, or `None` if [`Self::enter`] must
+    /// be called first.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the connection may not use any instance. The error is returned to the client.
     fn instance(&self, origin: &Origin) -> Result<Option<Instance>>;
 
-    /// Whose a connection is, where tenants share the ports: each may have a part of the connections. `None` where
-    /// nobody is told apart.
+    /// Returns the tenant whose connection limit applies, or `None` if tenants are not
+    /// distinguished.
     fn tenant<'a>(&self, _origin: &'a Origin) -> Option<&'a str> {
         None
     }
 
-    /// Whether a connection works in an instance still.
+    /// Returns whether the connection is still bound to `instance`.
     fn stays(&self, origin: &Origin, instance: &Instance) -> bool {
         let found = self.instance(origin).ok().flatten();
         found.is_some_and(|found| found.opening() == instance.opening())
     }
 
-    /// The instance of a connection that could not be told at once.
+    /// Opens and returns the instance of a connection that is not bound yet.
     fn enter<'a>(&'a self, origin: &'a Origin) -> BoxFuture<'a, Result<Instance>> {
         let instance = self.instance(origin);
         ready(instance.and_then(|instance| instance.ok_or(Error::Stopped))).boxed()
     }
 
-    /// The instance of those who watch over the server, where clients share that with strangers:
-    /// these are then not told what the server as a whole does.
+    /// Returns the operators' instance if the server is shared by tenants. Tenants then cannot see
+    /// server-wide metrics.
     fn of_operators(&self) -> Option<Instance> {
         None
     }
 
-    /// What an instance is allowed that was opened for connections, while nobody has said so.
+    /// Returns the default limits of tenant instances.
     fn allowance(&self) -> Allowance {
         Allowance::default()
     }
 
-    /// The instances that were opened for connections.
+    /// Returns the open tenant instances.
     fn open_instances(&self) -> BoxFuture<'_, Vec<Instance>> {
         ready(Vec::new()).boxed()
     }
 
-    /// Changes when an instance was closed that had been opened for connections.
+    /// Returns a receiver that is notified when a tenant instance closes.
     fn closed(&self) -> watch::Receiver<()> {
-        // Nobody will tell, for there are none.
+        // There are no tenant instances, so the receiver never fires.
         watch::channel(()).1
     }
 
-    /// Closes the instance of a name, which is to be deleted, if it was opened for connections.
+    /// Closes the named tenant instance, if it is open, so that it can be deleted.
     fn release<'a>(&'a self, _name: &'a str) -> BoxFuture<'a, ()> {
         ready(()).boxed()
     }
 }
 
-/// One for all.
+/// A single instance that serves all connections.
 impl Tenancy for Instance {
     fn stays(&self, _: &Origin, instance: &Instance) -> bool {
         instance.opening() == self.opening()

@@ -13,17 +13,18 @@ use tokio::time::timeout;
 use tonic::Request;
 use tonic::codegen::BoxStream;
 
-/// Longer than anything here takes that ends.
+/// Upper bound for any operation in these tests.
 const PATIENCE: Duration = Duration::from_secs(20);
-/// More than alice asks in all.
+/// More than the total number of requests that alice makes.
 const REQUESTS_PER_SECOND: u64 = 10;
 
-/// A keyspace with users, where `l/1` has the lock `l` and `e/1` leads in `e`.
+/// A keyspace with authentication enabled, where `l/1` holds the lock `l` and `e/1` is the leader
+/// of `e`.
 struct Site {
     instance: Instance,
     locks: Lock,
     elections: Election,
-    /// Of alice, who may do everything.
+    /// The token of alice, who has the root role.
     token: String,
     _stop: tokio::sync::watch::Sender<bool>,
 }
@@ -74,11 +75,11 @@ impl Site {
         };
         let token = instance.authenticate(login).await.unwrap().token;
         let (_stop, stopping) = Stopping::new();
-        let door = Door::new(instance.clone());
+        let authenticator = Door::new(instance.clone());
         Self {
             instance,
-            locks: Lock::new(door.clone(), stopping.clone()),
-            elections: Election::new(door, stopping),
+            locks: Lock::new(authenticator.clone(), stopping.clone()),
+            elections: Election::new(authenticator, stopping),
             token,
             _stop,
         }
@@ -91,16 +92,16 @@ impl Site {
         request
     }
 
-    /// Who leads under a name, as alice is told.
+    /// Observes an election as alice.
     async fn observe(&self, name: &'static str) -> BoxStream<LeaderResponse> {
         let request = self.by_alice(LeaderRequest { name: name.into() });
         let observed = self.elections.observe(request).await;
         observed.unwrap().into_inner()
     }
 
-    /// Something happens while alice waits for the lock and to be elected, then her turn comes: the keys that
-    /// she is given.
-    async fn take_turns(&self, meanwhile: impl Future<Output = ()>) -> [Result<Bytes, Status>; 2] {
+    /// Runs `action` while alice waits for the lock and the election, then releases both and
+    /// returns the keys she acquires.
+    async fn take_turns(&self, action: impl Future<Output = ()>) -> [Result<Bytes, Status>; 2] {
         let (name, lease) = ("l".into(), 2);
         let locked = self.by_alice(LockRequest { name, lease });
         let locked = self.locks.lock(locked);
@@ -117,10 +118,10 @@ impl Site {
                     start_revision: 1,
                     ..WatchCreateRequest::default()
                 };
-                let mut answers = Box::pin(watch(&self.instance, from));
-                while answers.next().await.unwrap().unwrap().events.is_empty() {}
+                let mut responses = Box::pin(watch(&self.instance, from));
+                while responses.next().await.unwrap().unwrap().events.is_empty() {}
             }
-            meanwhile.await;
+            action.await;
             for first in ["l/1", "e/1"] {
                 let delete = delete(&first.into());
                 self.instance.delete_range(delete).await.unwrap();
@@ -129,12 +130,12 @@ impl Site {
         let all = timeout(PATIENCE, join3(locked, elected, changed));
         let (locked, elected, ()) = all.await.unwrap();
         [
-            locked.map(|answer| answer.into_inner().key),
-            elected.map(|answer| answer.into_inner().leader.unwrap().key),
+            locked.map(|response| response.into_inner().key),
+            elected.map(|response| response.into_inner().leader.unwrap().key),
         ]
     }
 
-    /// The same, where users change meanwhile.
+    /// Acquires the lock and the election, applying an auth change during the wait.
     async fn change(&self, change: Change) -> [Result<Bytes, Status>; 2] {
         let changed = async {
             self.instance.change_auth(change).await.unwrap();
@@ -143,42 +144,42 @@ impl Site {
     }
 }
 
-/// The key of the next leader; `None` when nothing more is told.
+/// Returns the key of the next leader, or `None` if the stream has ended.
 async fn next(leaders: &mut BoxStream<LeaderResponse>) -> Option<Bytes> {
     let leader = timeout(PATIENCE, leaders.next()).await.unwrap()?;
     Some(leader.unwrap().kv.unwrap().key)
 }
 
 #[tokio::test]
-async fn who_waits_is_not_asked_again_who_he_is() {
-    let site = Site::open().await;
-    let mut leaders = site.observe("e").await;
+async fn waiter_is_not_reauthenticated() {
+    let fixture = Site::open().await;
+    let mut leaders = fixture.observe("e").await;
     assert_eq!(next(&mut leaders).await.unwrap(), "e/1");
-    // With it the token is worth nothing.
+    // Changing the password invalidates the token.
     let password = AuthUserChangePasswordRequest {
         name: "alice".to_owned(),
         password: "new".to_owned(),
         ..AuthUserChangePasswordRequest::default()
     };
-    let [locked, elected] = site.change(Change::UserChangePassword(password)).await;
+    let [locked, elected] = fixture.change(Change::UserChangePassword(password)).await;
     assert_eq!(locked.unwrap(), "l/2");
     assert_eq!(elected.unwrap(), "e/2");
     assert_eq!(next(&mut leaders).await.unwrap(), "e/2");
 }
 
 #[tokio::test]
-async fn who_waits_gets_his_turn_while_others_ask_too_much() {
+async fn waiter_acquires_despite_exhausted_rate_limit() {
     for is_asked in [true, false] {
-        let site = Site::open().await;
+        let fixture = Site::open().await;
         if !is_asked {
             let disable = Change::Disable(AuthDisableRequest {});
-            site.instance.change_auth(disable).await.unwrap();
+            fixture.instance.change_auth(disable).await.unwrap();
         }
-        let mut leaders = site.observe("e").await;
+        let mut leaders = fixture.observe("e").await;
         assert_eq!(next(&mut leaders).await.unwrap(), "e/1");
-        let others = site.instance.unasked();
+        let others = fixture.instance.unasked();
         let too_much = async { while others.check_rate(0).is_ok() {} };
-        let [locked, elected] = site.take_turns(too_much).await;
+        let [locked, elected] = fixture.take_turns(too_much).await;
         assert_eq!(locked.unwrap(), "l/2");
         assert_eq!(elected.unwrap(), "e/2");
         assert_eq!(next(&mut leaders).await.unwrap(), "e/2");
@@ -186,77 +187,77 @@ async fn who_waits_gets_his_turn_while_others_ask_too_much() {
 }
 
 #[tokio::test]
-async fn who_may_not_wait_any_more_is_in_nobodys_way() {
-    let site = Site::open().await;
-    let mut leaders = site.observe("nobody").await;
+async fn waiter_that_loses_permission_is_removed() {
+    let fixture = Site::open().await;
+    let mut leaders = fixture.observe("nobody").await;
     let delete = AuthUserDeleteRequest {
         name: "alice".to_owned(),
     };
-    for refused in site.change(Change::UserDelete(delete)).await {
+    for refused in fixture.change(Change::UserDelete(delete)).await {
         let refused = refused.unwrap_err();
         assert_eq!(refused.message(), "etcdserver: permission denied");
     }
     for name in ["l", "e"] {
         let prefix = prefix(name.as_bytes());
-        let free = wait(&site.instance, &prefix, i64::MAX);
+        let free = wait(&fixture.instance, &prefix, i64::MAX);
         timeout(PATIENCE, free).await.unwrap().unwrap();
     }
     let put = PutRequest {
         key: "nobody/1".into(),
         ..PutRequest::default()
     };
-    site.instance.put(put).await.unwrap();
+    fixture.instance.put(put).await.unwrap();
     assert_eq!(next(&mut leaders).await, None);
 }
 
 #[tokio::test]
-async fn who_waits_keeps_his_place_when_what_he_missed_is_compacted() {
-    /// As much as may wait for who watches.
+async fn waiter_keeps_position_after_compaction() {
+    /// Large enough to fill the watcher's buffer.
     const VALUE_BYTES: usize = 1 << 20;
-    /// Longer than it takes to begin to watch.
+    /// Longer than it takes to start a watch.
     const WAITS: Duration = Duration::from_millis(300);
-    let site = Site::open().await;
+    let fixture = Site::open().await;
     let prefix = prefix(b"l");
-    let mut free = Box::pin(wait(&site.instance, &prefix, i64::MAX));
+    let mut free = Box::pin(wait(&fixture.instance, &prefix, i64::MAX));
     assert!(timeout(WAITS, &mut free).await.is_err());
-    // Nobody reads meanwhile what the watcher is told.
+    // The watcher is not polled during these writes.
     for _ in 0..3 {
         let put = PutRequest {
             key: "l/1".into(),
             value: vec![0; VALUE_BYTES].into(),
             ..PutRequest::default()
         };
-        site.instance.put(put).await.unwrap();
+        fixture.instance.put(put).await.unwrap();
     }
     let compaction = CompactionRequest {
-        revision: site.instance.state().revision,
+        revision: fixture.instance.state().revision,
         physical: false,
     };
-    site.instance.compact(compaction).await.unwrap();
+    fixture.instance.compact(compaction).await.unwrap();
     assert!(timeout(WAITS, &mut free).await.is_err());
     let delete = delete(&"l/1".into());
-    site.instance.delete_range(delete).await.unwrap();
+    fixture.instance.delete_range(delete).await.unwrap();
     timeout(PATIENCE, free).await.unwrap().unwrap();
 }
 
 #[tokio::test]
-async fn whose_key_is_gone_gets_no_turn() {
-    // With its lease; or made anew, and so behind others.
-    for anew in [&[][..], &["l/2", "e/2"]] {
-        let site = Site::open().await;
+async fn waiter_whose_key_was_deleted_fails() {
+    // The key is either deleted with its lease, or recreated at the back of the queue.
+    for recreated in [&[][..], &["l/2", "e/2"]] {
+        let fixture = Site::open().await;
         let gone = async {
             let lease = LeaseRevokeRequest { id: 2 };
-            site.instance.lease_revoke(lease).await.unwrap();
-            for &key in anew {
+            fixture.instance.lease_revoke(lease).await.unwrap();
+            for &key in recreated {
                 let put = PutRequest {
                     key: key.into(),
                     ..PutRequest::default()
                 };
-                site.instance.put(put).await.unwrap();
+                fixture.instance.put(put).await.unwrap();
             }
         };
-        let refused = site.take_turns(gone).await;
-        let refused = refused.map(|answer| answer.unwrap_err().message().to_owned());
+        let refused = fixture.take_turns(gone).await;
+        let refused = refused.map(|response| response.unwrap_err().message().to_owned());
         assert_eq!(
             refused,
             ["mutex: session is expired", "election: not leader"]
@@ -265,7 +266,7 @@ async fn whose_key_is_gone_gets_no_turn() {
 }
 
 #[test]
-fn keys_are_written_as_go_writes_them() {
+fn key_format_matches_etcd() {
     assert_eq!(key(b"a", 0x694d_0000_0000_00ff), "a/694d0000000000ff");
     assert_eq!(key(b"", -0x10), "/-10");
     let request = one(&prefix(b"a"), SortOrder::Ascend, 0);

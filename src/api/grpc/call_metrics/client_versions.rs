@@ -1,23 +1,23 @@
-//! Counts calls by the version of the API that their clients were built for.
+//! Counts calls by client API version.
 
 use crate::stats::Counter;
 use std::sync::OnceLock;
 
-/// The version of a client that says none.
+/// The label for clients that send no version.
 pub const UNKNOWN: &str = "unknown";
-/// Versions that are told apart; calls of clients of any further one are among those of unknown ones.
+/// Maximum number of distinct versions. Further versions are counted as unknown.
 const VERSIONS_MAX: usize = 16;
-/// Bytes of a version; a longer text is none.
+/// Maximum length of a version. Longer strings are counted as unknown.
 const VERSION_BYTES_MAX: usize = 32;
 
-/// Calls with one message each way, and others.
+/// Counts of unary and streaming calls.
 type Counts = [Counter; 2];
 
-/// The calls of all versions.
+/// Call counts for all versions.
 #[derive(Debug, Default)]
 pub(super) struct Versions {
     unknown: Counts,
-    /// In the order in which they came first.
+    /// Versions in the order in which they were first seen.
     known: [OnceLock<(Box<str>, Counts)>; VERSIONS_MAX],
 }
 
@@ -31,14 +31,14 @@ impl Versions {
         if version == UNKNOWN || version.len() > VERSION_BYTES_MAX {
             return &self.unknown;
         }
-        // The first place that is free becomes that of a new version.
+        // A new version claims the first free slot.
         let place = || (Box::from(version), Counts::default());
         let mut known = self.known.iter().map(|known| known.get_or_init(place));
         let found = known.find(|(known, _)| **known == *version);
         found.map_or(&self.unknown, |(_, counts)| counts)
     }
 
-    /// The versions that have come, and first that of who says none.
+    /// Returns the counts for each version seen, starting with the unknown version.
     pub(super) fn get(&self) -> impl Iterator<Item = (&str, [u64; 2])> {
         let known = self.known.iter().filter_map(OnceLock::get);
         let known = known.map(|(version, counts)| (&**version, counts));
@@ -52,15 +52,15 @@ mod tests {
     use super::*;
 
     #[test]
-    fn some_versions_are_told_apart_and_no_text_is_kept_that_is_none() {
+    fn excess_and_oversized_versions_count_as_unknown() {
         let versions = Versions::default();
         let long = "3".repeat(VERSION_BYTES_MAX + 1);
         for version in ["3.7", UNKNOWN, &long, "3.6", "3.7"] {
             versions.count(version, false);
         }
         versions.count("3.6", true);
-        let told: Vec<_> = versions.get().collect();
-        assert_eq!(told, [(UNKNOWN, [2, 0]), ("3.7", [2, 0]), ("3.6", [1, 1])]);
+        let counts: Vec<_> = versions.get().collect();
+        assert_eq!(counts, [(UNKNOWN, [2, 0]), ("3.7", [2, 0]), ("3.6", [1, 1])]);
         for number in 0..VERSIONS_MAX {
             versions.count(&format!("4.{number}"), true);
         }

@@ -1,4 +1,4 @@
-//! Counts gRPC calls, by method and by how they ended, and tells of slow ones.
+//! Counts gRPC calls by method and status code, and logs slow calls.
 
 mod client_versions;
 
@@ -19,17 +19,17 @@ use tonic::body::Body;
 use tonic::codegen::http::{HeaderMap, Request, Response};
 use tonic::{Code, Status};
 
-/// The first bound and the number of bounds of the times of calls.
+/// The first bucket bound and the bucket count of the call duration histogram.
 const TIMES: (Duration, usize) = (Duration::from_micros(500), 15);
-/// Slow calls that are told of in a second: where all are slow, the log must not make it worse.
+/// Maximum number of slow calls logged per second, so that logging does not worsen an overload.
 const SLOW_TOLD_MAX: u32 = 10;
 const SECOND: Duration = Duration::from_secs(1);
-/// The kind of calls with one message each way.
+/// The `grpc_type` label of unary calls.
 const UNARY: &str = "unary";
-/// Of services whose package begins like this other servers are the clients.
+/// Package prefix of the services that only other servers call.
 const INTERNAL: &str = "kvtool.";
 
-/// The codes of gRPC by their numbers, as etcd's metrics name them.
+/// Names of the gRPC status codes in etcd's metrics, indexed by code.
 pub const CODES: [&str; 17] = [
     "OK",
     "Canceled",
@@ -53,17 +53,17 @@ pub const CODES: [&str; 17] = [
 /// A method that clients or other servers may call.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Method {
-    /// Its service, with the package.
+    /// The fully qualified service name.
     pub service: &'static str,
-    /// Its name.
+    /// The method name.
     pub name: &'static str,
-    /// Which sides send streams, in the words of etcd's metrics.
+    /// The streaming type, as in the `grpc_type` label of etcd's metrics.
     pub kind: &'static str,
     path: &'static str,
 }
 
 impl Method {
-    /// Whether other servers call it, and no clients.
+    /// Returns whether the method is called by other servers rather than clients.
     pub fn is_internal(&self) -> bool {
         self.service.starts_with(INTERNAL)
     }
@@ -80,10 +80,10 @@ macro_rules! method {
     };
 }
 
-/// Those of `proto/`, keys first.
+/// All methods defined in `proto/`, with the KV methods first.
 const METHODS: &[Method] = &include!(concat!(env!("OUT_DIR"), "/methods.rs"));
 
-/// The calls of a server.
+/// The call counters of a server.
 #[derive(Debug)]
 pub struct Calls {
     lines: Vec<[Line; STRIPES]>,
@@ -91,7 +91,7 @@ pub struct Calls {
     slow: Slow,
 }
 
-/// The calls of one method that some threads count, on cache lines of their own.
+/// One stripe of a method's counters, aligned to avoid false sharing between threads.
 #[derive(Debug)]
 #[repr(align(64))]
 struct Line {
@@ -114,69 +114,70 @@ impl Default for Line {
     }
 }
 
-/// Tells of calls that take long.
+/// Rate limiter for the slow call log.
 #[derive(Debug)]
 struct Slow {
     after: Duration,
     told: Mutex<Told>,
 }
 
-/// What was told of in the second that began then.
+/// The slow calls logged in the current one-second window.
 #[derive(Debug)]
 struct Told {
     since: Instant,
     calls: u32,
-    /// Calls that were not told of since one was.
+    /// Number of slow calls suppressed since the last one was logged.
     untold: u64,
 }
 
 impl Slow {
     fn new(after: Duration) -> Self {
-        let told = Told {
+        let window = Told {
             since: Instant::now(),
             calls: 0,
             untold: 0,
         };
         Self {
             after,
-            told: Mutex::new(told),
+            told: Mutex::new(window),
         }
     }
 
-    /// Whether a call that ends now is told of; then how many before it were not.
+    /// Returns the number of calls suppressed before this one, or `None` if this one must be
+    /// suppressed too.
     fn admit(&self, now: Instant) -> Option<u64> {
-        let mut told = self.told.lock();
-        if now.duration_since(told.since) >= SECOND {
-            (told.since, told.calls) = (now, 0);
+        let mut window = self.told.lock();
+        if now.duration_since(window.since) >= SECOND {
+            (window.since, window.calls) = (now, 0);
         }
-        if told.calls == SLOW_TOLD_MAX {
-            told.untold += 1;
+        if window.calls == SLOW_TOLD_MAX {
+            window.untold += 1;
             return None;
         }
-        told.calls += 1;
-        Some(std::mem::take(&mut told.untold))
+        window.calls += 1;
+        Some(std::mem::take(&mut window.untold))
     }
 }
 
-/// What the calls of one method have come to.
+/// A snapshot of the counters of one method.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct MethodCalls {
-    /// Which.
+    /// The method.
     pub method: Method,
-    /// Calls that have begun.
+    /// Number of calls started.
     pub started: u64,
-    /// Calls that have ended, by the number of their code.
+    /// Number of calls completed, indexed by status code.
     pub handled: [u64; CODES.len()],
     /// Bytes of messages from clients.
     pub received_bytes: u64,
     /// Bytes of messages to clients.
     pub sent_bytes: u64,
-    /// How long the calls took that have ended, in nanoseconds.
+    /// Durations of completed calls, in nanoseconds.
     pub times: Distribution,
 }
 
 impl Calls {
-    /// Counts from 0; unary calls that take longer than `slow_after` are told of.
+    /// Creates zeroed counters. Unary calls slower than `slow_after` are logged.
     pub fn new(slow_after: Duration) -> Self {
         Self {
             lines: METHODS.iter().map(|_| Default::default()).collect(),
@@ -185,8 +186,7 @@ impl Calls {
         }
     }
 
-    /// Notes the beginning of a call by a client, if his address is known; `None` when nobody knows
-    /// its method.
+    /// Records the start of a call. Returns `None` if `path` is not a known method.
     pub fn begin(self: &Arc<Self>, path: &str, client: Option<SocketAddr>) -> Option<Call> {
         let is_asked = |(_, method): &(usize, &Method)| method.path == path;
         let (index, method) = METHODS.iter().enumerate().find(is_asked)?;
@@ -202,7 +202,7 @@ impl Calls {
         Some(call)
     }
 
-    /// What the calls have come to.
+    /// Returns a snapshot of the counters of all methods.
     pub fn get(&self) -> Vec<MethodCalls> {
         let calls = |(method, lines): (&Method, &[Line; STRIPES])| {
             let sum = |number: &dyn Fn(&Line) -> &AtomicU64| {
@@ -223,14 +223,13 @@ impl Calls {
         METHODS.iter().zip(&self.lines).map(calls).collect()
     }
 
-    /// The versions of the API that clients were built for, each with its calls of one message each way and
-    /// its streams.
+    /// Returns the number of unary and streaming calls for each client API version.
     pub fn versions(&self) -> impl Iterator<Item = (&str, [u64; 2])> {
         self.versions.get()
     }
 }
 
-/// A call under way. One that is dropped was given up by its client.
+/// An in-flight call. Dropping it before it ends counts it as cancelled.
 #[derive(Debug)]
 pub struct Call {
     method: &'static Method,
@@ -246,7 +245,7 @@ impl Call {
         &self.calls.lines[self.index][stripe()]
     }
 
-    /// Counts it as that of a client which was built for this version of the API.
+    /// Counts the call under the client's API version.
     pub fn identify(&self, version: &str) {
         let is_stream = self.method.kind != UNARY;
         if !self.method.is_internal() {
@@ -260,7 +259,7 @@ impl Call {
         received.fetch_add(bytes as u64, Ordering::Relaxed);
     }
 
-    /// Counts a message to the client, which is all that he is answered.
+    /// Counts the single response message and ends the call successfully.
     pub fn answered(&mut self, bytes: usize) {
         self.line()
             .sent_bytes
@@ -268,7 +267,7 @@ impl Call {
         self.end(Code::Ok);
     }
 
-    /// Counts how it ended, once.
+    /// Records the status code of the call. Later calls to this method have no effect.
     pub fn end(&mut self, code: Code) {
         if std::mem::replace(&mut self.is_ended, true) {
             return;
@@ -301,20 +300,20 @@ impl Drop for Call {
     }
 }
 
-/// Counts what a client sends in a call.
+/// Wraps a request body to count the bytes received.
 pub fn received(request: Request<Body>, call: Option<&Call>) -> Request<Received> {
     let counted = call.map(|call| (call.calls.clone(), call.index));
     request.map(|body| Received { body, counted })
 }
 
-/// Counts what a call is answered, and how it ends.
-pub fn answered(answer: Response<Body>, mut call: Option<Call>) -> Response<Answered> {
-    if let Some(code) = code(answer.headers())
+/// Wraps a response body to count the bytes sent and record the final status.
+pub fn answered(response: Response<Body>, mut call: Option<Call>) -> Response<Answered> {
+    if let Some(code) = code(response.headers())
         && let Some(call) = &mut call
     {
         call.end(code);
     }
-    answer.map(|body| Answered { body, call })
+    response.map(|body| Answered { body, call })
 }
 
 fn code(headers: &HeaderMap) -> Option<Code> {
@@ -326,14 +325,14 @@ fn data_bytes(frame: &Frame<Bytes>) -> u64 {
     frame.data_ref().map_or(0, |data| data.len() as u64)
 }
 
-/// The messages from a client.
+/// A request body that counts the bytes received.
 pub struct Received {
     body: Body,
-    /// Where, and for which method.
+    /// The counters and the index of the method.
     counted: Option<(Arc<Calls>, usize)>,
 }
 
-/// The messages to a client.
+/// A response body that counts the bytes sent and records the final status.
 #[derive(Default)]
 pub struct Answered {
     body: Body,
@@ -415,7 +414,7 @@ mod tests {
     }
 
     #[test]
-    fn a_method_knows_its_service_and_its_streams() {
+    fn method_has_service_name_and_streaming_type() {
         let mut methods = METHODS.iter();
         let watch = methods.find(|method| method.path == "/etcdserverpb.Watch/Watch");
         let watch = watch.unwrap();
@@ -429,7 +428,7 @@ mod tests {
     }
 
     #[test]
-    fn a_call_ends_once_and_one_that_is_dropped_was_canceled() {
+    fn call_ends_once_and_drop_counts_as_canceled() {
         let calls = Arc::new(Calls::new(SECOND));
         let mut call = calls.begin(PUT, None).unwrap();
         call.end(Code::OutOfRange);
@@ -445,7 +444,7 @@ mod tests {
     }
 
     #[test]
-    fn of_many_slow_calls_some_are_told_of_and_the_others_counted() {
+    fn slow_call_log_is_rate_limited() {
         let slow = Slow::new(SECOND);
         let begin = slow.told.lock().since;
         for _ in 0..SLOW_TOLD_MAX {
@@ -458,7 +457,7 @@ mod tests {
     }
 
     #[test]
-    fn an_answer_without_a_body_has_its_code_in_its_headers() {
+    fn trailers_only_response_is_counted_by_header_status() {
         let calls = Arc::new(Calls::new(SECOND));
         let refused = Status::unavailable("x").into_http();
         drop(answered(refused, calls.begin(PUT, None)));

@@ -43,7 +43,7 @@ fn a_client_version_must_be_text() {
 }
 
 #[test]
-fn a_leader_is_required_only_of_who_asks() {
+fn leader_is_required_only_on_request() {
     let lost = |metadata| check_leader(&metadata, || NO_LEADER);
     assert_eq!(lost(HeaderMap::new()), Ok(()));
     assert_eq!(lost(metadata(&REQUIRE_LEADER, b"false")), Ok(()));
@@ -70,7 +70,7 @@ fn a_learner_serves_its_status_snapshots_and_reads() {
 }
 
 #[test]
-fn a_page_may_speak_grpc_and_nothing_that_passes_for_it() {
+fn web_page_may_call_only_with_real_grpc() {
     for (version, content_type, expected) in [
         (Version::HTTP_2, "application/grpc", false),
         (Version::HTTP_2, "text/plain", true),
@@ -86,7 +86,8 @@ fn a_page_may_speak_grpc_and_nothing_that_passes_for_it() {
     }
 }
 
-/// What serves an instance for each certificate, and a request to a path by who shows that of `one`.
+/// Returns middleware with an instance per certificate, and a request for `path` from the tenant
+/// `one`.
 async fn served(path: &str) -> (Certified, Front, Request<Body>) {
     let store = Store::Memory(Memory::new());
     let options = Options::default();
@@ -110,16 +111,16 @@ async fn served(path: &str) -> (Certified, Front, Request<Body>) {
 }
 
 #[tokio::test]
-async fn a_server_that_looks_for_another_opens_no_instance() {
+async fn forwarding_request_opens_no_instance() {
     let (tenants, mut front, request) = served(forward::PATH).await;
-    let answer = front.call(request).await.unwrap();
-    assert_eq!(answer.status(), StatusCode::PRECONDITION_FAILED);
+    let response = front.call(request).await.unwrap();
+    assert_eq!(response.status(), StatusCode::PRECONDITION_FAILED);
     assert!(tenants.open_instances().await.is_empty());
 }
 
-/// Whoever looks whether the server is well looks at the status alone.
+/// Health probes check only the HTTP status.
 #[tokio::test]
-async fn who_has_no_instance_is_refused_in_the_protocol_he_speaks() {
+async fn client_without_instance_is_rejected_in_its_protocol() {
     let (_tenants, mut front, _) = served("/").await;
     for (content_type, status) in [
         ("text/plain", StatusCode::FORBIDDEN),
@@ -127,13 +128,13 @@ async fn who_has_no_instance_is_refused_in_the_protocol_he_speaks() {
     ] {
         let request = Request::get("/health").header(CONTENT_TYPE, content_type);
         let request = request.extension(Arc::new(Origin::default()));
-        let answer = front.call(request.body(Body::empty()).unwrap()).await;
-        assert_eq!(answer.unwrap().status(), status);
+        let response = front.call(request.body(Body::empty()).unwrap()).await;
+        assert_eq!(response.unwrap().status(), status);
     }
 }
 
 #[tokio::test]
-async fn an_instance_that_was_closed_is_let_go() {
+async fn closed_instance_is_dropped() {
     let (tenants, mut front, request) = served("/").await;
     front.call(request).await.unwrap();
     let kept = || front.shared.tenants.read().len();
@@ -148,14 +149,14 @@ async fn an_instance_that_was_closed_is_let_go() {
 }
 
 #[test]
-fn an_out_of_range_of_ours_keeps_its_words() {
+fn own_out_of_range_status_is_unchanged() {
     let status = in_etcd_words(Error::Compacted.into());
     assert_eq!(status.code(), Code::OutOfRange);
     assert_eq!(status.message(), Error::Compacted.to_string());
 }
 
 #[test]
-fn a_connection_that_breaks_is_the_clients_end() {
+fn broken_connection_maps_to_cancelled() {
     let broken = Status::from_error("broken pipe".into());
     assert_eq!(in_etcd_words(broken).code(), Code::Cancelled);
 }

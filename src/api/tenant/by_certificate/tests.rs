@@ -19,7 +19,7 @@ fn origin(name: &str) -> Origin {
 }
 
 #[tokio::test]
-async fn each_bound_that_nobody_has_said_is_the_default() {
+async fn limits_without_override_use_default() {
     let store = Store::Memory(Memory::new());
     let operators = Instance::open(store.clone(), "default", Options::default());
     let operators = operators.await.unwrap();
@@ -53,7 +53,7 @@ async fn each_bound_that_nobody_has_said_is_the_default() {
     tenants.close().await;
 }
 
-/// At most so many are open at a time.
+/// Returns a tenancy that keeps at most `open_max` instances open.
 async fn tenants(open_max: usize) -> Certified {
     tenants_of(Store::Memory(Memory::shared()), open_max).await
 }
@@ -74,10 +74,10 @@ async fn tenants_of(store: Store, open_max: usize) -> Certified {
 }
 
 #[tokio::test]
-async fn what_was_begun_is_done_though_its_client_has_given_up() {
+async fn cancelled_open_still_completes() {
     let tenants = tenants(1).await;
     tenants.enter(&origin("one")).await.unwrap();
-    // One is closed for the other.
+    // The first instance is evicted for the second.
     let asked = origin("two");
     assert!(tenants.enter(&asked).now_or_never().is_none());
     drop(tenants.0.changing.lock().await);
@@ -86,11 +86,11 @@ async fn what_was_begun_is_done_though_its_client_has_given_up() {
     tenants.close().await;
 }
 
-/// Where a group has no quorum, that takes long and fails.
+/// Without a quorum, an open takes a long time and then fails.
 #[tokio::test(start_paused = true)]
-async fn an_opening_is_waited_for_by_nobody_who_does_not_need_it() {
+async fn slow_open_does_not_block_other_instances() {
     let faulty = Faulty::new(Store::Memory(Memory::shared()), 0, Rates::default());
-    // Whoever opens an instance waits a while to hear who leads.
+    // An open waits for a while to learn the leader.
     faulty.elect(Leadership {
         is_leader: false,
         leader: None,
@@ -117,7 +117,7 @@ async fn an_opening_is_waited_for_by_nobody_who_does_not_need_it() {
 }
 
 #[tokio::test]
-async fn as_many_are_open_as_may_be_and_those_in_use_stay() {
+async fn open_limit_evicts_only_idle_instances() {
     let tenants = tenants(2).await;
     let (one, two) = (origin("one"), origin("two"));
     assert!(tenants.instance(&one).unwrap().is_none());
@@ -138,7 +138,7 @@ async fn as_many_are_open_as_may_be_and_those_in_use_stay() {
     tenants.enter(&origin("three")).await.unwrap();
     let again = tenants.enter(&origin("one")).await.unwrap();
     assert_eq!(again.opening(), first.opening());
-    // Nobody is in "three" now.
+    // "three" has no connections now.
     let two = tenants.enter(&origin("two")).await.unwrap();
     assert!(!two.is_closed());
     assert_eq!(tenants.tenant(&one), Some("one"));
@@ -154,7 +154,7 @@ async fn as_many_are_open_as_may_be_and_those_in_use_stay() {
 }
 
 #[tokio::test]
-async fn the_log_says_why_an_instance_cannot_be_opened() {
+async fn failed_open_is_logged() {
     let tenants = tenants(1).await;
     tenants.enter(&origin("one")).await.unwrap();
     assert!(tenants.0.warned.lock().is_none());
@@ -164,9 +164,9 @@ async fn the_log_says_why_an_instance_cannot_be_opened() {
     tenants.close().await;
 }
 
-/// Another server has done that, and this one learns it by a write.
+/// Another server deletes the instance, and this one finds out on its next write.
 #[tokio::test]
-async fn an_instance_that_was_deleted_is_closed_and_opened_anew() {
+async fn deleted_instance_is_closed_and_reopened() {
     let tenants = tenants(1).await;
     let one = origin("one");
     let first = tenants.enter(&one).await.unwrap();
@@ -177,8 +177,8 @@ async fn an_instance_that_was_deleted_is_closed_and_opened_anew() {
         ..PutRequest::default()
     };
     first.put(put).await.unwrap_err();
-    let told = tokio::time::timeout(Duration::from_secs(10), closed.changed());
-    told.await.unwrap().unwrap();
+    let changed = tokio::time::timeout(Duration::from_secs(10), closed.changed());
+    changed.await.unwrap().unwrap();
     assert!(first.is_closed());
     let again = tenants.enter(&one).await.unwrap();
     assert_ne!(again.opening(), first.opening());
@@ -186,7 +186,7 @@ async fn an_instance_that_was_deleted_is_closed_and_opened_anew() {
 }
 
 #[tokio::test]
-async fn who_watches_an_instance_that_is_deleted_is_told_that_its_history_is_gone() {
+async fn watch_ends_as_compacted_when_instance_is_deleted() {
     let tenants = tenants(1).await;
     for is_deleted_elsewhere in [false, true] {
         let one = tenants.enter(&origin("one")).await.unwrap();
