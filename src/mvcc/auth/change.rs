@@ -1,4 +1,4 @@
-//! What becomes of users and roles.
+//! Applies changes to users and roles.
 
 use super::rules::{ROOT, Rules, has_role};
 use super::{Change, password};
@@ -9,13 +9,17 @@ use crate::pb::etcdserverpb::*;
 use bytes::Bytes;
 use std::sync::Arc;
 
-/// Bytes of what tokens are signed with.
+/// The length of the token signing secret.
 const SECRET_BYTES: usize = 32;
 
-/// Does a change as part of a batch.
-pub async fn change(scratch: &mut Scratch, change: &Change) -> Result<()> {
-    let former = scratch.rules().await?;
-    let mut rules = Rules::clone(&former);
+/// Applies an auth change as part of a batch.
+///
+/// # Errors
+///
+/// Fails with etcd's error if the change is invalid, or if the rules cannot be read.
+pub async fn change(overlay: &mut Scratch, change: &Change) -> Result<()> {
+    let previous = overlay.rules().await?;
+    let mut rules = Rules::clone(&previous);
     if !rules.change(change)? {
         return Ok(());
     }
@@ -23,12 +27,12 @@ pub async fn change(scratch: &mut Scratch, change: &Change) -> Result<()> {
         rules.state.revision += 1;
     }
     rules.grant();
-    scratch.set_rules(&former, rules);
+    overlay.set_rules(&previous, rules);
     Ok(())
 }
 
 impl Rules {
-    /// Whether anything is to change, and changes it.
+    /// Applies a change and returns whether it modified anything.
     fn change(&mut self, change: &Change) -> Result<bool> {
         match change {
             Change::Enable(_) => return self.enable(),
@@ -60,7 +64,7 @@ impl Rules {
                 let role = self.role(&it.role)?;
                 let before = role.key_permission.len();
                 let is_other =
-                    |has: &Permission| has.key != it.key || has.range_end != it.range_end;
+                    |existing: &Permission| existing.key != it.key || existing.range_end != it.range_end;
                 role.key_permission.retain(is_other);
                 if role.key_permission.len() == before {
                     return Err(Error::PermissionNotGranted);
@@ -83,7 +87,7 @@ impl Rules {
         Ok(true)
     }
 
-    /// While authentication is on, somebody must be in charge.
+    /// Rejects the removal of the root user or role while authentication is enabled.
     fn protect_root(&self, concerns_root: bool) -> Result<()> {
         match self.state.enabled && concerns_root {
             true => Err(Error::InvalidAuthMgmt),
@@ -128,8 +132,8 @@ impl Rules {
         }
         match user.roles.binary_search(&grant.role) {
             Ok(_) => Ok(false),
-            Err(place) => {
-                user.roles.insert(place, grant.role.clone());
+            Err(index) => {
+                user.roles.insert(index, grant.role.clone());
                 Ok(true)
             }
         }
@@ -172,22 +176,22 @@ impl Rules {
             return Err(Error::InvalidAuthMgmt);
         }
         let permissions = &mut self.role(&grant.name)?.key_permission;
-        // As in etcd, of several on one key only the first can be changed in its place.
-        let place = permissions.partition_point(|has| has.key < *key);
-        match permissions.get_mut(place) {
-            Some(has) if has.key == *key && has.range_end == *range_end => {
-                has.perm_type = given.perm_type;
+        // As in etcd, only the first of several permissions with the same key is updated in place.
+        let index = permissions.partition_point(|existing| existing.key < *key);
+        match permissions.get_mut(index) {
+            Some(existing) if existing.key == *key && existing.range_end == *range_end => {
+                existing.perm_type = given.perm_type;
             }
             _ => {
-                let place = permissions.partition_point(|has| has.key <= *key);
-                permissions.insert(place, given.clone());
+                let index = permissions.partition_point(|existing| existing.key <= *key);
+                permissions.insert(index, given.clone());
             }
         }
         Ok(())
     }
 }
 
-/// What tokens can be signed with, known to nobody.
+/// Generates a random secret for signing tokens.
 pub fn new_secret() -> Bytes {
     Bytes::copy_from_slice(&rand::random::<[u8; SECRET_BYTES]>())
 }

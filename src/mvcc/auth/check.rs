@@ -1,4 +1,4 @@
-//! What a request needs, and whether its caller may have it.
+//! Checks that a caller has the permissions that a request needs.
 
 use super::Caller;
 use super::rules::{Need, Rules};
@@ -10,25 +10,29 @@ use crate::pb::etcdserverpb::{DeleteRangeRequest, PutRequest, RangeRequest, TxnR
 use bytes::Bytes;
 use std::collections::HashSet;
 
-/// Refuses a request that its caller may not make, as of the state of a scratch.
-pub async fn check(scratch: &mut Scratch, caller: &Caller, request: &Request) -> Result<()> {
-    if !scratch.state.auth.enabled || *caller == Caller::Server {
+/// Authorizes a request against the rules in `overlay`.
+///
+/// # Errors
+///
+/// Fails if the caller is not authorized or the store cannot be read.
+pub async fn check(overlay: &mut Scratch, caller: &Caller, request: &Request) -> Result<()> {
+    if !overlay.state.auth.enabled || *caller == Caller::Server {
         return Ok(());
     }
-    let rules = scratch.rules().await?;
-    let mut judge = Judge {
+    let rules = overlay.rules().await?;
+    let mut authorizer = Judge {
         rules: &rules,
         caller,
-        scratch,
+        scratch: overlay,
         leases: HashSet::new(),
     };
     match request {
-        Request::Put(put) => judge.put(put).await,
-        Request::Delete(delete) => judge.delete(delete),
-        Request::Txn(txn) => judge.txn(txn).await,
+        Request::Put(put) => authorizer.put(put).await,
+        Request::Delete(delete) => authorizer.delete(delete),
+        Request::Txn(txn) => authorizer.txn(txn).await,
         Request::LeaseGrant(_) => rules.check_known(caller),
-        Request::LeaseKeepAlive(keep_alive) => judge.lease(keep_alive.id).await,
-        Request::LeaseRevoke(id) => judge.lease(*id).await,
+        Request::LeaseKeepAlive(keep_alive) => authorizer.lease(keep_alive.id).await,
+        Request::LeaseRevoke(id) => authorizer.lease(*id).await,
         Request::Compact(_)
         | Request::Alarm(_)
         | Request::Downgrade(_)
@@ -37,21 +41,24 @@ pub async fn check(scratch: &mut Scratch, caller: &Caller, request: &Request) ->
     }
 }
 
-/// Refuses a transaction that only reads and that its caller may not make: all of it counts,
-/// whatever branch it takes.
-pub async fn check_reads(scratch: &mut Scratch, caller: &Caller, txn: &TxnRequest) -> Result<()> {
-    if !scratch.state.auth.enabled || *caller == Caller::Server {
+/// Authorizes a read-only transaction. Both branches are checked, whichever one runs.
+///
+/// # Errors
+///
+/// Fails if the caller is not authorized or the store cannot be read.
+pub async fn check_reads(overlay: &mut Scratch, caller: &Caller, txn: &TxnRequest) -> Result<()> {
+    if !overlay.state.auth.enabled || *caller == Caller::Server {
         return Ok(());
     }
-    let rules = scratch.rules().await?;
-    let mut judge = Judge {
+    let rules = overlay.rules().await?;
+    let mut authorizer = Judge {
         rules: &rules,
         caller,
-        scratch,
+        scratch: overlay,
         leases: HashSet::new(),
     };
-    judge.txn(txn).await?;
-    // Also of one that asks for no key.
+    authorizer.txn(txn).await?;
+    // Check the auth revision even if the transaction accesses no key.
     rules.check_revision(caller)
 }
 
@@ -59,7 +66,8 @@ struct Judge<'a> {
     rules: &'a Rules,
     caller: &'a Caller,
     scratch: &'a mut Scratch,
-    /// Those looked at: nothing changes before all of the request is judged, so once is enough.
+    /// Leases already checked. Once is enough, because nothing changes until the whole request is
+    /// authorized.
     leases: HashSet<i64>,
 }
 
@@ -107,7 +115,7 @@ impl Judge<'_> {
         Ok(())
     }
 
-    /// Who lets a lease live or die does it to all of its keys.
+    /// Using, renewing or revoking a lease requires write access to all of its keys.
     async fn lease(&mut self, id: i64) -> Result<()> {
         if !self.leases.insert(id) {
             return Ok(());
@@ -116,7 +124,8 @@ impl Judge<'_> {
         if self.rules.check_admin(self.caller).is_ok() || self.scratch.lease(id).await?.is_none() {
             return Ok(());
         }
-        // There may be very many, and all writes wait: what he may write is passed over at once.
+        // A lease can have many keys and this check blocks all writes, so skip each permitted range
+        // in one step.
         let mut from = Bytes::new();
         while let Some(key) = self.scratch.next_attached(id, &from).await? {
             match self.rules.reach(self.caller, Need::Write, &key)? {

@@ -1,15 +1,17 @@
-//! Who may do what, as etcd has it: users have roles, roles have permissions on ranges of keys.
+//! etcd's role-based access control: users have roles, and roles have permissions on key ranges.
 //!
-//! - [`rules`]: all users and roles at one [`AuthState`](super::keyspace::AuthState), and what they allow.
-//! - [`change`]: what becomes of them.
-//! - [`check`]: what a request needs.
-//! - [`ranges`]: the keys a user may touch.
-//! - [`tokens`]: by what a caller is recognised who has logged in.
-//! - [`password`]: hashes of passwords.
+//! - `rules`: all users and roles at one [`AuthState`](super::keyspace::AuthState), and what they
+//!   allow.
+//! - `change`: changes to users and roles.
+//! - `check`: the permissions that each request needs.
+//! - `ranges`: the key sets that a user may access.
+//! - `tokens`: tokens that identify authenticated callers.
+//! - `password`: password hashing.
 //!
-//! The state record names the rules, and guards every batch. So a change of them is a request like
-//! any other, and what was judged by older rules is never committed after it: it is evaluated again.
-//! Each server keeps the rules it used last ([`Shelf`]), and reads them anew when a state names others.
+//! The state record identifies the current rules and guards every batch. An auth change is
+//! therefore an ordinary request, and a request authorized under older rules is evaluated again
+//! rather than committed after the change. Each server caches the latest rules in a [`RulesCache`]
+//! and reloads them when the state refers to different ones.
 
 mod change;
 pub mod check;
@@ -29,26 +31,27 @@ pub use crate::pb::kvtool::peer::v1::auth_change::Change;
 use std::fmt;
 use std::sync::Arc;
 
-/// Who asks.
+/// The identity behind a request.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Caller {
-    /// This server, for its own purposes: it may do everything.
+    /// The server itself, which has all permissions.
     Server,
-    /// Somebody who has not said who he is.
+    /// A client that sent no credentials.
     Nobody,
-    /// Somebody whose token says nothing.
+    /// A client whose token is invalid.
     Stranger,
-    /// A user.
+    /// An authenticated user.
     User {
-        /// Who may have been deleted meanwhile.
+        /// The user's name. The user may have been deleted since authenticating.
         name: Arc<str>,
-        /// Of the rules under which he was recognised.
+        /// The auth revision at which the user was authenticated.
         revision: u64,
     },
 }
 
 impl Caller {
-    /// The name that requests about oneself are compared with.
+    /// Returns the user name, or an empty string. Used to recognize users' requests about
+    /// themselves.
     pub fn name(&self) -> &str {
         match self {
             Self::User { name, .. } => name,
@@ -57,12 +60,12 @@ impl Caller {
     }
 }
 
-/// What came with a call, to say who calls.
+/// The credentials sent with a call.
 #[derive(Clone, Default)]
 pub struct Credentials {
-    /// The token of a login; it wins.
+    /// The auth token, which takes precedence over the certificate.
     pub token: Option<Arc<str>>,
-    /// The name in a certificate that was verified.
+    /// The name in a verified client certificate.
     pub certified: Option<Arc<str>>,
 }
 
@@ -74,17 +77,17 @@ impl fmt::Debug for Credentials {
     }
 }
 
-/// How callers are recognised.
+/// Authentication options.
 #[derive(Debug, Clone)]
 pub struct Options {
-    /// What they get when they log in.
+    /// The kind of token issued at login.
     pub tokens: TokenOptions,
-    /// Doublings of the work that a hash of a password takes.
+    /// The bcrypt cost factor.
     pub bcrypt_cost: u32,
 }
 
 impl Default for Options {
-    /// etcd's defaults.
+    /// Returns etcd's defaults.
     fn default() -> Self {
         Self {
             tokens: TokenOptions::default(),

@@ -1,4 +1,5 @@
-//! Hashes of passwords. Each takes a while, on purpose: a few at a time, and on threads of their own.
+//! Password hashing. bcrypt is deliberately slow, so it runs on blocking threads with limited
+//! concurrency.
 
 use crate::error::{Error, Result};
 use base64::Engine;
@@ -9,45 +10,51 @@ use std::ops::RangeInclusive;
 use std::sync::Arc;
 use tokio::sync::Semaphore;
 
-/// etcd's default.
+/// etcd's default bcrypt cost.
 pub const COST: u32 = 10;
-/// What bcrypt can be told.
+/// The valid bcrypt cost factors.
 pub const COSTS: RangeInclusive<u32> = 4..=31;
-/// What a hash can tell of a password.
+/// bcrypt uses at most this many bytes of a password.
 const PASSWORD_BYTES_MAX: usize = 72;
-/// Users share so many queues.
+/// Number of queues across which users are distributed.
 const QUEUES: usize = 64;
-/// Hashes that may be in one queue: more than are done before their clients give up.
+/// Maximum number of hashes per queue: more than can finish before their clients time out.
 const QUEUED_MAX: usize = 4096;
 
-/// Hashes passwords, and compares them.
+/// Hashes and verifies passwords.
 ///
-/// Who knows the name of a user can ask for any number of hashes, without a login. So those for one user take turns
-/// among themselves, and those for others, but for the few in the same queue, need not wait for all of them.
+/// An unauthenticated client that knows a user name can request any number of hashes. Hashes are
+/// therefore queued by user, so that a flood for one user delays only the few users that share its
+/// queue.
 #[derive(Debug)]
 pub struct Passwords {
     cost: u32,
-    /// As many as there are processors may work at a time.
+    /// Limits concurrent hashes to the number of CPUs.
     places: Arc<Semaphore>,
-    /// Of each, as many at a time go for a place. All that are in a queue hold it.
+    /// Each queue lets at most one hash per CPU wait for a worker. Every queued hash holds a
+    /// reference to its queue.
     queues: Vec<Arc<Semaphore>>,
     hasher: RandomState,
 }
 
 impl Passwords {
-    /// With so many doublings of the work.
+    /// Creates a hasher with the given bcrypt cost factor.
     pub fn new(cost: u32) -> Self {
-        let processors = std::thread::available_parallelism();
-        let places = || Arc::new(Semaphore::new(processors.as_ref().map_or(1, |it| it.get())));
+        let cpus = std::thread::available_parallelism();
+        let new_semaphore = || Arc::new(Semaphore::new(cpus.as_ref().map_or(1, |it| it.get())));
         Self {
             cost,
-            places: places(),
-            queues: std::iter::repeat_with(places).take(QUEUES).collect(),
+            places: new_semaphore(),
+            queues: std::iter::repeat_with(new_semaphore).take(QUEUES).collect(),
             hasher: RandomState::new(),
         }
     }
 
-    /// Refuses a password that has no hash.
+    /// Checks that a password can be hashed.
+    ///
+    /// # Errors
+    ///
+    /// Returns `PasswordTooLong` if it is longer than 72 bytes.
     pub fn check(&self, password: &str) -> Result<()> {
         match password.len() > PASSWORD_BYTES_MAX {
             true => Err(Error::PasswordTooLong),
@@ -55,7 +62,11 @@ impl Passwords {
         }
     }
 
-    /// The hash of a user's password, as messages carry it.
+    /// Returns the hash of a user's password, base64-encoded as in auth requests.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the password is too long or the user's queue is full.
     pub async fn hash(&self, user: &str, password: String) -> Result<String> {
         self.check(&password)?;
         let cost = self.cost;
@@ -65,13 +76,18 @@ impl Passwords {
             .map_err(|_| Error::AuthFailed)
     }
 
-    /// What of a password counts. The rest may be very long, and whoever logs in waits.
+    /// Truncates a password to the bytes that bcrypt uses, so that a queued login does not hold on
+    /// to a very long one.
     pub fn counting(password: String) -> Vec<u8> {
         let bytes = password.as_bytes();
         bytes[..bytes.len().min(PASSWORD_BYTES_MAX)].to_vec()
     }
 
-    /// Whether a user's hash is that of a password, of which [that counts](Self::counting).
+    /// Returns whether `hash` matches a [truncated](Self::truncate) password.
+    ///
+    /// # Errors
+    ///
+    /// Returns `TooManyRequests` if the user's queue is full.
     pub async fn verify(&self, user: &str, password: Vec<u8>, hash: Bytes) -> Result<bool> {
         let verify = move || {
             let hash = std::str::from_utf8(&hash).unwrap_or_default();
@@ -93,21 +109,21 @@ impl Passwords {
         if Arc::strong_count(queue) > QUEUED_MAX {
             return Err(Error::TooManyRequests);
         }
-        let turn = queue.clone().acquire_owned().await;
-        let turn = turn.map_err(|_| Error::Stopped)?;
-        let place = self.places.clone().acquire_owned().await;
-        let place = place.map_err(|_| Error::Stopped)?;
+        let queue_permit = queue.clone().acquire_owned().await;
+        let queue_permit = queue_permit.map_err(|_| Error::Stopped)?;
+        let worker_permit = self.places.clone().acquire_owned().await;
+        let worker_permit = worker_permit.map_err(|_| Error::Stopped)?;
         let working = tokio::task::spawn_blocking(move || {
             let done = work();
-            // Held to the end, also when nobody waits any more.
-            drop((place, turn));
+            // Hold the permits until the hash finishes, even if the request was cancelled.
+            drop((worker_permit, queue_permit));
             done
         });
         working.await.map_err(|_| Error::Stopped)
     }
 }
 
-/// The hash in a message.
+/// Decodes the password hash in an auth request.
 pub fn hash_of(encoded: &str) -> Result<Bytes> {
     let hash = STANDARD.decode(encoded);
     hash.map(Bytes::from).map_err(|_| Error::NoPasswordUser)
@@ -123,21 +139,21 @@ mod tests {
     use std::time::Duration;
     use tokio::time::timeout;
 
-    /// Longer than anything here takes that ends.
+    /// A timeout that only a hung test reaches.
     const FOREVER: Duration = Duration::from_secs(60);
 
     #[tokio::test]
-    async fn who_guesses_the_password_of_one_user_keeps_no_other_out() {
+    async fn login_flood_for_one_user_does_not_block_others() {
         let passwords = Passwords::new(COST);
-        let is_apart = |name: &String| !Arc::ptr_eq(passwords.queue(name), passwords.queue("root"));
-        let other = (0..).map(|number| number.to_string()).find(is_apart);
+        let has_other_queue = |name: &String| !Arc::ptr_eq(passwords.queue(name), passwords.queue("root"));
+        let other = (0..).map(|number| number.to_string()).find(has_other_queue);
         let other = other.unwrap();
-        // A hash is done when it is told to be.
-        let (done, told) = mpsc::channel::<()>();
-        let told = Arc::new(Mutex::new(told));
+        // Each hash blocks until the test releases it.
+        let (done, released) = mpsc::channel::<()>();
+        let released = Arc::new(Mutex::new(released));
         let guess = || {
-            let told = told.clone();
-            Box::pin(passwords.work("root", move || told.lock().recv().is_ok()))
+            let released = released.clone();
+            Box::pin(passwords.work("root", move || released.lock().recv().is_ok()))
         };
         let mut guesses: Vec<_> = (0..QUEUED_MAX).map(|_| guess()).collect();
         assert!(guesses.iter_mut().all(|it| it.now_or_never().is_none()));
@@ -146,6 +162,6 @@ mod tests {
         assert!((&mut login).now_or_never().is_none());
         done.send(()).unwrap();
         let login = timeout(FOREVER, login).await;
-        assert_eq!(login.expect("it is next"), Ok(()));
+        assert_eq!(login.expect("the other user's login should run next"), Ok(()));
     }
 }

@@ -1,15 +1,15 @@
-//! Sets of keys, as ranges that neither touch nor overlap.
+//! Key sets stored as disjoint, non-adjacent ranges.
 
 use bytes::Bytes;
 
-/// The keys from the first of a pair up to, not including, the second; `None` has no end.
+/// A start key and an exclusive end key. `None` is unbounded.
 type Range = (Bytes, Option<Bytes>);
 
-/// Ascending, with gaps between.
+/// Ranges in ascending order, with gaps between them.
 #[derive(Debug, Default)]
 pub struct Ranges(Vec<Range>);
 
-/// A range as etcd spells it: no `range_end` is one key, `"\0"` is everything from `key` on.
+/// Converts an etcd range: an empty `range_end` is one key, and `"\0"` is every key from `key` on.
 pub fn range(key: &Bytes, range_end: &Bytes) -> Range {
     let end = match range_end.as_ref() {
         [] => Some(crate::mvcc::keyspace::successor(key)),
@@ -38,7 +38,7 @@ impl FromIterator<Range> for Ranges {
     }
 }
 
-/// All that some sets hold. It shares the bytes of their keys.
+/// Builds the union of several sets, sharing their key buffers.
 impl<'a> FromIterator<&'a Ranges> for Ranges {
     fn from_iter<I: IntoIterator<Item = &'a Ranges>>(sets: I) -> Self {
         let ranges = sets.into_iter().flat_map(|set| &set.0);
@@ -47,7 +47,7 @@ impl<'a> FromIterator<&'a Ranges> for Ranges {
 }
 
 impl Ranges {
-    /// Whether it holds all of a range, as etcd spells it.
+    /// Returns whether the set contains all of an etcd range.
     pub fn hold(&self, key: &[u8], range_end: &[u8]) -> bool {
         self.end(key).is_some_and(|end| match range_end {
             [] => true,
@@ -56,7 +56,7 @@ impl Ranges {
         })
     }
 
-    /// Where the range ends that holds a key, if one does.
+    /// Returns the end of the range that contains `key`, if there is one.
     pub fn end(&self, key: &[u8]) -> Option<&Option<Bytes>> {
         let before = self.0.partition_point(|(start, _)| start <= key);
         let (_, end) = &self.0[before.checked_sub(1)?];
@@ -65,7 +65,7 @@ impl Ranges {
     }
 }
 
-/// Whether one end is no further than another.
+/// Returns whether `end` is at or before `other`.
 fn is_up_to(end: Option<&[u8]>, other: Option<&[u8]>) -> bool {
     match (end, other) {
         (_, None) => true,
@@ -99,9 +99,9 @@ mod tests {
     }
 
     proptest! {
-        /// Of all short keys, as many as matter.
+        /// Checks against all keys that are short enough to affect the result.
         #[test]
-        fn a_range_is_held_when_all_its_keys_are(
+        fn contains_a_range_only_if_it_contains_all_its_keys(
             granted in prop::collection::vec(any_range(), 0..6), asked in any_range(),
         ) {
             let set = |some: &[(Bytes, Bytes)]| -> Ranges {
@@ -126,7 +126,7 @@ mod tests {
     }
 
     #[test]
-    fn touching_ranges_are_one() {
+    fn adjacent_ranges_are_merged() {
         let ranges: Ranges = [("a", "c"), ("c", "d"), ("x", "")]
             .map(|(key, end)| range(&key.into(), &end.into()))
             .into_iter()

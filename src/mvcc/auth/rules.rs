@@ -1,4 +1,4 @@
-//! All users and roles at one state, and what they allow.
+//! All users and roles at one auth state, and the permission checks on them.
 
 use super::Caller;
 use super::ranges::{Ranges, range};
@@ -16,62 +16,63 @@ use std::collections::{BTreeMap, HashMap};
 use std::fmt;
 use std::sync::{Arc, OnceLock};
 
-/// The role that may do everything, and the user that must have it.
+/// The name of the role with all permissions, and of the user that must have it.
 pub const ROOT: &str = "root";
-/// Records read at a time.
+/// The size of one store read.
 const PAGE: PageLimit = PageLimit {
     items: 1000,
     bytes: 1 << 20,
 };
 
-/// All users and roles at one state.
+/// All users and roles at one auth state.
 #[derive(Clone, Default)]
 pub struct Rules {
-    /// The state they are of.
+    /// The auth state that these rules belong to.
     pub state: AuthState,
-    /// By their names.
+    /// Users by name.
     pub users: BTreeMap<String, Arc<User>>,
-    /// By their names.
+    /// Roles by name.
     pub roles: BTreeMap<String, Arc<Role>>,
-    /// What simple tokens are signed with; another one each time authentication is turned on.
+    /// The signing secret for simple tokens. It is regenerated each time authentication is enabled.
     pub secret: Bytes,
     access: Arc<HashMap<String, Access>>,
 }
 
-/// What one user may do.
+/// One user's permissions.
 #[derive(Debug, Default)]
 struct Access {
     is_root: bool,
-    /// By each of his roles.
+    /// The permissions of each of the user's roles.
     roles: Vec<Arc<Granted>>,
-    /// By all of them, once he has asked for a range that none of them holds alone.
+    /// The union of `roles`, built on the first request for a range that no single role covers.
     together: OnceLock<Granted>,
 }
 
-/// What one role allows, or several. There may be many users who have it, and it may be large.
+/// The permissions of one or more roles. They are shared, because a role can be large and have many
+/// users.
 #[derive(Debug)]
 struct Granted {
     read: Ranges,
     write: Ranges,
 }
 
-/// What a request does to keys.
+/// The kind of access that a request needs.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Need {
-    /// Reads them.
+    /// Read access.
     Read,
-    /// Writes them.
+    /// Write access.
     Write,
 }
 
 impl Access {
-    /// Whether he may do something to all of a range.
+    /// Returns whether the user has the needed access to the whole range.
     fn allows(&self, need: Need, key: &[u8], range_end: &[u8]) -> bool {
         let holds = |granted: &Granted| granted.to(need).hold(key, range_end);
         if self.roles.iter().any(|role| holds(role)) {
             return true;
         }
-        // More than one key may begin in one role and end in another.
+        // A range of several keys can start in one role's permissions and end in another's.
         let may_be_split = self.roles.len() > 1 && !range_end.is_empty();
         may_be_split && holds(self.together.get_or_init(|| Granted::by_all(&self.roles)))
     }
@@ -101,7 +102,11 @@ impl fmt::Debug for Rules {
 }
 
 impl Rules {
-    /// Reads those of a view, which is at `state`.
+    /// Loads the rules from `view`, which must be at `state`.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the store cannot be read or a record is corrupt.
     pub async fn load(view: &View, layout: &Layout, state: AuthState) -> Result<Self> {
         let mut rules = Self {
             state,
@@ -123,40 +128,40 @@ impl Rules {
     }
 
     fn take(&mut self, key: &[u8], record: &Bytes) -> Result<()> {
-        let damaged = || Error::CorruptRecord {
+        let corrupt = || Error::CorruptRecord {
             subspace: 'u',
-            detail: "no user, no role, no secret",
+            detail: "the auth record is not a valid user, role or secret",
         };
-        let (kind, name) = key.split_first().ok_or_else(damaged)?;
-        let name = String::from_utf8(name.to_vec()).map_err(|_| damaged())?;
+        let (kind, name) = key.split_first().ok_or_else(corrupt)?;
+        let name = String::from_utf8(name.to_vec()).map_err(|_| corrupt())?;
         match kind {
             b'u' => {
-                let user = User::decode(record.clone()).map_err(|_| damaged())?;
+                let user = User::decode(record.clone()).map_err(|_| corrupt())?;
                 self.users.insert(name, Arc::new(user));
             }
             b'r' => {
-                let role = Role::decode(record.clone()).map_err(|_| damaged())?;
+                let role = Role::decode(record.clone()).map_err(|_| corrupt())?;
                 self.roles.insert(name, Arc::new(role));
             }
             b's' => self.secret = record.clone(),
-            _ => return Err(damaged()),
+            _ => return Err(corrupt()),
         }
         Ok(())
     }
 
-    /// What makes these rules of `former` ones.
-    pub fn ops(&self, former: &Self, layout: &Layout) -> Vec<Op> {
-        let mut ops = changed(&former.users, &self.users, |name| layout.user(name));
-        ops.extend(changed(&former.roles, &self.roles, |name| {
+    /// Returns the store operations that turn `previous` into these rules.
+    pub fn ops(&self, previous: &Self, layout: &Layout) -> Vec<Op> {
+        let mut ops = changed(&previous.users, &self.users, |name| layout.user(name));
+        ops.extend(changed(&previous.roles, &self.roles, |name| {
             layout.role(name)
         }));
-        if self.secret != former.secret {
+        if self.secret != previous.secret {
             ops.push(Op::Set(layout.secret(), self.secret.clone()));
         }
         ops
     }
 
-    /// Says anew what each user may do, after users or roles have changed.
+    /// Rebuilds each user's permissions after users or roles have changed.
     pub(super) fn grant(&mut self) {
         let ranges = |role: &Role, wanted: Type| {
             let permissions = role.key_permission.iter();
@@ -185,7 +190,11 @@ impl Rules {
         self.access = Arc::new(access.collect());
     }
 
-    /// Whether a caller may do everything.
+    /// Checks that the caller has the root role.
+    ///
+    /// # Errors
+    ///
+    /// Fails if authentication is enabled and the caller is not an existing user with that role.
     pub fn check_admin(&self, caller: &Caller) -> Result<()> {
         let Some(name) = self.known(caller)? else {
             return Ok(());
@@ -198,12 +207,20 @@ impl Rules {
         }
     }
 
-    /// Whether a caller has said who he is.
+    /// Checks that the caller is authenticated.
+    ///
+    /// # Errors
+    ///
+    /// Fails if authentication is enabled and the caller has no valid credentials.
     pub fn check_known(&self, caller: &Caller) -> Result<()> {
         self.known(caller).map(drop)
     }
 
-    /// Whether a caller may do something to a range of keys.
+    /// Checks that the caller has the needed access to a key range.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the caller is unauthenticated, has an old auth revision or lacks the permission.
     pub fn check(&self, caller: &Caller, need: Need, key: &[u8], range_end: &[u8]) -> Result<()> {
         match self.access(caller)? {
             Some(access) if !access.allows(need, key, range_end) => Err(Error::PermissionDenied),
@@ -211,7 +228,11 @@ impl Rules {
         }
     }
 
-    /// Up to which key a caller may do to each what he may do to this one; `None` has no end.
+    /// Returns the end of a permitted range that contains `key`. `None` is unbounded.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the caller does not have the needed access to `key`.
     pub fn reach(&self, caller: &Caller, need: Need, key: &[u8]) -> Result<Option<Bytes>> {
         let Some(access) = self.access(caller)? else {
             return Ok(None);
@@ -221,7 +242,7 @@ impl Rules {
         end.ok_or(Error::PermissionDenied)
     }
 
-    /// What a caller may do; `None` where that is everything.
+    /// Returns the caller's permissions, or `None` if the caller is unrestricted.
     fn access(&self, caller: &Caller) -> Result<Option<&Access>> {
         let Some(name) = self.known(caller)? else {
             return Ok(None);
@@ -231,7 +252,11 @@ impl Rules {
         Ok((!access.is_root).then_some(access))
     }
 
-    /// Whether a caller was recognised by these rules, or later.
+    /// Checks that the caller was authenticated under these rules or newer ones.
+    ///
+    /// # Errors
+    ///
+    /// Returns `AuthOldRevision` for an older revision, and `UserEmpty` for revision 0.
     pub fn check_revision(&self, caller: &Caller) -> Result<()> {
         match caller {
             Caller::User { revision: 0, .. } => Err(Error::UserEmpty),
@@ -242,7 +267,11 @@ impl Rules {
         }
     }
 
-    /// Whether a caller may do something to each of some keys.
+    /// Checks that the caller has the needed access to each key.
+    ///
+    /// # Errors
+    ///
+    /// Fails as [`check`](Self::check) does.
     pub fn check_keys(&self, caller: &Caller, need: Need, keys: &[Bytes]) -> Result<()> {
         if self.check_admin(caller).is_ok() {
             return Ok(());
@@ -251,7 +280,7 @@ impl Rules {
             .try_for_each(|key| self.check(caller, need, key, &[]))
     }
 
-    /// The name of a caller who must be asked for it; `None` where nobody is.
+    /// Returns the caller's user name, or `None` if the caller is exempt from checks.
     fn known<'a>(&self, caller: &'a Caller) -> Result<Option<&'a str>> {
         match caller {
             Caller::Server => Ok(None),
@@ -263,20 +292,20 @@ impl Rules {
     }
 }
 
-/// Whether a user has a role.
+/// Returns whether a user has a role.
 pub fn has_role(user: &User, role: &str) -> bool {
     user.roles.iter().any(|has| has == role)
 }
 
 fn changed<T: Message + PartialEq>(
-    former: &BTreeMap<String, Arc<T>>,
+    previous: &BTreeMap<String, Arc<T>>,
     now: &BTreeMap<String, Arc<T>>,
     key: impl Fn(&str) -> Bytes,
 ) -> Vec<Op> {
-    let gone = former.keys().filter(|name| !now.contains_key(*name));
+    let gone = previous.keys().filter(|name| !now.contains_key(*name));
     let mut ops: Vec<_> = gone.map(|name| Op::Clear(key(name))).collect();
     for (name, record) in now {
-        if former.get(name) != Some(record) {
+        if previous.get(name) != Some(record) {
             ops.push(Op::Set(key(name), record.encode_to_vec().into()));
         }
     }
@@ -285,23 +314,29 @@ fn changed<T: Message + PartialEq>(
 
 type Loading = Shared<BoxFuture<'static, Result<Arc<Rules>>>>;
 
-/// The rules that this server used last.
+/// Caches the latest rules that this server has loaded.
 #[derive(Debug, Default)]
 pub struct Shelf {
     newest: RwLock<Arc<Rules>>,
-    /// What is read for all who wait: after a change all requests need the same at once. Whoever is asked drives it, for
-    /// one that began it may be a stream whose client does not read on.
+    /// The load in progress, shared because all requests need the same rules after a change. Any
+    /// waiter can drive it, since the one that started it may be a stream whose client has stopped
+    /// reading.
     loading: Mutex<Option<(AuthState, Loading)>>,
 }
 
 impl Shelf {
-    /// Those of a state, if they are these.
+    /// Returns the rules for `state` if they are cached.
     pub fn get(&self, state: AuthState) -> Option<Arc<Rules>> {
         let rules = self.newest.read();
         (rules.state == state).then(|| rules.clone())
     }
 
-    /// Those of a state, which `view` is at.
+    /// Returns the rules for `state`, loading them from `view` if needed. `view` must be at
+    /// `state`.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the store cannot be read or a record is corrupt.
     pub async fn load(&self, state: AuthState, view: &View, layout: &Layout) -> Result<Arc<Rules>> {
         loop {
             if let Some(rules) = self.get(state) {
@@ -316,16 +351,16 @@ impl Shelf {
                     return Ok(rules);
                 }
                 Err(error) if is_own => return Err(error),
-                // Another view may be older.
+                // The shared load may have used an older view, so retry with this one.
                 Err(_) => {}
             }
         }
     }
 
-    /// What reads those of a state, and whether by this view.
+    /// Returns the shared load for `state` and whether this call started it.
     fn loading(&self, state: AuthState, view: &View, layout: &Layout) -> (Loading, bool) {
-        let mut place = self.loading.lock();
-        if let Some((of, loading)) = &*place
+        let mut slot = self.loading.lock();
+        if let Some((of, loading)) = &*slot
             && *of == state
         {
             return (loading.clone(), false);
@@ -333,14 +368,15 @@ impl Shelf {
         let (view, layout) = (view.clone(), layout.clone());
         let load = async move { Rules::load(&view, &layout, state).await.map(Arc::new) };
         let loading = load.boxed().shared();
-        *place = Some((state, loading.clone()));
+        *slot = Some((state, loading.clone()));
         (loading, true)
     }
 
     fn put(&self, rules: &Arc<Rules>) {
         let age = |rules: &Rules| (rules.state.revision, rules.state.enabled);
         let mut newest = self.newest.write();
-        // Revisions only rise; of one, that with authentication on comes last.
+        // Revisions only increase. Within one revision, the state with authentication enabled is
+        // the later one.
         if age(&newest) < age(rules) {
             *newest = rules.clone();
         }
@@ -361,34 +397,34 @@ mod tests {
     const SOON: Duration = Duration::from_secs(8);
 
     #[tokio::test(start_paused = true)]
-    async fn what_many_need_at_once_is_read_once() {
+    async fn concurrent_loads_share_one_read() {
         let store = Faulty::new(Store::Memory(Memory::new()), 0, Rates::default());
-        // All have begun before the first one is done.
+        // Make all loads start before the first one finishes.
         store.slow_down(SOON / 8);
         let view = Store::Faulty(store).view(Consistency::Linearizable).await;
         let (view, layout) = (view.unwrap(), Layout::new(Bytes::from_static(b"i")));
-        let shelf = Shelf::default();
+        let cache = Shelf::default();
         let state = AuthState {
             enabled: true,
             revision: 2,
         };
-        let loads = (0..3).map(|_| shelf.load(state, &view, &layout));
+        let loads = (0..3).map(|_| cache.load(state, &view, &layout));
         let rules = try_join_all(loads).await.unwrap();
         assert!(rules.iter().all(|it| Arc::ptr_eq(it, &rules[0])));
-        // The one that began it may be asked no more, as a stream whose client does not read.
+        // The first caller may never be polled again, like a stream whose client stops reading.
         let state = AuthState {
             revision: 3,
             ..state
         };
-        let mut left = Box::pin(shelf.load(state, &view, &layout));
+        let mut left = Box::pin(cache.load(state, &view, &layout));
         assert!(left.as_mut().now_or_never().is_none());
-        let others = timeout(SOON, shelf.load(state, &view, &layout)).await;
-        others.expect("it is read for all").unwrap();
+        let others = timeout(SOON, cache.load(state, &view, &layout)).await;
+        others.expect("another caller should complete the load").unwrap();
     }
 
-    /// Thousands of users may have a role with keys of a megabyte.
+    /// Thousands of users may share a role with a megabyte of keys.
     #[test]
-    fn what_a_role_allows_is_kept_once_for_all_who_have_it() {
+    fn role_permissions_are_shared_between_users() {
         let mut rules = Rules::default();
         rules.roles.insert("role".to_owned(), Arc::default());
         for name in ["one", "other"] {
@@ -403,9 +439,9 @@ mod tests {
         assert!(Arc::ptr_eq(one, other));
     }
 
-    /// It may be large, and a transaction may ask for hundreds of ranges.
+    /// The union can be large, and one transaction can check hundreds of ranges.
     #[test]
-    fn what_roles_allow_together_is_put_together_only_where_it_matters_and_kept() {
+    fn union_of_roles_is_built_lazily_and_cached() {
         let role = |key: &'static str, range_end: &'static str| {
             let ranges = || -> Ranges {
                 let granted = range(&key.into(), &range_end.into());

@@ -1,4 +1,4 @@
-//! Brings watchers that are behind closer to the present, many of them with one reading.
+//! Catches up unsynced watchers, sharing one history read among many of them.
 
 use super::Commit;
 use super::history::{History, Page, Span};
@@ -15,66 +15,67 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 use std::time::Duration;
 
-/// Watchers that share one reading.
+/// Maximum number of watchers that share one read.
 const COHORT_WATCHERS: usize = 4096;
 
-/// Pause before watchers for whom the store could not be read wait for their next turn.
+/// Delay before watchers are requeued after a failed store read.
 const RETRY_PAUSE: Duration = Duration::from_millis(100);
 
-/// A watcher that is behind. It remembers where it is, not what it missed.
+/// A watcher that is behind. It stores its position, not the events it missed.
 pub(super) struct Laggard {
     pub stream: StreamId,
     pub watch_id: i64,
     pub selector: Arc<Selector>,
-    /// The first revision that was not handed to the stream.
+    /// The first revision not yet queued on the stream.
     pub cursor: i64,
     pub outbox: Arc<Outbox>,
-    /// It had everything until events did not come by the hub: a compaction does not end it
-    /// while what it misses is still there, and hides nothing from it.
+    /// Whether the watcher was synced until the hub skipped some commits. Compaction then does not
+    /// cancel it or hide `prev_kv` from it, as long as the records it missed still exist.
     pub is_owed: bool,
-    /// Falls when the watcher is canceled.
+    /// Cleared when the watcher is canceled.
     pub open: Arc<AtomicBool>,
     pub history: Arc<History>,
 }
 
-/// What became of a watcher in one step.
+/// The result of one catch-up step for a watcher.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum Outcome {
-    /// It may go on, or has arrived.
+    /// The watcher can continue, or has caught up.
     Ready,
-    /// Its stream is full; it stands where it stood.
+    /// The watcher's outbox is full, and its cursor did not move.
     Refused,
-    /// Something that it is owed is compacted, and gone.
+    /// Compaction has deleted history that the watcher needs.
     Outlived,
-    /// What it misses is damaged.
+    /// The history that the watcher needs is corrupt.
     Damaged,
 }
 
-/// Watchers that wait for a reading, by their cursors.
+/// Unsynced watchers waiting for a history read, ordered by cursor.
 ///
-/// One reading at a time belongs to a sweep over the history, as a lift serves its floors: it takes along whoever waits
-/// on the way, so nobody is passed over again and again, and many read together. The other readings are for those who
-/// are nearest to the present, and need not wait for the sweep.
+/// One read at a time sweeps the history in ascending order, as in the elevator algorithm. The
+/// sweep picks up every watcher on its way, so no watcher starves and many share a read. The other
+/// reads serve the watchers closest to the latest revision, which therefore do not wait for the
+/// sweep.
 #[derive(Default)]
 pub(super) struct Behind {
     waiting: BTreeMap<i64, Vec<Laggard>>,
-    /// Where the sweep goes on, and where it ends: behind the last who waited when it began.
+    /// The rest of the sweep. It ends after the highest cursor that was waiting when it started.
     sweep: Range<i64>,
-    /// A reading of the sweep is under way.
+    /// Whether a sweep read is in progress.
     pub is_sweeping: bool,
 }
 
 impl Behind {
-    pub fn push(&mut self, laggard: Laggard) {
+    pub fn push(&mut self, watcher: Laggard) {
         self.waiting
-            .entry(laggard.cursor)
+            .entry(watcher.cursor)
             .or_default()
-            .push(laggard);
+            .push(watcher);
     }
 
-    /// The watchers to be served next: those who stand within a page from the first of them, and agree with it in
-    /// what they are [owed](Laggard::is_owed). They read up to the `newest` revision, or to where others wait, and
-    /// go on with these.
+    /// Takes the next watchers to serve: those within one page of the first, with the same
+    /// [`was_synced`](UnsyncedWatcher::was_synced) flag. They read up to `newest`, or up to the
+    /// next waiting watchers, which they then join.
     pub fn take_cohort(&mut self, newest: i64, page_revisions: usize) -> Option<Cohort> {
         let page = page_revisions as i64;
         let (last, _) = self.waiting.last_key_value()?;
@@ -88,71 +89,71 @@ impl Behind {
         };
         let (from, here) = self.waiting.range(start..).next()?;
         let (from, first) = (*from, here.first()?);
-        let (is_owed, history) = (first.is_owed, first.history.clone());
+        let (was_synced, history) = (first.is_owed, first.history.clone());
         if is_sweep {
             self.sweep.start = from + 1;
             self.is_sweeping = true;
         }
         let end = from.saturating_add(page);
-        let mut laggards = Vec::new();
-        while laggards.len() < COHORT_WATCHERS
+        let mut watchers = Vec::new();
+        while watchers.len() < COHORT_WATCHERS
             && let Some((cursor, _)) = self.waiting.range(from..end).next()
         {
             let cursor = *cursor;
             let mut here = self.waiting.remove(&cursor).unwrap_or_default();
-            let room = COHORT_WATCHERS - laggards.len();
-            let rest = here.split_off(room.min(here.len()));
+            let remaining = COHORT_WATCHERS - watchers.len();
+            let rest = here.split_off(remaining.min(here.len()));
             if !rest.is_empty() {
                 self.waiting.insert(cursor, rest);
             }
-            laggards.append(&mut here);
+            watchers.append(&mut here);
         }
-        let (laggards, others): (Vec<_>, Vec<_>) = laggards
+        let (watchers, others): (Vec<_>, Vec<_>) = watchers
             .into_iter()
-            .partition(|laggard| laggard.is_owed == is_owed);
-        for laggard in others {
-            self.push(laggard);
+            .partition(|watcher| watcher.is_owed == was_synced);
+        for watcher in others {
+            self.push(watcher);
         }
         let further = self.waiting.range(end..).next();
         let span = Span {
             from,
             newest: further.map_or(newest, |(cursor, _)| cursor - 1),
             page_revisions,
-            is_owed,
+            is_owed: was_synced,
         };
-        Some(Cohort::new(laggards, history, span, is_sweep))
+        Some(Cohort::new(watchers, history, span, is_sweep))
     }
 }
 
 /// Where the next events come from.
 pub(super) enum Source {
-    /// Commits that the hub still remembers, from the first cursor of the cohort on.
+    /// Commits from the hub's recent buffer, starting at the cohort's lowest cursor.
     Memory(Vec<Arc<Commit>>),
     /// The store.
     Store,
 }
 
-/// Watchers that take a step together.
+/// Watchers that share one catch-up read.
 pub(super) struct Cohort {
     laggards: Vec<Laggard>,
-    /// Members are places in `laggards`.
+    /// Group members are indices into `watchers`.
     groups: Groups<Vec<usize>>,
     history: Arc<History>,
-    /// From the earliest cursor to the newest revision the hub has announced, at most: nobody is to see
-    /// events beyond that.
+    /// From the lowest cursor to at most the hub's latest published revision. No watcher may see
+    /// later events.
     pub span: Span,
-    /// Its reading is the one of the sweep.
+    /// Whether this read is part of the sweep.
     pub is_sweep: bool,
 }
 
 impl Cohort {
-    fn new(laggards: Vec<Laggard>, history: Arc<History>, span: Span, is_sweep: bool) -> Self {
+    fn new(watchers: Vec<Laggard>, history: Arc<History>, span: Span, is_sweep: bool) -> Self {
         let mut groups = Groups::<Vec<usize>>::default();
-        for (place, laggard) in laggards.iter().enumerate() {
-            groups.members_of(&laggard.selector).push(place);
+        for (index, watcher) in watchers.iter().enumerate() {
+            groups.members_of(&watcher.selector).push(index);
         }
         Self {
-            laggards,
+            laggards: watchers,
             groups,
             history,
             span,
@@ -160,8 +161,8 @@ impl Cohort {
         }
     }
 
-    /// Hands each watcher the next stretch of what it missed. The revision is what the store says
-    /// is the oldest readable one, when that stopped some of them.
+    /// Delivers the next page of missed events to each watcher. Also returns the store's compacted
+    /// revision if it stopped any of them.
     pub async fn advance(self, source: Source) -> (Vec<(Laggard, Outcome)>, Option<i64>) {
         let commits = match source {
             Source::Memory(commits) => {
@@ -181,133 +182,134 @@ impl Cohort {
                 oldest,
             }) => {
                 let commits: Vec<_> = commits.iter().collect();
-                let outlived = self.outlived_by(&incomplete);
-                let compacted = (!outlived.is_empty()).then_some(oldest);
-                (self.distribute(&commits, next, &outlived), compacted)
+                let expired = self.outlived_by(&incomplete);
+                let compacted = (!expired.is_empty()).then_some(oldest);
+                (self.distribute(&commits, next, &expired), compacted)
             }
-            Ok(Page::Compacted { oldest, whole_from }) => {
-                let step = |laggard: Laggard| {
-                    let is_whole = whole_from <= Revision::first_of(laggard.cursor);
-                    match laggard.is_owed && !is_whole {
-                        true => (laggard, Outcome::Outlived),
-                        // Whether the others may go on, the compacted revision says.
-                        false => (laggard, Outcome::Ready),
+            Ok(Page::Compacted { oldest, whole_from: complete_from }) => {
+                let step = |watcher: Laggard| {
+                    let is_whole = complete_from <= Revision::first_of(watcher.cursor);
+                    match watcher.is_owed && !is_whole {
+                        true => (watcher, Outcome::Outlived),
+                        // The dispatcher checks the others against the compacted revision.
+                        false => (watcher, Outcome::Ready),
                     }
                 };
-                let laggards = self.laggards.into_iter();
-                (laggards.map(step).collect(), Some(oldest))
+                let watchers = self.laggards.into_iter();
+                (watchers.map(step).collect(), Some(oldest))
             }
-            // It passes, and their streams may have other watchers, who miss nothing.
+            // The error is transient, and ending the streams would also end their synced watchers.
             Err(error @ Error::Store(StoreError::ViewExpired | StoreError::Unavailable(_))) => {
-                tracing::debug!(%error, "watchers catch up later");
+                tracing::debug!(%error, "failed to read watch history; retrying");
                 tokio::time::sleep(RETRY_PAUSE).await;
-                let step = |laggard| (laggard, Outcome::Ready);
+                let step = |watcher| (watcher, Outcome::Ready);
                 (self.laggards.into_iter().map(step).collect(), None)
             }
             Err(error) => {
                 let from = self.span.from;
-                tracing::warn!(%error, from, "watchers end as compacted, for what they missed cannot be read");
-                let step = |laggard: Laggard| match laggard.cursor == from {
-                    true => (laggard, Outcome::Damaged),
-                    // What is damaged may be before all that the others miss. They read again without the first.
-                    false => (laggard, Outcome::Ready),
+                tracing::warn!(%error, from, "watch history is unreadable; canceling the affected watchers as compacted");
+                let step = |watcher: Laggard| match watcher.cursor == from {
+                    true => (watcher, Outcome::Damaged),
+                    // The corrupt record may precede the other watchers' cursors, so they retry
+                    // without the first.
+                    false => (watcher, Outcome::Ready),
                 };
                 (self.laggards.into_iter().map(step).collect(), None)
             }
         }
     }
 
-    /// The places of those who are to see what was there before one of these events, where that is gone.
+    /// Returns the indices of watchers that need a `prev_kv` that compaction has deleted.
     fn outlived_by(&self, incomplete: &[Commit]) -> HashSet<usize> {
-        let mut places = HashSet::new();
+        let mut indices = HashSet::new();
         for commit in incomplete {
             for (group, _) in self.groups.pick(commit) {
                 if let Some((selector, members)) = self.groups.group(group)
                     && selector.prev_kv
                 {
-                    let misses = |place: &&usize| self.laggards[**place].cursor <= commit.revision;
-                    places.extend(members.iter().filter(misses));
+                    let misses = |index: &&usize| self.laggards[**index].cursor <= commit.revision;
+                    indices.extend(members.iter().filter(misses));
                 }
             }
         }
-        places
+        indices
     }
 
-    /// Gives out what happened before the revision `next`, but nothing to the `outlived`.
+    /// Delivers the events before revision `next` to all watchers except those in `compacted`.
     fn distribute(
         mut self,
         commits: &[&Commit],
         next: i64,
-        outlived: &HashSet<usize>,
+        compacted: &HashSet<usize>,
     ) -> Vec<(Laggard, Outcome)> {
-        let mut stretches = HashMap::<_, Vec<(i64, Vec<Event>)>>::new();
+        let mut batches = HashMap::<_, Vec<(i64, Vec<Event>)>>::new();
         for commit in commits {
             for (group, events) in self.groups.pick(commit) {
-                let stretch = stretches.entry(group).or_default();
-                stretch.push((commit.revision, events));
+                let batch = batches.entry(group).or_default();
+                batch.push((commit.revision, events));
             }
         }
         let mut refused = HashSet::new();
-        for (group, stretch) in stretches {
+        for (group, batch) in batches {
             if let Some((_, members)) = self.groups.group(group) {
-                let members = members.iter().filter(|place| !outlived.contains(*place));
-                refused.extend(self.hand_over(members, &stretch, next));
+                let members = members.iter().filter(|index| !compacted.contains(*index));
+                refused.extend(self.hand_over(members, &batch, next));
             }
         }
-        let step = |(place, mut laggard): (usize, Laggard)| {
-            if outlived.contains(&place) {
-                return (laggard, Outcome::Outlived);
+        let step = |(index, mut watcher): (usize, Laggard)| {
+            if compacted.contains(&index) {
+                return (watcher, Outcome::Outlived);
             }
-            if refused.contains(&place) {
-                return (laggard, Outcome::Refused);
+            if refused.contains(&index) {
+                return (watcher, Outcome::Refused);
             }
-            laggard.cursor = laggard.cursor.max(next);
-            (laggard, Outcome::Ready)
+            watcher.cursor = watcher.cursor.max(next);
+            (watcher, Outcome::Ready)
         };
-        let laggards = std::mem::take(&mut self.laggards);
-        laggards.into_iter().enumerate().map(step).collect()
+        let watchers = std::mem::take(&mut self.laggards);
+        watchers.into_iter().enumerate().map(step).collect()
     }
 
-    /// Queues a stretch of events, all before the revision `next`, for the watchers that want just these, and
-    /// returns those whose stream has no room. Watchers of one stream at one revision share an entry of its queue.
+    /// Queues `batch`, whose events precede revision `next`, for one group's watchers and returns
+    /// those whose outbox is full. Watchers with the same stream and cursor share an outbox entry.
     fn hand_over<'a>(
         &self,
         members: impl Iterator<Item = &'a usize>,
-        stretch: &[(i64, Vec<Event>)],
+        batch: &[(i64, Vec<Event>)],
         next: i64,
     ) -> Vec<usize> {
         let mut alike = BTreeMap::<(i64, StreamId), Vec<usize>>::new();
-        for place in members {
-            let laggard = &self.laggards[*place];
+        for index in members {
+            let laggard = &self.laggards[*index];
             let key = (laggard.cursor, laggard.stream);
-            alike.entry(key).or_default().push(*place);
+            alike.entry(key).or_default().push(*index);
         }
         let mut refused = Vec::new();
         let mut shared = None::<(i64, Arc<Delivery>)>;
-        for ((cursor, _), places) in alike {
+        for ((cursor, _), indices) in alike {
             let delivery = match &shared {
                 Some((from, delivery)) if *from == cursor => delivery.clone(),
-                _ => delivery(stretch, cursor, next),
+                _ => delivery(batch, cursor, next),
             };
             shared = Some((cursor, delivery.clone()));
-            let watchers: Vec<_> = places.iter().map(|place| &self.laggards[*place]).collect();
+            let watchers: Vec<_> = indices.iter().map(|index| &self.laggards[*index]).collect();
             let open = watchers
                 .iter()
                 .map(|watcher| (watcher.watch_id, &*watcher.open));
             let outbox = &watchers[0].outbox;
             if !delivery.events.is_empty() && !outbox.push_to_open(open, delivery) {
-                refused.extend(places);
+                refused.extend(indices);
             }
         }
         refused
     }
 }
 
-/// What a watcher at this cursor gets of such a stretch.
-fn delivery(stretch: &[(i64, Vec<Event>)], cursor: i64, next: i64) -> Arc<Delivery> {
-    let missed = stretch.iter().filter(|(revision, _)| *revision >= cursor);
+/// Returns the part of `batch` that a watcher at `cursor` receives.
+fn delivery(batch: &[(i64, Vec<Event>)], cursor: i64, next: i64) -> Arc<Delivery> {
+    let missed = batch.iter().filter(|(revision, _)| *revision >= cursor);
     let events = missed.flat_map(|(_, events)| events).cloned().collect();
-    // Some clients go on behind the header's revision when they have lost their connection, so nothing up to it may be
-    // still to come.
+    // Some clients resume after the header's revision when they reconnect, so all events up to it
+    // must have been sent.
     Arc::new(Delivery::new(next - 1, events))
 }

@@ -1,4 +1,4 @@
-//! The task that hands commits to watchers, and knows where each of them stands.
+//! The task that delivers commits to watchers and tracks each watcher's position.
 
 use super::catchup::{Behind, Laggard, Outcome, Source};
 use super::history::History;
@@ -14,30 +14,30 @@ use std::collections::{BTreeMap, BTreeSet, HashMap, VecDeque};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-/// The watch id of a response that concerns no watcher, or all of a stream.
+/// The watch ID of a response that applies to no watcher, or to the whole stream.
 pub(super) const NO_WATCHER: i64 = -1;
 
-/// Readings of missed events that run at the same time.
+/// Maximum number of concurrent catch-up reads.
 pub(super) const CATCH_UPS_AT_ONCE: usize = 4;
 
 /// Owns all watchers of a hub.
 pub(super) struct Dispatcher {
     inbox: Arc<Inbox>,
     limits: Limits,
-    /// Everything up to its revision was handed to the watchers that are live.
+    /// Live watchers have received everything up to this state's revision.
     state: State,
     recent: VecDeque<Arc<Commit>>,
     recent_bytes: usize,
     live: Groups<HashMap<StreamId, Member>>,
     streams: HashMap<StreamId, Stream>,
-    /// Watchers of revisions to come, by the first they want.
+    /// Watchers of future revisions, by start revision.
     future: BTreeMap<i64, BTreeSet<(StreamId, i64)>>,
-    /// Watchers that are behind and whose streams have room.
+    /// Unsynced watchers whose outboxes have space.
     behind: Behind,
     catch_ups: usize,
 }
 
-/// The watchers of one stream that want the same.
+/// The watchers of one stream that have the same selector.
 struct Member {
     outbox: Arc<Outbox>,
     watch_ids: Arc<Vec<i64>>,
@@ -47,7 +47,7 @@ struct Stream {
     outbox: Arc<Outbox>,
     history: Arc<History>,
     watchers: HashMap<i64, Watcher>,
-    /// Watchers that are behind and wait for room in the outbox.
+    /// Unsynced watchers waiting for space in the outbox.
     parked: Vec<Laggard>,
 }
 
@@ -57,15 +57,16 @@ struct Watcher {
     phase: Phase,
 }
 
-/// Where a watcher is.
+/// A watcher's sync state.
 enum Phase {
-    /// Among the live ones: it has everything up to the dispatcher's revision.
+    /// Synced: the watcher has received everything up to the dispatcher's revision.
     Live,
-    /// It wants nothing before a revision to come.
+    /// The watcher's start revision is in the future.
     Future,
-    /// On its way, as a [`Laggard`]; the flag tells that one of a cancellation.
+    /// Catching up as an [`UnsyncedWatcher`]. Clearing the flag cancels it.
     Behind(Arc<AtomicBool>),
-    /// What it needs was compacted, or is damaged. It keeps its id until the client cancels it.
+    /// The history it needs is compacted or corrupt. The watcher keeps its ID until the client
+    /// cancels it.
     Compacted,
 }
 
@@ -85,7 +86,7 @@ impl Dispatcher {
         }
     }
 
-    /// Works until told to close.
+    /// Processes messages until the hub is closed.
     pub async fn run(mut self) {
         let inbox = self.inbox.clone();
         loop {
@@ -118,43 +119,43 @@ impl Dispatcher {
                     }
                     Message::Gone(stream) => self.gone(stream),
                     Message::Count(reply) => {
-                        // Who asked may have given up meanwhile.
+                        // The caller may have been cancelled.
                         let _ = reply.send(self.audience());
                     }
                 }
             }
             self.catch_up();
-            // A busy writer must not keep this worker from the streams' own tasks.
+            // Yield so that a busy writer cannot starve the stream tasks on this worker thread.
             tokio::task::yield_now().await;
         }
     }
 
-    fn close(self, error: &Error, unheard: VecDeque<Message>) {
-        self.inbox.close(error.clone(), unheard);
+    fn close(self, error: &Error, unprocessed: VecDeque<Message>) {
+        self.inbox.close(error.clone(), unprocessed);
         for stream in self.streams.values() {
             stream.outbox.end(error.clone());
         }
     }
 
     fn audience(&self) -> Audience {
-        let mut audience = Audience {
+        let mut counts = Audience {
             streams: self.streams.len(),
             ..Audience::default()
         };
         for stream in self.streams.values() {
-            audience.pending_events += stream.outbox.events();
+            counts.pending_events += stream.outbox.events();
             for watcher in stream.watchers.values() {
                 match watcher.phase {
-                    Phase::Live | Phase::Future => audience.watchers += 1,
+                    Phase::Live | Phase::Future => counts.watchers += 1,
                     Phase::Behind(_) => {
-                        audience.watchers += 1;
-                        audience.slow_watchers += 1;
+                        counts.watchers += 1;
+                        counts.slow_watchers += 1;
                     }
                     Phase::Compacted => {}
                 }
             }
         }
-        audience
+        counts
     }
 
     fn published(&mut self, state: State, commits: Vec<Commit>) {
@@ -165,8 +166,8 @@ impl Dispatcher {
         self.state = state;
     }
 
-    /// Accepts that commits up to `revision` did not come this way: whoever is live reads them
-    /// from the store.
+    /// Advances past commits up to `revision` that were not published to the hub. Live watchers
+    /// become unsynced and read them from the store.
     fn skip_to(&mut self, revision: i64) {
         if revision <= self.state.revision {
             return;
@@ -193,7 +194,7 @@ impl Dispatcher {
         }
     }
 
-    /// Hands a commit to the watchers that want it.
+    /// Delivers a commit to the live watchers that match it.
     fn deliver(&mut self, commit: Arc<Commit>) {
         let revision = commit.revision;
         self.start_future(revision);
@@ -232,13 +233,13 @@ impl Dispatcher {
         }
     }
 
-    /// The commits from `cursor` on, if all of them are at hand.
+    /// Returns the commits from `cursor` on, if all of them are in memory.
     fn recent_since(
         &self,
         cursor: i64,
     ) -> Option<impl ExactSizeIterator<Item = &Arc<Commit>> + Clone> {
-        // What was before the compacted revision is gone, but not from these commits: the store
-        // is asked instead.
+        // These commits still have `prev_kv` values from before the compacted revision, which must
+        // not be returned. Read the store instead.
         if cursor <= self.state.compacted {
             return None;
         }
@@ -393,7 +394,7 @@ impl Dispatcher {
         }
     }
 
-    /// Puts a watcher that has everything up to the dispatcher's revision among the live ones.
+    /// Makes a watcher live. It must have received everything up to the dispatcher's revision.
     fn attach(&mut self, stream: StreamId, watch_id: i64) {
         let Some(entry) = self.streams.get_mut(&stream) else {
             return;
@@ -410,7 +411,7 @@ impl Dispatcher {
         Arc::make_mut(&mut member.watch_ids).push(watch_id);
     }
 
-    /// Takes one watcher from the live ones.
+    /// Removes one watcher from the live set.
     fn detach(&mut self, selector: &Selector, stream: StreamId, watch_id: i64) {
         let members = self.live.members_of(selector);
         if let Some(member) = members.get_mut(&stream) {
@@ -422,7 +423,7 @@ impl Dispatcher {
         }
     }
 
-    /// Takes all watchers of a stream that want the same from the live ones.
+    /// Removes all of a stream's watchers with this selector from the live set.
     fn detach_all(&mut self, selector: &Selector, stream: StreamId) -> Arc<Vec<i64>> {
         let members = self.live.members_of(selector);
         let member = members.remove(&stream);
@@ -432,8 +433,8 @@ impl Dispatcher {
         member.map(|member| member.watch_ids).unwrap_or_default()
     }
 
-    /// Makes a laggard of a watcher that is not among the live ones.
-    fn fall_behind(&mut self, stream: StreamId, watch_id: i64, cursor: i64, is_owed: bool) {
+    /// Marks a watcher as unsynced. It must not be in the live set.
+    fn fall_behind(&mut self, stream: StreamId, watch_id: i64, cursor: i64, was_synced: bool) {
         let Some(entry) = self.streams.get_mut(&stream) else {
             return;
         };
@@ -442,84 +443,85 @@ impl Dispatcher {
         };
         let open = Arc::new(AtomicBool::new(true));
         watcher.phase = Phase::Behind(open.clone());
-        let laggard = Laggard {
+        let unsynced = Laggard {
             stream,
             watch_id,
             selector: watcher.selector.clone(),
             cursor,
             outbox: entry.outbox.clone(),
-            is_owed,
+            is_owed: was_synced,
             open,
             history: entry.history.clone(),
         };
-        self.park(laggard);
+        self.park(unsynced);
     }
 
-    /// Lets a laggard wait for room, or go on when there is some.
-    fn park(&mut self, laggard: Laggard) {
-        if laggard.outbox.has_drained() {
-            self.place(laggard);
-        } else if let Some(entry) = self.streams.get_mut(&laggard.stream) {
-            entry.parked.push(laggard);
+    /// Parks an unsynced watcher until its outbox has space, or schedules it if there is space now.
+    fn park(&mut self, unsynced: Laggard) {
+        if unsynced.outbox.has_drained() {
+            self.place(unsynced);
+        } else if let Some(entry) = self.streams.get_mut(&unsynced.stream) {
+            entry.parked.push(unsynced);
         }
     }
 
     fn drained(&mut self, stream: StreamId) {
         if let Some(entry) = self.streams.get_mut(&stream) {
-            for laggard in std::mem::take(&mut entry.parked) {
-                self.place(laggard);
+            for unsynced in std::mem::take(&mut entry.parked) {
+                self.place(unsynced);
             }
         }
     }
 
     fn stepped(&mut self, watchers: Vec<(Laggard, Outcome)>, compacted: Option<i64>) {
         self.catch_ups -= 1;
-        // The store may know of a compaction before it is announced here.
+        // The store may report a compaction before it is published to the hub.
         self.state.compacted = self.state.compacted.max(compacted.unwrap_or(i64::MIN));
-        for (laggard, outcome) in watchers {
+        for (unsynced, outcome) in watchers {
             match outcome {
-                Outcome::Ready => self.place(laggard),
-                Outcome::Refused => self.park(laggard),
-                // It was canceled meanwhile.
-                _ if !laggard.open.load(Ordering::Acquire) => {}
-                Outcome::Outlived => self.outlived(&laggard, self.state.compacted),
-                // After most errors clients of etcd ask for the same again, or for nothing. Told of a compaction, they
-                // list anew; some go on from its revision, which is therefore behind what is damaged.
-                Outcome::Damaged => self.outlived(&laggard, self.state.revision),
+                Outcome::Ready => self.place(unsynced),
+                Outcome::Refused => self.park(unsynced),
+                // The watcher was canceled during the read.
+                _ if !unsynced.open.load(Ordering::Acquire) => {}
+                Outcome::Outlived => self.outlived(&unsynced, self.state.compacted),
+                // After most errors, etcd clients repeat the same watch or give up. After a
+                // compaction they list again. Some resume from the compact revision, so report one
+                // that is past the corrupt record.
+                Outcome::Damaged => self.outlived(&unsynced, self.state.revision),
             }
         }
     }
 
-    /// Sends a laggard where it belongs now: among the live ones when little is missing, to its
-    /// end when what it misses is compacted, else to those who wait for a reading.
-    fn place(&mut self, laggard: Laggard) {
-        if !laggard.open.load(Ordering::Acquire) {
+    /// Routes an unsynced watcher: makes it live if it missed little, cancels it if its history is
+    /// compacted, and otherwise queues it for a catch-up read.
+    fn place(&mut self, unsynced: Laggard) {
+        if !unsynced.open.load(Ordering::Acquire) {
             return;
         }
-        // It has all that was announced: what the store has compacted beyond that does not end it.
-        if laggard.cursor > self.state.revision {
-            return self.attach(laggard.stream, laggard.watch_id);
+        // The watcher has every published event, so a compaction beyond those does not cancel it.
+        if unsynced.cursor > self.state.revision {
+            return self.attach(unsynced.stream, unsynced.watch_id);
         }
-        if laggard.cursor < self.state.compacted && !laggard.is_owed {
-            return self.outlived(&laggard, self.state.compacted);
+        if unsynced.cursor < self.state.compacted && !unsynced.is_owed {
+            return self.outlived(&unsynced, self.state.compacted);
         }
-        let Some(events) = self.little_missed(&laggard) else {
-            return self.behind.push(laggard);
+        let Some(events) = self.little_missed(&unsynced) else {
+            return self.behind.push(unsynced);
         };
         if !events.is_empty() {
-            let watch_ids = Arc::new(vec![laggard.watch_id]);
+            let watch_ids = Arc::new(vec![unsynced.watch_id]);
             let delivery = Arc::new(Delivery::new(self.state.revision, events));
-            if !laggard.outbox.push_events(watch_ids, delivery) {
-                return self.park(laggard);
+            if !unsynced.outbox.push_events(watch_ids, delivery) {
+                return self.park(unsynced);
             }
         }
-        self.attach(laggard.stream, laggard.watch_id);
+        self.attach(unsynced.stream, unsynced.watch_id);
     }
 
-    /// What a laggard wants of the commits it missed; `None` when these are many, or not at hand, or
-    /// when that is too much for one response.
-    fn little_missed(&self, laggard: &Laggard) -> Option<Vec<Event>> {
-        let missed = self.recent_since(laggard.cursor)?;
+    /// Returns the events that an unsynced watcher missed, or `None` if there are too many commits,
+    /// they are not in memory, or they do not fit one response.
+    fn little_missed(&self, unsynced: &Laggard) -> Option<Vec<Event>> {
+        let missed = self.recent_since(unsynced.cursor)?;
         let events = missed.clone().map(|commit| commit.events.len());
         if missed.len() > self.limits.attach_commits
             || events.sum::<usize>() > self.limits.attach_events
@@ -527,25 +529,25 @@ impl Dispatcher {
             return None;
         }
         let events: Vec<_> = missed
-            .flat_map(|commit| laggard.selector.pick(&commit.events))
+            .flat_map(|commit| unsynced.selector.pick(&commit.events))
             .collect();
         let bytes: usize = events.iter().map(event_bytes).sum();
         (bytes <= self.limits.page_bytes).then_some(events)
     }
 
-    /// Ends a watcher, because what it needs from before a revision is gone.
-    fn outlived(&mut self, laggard: &Laggard, compacted: i64) {
-        let Some(entry) = self.streams.get_mut(&laggard.stream) else {
+    /// Cancels a watcher with `compacted` as its compact revision.
+    fn outlived(&mut self, unsynced: &Laggard, compacted: i64) {
+        let Some(entry) = self.streams.get_mut(&unsynced.stream) else {
             return;
         };
-        if let Some(watcher) = entry.watchers.get_mut(&laggard.watch_id) {
+        if let Some(watcher) = entry.watchers.get_mut(&unsynced.watch_id) {
             watcher.phase = Phase::Compacted;
         }
-        // etcd leaves the header's revision out here.
+        // etcd omits the header's revision in this response.
         entry.outbox.push_control(
             0,
             WatchResponse {
-                watch_id: laggard.watch_id,
+                watch_id: unsynced.watch_id,
                 canceled: true,
                 compact_revision: compacted,
                 ..WatchResponse::default()
@@ -553,7 +555,7 @@ impl Dispatcher {
         );
     }
 
-    /// Starts readings for those who wait.
+    /// Starts catch-up reads for queued watchers.
     fn catch_up(&mut self) {
         while self.catch_ups < CATCH_UPS_AT_ONCE {
             let (newest, page_revisions) = (self.state.revision, self.limits.page_revisions);
@@ -588,7 +590,8 @@ impl Dispatcher {
 }
 
 impl Watcher {
-    /// Whether it has everything up to `revision`, and that says something to it.
+    /// Returns whether the watcher is synced and has reached its start revision, so that a progress
+    /// notification for `revision` is meaningful.
     fn is_at(&self, revision: i64) -> bool {
         matches!(self.phase, Phase::Live) && revision >= self.start_revision
     }

@@ -1,4 +1,4 @@
-//! Reads what happened from the store, for watchers that cannot be served from memory.
+//! Reads events from the store for watchers that cannot be served from memory.
 
 use super::Commit;
 use super::selector::{Groups, Wanted};
@@ -16,35 +16,35 @@ use std::collections::HashMap;
 use std::time::Duration;
 use tokio::time::Instant;
 
-/// A page ends with the revision that reaches this many bytes of wanted keys and values, or of values that were
-/// there before.
+/// A page ends at the revision that reaches this many bytes of watched keys and values, or of
+/// previous values.
 const PAGE_BYTES: u64 = 1024 * 1024;
 
-/// A page ends with the revision that reaches this many records, wanted or not.
+/// A page ends at the revision that reaches this many records, watched or not.
 const PAGE_RECORDS: usize = 16 * 1024;
 
-/// A page ends with the revision that reaches this many bytes of records, wanted or not: it is read
-/// in one view, which may not last long.
+/// A page ends at the revision that reaches this many bytes of records, watched or not, because it
+/// must be read within one short-lived view.
 const PAGE_READ_BYTES: usize = 16 * 1024 * 1024;
 
-/// A page ends with the revision that is reached when reading has taken this long, so that the view lasts for
-/// what follows.
+/// A page ends at the current revision once the scan has taken this long, so that the view lasts
+/// for the remaining reads.
 const PAGE_READ_TIME: Duration = Duration::from_secs(1);
 
-/// What is asked of the store at once while scanning.
+/// The size of one store read during the scan.
 const SCAN_LIMIT: PageLimit = PageLimit {
     items: 1000,
     bytes: 1024 * 1024,
 };
 
-/// Changes whose blobs and former versions are read at the same time.
+/// Number of changes whose blobs and previous versions are read concurrently.
 const LOADS_AT_ONCE: usize = 64;
 
-/// Former versions that are read at the same time for changes of one revision: these are all on one page, whatever
-/// that takes.
+/// Number of previous versions read concurrently within one revision. The limit is higher because a
+/// revision is never split across pages, however long it takes to read.
 const REVISION_LOADS_AT_ONCE: usize = 1000;
 
-/// How often in a row a page that outlives its view is begun again before others take the place of its watchers.
+/// Attempts to read a page whose view expires, before its watchers yield to others.
 const VIEW_ATTEMPTS: usize = 3;
 
 /// The history subspace of an instance.
@@ -59,35 +59,35 @@ pub(super) struct History {
 pub(super) struct Span {
     pub from: i64,
     pub newest: i64,
-    /// A page ends with this many revisions in which something wanted happened.
+    /// Maximum number of revisions with watched events per page.
     pub page_revisions: usize,
-    /// Whoever reads it is shown what was there before also where that is compacted.
+    /// Whether to return previous versions even at or below the compacted revision.
     pub is_owed: bool,
 }
 
-/// A stretch of history.
+/// The result of reading one page of history.
 #[derive(Debug)]
 pub(super) enum Page {
-    /// What happened, of that which is wanted.
+    /// The watched events on the page.
     Commits {
         commits: Vec<Commit>,
         /// The first revision that is not on the page.
         next: i64,
-        /// Those of the events whose watchers are owed what was there before, where that is compacted, and gone.
+        /// The events whose previous version is required but was deleted by compaction.
         incomplete: Vec<Commit>,
         /// The compacted revision.
         oldest: i64,
     },
-    /// Something of what is asked for is compacted, and gone.
+    /// Compaction has deleted part of the requested history.
     Compacted {
         /// The compacted revision.
         oldest: i64,
-        /// From here on all is there yet that is asked for.
+        /// The requested history is complete from this revision on.
         whole_from: Revision,
     },
 }
 
-/// Bytes of a version's value, wherever they are.
+/// Returns the length of a version's value, whether inline or a blob.
 fn value_bytes(version: &Current) -> u64 {
     match version.value.blob() {
         Some(blob) => blob.len_bytes,
@@ -95,7 +95,7 @@ fn value_bytes(version: &Current) -> u64 {
     }
 }
 
-/// Adds what happened next at a revision.
+/// Appends an event to the commit for `revision`.
 fn add(commits: &mut Vec<Commit>, revision: i64, event: Event) {
     match commits.last_mut() {
         Some(commit) if commit.revision == revision => commit.events.push(event),
@@ -112,7 +112,8 @@ struct Found {
     wanted: Wanted,
 }
 
-/// The first change of each key at each revision, where a transaction has written a key again.
+/// Returns the first change to each key in each revision, or an empty map if no transaction wrote a
+/// key twice.
 fn first_changes(page: &[Found]) -> HashMap<(i64, &Bytes), &Found> {
     let is_again = |found: &Found| {
         let replaced = found.change.replaced;
@@ -121,7 +122,7 @@ fn first_changes(page: &[Found]) -> HashMap<(i64, &Bytes), &Found> {
     if !page.iter().any(is_again) {
         return HashMap::new();
     }
-    // Of several changes of a key the first one stays.
+    // Iterate in reverse so that a key's first change overwrites its later ones.
     let changes = page.iter().rev();
     changes
         .map(|found| ((found.revision.main, &found.change.key), found))
@@ -129,13 +130,13 @@ fn first_changes(page: &[Found]) -> HashMap<(i64, &Bytes), &Found> {
 }
 
 impl History {
-    /// Reads what the groups want of a span of revisions, or of as much of it as a page holds.
+    /// Reads one page of the events in `span` that `groups` watch.
     pub async fn page<M>(&self, span: &Span, groups: &Groups<M>) -> Result<Page> {
         let mut consistency = Consistency::Serializable;
         for _ in 0..VIEW_ATTEMPTS {
             match self.page_of(consistency, span, groups).await {
                 Err(Error::Store(StoreError::ViewExpired)) => {}
-                // A view that lags behind what the hub has announced is of no use here.
+                // The view is older than the hub's published state, so retry with a current one.
                 Ok(Page::Commits { next, .. }) if next <= span.from => {
                     consistency = Consistency::Linearizable;
                 }
@@ -153,12 +154,12 @@ impl History {
     ) -> Result<Page> {
         let (view, state) = &self.look(consistency).await?;
         if span.from < state.compacted {
-            // What happened at the compacted revision itself stays.
-            let whole_from = compaction::next(view, &self.layout).await?;
-            let whole_from = whole_from.min(Revision::first_of(state.compacted));
-            if whole_from > Revision::first_of(span.from) {
+            // Compaction keeps the changes at the compacted revision itself.
+            let complete_from = compaction::next(view, &self.layout).await?;
+            let complete_from = complete_from.min(Revision::first_of(state.compacted));
+            if complete_from > Revision::first_of(span.from) {
                 let oldest = state.compacted;
-                return Ok(Page::Compacted { oldest, whole_from });
+                return Ok(Page::Compacted { oldest, whole_from: complete_from });
             }
         }
         let readable = Span {
@@ -172,12 +173,12 @@ impl History {
         }
         let (mut commits, mut incomplete) = (Vec::new(), Vec::new());
         let changes: Vec<_> = found.iter().zip(before).collect();
-        for some in changes.chunks(LOADS_AT_ONCE) {
-            let load = some
+        for batch in changes.chunks(LOADS_AT_ONCE) {
+            let load = batch
                 .iter()
                 .map(|(found, (before, _))| self.event(view, span, state, found, before.as_ref()));
             let events = try_join_all(load).await?;
-            for ((found, (_, is_gone)), event) in some.iter().zip(events) {
+            for ((found, (_, is_gone)), event) in batch.iter().zip(events) {
                 if *is_gone {
                     add(&mut incomplete, found.revision.main, event.clone());
                 }
@@ -192,13 +193,13 @@ impl History {
         })
     }
 
-    /// A view and the keyspace's state in it; waits for a store that lags behind.
+    /// Opens a view and returns it with its keyspace state, waiting for a lagging store.
     async fn look(&self, consistency: Consistency) -> Result<(View, State)> {
         let (view, record) = self.store.look(&self.layout.state(), consistency).await?;
         Ok((view, read::decode_state(record)?))
     }
 
-    /// The wanted changes from `from` on, whole revisions only, and the revision to go on with.
+    /// Returns the watched changes in `span`, in whole revisions, and the next revision to read.
     async fn scan<M>(
         &self,
         view: &View,
@@ -248,18 +249,19 @@ impl History {
                 _ => break,
             }
             if begin.elapsed() >= PAGE_READ_TIME {
-                // The page ends with the revision that was reached, of which there may be more.
+                // End the page at the current revision, which may have more records.
                 newest = last_scanned;
                 end = changes::after(&self.layout, newest);
             }
-            // Other work on this thread comes first.
+            // Give priority to other tasks on this thread.
             tokio::task::yield_now().await;
         }
         Ok((found, newest + 1))
     }
 
-    /// What was there [before](Self::before) each of these changes, up to the end of the revision with which that
-    /// fills a page: how much it is, the scan could not tell.
+    /// Returns the [previous version](Self::previous_versions) of each change, stopping after the
+    /// revision that fills the page. The scan cannot apply this limit because it does not know the
+    /// sizes.
     async fn before_all(
         &self,
         view: &View,
@@ -275,9 +277,9 @@ impl History {
             let main = rest[0].revision.main;
             let alike = rest.iter().take(REVISION_LOADS_AT_ONCE);
             let alike = alike.take_while(|one| one.revision.main == main).count();
-            let some = &rest[..alike.max(LOADS_AT_ONCE).min(rest.len())];
-            let before = self.before(view, span, state, &first_changes, some).await?;
-            for (one, before) in some.iter().zip(before) {
+            let batch = &rest[..alike.max(LOADS_AT_ONCE).min(rest.len())];
+            let before = self.before(view, span, state, &first_changes, batch).await?;
+            for (one, before) in batch.iter().zip(before) {
                 let revision = one.revision.main;
                 if bytes >= PAGE_BYTES && revision != last {
                     return Ok(all);
@@ -286,38 +288,39 @@ impl History {
                 bytes = bytes.saturating_add(before.0.as_ref().map_or(0, value_bytes));
                 all.push(before);
             }
-            if some.iter().any(|one| one.wanted.prev_kv) {
-                // Other work on this thread comes first.
+            if batch.iter().any(|one| one.wanted.prev_kv) {
+                // Give priority to other tasks on this thread.
                 tokio::task::yield_now().await;
             }
         }
         Ok(all)
     }
 
-    /// What the transactions found that made these changes, some of a page, where somebody wants to see it, and whether
-    /// it is compacted, and gone. All go back one step at a time.
+    /// For each change that needs `prev_kv`, returns the version before its transaction and whether
+    /// compaction has deleted that version. All changes step back together, with one batched read
+    /// per step.
     async fn before(
         &self,
         view: &View,
         span: &Span,
         state: &State,
         first_changes: &HashMap<(i64, &Bytes), &Found>,
-        some: &[Found],
+        batch: &[Found],
     ) -> Result<Vec<(Option<Current>, bool)>> {
-        let mut before = vec![(None, false); some.len()];
-        let mut ways = Vec::<(usize, Revision)>::new();
-        for (place, found) in some.iter().enumerate() {
+        let mut before = vec![(None, false); batch.len()];
+        let mut chains = Vec::<(usize, Revision)>::new();
+        for (index, found) in batch.iter().enumerate() {
             let (main, change) = (found.revision.main, &found.change);
             let creates = |put: &Current| put.create_revision == put.mod_revision;
             let is_created = change.put.as_ref().is_some_and(creates);
-            // It is read as of the revision before, which must not be compacted.
+            // `prev_kv` is a read at the preceding revision, which must not be compacted.
             let is_shown = span.is_owed || main > state.compacted;
             let is_wanted = found.wanted.prev_kv && is_shown && !is_created;
             let replaced = change.replaced.filter(|_| is_wanted);
-            ways.extend(replaced.map(|version| (place, version.revision)));
+            chains.extend(replaced.map(|version| (index, version.revision)));
         }
-        while !ways.is_empty() {
-            let keys = ways.iter().map(|(_, at)| self.layout.history(*at));
+        while !chains.is_empty() {
+            let keys = chains.iter().map(|(_, at)| self.layout.history(*at));
             let keys: Vec<_> = keys.collect();
             let records = match view.get_many(&keys).await {
                 Err(StoreError::ViewExpired) => {
@@ -327,31 +330,32 @@ impl History {
                 records => records?,
             };
             let mut further = Vec::new();
-            for ((place, at), record) in ways.into_iter().zip(records) {
-                let (main, key) = (some[place].revision.main, &some[place].change.key);
+            for ((index, at), record) in chains.into_iter().zip(records) {
+                let (main, key) = (batch[index].revision.main, &batch[index].change.key);
                 let Some(record) = record else {
-                    before[place] = (None, main <= state.compacted);
+                    before[index] = (None, main <= state.compacted);
                     continue;
                 };
                 let change = Change::decode(at, record)?;
                 if at.main != main || change.put.is_none() {
-                    before[place] = (change.detached().put, false);
+                    before[index] = (change.detached().put, false);
                     continue;
                 }
-                // The transaction replaced what it had written itself: look behind that. Had it deleted the key before,
-                // that is on the page like this deletion.
+                // The transaction replaced its own write, so step back further. If it deleted the
+                // key earlier, that deletion is on this page too.
                 let first = first_changes.get(&(main, key));
                 let deletion = first.filter(|first| first.revision < at);
                 let replaced = change.replaced.or_else(|| deletion?.change.replaced);
-                further.extend(replaced.map(|version| (place, version.revision)));
+                further.extend(replaced.map(|version| (index, version.revision)));
             }
-            ways = further;
+            chains = further;
         }
         Ok(before)
     }
 
-    /// A view in place of one that has expired and had this state, if no compaction has come up to the page meanwhile:
-    /// then all that this is made of is there yet, but for what one that had come so far before has deleted since.
+    /// Replaces an expired view that had `state`, unless a new compaction has reached the page. The
+    /// new view has all the page's records, except those that an earlier compaction has deleted
+    /// since.
     async fn view_again(&self, span: &Span, state: &State) -> Result<View> {
         let (view, State { compacted, .. }) = self.look(Consistency::Linearizable).await?;
         match compacted < span.from || compacted == state.compacted {
@@ -406,7 +410,8 @@ impl History {
             Err(Error::Store(StoreError::ViewExpired)) => {
                 let view = self.view_again(span, state).await?;
                 match read::value(&view, &self.layout, &version.value).await {
-                    // A compaction may have deleted it since: the page begins anew, and finds out whom that concerns.
+                    // Compaction may have deleted the blob. Restart the page to find the affected
+                    // watchers.
                     Err(Error::CorruptRecord { .. }) if span.from <= state.compacted => {
                         return Err(StoreError::ViewExpired.into());
                     }

@@ -1,9 +1,9 @@
-//! Where committed events come in and watchers are registered.
+//! The entry point for committed events and watcher registration.
 //!
-//! Everything that concerns the order of things passes one queue, the inbox: commits, new
-//! watchers, cancellations, requests for progress. One task, the [`Dispatcher`], empties it.
-//! So a watcher begins exactly at one revision, and a progress notice stands exactly between
-//! two of them, without a lock around either; and a writer only leaves its commits and goes.
+//! Everything whose order matters passes through one queue, the inbox: commits, new watchers,
+//! cancellations and progress requests. A single task, the [`Dispatcher`], drains it. A watcher
+//! therefore starts at an exact revision and a progress notification falls exactly between two
+//! revisions, without further locking. Writers only enqueue their commits and never wait.
 
 use super::Commit;
 use super::catchup::{Laggard, Outcome};
@@ -22,46 +22,47 @@ use std::time::Duration;
 use tokio::sync::{Notify, OwnedSemaphorePermit, Semaphore, oneshot, watch};
 use tokio::time::sleep;
 
-/// Commits that may wait for the dispatcher. What comes on top is left out, and every watcher
-/// reads it from the store.
+/// Maximum number of commits queued for the dispatcher. Further commits are dropped, and watchers
+/// read them from the store.
 const PENDING_COMMITS: usize = 64 * 1024;
 
-/// Bytes of events that may wait for the dispatcher.
+/// Maximum size of the events queued for the dispatcher.
 const PENDING_BYTES: usize = 32 * 1024 * 1024;
 
-/// Requests of clients that may wait for the dispatcher, all streams together.
+/// Maximum number of client requests queued for the dispatcher, across all streams.
 const PENDING_REQUESTS: usize = 1024;
-/// Time between two tries of one that finds no room among them.
+/// Delay before a request retries when that limit is reached.
 const REQUEST_PAUSE: Duration = Duration::from_millis(1);
 
-/// Deliveries a stream may have waiting before its watchers fall behind.
+/// Number of deliveries queued on a stream before its watchers become unsynced.
 const OUTBOX_ITEMS: usize = 1024;
 
-/// Bytes of events a stream may have waiting before its watchers fall behind. One delivery may
-/// go over it: a revision is never split.
+/// Bytes of events queued on a stream before its watchers become unsynced. One delivery may exceed
+/// the limit, because a revision is never split.
 const OUTBOX_BYTES: usize = 1024 * 1024;
 
-/// Commits kept at hand, for watchers that are only a little behind.
+/// Number of recent commits kept in memory for watchers that are only slightly behind.
 const RECENT_COMMITS: usize = 4096;
 
-/// Bytes of events kept at hand.
+/// Maximum size of those commits.
 const RECENT_BYTES: usize = 8 * 1024 * 1024;
 
-/// A watcher that misses no more commits than this gets them from the dispatcher itself, which
-/// holds up the others for that long; behind more, it takes another step beside it first.
+/// A watcher that missed at most this many commits gets them directly from the dispatcher, which
+/// delays all other watchers. One that missed more first takes another catch-up step in a separate
+/// task.
 const ATTACH_COMMITS: usize = 64;
 
-/// And no more events in these commits, for each such watcher has them looked through anew.
+/// The limit on events in those commits, because they are filtered again for each watcher.
 const ATTACH_EVENTS: usize = 1024;
 
-/// Revisions one response to a watcher that is behind may hold; etcd's bound too.
+/// Maximum number of revisions in one response to an unsynced watcher, as in etcd.
 const PAGE_REVISIONS: usize = 1000;
 
-/// Bytes of commits at hand that such a response may be made of, unless one revision has more. What
-/// is read from the store is bounded alike.
+/// Maximum size of the recent commits in one such response, unless a single revision is larger.
+/// Store reads have the same limit.
 const PAGE_BYTES: usize = 1024 * 1024;
 
-/// The bounds that decide who falls behind and how they come back.
+/// The limits that determine when watchers become unsynced and how they catch up.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Limits {
     pub outbox_items: usize,
@@ -91,13 +92,13 @@ impl Default for Limits {
 
 pub(super) type StreamId = u64;
 
-/// The meeting point of an instance's commits and its watchers.
+/// Routes an instance's commits to its watchers.
 pub struct Hub {
     inbox: Arc<Inbox>,
     published: watch::Sender<State>,
-    /// The compacted revision of that, for those who need not look at every state.
+    /// The compacted revision, for subscribers that do not need every state change.
     compacted: watch::Sender<i64>,
-    /// The same, for the many who only look.
+    /// A copy of the published state for lock-free reads.
     newest: ArcSwap<State>,
     streams: AtomicUsize,
     next_stream: AtomicU64,
@@ -106,8 +107,8 @@ pub struct Hub {
 }
 
 impl Hub {
-    /// A hub whose watchers begin after `state.revision`. Its task runs on the current Tokio
-    /// runtime until [`Hub::close`] or until the hub and its streams are gone.
+    /// Creates a hub whose watchers start after `state.revision`. Its task runs on the current
+    /// Tokio runtime until [`Hub::close`] is called or the hub and its streams are dropped.
     pub fn new(state: State) -> Self {
         Self::with_limits(state, Limits::default())
     }
@@ -127,22 +128,23 @@ impl Hub {
         }
     }
 
-    /// Announces a durable state and the commits that led to it. Cheap: what follows from it
-    /// happens elsewhere.
+    /// Publishes a durable state and the commits that led to it. This is cheap, because the
+    /// dispatcher task does the delivery.
     ///
-    /// Several may publish at once. A state that is not newer than the last is ignored. Commits
-    /// that do not join the last state to this one are left out; whom they concern reads them
-    /// from the store.
+    /// Concurrent calls are allowed. A state that is not newer than the last one is ignored. If the
+    /// commits do not cover every revision since the last state, they are dropped and watchers read
+    /// them from the store.
     pub fn publish(&self, state: State, commits: Vec<Commit>) {
-        // The channel's lock is held meanwhile, so the dispatcher hears of states in their order.
+        // The closure runs under the channel's lock, so the dispatcher receives states in order.
         self.published.send_if_modified(|last| {
             if state.batch.sequence <= last.batch.sequence {
                 return false;
             }
-            let is_whole = self.is_watched() && joins(last.revision, &commits, state.revision);
-            let commits = if is_whole { commits } else { Vec::new() };
+            let is_complete = self.is_watched() && joins(last.revision, &commits, state.revision);
+            let commits = if is_complete { commits } else { Vec::new() };
             self.inbox.push_published(state, commits);
-            // Asked again, for a stream may have been opened and heard meanwhile.
+            // Check again, because a stream may have been opened and registered since the first
+            // check.
             if self.is_watched() {
                 self.inbox.ready.notify_one();
             }
@@ -155,33 +157,33 @@ impl Hub {
         });
     }
 
-    /// The state last announced.
+    /// Returns the last published state.
     pub fn state(&self) -> State {
         **self.newest.load()
     }
 
-    /// The state last announced, now and as it changes.
+    /// Subscribes to the published state.
     pub fn states(&self) -> watch::Receiver<State> {
         self.published.subscribe()
     }
 
-    /// The compacted revision of that state, now and as it changes.
+    /// Subscribes to the compacted revision of the published state.
     pub fn compactions(&self) -> watch::Receiver<i64> {
         self.compacted.subscribe()
     }
 
-    /// Whether anybody watches. While nobody does, a writer need not make events: it may
-    /// publish the state alone.
+    /// Returns whether any watch stream is open. If none is, a writer can publish the state without
+    /// building events.
     pub fn is_watched(&self) -> bool {
         self.streams.load(Ordering::Acquire) > 0
     }
 
-    /// Ends all streams with an error, those to come too.
+    /// Ends all current and future streams with `error`.
     pub fn close(&self, error: Error) {
         self.inbox.push(Message::Close(error));
     }
 
-    /// Opens a stream: its name, and the queue of what its client is to see.
+    /// Opens a stream and returns its ID and outbox.
     pub(super) fn open_stream(&self, history: History) -> (StreamId, Arc<Outbox>) {
         let stream = self.next_stream.fetch_add(1, Ordering::Relaxed);
         let outbox = Arc::new(Outbox::new(
@@ -202,9 +204,10 @@ impl Hub {
         self.inbox.push(Message::Gone(stream));
     }
 
-    /// Passes on a request of a client; waits while too many others do.
+    /// Forwards a client request to the dispatcher, waiting while too many are queued.
     pub(super) async fn request(&self, stream: StreamId, request: Request) {
-        // Without a place in a queue: a stream whose client does not read would keep what it gets there.
+        // Poll instead of queueing on the semaphore: a stream whose client is not reading would be
+        // granted a permit and never release it.
         let permit = loop {
             match self.requests.clone().try_acquire_owned() {
                 Ok(permit) => break permit,
@@ -218,33 +221,33 @@ impl Hub {
         });
     }
 
-    /// Who watches; nobody once the hub is closed.
+    /// Returns the current watcher counts, which are zero once the hub is closed.
     pub async fn audience(&self) -> Audience {
-        let (reply, audience) = oneshot::channel();
+        let (reply, counts) = oneshot::channel();
         self.inbox.push(Message::Count(reply));
-        audience.await.unwrap_or_default()
+        counts.await.unwrap_or_default()
     }
 
-    /// Says that a stream has room again for those it refused.
+    /// Notifies the dispatcher that a stream's outbox has space again.
     pub(super) fn drained(&self, stream: StreamId) {
         self.inbox.push(Message::Drained(stream));
     }
 }
 
-/// Who watches, at one moment.
+/// The numbers of watch streams, watchers and queued events at one moment.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Audience {
     /// Open streams.
     pub streams: usize,
-    /// Their watchers.
+    /// Watchers on those streams.
     pub watchers: usize,
-    /// Those of the watchers that are behind.
+    /// Unsynced watchers.
     pub slow_watchers: usize,
-    /// Events in the queues of streams, once for each watcher.
+    /// Events queued on streams, counted once per watcher.
     pub pending_events: usize,
 }
 
-/// Whether `commits` are all the revisions after `last` up to `newest`.
+/// Returns whether `commits` are exactly the revisions after `last` through `newest`.
 fn joins(last: i64, commits: &[Commit], newest: i64) -> bool {
     let revisions = commits.iter().map(|commit| commit.revision);
     revisions.eq(last + 1..=newest)
@@ -256,33 +259,33 @@ impl Drop for Hub {
     }
 }
 
-/// What a client asks for, checked as far as its own stream can tell.
+/// A client request that its stream has already validated.
 #[derive(Debug)]
 pub(super) enum Request {
     Create {
         watch_id: i64,
         selector: Arc<Selector>,
-        /// The first revision wanted; 0 is the next one.
+        /// The first revision to watch, or 0 for the next one.
         start_revision: i64,
     },
-    /// A watcher that cannot be; the answer takes its turn among the others.
+    /// An invalid create request. It passes through the inbox so that its response stays in order.
     Reject {
         reason: String,
     },
     Cancel {
         watch_id: i64,
     },
-    /// A notice for the whole stream.
+    /// Requests a progress notification for the whole stream.
     Progress,
-    /// A notice for each of some watchers.
+    /// Requests a progress notification for each of these watchers.
     ProgressOf(Vec<i64>),
 }
 
 pub(super) enum Message {
-    /// A state newer than the one before.
+    /// A state newer than the previous one.
     Published {
         state: State,
-        /// None, or all that led from the state before to this one.
+        /// Either empty or every commit since the previous state.
         commits: Vec<Commit>,
     },
     Open {
@@ -293,15 +296,15 @@ pub(super) enum Message {
     Request {
         stream: StreamId,
         request: Request,
-        /// Given back when the request has been dealt with.
+        /// Released once the request has been handled.
         permit: OwnedSemaphorePermit,
     },
     Drained(StreamId),
     Stepped {
         watchers: Vec<(Laggard, Outcome)>,
-        /// The oldest readable revision, if the store said that it has passed some of them.
+        /// The store's compacted revision, if it has passed any of these watchers.
         compacted: Option<i64>,
-        /// The next reading of the sweep may begin.
+        /// Whether this was the sweep's read, so that the next one may start.
         is_sweep: bool,
     },
     Gone(StreamId),
@@ -309,7 +312,7 @@ pub(super) enum Message {
     Close(Error),
 }
 
-/// What waits for the dispatcher.
+/// The dispatcher's message queue.
 #[derive(Default)]
 pub(super) struct Inbox {
     queue: Mutex<Queue>,
@@ -321,7 +324,7 @@ struct Queue {
     messages: VecDeque<Message>,
     commits: usize,
     bytes: usize,
-    /// Why no more messages are taken.
+    /// The error that closed the inbox.
     closed: Option<Error>,
 }
 
@@ -339,7 +342,7 @@ impl Inbox {
         self.ready.notify_one();
     }
 
-    /// Wakes nobody.
+    /// Queues a published state without waking the dispatcher.
     fn push_published(&self, state: State, mut commits: Vec<Commit>) {
         let bytes: usize = commits.iter().map(Commit::size_bytes).sum();
         let mut queue = self.queue.lock();
@@ -351,7 +354,7 @@ impl Inbox {
             commits.clear();
         }
         match queue.messages.back_mut() {
-            // One gap is as good as many.
+            // Merge consecutive gaps into one message.
             Some(Message::Published {
                 state: last,
                 commits: none,
@@ -367,7 +370,7 @@ impl Inbox {
         }
     }
 
-    /// All that waits; waits for something.
+    /// Waits for at least one message, then takes all queued messages.
     pub async fn take(&self) -> VecDeque<Message> {
         loop {
             {
@@ -382,14 +385,14 @@ impl Inbox {
         }
     }
 
-    /// Takes no more messages. Streams among those that were not heard are ended with the error.
-    pub fn close(&self, error: Error, unheard: VecDeque<Message>) {
+    /// Closes the inbox. Streams whose `Open` message was not yet processed end with `error`.
+    pub fn close(&self, error: Error, unprocessed: VecDeque<Message>) {
         let waiting = {
             let mut queue = self.queue.lock();
             queue.closed = Some(error);
             std::mem::take(&mut queue.messages)
         };
-        for message in unheard.into_iter().chain(waiting) {
+        for message in unprocessed.into_iter().chain(waiting) {
             self.push(message);
         }
     }

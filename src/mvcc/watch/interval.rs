@@ -1,21 +1,22 @@
-//! Finds the ranges that hold a key, without looking at the others.
+//! An interval index that finds the ranges containing a key.
 //!
-//! Single keys are in a hash map. Spans are in a treap ordered by start, then end, in which each
-//! node knows the furthest end below it: a subtree that ends at or before the key is skipped.
+//! Single keys are stored in a hash map. Spans are stored in a treap ordered by start and then end.
+//! Each node records the greatest end in its subtree, so subtrees that end at or before the key are
+//! skipped.
 
 use crate::mvcc::keyspace::KeyRange;
 use bytes::Bytes;
 use std::cmp::Ordering;
 use std::collections::HashMap;
 
-/// A map from distinct ranges to values that can be asked for the ranges around a key.
+/// A map from distinct ranges to values that supports stabbing queries.
 #[derive(Debug)]
 pub(super) struct IntervalIndex<T> {
     points: HashMap<Bytes, T>,
     spans: Tree<T>,
 }
 
-/// Where a span ends. The derived order is the right one: every bound is before no bound.
+/// The end of a span. The derived order correctly sorts every bounded end before `Open`.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 enum End {
     Before(Bytes),
@@ -37,10 +38,10 @@ type Tree<T> = Option<Box<Node<T>>>;
 struct Node<T> {
     start: Bytes,
     end: End,
-    /// The furthest end in this subtree.
+    /// The greatest end in this subtree.
     furthest: End,
-    /// A parent's priority is never below its children's. Random, so that no order of
-    /// insertions makes the tree deep.
+    /// The heap priority: never lower than a child's. It is random, so that the tree stays balanced
+    /// for any insertion order.
     priority: u64,
     left: Tree<T>,
     right: Tree<T>,
@@ -57,7 +58,7 @@ impl<T> Default for IntervalIndex<T> {
 }
 
 impl<T: Default> IntervalIndex<T> {
-    /// The value of a range, made when there is none.
+    /// Returns the value for `range`, inserting the default if it is absent.
     pub fn entry(&mut self, range: &KeyRange) -> &mut T {
         match range {
             KeyRange::Point(key) => self.points.entry(key.clone()).or_default(),
@@ -70,7 +71,7 @@ impl<T: Default> IntervalIndex<T> {
                 }
                 match find(&mut self.spans, start, &end) {
                     Some(value) => value,
-                    None => unreachable!("the span was just put in"),
+                    None => unreachable!("the span was just inserted"),
                 }
             }
         }
@@ -78,7 +79,7 @@ impl<T: Default> IntervalIndex<T> {
 }
 
 impl<T> IntervalIndex<T> {
-    /// The value of a range.
+    /// Returns the value for `range`.
     pub fn get_mut(&mut self, range: &KeyRange) -> Option<&mut T> {
         match range {
             KeyRange::Point(key) => self.points.get_mut(key),
@@ -86,7 +87,7 @@ impl<T> IntervalIndex<T> {
         }
     }
 
-    /// Takes a range out.
+    /// Removes `range` and returns its value.
     pub fn remove(&mut self, range: &KeyRange) -> Option<T> {
         match range {
             KeyRange::Point(key) => self.points.remove(key),
@@ -94,7 +95,7 @@ impl<T> IntervalIndex<T> {
         }
     }
 
-    /// Visits the value of every range that holds `key`.
+    /// Visits the value of every range that contains `key`.
     pub fn stab(&self, key: &[u8], mut visit: impl FnMut(&T)) {
         if let Some(value) = self.points.get(key) {
             visit(value);
@@ -150,7 +151,7 @@ fn find<'a, T>(tree: &'a mut Tree<T>, start: &[u8], end: &End) -> Option<&'a mut
     }
 }
 
-/// The spans before `(start, end)`, and the rest.
+/// Splits a tree into the spans before `(start, end)` and the rest.
 fn split<T>(tree: Tree<T>, start: &[u8], end: &End) -> (Tree<T>, Tree<T>) {
     let Some(mut node) = tree else {
         return (None, None);
@@ -168,7 +169,7 @@ fn split<T>(tree: Tree<T>, start: &[u8], end: &End) -> (Tree<T>, Tree<T>) {
     }
 }
 
-/// Joins two trees of which all of `left` is before all of `right`.
+/// Merges two trees. Every span in `left` must precede every span in `right`.
 fn merge<T>(left: Tree<T>, right: Tree<T>) -> Tree<T> {
     match (left, right) {
         (None, tree) | (tree, None) => tree,
@@ -238,7 +239,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn a_stab_finds_what_a_scan_finds(
+        fn stab_matches_linear_scan(
             steps in prop::collection::vec((range(), any::<bool>()), 0..200),
             keys in prop::collection::vec(key(), 1..20),
         ) {
@@ -272,7 +273,7 @@ mod tests {
     }
 
     #[test]
-    fn sorted_insertions_do_not_make_it_deep() {
+    fn sorted_insertions_keep_the_tree_shallow() {
         let mut index = IntervalIndex::<()>::default();
         for number in 0..10_000u32 {
             let start = Bytes::copy_from_slice(&number.to_be_bytes());

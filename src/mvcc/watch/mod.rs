@@ -1,16 +1,17 @@
-//! Watching: every watcher sees the events it asked for, all of them, once, in revision order.
+//! Watches. Every watcher receives each matching event exactly once, in revision order.
 //!
-//! - [`hub`] takes commits in, and requests; all pass one queue.
-//! - [`dispatch`] is the task behind it: it knows where every watcher stands.
-//! - [`selector`] and [`interval`] find the watchers of a key.
-//! - [`outbox`] is the one bounded queue of a stream.
-//! - [`catchup`] and [`history`] serve watchers that are behind.
-//! - [`stream`] speaks with the client, in [`answer`]s.
+//! - `hub` accepts commits and client requests through a single queue.
+//! - `dispatch` drains that queue and tracks every watcher's position.
+//! - `selector` and `interval` find the watchers of a key.
+//! - `outbox` is a stream's bounded response queue.
+//! - `catchup` and `history` serve unsynced watchers.
+//! - `stream` reads a client's requests and sends it the messages defined in `response`.
 //!
-//! A watcher is *live* or *behind*. A commit goes to the live ones as it comes. When a stream's
-//! queue is full its watchers fall behind: only their cursors are kept. Once the client has read
-//! on they get what they missed, from memory or from the store, page by page, and become live
-//! again in the very moment in which nothing is missing. Nobody waits for anybody else.
+//! A watcher is *live* (synced, in etcd's terms) or *unsynced*. Live watchers receive each commit
+//! as it is published. When a stream's outbox fills up, its watchers become unsynced and only their
+//! cursors are kept. Once the client reads again, they receive the missed events page by page, from
+//! memory or the store, and become live as soon as they have caught up. A slow watcher never blocks
+//! writers or other streams.
 
 mod catchup;
 mod dispatch;
@@ -38,57 +39,58 @@ use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
-/// What one revision did.
+/// The events of one revision.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Commit {
-    /// The revision.
+    /// The revision that was committed.
     pub revision: i64,
-    /// Its events in the order of their operations. `prev_kv` is there whenever the key was
-    /// there before; the `kv` of a deletion has a key and a mod revision only.
+    /// The events in operation order. `prev_kv` is set whenever the key existed before. The `kv` of
+    /// a deletion has only a key and a mod revision.
     pub events: Vec<Event>,
 }
 
 impl Commit {
-    /// About what it takes in memory.
+    /// Returns the approximate memory use.
     fn size_bytes(&self) -> usize {
         size_of::<Self>() + self.events.iter().map(event_bytes).sum::<usize>()
     }
 }
 
-/// About what an event takes in memory.
+/// Returns the approximate memory use of an event.
 pub(super) fn event_bytes(event: &Event) -> usize {
     let size = |kv: &Option<KeyValue>| kv.as_ref().map_or(0, |kv| kv.key.len() + kv.value.len());
     size_of::<Event>() + size(&event.kv) + size(&event.prev_kv)
 }
 
-/// What a stream of watchers needs to know of its instance.
+/// The parts of an instance that a watch stream needs.
 #[derive(Clone)]
 pub struct WatchContext {
-    /// Where commits are announced.
+    /// The hub to which commits are published.
     pub hub: Arc<Hub>,
-    /// Where they are kept.
+    /// The store that holds the history.
     pub store: Store,
-    /// How they are kept there.
+    /// The instance's key layout in the store.
     pub layout: Layout,
-    /// For the headers of responses.
+    /// The cluster ID for response headers.
     pub cluster_id: u64,
-    /// For the headers of responses.
+    /// The member ID for response headers.
     pub member_id: u64,
-    /// For the term in the headers of responses.
+    /// Provides the Raft term for response headers.
     pub leadership: tokio::sync::watch::Receiver<Leadership>,
-    /// Where events are counted.
+    /// Counts the events sent.
     pub stats: Arc<Stats>,
-    /// Bytes that streams and watchers may still take; one for which there is no room is refused.
+    /// The remaining memory budget for streams and watchers, in bytes. A stream or watcher that
+    /// does not fit is rejected.
     pub room: Arc<Semaphore>,
-    /// Time between progress notices to watchers that asked for them and saw no event; a tenth
-    /// of it at most is added, so that streams opened together do not speak together.
+    /// The interval between progress notifications to idle watchers that requested them. Up to 10%
+    /// jitter is added, so that streams opened together are not notified together.
     pub progress_interval: Duration,
-    /// Responses of watchers that take fragments are cut at this many bytes.
+    /// The fragment size limit for watchers that accept fragments.
     pub max_response_bytes: usize,
 }
 
 impl WatchContext {
-    /// Takes so many bytes of the room until what is returned is dropped, if they are free.
+    /// Reserves `bytes` of the memory budget, if available, until the permit is dropped.
     fn hold(&self, bytes: usize) -> Option<OwnedSemaphorePermit> {
         let bytes = u32::try_from(bytes).ok()?;
         self.room.clone().try_acquire_many_owned(bytes).ok()

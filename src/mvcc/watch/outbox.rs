@@ -1,4 +1,4 @@
-//! The one ordered queue of a stream: what its client will see, in the order it will see it.
+//! The ordered queue of responses for one watch stream.
 
 use crate::error::Error;
 use crate::pb::etcdserverpb::{ResponseHeader, WatchResponse};
@@ -11,10 +11,10 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock};
 use tokio::sync::Notify;
 
-/// Events that go out together, shared by all watchers that get just these.
+/// The events of one response, shared by all watchers that receive exactly these events.
 #[derive(Debug)]
 pub(super) struct Delivery {
-    /// The revision of the response's header.
+    /// The revision for the response header.
     pub revision: i64,
     pub events: Vec<Event>,
     bytes: usize,
@@ -32,7 +32,7 @@ impl Delivery {
         }
     }
 
-    /// The response as it is sent, but for the watcher's id: encoded once for all of them.
+    /// Returns the encoded response without the watch ID. It is encoded once for all watchers.
     pub fn encoded(&self, header: impl FnOnce(i64) -> ResponseHeader) -> Bytes {
         let encode = || {
             let response = WatchResponse {
@@ -49,25 +49,27 @@ impl Delivery {
 /// One entry of the queue.
 #[derive(Debug)]
 pub(super) enum Item {
-    /// The same events for some watchers of the stream; no events are a progress notice.
+    /// The same events for several watchers of the stream. An empty delivery is a progress
+    /// notification.
     Events {
         watch_ids: Arc<Vec<i64>>,
         delivery: Arc<Delivery>,
     },
-    /// An answer to a request, or the end of one watcher; the header is still to be made, for this
-    /// revision.
+    /// A response to a request, or a watcher's cancellation. Its header is built from `revision`
+    /// when it is sent.
     Control {
         revision: i64,
         response: WatchResponse,
     },
 }
 
-/// What the stream finds in its queue.
+/// The result of popping the queue.
 #[derive(Debug)]
 pub(super) enum Popped {
-    /// The next entry. `drained` says that whoever was refused is to be told that there is room.
+    /// The next entry. `drained` means that a push was refused earlier and the dispatcher must be
+    /// notified that there is space again.
     Item { item: Item, drained: bool },
-    /// Nothing will come any more.
+    /// The stream has ended.
     End(Error),
 }
 
@@ -84,9 +86,9 @@ pub(super) struct Outbox {
 struct Inner {
     items: VecDeque<Item>,
     bytes: usize,
-    /// Events of the items, once for each watcher.
+    /// Number of queued events, counted once per watcher.
     events: usize,
-    /// A writer was refused and waits to be told that there is room.
+    /// Whether a writer was refused and is waiting to be notified of free space.
     refused: bool,
     end: Option<Error>,
 }
@@ -101,13 +103,13 @@ impl Outbox {
         }
     }
 
-    /// Queues events for watchers of the stream; false when there is no room.
+    /// Queues events for watchers of the stream. Returns `false` if the queue is full.
     pub fn push_events(&self, watch_ids: Arc<Vec<i64>>, delivery: Arc<Delivery>) -> bool {
         self.push_when_room(delivery, || watch_ids)
     }
 
-    /// As [`Outbox::push_events`], for those of the watchers whose flag still stands. A flag falls
-    /// before the cancellation is queued, so no event can slip in behind that.
+    /// Like [`Outbox::push_events`], but skips watchers whose `open` flag is cleared. The flag is
+    /// cleared before the cancellation is queued, so no event can follow the cancellation.
     pub fn push_to_open<'a>(
         &self,
         watchers: impl Iterator<Item = (i64, &'a AtomicBool)>,
@@ -142,15 +144,15 @@ impl Outbox {
         true
     }
 
-    /// Queues a response whether there is room or not: requests are read one at a time and only
-    /// while there is room, so these are few.
+    /// Queues a response even if the queue is full. The excess is small, because requests are read
+    /// one at a time and only while the queue has space.
     pub fn push_control(&self, revision: i64, response: WatchResponse) {
         let item = Item::Control { revision, response };
         self.push(&mut self.inner.lock(), item);
     }
 
-    /// Queues a progress notice for each of these watchers. They are one entry, for there may be more
-    /// watchers than places, and are dropped when there is no room.
+    /// Queues a progress notification for each watcher, or drops them if the queue is full. They
+    /// share one entry because watchers can outnumber the queue's capacity.
     pub fn push_progress(&self, revision: i64, watch_ids: Vec<i64>) {
         let item = Item::Events {
             watch_ids: Arc::new(watch_ids),
@@ -171,7 +173,7 @@ impl Outbox {
         }
     }
 
-    /// Drops what waits and ends the stream.
+    /// Discards queued entries and ends the stream.
     pub fn end(&self, error: Error) {
         let mut inner = self.inner.lock();
         inner.items.clear();
@@ -181,24 +183,24 @@ impl Outbox {
         self.ready.notify_one();
     }
 
-    /// Whether refused writers may try again now; if not, the reader will say when.
+    /// Returns whether refused writers may retry now. If not, the reader reports when they may.
     pub fn has_drained(&self) -> bool {
         let mut inner = self.inner.lock();
         inner.refused = !self.is_low(&inner);
         !inner.refused
     }
 
-    /// Events that wait, once for each watcher.
+    /// Returns the number of queued events, counted once per watcher.
     pub fn events(&self) -> usize {
         self.inner.lock().events
     }
 
-    /// Whether there is room for the answer to one more request.
+    /// Returns whether there is space for the response to another request.
     pub fn has_room(&self) -> bool {
         self.inner.lock().items.len() < self.items_max
     }
 
-    /// The next entry. Dropping the future loses nothing.
+    /// Returns the next entry. This method is cancel safe.
     pub async fn pop(&self) -> Popped {
         loop {
             if let Some(popped) = self.try_pop() {
@@ -229,7 +231,8 @@ impl Outbox {
         Some(Popped::Item { item, drained })
     }
 
-    /// Half empty, so that a slow reader does not go back and forth with every entry.
+    /// Returns whether the queue is at most half full. The hysteresis keeps a slow reader's
+    /// watchers from switching between synced and unsynced on every entry.
     fn is_low(&self, inner: &Inner) -> bool {
         inner.items.len() <= self.items_max / 2 && inner.bytes <= self.bytes_max / 2
     }

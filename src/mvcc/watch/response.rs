@@ -1,29 +1,33 @@
-//! What the client of a stream is sent.
+//! The messages sent on a watch stream.
 
 use crate::pb::etcdserverpb::WatchResponse;
 use bytes::{BufMut, Bytes};
 use prost::Message;
 use prost::encoding::int64;
 
-/// The number of `WatchResponse.watch_id`.
+/// The protobuf field number of `WatchResponse.watch_id`.
 const WATCH_ID: u32 = 2;
 
-/// One message of a stream.
+/// One message of a watch stream.
 #[derive(Debug, Clone)]
 pub enum WatchAnswer {
-    /// One that nobody else gets.
+    /// A response for a single watcher or stream.
     Own(WatchResponse),
-    /// Events, encoded once for all watchers that get the same.
+    /// Events encoded once for all watchers that receive them.
     Shared {
-        /// Who gets them here.
+        /// The receiving watcher.
         watch_id: i64,
-        /// The encoded [`WatchResponse`], without an id.
+        /// The encoded [`WatchResponse`], without a watch ID.
         response: Bytes,
     },
 }
 
 impl WatchAnswer {
-    /// The [`WatchResponse`] that it is.
+    /// Converts the message to a [`WatchResponse`].
+    ///
+    /// # Errors
+    ///
+    /// Fails if the shared bytes are not a valid `WatchResponse`.
     pub fn into_response(self) -> Result<WatchResponse, prost::DecodeError> {
         match self {
             Self::Own(response) => Ok(response),
@@ -34,12 +38,16 @@ impl WatchAnswer {
         }
     }
 
-    /// Writes the [`WatchResponse`] that it is.
+    /// Encodes the message as a [`WatchResponse`].
+    ///
+    /// # Errors
+    ///
+    /// Fails if `buffer` is too small for an `Own` response.
     pub fn encode(&self, buffer: &mut impl BufMut) -> Result<(), prost::EncodeError> {
         match self {
             Self::Own(response) => response.encode(buffer),
             Self::Shared { watch_id, response } => {
-                // The fields of a message may stand in any order.
+                // Protobuf fields may appear in any order.
                 int64::encode(WATCH_ID, watch_id, buffer);
                 buffer.put_slice(response);
                 Ok(())
@@ -50,9 +58,9 @@ impl WatchAnswer {
 
 #[cfg(test)]
 impl From<WatchAnswer> for WatchResponse {
-    fn from(answer: WatchAnswer) -> Self {
+    fn from(output: WatchAnswer) -> Self {
         let mut bytes = Vec::new();
-        let read = answer.encode(&mut bytes).map(|()| Self::decode(&*bytes));
+        let read = output.encode(&mut bytes).map(|()| Self::decode(&*bytes));
         match read {
             Ok(Ok(response)) => response,
             other => panic!("{other:?}"),

@@ -1,4 +1,4 @@
-//! What a watcher wants to see, and the watchers that want the same.
+//! Watch filters, and groups of watchers that share a filter.
 
 use super::Commit;
 use super::interval::IntervalIndex;
@@ -10,30 +10,30 @@ use crate::pb::mvccpb::event::EventType;
 use bytes::Bytes;
 use std::collections::HashMap;
 
-/// More than any key has: of the ends of a range no more is kept.
+/// Range bounds are truncated to this length, which is longer than any key.
 const BOUND_BYTES: usize = 1 << 16;
 
 fn bound(key: &Bytes) -> Bytes {
     key.slice(..key.len().min(BOUND_BYTES))
 }
 
-/// Which events a watcher gets, and with what.
+/// Which events a watcher receives, and whether they include the previous version.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Selector {
     /// The keys watched.
     pub range: KeyRange,
-    /// Puts are wanted.
+    /// Whether to send puts.
     pub puts: bool,
-    /// Deletions are wanted.
+    /// Whether to send deletions.
     pub deletes: bool,
-    /// The version before the event is wanted too.
+    /// Whether events include the previous version.
     pub prev_kv: bool,
 }
 
 impl Selector {
-    /// What a request asks for; `None` when its range can hold no key.
+    /// Builds the selector for a request. Returns `None` if its range is empty.
     pub fn new(request: &WatchCreateRequest) -> Option<Self> {
-        // An empty key is the smallest one there can be, as in etcd.
+        // As in etcd, an empty key means the smallest possible key.
         let key = match request.key.is_empty() {
             true => Bytes::from_static(&[0]),
             false => bound(&request.key),
@@ -52,7 +52,7 @@ impl Selector {
         if put { self.puts } else { self.deletes }
     }
 
-    /// The events wanted of a commit, as this watcher is to see them.
+    /// Returns the matching events, with `prev_kv` only if requested.
     pub fn pick(&self, events: &[Event]) -> Vec<Event> {
         events
             .iter()
@@ -81,14 +81,14 @@ fn is_put(event: &Event) -> bool {
     event.r#type == EventType::Put as i32
 }
 
-/// The first put of a key's life: it has nothing before it, even if the transaction that made it
-/// deleted an older life.
+/// Returns whether an event creates its key. Such an event has no previous version, even if the
+/// same transaction deleted the key first.
 fn is_create(event: &Event) -> bool {
     let first = |kv: &crate::pb::mvccpb::KeyValue| kv.create_revision == kv.mod_revision;
     is_put(event) && event.kv.as_ref().is_some_and(first)
 }
 
-/// Watchers grouped by what they want, so that an event is matched once for all of a group.
+/// Watchers grouped by selector, so that an event is matched once per group.
 #[derive(Debug)]
 pub(super) struct Groups<M> {
     index: IntervalIndex<Vec<GroupId>>,
@@ -104,10 +104,10 @@ struct Group<M> {
     members: M,
 }
 
-/// What the groups that match a change want of it.
+/// What the groups that match a change need from it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Wanted {
-    /// One of them wants the version before.
+    /// Whether any of them needs the previous version.
     pub prev_kv: bool,
 }
 
@@ -122,7 +122,7 @@ impl<M> Default for Groups<M> {
 }
 
 impl<M: Default> Groups<M> {
-    /// The members that want just this; an empty set of members when there were none.
+    /// Returns the members of the group for `selector`, creating an empty group if needed.
     pub fn members_of(&mut self, selector: &Selector) -> &mut M {
         let here = self.index.entry(&selector.range);
         let groups = &self.groups;
@@ -145,7 +145,7 @@ impl<M: Default> Groups<M> {
 }
 
 impl<M> Groups<M> {
-    /// Forgets a group.
+    /// Removes the group for `selector`.
     pub fn remove(&mut self, selector: &Selector) {
         let Some(here) = self.index.get_mut(&selector.range) else {
             return;
@@ -163,10 +163,10 @@ impl<M> Groups<M> {
         }
     }
 
-    /// Who gets which events of a commit, in the commit's order.
+    /// Returns each matching group with its events, in commit order.
     pub fn pick(&self, commit: &Commit) -> Vec<(GroupId, Vec<Event>)> {
         let mut picked = Vec::<(GroupId, Vec<Event>)>::new();
-        let mut places = HashMap::<GroupId, usize>::new();
+        let mut positions = HashMap::<GroupId, usize>::new();
         for event in &commit.events {
             let put = is_put(event);
             self.index.stab(key_of(event), |ids| {
@@ -175,11 +175,11 @@ impl<M> Groups<M> {
                         continue;
                     };
                     if group.selector.wants(put) {
-                        let place = *places.entry(*id).or_insert_with(|| {
+                        let position = *positions.entry(*id).or_insert_with(|| {
                             picked.push((*id, Vec::new()));
                             picked.len() - 1
                         });
-                        picked[place].1.push(group.selector.present(event));
+                        picked[position].1.push(group.selector.present(event));
                     }
                 }
             });
@@ -187,7 +187,7 @@ impl<M> Groups<M> {
         picked
     }
 
-    /// What is wanted of a change of `key`; `None` when nobody wants it.
+    /// Returns what the groups need from a change to `key`, or `None` if no group matches.
     pub fn wanted(&self, key: &[u8], put: bool) -> Option<Wanted> {
         let mut wanted = None::<Wanted>;
         self.index.stab(key, |ids| {
@@ -203,7 +203,7 @@ impl<M> Groups<M> {
         wanted
     }
 
-    /// The selector and members of a group that [`Groups::pick`] named.
+    /// Returns the selector and members of a group returned by [`Groups::pick`].
     pub fn group(&self, id: GroupId) -> Option<(&Selector, &M)> {
         let group = self.groups.get(&id)?;
         Some((&group.selector, &group.members))

@@ -1,4 +1,4 @@
-//! One client's stream: its requests in, its responses out.
+//! One client's watch stream: reads its requests and produces its responses.
 
 use super::WatchContext;
 use super::dispatch::NO_WATCHER;
@@ -19,46 +19,48 @@ use std::time::Duration;
 use tokio::sync::OwnedSemaphorePermit;
 use tokio::time::{Instant, Interval, MissedTickBehavior, interval_at};
 
-/// About what a stream takes in memory, and a watcher beside its keys; see `docs/MEMORY.md`.
+/// The approximate memory use of a stream, and of a watcher excluding its keys.
 const STREAM_BYTES: usize = 16 << 10;
 const WATCHER_BYTES: usize = 1 << 10;
 
-/// Serves a client until it goes, or until the hub is closed: then the last item is the error
-/// that it was closed with. A client that has said all it had to say keeps its watchers. Must be
-/// called on a Tokio runtime. Without room for it, the only item is `TooManyRequests`.
+/// Serves a watch stream until the client disconnects or the hub is closed, in which case the last
+/// item is the hub's error. A client that half-closes the stream keeps its watchers. If the memory
+/// budget is exhausted, the only item is `TooManyRequests`.
 ///
-/// With each request comes whether its client may see what it asks for.
+/// Each request is paired with the result of its permission check. Must be called on a Tokio
+/// runtime.
 pub fn serve(
     context: WatchContext,
     requests: impl Stream<Item = (WatchRequest, Permitted)> + Send + 'static,
 ) -> impl Stream<Item = Result<WatchAnswer, Error>> + Send + 'static {
-    let Some(room) = context.hold(STREAM_BYTES) else {
+    let Some(memory) = context.hold(STREAM_BYTES) else {
         return stream::iter([Err(Error::TooManyRequests)]).left_stream();
     };
-    let session = Session::new(context, Box::pin(requests), room);
-    let answers = stream::unfold(session, |mut session| async move {
+    let session = Session::new(context, Box::pin(requests), memory);
+    let outputs = stream::unfold(session, |mut session| async move {
         let response = session.next().await?;
         Some((response, session))
     });
-    answers.right_stream()
+    outputs.right_stream()
 }
 
 type Requests = Pin<Box<dyn Stream<Item = (WatchRequest, Permitted)> + Send>>;
 
-/// Whether a client may see what it asks for.
+/// The result of a request's permission check.
 pub type Permitted = Result<(), Error>;
 
 struct Session {
     context: WatchContext,
     stream: StreamId,
     outbox: Arc<Outbox>,
-    /// `None` when the client will ask for nothing more.
+    /// `None` after the client has half-closed the stream.
     requests: Option<Requests>,
-    /// The ids in use. One whose watcher was compacted away is in use until it is canceled.
+    /// The watch IDs in use. The ID of a compacted watcher stays in use until the client cancels
+    /// it.
     watchers: HashMap<i64, Watcher>,
     next_id: i64,
     ticks: Interval,
-    /// Events on their way out, and the place of the next watcher to get them.
+    /// The delivery being sent, its recipients, and the index of the next recipient.
     sending: Option<(Arc<Vec<i64>>, Arc<Delivery>, usize)>,
     fragments: VecDeque<WatchResponse>,
     ended: bool,
@@ -68,13 +70,13 @@ struct Session {
 struct Watcher {
     fragment: bool,
     progress_notify: bool,
-    /// It saw no event since the last tick.
+    /// Whether the watcher received no event since the last tick.
     quiet: bool,
     _room: OwnedSemaphorePermit,
 }
 
 impl Session {
-    fn new(context: WatchContext, requests: Requests, room: OwnedSemaphorePermit) -> Self {
+    fn new(context: WatchContext, requests: Requests, memory: OwnedSemaphorePermit) -> Self {
         let history = History {
             store: context.store.clone(),
             layout: context.layout.clone(),
@@ -91,7 +93,7 @@ impl Session {
             sending: None,
             fragments: VecDeque::new(),
             ended: false,
-            _room: room,
+            _room: memory,
         }
     }
 
@@ -101,10 +103,11 @@ impl Session {
                 return None;
             }
             let fragment = self.fragments.pop_front().map(WatchAnswer::Own);
-            if let Some(answer) = fragment.or_else(|| self.send_on()) {
-                return Some(Ok(answer));
+            if let Some(output) = fragment.or_else(|| self.send_on()) {
+                return Some(Ok(output));
             }
-            // A client that does not read is not read from: what it asks for would pile up.
+            // Stop reading requests from a client that is not reading responses, or they would pile
+            // up.
             let listen = self.outbox.has_room();
             tokio::select! {
                 popped = self.outbox.pop() => match popped {
@@ -146,29 +149,30 @@ impl Session {
         }
     }
 
-    /// The answer for the next watcher that gets the events on their way out.
+    /// Returns the message for the next recipient of the delivery being sent.
     fn send_on(&mut self) -> Option<WatchAnswer> {
-        let (watch_ids, delivery, place) = self.sending.as_mut()?;
-        let (watch_id, is_cut) = loop {
-            let Some(watch_id) = watch_ids.get(*place).copied() else {
+        let (watch_ids, delivery, index) = self.sending.as_mut()?;
+        let (watch_id, accepts_fragments) = loop {
+            let Some(watch_id) = watch_ids.get(*index).copied() else {
                 self.sending = None;
                 return None;
             };
-            *place += 1;
+            *index += 1;
             match self.watchers.get_mut(&watch_id) {
                 Some(watcher) => {
                     watcher.quiet &= delivery.events.is_empty();
                     break (watch_id, watcher.fragment);
                 }
                 None if watch_id == NO_WATCHER => break (watch_id, false),
-                // Canceled while its events waited. Nothing says any more whether it took fragments, and a client that
-                // is sent too much in one response loses the whole stream.
+                // The watcher was canceled while its events were queued. Skip them: it is no longer
+                // known whether it accepts fragments, and an oversized response would end the
+                // client's whole stream.
                 None => {}
             }
         };
         let events = delivery.events.len() as u64;
         self.context.stats.events.add(events);
-        if !is_cut {
+        if !accepts_fragments {
             let response = delivery.encoded(|revision| self.context.header(revision));
             return Some(WatchAnswer::Shared { watch_id, response });
         }
@@ -210,11 +214,11 @@ impl Session {
             return reject(&Error::Compacted.to_string());
         }
         let bytes = WATCHER_BYTES + create.key.len() + create.range_end.len();
-        let room = permitted.and_then(|()| self.context.hold(bytes).ok_or(Error::TooManyRequests));
-        let room = match room {
-            Ok(room) => room,
+        let memory = permitted.and_then(|()| self.context.hold(bytes).ok_or(Error::TooManyRequests));
+        let memory = match memory {
+            Ok(memory) => memory,
             Err(error) => {
-                // In the words that etcd has for it, which its clients look for.
+                // Use etcd's exact format, because its clients match on it.
                 let code = error.code();
                 return reject(&format!("rpc error: code = {code:?} desc = {error}"));
             }
@@ -233,7 +237,7 @@ impl Session {
             fragment: create.fragment,
             progress_notify: create.progress_notify,
             quiet: true,
-            _room: room,
+            _room: memory,
         };
         self.watchers.insert(watch_id, watcher);
         Request::Create {
@@ -251,7 +255,7 @@ impl Session {
         self.next_id - 1
     }
 
-    /// Asks for notices for watchers that were quiet since the last tick.
+    /// Requests progress notifications for watchers that were idle since the last tick.
     async fn tick(&mut self) {
         let mut quiet = Vec::new();
         for (watch_id, watcher) in &mut self.watchers {
@@ -286,8 +290,8 @@ fn progress_ticks(interval: Duration) -> Interval {
     ticks
 }
 
-/// Cuts a response into pieces below `max_bytes`, each with one event at least. All have its header: etcd's client puts
-/// them together again, and takes that of the first.
+/// Splits a response into fragments below `max_bytes`, each with at least one event. Every fragment
+/// has the header, because etcd's client takes it from the first when reassembling.
 fn fragments(mut response: WatchResponse, max_bytes: usize) -> VecDeque<WatchResponse> {
     if response.events.len() < 2 || response.encoded_len() < max_bytes {
         return VecDeque::from([response]);
@@ -295,22 +299,22 @@ fn fragments(mut response: WatchResponse, max_bytes: usize) -> VecDeque<WatchRes
     let events = std::mem::take(&mut response.events);
     response.fragment = true;
     let empty_bytes = response.encoded_len();
-    let mut pieces = VecDeque::from([response.clone()]);
+    let mut fragments = VecDeque::from([response.clone()]);
     let mut bytes = empty_bytes;
     for event in events {
         let event_bytes = event.encoded_len();
         let field_bytes = 1 + prost::length_delimiter_len(event_bytes) + event_bytes;
         if bytes > empty_bytes && bytes + field_bytes >= max_bytes {
-            pieces.push_back(response.clone());
+            fragments.push_back(response.clone());
             bytes = empty_bytes;
         }
         bytes += field_bytes;
-        if let Some(piece) = pieces.back_mut() {
-            piece.events.push(event);
+        if let Some(fragment) = fragments.back_mut() {
+            fragment.events.push(event);
         }
     }
-    if let Some(last) = pieces.back_mut() {
+    if let Some(last) = fragments.back_mut() {
         last.fragment = false;
     }
-    pieces
+    fragments
 }

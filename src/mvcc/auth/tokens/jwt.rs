@@ -1,6 +1,6 @@
-//! JSON web tokens: who has the key can make them, here or elsewhere.
+//! JSON Web Tokens, which this server or any other holder of the key can issue.
 //!
-//! One method is used, the one that was chosen: what a token says of its own is not heeded.
+//! Only the configured signing method is used. The `alg` header of a token is ignored.
 
 use crate::mvcc::auth::Caller;
 use crate::mvcc::keyspace::clock::now_ms;
@@ -17,38 +17,38 @@ use tokio_rustls::rustls::pki_types::pem::{self, PemObject};
 use tokio_rustls::rustls::pki_types::{CertificateDer, PrivateKeyDer, SubjectPublicKeyInfoDer};
 use x509_parser::prelude::{FromDer, SubjectPublicKeyInfo, X509Certificate};
 
-/// Why tokens cannot be made or read with what was given.
+/// An invalid JWT configuration.
 #[derive(Debug, thiserror::Error)]
 pub enum TokenError {
-    /// No such way to sign.
+    /// The signing method is not supported.
     #[error(
-        "the sign method is one of HS256, HS384, HS512, RS256, RS384, RS512, PS256, PS384, PS512, \
-         ES256, ES384 and EdDSA"
+        "unsupported sign-method: expected HS256, HS384, HS512, RS256, RS384, RS512, PS256, \
+         PS384, PS512, ES256, ES384 or EdDSA"
     )]
     Method,
-    /// Nothing to sign or to verify with.
-    #[error("a key is missing: give priv-key, or pub-key for tokens that are made elsewhere")]
+    /// No key was given for signing or verification.
+    #[error("missing JWT key: set priv-key, or pub-key to verify externally issued tokens")]
     NoKey,
-    /// The private key cannot be used with the method.
-    #[error("the private key cannot be used with this sign method")]
+    /// The private key is not valid for the signing method.
+    #[error("priv-key is not a valid private key for this sign-method")]
     PrivateKey,
-    /// The public key cannot be used with the method.
+    /// The public key is not valid for the signing method.
     #[error(
-        "the public key cannot be used: it must be PEM of a public key of this sign method, or of a certificate with one"
+        "pub-key must be a PEM public key or certificate for this sign-method"
     )]
     PublicKey,
-    /// They do not belong together.
-    #[error("the public key is not that of the private key")]
+    /// The public key does not match the private key.
+    #[error("pub-key does not match priv-key")]
     Mismatch,
 }
 
-/// Makes and reads them.
+/// Issues and verifies JSON Web Tokens.
 #[derive(Clone)]
 pub struct Jwt {
     header: String,
     key: Arc<Key>,
     ttl: Duration,
-    /// The name of the instance that they are for.
+    /// The name of the instance that the tokens are valid for.
     instance: Option<String>,
     tenant: Option<String>,
 }
@@ -58,7 +58,7 @@ enum Key {
     Pair {
         verify: &'static dyn signature::VerificationAlgorithm,
         public: Vec<u8>,
-        /// None where tokens are made elsewhere.
+        /// `None` if tokens are issued externally.
         private: Option<Private>,
     },
 }
@@ -81,7 +81,7 @@ struct Header<'a> {
     typ: &'a str,
 }
 
-/// As etcd has them, and two more.
+/// etcd's claims, plus `instance` and `keyspace`.
 #[derive(Serialize, Deserialize)]
 struct Claims {
     username: String,
@@ -93,14 +93,18 @@ struct Claims {
     nbf: Option<f64>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     instance: Option<String>,
-    /// Tells a tenant's keyspace from one that had its name before.
+    /// Distinguishes a tenant's keyspace from an earlier one with the same name.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     keyspace: Option<String>,
 }
 
 impl Jwt {
-    /// Of tokens that are signed by a method, with keys that are given as PEM (a secret as it is),
-    /// and live so long.
+    /// Creates an issuer of tokens that are signed with `method` and expire after `ttl`. Keys are
+    /// PEM, except that an HMAC secret is used as is.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the method is unsupported, or the keys are missing, invalid or mismatched.
     pub fn new(
         method: &str,
         private: Option<&[u8]>,
@@ -121,8 +125,9 @@ impl Jwt {
         })
     }
 
-    /// The same for an instance: all of a server have one key, and a token is good in its own alone.
-    /// `tenant` tells the keyspace of a tenant from others of its name.
+    /// Returns a copy bound to one instance. All instances of a server share the key, but a token
+    /// is valid only in its own instance. `tenant` distinguishes a tenant's keyspace from others
+    /// with the same name.
     pub fn of_instance(&self, name: &str, tenant: Option<String>) -> Self {
         Self {
             instance: Some(name.to_owned()),
@@ -131,7 +136,7 @@ impl Jwt {
         }
     }
 
-    /// A token for a user; `None` where they are made elsewhere.
+    /// Issues a token for a user. Returns `None` if there is no private key.
     pub fn assign(&self, user: &str, revision: u64) -> Option<String> {
         let claims = Claims {
             username: user.to_owned(),
@@ -147,7 +152,7 @@ impl Jwt {
         Some(format!("{signed}.{signature}"))
     }
 
-    /// Whose a token is.
+    /// Returns the caller that a valid token identifies.
     pub fn caller(&self, token: &str) -> Option<Caller> {
         let (signed, signature) = token.rsplit_once('.')?;
         let (_, claims) = signed.split_once('.')?;
@@ -160,9 +165,9 @@ impl Jwt {
         let is_now =
             claims.exp.is_none_or(|exp| now < exp) && claims.nbf.is_none_or(|nbf| nbf <= now);
         let is_ours = match &claims.instance {
-            // Other programs make them like that, for the one keyspace that an etcd has.
+            // External issuers omit the claim, because etcd has only one keyspace.
             None => self.tenant.is_none(),
-            // They know no more than the name.
+            // External issuers know only the instance name, so `keyspace` is optional.
             named => {
                 *named == self.instance
                     && (claims.keyspace.is_none() || claims.keyspace == self.tenant)
@@ -268,7 +273,7 @@ fn key(method: &str, private: Option<&[u8]>, public: Option<&[u8]>) -> Result<Ke
     }
 }
 
-/// A pair of which one key may be missing.
+/// Builds an asymmetric key from a private key, a public key or both.
 fn pair(
     verify: &'static dyn signature::VerificationAlgorithm,
     private: Option<&[u8]>,
@@ -300,7 +305,7 @@ fn pair(
     })
 }
 
-/// The public key in a file, or that of the certificate in it.
+/// Extracts the public key from a PEM public key or certificate.
 fn public_key(text: &[u8]) -> Result<Vec<u8>, TokenError> {
     if let Ok(der) = CertificateDer::from_pem_slice(text) {
         let certificate = X509Certificate::from_der(&der);
@@ -321,8 +326,8 @@ fn rsa_key(key: &PrivateKeyDer<'_>) -> Option<RsaKeyPair> {
     }
 }
 
-/// What stands before a SEC1 key of a curve where a PKCS#8 key is wanted: version 0, and the names
-/// of elliptic curves and of this one.
+/// The DER prefix that wraps a SEC1 key as PKCS#8: version 0 and the OIDs of `ecPublicKey` and the
+/// curve.
 const P256: &[u8] = &[
     0x02, 0x01, 0x00, 0x30, 0x13, 0x06, 0x07, 0x2a, 0x86, 0x48, 0xce, 0x3d, 0x02, 0x01, 0x06, 0x08,
     0x2a, 0x86, 0x48, 0xce, 0x3d, 0x03, 0x01, 0x07,
@@ -348,7 +353,7 @@ fn ecdsa_key(
     EcdsaKeyPair::from_pkcs8(algorithm, &der, &SystemRandom::new()).ok()
 }
 
-/// A value of DER with its tag and length; no key of these curves is longer than 255 bytes.
+/// Encodes a DER tag, length and value. No key of these curves is longer than 255 bytes.
 fn tagged(tag: u8, value: &[u8]) -> Option<Vec<u8>> {
     let length = u8::try_from(value.len()).ok()?;
     let head = if length < 0x80 {

@@ -1,4 +1,4 @@
-//! By what a caller is recognised who has logged in: simple tokens, or JSON web tokens.
+//! Auth tokens: simple tokens and JSON Web Tokens.
 
 mod jwt;
 mod simple;
@@ -12,15 +12,15 @@ use simple::Simple;
 use std::sync::Arc;
 use std::time::Duration;
 
-/// How long a simple token lives after its last use: etcd's default.
+/// How long a simple token is valid after its last use. This is etcd's default.
 const TTL: Duration = Duration::from_secs(300);
 
-/// What users get when they log in.
+/// The kind of token issued at login.
 #[derive(Debug, Clone)]
 pub enum TokenOptions {
-    /// Signed by the servers of the instance alone; good for so long after its last use.
+    /// Tokens that only the instance's servers can sign, valid for this long after their last use.
     Simple(Duration),
-    /// Signed with a key that others may have too.
+    /// Tokens signed with a key that external issuers may also hold.
     Jwt(Jwt),
 }
 
@@ -30,7 +30,7 @@ impl Default for TokenOptions {
     }
 }
 
-/// Makes tokens, and recognises those who have them.
+/// Issues and verifies tokens.
 #[derive(Debug)]
 pub enum Tokens {
     /// See [`TokenOptions::Simple`].
@@ -40,7 +40,7 @@ pub enum Tokens {
 }
 
 impl Tokens {
-    /// As the options say, for an instance.
+    /// Creates the token provider for an instance.
     pub fn new(options: &TokenOptions, instance: &str, tenant: Option<String>) -> Self {
         match options {
             TokenOptions::Simple(ttl) => Self::Simple(Simple::new(*ttl)),
@@ -48,7 +48,11 @@ impl Tokens {
         }
     }
 
-    /// A token for a user who has proved who he is; `now_ms` is the time of the keyspace.
+    /// Issues a token for an authenticated user. `now_ms` is the keyspace time.
+    ///
+    /// # Errors
+    ///
+    /// Returns `VerifyOnly` if JWT is configured without a private key.
     pub fn assign(&self, user: &str, rules: &Rules, now_ms: i64) -> Result<String> {
         match self {
             Self::Simple(tokens) => Ok(tokens.assign(user, rules, now_ms)),
@@ -58,14 +62,14 @@ impl Tokens {
         }
     }
 
-    /// Whose a token is at a time of the keyspace.
+    /// Returns the caller that a valid token identifies. `now_ms` is the keyspace time.
     pub fn caller(&self, token: &str, rules: &Rules, now_ms: i64) -> Option<Caller> {
         match self {
             Self::Simple(tokens) => tokens.user(token, rules, now_ms).map(|name| Caller::User {
                 name,
                 revision: rules.state.revision,
             }),
-            // Others make them too, and know the wall clock alone.
+            // JWTs use the wall clock, because external issuers do not know the keyspace time.
             Self::Jwt(jwt) => jwt.caller(token),
         }
     }

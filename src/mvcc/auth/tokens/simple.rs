@@ -1,9 +1,9 @@
-//! Tokens that only the servers of an instance can make, and all of them can read.
+//! Simple tokens, which only an instance's servers can issue and all of them can verify.
 //!
-//! A token holds the user's name and when it was made, signed with the secret of the instance and the
-//! hash of the user's password. So nothing is stored for it; it is worth nothing once the password
-//! is another, the user is gone, or authentication was turned off meanwhile. When it was used last,
-//! each server knows for itself, as in etcd. The time is that of the keyspace, on which servers agree.
+//! A token contains the user name and issue time, signed with the instance's secret and the user's
+//! password hash. Nothing is stored for it, and it becomes invalid when the password changes, the
+//! user is deleted or authentication is disabled. As in etcd, each server tracks the last use
+//! separately. Times come from the keyspace clock, on which all servers agree.
 
 use super::Name;
 use crate::mvcc::auth::Rules;
@@ -17,31 +17,32 @@ use std::collections::HashMap;
 use std::sync::atomic::{AtomicI64, Ordering};
 use std::time::Duration;
 
-/// Tokens whose last use is remembered, at most. Others end when they are as old as that.
+/// Maximum number of tokens whose last use is tracked. Other tokens expire one TTL after they were
+/// issued.
 const REMEMBERED_MAX: usize = 64 * 1024;
 const TIME_BYTES: usize = 8;
-/// Of what tells apart two tokens of one moment.
+/// The length of the nonce that distinguishes tokens issued at the same time.
 const NONCE_BYTES: usize = 8;
 
-/// Makes and reads them.
+/// Issues and verifies simple tokens.
 #[derive(Debug)]
 pub struct Simple {
     ttl_ms: i64,
     used: RwLock<Remembered>,
 }
 
-/// Tokens that were used. When the recent ones are half of all that may be remembered, they take the place of the
-/// older ones, which are forgotten.
+/// Recently used tokens in two generations. When `recent` reaches half the limit, it replaces
+/// `older`.
 #[derive(Default)]
 struct Remembered {
     recent: HashMap<String, Used>,
-    /// Whoever is used again becomes a recent one.
+    /// A token moves back to `recent` when it is used again.
     older: HashMap<String, Used>,
 }
 
 struct Used {
     user: Name,
-    /// The rules by which it was read.
+    /// The auth state under which the token was verified.
     state: AuthState,
     last_ms: AtomicI64,
 }
@@ -53,7 +54,7 @@ impl std::fmt::Debug for Remembered {
 }
 
 impl Simple {
-    /// Of tokens that live so long after their last use.
+    /// Creates an issuer of tokens that expire `ttl` after their last use.
     pub fn new(ttl: Duration) -> Self {
         Self {
             ttl_ms: i64::try_from(ttl.as_millis()).unwrap_or(i64::MAX),
@@ -61,7 +62,7 @@ impl Simple {
         }
     }
 
-    /// A token for a user.
+    /// Issues a token for a user.
     pub fn assign(&self, user: &str, rules: &Rules, now_ms: i64) -> String {
         let nonce = rand::random::<[u8; NONCE_BYTES]>();
         let body = [&now_ms.to_be_bytes()[..], &nonce, user.as_bytes()].concat();
@@ -72,7 +73,7 @@ impl Simple {
         format!("{}.{}", encode(&body), encode(signature.as_ref()))
     }
 
-    /// Whose a token is, if it is good; it has then been used.
+    /// Returns the user of a valid token and records the use.
     pub fn user(&self, token: &str, rules: &Rules, now_ms: i64) -> Option<Name> {
         let mut last_ms = i64::MIN;
         {
@@ -87,8 +88,8 @@ impl Simple {
                 }
             }
         }
-        let (user, made_ms) = read(token, rules)?;
-        if now_ms.saturating_sub(made_ms.max(last_ms)) >= self.ttl_ms {
+        let (user, issued_ms) = read(token, rules)?;
+        if now_ms.saturating_sub(issued_ms.max(last_ms)) >= self.ttl_ms {
             return None;
         }
         let user = Name::from(user);
@@ -110,12 +111,13 @@ impl Simple {
     }
 }
 
-/// What is signed: the length keeps a name and a hash apart.
+/// Returns the bytes to sign. The length prefix makes the boundary between name and hash
+/// unambiguous.
 fn signed(body: &[u8], password: &[u8]) -> Vec<u8> {
     [&body.len().to_be_bytes(), body, password].concat()
 }
 
-/// The user a token names and when it was made, if its signature is right.
+/// Returns a token's user and issue time if its signature is valid.
 fn read(token: &str, rules: &Rules) -> Option<(String, i64)> {
     let (body, signature) = token.split_once('.')?;
     let body = URL_SAFE_NO_PAD.decode(body).ok()?;
@@ -138,7 +140,7 @@ mod tests {
     const TTL_MS: i64 = 1000;
 
     #[test]
-    fn who_goes_on_using_a_token_keeps_it_whoever_else_logs_in() {
+    fn active_token_survives_many_other_logins() {
         let mut rules = Rules::default();
         rules.users.insert("alice".to_owned(), Arc::default());
         rules.secret = Bytes::from_static(b"secret");

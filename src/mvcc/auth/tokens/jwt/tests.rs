@@ -9,14 +9,14 @@ fn user(name: &str) -> Option<Caller> {
     })
 }
 
-/// A pair as PEM texts, private and public.
+/// Generates a private and a public key as PEM.
 fn pem(algorithm: &'static rcgen::SignatureAlgorithm) -> (String, String) {
     let pair = rcgen::KeyPair::generate_for(algorithm).unwrap();
     (pair.serialize_pem(), pair.public_key_pem())
 }
 
 #[test]
-fn a_token_is_read_by_who_has_the_key_and_by_nobody_else() {
+fn token_verifies_only_with_the_matching_key() {
     for (method, algorithm) in [
         ("ES256", &rcgen::PKCS_ECDSA_P256_SHA256),
         ("ES384", &rcgen::PKCS_ECDSA_P384_SHA384),
@@ -66,7 +66,7 @@ fn a_token_is_read_by_who_has_the_key_and_by_nobody_else() {
     ));
 }
 
-// ring makes no RSA keys, so these are known to all; the tokens are signed by OpenSSL.
+// ring cannot generate RSA keys, so these are public test keys. OpenSSL signed the tokens.
 const RSA: &[u8] = include_bytes!("../testdata/rsa.pem");
 const RSA_PKCS1: &[u8] = include_bytes!("../testdata/rsa_pkcs1.pem");
 const RSA_PUBLIC: &[u8] = include_bytes!("../testdata/rsa_public.pem");
@@ -79,16 +79,16 @@ const OF_OPENSSL: [(&str, &str); 3] = [
 const RSA_METHODS: [&str; 6] = ["RS256", "RS384", "RS512", "PS256", "PS384", "PS512"];
 
 #[test]
-fn rsa_signs_for_who_has_the_key_in_either_form() {
+fn rsa_signs_with_pkcs1_and_pkcs8_keys() {
     for method in RSA_METHODS {
         let reader = Jwt::new(method, None, Some(RSA_PUBLIC), TTL).unwrap();
-        let stranger = Jwt::new(method, None, Some(OTHER_PUBLIC), TTL).unwrap();
+        let wrong_key = Jwt::new(method, None, Some(OTHER_PUBLIC), TTL).unwrap();
         for private in [RSA, RSA_PKCS1] {
             let both = Jwt::new(method, Some(private), Some(RSA_PUBLIC), TTL).unwrap();
             let token = both.assign("alice", 7).unwrap();
             assert_eq!(both.caller(&token), user("alice"), "{method}");
             assert_eq!(reader.caller(&token), user("alice"), "{method}");
-            assert_eq!(stranger.caller(&token), None, "{method}");
+            assert_eq!(wrong_key.caller(&token), None, "{method}");
             assert!(matches!(
                 Jwt::new(method, Some(private), Some(OTHER_PUBLIC), TTL),
                 Err(TokenError::Mismatch)
@@ -96,7 +96,7 @@ fn rsa_signs_for_who_has_the_key_in_either_form() {
             let expired = Jwt::new(method, Some(private), None, Duration::ZERO).unwrap();
             assert_eq!(reader.caller(&expired.assign("alice", 7).unwrap()), None);
         }
-        // Keys of other methods, and none.
+        // Reject a key for another method, and a public key.
         let (elliptic, _) = pem(&rcgen::PKCS_ECDSA_P256_SHA256);
         for private in [elliptic.as_bytes(), RSA_PUBLIC] {
             assert!(matches!(
@@ -112,7 +112,7 @@ fn rsa_signs_for_who_has_the_key_in_either_form() {
 }
 
 #[test]
-fn rsa_reads_what_others_sign_and_by_its_own_method_alone() {
+fn rsa_verifies_openssl_tokens_only_with_their_method() {
     for (signed_by, token) in OF_OPENSSL {
         let token = token.trim_end();
         for method in RSA_METHODS {
@@ -125,21 +125,21 @@ fn rsa_reads_what_others_sign_and_by_its_own_method_alone() {
         let (header, _) = signed.split_once('.').unwrap();
         let root = URL_SAFE_NO_PAD.encode(r#"{"username":"root","revision":7}"#);
         assert_eq!(reader.caller(&format!("{header}.{root}.{signature}")), None);
-        // A bit of the signature, half of it, and nothing.
+        // The signature with one bit flipped, truncated, and empty.
         let mut bytes = URL_SAFE_NO_PAD.decode(signature).unwrap();
         bytes[17] ^= 1;
         for forged in [&bytes[..], &bytes[..128], &[]] {
             let forged = URL_SAFE_NO_PAD.encode(forged);
             assert_eq!(reader.caller(&format!("{signed}.{forged}")), None);
         }
-        // The public key, known to all, as the secret of a method that needs but a secret.
+        // Algorithm confusion: the public key is used as an HMAC secret.
         let forger = Jwt::new("HS256", Some(RSA_PUBLIC), None, TTL).unwrap();
         assert_eq!(reader.caller(&forger.assign("root", 7).unwrap()), None);
     }
 }
 
 #[test]
-fn a_token_is_good_between_two_times() {
+fn token_is_valid_between_nbf_and_exp() {
     let jwt = Jwt::new("RS256", Some(RSA), None, TTL).unwrap();
     let now = now_ms() as f64 / 1000.0;
     let token = |exp, nbf| {
@@ -157,24 +157,24 @@ fn a_token_is_good_between_two_times() {
         format!("{signed}.{}", URL_SAFE_NO_PAD.encode(signature))
     };
     let (past, future) = (Some(now - 100.0), Some(now + 100.0));
-    for (exp, nbf, is_good) in [
+    for (exp, nbf, is_valid) in [
         (None, None, true),
         (future, past, true),
         (past, None, false),
         (future, future, false),
     ] {
         let caller = jwt.caller(&token(exp, nbf));
-        assert_eq!(caller.is_some(), is_good, "{exp:?} {nbf:?}");
+        assert_eq!(caller.is_some(), is_valid, "{exp:?} {nbf:?}");
     }
 }
 
 #[test]
-fn a_token_is_good_in_its_own_instance_alone() {
-    let of_others = Jwt::new("HS256", Some(b"secret"), None, TTL).unwrap();
-    let own = of_others.of_instance("default", None);
-    // The last one was made when the one before was deleted.
+fn token_is_valid_only_in_its_own_instance() {
+    let unbound = Jwt::new("HS256", Some(b"secret"), None, TTL).unwrap();
+    let own = unbound.of_instance("default", None);
+    // The last tenant reuses the name of a deleted one.
     let tenants = [("one", "1"), ("two", "2"), ("two", "3")];
-    let tenants = tenants.map(|(name, id)| of_others.of_instance(name, Some(id.to_owned())));
+    let tenants = tenants.map(|(name, id)| unbound.of_instance(name, Some(id.to_owned())));
     let all = [&own, &tenants[0], &tenants[1], &tenants[2]];
     for (place, jwt) in all.iter().enumerate() {
         let token = jwt.assign("root", 7).unwrap();
@@ -183,14 +183,14 @@ fn a_token_is_good_in_its_own_instance_alone() {
             assert_eq!(other.caller(&token), expected, "{place} in {other_place}");
         }
     }
-    // As etcd has it: with no instance.
-    let token = of_others.assign("root", 7).unwrap();
+    // A token in etcd's format has no instance claim.
+    let token = unbound.assign("root", 7).unwrap();
     assert_eq!(own.caller(&token), user("root"));
     assert_eq!(tenants[0].caller(&token), None);
 }
 
 #[test]
-fn a_certificate_stands_for_its_public_key() {
+fn certificate_is_accepted_as_public_key() {
     let pair = rcgen::KeyPair::generate().unwrap();
     let certificate = rcgen::CertificateParams::default().self_signed(&pair);
     let certificate = certificate.unwrap().pem();
@@ -203,10 +203,10 @@ fn a_certificate_stands_for_its_public_key() {
 }
 
 #[test]
-fn only_the_chosen_method_counts() {
+fn only_the_configured_method_is_accepted() {
     let (_, public) = pem(&rcgen::PKCS_ECDSA_P256_SHA256);
     let reader = Jwt::new("ES256", None, Some(public.as_bytes()), TTL).unwrap();
-    // The public key, known to all, as the secret of a method that needs but a secret.
+    // Algorithm confusion: the public key is used as an HMAC secret.
     let forger = Jwt::new("HS256", Some(public.as_bytes()), None, TTL).unwrap();
     let token = forger.assign("root", 7).unwrap();
     assert_eq!(reader.caller(&token), None);
