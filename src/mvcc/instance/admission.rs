@@ -1,4 +1,4 @@
-//! What is let in: requests within the allowance of their instance, and writes that have room.
+//! Admission control: request validation, rate limits and space quotas.
 
 use super::{Inner, Instance};
 use crate::error::{Error, Result};
@@ -15,15 +15,17 @@ use rustix::fs::{StatVfs, statvfs};
 use std::time::Duration;
 use tokio::time::sleep;
 
-/// Bytes etcd's log adds to a request before it compares it with `--max-request-bytes`.
+/// Bytes that etcd's Raft envelope adds to a request before it is compared with
+/// `--max-request-bytes`.
 const LOG_ENVELOPE_BYTES: usize = 18;
-/// Time between two looks at what others have written into the store of this server.
+/// Interval between quota checks for writes that other members have replicated to this server.
 const LOOK_INTERVAL: Duration = Duration::from_secs(1);
-/// Time between two looks whether there is room for a new watcher.
+/// Interval at which a rate-limited new watcher tries again.
 const WATCH_PAUSE: Duration = Duration::from_millis(100);
 
 impl Instance {
-    /// Lets a request in, and waits for its outcome. It is queued before that, if it need not wait to be.
+    /// Admits a request and returns a future for its response. If possible, the request is queued
+    /// before the future is first polled.
     pub(super) fn submit(
         &self,
         request: Request,
@@ -32,26 +34,29 @@ impl Instance {
         let cost = call.request.cost();
         match self.check(&call, cost) {
             Ok(()) if self.has_room(cost) => Either::Left(self.inner.sequencer.submit(call)),
-            // In a box, or every request would be as large.
+            // Box the slow path, or its state would enlarge the future of every request.
             checked => Either::Right(Box::pin(async move {
                 checked?;
-                // A refusal may raise an alarm, which is not for strangers.
+                // Running out of space can raise an alarm, which unauthenticated callers must not
+                // trigger.
                 self.check_known().await?;
-                // It may take long to measure what is used, and the requests are in memory meanwhile.
-                let place = self.inner.sequencer.hold_back(&call)?;
+                // Measuring usage can be slow, so the request counts against the backlog while it
+                // waits.
+                let reservation = self.inner.sequencer.hold_back(&call)?;
                 self.check_space(cost).await?;
-                drop(place);
+                drop(reservation);
                 self.inner.sequencer.submit(call).await
             })),
         }
     }
 
-    /// Refuses what may not be asked.
+    /// Applies the rate limit and validates the request.
     fn check(&self, call: &Call, cost: u64) -> Result<()> {
-        // First, for it takes a while to look through a large transaction. The others come as in etcd.
+        // Rate-limit first, because validating a large transaction is expensive. The other checks
+        // follow etcd's order.
         match call.request {
-            // A lease is not to be lost because its owner asks too much else, and changes of users are
-            // counted before their passwords are hashed.
+            // A lease must not be lost because its owner sends too many other requests. Auth
+            // changes are counted earlier, before passwords are hashed.
             Request::LeaseKeepAlive(_) | Request::Auth(_) => {}
             _ => self.check_rate(if cost > 0 { call.size_bytes as u64 } else { 0 })?,
         }
@@ -75,37 +80,37 @@ impl Instance {
         }
     }
 
-    /// What the instance is allowed, as far as this server has heard.
+    /// Returns the instance's limits, as last seen by this server.
     pub fn allowance(&self) -> Allowance {
         *self.inner.allowance.borrow()
     }
 
-    /// The bytes that the instance takes, as far as this server knows.
+    /// Returns this server's estimate of the instance's size in bytes.
     pub fn size_estimate(&self) -> Option<u64> {
         self.inner.feed.size.estimate()
     }
 
-    /// What the instance takes of a store that it shares with others.
+    /// Returns the instance's own usage of a store that it shares with other instances.
     pub(super) async fn own_usage(&self) -> Result<Usage> {
         let Inner {
             store,
             layout,
-            feed,
+            feed: publisher,
             ..
         } = &*self.inner;
-        let bytes = feed.size.get(store, layout, self.deleted()).await?;
+        let bytes = publisher.size.get(store, layout, self.deleted()).await?;
         Ok(Usage {
             allocated_bytes: bytes,
             live_bytes: bytes,
         })
     }
 
-    /// The revision up to which compactions have deleted what they had to.
+    /// Returns the revision up to which compaction has physically deleted the history.
     fn deleted(&self) -> i64 {
         self.inner.deletion.borrow().complete
     }
 
-    /// Refuses what is more than the instance may be asked in this time.
+    /// Rejects a request that exceeds the instance's rate limits.
     pub(crate) fn check_rate(&self, write_bytes: u64) -> Result<()> {
         if self.caller == Caller::Server || self.is_counted {
             return Ok(());
@@ -122,19 +127,21 @@ impl Instance {
         Ok(())
     }
 
-    /// Waits until the instance may be asked for one more watcher: clients take a refusal for its end.
+    /// Waits until the rate limit admits another watcher. Rejecting it is not an option, because
+    /// clients treat that as the end of the watch.
     pub(super) async fn wait_to_watch(&self) {
         self.inner.stats.asked.add(1);
-        // Without a place in a queue: a stream whose client does not read would hold up those behind it.
+        // Poll instead of queueing: a stream whose client stops reading would block those behind
+        // it.
         while !self.inner.watch_rates.admit(&self.allowance(), 0) {
             sleep(WATCH_PAUSE).await;
         }
     }
 
-    /// Whether there is room for certain.
+    /// Returns whether the write is known to fit without measuring usage.
     fn has_room(&self, cost: u64) -> bool {
         let is_allowed = || match self.allowance().size_bytes {
-            Some(bound) => self.fits(cost, bound),
+            Some(limit) => self.fits(cost, limit),
             None => true,
         };
         let Inner { store, quota, .. } = &*self.inner;
@@ -142,16 +149,16 @@ impl Instance {
         cost == 0 || !store.is_full() && is_allowed() && quota.as_ref().is_none_or(is_within)
     }
 
-    /// Whether the instance has room below a bound of its own, as far as this server knows.
-    fn fits(&self, cost: u64, bound: u64) -> bool {
+    /// Returns whether the instance's estimated size plus `cost` is below its own limit.
+    fn fits(&self, cost: u64, limit: u64) -> bool {
         let used = self.inner.feed.size.estimate();
-        used.is_some_and(|used| used.saturating_add(cost) < bound)
+        used.is_some_and(|used| used.saturating_add(cost) < limit)
     }
 
-    /// Refuses what there is no room for, and raises the alarm that says so to everybody.
+    /// Rejects a write that does not fit, and raises the NOSPACE alarm if a quota is exceeded.
     pub(super) async fn check_space(&self, cost: u64) -> Result<()> {
         let checked = match self.check_allowance(cost).await {
-            // Nobody has to clear an alarm for that.
+            // A full disk raises no alarm, so writes resume by themselves once there is space.
             Ok(()) if cost > 0 && self.inner.store.is_full() => Err(Error::NoSpace),
             Ok(()) => self.check_quota(cost).await,
             refused => refused,
@@ -162,40 +169,41 @@ impl Instance {
         checked
     }
 
-    /// The bound of this instance alone.
+    /// Enforces the size limit of this instance.
     async fn check_allowance(&self, cost: u64) -> Result<()> {
-        let Some(bound) = self.allowance().size_bytes else {
+        let Some(limit) = self.allowance().size_bytes else {
             return Ok(());
         };
         let Inner {
             store,
             layout,
-            feed,
+            feed: publisher,
             ..
         } = &*self.inner;
-        if self.fits(cost, bound) {
+        if self.fits(cost, limit) {
             return Ok(());
         }
-        match feed.size.measured(store, layout, self.deleted()).await? {
-            Some(used) if used.saturating_add(cost) < bound => Ok(()),
+        match publisher.size.measured(store, layout, self.deleted()).await? {
+            Some(used) if used.saturating_add(cost) < limit => Ok(()),
             Some(used) => self.refuse_space(&exceeded(used)).await,
-            // Another one has measured it while this one waited.
-            None if self.fits(cost, bound) => Ok(()),
+            // Another request measured the size while this one was waiting.
+            None if self.fits(cost, limit) => Ok(()),
             None => Err(Error::NoSpace),
         }
     }
 
-    /// The bound of what the store takes.
+    /// Enforces the quota on the size of the store.
     async fn check_quota(&self, cost: u64) -> Result<()> {
         match &self.inner.quota {
-            // Each answer may take a walk through all files. Once the alarm is cleared the store is asked at once.
+            // Measuring may walk all files, so skip it while the alarm is raised. It resumes once
+            // the alarm is cleared.
             Some(quota) if self.state().no_space && quota.refuses(cost) => Err(Error::NoSpace),
             Some(quota) if !quota.admit(cost) => self.measure(quota, cost).await,
             _ => Ok(()),
         }
     }
 
-    /// Asks the store whether there is room.
+    /// Measures the store's usage and checks it against the quota.
     async fn measure(&self, quota: &Quota, cost: u64) -> Result<()> {
         let Inner { store, layout, .. } = &*self.inner;
         quota.prolong();
@@ -213,20 +221,20 @@ impl Instance {
         }
     }
 
-    /// Notices when there is no room though nothing was refused here, until the instance is closed.
+    /// Checks the quota as writes arrive from other members, until the instance is closed.
     pub(super) async fn watch_space(self) {
         let watching = async {
             let mut states = self.inner.hub.states();
             let mut seen = states.borrow_and_update().revision;
             while states.changed().await.is_ok() {
-                // Not when the alarm was just cleared, before anybody has written.
+                // Check only after a write, or a cleared alarm would be raised again immediately.
                 let revision = states.borrow_and_update().revision;
                 if revision > seen
                     && let Some(quota) = &self.inner.quota
                     && self.inner.announcement.job.has_company()
                 {
-                    // Others hand writes over, and do not know the quota of this server. Whatever goes wrong, the next
-                    // write leads here again.
+                    // Other members do not know this server's quota. Errors are ignored because the
+                    // next write repeats the check.
                     let _ = self.measure(quota, 0).await;
                 }
                 seen = revision;
@@ -240,14 +248,15 @@ impl Instance {
         }
     }
 
-    /// The disk that the store is on, if it is one of this machine.
+    /// Returns the statistics of the file system that holds the store, if it is local.
     fn disk(&self) -> Option<StatVfs> {
         let is_on_disk = self.inner.store.is_on_disk();
         let disk = is_on_disk.then(|| statvfs(&self.inner.options.scratch));
         disk?.ok()
     }
 
-    /// Bytes that the keyspace may take which takes so many now. Without a quota that is what the disk has room for.
+    /// Returns the maximum size of the keyspace, given its current size. Without a quota, the free
+    /// disk space determines it.
     pub(super) fn bound(&self, allocated_bytes: u64) -> Option<u64> {
         let spare_bytes = || self.disk().as_ref().and_then(spare_bytes);
         match self.quota_bytes() {
@@ -260,7 +269,8 @@ impl Instance {
         if !self.state().no_space {
             tracing::warn!(
                 reason,
-                "nothing is added until there is room and the alarm is cleared"
+                "raising the NOSPACE alarm; writes are rejected until space is freed and the \
+                 alarm is disarmed"
             );
             self.raise(AlarmType::Nospace, self.inner.member_id).await?;
         }
@@ -269,7 +279,7 @@ impl Instance {
 }
 
 fn exceeded(used_bytes: u64) -> String {
-    format!("the quota is exceeded: {used_bytes} bytes are taken")
+    format!("quota exceeded: {used_bytes} bytes in use")
 }
 
 #[cfg(test)]

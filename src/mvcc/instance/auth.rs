@@ -1,4 +1,4 @@
-//! Who calls, and what that allows: users, roles, logins.
+//! Authentication and authorization of callers, and the user and role API.
 
 use super::{Inner, Instance, mismatched};
 use crate::error::{Error, Result};
@@ -14,16 +14,21 @@ use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::sleep;
 
-/// The role whose permissions are not written down.
+/// The role that has all permissions implicitly.
 const ROOT: &str = "root";
-/// The name of a user or a role is in its key and in its record.
+/// A user or role name is stored twice: in the key and in the record.
 const NAME_COPIES: u64 = 2;
-/// Time between two attempts to find out who asks for a watcher.
+/// Interval between attempts to authenticate the creator of a watcher.
 const RECOGNITION_PAUSE: Duration = Duration::from_millis(100);
 
 impl Instance {
-    /// The same instance for a caller who comes with these credentials: he may do there what his
-    /// roles allow, as long as authentication is on.
+    /// Returns a handle to this instance that acts as the owner of `credentials`. While
+    /// authentication is enabled, it is limited to that user's roles.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the auth rules cannot be read. An invalid token is only reported when the handle is
+    /// used.
     pub async fn admit(&self, credentials: &Credentials) -> Result<Self> {
         Ok(Self {
             inner: self.inner.clone(),
@@ -32,10 +37,14 @@ impl Instance {
         })
     }
 
-    /// Does a read for a caller who comes with these credentials.
+    /// Runs `read` as the owner of `credentials`.
     ///
-    /// He is recognised by the rules that this server has heard of, and then the read waits for the newest state. If
-    /// that has other rules, he is recognised anew, and the read is done once more.
+    /// The caller is authenticated against the rules that this server knows, and the read then
+    /// waits for the newest state. If the rules have changed by then, both steps are repeated once.
+    ///
+    /// # Errors
+    ///
+    /// Returns the error of [`admit`](Self::admit) or of `read`.
     pub async fn read_as<T, F>(
         &self,
         credentials: &Credentials,
@@ -45,13 +54,14 @@ impl Instance {
         F: Future<Output = Result<T>>,
     {
         match read(self.admit(credentials).await?).await {
-            // A JSON web token says itself by which rules it was made, and is refused again.
+            // A JWT carries the auth revision it was issued at, so a stale one fails again.
             Err(Error::AuthOldRevision) => read(self.admit(credentials).await?).await,
-            answer => answer,
+            response => response,
         }
     }
 
-    /// The same instance for a caller whom nobody asks, as long as authentication is off.
+    /// Returns a handle to this instance for an anonymous caller, who has access only while
+    /// authentication is disabled.
     pub fn unasked(&self) -> Self {
         Self {
             inner: self.inner.clone(),
@@ -60,34 +70,37 @@ impl Instance {
         }
     }
 
-    /// The same instance for a caller who was let in and stays: whatever becomes of his token, he is who he was.
-    /// What he may do is judged as ever. What is asked for him is part of the request that he was let in with, and
-    /// not counted again: a refusal would cost him his turn.
+    /// Returns a handle for a long-running request, whose caller stays authenticated even if the
+    /// token becomes invalid.
+    ///
+    /// Permissions are still checked. Operations on the handle are part of the original request and
+    /// are not rate-limited again, because a rejection would cost the caller its position in a lock
+    /// or election queue.
     pub fn lasting(&self) -> Self {
-        let mut lasting = self.clone();
-        lasting.is_counted = true;
-        if let Caller::User { revision, .. } = &mut lasting.caller {
-            // No rules are newer.
+        let mut handle = self.clone();
+        handle.is_counted = true;
+        if let Caller::User { revision, .. } = &mut handle.caller {
+            // The caller's auth revision can never be out of date.
             *revision = u64::MAX;
         }
-        lasting
+        handle
     }
 
     async fn caller(&self, credentials: &Credentials) -> Result<Caller> {
         match self.state().auth.enabled {
-            // In a box, or every call would be as large.
+            // Box the slow path, or its state would enlarge the future of every call.
             true => Box::pin(self.named_caller(credentials)).await,
             false => Ok(Caller::Nobody),
         }
     }
 
-    /// Who calls, where callers are asked.
+    /// Identifies the caller while authentication is enabled.
     async fn named_caller(&self, credentials: &Credentials) -> Result<Caller> {
         self.catch_up().await?;
         let rules = self.rules().await?;
         let Inner {
             tokens,
-            feed,
+            feed: publisher,
             read_index,
             ..
         } = &*self.inner;
@@ -98,17 +111,17 @@ impl Instance {
             };
             return Ok(credentials.certified.as_ref().map_or(Caller::Nobody, user));
         };
-        if let Some(caller) = tokens.caller(token, &rules, feed.clock.now_ms()) {
+        if let Some(caller) = tokens.caller(token, &rules, publisher.clock.now_ms()) {
             return Ok(caller);
         }
-        // It may be newer than what this server has heard.
+        // The token may be newer than the rules that this server knows.
         read_index.newest().await?;
         let rules = self.rules().await?;
-        let caller = tokens.caller(token, &rules, feed.clock.now_ms());
+        let caller = tokens.caller(token, &rules, publisher.clock.now_ms());
         Ok(caller.unwrap_or(Caller::Stranger))
     }
 
-    /// Refuses a token that says nothing, before anything else is looked at.
+    /// Rejects an invalid token. This check comes before all others.
     pub(super) fn check_token(&self) -> Result<()> {
         match self.caller {
             Caller::Stranger => Err(Error::InvalidAuthToken),
@@ -116,7 +129,7 @@ impl Instance {
         }
     }
 
-    /// Refuses who has not said who he is.
+    /// Rejects an unauthenticated caller.
     pub(super) async fn check_known(&self) -> Result<()> {
         match self.binding_rules(&self.caller).await? {
             Some(rules) => rules.check_known(&self.caller),
@@ -124,7 +137,7 @@ impl Instance {
         }
     }
 
-    /// Refuses who may not do everything.
+    /// Rejects a caller without the root role.
     pub(super) async fn check_admin(&self) -> Result<()> {
         match self.binding_rules(&self.caller).await? {
             Some(rules) => rules.check_admin(&self.caller),
@@ -132,7 +145,7 @@ impl Instance {
         }
     }
 
-    /// Refuses who may not change what concerns the server as a whole.
+    /// Rejects a caller that may not change server-wide state.
     pub(super) async fn check_operator(&self) -> Result<()> {
         match self.inner.options.is_tenant && self.caller != Caller::Server {
             true => Err(Error::TenantDenied),
@@ -140,7 +153,7 @@ impl Instance {
         }
     }
 
-    /// The rules as far as this server has heard; `None` where a caller may do everything.
+    /// Returns the latest rules that this server knows, or `None` if the caller is unrestricted.
     async fn binding_rules(&self, caller: &Caller) -> Result<Option<Arc<Rules>>> {
         match is_free(caller, self.inner.feed.state().auth) {
             true => Ok(None),
@@ -148,19 +161,19 @@ impl Instance {
         }
     }
 
-    /// The rules as far as this server has heard.
+    /// Returns the latest rules that this server knows.
     async fn rules(&self) -> Result<Arc<Rules>> {
-        let feed = &self.inner.feed;
-        if let Some(rules) = feed.rules.get(feed.state().auth) {
+        let publisher = &self.inner.feed;
+        if let Some(rules) = publisher.rules.get(publisher.state().auth) {
             return Ok(rules);
         }
-        // What a member of a group has itself is as new, and there without a quorum.
+        // A Raft member's local data is just as recent, and can be read without a quorum.
         let is_member = self.inner.store.member().is_some();
         let (view, state) = self.view(is_member).await?;
-        feed.rules.load(state.auth, &view, &self.inner.layout).await
+        publisher.rules.load(state.auth, &view, &self.inner.layout).await
     }
 
-    /// The rules at the state of a view; `None` where the caller may do everything.
+    /// Returns the rules at the state of a view, or `None` if the caller is unrestricted.
     pub(super) async fn rules_at(&self, view: &View, state: &State) -> Result<Option<Arc<Rules>>> {
         if is_free(&self.caller, state.auth) {
             return Ok(None);
@@ -170,8 +183,8 @@ impl Instance {
         Ok(Some(rules))
     }
 
-    /// Whether the caller may read a range by the rules at a state; `false` when these are not at
-    /// hand.
+    /// Checks that the caller may read a range under the rules at `state`. Returns `false` if those
+    /// rules are not cached.
     pub(super) fn may_read(&self, state: AuthState, request: &RangeRequest) -> Result<bool> {
         if is_free(&self.caller, state) {
             return Ok(true);
@@ -183,7 +196,8 @@ impl Instance {
         Ok(true)
     }
 
-    /// Refuses a watcher of what whoever asks may not read; waits while there are too many new ones.
+    /// Rejects a watcher on keys that the caller may not read. Waits while new watchers are
+    /// rate-limited.
     pub(super) async fn may_watch(
         &self,
         credentials: &Credentials,
@@ -201,14 +215,14 @@ impl Instance {
             (_, None) => Ok(()),
         };
         match check().await {
-            // They may have changed after he was recognised.
+            // The rules may have changed after the caller was authenticated.
             Err(Error::AuthOldRevision) => check().await,
-            answer => answer,
+            response => response,
         }
     }
 
-    /// Who comes with these credentials, and the rules that bind him. While the store cannot say, it is asked again,
-    /// for as long as the stream lasts: clients take a refusal for the end of their watcher.
+    /// Returns the owner of `credentials` and the rules that apply. Store errors are retried for as
+    /// long as the stream lasts, because clients treat a rejection as the end of the watch.
     async fn recognised(&self, credentials: &Credentials) -> (Caller, Option<Arc<Rules>>) {
         loop {
             let known = async {
@@ -218,19 +232,25 @@ impl Instance {
             };
             match known.await {
                 Ok(known) => return known,
-                Err(error) => tracing::debug!(%error, "a watcher waits until its client is known"),
+                Err(error) => tracing::debug!(%error, "could not authenticate a watch request; retrying"),
             }
             sleep(RECOGNITION_PAUSE).await;
         }
     }
 
-    /// Changes users, roles, or whether they matter; answers with a header.
+    /// Changes users or roles, or enables or disables authentication. Returns the response header.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the caller lacks permission, the change is invalid, a limit is exceeded or the
+    /// commit fails.
     pub async fn change_auth(&self, mut change: Change) -> Result<ResponseHeader> {
         let added_bytes = added_bytes(&change);
         self.check_rate(added_bytes)?;
-        // As in etcd, a full keyspace takes more users. Those of a tenant would be without a bound.
+        // As in etcd, users can be added to a full keyspace. Tenants are the exception, or they
+        // could grow without limit.
         if self.inner.options.is_tenant && added_bytes > 0 {
-            let _place = self.inner.sequencer.hold_back_bytes(added_bytes as usize)?;
+            let _reservation = self.inner.sequencer.hold_back_bytes(added_bytes as usize)?;
             self.check_space(added_bytes).await?;
         }
         match &mut change {
@@ -246,7 +266,8 @@ impl Instance {
                 if !password.is_empty() {
                     change.hashed_password = self.hash_of(&change.name, password).await?;
                 } else if self.inner.options.is_tenant && !change.hashed_password.is_empty() {
-                    // As in etcd, who gives none may give the hash of one. That may take hours to compare, so no tenant may.
+                    // etcd accepts a hash in place of a password. Tenants may not send one, because
+                    // a high bcrypt cost can take hours to verify.
                     return Err(Error::PermissionDenied);
                 }
             }
@@ -254,7 +275,8 @@ impl Instance {
         }
         match self.submit(Request::Auth(change)).await? {
             Response::Auth(revision) => {
-                // It may have been done by another server, which tells this one of keys alone.
+                // The leader may have applied the change, and it reports only key changes to this
+                // server.
                 self.inner.feed.size.add(NAME_COPIES * added_bytes);
                 Ok(self.header_at(revision))
             }
@@ -262,19 +284,23 @@ impl Instance {
         }
     }
 
-    /// The hash of a password, for who may give it to a user: others are not worth the work.
+    /// Hashes a password. Permissions are checked first, because hashing is expensive.
     async fn hash_of(&self, user: &str, password: String) -> Result<String> {
         let passwords = &self.inner.passwords;
-        // As in etcd, everybody is told that.
+        // As in etcd, an invalid password is reported even to unauthorized callers.
         passwords.check(&password)?;
-        // The change that this is for has been counted.
+        // The enclosing change has already passed the rate limit.
         self.check_token()?;
         let (_, rules) = self.rules_for_all().await?;
         rules.check_admin(&self.caller)?;
         passwords.hash(user, password).await
     }
 
-    /// Whether callers must say who they are.
+    /// Returns whether authentication is enabled, and the auth revision.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the token is invalid, the rate limit is exceeded or the store cannot be read.
     pub async fn auth_status(&self) -> Result<AuthStatusResponse> {
         let (header, rules) = self.newest_rules().await?;
         Ok(AuthStatusResponse {
@@ -284,16 +310,21 @@ impl Instance {
         })
     }
 
-    /// A token for who knows a user's password, whatever older one he shows.
+    /// Verifies a user's password and issues a token. Any token sent with the request is ignored.
+    ///
+    /// # Errors
+    ///
+    /// Fails if authentication is disabled, the user name or password is wrong, or the user has no
+    /// password.
     pub async fn authenticate(&self, request: AuthenticateRequest) -> Result<AuthenticateResponse> {
         self.check_rate(0)?;
         let AuthenticateRequest { name, password } = request;
-        // The rest is given up before anything is waited for.
+        // Drop the part of the password that bcrypt ignores before waiting for anything.
         let password = Passwords::counting(password);
         let Inner {
             passwords,
             tokens,
-            feed,
+            feed: publisher,
             ..
         } = &*self.inner;
         let mut verified = None;
@@ -310,20 +341,24 @@ impl Instance {
             if verified.as_ref() == Some(&hash) {
                 return Ok(AuthenticateResponse {
                     header: Some(header),
-                    token: tokens.assign(&name, &rules, feed.clock.now_ms())?,
+                    token: tokens.assign(&name, &rules, publisher.clock.now_ms())?,
                 });
             }
             let verifying = passwords.verify(&name, password.clone(), hash.clone());
             if !verifying.await? {
                 return Err(Error::AuthFailed);
             }
-            // That takes a while, and a JSON web token by older rules is refused. So they are read again, and the
-            // password is compared once more only if the user was given another one meanwhile.
+            // Verification is slow, and a JWT issued under outdated rules would be rejected. So
+            // read the rules again, and repeat the verification only if the password has changed.
             verified = Some(hash);
         }
     }
 
-    /// A user's roles, for himself and for who may do everything.
+    /// Returns a user's roles.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the caller is neither that user nor root, or the user does not exist.
     pub async fn user(&self, request: AuthUserGetRequest) -> Result<AuthUserGetResponse> {
         let (header, rules) = self.newest_rules().await?;
         if self.caller.name() != request.name {
@@ -336,7 +371,11 @@ impl Instance {
         })
     }
 
-    /// The names of all users.
+    /// Returns the names of all users.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the caller lacks the root role or the store cannot be read.
     pub async fn users(&self) -> Result<AuthUserListResponse> {
         let (header, rules) = self.newest_rules().await?;
         rules.check_admin(&self.caller)?;
@@ -346,7 +385,11 @@ impl Instance {
         })
     }
 
-    /// A role's permissions, for who has it and for who may do everything.
+    /// Returns a role's permissions.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the caller has neither that role nor the root role, or the role does not exist.
     pub async fn role(&self, request: AuthRoleGetRequest) -> Result<AuthRoleGetResponse> {
         let (header, rules) = self.newest_rules().await?;
         let caller = rules.users.get(self.caller.name());
@@ -368,7 +411,11 @@ impl Instance {
         })
     }
 
-    /// The names of all roles.
+    /// Returns the names of all roles.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the caller lacks the root role or the store cannot be read.
     pub async fn roles(&self) -> Result<AuthRoleListResponse> {
         let (header, rules) = self.newest_rules().await?;
         rules.check_admin(&self.caller)?;
@@ -378,21 +425,23 @@ impl Instance {
         })
     }
 
-    /// The rules that nobody can be ahead of, and a header for what they say.
+    /// Checks the rate limit and the token, then reads the rules linearizably. Also returns a
+    /// response header.
     async fn newest_rules(&self) -> Result<(ResponseHeader, Arc<Rules>)> {
         self.check_rate(0)?;
         self.check_token()?;
         self.rules_for_all().await
     }
 
-    /// The same, also for who shows a token that says nothing.
+    /// Like [`newest_rules`](Self::newest_rules), but without the checks.
     async fn rules_for_all(&self) -> Result<(ResponseHeader, Arc<Rules>)> {
         let state = self.inner.read_index.newest().await?;
         Ok((self.header_at(state.revision), self.rules().await?))
     }
 }
 
-/// What a change adds to users and roles; nothing, if it takes something away or puts it in another's place.
+/// Returns the bytes that a change adds to users and roles, or 0 if it only removes or replaces
+/// data.
 fn added_bytes(change: &Change) -> u64 {
     match change {
         Change::UserAdd(_)
@@ -403,7 +452,7 @@ fn added_bytes(change: &Change) -> u64 {
     }
 }
 
-/// Whether a caller may do everything at a state, whatever the rules.
+/// Returns whether the caller is exempt from permission checks at `state`.
 fn is_free(caller: &Caller, state: AuthState) -> bool {
     !state.enabled || *caller == Caller::Server
 }
@@ -418,10 +467,11 @@ mod tests {
     use futures_util::{StreamExt, stream};
     use std::pin::pin;
 
-    /// The wall clocks of two servers may be apart by more than a login lasts, and each may be set.
+    /// The wall clocks of two servers can differ by more than the token TTL, and either can be
+    /// stepped.
     #[tokio::test]
-    async fn a_login_lasts_by_the_time_of_its_keyspace() {
-        /// Of a login that is not used.
+    async fn token_expires_by_keyspace_clock() {
+        /// The TTL of an unused token.
         const TTL_MS: i64 = 300_000;
         let server = open(&Memory::new(), "one", true).await;
         let instance = &server.instance;
@@ -440,9 +490,10 @@ mod tests {
         instance.close().await;
     }
 
-    /// A server may recognise a caller before it hears of a change that was answered by another one.
+    /// A server can authenticate a caller before it sees an auth change that another server has
+    /// acknowledged.
     #[tokio::test]
-    async fn who_was_recognised_by_older_rules_is_not_refused_his_read() {
+    async fn read_is_retried_after_auth_rules_change() {
         let server = open(&Memory::new(), "one", true).await;
         let instance = &server.instance;
         set_up(instance).await;
@@ -451,11 +502,11 @@ mod tests {
             certified: Some("alice".into()),
         };
         let logged_in = log_in(instance, "alice", "alice").await.unwrap();
-        for (role, who) in [("first", certified), ("second", logged_in)] {
+        for (role, credentials) in [("first", certified), ("second", logged_in)] {
             let mut change = Some(Change::RoleAdd(AuthRoleAddRequest {
                 name: role.to_owned(),
             }));
-            let reading = instance.read_as(&who, |alice| {
+            let reading = instance.read_as(&credentials, |alice| {
                 let change = change.take();
                 async move {
                     if let Some(change) = change {
@@ -473,14 +524,15 @@ mod tests {
         instance.close().await;
     }
 
-    /// To a client a refusal is the end of its watcher, and a store may be out of reach for a moment.
+    /// Clients treat a rejection as the end of the watch, so a brief store outage must not cause
+    /// one.
     #[tokio::test(start_paused = true)]
-    async fn who_cannot_be_recognised_yet_is_not_refused_his_watcher() {
+    async fn watch_waits_until_caller_can_be_authenticated() {
         let memory = Memory::shared();
         let one = open(&memory, "one", true).await;
         set_up(&one.instance).await;
         let alice = log_in(&one.instance, "alice", "alice").await.unwrap();
-        // It has not read who alice is.
+        // This server has not loaded the auth rules yet.
         let other = open(&memory, "other", false).await;
         other.store.set_rates(Rates {
             unavailable: 1.0,
@@ -493,15 +545,15 @@ mod tests {
         let create = WatchRequest {
             request_union: Some(create),
         };
-        let answers = other.instance.watch(Some(alice), stream::iter([create]));
-        let mut answers = pin!(answers);
+        let responses = other.instance.watch(Some(alice), stream::iter([create]));
+        let mut responses = pin!(responses);
         let coming_back = async {
             sleep(2 * RECOGNITION_PAUSE).await;
             other.store.set_rates(Rates::default());
         };
-        let (answer, ()) = tokio::join!(answers.next(), coming_back);
-        let answer = answer.unwrap().unwrap().into_response().unwrap();
-        assert!(answer.created && !answer.canceled, "{answer:?}");
+        let (response, ()) = tokio::join!(responses.next(), coming_back);
+        let response = response.unwrap().unwrap().into_response().unwrap();
+        assert!(response.created && !response.canceled, "{response:?}");
         one.instance.close().await;
         other.instance.close().await;
     }

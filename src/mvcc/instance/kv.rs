@@ -1,4 +1,4 @@
-//! Reads and writes of keys.
+//! The KV API: range, put, delete, transaction and compact.
 
 use super::{Inner, Instance, mismatched};
 use crate::error::{Error, Result};
@@ -18,21 +18,26 @@ use crate::store::{Consistency, StoreError};
 use futures_util::future::{Either, ready};
 use futures_util::{FutureExt, Stream, TryFutureExt};
 
-/// Tries to answer a transaction that only reads from the cache, while others write.
+/// Attempts to serve a read-only transaction from the cache while concurrent writes advance it.
 const CACHED_ATTEMPTS: usize = 3;
-/// How often a read begins again that has outlasted its view, when its revision was compacted meanwhile.
+/// Maximum restarts of a read that outlived its view and whose revision has since been compacted.
 const RESTARTS_MAX: usize = 3;
 
-/// Where a read that was let in may be answered from.
+/// Where an admitted read may be served from.
 enum Admitted {
-    /// From the cache, once it is at this state; `None`: at one that must be asked for.
+    /// The cache, at this state. With `None`, the required state must be looked up first.
     Cached(Option<State>),
-    /// From the store.
+    /// The store.
     Stored,
 }
 
 impl Instance {
-    /// Reads keys. A key that the cache knows is read at once, and not when it is first asked for.
+    /// Reads a key or a range. A cached key is read immediately, before the future is first polled.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the request is invalid or not permitted, its revision is unavailable or the store
+    /// cannot be read.
     pub fn range(
         &self,
         request: RangeRequest,
@@ -43,29 +48,34 @@ impl Instance {
             Admitted::Stored => None,
         });
         match known {
-            Some(answer) => Either::Left(ready(answer)),
-            // In a box, or every read would be as large.
+            Some(result) => Either::Left(ready(result)),
+            // Box the slow path, or its state would enlarge the future of every read.
             None => Either::Right(Box::pin(async move {
                 let rules = self.rules_of(admitted?, &request).await?;
                 let (cursor, newest) = self.cursor(&request, rules).await?;
                 if cursor.known().is_some() || !self.inner.store.is_on_disk() {
                     return self.answer(cursor, &request, newest).await;
                 }
-                // It waits for the disk, and holds up whatever else its task does.
+                // Disk reads block, and would stall the other requests of this task.
                 let instance = self.clone();
                 apart(async move { instance.answer(cursor, &request, newest).await }).await
             })),
         }
     }
 
-    /// Reads keys, of which there may be many.
+    /// Reads a range that may be large. A cached range is returned in a form that can be encoded
+    /// incrementally.
+    ///
+    /// # Errors
+    ///
+    /// Fails for the same reasons as [`range`](Self::range).
     pub async fn list(&self, request: RangeRequest) -> Result<Ranged> {
         let rules = self.rules_of(self.admit_read(&request)?, &request).await?;
         let (cursor, newest) = self.cursor(&request, rules).await?;
         let header = self.header_at(newest);
         let known = cursor.known();
         match known.and_then(|known| Listing::new(&request, header, known)) {
-            Some(listing) => Ok(Ranged::Listing(listing)),
+            Some(encoded) => Ok(Ranged::Listing(encoded)),
             None => self
                 .answer(cursor, &request, newest)
                 .await
@@ -73,8 +83,8 @@ impl Instance {
         }
     }
 
-    /// Answers from a cursor. Who names no revision is told of no compaction, as in etcd, which answers from one
-    /// snapshot.
+    /// Builds a range response from a cursor. A read of the current revision restarts if it is
+    /// compacted: etcd reads from one snapshot and never fails such a read.
     async fn answer<'a>(
         &'a self,
         mut cursor: Cursor<'a>,
@@ -88,30 +98,30 @@ impl Instance {
                     restarts += 1;
                     (cursor, newest) = Box::pin(self.cursor(request, None)).await?;
                 }
-                answer => break answer?,
+                result => break result?,
             }
         };
         self.complete(&mut response.header);
         Ok(response)
     }
 
-    /// Admits a read.
+    /// Validates and rate-limits a read, and decides where to serve it from.
     fn admit_read(&self, request: &RangeRequest) -> Result<Admitted> {
         txn::check_range(request)?;
-        let Inner { feed, .. } = &*self.inner;
+        let Inner { feed: publisher, .. } = &*self.inner;
         self.inner.stats.ranges.add(1);
         self.check_token()?;
         self.check_rate(0)?;
-        // What is counted is known without any items.
-        let is_cached = feed.cache.is_enabled() || read::items_wanted(request) == 0;
+        // Counts are kept even if the cache holds no items.
+        let is_cached = publisher.cache.is_enabled() || read::items_wanted(request) == 0;
         Ok(match is_cached && self.is_newest(request) {
             true => Admitted::Cached(self.known_state(request.serializable)),
             false => Admitted::Stored,
         })
     }
 
-    /// The rules by which the caller may read what the cache knows, which is then as new as it must be;
-    /// `None` where the cache is not to be asked.
+    /// Waits until the cache is recent enough for the read and authorizes the caller. Returns the
+    /// auth state that was used, or `None` if the cache must be bypassed.
     async fn rules_of(
         &self,
         admitted: Admitted,
@@ -130,8 +140,8 @@ impl Instance {
         Ok(self.may_read(rules, request)?.then_some(rules))
     }
 
-    /// The newest state, which the cache then has; `None` where what it lacks cannot be read in time: the store may
-    /// still have an answer.
+    /// Brings the cache up to the newest state and returns it. Returns `None` if catching up takes
+    /// too long, since the store may still be able to serve the read.
     async fn newest(&self) -> Result<Option<State>> {
         match self.inner.read_index.newest().await {
             Err(Error::Store(StoreError::ViewExpired)) => Ok(None),
@@ -143,16 +153,16 @@ impl Instance {
         request.revision <= 0 || request.revision == self.inner.feed.state().revision
     }
 
-    /// Whether what the cache has at a revision is to be judged by these rules. It hears of a batch before the
-    /// feed tells the state, and that may have other rules.
+    /// Returns whether `rules` is the auth state for the cache at `revision`. The cache receives a
+    /// batch before its state is published, and that batch may change the rules.
     fn is_judged_by(&self, rules: AuthState, revision: i64) -> bool {
-        let told = self.inner.feed.state();
-        told.auth == rules && told.revision >= revision
+        let published = self.inner.feed.state();
+        published.auth == rules && published.revision >= revision
     }
 
-    /// The answer to a get of a key that the cache knows.
+    /// Serves a single-key read from the cache, if the key is cached.
     fn known(&self, request: &RangeRequest, rules: AuthState) -> Option<Result<RangeResponse>> {
-        let Inner { feed, .. } = &*self.inner;
+        let Inner { feed: publisher, .. } = &*self.inner;
         if !read::is_get(request) {
             return None;
         }
@@ -161,7 +171,7 @@ impl Instance {
             Ok(false) => return None,
             Err(error) => return Some(Err(error)),
         }
-        let (revision, found) = feed.cache.newest(&request.key)?;
+        let (revision, found) = publisher.cache.newest(&request.key)?;
         if !self.is_judged_by(rules, revision) {
             return None;
         }
@@ -178,25 +188,25 @@ impl Instance {
         }))
     }
 
-    /// Where to read a range from, and the newest revision there.
+    /// Returns a cursor for the range, and the current revision of its source.
     async fn cursor(
         &self,
         request: &RangeRequest,
         rules: Option<AuthState>,
     ) -> Result<(Cursor<'static>, i64)> {
-        let Inner { layout, feed, .. } = &*self.inner;
+        let Inner { layout, feed: publisher, .. } = &*self.inner;
         let range = KeyRange::new(request.key.clone(), request.range_end.clone());
         let wanted = read::items_wanted(request);
         if let Some(rules) = rules {
             let snapshot = match request.revision {
-                ..=0 => feed.cache.snapshot(&range, wanted),
-                // Unless the cache has moved on.
+                ..=0 => publisher.cache.snapshot(&range, wanted),
+                // This fails if the cache has advanced.
                 revision => {
-                    let snapshot = feed.cache.snapshot_at(&range, wanted, revision);
+                    let snapshot = publisher.cache.snapshot_at(&range, wanted, revision);
                     snapshot.ok().flatten()
                 }
             };
-            // The rules are those of the keys, or neither is used.
+            // Use the cache only if the caller was authorized under the rules of the same state.
             if let Some(snapshot) = snapshot.filter(|it| self.is_judged_by(rules, it.revision)) {
                 let revision = snapshot.revision;
                 return Ok((
@@ -205,19 +215,19 @@ impl Instance {
                 ));
             }
         }
-        // In a box, or every read would be as large.
+        // Box the slow path, or its state would enlarge the future of every read.
         Box::pin(self.stored_cursor(request, range, wanted)).await
     }
 
-    /// Where to read a range from that the cache does not know.
+    /// Returns a cursor that reads the range from the store.
     async fn stored_cursor(
         &self,
         request: &RangeRequest,
         range: KeyRange,
         wanted: usize,
     ) -> Result<(Cursor<'static>, i64)> {
-        let Inner { layout, feed, .. } = &*self.inner;
-        let fill = self.is_newest(request).then(|| feed.cache.fill(&range));
+        let Inner { layout, feed: publisher, .. } = &*self.inner;
+        let fill = self.is_newest(request).then(|| publisher.cache.fill(&range));
         let (view, state) = self.view(request.serializable).await?;
         if let Some(rules) = self.rules_at(&view, &state).await? {
             rules.check(&self.caller, Need::Read, &request.key, &request.range_end)?;
@@ -225,14 +235,19 @@ impl Instance {
         read::check_revision(request.revision, &state)?;
         let store = self.inner.store.clone();
         let cursor = Cursor::open(store, layout.clone(), view, &state, range, request.revision);
-        let census = self.inner.census.clone();
+        let count_loader = self.inner.census.clone();
         Ok((
-            cursor.filling(fill).counted_by(census, wanted),
+            cursor.filling(fill).counted_by(count_loader, wanted),
             state.revision,
         ))
     }
 
-    /// Reads keys in pieces, pinned at one revision.
+    /// Streams a range in chunks, all at one revision.
+    ///
+    /// # Errors
+    ///
+    /// Fails like [`range`](Self::range), and if the request has a custom sort order or a revision
+    /// filter.
     pub async fn range_stream(
         &self,
         request: RangeRequest,
@@ -254,13 +269,18 @@ impl Instance {
         Ok(chunks.into_stream())
     }
 
-    /// Writes a key. It is queued at once, as what follows is, and not when its outcome is first asked for.
+    /// Writes a key. Like all writes, it is queued before the future is first polled.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the request is invalid, not permitted or over a limit, or the commit fails. After a
+    /// timeout, the write may still be applied.
     pub fn put(
         &self,
         request: PutRequest,
     ) -> impl Future<Output = Result<PutResponse>> + Send + use<'_> {
         let submitted = self.submit(Request::Put(request));
-        submitted.map(|answer| match answer? {
+        submitted.map(|result| match result? {
             Response::Put(mut response) => {
                 self.complete(&mut response.header);
                 Ok(response)
@@ -269,13 +289,17 @@ impl Instance {
         })
     }
 
-    /// Deletes keys.
+    /// Deletes a key or a range.
+    ///
+    /// # Errors
+    ///
+    /// Fails for the same reasons as [`put`](Self::put).
     pub fn delete_range(
         &self,
         request: DeleteRangeRequest,
     ) -> impl Future<Output = Result<DeleteRangeResponse>> + Send + use<'_> {
         let submitted = self.submit(Request::Delete(request));
-        submitted.map(|answer| match answer? {
+        submitted.map(|result| match result? {
             Response::Delete(mut response) => {
                 self.complete(&mut response.header);
                 Ok(response)
@@ -284,12 +308,16 @@ impl Instance {
         })
     }
 
-    /// Whether a transaction only reads.
+    /// Returns whether a transaction is read-only.
     pub fn is_read_only(request: &TxnRequest) -> bool {
         txn::is_read_only(request)
     }
 
-    /// Compares, then reads and writes, atomically.
+    /// Executes a transaction atomically.
+    ///
+    /// # Errors
+    ///
+    /// Fails for the same reasons as [`range`](Self::range) and [`put`](Self::put).
     pub fn txn(
         &self,
         request: TxnRequest,
@@ -297,7 +325,7 @@ impl Instance {
         let answered = match Self::is_read_only(&request) {
             true => Either::Left(Box::pin(self.read_txn(request))),
             false => Either::Right(self.submit(Request::Txn(request)).map(
-                |answer| match answer? {
+                |result| match result? {
                     Response::Txn(response) => Ok(response),
                     other => mismatched(&other),
                 },
@@ -313,15 +341,15 @@ impl Instance {
         let Inner {
             store,
             layout,
-            feed,
+            feed: publisher,
             ..
         } = &*self.inner;
         txn::check_txn(&request, &self.bounds())?;
         self.check_token()?;
         self.check_rate(0)?;
         let is_serializable = txn::is_serializable(&request);
-        let names_revision = txn::newest_old_revision(&request) > 0;
-        let mut is_cached = feed.cache.is_enabled();
+        let has_revision = txn::newest_old_revision(&request) > 0;
+        let mut is_cached = publisher.cache.is_enabled();
         if is_serializable {
             self.catch_up().await?;
         } else if is_cached {
@@ -331,18 +359,18 @@ impl Instance {
             if !is_cached {
                 break;
             }
-            let state = feed.state();
-            let mut base = Base::cached(store.clone(), feed.clone(), layout.clone(), state);
+            let state = publisher.state();
+            let mut base = Base::cached(store.clone(), publisher.clone(), layout.clone(), state);
             if is_serializable {
                 base.consistency = Consistency::Serializable;
             }
-            let mut scratch = Scratch::new(base, state);
-            match self.judged_txn(&mut scratch, &request).await {
-                // The cache has moved on meanwhile.
+            let mut overlay = Scratch::new(base, state);
+            match self.judged_txn(&mut overlay, &request).await {
+                // The cache advanced during the transaction.
                 Err(Error::Store(StoreError::ViewExpired)) => {}
-                Err(Error::Compacted) if !names_revision => {}
+                Err(Error::Compacted) if !has_revision => {}
                 outcome => {
-                    self.inner.stats.count(&scratch.tally);
+                    self.inner.stats.count(&overlay.tally);
                     return outcome;
                 }
             }
@@ -350,29 +378,34 @@ impl Instance {
         let mut restarts = 0;
         loop {
             let (view, state) = self.view(is_serializable).await?;
-            let base = Base::of_view(view, feed.clone(), layout.clone(), state);
-            let mut scratch = Scratch::new(base, state);
-            match self.judged_txn(&mut scratch, &request).await {
-                Err(Error::Compacted) if !names_revision && restarts < RESTARTS_MAX => {
+            let base = Base::of_view(view, publisher.clone(), layout.clone(), state);
+            let mut overlay = Scratch::new(base, state);
+            match self.judged_txn(&mut overlay, &request).await {
+                Err(Error::Compacted) if !has_revision && restarts < RESTARTS_MAX => {
                     restarts += 1;
                 }
                 outcome => {
-                    self.inner.stats.count(&scratch.tally);
+                    self.inner.stats.count(&overlay.tally);
                     return outcome;
                 }
             }
         }
     }
 
-    async fn judged_txn(&self, scratch: &mut Scratch, request: &TxnRequest) -> Result<TxnResponse> {
-        scratch.lasting = Some(self.inner.store.clone());
-        check::check_reads(scratch, &self.caller, request).await?;
-        let answer = txn::txn(scratch, request).await?;
-        scratch.check_answers()?;
-        Ok(answer)
+    async fn judged_txn(&self, overlay: &mut Scratch, request: &TxnRequest) -> Result<TxnResponse> {
+        overlay.lasting = Some(self.inner.store.clone());
+        check::check_reads(overlay, &self.caller, request).await?;
+        let result = txn::txn(overlay, request).await?;
+        overlay.check_answers()?;
+        Ok(result)
     }
 
-    /// Forgets what happened before a revision; `physical` waits until it is deleted.
+    /// Compacts the history before a revision. With `physical`, waits until it has been deleted.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the revision is already compacted or in the future, the caller lacks permission, or
+    /// the commit or deletion fails.
     pub async fn compact(&self, request: CompactionRequest) -> Result<CompactionResponse> {
         let newest = match self.submit(Request::Compact(request.revision)).await? {
             Response::Compact(newest) => newest,

@@ -1,4 +1,4 @@
-//! Leases, as clients see them.
+//! The Lease API.
 
 use super::{Instance, mismatched};
 use crate::error::Result;
@@ -11,19 +11,25 @@ use crate::mvcc::write::request::{Request, Response};
 use crate::pb::etcdserverpb::*;
 use crate::store::{Direction, PageLimit, View};
 
-/// Keys with a lease that are looked at together, whosever lease it is.
+/// Page size for scanning the attached keys of all leases.
 const PAGE: PageLimit = PageLimit {
     items: 1000,
     bytes: 1 << 20,
 };
 
 impl Instance {
-    /// Makes a lease.
+    /// Grants a lease.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the ID is in use, the TTL is too large, the request is not admitted or the commit
+    /// fails.
     pub async fn lease_grant(&self, mut request: LeaseGrantRequest) -> Result<LeaseGrantResponse> {
         request.ttl = request.ttl.max(self.inner.options.min_ttl_seconds);
         match self.submit(Request::LeaseGrant(request)).await? {
             Response::LeaseGrant(mut response) => {
-                // It may have been made by another server, which tells this one of keys alone.
+                // The leader may have granted the lease, and it reports only key changes to this
+                // server.
                 self.inner.feed.size.add(LEASE_BYTES);
                 response.header = Some(self.header());
                 Ok(response)
@@ -32,7 +38,11 @@ impl Instance {
         }
     }
 
-    /// Ends a lease and deletes its keys.
+    /// Revokes a lease and deletes its keys.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the lease does not exist, the caller may not write its keys or the commit fails.
     pub async fn lease_revoke(&self, request: LeaseRevokeRequest) -> Result<LeaseRevokeResponse> {
         match self.submit(Request::LeaseRevoke(request.id)).await? {
             Response::LeaseRevoke(revision) => Ok(LeaseRevokeResponse {
@@ -42,12 +52,16 @@ impl Instance {
         }
     }
 
-    /// Extends a lease; a lease that is gone answers TTL 0.
+    /// Renews a lease. The response has TTL 0 if the lease no longer exists.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the caller lacks permission or the commit fails.
     pub async fn lease_keep_alive(
         &self,
         request: LeaseKeepAliveRequest,
     ) -> Result<LeaseKeepAliveResponse> {
-        // etcd takes the header before it renews.
+        // etcd fills in the header before it renews the lease.
         let header = self.header();
         match self.submit(Request::LeaseKeepAlive(request)).await? {
             Response::LeaseKeepAlive(mut response) => {
@@ -58,7 +72,12 @@ impl Instance {
         }
     }
 
-    /// What is left of a lease.
+    /// Returns the remaining TTL of a lease and, if requested, its keys.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the caller lacks permission, the rate limit is exceeded or the store cannot be
+    /// read.
     pub async fn lease_time_to_live(
         &self,
         request: LeaseTimeToLiveRequest,
@@ -79,7 +98,7 @@ impl Instance {
         if let Some(record) = view.get(&layout.lease(request.id)).await? {
             let lease = LeaseRecord::decode(record)?;
             let left_ms = lease.deadline_ms - self.inner.feed.clock.now_ms();
-            // One that ends in several revisions has a deadline long past.
+            // A lease that is being revoked over several revisions has a deadline far in the past.
             response.ttl = (left_ms / 1000).max(-1);
             response.granted_ttl = lease.ttl_seconds;
             if request.keys {
@@ -92,7 +111,12 @@ impl Instance {
         Ok(response)
     }
 
-    /// All leases, the next to expire first.
+    /// Lists all leases in order of expiry.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the caller may not read all attached keys, the rate limit is exceeded or the store
+    /// cannot be read.
     pub async fn lease_leases(&self, _: LeaseLeasesRequest) -> Result<LeaseLeasesResponse> {
         self.check_rate(0)?;
         let (view, state) = self.view(false).await?;
@@ -114,8 +138,8 @@ impl Instance {
         })
     }
 
-    /// Refuses who may not read every key that hangs on a lease. They are read in order, not lease by lease: a view
-    /// may not last for as many reads.
+    /// Rejects a caller that may not read every key attached to any lease. Uses one scan, because a
+    /// read per lease could outlast the view.
     async fn check_attached(&self, view: &View, rules: &Rules) -> Result<()> {
         let layout = &self.inner.layout;
         let (mut from, end) = layout.subspace(b'a');

@@ -1,4 +1,4 @@
-//! Calls about the keyspace as a whole: alarms, downgrades, hashes, snapshots, status.
+//! The Maintenance API: alarms, downgrades, hashes, snapshots and status.
 
 use super::{Inner, Instance, mismatched};
 use crate::error::{Error, Result};
@@ -20,40 +20,44 @@ use std::time::Duration;
 use tokio::sync::OwnedSemaphorePermit;
 use tokio::time::timeout;
 
-/// How long a defragmentation waits for what was compacted to be deleted: etcd's client waits for five
-/// seconds in all.
+/// How long defragmentation waits for compaction to finish deleting. etcd's client times out after
+/// five seconds in total.
 const DELETION_TIMEOUT: Duration = Duration::from_secs(3);
 
-/// What `Maintenance.Status` and the health endpoints ask of an instance.
+/// The data behind `Maintenance.Status` and the health endpoints.
 #[derive(Debug, Clone)]
 pub struct InstanceStatus {
-    /// Cluster and member id, current revision and term.
+    /// Cluster ID, member ID, current revision and term.
     pub header: ResponseHeader,
-    /// Who leads.
+    /// The current leader and term.
     pub leadership: Leadership,
-    /// How far this server is in the log that the servers share; where there is none, in the
-    /// running numbers of durable batches.
+    /// This server's position in the Raft log or, without one, in the sequence of committed
+    /// batches.
     pub progress: Progress,
-    /// Space taken.
+    /// Storage in use.
     pub usage: Usage,
-    /// Most bytes that the keyspace may take.
+    /// Maximum size of the keyspace in bytes.
     pub quota_bytes: Option<u64>,
-    /// Raised alarms.
+    /// Active alarms.
     pub alarms: Vec<AlarmMember>,
-    /// Whether a downgrade is under way, and to which version.
+    /// Whether a downgrade is enabled, and its target version.
     pub downgrade: DowngradeInfo,
 }
 
-/// A keyspace and its history as a file of etcd's, which no directory names.
+/// A snapshot of a keyspace and its history in etcd's format, held in an unlinked temporary file.
 pub struct SnapshotFile {
-    /// The file.
+    /// The open file.
     pub file: File,
-    /// Given back when it is gone.
+    /// The snapshot permits of the instance and of the server, released on drop.
     _places: [OwnedSemaphorePermit; 2],
 }
 
 impl Instance {
-    /// Reads, raises and clears alarms.
+    /// Lists, raises or clears alarms.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the caller lacks permission or the store cannot be read or written.
     pub async fn alarm(&self, request: AlarmRequest) -> Result<AlarmResponse> {
         if request.action == AlarmAction::Get as i32 {
             self.check_rate(0)?;
@@ -74,7 +78,11 @@ impl Instance {
         }
     }
 
-    /// The alarms that are raised, as far as this server has heard: it asks nobody.
+    /// Returns the active alarms, using a serializable read.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the store cannot be read.
     pub async fn raised(&self) -> Result<Vec<AlarmMember>> {
         let (view, _) = self.view(true).await?;
         self.alarms(&view).await
@@ -84,8 +92,13 @@ impl Instance {
         alarm::decode(view.get(&self.inner.layout.meta(alarm::META)).await?)
     }
 
-    /// Begins or cancels a downgrade, or says whether one could begin. What is wrong with the request
-    /// is only told to those who may make it.
+    /// Validates, enables or cancels a downgrade. Errors in `action` and `target` are reported only
+    /// to authorized callers.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the caller lacks permission, the request is invalid in the current state or the
+    /// commit fails.
     pub async fn change_downgrade(
         &self,
         action: Result<DowngradeAction>,
@@ -102,7 +115,11 @@ impl Instance {
         }
     }
 
-    /// Whether a downgrade is under way, and to which version.
+    /// Returns whether a downgrade is enabled, and its target version.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the store cannot be read.
     pub async fn downgrade(&self) -> Result<DowngradeInfo> {
         let view = self.inner.store.view(Consistency::Serializable).await?;
         self.downgrade_at(&view).await
@@ -112,21 +129,31 @@ impl Instance {
         downgrade::decode(view.get(&self.inner.layout.meta(downgrade::META)).await?)
     }
 
-    /// A hash of the keyspace at its newest revision, as [`hash_kv`](Self::hash_kv) tells it, and of the leases.
-    /// These have no revisions: they are hashed as they are once the keyspace is read.
+    /// Returns a hash of the keyspace at the current revision, as in [`hash_kv`](Self::hash_kv),
+    /// combined with the leases. Leases have no revisions, so they are hashed as they are after the
+    /// keys have been read.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the caller lacks the root role or the store cannot be read.
     pub async fn hash(&self) -> Result<HashResponse> {
         self.check_rate(0)?;
         self.check_admin().await?;
         let (view, _) = self.view(true).await?;
-        let told = self.hash_at(0, view, true).await?;
+        let digest = self.hash_at(0, view, true).await?;
         Ok(HashResponse {
-            header: Some(self.header_at(told.revision)),
-            hash: told.hash,
+            header: Some(self.header_at(digest.revision)),
+            hash: digest.hash,
         })
     }
 
-    /// etcd's hash of the keyspace at a revision; 0 is the newest. What was told of a revision before it was
-    /// compacted is told of it afterwards, too.
+    /// Returns etcd's hash of the keyspace at a revision, or at the current one for 0. A hash that
+    /// was computed before its revision was compacted remains available.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the caller lacks the root role, the revision is unavailable or the store cannot be
+    /// read.
     pub async fn hash_kv(&self, request: HashKvRequest) -> Result<HashKvResponse> {
         self.check_rate(0)?;
         self.check_admin().await?;
@@ -136,70 +163,83 @@ impl Instance {
             true => remembered.lock().of(request.revision),
             false => None,
         };
-        let told = match known {
-            Some(told) => told,
+        let digest = match known {
+            Some(digest) => digest,
             None => {
-                let told = self.hash_at(request.revision, view, false).await?;
-                if told.revision > state.compacted {
-                    remembered.lock().keep(told);
+                let digest = self.hash_at(request.revision, view, false).await?;
+                if digest.revision > state.compacted {
+                    remembered.lock().keep(digest);
                 }
-                told
+                digest
             }
         };
         Ok(HashKvResponse {
             header: Some(self.header_at(state.revision)),
-            hash: told.hash,
-            compact_revision: told.compacted,
-            hash_revision: told.revision,
+            hash: digest.hash,
+            compact_revision: digest.compacted,
+            hash_revision: digest.revision,
         })
     }
 
     async fn hash_at(&self, revision: i64, view: View, with_leases: bool) -> Result<Told> {
         let Inner { store, layout, .. } = &*self.inner;
         let mut views = Views::begin(store, layout, view).await?;
-        let mut begun = None;
-        let told = loop {
+        let mut in_progress = None;
+        let digest = loop {
             let hashing = async {
-                let hashing = match &mut begun {
+                let hashing = match &mut in_progress {
                     Some(hashing) => hashing,
-                    None => begun.insert(begin_hash(&views, layout, revision).await?),
+                    None => in_progress.insert(begin_hash(&views, layout, revision).await?),
                 };
-                let mut told = hashing.go_on(&views.view, layout).await?;
+                let mut digest = hashing.go_on(&views.view, layout).await?;
                 if with_leases {
-                    told.hash = hash::with_leases(told.hash, &views.view, layout).await?;
+                    digest.hash = hash::with_leases(digest.hash, &views.view, layout).await?;
                 }
-                Ok::<_, Error>(told)
+                Ok::<_, Error>(digest)
             };
             match hashing.await {
                 Err(error) => match views.renew(error).await {
                     Ok(true) => {}
-                    Ok(false) => begun = None,
+                    Ok(false) => in_progress = None,
                     Err(error) => break Err(error),
                 },
-                told => break told,
+                digest => break digest,
             }
         };
         views.end().await;
-        told
+        digest
     }
 
-    /// What this server has at a revision, 0 being the newest, for one that has all up to there. It is read,
-    /// not remembered: a disk may have changed it since.
+    /// Hashes this server's data at a revision (0 for the current one) for a corruption check. The
+    /// hash is never cached, because the data on disk may have become corrupt since.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the revision is unavailable or the store cannot be read.
     pub async fn tell(&self, revision: i64) -> Result<Told> {
-        // What the other has seen committed is here after this.
+        // A linearizable read ensures that this server has everything the requesting member saw
+        // committed.
         self.inner.store.view(Consistency::Linearizable).await?;
         let (view, _) = self.view(true).await?;
         self.hash_at(revision, view, false).await
     }
 
-    /// Compares this server's keyspace with those of others.
+    /// Compares this server's hash with those of the other members.
+    ///
+    /// # Errors
+    ///
+    /// Fails if this server's own hash cannot be computed.
     pub async fn compare(&self, others: &dyn corruption_check::Others) -> Result<Comparison> {
         let own = self.tell(0).await?;
-        let told = others.ask(own.revision).await;
-        Ok(Comparison::new(self.inner.member_id, own, &told))
+        let others_hashes = others.ask(own.revision).await;
+        Ok(Comparison::new(self.inner.member_id, own, &others_hashes))
     }
 
-    /// Raises the alarm CORRUPT for a member.
+    /// Raises the CORRUPT alarm for a member.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the alarm cannot be committed.
     pub async fn raise_corrupt(&self, member_id: u64) -> Result<()> {
         self.raise(AlarmType::Corrupt, member_id).await
     }
@@ -214,8 +254,13 @@ impl Instance {
         self.inner.sequencer.submit(call).await.map(drop)
     }
 
-    /// The keyspace and its history as a file; `version` is the storage version it is marked with. While
-    /// there are too many such files, it waits for one to go.
+    /// Saves a snapshot of the keyspace and its history, marked with the storage version `version`.
+    /// Waits if too many snapshots are open.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the caller lacks the root role, the wait times out, or reading the store or writing
+    /// the file fails.
     pub async fn snapshot(&self, version: String) -> Result<SnapshotFile> {
         self.check_rate(0)?;
         self.check_admin().await?;
@@ -225,8 +270,8 @@ impl Instance {
             options,
             ..
         } = &*self.inner;
-        let places = timeout(options.request_timeout, self.snapshot_places()).await;
-        let places = places.unwrap_or(Err(Error::TooManySnapshots))?;
+        let permits = timeout(options.request_timeout, self.snapshot_places()).await;
+        let permits = permits.unwrap_or(Err(Error::TooManySnapshots))?;
         let about = snapshot::About {
             version,
             index: self.progress().applied,
@@ -235,7 +280,7 @@ impl Instance {
         };
         Ok(SnapshotFile {
             file: snapshot::save(store, layout, &about, &options.scratch).await?,
-            _places: places,
+            _places: permits,
         })
     }
 
@@ -248,33 +293,37 @@ impl Instance {
         ])
     }
 
-    /// Gives freed space back to the disk, with that of the last compaction.
+    /// Returns free space to the file system, including that of the last compaction.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the caller lacks permission or the store cannot reclaim the space.
     pub async fn defragment(&self) -> Result<DefragmentResponse> {
         self.check_operator().await?;
         let deleted = compaction::wait(self.inner.deletion.clone(), self.state().compacted);
-        // What cannot be deleted soon is left for the next time.
+        // Whatever is not deleted in time is left for the next defragmentation.
         let _ = timeout(DELETION_TIMEOUT, deleted).await;
         self.inner.store.reclaim().await?;
         Ok(DefragmentResponse::default())
     }
 
-    /// Bytes that the keyspace may take; `None`: any number.
+    /// Returns the keyspace's quota in bytes, or `None` if it is unlimited.
     pub(super) fn quota_bytes(&self) -> Option<u64> {
         let allowed = self.allowance().size_bytes;
         let quotas = [allowed, self.inner.options.quota_bytes];
         quotas.into_iter().flatten().min()
     }
 
-    /// How far the log has come, as this server knows it.
+    /// Returns this server's commit and applied indexes.
     pub fn progress(&self) -> Progress {
         self.progress_at(0)
     }
 
-    /// The same, where a view is of this batch, which may be older or newer than what this server has
-    /// said already.
+    /// Like [`progress`](Self::progress), given a view at sequence number `batch`, which may be
+    /// older or newer than what this server has already reported.
     fn progress_at(&self, batch: u64) -> Progress {
         let batches = batch.max(self.state().batch.sequence);
-        // The log is of all tenants together.
+        // All tenants share the Raft log, so its indexes are not shown to them.
         let log = self.inner.store.progress();
         log.filter(|_| !self.inner.options.is_tenant)
             .unwrap_or(Progress {
@@ -285,13 +334,18 @@ impl Instance {
             })
     }
 
-    /// State for status and health.
+    /// Returns the data for status and health responses.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the caller is not authenticated, the rate limit is exceeded or the store cannot be
+    /// read.
     pub async fn status(&self) -> Result<InstanceStatus> {
         self.check_rate(0)?;
         self.check_known().await?;
         let (view, state) = self.view(true).await?;
         let leadership = *self.inner.leadership.borrow();
-        // A tenant is told of itself: most stores' sizes are of all together.
+        // Most stores report the size of all instances together, but a tenant sees only its own.
         let usage = match self.inner.options.is_tenant {
             true => self.own_usage().await?,
             false => self.inner.store.usage(self.inner.layout.prefix()).await?,
@@ -308,7 +362,7 @@ impl Instance {
     }
 }
 
-/// The hash at a revision, 0 being the newest.
+/// Starts a hash at a revision, or at the current one for 0.
 async fn begin_hash(views: &Views<'_>, layout: &Layout, revision: i64) -> Result<Hashing> {
     let state = read::state(&views.view, layout).await?;
     let revision = match revision {
@@ -340,7 +394,7 @@ mod tests {
     use tokio::time::sleep;
 
     #[tokio::test]
-    async fn no_more_snapshots_are_there_than_may_be() {
+    async fn open_snapshots_are_limited() {
         let options = Options {
             request_timeout: Duration::from_millis(100),
             snapshots: Arc::new(Semaphore::new(3)),
@@ -356,17 +410,17 @@ mod tests {
         let first = take(&one).await.unwrap();
         let _second = take(&one).await.unwrap();
         assert_eq!(take(&one).await.err(), Some(Error::TooManySnapshots));
-        let _third = take(&other).await.expect("one leaves places to others");
+        let _third = take(&other).await.expect("one instance should not use up all permits");
         assert_eq!(take(&other).await.err(), Some(Error::TooManySnapshots));
         drop(first);
-        take(&other).await.expect("a file is gone");
+        take(&other).await.expect("dropping a snapshot should release its permit");
         one.close().await;
         other.close().await;
     }
 
-    /// That of all together would say how much the others write.
+    /// The shared Raft index would reveal how much other tenants write.
     #[tokio::test]
-    async fn a_tenants_snapshot_has_an_index_of_his_own() {
+    async fn tenant_snapshot_does_not_expose_raft_index() {
         let root = tempfile::tempdir().unwrap();
         let store = Store::Raft(alone(root.path()));
         let options = Options {
@@ -393,7 +447,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn a_defragmentation_comes_after_the_deletion_of_what_was_compacted() {
+    async fn defragment_waits_for_physical_compaction() {
         let server = Server::open(&Memory::shared(), "one", LEADS).await;
         server.put("key", "1", 0).await;
         let newest = server.put("key", "2", 0).await;
@@ -409,15 +463,16 @@ mod tests {
         server.instance.close().await;
     }
 
-    /// How often a hash is asked for whose view may expire before anything is read in it.
+    /// Attempts to compute a hash, since a view may expire before its first read.
     const ATTEMPTS: usize = 100;
 
     #[tokio::test]
-    async fn a_hash_is_the_same_when_its_view_expires() {
+    async fn hash_is_unchanged_by_view_expiry() {
         let store = Faulty::new(Store::Memory(Memory::new()), 1, Rates::default());
         let opened = Instance::open(Store::Faulty(store.clone()), "hashed", Options::default());
         let instance = opened.await.unwrap();
-        // Each value takes a read, and a view that expires lasts for fewer.
+        // Each value needs its own read, and a view expires after fewer reads than there are
+        // values.
         for number in 0..64u8 {
             let put = PutRequest {
                 key: vec![number].into(),
@@ -435,25 +490,25 @@ mod tests {
             view_expired: 1.0,
             ..Rates::default()
         });
-        let mut told = instance.hash().await;
+        let mut digest = instance.hash().await;
         for _ in 1..ATTEMPTS {
-            if told != Err(Error::Store(StoreError::ViewExpired)) {
+            if digest != Err(Error::Store(StoreError::ViewExpired)) {
                 break;
             }
-            told = instance.hash().await;
+            digest = instance.hash().await;
         }
-        assert_eq!(told, Ok(expected));
+        assert_eq!(digest, Ok(expected));
         store.set_rates(Rates::default());
         instance.close().await;
     }
 
     #[tokio::test(start_paused = true)]
-    async fn a_hash_goes_on_when_its_store_is_back() {
+    async fn hash_resumes_after_store_outage() {
         let server = Server::open(&Memory::new(), "one", LEADS).await;
         server.put("key", "value", 0).await;
         let expected = server.instance.hash().await.unwrap();
         server.store.slow_down(Duration::from_secs(1));
-        // It begins while the first page is read.
+        // The outage starts while the first page is being read.
         let outage = async {
             sleep(Duration::from_millis(500)).await;
             server.store.set_rates(Rates {
@@ -463,8 +518,8 @@ mod tests {
             sleep(Duration::from_secs(10)).await;
             server.store.set_rates(Rates::default());
         };
-        let (told, ()) = tokio::join!(server.instance.hash(), outage);
-        assert_eq!(told, Ok(expected));
+        let (digest, ()) = tokio::join!(server.instance.hash(), outage);
+        assert_eq!(digest, Ok(expected));
         server.instance.close().await;
     }
 }

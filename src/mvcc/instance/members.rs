@@ -1,4 +1,4 @@
-//! Calls about the members of the group that keeps the instance.
+//! The Cluster API: listing and changing the members that host the instance.
 
 use super::Instance;
 use crate::error::{Error, Result};
@@ -10,29 +10,29 @@ use crate::store::{Consistency, Store};
 use std::net::IpAddr;
 use std::time::Duration;
 
-/// Pause before a member tells the others again that it has started.
+/// Pause before retrying to publish this member's attributes.
 const PUBLISH_PAUSE: Duration = Duration::from_secs(1);
 
-/// Tells the group what this member is called and where clients reach it, once.
+/// Publishes this member's name and client URLs to the cluster, retrying until they are applied.
 pub(super) async fn publish(store: Store, name: String, client_urls: Vec<String>) {
     let Some(raft) = store.member() else {
         return;
     };
-    let said = raft::Member {
+    let attributes = raft::Member {
         id: raft.id(),
         name,
         client_urls,
         ..raft::Member::default()
     };
     let is_known = |members: &raft::Members| {
-        let own = members.members.get(&said.id);
-        own.is_some_and(|own| own.name == said.name && own.client_urls == said.client_urls)
+        let own = members.members.get(&attributes.id);
+        own.is_some_and(|own| own.name == attributes.name && own.client_urls == attributes.client_urls)
     };
     while !is_known(&raft.members().borrow()) {
-        match raft.change(Change::Publish(said.clone())).await {
+        match raft.change(Change::Publish(attributes.clone())).await {
             Err(raft::NotChanged::Fatal(_)) => return,
             Err(error) => {
-                tracing::debug!(%error, "the group hears later that this member has started");
+                tracing::debug!(%error, "could not publish member attributes; retrying");
                 tokio::time::sleep(PUBLISH_PAUSE).await;
             }
             Ok(()) => {}
@@ -51,12 +51,18 @@ fn shown(member: raft::Member) -> Member {
 }
 
 impl Instance {
-    /// The members of the group, or the servers that have the instance open, in the order of
-    /// their ids; none that was removed before the call if it is `linearizable`.
+    /// Lists the Raft members or, without Raft, the servers that have the instance open, ordered by
+    /// ID. With `linearizable`, the list reflects every change made before the call.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the caller is not authenticated, the rate limit is exceeded or the store cannot be
+    /// read.
     pub async fn members(&self, linearizable: bool) -> Result<Vec<Member>> {
         let store = &self.inner.store;
         let member = store.member();
-        // What a group knows by heart is also the answer to a change of its members.
+        // The local member list is not rate-limited, because responses to membership changes
+        // include it.
         if linearizable || member.is_none() {
             self.check_rate(0)?;
         }
@@ -71,7 +77,7 @@ impl Instance {
         Ok(members.into_values().map(shown).collect())
     }
 
-    /// The servers as they tell each other through the store.
+    /// Lists the servers that are registered in the store.
     async fn servers(&self) -> Result<Vec<Member>> {
         let store = &self.inner.store;
         let mut peers = Vec::new();
@@ -79,10 +85,10 @@ impl Instance {
             let view = store.view(Consistency::Linearizable).await?;
             peers = registry::all(&view, &self.inner.layout, clock::now_ms()).await?;
         }
-        // This one is there, whatever became of its record.
+        // Always include this server, even if its record is missing.
         let own = self.inner.member_id;
-        if let Err(place) = peers.binary_search_by_key(&own, |(id, _)| *id) {
-            peers.insert(place, (own, self.inner.announcement.record.clone()));
+        if let Err(index) = peers.binary_search_by_key(&own, |(id, _)| *id) {
+            peers.insert(index, (own, self.inner.announcement.record.clone()));
         }
         let member = |(id, peer): (u64, crate::mvcc::keyspace::PeerRecord)| Member {
             id,
@@ -94,7 +100,7 @@ impl Instance {
         Ok(peers.into_iter().map(member).collect())
     }
 
-    /// Whether this server is a member without a vote.
+    /// Returns whether this server is a Raft learner.
     pub fn is_learner(&self) -> bool {
         let progress = self.inner.store.progress();
         progress.is_some_and(|progress| progress.is_learner)
@@ -102,21 +108,27 @@ impl Instance {
 
     fn raft(&self) -> Result<&Raft> {
         self.inner.store.member().ok_or(Error::Unsupported(
-            "the servers of this store are no group: each belongs to it as long as it runs",
+            "membership changes require a Raft cluster; with this store, a server is a \
+             member while it is running",
         ))
     }
 
-    /// Adds a member; answers with it.
+    /// Adds a member and returns it.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the caller lacks permission, the URLs are invalid, the new member could not reach
+    /// this one or the cluster rejects the change.
     pub async fn add_member(&self, peer_urls: Vec<String>, is_learner: bool) -> Result<Member> {
         self.check_operator().await?;
         let raft = self.raft()?;
         check_urls(&peer_urls)?;
         let own = raft.members().borrow().members.get(&raft.id()).cloned();
-        let is_known_here_alone = own.is_some_and(|own| are_local(&own.peer_urls));
-        // Its vote would be missed; a learner's is not.
-        let is_voter_elsewhere = !is_learner && !are_local(&peer_urls);
+        let is_local_only = own.is_some_and(|own| are_local(&own.peer_urls));
+        // An unreachable voter would count against the quorum, but a learner does not.
+        let is_remote_voter = !is_learner && !are_local(&peer_urls);
         if self.inner.options.advertised.peer_urls.is_empty()
-            || is_known_here_alone && is_voter_elsewhere
+            || is_local_only && is_remote_voter
         {
             return Err(Error::OutOfReach);
         }
@@ -131,13 +143,22 @@ impl Instance {
         Ok(shown(added))
     }
 
-    /// Removes a member for good.
+    /// Removes a member permanently.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the caller lacks permission or the cluster rejects the change.
     pub async fn remove_member(&self, id: u64) -> Result<()> {
         self.check_operator().await?;
         Ok(self.raft()?.change(Change::Remove(id)).await?)
     }
 
-    /// Notes that other members reach a member elsewhere.
+    /// Changes a member's peer URLs.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the caller lacks permission, the URLs are invalid or the cluster rejects the
+    /// change.
     pub async fn update_member(&self, id: u64, peer_urls: Vec<String>) -> Result<()> {
         self.check_operator().await?;
         let raft = self.raft()?;
@@ -150,21 +171,30 @@ impl Instance {
         Ok(raft.change(Change::Update(member)).await?)
     }
 
-    /// Gives a learner a vote.
+    /// Promotes a learner to a voting member.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the caller lacks permission or the cluster rejects the change.
     pub async fn promote_member(&self, id: u64) -> Result<()> {
         self.check_operator().await?;
         Ok(self.raft()?.change(Change::Promote(id)).await?)
     }
 
-    /// Hands leadership from this server to another.
+    /// Transfers leadership from this server to another member.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the caller lacks permission, this server is not the leader, the target is not a
+    /// voter or the transfer times out.
     pub async fn move_leader(&self, to: u64) -> Result<()> {
         self.check_operator().await?;
         let raft = self.raft()?;
         if !self.inner.leadership.borrow().leads() {
             return Err(Error::NotLeader);
         }
-        let votes = |member: &raft::Member| !member.is_learner;
-        if !raft.members().borrow().members.get(&to).is_some_and(votes) {
+        let is_voter = |member: &raft::Member| !member.is_learner;
+        if !raft.members().borrow().members.get(&to).is_some_and(is_voter) {
             return Err(Error::BadLeaderTransferee);
         }
         let moved = raft.transfer(to).await;
@@ -175,7 +205,7 @@ impl Instance {
     }
 }
 
-/// Refuses what etcd takes for no peer URLs: other schemes, and of hosts those without a port, or with a
+/// Rejects peer URLs that etcd rejects: those with an unknown scheme, without a port or with a
 /// path.
 fn check_urls(urls: &[String]) -> Result<()> {
     let is_peer_url = |url: &String| {
@@ -193,7 +223,7 @@ fn check_urls(urls: &[String]) -> Result<()> {
     }
 }
 
-/// Whether a member with these URLs is reached from its own machine alone.
+/// Returns whether these URLs are reachable only from the same machine.
 fn are_local(urls: &[String]) -> bool {
     urls.iter().all(|url| {
         let Some((host, _)) = host_and_port(url) else {
@@ -204,7 +234,7 @@ fn are_local(urls: &[String]) -> bool {
     })
 }
 
-/// Where a peer URL leads; `None`: to no port, as one of a socket does.
+/// Returns the host and port of a peer URL, or `None` if it has no port, as with a Unix socket.
 fn host_and_port(url: &str) -> Option<(&str, &str)> {
     let address = url
         .strip_prefix("http://")

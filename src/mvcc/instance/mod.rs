@@ -1,4 +1,4 @@
-//! One keyspace: the calls the API makes.
+//! An instance: one etcd keyspace, with the operations that the API layer calls.
 
 mod admission;
 mod auth;
@@ -53,30 +53,34 @@ use std::time::Duration;
 use tokio::sync::{Notify, Semaphore, broadcast, watch as state_watch};
 use tokio::task::JoinHandle;
 
-/// What a watch response may hold above `--max-request-bytes` before it is fragmented.
+/// Bytes by which a watch response may exceed `--max-request-bytes` before it is fragmented.
 const GRPC_OVERHEAD_BYTES: usize = 512 * 1024;
 
-/// How long the end of an instance waits for batches that were begun: nobody who asked for them is there any
-/// more, and a store without a quorum may need much longer to say that it does not know.
+/// How long closing waits for batches in flight. Their clients are gone by then, and a store
+/// without a quorum can take much longer to report an unknown outcome.
 const LAST_BATCH_TIMEOUT: Duration = Duration::from_secs(1);
-/// Snapshots of one instance that are under way at a time, so that nobody takes the places of all others.
+/// Maximum number of concurrent snapshots per instance, so that one instance cannot use all of the
+/// server's permits.
 const OWN_SNAPSHOTS_MAX: usize = 2;
-/// Memory for the watch streams and watchers of one tenant: some 250,000 of short keys.
+/// Memory limit for one tenant's watch streams and watchers: about 250,000 watchers with short
+/// keys.
 const TENANT_WATCH_BYTES: usize = 256 << 20;
-/// How long a server waits to hear who leads, when it opens an instance or was told of what has not come yet: about
-/// two of etcd's election timeouts.
+/// How long a server waits for a leader when it opens an instance or has to catch up with a
+/// forwarded write. About two of etcd's election timeouts.
 const ELECTION_GRACE: Duration = Duration::from_secs(2);
-/// How often an instance is begun anew that others delete while it is opened.
+/// Attempts to open an instance that is being deleted concurrently.
 const ENTER_ATTEMPTS: u32 = 10;
 
-/// One etcd keyspace on a store, for one caller. Cheap to clone; clones are the same instance.
+/// A handle to one etcd keyspace in a store, bound to one caller. Clones are cheap and share the
+/// keyspace.
 ///
-/// Who opens it may do everything; [`Instance::admit`] gives it to others.
+/// The handle returned by [`Instance::open`] has full access. Use [`Instance::admit`] to get one
+/// for a client.
 #[derive(Clone)]
 pub struct Instance {
     inner: Arc<Inner>,
     caller: Caller,
-    /// His requests belong to one that was counted when he was let in, and are not counted again.
+    /// Whether this handle's operations belong to a request that has already passed the rate limit.
     is_counted: bool,
 }
 
@@ -93,9 +97,10 @@ struct Inner {
     quota: Option<Quota>,
     allowance: state_watch::Receiver<Allowance>,
     rates: Rates,
-    /// For new watchers, which wait: other requests may take all that there is.
+    /// A separate rate limiter for new watchers. They wait instead of failing, so other requests
+    /// could starve them.
     watch_rates: Rates,
-    /// Bytes that its watch streams and watchers may still take.
+    /// The remaining memory budget for watch streams and watchers, in bytes.
     watch_room: Arc<Semaphore>,
     hub: Arc<Hub>,
     feed: Arc<Feed>,
@@ -106,7 +111,7 @@ struct Inner {
     tokens: Tokens,
     passwords: Passwords,
     hashes: parking_lot::Mutex<Remembered>,
-    /// Places for the snapshots of this instance, beside those that it shares with others.
+    /// This instance's snapshot permits. A snapshot also needs one of the server's.
     snapshots: Arc<Semaphore>,
     deletion: state_watch::Receiver<Deletion>,
     failed: state_watch::Receiver<Option<Error>>,
@@ -115,7 +120,12 @@ struct Inner {
 }
 
 impl Instance {
-    /// Opens the instance `name`, making it on first use, and starts its background jobs.
+    /// Opens the instance `name`, creating it if necessary, and starts its background tasks.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the store cannot be read or written, or the instance's records are corrupt or in an
+    /// unsupported format.
     pub async fn open(store: Store, name: &str, options: Options) -> Result<Self> {
         let (layout, identity) = enter(&store, name, &options.name).await?;
         let writer = writer_record::register(&store, &layout, clock::now_ms()).await?;
@@ -123,13 +133,13 @@ impl Instance {
         let complete = compaction::complete(&view, &layout).await?;
         let size = Size::load(&view, &layout, &state, complete).await?;
         let overrides = Overrides::load(&view, &layout).await?;
-        let (allowances, allowance) = state_watch::channel(overrides.over(options.allowance));
+        let (limits_sender, tenant_limits) = state_watch::channel(overrides.over(options.allowance));
 
         let hub = Arc::new(Hub::new(state));
         let cache = Arc::new(Cache::new(options.cache_bytes, state.revision));
-        let feed = Arc::new(Feed::new(cache, hub.clone(), size));
+        let publisher = Arc::new(Feed::new(cache, hub.clone(), size));
         if let Some(last) = writer_record::last_known(&view, &layout, state.batch.writer).await? {
-            feed.clock.resume(&last);
+            publisher.clock.resume(&last);
         }
         let stats = Arc::new(Stats::default());
         let granted = Arc::new(Notify::new());
@@ -140,7 +150,8 @@ impl Instance {
         let (failed, failed_receiver) = state_watch::channel(None);
         let (closing, closing_receiver) = state_watch::channel(false);
         let mut leadership = store.leadership(&layout.leader(), identity.member_id);
-        // A server that knows no leader would say so to clients. Late or not, it can serve.
+        // Wait briefly for a leader, so that the first clients do not see "no leader". The server
+        // can start without one.
         let known = leadership.wait_for(Leadership::is_known);
         let _ = tokio::time::timeout(ELECTION_GRACE, known).await;
         let job = Job {
@@ -168,27 +179,27 @@ impl Instance {
         let (links, link) = state_watch::channel(None);
         let is_shared = job.store.is_shared();
         let relay = Relay::new();
-        let follower = || Arc::new(Follower::new(job.clone(), feed.clone(), relay.clone()));
-        let follower = is_shared.then(follower);
-        let census = Arc::new(Census::new(job.clone(), feed.clone(), follower.clone()));
+        let tailer = || Arc::new(Follower::new(job.clone(), publisher.clone(), relay.clone()));
+        let tailer = is_shared.then(tailer);
+        let count_loader = Arc::new(Census::new(job.clone(), publisher.clone(), tailer.clone()));
         let context = sequencer::Context {
             job: job.clone(),
-            feed: feed.clone(),
-            follower: follower.clone(),
+            feed: publisher.clone(),
+            follower: tailer.clone(),
             relay: relay.clone(),
             link: link.clone(),
             stats: stats.clone(),
-            kept: KeptValues::new(allowance.clone()),
+            kept: KeptValues::new(tenant_limits.clone()),
             granted: granted.clone(),
             failed: failed.clone(),
         };
         let timeout = options.request_timeout;
-        let (sequencer, queue) = queue::open(&job, feed.state(), link, timeout, stats.clone());
+        let (sequencer, queue) = queue::open(&job, publisher.state(), link, timeout, stats.clone());
         let mut tasks = vec![
             tokio::spawn(sequencer::run(context, queue, closing_receiver)),
             tokio::spawn(expire_forever(
                 job.clone(),
-                feed.clone(),
+                publisher.clone(),
                 sequencer.clone(),
                 granted,
             )),
@@ -200,7 +211,7 @@ impl Instance {
             tokio::spawn(compaction::compact_automatically(
                 job.clone(),
                 sequencer.clone(),
-                feed.clone(),
+                publisher.clone(),
                 options.auto_compaction,
                 options.is_tenant,
             )),
@@ -209,22 +220,22 @@ impl Instance {
                 job.leadership.clone(),
                 stats.clone(),
             )),
-            tokio::spawn(census.clone().run()),
+            tokio::spawn(count_loader.clone().run()),
             tokio::spawn(limits::follow_forever(
                 job.clone(),
                 options.allowance,
-                allowances,
+                limits_sender,
             )),
         ];
-        if let Some(follower) = &follower {
-            let following = follower.clone().run();
+        if let Some(tailer) = &tailer {
+            let tailing = tailer.clone().run();
             tasks.push(tokio::spawn(async move {
-                let reason = following.await;
-                // The sequencer notices with the next write, which may never come.
+                let reason = tailing.await;
+                // The sequencer would only notice on the next write, which may never come.
                 failed.send_replace(Some(reason));
             }));
             tasks.push(tokio::spawn(announcement.clone().renew_forever()));
-            let keeping_time = keep_time_forever(job.clone(), feed.clone(), sequencer.clone());
+            let keeping_time = keep_time_forever(job.clone(), publisher.clone(), sequencer.clone());
             tasks.push(tokio::spawn(keeping_time));
             tasks.push(tokio::spawn(members::publish(
                 job.store.clone(),
@@ -233,12 +244,12 @@ impl Instance {
             )));
             if let Some(peers) = options.peers.clone() {
                 let id = identity.member_id;
-                let follower = follower.clone();
-                let connecting = forward::connect_forever(job.clone(), id, peers, follower, links);
+                let tailer = tailer.clone();
+                let connecting = forward::connect_forever(job.clone(), id, peers, tailer, links);
                 tasks.push(tokio::spawn(connecting));
             }
         }
-        // Its place is no other's, also after it was deleted.
+        // The key prefix identifies the tenant: it is never reused, even after deletion.
         let tenant = options
             .is_tenant
             .then(|| format!("{:x}", job.layout.prefix()));
@@ -248,7 +259,7 @@ impl Instance {
             store: job.store,
             layout: job.layout,
             quota: options.quota_bytes.map(Quota::new),
-            allowance,
+            allowance: tenant_limits,
             rates: Rates::default(),
             watch_rates: Rates::default(),
             watch_room: Arc::new(Semaphore::new(match options.is_tenant {
@@ -263,10 +274,10 @@ impl Instance {
             member_id: identity.member_id,
             sequencer,
             hub,
-            read_index: ReadIndex::new(feed.clone(), follower, stats.clone()),
+            read_index: ReadIndex::new(publisher.clone(), tailer, stats.clone()),
             relay,
-            census,
-            feed,
+            census: count_loader,
+            feed: publisher,
             stats,
             hashes: Default::default(),
             snapshots: Arc::new(Semaphore::new(OWN_SNAPSHOTS_MAX)),
@@ -284,14 +295,14 @@ impl Instance {
             let watching = tokio::spawn(instance.clone().watch_space());
             instance.inner.tasks.lock().push(watching);
         }
-        if let Some(audit) = instance.inner.options.audit.clone() {
-            let auditing = tokio::spawn(corruption_check::audit_forever(instance.clone(), audit));
-            instance.inner.tasks.lock().push(auditing);
+        if let Some(check) = instance.inner.options.audit.clone() {
+            let checking = tokio::spawn(corruption_check::audit_forever(instance.clone(), check));
+            instance.inner.tasks.lock().push(checking);
         }
         Ok(instance)
     }
 
-    /// The header for an answer that has none of its own, at the current revision.
+    /// Returns a response header at the current revision.
     pub fn header(&self) -> ResponseHeader {
         self.header_at(self.state().revision)
     }
@@ -305,58 +316,59 @@ impl Instance {
         }
     }
 
-    /// Completes a header that holds the revision alone.
+    /// Fills in a header that so far has only its revision.
     fn complete(&self, header: &mut Option<ResponseHeader>) {
         let revision = header.as_ref().map_or(0, |header| header.revision);
         *header = Some(self.header_at(revision));
     }
 
-    /// Sees to it that this server knows what another has written for it; the state that it then knows.
+    /// Waits until this server has seen the writes that it forwarded to the leader, and returns its
+    /// state.
     ///
-    /// That may never come to a member of a group that has lost its quorum: when nobody leads for too long, it goes
-    /// on with what it has.
+    /// A Raft member that has lost its quorum may never receive them. If there is no leader for too
+    /// long, it continues with the state it has.
     async fn catch_up(&self) -> Result<State> {
         if let Some(state) = self.known_state(true) {
             return Ok(state);
         }
         let Inner {
             store,
-            feed,
+            feed: publisher,
             sequencer,
             read_index,
             ..
         } = &*self.inner;
         if store.member().is_some() {
-            let heard = sequencer.heard(feed.state());
-            let (mut states, mut leadership) = (feed.states(), self.leadership());
-            let is_there = |told: &State| told.batch.sequence >= heard.batch.sequence;
+            let heard = sequencer.heard(publisher.state());
+            let (mut states, mut leadership) = (publisher.states(), self.leadership());
+            let is_there = |published: &State| published.batch.sequence >= heard.batch.sequence;
             tokio::select! {
                 biased;
-                Ok(told) = states.wait_for(is_there) => return Ok(*told),
+                Ok(published) = states.wait_for(is_there) => return Ok(*published),
                 Ok(_) = leadership.wait_for(Leadership::is_known) => {}
                 () = tokio::time::sleep(ELECTION_GRACE) => {
-                    let told = feed.state();
-                    sequencer.forget(&heard, told);
-                    return Ok(told);
+                    let published = publisher.state();
+                    sequencer.forget(&heard, published);
+                    return Ok(published);
                 }
             }
         }
         read_index.newest().await
     }
 
-    /// The state that a read must see, if this server knows that without asking. It is then what the feed
-    /// tells, or older.
+    /// Returns the state that a read must see, if this server knows it without a round trip. It is
+    /// never newer than the published state.
     fn known_state(&self, serializable: bool) -> Option<State> {
         let Inner {
-            feed,
+            feed: publisher,
             sequencer,
             read_index,
             ..
         } = &*self.inner;
         match serializable {
             true => {
-                let told = feed.state();
-                (sequencer.heard(told) == told).then_some(told)
+                let published = publisher.state();
+                (sequencer.heard(published) == published).then_some(published)
             }
             false => read_index.known(),
         }
@@ -375,10 +387,11 @@ impl Instance {
         Ok((view, state))
     }
 
-    /// Serves one watch stream: many watchers, their events and progress in one order.
+    /// Serves one watch stream, which multiplexes the events and progress notifications of many
+    /// watchers in order.
     ///
-    /// With credentials, their owner is looked at for each watcher anew: a login may end before its
-    /// streams. Without, it is the server itself that watches.
+    /// `credentials` are checked again for each new watcher, because a token can expire before the
+    /// stream ends. Without credentials, the server itself is the caller.
     pub fn watch(
         &self,
         credentials: Option<Credentials>,
@@ -402,10 +415,11 @@ impl Instance {
         let requests = requests.then(move |request| {
             let (instance, credentials) = (instance.clone(), credentials.clone());
             async move {
-                // A watcher from now on begins after all that its client was told of. Should the
-                // store be out of reach, it begins a little earlier.
+                // A watcher without a start revision must begin after every revision that its
+                // client has seen. If the store is unavailable, it begins slightly earlier.
                 if let Err(error) = instance.catch_up().await {
-                    tracing::debug!(%error, "a watcher may be told of what its client knows");
+                    tracing::debug!(%error, "could not catch up; the watcher may receive events that its client \
+                         has already seen");
                 }
                 let permitted = match credentials.as_ref() {
                     Some(credentials) => instance.may_watch(credentials, &request).await,
@@ -417,73 +431,76 @@ impl Instance {
         watch::serve(context, requests)
     }
 
-    /// Its name in the store.
+    /// Returns the instance's name.
     pub fn name(&self) -> &str {
         &self.inner.name
     }
 
-    /// Where it is kept.
+    /// Returns the store that holds the instance.
     pub fn store(&self) -> &Store {
         &self.inner.store
     }
 
-    /// Tells this opening of this instance from all others.
+    /// Returns a random ID that is unique to this open of the instance.
     pub fn opening(&self) -> u128 {
         self.inner.announcement.record.token
     }
 
-    /// Whether it is being closed, or was.
+    /// Returns whether the instance is closing or closed.
     pub fn is_closed(&self) -> bool {
         *self.inner.closing.borrow()
     }
 
-    /// Whether it can serve no more: it is closed, or its store has failed, or it was deleted.
+    /// Returns whether the instance can no longer serve, because it is closed or deleted or its
+    /// store has failed.
     pub fn is_over(&self) -> bool {
         self.is_closed() || self.inner.failed.borrow().is_some()
     }
 
-    /// Who leads, now and as it changes.
+    /// Subscribes to the current leader.
     pub fn leadership(&self) -> state_watch::Receiver<Leadership> {
         self.inner.leadership.clone()
     }
 
-    /// Does what another server hands over, while this one leads; each of its connections has places of its own.
-    pub fn take(&self, call: forward::Call, places: &Places) -> Taken {
+    /// Accepts a request forwarded by another server, if this server is the leader. Each connection
+    /// has its own `slots`.
+    pub fn take(&self, call: forward::Call, slots: &Places) -> Taken {
         if !self.inner.leadership.borrow().leads() {
             return Taken::Later(ready(None).boxed());
         }
-        self.inner.sequencer.take(call, places)
+        self.inner.sequencer.take(call, slots)
     }
 
-    /// The batches that this server commits from now on, for a server that reads the same store.
-    /// `None` in a group: there each has a store of its own, which has the batch sooner or later.
+    /// Subscribes to the batches that this server commits, on behalf of another server on the same
+    /// store. Returns `None` with Raft, where the log delivers every batch to each member.
     pub fn relayed(&self) -> Option<broadcast::Receiver<Arc<Report>>> {
         let is_same = self.inner.store.member().is_none();
         is_same.then(|| self.inner.relay.listen())
     }
 
-    /// Whether this server leads and `token` is that of its own record: what [`take`](Self::take)
-    /// needs.
+    /// Returns whether this server is the leader and `token` matches its registry record, which is
+    /// the precondition for [`take`](Self::take).
     pub fn admits(&self, token: u128) -> bool {
         token == self.inner.announcement.record.token && self.inner.leadership.borrow().leads()
     }
 
-    /// A state that is durable, and as new as all that this server has said.
+    /// Returns a durable state that is at least as new as any response of this server.
     pub fn state(&self) -> State {
         self.inner.sequencer.heard(self.inner.feed.state())
     }
 
-    /// The instance's id, the same for all servers of it.
+    /// Returns the cluster ID, which is the same on all servers of the instance.
     pub fn cluster_id(&self) -> u64 {
         self.inner.cluster_id
     }
 
-    /// This server's id.
+    /// Returns this server's member ID.
     pub fn member_id(&self) -> u64 {
         self.inner.member_id
     }
 
-    /// Completes with the reason when the instance can serve no more (a failed disk, or it was deleted).
+    /// Waits until the instance fails permanently, for example by a disk failure or deletion, and
+    /// returns the reason.
     pub async fn failed(&self) -> Arc<str> {
         let mut failed = self.inner.failed.clone();
         loop {
@@ -491,28 +508,30 @@ impl Instance {
                 return reason.to_string().into();
             }
             if failed.changed().await.is_err() {
-                // The sequencer has ended in good order, so it will not fail any more.
+                // The sequencer shut down cleanly, so it can no longer fail.
                 std::future::pending::<()>().await;
             }
         }
     }
 
-    /// Waits until all keys are counted, in buckets of the right size.
+    /// Waits until all keys are counted and the count buckets are balanced.
     #[cfg(test)]
     pub async fn counted(&self) {
         self.inner.census.settled().await;
     }
 
-    /// Ends all watch streams, those to come too, because the history that they show is gone.
+    /// Ends all current and future watch streams with a compaction error, because their history is
+    /// gone.
     ///
-    /// After [`Error::Stopped`] etcd's clients go on from the revision that they had reached, by themselves. In an
-    /// instance that is begun anew under the same name they would hear nothing until it comes so far.
+    /// After [`Error::Stopped`], etcd clients would resume from their last revision. If the
+    /// instance is recreated under the same name, they would get no events until it reaches that
+    /// revision.
     pub fn end_watches(&self) {
         self.inner.hub.close(Error::Compacted);
     }
 
-    /// What watch streams end with when the server stops: clients are to know if it does because the history that
-    /// these show is gone, as with [`end_watches`](Self::end_watches).
+    /// Returns the error that ends watch streams when the server stops. If the history is gone, it
+    /// is the one that [`end_watches`](Self::end_watches) uses.
     pub fn end_of_watches(&self) -> Error {
         match &*self.inner.failed.borrow() {
             Some(Error::InstanceDeleted | Error::InstanceRestored) => Error::Compacted,
@@ -520,7 +539,7 @@ impl Instance {
         }
     }
 
-    /// Ends background jobs; requests that wait are still done, if the store does them in a second. The store
+    /// Stops the background tasks, allowing one second for queued requests to finish. The store
     /// stays open.
     pub async fn close(&self) {
         self.inner.closing.send_replace(true);
@@ -529,9 +548,9 @@ impl Instance {
         if let Some(mut sequencer) = tasks.next() {
             match tokio::time::timeout(LAST_BATCH_TIMEOUT, &mut sequencer).await {
                 Ok(Ok(())) => {}
-                Ok(Err(error)) => tracing::error!(%error, "the sequencer ended badly"),
+                Ok(Err(error)) => tracing::error!(%error, "the sequencer task failed"),
                 Err(_) => {
-                    tracing::debug!("what becomes of the last batch is not waited for");
+                    tracing::debug!("timed out waiting for the last batch to commit");
                     sequencer.abort();
                 }
             }
@@ -539,18 +558,18 @@ impl Instance {
         for task in tasks {
             task.abort();
         }
-        // A connection that asks nothing keeps the instance as long as it is open.
+        // Free the cache now, because an idle connection can keep the instance alive indefinitely.
         self.inner.feed.cache.forget_items();
         if self.inner.failed.borrow().is_some() {
-            // Nothing can be left in the store, or must not be: the instance may have been deleted.
+            // Write nothing more: the store has failed, or the instance has been deleted.
             return;
         }
         if let Err(error) = in_parting(self.inner.census.save()).await {
-            tracing::debug!(%error, "the counts are left to be read anew");
+            tracing::debug!(%error, "could not save key counts; they will be recomputed");
         }
-        let (job, feed) = (&self.inner.announcement.job, &self.inner.feed);
-        if let Err(error) = in_parting(feed.size.save(job, &feed.state())).await {
-            tracing::debug!(%error, "the size is left to be measured anew");
+        let (job, publisher) = (&self.inner.announcement.job, &self.inner.feed);
+        if let Err(error) = in_parting(publisher.size.save(job, &publisher.state())).await {
+            tracing::debug!(%error, "could not save the instance size; it will be measured again");
         }
         if self.inner.store.is_shared() {
             self.inner.announcement.withdraw().await;
@@ -558,10 +577,11 @@ impl Instance {
     }
 }
 
-/// Where the instance of a name is, made on first use, and who the server `member` of it is.
+/// Looks up or creates the instance `name`. Returns its layout and the identity of the server
+/// `member`.
 ///
-/// An instance may be deleted before it has its first records. What is written there from then on nobody would find
-/// again, so it is looked once more whether the name still leads there.
+/// The instance can be deleted before its first records are written, and later writes under that
+/// prefix would be lost. So the name is looked up again afterwards.
 async fn enter(store: &Store, name: &str, member: &str) -> Result<(Layout, identity::Identity)> {
     for _ in 0..ENTER_ATTEMPTS {
         let layout = Layout::new(store.instance_prefix(name).await?);
@@ -577,6 +597,6 @@ async fn enter(store: &Store, name: &str, member: &str) -> Result<(Layout, ident
 }
 
 fn mismatched<T>(response: &Response) -> Result<T> {
-    tracing::error!(?response, "an answer to another request");
+    tracing::error!(?response, "the response type does not match the request");
     Err(Error::Stopped)
 }

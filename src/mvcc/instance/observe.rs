@@ -1,4 +1,4 @@
-//! What an instance is doing, for who watches over it.
+//! A point-in-time view of an instance, for metrics.
 
 use super::{Inner, Instance};
 use crate::mvcc::cache::Coverage;
@@ -12,68 +12,69 @@ use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::watch;
 
-/// A store that takes longer to say something is not waited for.
+/// How long to wait for the store when collecting metrics.
 const PATIENCE: Duration = Duration::from_secs(1);
 
-/// What an instance is doing at one moment.
+/// The gauges of an instance at one point in time.
 #[derive(Debug, Clone)]
 pub struct Observation {
-    /// Durable, and as new as all that this server has said.
+    /// A durable state that is at least as new as any response of this server.
     pub state: State,
-    /// Who leads.
+    /// The current leader and term.
     pub leadership: Leadership,
-    /// Space taken, if the store can say so soon.
+    /// Storage in use, if the store reported it in time.
     pub usage: Option<Usage>,
-    /// Bytes that may be taken, if there is a bound.
+    /// Maximum size in bytes, if there is a limit.
     pub quota_bytes: Option<u64>,
-    /// Times of writing to the disk, in nanoseconds, where the store has one.
+    /// Disk write latency in nanoseconds, if the store uses a local disk.
     pub disk_times: Option<Distribution>,
-    /// Times of changing the files of the state, in nanoseconds, where the store has some.
+    /// Latency of commits to the state files in nanoseconds, if the store has such files.
     pub commit_times: Option<Distribution>,
-    /// Live keys, if their number is known.
+    /// Number of live keys, if known.
     pub keys: Option<usize>,
-    /// What is kept in memory.
+    /// What the cache holds.
     pub coverage: Coverage,
-    /// Who watches.
+    /// Numbers of watch streams and watchers.
     pub audience: Audience,
-    /// Requests that wait for the sequencer.
+    /// Number of queued requests.
     pub waiting: usize,
-    /// Requests that wait for it, or that it is at work on.
+    /// Number of requests that are queued or being processed.
     pub pending: usize,
-    /// Bytes of the requests that wait for an outcome.
+    /// Total size of the requests that are waiting for a response.
     pub pending_bytes: usize,
 }
 
 impl Instance {
-    /// What this server has counted since it opened the instance.
+    /// Returns the statistics since this server opened the instance.
     pub fn stats(&self) -> &Stats {
         &self.inner.stats
     }
 
-    /// Live keys, if their number is known.
+    /// Returns the number of live keys, if known.
     pub fn keys(&self) -> Option<usize> {
         self.inner.feed.cache.total().1
     }
 
-    /// Whether a downgrade is under way; none is, while the store does not say soon.
+    /// Returns the downgrade status, or "no downgrade" if the store fails or does not respond in
+    /// time.
     pub async fn told_downgrade(&self) -> DowngradeInfo {
-        let told = tokio::time::timeout(PATIENCE, self.downgrade()).await;
-        told.ok().and_then(Result::ok).unwrap_or_default()
+        let result = tokio::time::timeout(PATIENCE, self.downgrade()).await;
+        result.ok().and_then(Result::ok).unwrap_or_default()
     }
 
-    /// What the instance is doing.
+    /// Collects the instance's gauges.
     pub async fn observe(&self) -> Observation {
         let Inner {
             store,
             layout,
-            feed,
+            feed: publisher,
             hub,
             sequencer,
             stats,
             ..
         } = &*self.inner;
         let usage = tokio::time::timeout(PATIENCE, store.usage(layout.prefix()));
-        let (usage, audience) = tokio::join!(usage, hub.audience());
+        let (usage, watchers) = tokio::join!(usage, hub.audience());
         let usage = usage.ok().and_then(Result::ok);
         let waiting = sequencer.waiting();
         Observation {
@@ -84,8 +85,8 @@ impl Instance {
             disk_times: store.disk_times(),
             commit_times: store.commit_times(),
             keys: self.keys(),
-            coverage: feed.cache.coverage(),
-            audience,
+            coverage: publisher.cache.coverage(),
+            audience: watchers,
             waiting,
             pending: waiting + stats.at_work(),
             pending_bytes: sequencer.waiting_bytes(),
@@ -93,7 +94,7 @@ impl Instance {
     }
 }
 
-/// Counts leaders, one after the other, until the store is gone.
+/// Counts leader changes until the store is dropped.
 pub(super) async fn count_leaders(mut leadership: watch::Receiver<Leadership>, stats: Arc<Stats>) {
     let mut last = None;
     loop {

@@ -1,4 +1,4 @@
-//! How an instance behaves.
+//! Configuration of an instance.
 
 use crate::mvcc::auth;
 use crate::mvcc::cluster::forward::Peers;
@@ -10,61 +10,61 @@ use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::Semaphore;
 
-/// Snapshots that are under way on a server at a time.
+/// Maximum number of concurrent snapshots per server.
 const SNAPSHOTS_MAX: usize = 8;
 
-/// How an instance behaves.
+/// Configuration of an instance.
 #[derive(Debug, Clone)]
 pub struct Options {
-    /// This server's name among those of the instance; with it comes the member id.
+    /// This server's name, which determines its member ID.
     pub name: String,
-    /// Most compares, or operations of one branch, of a transaction.
+    /// Maximum number of compares, and of operations per branch, in a transaction.
     pub max_txn_ops: usize,
-    /// Largest request, in bytes of its encoding.
+    /// Maximum encoded size of a request in bytes.
     pub max_request_bytes: usize,
-    /// Time between progress notices to watchers that asked for them and saw no event.
+    /// Interval between progress notifications to idle watchers that requested them.
     pub watch_progress_interval: Duration,
-    /// What is compacted without being asked.
+    /// The automatic compaction policy.
     pub auto_compaction: AutoCompaction,
-    /// A request without an outcome after this long answers `Timeout`.
+    /// Time after which a request fails with `Timeout`.
     pub request_timeout: Duration,
-    /// The shortest lease, in seconds, where that is more than etcd's default.
+    /// Minimum lease TTL in seconds. Has no effect below etcd's default minimum.
     pub min_ttl_seconds: i64,
-    /// What live versions of keys may take in memory; 0 keeps none.
+    /// Memory limit for the cache of live keys; 0 disables the cache.
     pub cache_bytes: usize,
-    /// Most bytes that the keyspace may take; `None` is no bound.
+    /// Maximum size of the keyspace in bytes, or `None` for no limit.
     pub quota_bytes: Option<u64>,
-    /// What it is allowed while nobody has said so of it alone.
+    /// Default limits, used where the instance has no overrides.
     pub allowance: Allowance,
-    /// The directory for files that do not outlive their use.
+    /// The directory for temporary files.
     pub scratch: PathBuf,
-    /// Places for the snapshots that are under way, of all instances of this server together.
+    /// Permits for concurrent snapshots, shared by all instances of this server.
     pub snapshots: Arc<Semaphore>,
-    /// Where this server says it is.
+    /// The URLs that this server advertises.
     pub advertised: Advertised,
-    /// The way to other servers of the instance, for writes to go to the one that leads; `None`:
-    /// this server makes its own batches always.
+    /// Connects to other servers, so that writes can be forwarded to the leader. With `None`, this
+    /// server always commits its own writes.
     pub peers: Option<Arc<dyn Peers>>,
-    /// How callers are recognised.
+    /// Token and password settings.
     pub auth: auth::Options,
-    /// When it is compared with those of other members; `None` is never.
+    /// The periodic corruption check, or `None` to disable it.
     pub audit: Option<Audit>,
-    /// It is one of many that strangers have on one server: no caller of it may do what concerns
-    /// the server as a whole.
+    /// Whether the instance is one of many untrusted tenants. Its callers may not perform
+    /// server-wide operations.
     pub is_tenant: bool,
 }
 
-/// The URLs of a server.
+/// The URLs that a server advertises.
 #[derive(Debug, Clone, Default)]
 pub struct Advertised {
-    /// Where clients, and other servers of the instance, connect.
+    /// URLs for clients and for other servers of the instance.
     pub client_urls: Vec<String>,
-    /// Where other members connect; shown in the member list.
+    /// URLs for other Raft members, shown in the member list.
     pub peer_urls: Vec<String>,
 }
 
 impl Default for Options {
-    /// etcd's defaults.
+    /// Returns etcd's defaults.
     fn default() -> Self {
         Self {
             name: "default".to_owned(),

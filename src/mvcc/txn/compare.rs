@@ -1,4 +1,4 @@
-//! Whether the compares of a transaction hold.
+//! Evaluates the compares of a transaction.
 
 use crate::error::Result;
 use crate::mvcc::keyspace::{Current, KeyRange};
@@ -9,30 +9,30 @@ use crate::pb::mvccpb::KeyValue;
 use bytes::Bytes;
 use std::cmp::Ordering;
 
-/// Whether one holds, for every key that it names.
-pub async fn holds(scratch: &mut Scratch, compare: &Compare) -> Result<bool> {
-    scratch.tally.add_ranges(1);
+/// Returns whether a compare holds for every key in its range.
+pub async fn holds(overlay: &mut Scratch, compare: &Compare) -> Result<bool> {
+    overlay.tally.add_ranges(1);
     let mut is_missing = true;
     match KeyRange::new(compare.key.clone(), compare.range_end.clone()) {
         KeyRange::Point(key) => {
-            if let Some(found) = scratch.get(&key).await? {
-                return holds_for(scratch, compare, &found).await;
+            if let Some(found) = overlay.get(&key).await? {
+                return holds_for(overlay, compare, &found).await;
             }
         }
         range => {
-            let changed = scratch.changed(&range);
-            let mut items = scratch.items(range, &changed).await?;
+            let changed = overlay.changed(&range);
+            let mut items = overlay.items(range, &changed).await?;
             while let Some(page) = items.next_page().await? {
                 for (_, found) in &page {
                     is_missing = false;
-                    if !holds_for(scratch, compare, found).await? {
+                    if !holds_for(overlay, compare, found).await? {
                         return Ok(false);
                     }
                 }
             }
         }
     }
-    // A missing key has no value to compare, but counts as version, revision and lease 0.
+    // A value compare fails on a missing key. Its version, revisions and lease count as 0.
     Ok(!is_missing || (!is_of_value(compare) && compare_one(compare, &KeyValue::default())))
 }
 
@@ -40,13 +40,14 @@ fn is_of_value(compare: &Compare) -> bool {
     compare.target == CompareTarget::Value as i32
 }
 
-/// Whether one holds for a key that is there. A value in pieces is read for those alone that look at it.
-async fn holds_for(scratch: &Scratch, compare: &Compare, found: &Current) -> Result<bool> {
+/// Returns whether a compare holds for an existing key. A blob is read only if the compare targets
+/// the value.
+async fn holds_for(overlay: &Scratch, compare: &Compare, found: &Current) -> Result<bool> {
     let value = match is_of_value(compare) {
-        true => scratch.value(&found.value).await?,
+        true => overlay.value(&found.value).await?,
         false => Bytes::new(),
     };
-    // None looks at the key itself.
+    // No compare target uses the key itself.
     let found = found.to_key_value(Bytes::new(), value);
     Ok(compare_one(compare, &found))
 }

@@ -1,7 +1,7 @@
-//! What put, delete and transaction requests mean: which are refused, and what the others do.
+//! Validation and execution of put, delete and transaction requests.
 //!
-//! A request is checked against the state before it, all of it, before its first change: an
-//! error means that nothing happened.
+//! The whole request is checked against the preceding state before it makes its first change, so a
+//! rejected request has no effect.
 
 mod compare;
 mod write_set;
@@ -21,7 +21,7 @@ use bytes::Bytes;
 use compare::holds;
 use write_set::Writes;
 
-/// Refuses a range request that can never be answered.
+/// Validates a range request.
 pub fn check_range(request: &RangeRequest) -> Result<()> {
     if request.key.is_empty() {
         return Err(Error::EmptyKey);
@@ -34,18 +34,19 @@ pub fn check_range(request: &RangeRequest) -> Result<()> {
     Ok(())
 }
 
-/// How much a request may hold.
+/// Size limits for a request.
 pub struct Bounds<'a> {
-    /// Operations of a transaction.
+    /// Maximum number of operations in a transaction.
     pub max_ops: usize,
-    /// Bytes of a key in the store.
+    /// The store's maximum key length.
     pub key_bytes: usize,
-    /// Which says what a user's key comes to there.
+    /// The key layout, which determines how long a user key becomes in the store.
     pub layout: &'a Layout,
 }
 
-/// Refuses a put request that can never be done, or whose key could never be deleted.
-pub fn check_put(request: &PutRequest, bounds: &Bounds<'_>) -> Result<()> {
+/// Validates a put request. The key must be short enough for every record that contains it, or it
+/// could never be deleted.
+pub fn check_put(request: &PutRequest, limits: &Bounds<'_>) -> Result<()> {
     if request.key.is_empty() {
         return Err(Error::EmptyKey);
     }
@@ -55,13 +56,13 @@ pub fn check_put(request: &PutRequest, bounds: &Bounds<'_>) -> Result<()> {
     if request.ignore_lease && request.lease != 0 {
         return Err(Error::LeaseProvided);
     }
-    if bounds.layout.longest_bytes(&request.key) > bounds.key_bytes {
+    if limits.layout.longest_bytes(&request.key) > limits.key_bytes {
         return Err(Error::RequestTooLarge);
     }
     Ok(())
 }
 
-/// Refuses a delete request that can never be done.
+/// Validates a delete request.
 pub fn check_delete(request: &DeleteRangeRequest) -> Result<()> {
     if request.key.is_empty() {
         return Err(Error::EmptyKey);
@@ -69,11 +70,11 @@ pub fn check_delete(request: &DeleteRangeRequest) -> Result<()> {
     Ok(())
 }
 
-/// Refuses a transaction that can never be done.
-pub fn check_txn(request: &TxnRequest, bounds: &Bounds<'_>) -> Result<()> {
-    check_branches(request, bounds, bounds.max_ops)?;
+/// Validates a transaction.
+pub fn check_txn(request: &TxnRequest, limits: &Bounds<'_>) -> Result<()> {
+    check_branches(request, limits, limits.max_ops)?;
     for branch in [&request.success, &request.failure] {
-        // One alone writes no key twice, unless it is a transaction.
+        // A single operation cannot write a key twice, unless it is a nested transaction.
         if branch.len() > 1 || branch.iter().any(is_txn) {
             Writes::of(branch)?;
         }
@@ -85,14 +86,15 @@ fn is_txn(op: &RequestOp) -> bool {
     matches!(op.request, Some(Request::RequestTxn(_)))
 }
 
-/// A nested transaction may hold as many operations as its parent left over.
-fn check_branches(request: &TxnRequest, bounds: &Bounds<'_>, max_ops: usize) -> Result<()> {
+/// Validates both branches. A nested transaction may use the operations that its parent leaves of
+/// `max_ops`.
+fn check_branches(request: &TxnRequest, limits: &Bounds<'_>, max_ops: usize) -> Result<()> {
     let ops = request
         .compare
         .len()
         .max(request.success.len())
         .max(request.failure.len());
-    let Some(left) = max_ops.checked_sub(ops) else {
+    let Some(remaining) = max_ops.checked_sub(ops) else {
         return Err(Error::TooManyOps);
     };
     if request.compare.iter().any(|compare| compare.key.is_empty()) {
@@ -102,22 +104,23 @@ fn check_branches(request: &TxnRequest, bounds: &Bounds<'_>, max_ops: usize) -> 
         match &op.request {
             None => return Err(Error::KeyNotFound),
             Some(Request::RequestRange(range)) => check_range(range)?,
-            Some(Request::RequestPut(put)) => check_put(put, bounds)?,
+            Some(Request::RequestPut(put)) => check_put(put, limits)?,
             Some(Request::RequestDeleteRange(delete)) => check_delete(delete)?,
-            Some(Request::RequestTxn(txn)) => check_branches(txn, bounds, left)?,
+            Some(Request::RequestTxn(txn)) => check_branches(txn, limits, remaining)?,
         }
     }
     Ok(())
 }
 
-/// Whether a transaction only reads, as etcd sees it: one that holds another never does, and so
-/// meets what writes meet, such as the CORRUPT alarm.
+/// Returns whether a transaction is read-only by etcd's definition. One with a nested transaction
+/// never is, so it is treated as a write, for example under the CORRUPT alarm.
 pub fn is_read_only(request: &TxnRequest) -> bool {
     let reads = |op: &RequestOp| matches!(op.request, Some(Request::RequestRange(_)));
     request.success.iter().chain(&request.failure).all(reads)
 }
 
-/// Whether a transaction may be served without a quorum: it reads, and every range of it says so.
+/// Returns whether a transaction can be served without a quorum, because it consists only of
+/// serializable ranges.
 pub fn is_serializable(request: &TxnRequest) -> bool {
     let serializable = |op: &RequestOp| match &op.request {
         Some(Request::RequestRange(range)) => range.serializable,
@@ -127,15 +130,15 @@ pub fn is_serializable(request: &TxnRequest) -> bool {
     ops.peek().is_some() && ops.all(serializable)
 }
 
-/// What a put needs of the quota beside its key and value, about; etcd's.
+/// etcd's estimate of the quota used by a put, excluding its key and value.
 const PUT_BYTES: usize = 256;
 
-/// What a put needs of the quota.
+/// Returns the quota that a put needs.
 pub fn put_cost(request: &PutRequest) -> usize {
     PUT_BYTES + request.key.len() + request.value.len()
 }
 
-/// What a transaction needs of the quota, in whatever branch.
+/// Returns the quota that the more expensive branch of a transaction needs.
 pub fn cost(request: &TxnRequest) -> usize {
     let op = |op: &RequestOp| match &op.request {
         Some(Request::RequestPut(put)) => put_cost(put),
@@ -146,7 +149,7 @@ pub fn cost(request: &TxnRequest) -> usize {
     usize::max(branch(&request.success), branch(&request.failure))
 }
 
-/// The newest of the old revisions a transaction reads; 0 if it reads only the newest.
+/// Returns the highest revision that any range of the transaction specifies, or 0 if none does.
 pub fn newest_old_revision(request: &TxnRequest) -> i64 {
     let revision = |op: &RequestOp| match &op.request {
         Some(Request::RequestRange(range)) => range.revision,
@@ -157,14 +160,14 @@ pub fn newest_old_revision(request: &TxnRequest) -> i64 {
     ops.map(revision).max().unwrap_or(0).max(0)
 }
 
-/// The keys and leases a put will read; whether it needs no more than its key.
+/// Appends the key and lease that a put will read. Returns whether it reads nothing but the key.
 pub fn put_points(put: &PutRequest, keys: &mut Vec<Bytes>, leases: &mut Vec<i64>) -> bool {
     keys.push(put.key.clone());
     leases.extend((put.lease != 0).then_some(put.lease));
     put.lease == 0 && !put.ignore_lease
 }
 
-/// The key a range is, if it is one; whether it is.
+/// Appends the key if the range is a single key, and returns whether it is.
 pub fn point(key: &Bytes, range_end: &Bytes, keys: &mut Vec<Bytes>) -> bool {
     if range_end.is_empty() {
         keys.push(key.clone());
@@ -172,15 +175,15 @@ pub fn point(key: &Bytes, range_end: &Bytes, keys: &mut Vec<Bytes>) -> bool {
     range_end.is_empty()
 }
 
-/// The keys and leases a transaction may read, as far as the request alone tells; whether it needs
-/// no more than these keys.
+/// Appends the single keys and the leases that a transaction may read, as far as they are known
+/// before evaluation. Returns whether it reads nothing but those keys.
 pub fn points(request: &TxnRequest, keys: &mut Vec<Bytes>, leases: &mut Vec<i64>) -> bool {
-    let mut is_all = true;
+    let mut only_keys = true;
     for compare in &request.compare {
-        is_all &= point(&compare.key, &compare.range_end, keys);
+        only_keys &= point(&compare.key, &compare.range_end, keys);
     }
     for op in request.success.iter().chain(&request.failure) {
-        is_all &= match &op.request {
+        only_keys &= match &op.request {
             Some(Request::RequestPut(put)) => put_points(put, keys, leases),
             Some(Request::RequestDeleteRange(delete)) => {
                 point(&delete.key, &delete.range_end, keys)
@@ -192,10 +195,10 @@ pub fn points(request: &TxnRequest, keys: &mut Vec<Bytes>, leases: &mut Vec<i64>
             None => true,
         };
     }
-    is_all
+    only_keys
 }
 
-/// The values a transaction may write.
+/// Appends the values that a transaction may write.
 pub fn collect_values<'a>(request: &'a TxnRequest, values: &mut Vec<&'a Bytes>) {
     for op in request.success.iter().chain(&request.failure) {
         match &op.request {
@@ -206,40 +209,41 @@ pub fn collect_values<'a>(request: &'a TxnRequest, values: &mut Vec<&'a Bytes>) 
     }
 }
 
-/// Does a put request as a transaction of its own.
-pub async fn put(scratch: &mut Scratch, request: &PutRequest) -> Result<PutResponse> {
-    precheck_put(scratch, request).await?;
-    let response = do_put(scratch, request).await?;
-    scratch.end_transaction();
+/// Executes a put as its own transaction.
+pub async fn put(overlay: &mut Scratch, request: &PutRequest) -> Result<PutResponse> {
+    precheck_put(overlay, request).await?;
+    let response = do_put(overlay, request).await?;
+    overlay.end_transaction();
     Ok(response)
 }
 
-/// Does a delete request as a transaction of its own.
+/// Executes a delete as its own transaction.
 pub async fn delete(
-    scratch: &mut Scratch,
+    overlay: &mut Scratch,
     request: &DeleteRangeRequest,
 ) -> Result<DeleteRangeResponse> {
-    let response = do_delete(scratch, request).await?;
-    scratch.end_transaction();
+    let response = do_delete(overlay, request).await?;
+    overlay.end_transaction();
     Ok(response)
 }
 
-/// Does a transaction. All compares, nested ones too, look at the state before it.
-pub async fn txn(scratch: &mut Scratch, request: &TxnRequest) -> Result<TxnResponse> {
-    let path = choose(scratch, request).await?;
-    let checked = precheck(scratch, request, &path).await;
-    // etcd looks at the state before it begins to write, in a transaction of its own.
+/// Executes a transaction. All compares, including nested ones, see the state before it.
+pub async fn txn(overlay: &mut Scratch, request: &TxnRequest) -> Result<TxnResponse> {
+    let path = choose(overlay, request).await?;
+    let checked = precheck(overlay, request, &path).await;
+    // For the metrics: etcd does its checks in a separate read transaction before it starts
+    // writing.
     if checked.is_err() || !is_read_only(request) {
-        scratch.tally.end_transaction();
+        overlay.tally.end_transaction();
     }
     checked?;
-    let mut response = run(scratch, request, &path).await?;
-    response.header = Some(header(scratch.read_revision()));
-    scratch.end_transaction();
+    let mut response = run(overlay, request, &path).await?;
+    response.header = Some(header(overlay.read_revision()));
+    overlay.end_transaction();
     Ok(response)
 }
 
-/// The branch a transaction takes, and those its nested transactions take.
+/// The branches taken by a transaction and its nested transactions.
 struct Path {
     succeeded: bool,
     nested: Vec<Path>,
@@ -255,10 +259,10 @@ impl Path {
     }
 }
 
-async fn choose(scratch: &mut Scratch, request: &TxnRequest) -> Result<Path> {
+async fn choose(overlay: &mut Scratch, request: &TxnRequest) -> Result<Path> {
     let mut succeeded = true;
     for compare in &request.compare {
-        if !holds(scratch, compare).await? {
+        if !holds(overlay, compare).await? {
             succeeded = false;
             break;
         }
@@ -269,26 +273,26 @@ async fn choose(scratch: &mut Scratch, request: &TxnRequest) -> Result<Path> {
     };
     for op in path.ops(request) {
         if let Some(Request::RequestTxn(txn)) = &op.request {
-            path.nested.push(Box::pin(choose(scratch, txn)).await?);
+            path.nested.push(Box::pin(choose(overlay, txn)).await?);
         }
     }
     Ok(path)
 }
 
-async fn precheck(scratch: &mut Scratch, request: &TxnRequest, path: &Path) -> Result<()> {
+async fn precheck(overlay: &mut Scratch, request: &TxnRequest, path: &Path) -> Result<()> {
     let mut nested = path.nested.iter();
     for op in path.ops(request) {
         match &op.request {
             Some(Request::RequestRange(range)) => {
-                check_txn_revision(range.revision, &scratch.state)?
+                check_txn_revision(range.revision, &overlay.state)?
             }
             Some(Request::RequestPut(put)) => {
-                scratch.tally.add_ranges(keeps_something(put).into());
-                precheck_put(scratch, put).await?;
+                overlay.tally.add_ranges(keeps_something(put).into());
+                precheck_put(overlay, put).await?;
             }
             Some(Request::RequestTxn(txn)) => {
                 if let Some(path) = nested.next() {
-                    Box::pin(precheck(scratch, txn, path)).await?;
+                    Box::pin(precheck(overlay, txn, path)).await?;
                 }
             }
             _ => {}
@@ -297,7 +301,7 @@ async fn precheck(scratch: &mut Scratch, request: &TxnRequest, path: &Path) -> R
     Ok(())
 }
 
-/// Within a transaction only 0 means the newest revision.
+/// Checks the revision of a range in a transaction, where only 0 means the current revision.
 fn check_txn_revision(revision: i64, state: &State) -> Result<()> {
     if revision < 0 && revision < state.compacted {
         return Err(Error::Compacted);
@@ -305,44 +309,44 @@ fn check_txn_revision(revision: i64, state: &State) -> Result<()> {
     check_revision(revision, state)
 }
 
-async fn precheck_put(scratch: &mut Scratch, request: &PutRequest) -> Result<()> {
-    if request.lease != 0 && scratch.lease(request.lease).await?.is_none() {
+async fn precheck_put(overlay: &mut Scratch, request: &PutRequest) -> Result<()> {
+    if request.lease != 0 && overlay.lease(request.lease).await?.is_none() {
         return Err(Error::LeaseNotFound);
     }
-    if keeps_something(request) && scratch.get(&request.key).await?.is_none() {
+    if keeps_something(request) && overlay.get(&request.key).await?.is_none() {
         return Err(Error::KeyNotFound);
     }
-    if request.ignore_value && scratch.tally.kept_bytes >= scratch.kept_bytes_max {
+    if request.ignore_value && overlay.tally.kept_bytes >= overlay.kept_bytes_max {
         return Err(Error::TooManyRequests);
     }
     Ok(())
 }
 
-/// Whether a put leaves the value or the lease as it is.
+/// Returns whether a put keeps the existing value or lease.
 fn keeps_something(put: &PutRequest) -> bool {
     put.ignore_value || put.ignore_lease
 }
 
-async fn run(scratch: &mut Scratch, request: &TxnRequest, path: &Path) -> Result<TxnResponse> {
+async fn run(overlay: &mut Scratch, request: &TxnRequest, path: &Path) -> Result<TxnResponse> {
     let mut responses = Vec::with_capacity(path.ops(request).len());
     let mut nested = path.nested.iter();
     for op in path.ops(request) {
-        if scratch.is_too_large() {
+        if overlay.is_too_large() {
             break;
         }
         let response = match &op.request {
             None => return Err(Error::KeyNotFound),
             Some(Request::RequestRange(range)) => {
-                scratch.tally.add_ranges(1);
-                Response::ResponseRange(scratch.range(range).await?)
+                overlay.tally.add_ranges(1);
+                Response::ResponseRange(overlay.range(range).await?)
             }
-            Some(Request::RequestPut(put)) => Response::ResponsePut(do_put(scratch, put).await?),
+            Some(Request::RequestPut(put)) => Response::ResponsePut(do_put(overlay, put).await?),
             Some(Request::RequestDeleteRange(delete)) => {
-                Response::ResponseDeleteRange(do_delete(scratch, delete).await?)
+                Response::ResponseDeleteRange(do_delete(overlay, delete).await?)
             }
             Some(Request::RequestTxn(txn)) => {
                 let path = nested.next().ok_or(Error::KeyNotFound)?;
-                Response::ResponseTxn(Box::pin(run(scratch, txn, path)).await?)
+                Response::ResponseTxn(Box::pin(run(overlay, txn, path)).await?)
             }
         };
         responses.push(ResponseOp {
@@ -356,78 +360,78 @@ async fn run(scratch: &mut Scratch, request: &TxnRequest, path: &Path) -> Result
     })
 }
 
-async fn do_put(scratch: &mut Scratch, request: &PutRequest) -> Result<PutResponse> {
+async fn do_put(overlay: &mut Scratch, request: &PutRequest) -> Result<PutResponse> {
     let mut value = request.value.clone();
     let mut lease = request.lease;
-    scratch
+    overlay
         .tally
         .add_ranges((keeps_something(request) || request.prev_kv).into());
-    scratch.tally.add_put();
+    overlay.tally.add_put();
     if keeps_something(request)
-        && let Some(before) = scratch.get(&request.key).await?
+        && let Some(before) = overlay.get(&request.key).await?
     {
         if request.ignore_value {
-            value = scratch.value(&before.value).await?;
-            scratch.tally.kept_bytes += value.len() as u64;
+            value = overlay.value(&before.value).await?;
+            overlay.tally.kept_bytes += value.len() as u64;
         }
         if request.ignore_lease {
             lease = before.lease;
         }
     }
-    let before = scratch.put(request.key.clone(), value, lease).await?;
+    let before = overlay.put(request.key.clone(), value, lease).await?;
     let prev_kv = match before {
-        Some(before) if request.prev_kv => Some(scratch.prev_kv(&request.key, &before).await?),
+        Some(before) if request.prev_kv => Some(overlay.prev_kv(&request.key, &before).await?),
         _ => None,
     };
     Ok(PutResponse {
-        header: Some(header(scratch.read_revision())),
+        header: Some(header(overlay.read_revision())),
         prev_kv,
     })
 }
 
 async fn do_delete(
-    scratch: &mut Scratch,
+    overlay: &mut Scratch,
     request: &DeleteRangeRequest,
 ) -> Result<DeleteRangeResponse> {
-    scratch.tally.add_ranges(request.prev_kv.into());
-    scratch.tally.add_deletes(1);
+    overlay.tally.add_ranges(request.prev_kv.into());
+    overlay.tally.add_deletes(1);
     let mut response = DeleteRangeResponse::default();
     match KeyRange::new(request.key.clone(), request.range_end.clone()) {
         KeyRange::Point(key) => {
-            if let Some(before) = scratch.get(&key).await? {
-                delete_key(scratch, request, key, &before, &mut response).await?;
+            if let Some(before) = overlay.get(&key).await? {
+                delete_key(overlay, request, key, &before, &mut response).await?;
             }
         }
         range => {
-            let changed = scratch.changed(&range);
-            let mut items = scratch.items(range, &changed).await?;
+            let changed = overlay.changed(&range);
+            let mut items = overlay.items(range, &changed).await?;
             'range: while let Some(page) = items.next_page().await? {
                 for (key, before) in page {
-                    if scratch.is_too_large() {
+                    if overlay.is_too_large() {
                         break 'range;
                     }
-                    delete_key(scratch, request, key, &before, &mut response).await?;
+                    delete_key(overlay, request, key, &before, &mut response).await?;
                 }
             }
         }
     }
-    response.header = Some(header(scratch.read_revision()));
+    response.header = Some(header(overlay.read_revision()));
     Ok(response)
 }
 
 async fn delete_key(
-    scratch: &mut Scratch,
+    overlay: &mut Scratch,
     request: &DeleteRangeRequest,
     key: Bytes,
     before: &Current,
     response: &mut DeleteRangeResponse,
 ) -> Result<()> {
     if request.prev_kv {
-        let prev_kv = scratch.prev_kv(&key, before).await?;
+        let prev_kv = overlay.prev_kv(&key, before).await?;
         response.prev_kvs.push(prev_kv);
     }
     response.deleted += 1;
-    scratch.delete(key, before).await
+    overlay.delete(key, before).await
 }
 
 fn header(revision: i64) -> ResponseHeader {

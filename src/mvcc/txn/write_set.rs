@@ -1,30 +1,30 @@
-//! Which keys a transaction writes, as far as the request alone tells.
+//! Detects transactions that write the same key twice, using only the request.
 
 use crate::error::{Error, Result};
 use crate::pb::etcdserverpb::RequestOp;
 use crate::pb::etcdserverpb::request_op::Request;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// The keys a branch writes. No key may be put twice, or put and deleted.
+/// The keys that a branch writes. No key may be put twice, or both put and deleted.
 ///
-/// Of two sets the smaller one is looked up in the larger one, and then goes into it: a large transaction
-/// may hold many, at every depth.
+/// When two sets are compared or merged, the smaller one is iterated. This keeps the check fast for
+/// large, deeply nested transactions.
 #[derive(Default)]
 pub struct Writes<'a> {
     puts: BTreeSet<&'a [u8]>,
     deletes: Deletes<'a>,
 }
 
-/// The keys that are deleted.
+/// The deleted keys and ranges.
 #[derive(Default)]
 struct Deletes<'a> {
     points: BTreeSet<&'a [u8]>,
-    /// The end of each range by its beginning; none touches another.
+    /// Maps the start of each range to its end. The ranges neither overlap nor touch.
     spans: BTreeMap<&'a [u8], &'a [u8]>,
 }
 
 impl<'a> Writes<'a> {
-    /// Those of a branch, and of what is nested in it.
+    /// Returns the write set of a branch, including its nested transactions.
     pub fn of(ops: &'a [RequestOp]) -> Result<Self> {
         let mut all = Self::default();
         for op in ops {
@@ -71,7 +71,8 @@ impl<'a> Deletes<'a> {
         } else if key < range_end {
             self.add_span(key, range_end);
         }
-        // As in etcd, an open end ("\0") is below every key here, and so holds none.
+        // As in etcd, an open end ("\0") sorts before every key here, so such a range contains
+        // nothing.
     }
 
     fn add_span(&mut self, mut start: &'a [u8], mut end: &'a [u8]) {
@@ -155,7 +156,7 @@ mod tests {
     }
 
     #[test]
-    fn ranges_that_touch_are_one() {
+    fn adjacent_ranges_are_merged() {
         let text = |text: &str| text.to_owned();
         let ranges = [("b", "d"), ("f", "h"), ("d", "e"), ("x", "c"), ("g", "k")];
         let deletes = ranges.map(|(start, end)| delete(text(start), text(end)));
@@ -180,9 +181,9 @@ mod tests {
         }
     }
 
-    /// Many operations, nested deeply, are soon looked through.
+    /// Uses many operations and deep nesting, which would be slow with a quadratic check.
     #[test]
-    fn a_large_transaction_is_no_long_work() {
+    fn large_transaction_is_checked_quickly() {
         const COUNT: usize = 20_000;
         const DEPTH: usize = 40;
         let puts = (0..COUNT).map(|number| put(format!("{number:05}")));
