@@ -1,4 +1,4 @@
-//! Committed entries applied to a state.
+//! Applies committed entries to the state machine.
 
 use super::entry::{self, Malformed};
 use super::members::{MEMBERS_KEY, Member, Members};
@@ -9,26 +9,26 @@ use crate::store::local::LIMITS;
 use bytes::Bytes;
 use prost::Message as _;
 
-/// What committed entries come to: the same on every member.
+/// The result of evaluating committed entries. It is the same on every member.
 pub(super) struct Outcome {
-    /// What they change.
+    /// The changes to write to the state machine.
     pub(super) changes: ChangeSet,
-    /// How far the state goes with them.
+    /// The applied position after these entries.
     pub(super) point: Point,
-    /// What those who wait here are told, once the changes are made.
+    /// Responses to send to local callers once the changes are applied.
     pub(super) answers: Vec<(Token, Answer)>,
 }
 
-/// Why entries cannot be applied; the member must stop.
+/// An error that prevents entries from being applied. The member must stop.
 #[derive(Debug)]
 pub(super) enum Stop<E> {
-    /// The state cannot be read.
+    /// Reading the state machine failed.
     State(E),
-    /// An entry cannot be read.
+    /// An entry cannot be decoded.
     Entry(Malformed),
 }
 
-/// Evaluates committed entries over a state that goes as far as `point`.
+/// Evaluates committed entries against a state machine that has applied the log up to `point`.
 pub(super) fn evaluate<B: Base>(
     base: &B,
     point: &Point,
@@ -36,33 +36,33 @@ pub(super) fn evaluate<B: Base>(
 ) -> Result<Outcome, Stop<B::Error>> {
     let mut state = Overlay::new(base, LIMITS.batch_bytes);
     let mut point = point.clone();
-    let mut answers = Vec::new();
+    let mut responses = Vec::new();
     for entry in committed {
         debug_assert_eq!(entry.index, point.index + 1);
         (point.index, point.term) = (entry.index, entry.term);
-        let answer = match entry.payload {
+        let response = match entry.payload {
             Payload::Nothing => Ok(()),
             Payload::Data(data) => {
                 let batch = entry::decode(data, LIMITS.batch_bytes).map_err(Stop::Entry)?;
                 state.add(batch).map_err(Stop::State)?
             }
-            Payload::Members(Some(roles), said) => {
+            Payload::Members(Some(roles), context) => {
                 let key = Bytes::from_static(MEMBERS_KEY);
                 let record = state.get(&key).map_err(Stop::State)?.unwrap_or_default();
                 let malformed = |_| Stop::Entry(Malformed);
                 let mut members = Members::decode(record).map_err(malformed)?;
-                members.change(&roles, Member::decode(said).map_err(malformed)?);
+                members.change(&roles, Member::decode(context).map_err(malformed)?);
                 state.changes.insert(key, Some(members.encode()));
                 point.members = roles;
                 Ok(())
             }
             Payload::Members(None, _) => Err(crate::store::ApplyError::Conflict),
         };
-        answers.extend(entry.token.map(|token| (token, answer)));
+        responses.extend(entry.token.map(|token| (token, response)));
     }
     Ok(Outcome {
         changes: state.changes,
         point,
-        answers,
+        answers: responses,
     })
 }

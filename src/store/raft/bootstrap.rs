@@ -1,4 +1,4 @@
-//! A group that begins with a state: each of its members has been given the same.
+//! Bootstraps a cluster from existing data. Every initial member must be given the same data.
 
 use super::members::Members;
 use super::{FIRST, Home, LOG, Local, POINT_KEY, Point, Wal};
@@ -6,19 +6,24 @@ use crate::store::StoreError;
 use crate::store::local::BlockCache;
 use std::path::Path;
 
-/// The index that such a group begins with. It is behind that of a group without a state, so that a
-/// founder whose directory was forgotten is sent the state, and does not take part without it.
+/// The initial log index of such a cluster. It is greater than that of an empty cluster, so an
+/// initial member whose directory was not restored receives a snapshot instead of joining without
+/// the data.
 const FIRST_WITH_STATE: u64 = FIRST + 1;
 
-/// Makes a directory that holds a state that of the founder `id` of a group. All founders must have
-/// the same state and say the same of the group.
-pub fn found_with_state(path: &Path, id: u64, group: Members) -> Result<(), StoreError> {
+/// Turns a directory that holds data into the data directory of the initial member `id`. All
+/// initial members must have the same data and the same cluster membership.
+///
+/// # Errors
+///
+/// Fails if the directory already belongs to a member or cannot be read or written.
+pub fn found_with_state(path: &Path, id: u64, cluster: Members) -> Result<(), StoreError> {
     let local = Local::open_replica(path, BlockCache::default())?;
     let engine = local.shared().engine().map_err(StoreError::Fatal)?;
-    let fault = |error| engine.fault("looking for a group", &error);
+    let fault = |error| engine.fault("checking for existing Raft state", &error);
     if engine.record(POINT_KEY).map_err(fault)?.is_some() || path.join(LOG).exists() {
-        let sentence = "this directory is that of a member already";
-        return Err(StoreError::Fatal(sentence.into()));
+        let message = "the data directory already belongs to a cluster member";
+        return Err(StoreError::Fatal(message.into()));
     }
     let wal = Wal::open(&path.join(LOG))?;
     let mut point = Point {
@@ -26,6 +31,6 @@ pub fn found_with_state(path: &Path, id: u64, group: Members) -> Result<(), Stor
         term: FIRST,
         ..Point::default()
     };
-    point.members.voters = group.members.keys().copied().collect();
-    Home::begin(&engine, &wal, id, point, group).map(drop)
+    point.members.voters = cluster.members.keys().copied().collect();
+    Home::begin(&engine, &wal, id, point, cluster).map(drop)
 }

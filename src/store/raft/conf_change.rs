@@ -1,8 +1,8 @@
-//! Changes of the members: which are made, and which are refused.
+//! Validates membership changes and turns them into log entries.
 //!
-//! Whoever leads decides, with the members as they are: one change is under way at a time, so
-//! what was checked still holds when the entry is applied. What is refused is what etcd refuses,
-//! with its strict checks or without.
+//! The leader validates each change against the current membership. Only one change is in progress
+//! at a time, so the checks still hold when the entry is applied. The rules match etcd's, with or
+//! without strict reconfiguration checks.
 
 use super::NotProposed;
 use super::members::{Member, Members};
@@ -13,20 +13,20 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
-/// Who has not been connected for so long does not count as healthy; etcd's.
+/// How long a member must be connected before it counts as healthy. Same as in etcd.
 pub(super) const HEALTH_INTERVAL: Duration = Duration::from_secs(5);
 
-/// What the one that leads refuses beside what can never be.
+/// Optional restrictions that the leader applies to membership changes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Policy {
-    /// Changes that may cost the group its quorum.
+    /// Whether to reject changes that could cause quorum loss.
     pub is_strict: bool,
-    /// More members without a vote than so many.
+    /// The maximum number of learners.
     pub learners_max: usize,
 }
 
 impl Default for Policy {
-    /// etcd's.
+    /// Returns etcd's defaults.
     fn default() -> Self {
         Self {
             is_strict: true,
@@ -35,79 +35,80 @@ impl Default for Policy {
     }
 }
 
-/// What is asked for.
+/// A requested membership change.
 #[derive(Clone, PartialEq, Eq, Oneof)]
 pub enum Change {
-    /// One more belongs to the group.
+    /// Adds a member.
     #[prost(message, tag = "1")]
     Add(Member),
-    /// One leaves it for good.
+    /// Removes a member permanently.
     #[prost(uint64, tag = "2")]
     Remove(u64),
-    /// A learner gets a vote.
+    /// Promotes a learner to a voter.
     #[prost(uint64, tag = "3")]
     Promote(u64),
-    /// One is reached elsewhere: its id and its peer URLs count.
+    /// Updates a member's peer URLs. Only the ID and the peer URLs are used.
     #[prost(message, tag = "4")]
     Update(Member),
-    /// One has started: its id, its name and its client URLs count.
+    /// Publishes the attributes of a member that has started. Only the ID, name and client URLs are
+    /// used.
     #[prost(message, tag = "5")]
     Publish(Member),
 }
 
-/// A change as it is passed on to the leader.
+/// The wire format of a change that is forwarded to the leader.
 #[derive(Clone, PartialEq, Eq, prost::Message)]
 struct Envelope {
     #[prost(oneof = "Change", tags = "1, 2, 3, 4, 5")]
     change: Option<Change>,
 }
 
-/// Why a change was not made. The numbers go between members.
+/// The reason a membership change was rejected. The discriminants are sent between members.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[repr(u64)]
 pub enum Refused {
-    /// Another change, or one of leaders, is under way.
-    #[error("another change of the members is under way")]
+    /// Another membership change or a leadership transfer is in progress.
+    #[error("another membership change is in progress")]
     Busy = 0,
-    /// Nobody has that id, or has it any more.
-    #[error("there is no such member")]
+    /// No current member has this ID.
+    #[error("member not found")]
     NoSuchMember = 1,
-    /// The id is taken, or was.
-    #[error("a member has or had this id")]
+    /// The ID belongs to a current or removed member.
+    #[error("the member ID belongs to a current or removed member")]
     IdTaken = 2,
-    /// A peer URL is that of another member.
+    /// A peer URL belongs to another member.
     #[error("another member has this peer URL")]
     UrlTaken = 3,
-    /// Too few members have ever started for a quorum afterwards.
+    /// Too few members have started to form a quorum after the change.
     #[error("not enough members have started")]
     NotEnoughStarted = 4,
-    /// Too few members are heard of, or have been for long enough.
-    #[error("not enough members are heard of")]
+    /// Too few members are active and have been connected for long enough.
+    #[error("not enough members are healthy")]
     Unhealthy = 5,
-    /// The group has as many learners as it may.
+    /// The cluster already has the maximum number of learners.
     #[error("there are too many learners")]
     TooManyLearners = 6,
-    /// It has a vote already.
-    #[error("it is no learner")]
+    /// The member is already a voter.
+    #[error("the member is not a learner")]
     NotLearner = 7,
-    /// It lags too far behind to get a vote.
+    /// The learner is too far behind the leader to be promoted.
     #[error("the learner lags behind the leader")]
     NotInSync = 8,
 }
 
-/// Why the members are not as was asked.
+/// The error returned when a membership change fails or its outcome is unknown.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum NotChanged {
-    /// Whoever leads has refused it.
+    /// The leader rejected the change.
     #[error("{0}")]
     Refused(Refused),
-    /// Nobody leads; nothing was changed.
-    #[error("no member leads")]
+    /// There is no leader. Nothing was changed.
+    #[error("the cluster has no leader")]
     NoLeader,
-    /// It may have been made, or may be later.
-    #[error("whether the members were changed is unknown")]
+    /// The change may have been applied, or may be applied later.
+    #[error("the outcome of the membership change is unknown")]
     Unknown,
-    /// The member has ended.
+    /// The member has stopped.
     #[error("{0}")]
     Fatal(Arc<str>),
 }
@@ -122,7 +123,8 @@ impl From<NotProposed> for NotChanged {
 }
 
 impl Refused {
-    /// That of a number; an unknown one is of a newer member.
+    /// Returns the reason with this wire code. An unknown code comes from a newer member and maps
+    /// to `Busy`.
     pub(super) fn of(number: u64) -> Self {
         use Refused::*;
         let all = [
@@ -141,53 +143,53 @@ impl Refused {
     }
 }
 
-/// What a leader knows of its members at this moment.
+/// The leader's current view of member health.
 #[derive(Debug, Default)]
 pub(super) struct Vitals {
-    /// Those that were heard of lately, itself too.
+    /// Members that were recently active, including the leader.
     pub(super) active: BTreeSet<u64>,
-    /// Those of them that have been connected for [`HEALTH_INTERVAL`].
+    /// Active members that have been connected for at least [`HEALTH_INTERVAL`].
     pub(super) steady: BTreeSet<u64>,
-    /// Those whose logs are nearly as long as its own.
+    /// Members whose logs have nearly caught up with the leader's.
     pub(super) in_sync: BTreeSet<u64>,
 }
 
 impl Change {
-    /// As bytes.
+    /// Encodes the change for forwarding to the leader.
     pub(super) fn to_bytes(&self) -> Vec<u8> {
         let change = Some(self.clone());
         Envelope { change }.encode_to_vec()
     }
 
-    /// From bytes that another member has sent.
+    /// Decodes a change forwarded by another member.
     pub(super) fn of_bytes(bytes: &[u8]) -> Option<Self> {
         Envelope::decode(bytes).ok()?.change
     }
 }
 
 impl Members {
-    /// The entry that makes a change.
+    /// Validates a change and returns the data of the log entry that applies it.
     pub(super) fn plan(
         &self,
         change: Change,
-        vitals: &Vitals,
+        health: &Vitals,
         policy: Policy,
     ) -> Result<Vec<u8>, Refused> {
         use ConfChangeType::{AddLearnerNode, AddNode, RemoveNode};
-        let (kind, said) = match change {
+        let (kind, subject) = match change {
             Change::Add(member) => {
-                self.check_added(&member, vitals, policy)?;
+                self.check_added(&member, health, policy)?;
                 (role(&member), member)
             }
             Change::Remove(id) => {
-                self.check_removed(id, vitals, policy)?;
-                let id_alone = Member {
+                self.check_removed(id, health, policy)?;
+                let id_only = Member {
                     id,
                     ..Member::default()
                 };
-                (RemoveNode, id_alone)
+                (RemoveNode, id_only)
             }
-            Change::Promote(id) => (AddNode, self.check_promoted(id, vitals, policy)?),
+            Change::Promote(id) => (AddNode, self.check_promoted(id, health, policy)?),
             Change::Update(Member { id, peer_urls, .. }) => {
                 let before = self.get(id)?.clone();
                 self.check_urls(id, &peer_urls)?;
@@ -214,29 +216,30 @@ impl Members {
                 (role(&after), after)
             }
         };
-        debug_assert!(kind != AddLearnerNode || said.is_learner);
+        debug_assert!(kind != AddLearnerNode || subject.is_learner);
         let mut single = ConfChangeSingle::default();
         single.set_change_type(kind);
-        single.node_id = said.id;
+        single.node_id = subject.id;
         let mut entry = ConfChangeV2::default();
         entry.set_changes(vec![single].into());
-        entry.context = said.encode_to_vec().into();
+        entry.context = subject.encode_to_vec().into();
         let bytes = entry.write_to_bytes();
-        Ok(bytes.expect("a message without required fields can be written"))
+        Ok(bytes.expect("encoding a message without required fields cannot fail"))
     }
 
-    fn check_added(&self, added: &Member, vitals: &Vitals, policy: Policy) -> Result<(), Refused> {
-        // The first one more may be the repair of a group that has lost all others.
+    fn check_added(&self, added: &Member, health: &Vitals, policy: Policy) -> Result<(), Refused> {
+        // Always allow a second voter: it may be needed to recover a cluster that lost all other
+        // members.
         let (started, voters) = self.started(None);
         let is_second = started == 1 && voters == 1;
         let is_started = added.is_learner || is_second || started >= quorum(voters + 1);
         if policy.is_strict && !is_started {
             return Err(Refused::NotEnoughStarted);
         }
-        // The new one may never come.
+        // The new member may never start, so the healthy voters must form a quorum without it.
         let steady = self
             .voters()
-            .filter(|voter| vitals.steady.contains(&voter.id));
+            .filter(|voter| health.steady.contains(&voter.id));
         if policy.is_strict && voters > 1 && steady.count() < quorum(voters + 1) {
             return Err(Refused::Unhealthy);
         }
@@ -251,7 +254,7 @@ impl Members {
         Ok(())
     }
 
-    fn check_removed(&self, id: u64, vitals: &Vitals, policy: Policy) -> Result<(), Refused> {
+    fn check_removed(&self, id: u64, health: &Vitals, policy: Policy) -> Result<(), Refused> {
         if self.get(id)?.is_learner {
             return Ok(());
         }
@@ -262,22 +265,22 @@ impl Members {
         if !policy.is_strict {
             return Ok(());
         }
-        // Whoever is not heard of is no part of the quorum that there is.
-        let is_steady = |voter: &&Member| vitals.steady.contains(&voter.id);
+        // An inactive member does not contribute to the current quorum, so removing it is safe.
+        let is_steady = |voter: &&Member| health.steady.contains(&voter.id);
         let left = self.voters().filter(|voter| voter.id != id);
         let left = left.filter(is_steady);
-        if vitals.active.contains(&id) && left.count() < quorum(voters) {
+        if health.active.contains(&id) && left.count() < quorum(voters) {
             return Err(Refused::Unhealthy);
         }
         Ok(())
     }
 
-    fn check_promoted(&self, id: u64, vitals: &Vitals, policy: Policy) -> Result<Member, Refused> {
+    fn check_promoted(&self, id: u64, health: &Vitals, policy: Policy) -> Result<Member, Refused> {
         let learner = self.get(id)?;
         if !learner.is_learner {
             return Err(Refused::NotLearner);
         }
-        if !vitals.in_sync.contains(&id) {
+        if !health.in_sync.contains(&id) {
             return Err(Refused::NotInSync);
         }
         let (started, voters) = self.started(None);
@@ -300,7 +303,8 @@ impl Members {
         }
     }
 
-    /// How many voters have ever started, and how many there are, without one.
+    /// Returns the number of voters that have ever started and the total number of voters,
+    /// excluding `without`.
     fn started(&self, without: Option<u64>) -> (usize, usize) {
         let voters = self.voters().filter(|voter| Some(voter.id) != without);
         voters.fold((0, 0), |(started, all), voter| {

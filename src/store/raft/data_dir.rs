@@ -1,4 +1,4 @@
-//! The directory of a member: how it becomes one, and what must hold of it at a start.
+//! Initializes a member's data directory and checks its consistency at startup.
 
 use super::log::{Fit, Log, Point};
 use super::members::{MEMBERS_KEY, Members};
@@ -9,7 +9,7 @@ use crate::store::local::{Engine, POINT_KEY};
 use prost::Message as _;
 use raft::eraftpb::HardState;
 
-/// What a member has on its disk.
+/// The Raft state stored in a member's data directory.
 pub(super) struct Home {
     pub(super) log: GroupLog,
     pub(super) hard_state: HardState,
@@ -18,36 +18,38 @@ pub(super) struct Home {
 }
 
 impl Home {
-    /// Makes the directory that of a member: first the log and then the state, so that a state
-    /// without a log is always one that has lost it.
+    /// Initializes the directory for a new member. The log is written before the state, so a state
+    /// without a log always means that the log was lost.
     pub(super) fn found(engine: &Engine, wal: &Wal, options: &Options) -> Result<Self, StoreError> {
         let Options { id, founders, .. } = options;
         let is_alone = founders.len() == 1 && founders[0].id == *id;
         if !is_alone && !engine.is_empty() {
-            let sentence =
-                "this directory holds data: open it as a group of one, and add the others";
-            return Err(StoreError::Fatal(sentence.into()));
+            let message =
+                "the data directory is not empty: start it as a single-member cluster, then \
+                 add the other members";
+            return Err(StoreError::Fatal(message.into()));
         }
-        // Whoever has a log is not asked who he is.
+        // A directory that has a log is opened without a member ID, so it cannot be initialized
+        // here.
         if *id == 0 {
-            return Err(unreadable("this directory was left half made: empty it"));
+            return Err(unreadable("the data directory is only partly initialized: empty it"));
         }
         if let Some((log, votes)) = wal.group(GROUP)?
             && (log.last_index() > log.cut().0 || votes != HardState::default())
         {
-            return Err(unreadable("the state that belongs to the log is gone"));
+            return Err(unreadable("the data directory has a Raft log, but its state is missing"));
         }
         let mut point = Point::default();
         if !founders.is_empty() {
             (point.index, point.term) = (FIRST, FIRST);
-            point.members.voters = founders.iter().map(|founder| founder.id).collect();
+            point.members.voters = founders.iter().map(|member| member.id).collect();
             point.members.voters.sort_unstable();
         }
         let members = Members::founded(options.cluster_id, founders);
         Self::begin(engine, wal, *id, point, members)
     }
 
-    /// Makes the directory that of a member whose history begins here.
+    /// Initializes the directory for a member whose log starts at `point`.
     pub(super) fn begin(
         engine: &Engine,
         wal: &Wal,
@@ -62,7 +64,7 @@ impl Home {
             (MEMBERS_KEY.into(), Some(members.encode())),
         ];
         let made = engine.commit(changes.into());
-        made.map_err(|error| engine.fault("founding the group", &error))?;
+        made.map_err(|error| engine.fault("bootstrapping the cluster", &error))?;
         Ok(Self {
             log,
             hard_state,
@@ -71,14 +73,14 @@ impl Home {
         })
     }
 
-    /// A member as it was left.
+    /// Loads the Raft state of an existing member.
     pub(super) fn known(engine: &Engine, wal: &Wal, point: &[u8]) -> Result<Self, StoreError> {
-        let damaged = || unreadable("the record of the applied entries is damaged");
-        let point = wal::decode_point(point).ok_or_else(damaged)?;
+        let corrupt = || unreadable("the applied index record is corrupt");
+        let point = wal::decode_point(point).ok_or_else(corrupt)?;
         let record = engine.record(MEMBERS_KEY);
-        let record = record.map_err(|error| engine.fault("reading its members", &error))?;
+        let record = record.map_err(|error| engine.fault("reading the membership", &error))?;
         let members = Members::decode(record.unwrap_or_default())
-            .map_err(|_| unreadable("the record of the members is damaged"))?;
+            .map_err(|_| unreadable("the membership record is corrupt"))?;
         let (log, hard_state) = wal.group(GROUP)?.ok_or_else(log_lost)?;
         engine.check_log(log.last_index().max(point.index))?;
         let fit = point.fit(&log);
@@ -91,7 +93,7 @@ impl Home {
         if reach > log.last_index() {
             return Err(log_lost());
         }
-        // What was applied was committed, unless it was to make a group of one.
+        // Applied entries were committed, unless an interrupted force-new-cluster applied them.
         if !log.is_half_forced(&point) {
             hard_state.commit = hard_state.commit.max(reach);
         }
@@ -104,21 +106,22 @@ impl Home {
     }
 }
 
-/// The last entry that parts of a state may have: all of it has them before anybody reads it.
+/// Returns the highest index that any part of the state may have applied. The whole store must
+/// catch up to it before serving reads.
 fn reach(engine: &Engine) -> Result<u64, StoreError> {
     let record = engine.reach();
-    let record = record.map_err(|error| engine.fault("reading how far it goes", &error))?;
+    let record = record.map_err(|error| engine.fault("reading the highest applied index", &error))?;
     let point = record.as_deref().and_then(wal::decode_point);
     Ok(point.map_or(0, |point| point.index))
 }
 
-pub(super) fn unreadable(words: &str) -> StoreError {
-    StoreError::Unreadable(words.into())
+pub(super) fn unreadable(message: &str) -> StoreError {
+    StoreError::Unreadable(message.into())
 }
 
 fn log_lost() -> StoreError {
     unreadable(
-        "the log does not reach back to the state, or is gone: remove the member, empty its data \
-         directory and add it again",
+        "the Raft log is missing or starts after the applied index: remove the member, empty \
+         its data directory and add it again",
     )
 }

@@ -1,10 +1,12 @@
-//! The one thread that drives the members of this process: it alone touches their log and state.
+//! The thread that drives this process's Raft node. No other thread writes the log or the state
+//! machine.
 //!
-//! A turn takes everything that waits, writes once, and applies once. What fails ends the store:
-//! nothing is tried again behind a write whose fate is unknown.
+//! Each iteration drains the pending input, writes the log once and applies once. Any failure stops
+//! the store, because nothing may be retried after a write with an unknown outcome.
 //!
-//! While the state has no room, since its tables are not made as fast, what is committed waits, and the
-//! thread does not: others would ask to be elected if they did not hear of it.
+//! When the state machine stalls because memtable flushes cannot keep up, committed entries are
+//! queued and the thread keeps running. If it blocked, followers would miss heartbeats and start an
+//! election.
 
 use super::apply::{Stop, evaluate};
 use super::conf_change::{Change, HEALTH_INTERVAL, NotChanged, Policy, Refused};
@@ -33,63 +35,65 @@ use std::time::{Duration, Instant};
 use tokio::sync::{Mutex, mpsc, oneshot, watch};
 use tokio::time::MissedTickBehavior;
 
-/// What is taken into one turn.
+/// Maximum number of requests, and of messages, handled in one iteration.
 const TURN_ASKS_MAX: usize = 1024;
-/// A turn takes no further messages behind so many bytes of them: all that they bring is one write of the log.
+/// Maximum bytes of messages handled in one iteration. All their entries go into a single log
+/// write.
 const TURN_BYTES_MAX: usize = 16 << 20;
-/// Proposals held back while the group takes none; what else is asked for then waits in the queue.
+/// Maximum number of proposals held back while the cluster accepts none. Further requests stay in
+/// the queue.
 const HELD_MAX: usize = 256;
-/// Committed entries that wait for room in the state; with more of them the thread waits too. Who leads
-/// seldom has so many, for its callers wait for their answers.
+/// Maximum bytes of committed entries queued during a write stall, above which the thread blocks. A
+/// leader rarely reaches this limit, because its callers wait for their responses.
 const UNAPPLIED_BYTES_MAX: usize = 32 << 20;
-/// How long a leader may apply nothing for want of room: then another one is to lead, whose disk may be faster.
-/// Tests come to it sooner.
+/// How long a write stall may last before the leader transfers leadership to a member whose disk
+/// may be faster. Shorter in tests.
 const UNAPPLIED_TIMEOUT: Duration = Duration::from_secs(if cfg!(test) { 3 } else { 10 });
-/// Time between two tries to let another one lead whose disk has room.
+/// Minimum interval between attempts to transfer leadership because of a full disk.
 const YIELD_PAUSE: Duration = Duration::from_secs(30);
-/// How long a proposal is held back while nobody leads.
+/// How long a proposal is held back while there is no leader.
 const LEADERLESS_TIMEOUT: Duration = Duration::from_secs(5);
-/// The log is cut where so many memtables began before the last one that is durable. Who lags behind
-/// gets a whole state; tests come to it sooner.
+/// How much log is kept before the last durable entry, measured in memtables. A member that lags
+/// further behind receives a snapshot. Smaller in tests.
 const LOG_MEMTABLES: usize = if cfg!(test) { 1 } else { 3 };
-/// No further than others need it, up to so many: one that takes in more slowly than the group writes
-/// must not fill the disk. Who gets a whole state is waited for as long as the disk has room for as many again,
-/// and no longer than [`Core::keeps_log`] says.
+/// The most log kept for a lagging member, measured in memtables, so that a follower slower than
+/// the write rate cannot fill the disk. For a member that is receiving a snapshot, the log is kept
+/// while the disk has space for this many more memtables and [`Core::keeps_log`] allows it.
 const LOG_MEMTABLES_MAX: usize = if cfg!(test) { 8 } else { 64 };
-/// The log is kept for others only while the disk has room for so many memtables more, which takes 1 GiB: merges write
-/// there, too, and who meets a full disk ends.
+/// The log is kept for other members only while the disk has space for this many more memtables (1
+/// GiB). Table compactions need space too, and a full disk stops the member.
 const SPARE_MEMTABLES_MIN: usize = 16;
 
-/// How many tenures a removed member stays, and serves nobody: the others may need its vote to learn that it
-/// was removed.
+/// How many election timeouts a removed member keeps running without serving clients. The remaining
+/// members may need its vote to learn that it was removed.
 const GOODBYE_TENURES: u32 = 4;
 
-/// What the thread is asked for.
+/// A request to the driver thread.
 pub(super) enum Ask {
-    /// Propose a batch.
+    /// Proposes a batch.
     Apply(Batch, oneshot::Sender<Answer>),
-    /// Change the members.
+    /// Proposes a membership change.
     Change(Change, oneshot::Sender<Result<(), NotChanged>>),
-    /// Let another member lead.
+    /// Transfers leadership to the given member.
     Transfer(u64, oneshot::Sender<()>),
-    /// Say who could lead in this member's place.
+    /// Returns the best candidate for a leadership transfer.
     Heir(oneshot::Sender<Option<u64>>),
-    /// Say when the state may be read.
+    /// Responds once a linearizable read is safe.
     Read(oneshot::Sender<()>),
-    /// End, for this reason, which others have told.
+    /// Stops the member for a reason that its peers reported.
     End(Arc<str>),
-    /// Finish what came before, then give up the directory.
+    /// Finishes earlier requests, then releases the data directory.
     Close(oneshot::Sender<()>),
 }
 
-/// Who waits for an answer.
+/// A caller that is waiting for a response.
 enum Waiter {
     Write(oneshot::Sender<Answer>),
     Change(oneshot::Sender<Result<(), NotChanged>>),
     Read(oneshot::Sender<()>),
 }
 
-/// A member, and what it works on.
+/// A Raft node with its storage, transport and pending requests.
 pub(super) struct Driver {
     pub(super) id: u64,
     pub(super) core: Core<GroupLog>,
@@ -100,52 +104,54 @@ pub(super) struct Driver {
     pub(super) progress: Arc<ArcSwap<Progress>>,
     pub(super) elsewhere: Arc<Changes>,
     pub(super) members: watch::Sender<Members>,
-    /// Time between two ticks, and how long a leader leads without news of a quorum.
+    /// The interval between ticks.
     pub(super) tick: Duration,
+    /// How long a leader stays leader without hearing from a quorum.
     pub(super) tenure: Duration,
     pub(super) waiting: HashMap<Token, Waiting>,
     pub(super) next_token: Token,
     pub(super) held: VecDeque<Held>,
-    /// Committed entries that wait for room in the state, turn by turn, and what they take in memory.
+    /// Committed entries queued during a write stall, one batch per `Ready`.
     pub(super) unapplied: VecDeque<Vec<Committed>>,
     pub(super) unapplied_bytes: usize,
-    /// When entries were applied last, or none waited.
+    /// When entries were last applied or the queue was last empty.
     pub(super) applied_at: Instant,
-    /// The state's memtables that were sealed, with the last entry in each.
+    /// The number of each sealed memtable and the index of its last entry.
     pub(super) sealed: VecDeque<(u64, u64)>,
-    /// How far the state was durable the last times that more of it became so. At the start files of the log stand
-    /// for the memtables of earlier runs.
+    /// The durable applied index after each recent memtable flush. At startup, log file boundaries
+    /// stand in for the flushes of earlier runs.
     pub(super) durable: VecDeque<u64>,
-    /// Given to those who take states to other members.
+    /// Cloned into each outgoing snapshot to report whether it was delivered.
     pub(super) reporting: mpsc::UnboundedSender<Report>,
-    /// A state that has not come whole.
+    /// A partly received snapshot.
     pub(super) staged: Arc<Mutex<Option<Incoming>>>,
-    /// The state that goes with the message just taken.
+    /// The snapshot that belongs to the message being processed.
     pub(super) arrived: Option<Incoming>,
-    /// What was refused of whom, and told: it comes again and again.
+    /// Rejections that were already logged, by sender. Rejected messages tend to repeat.
     pub(super) refused: HashSet<(u64, Refusal)>,
-    /// When it ends, once it was removed.
+    /// When the member stops, if it was removed.
     pub(super) ends_at: Option<Instant>,
-    /// No quorum has room on its disks.
+    /// Whether too few voters have free disk space to form a quorum.
     pub(super) is_full: Arc<AtomicBool>,
-    /// When another member was last to lead for want of room.
+    /// When a leadership transfer was last attempted because of a full disk.
     pub(super) yielded_at: Option<Instant>,
-    /// Who waits for that. The last field: all else is gone when they hear of it.
+    /// The caller waiting for the store to close. This must be the last field, so that all others
+    /// are dropped before the caller is notified.
     pub(super) closing: Option<oneshot::Sender<()>>,
 }
 
 /// See [`Waiter`].
 pub(super) struct Waiting(Waiter);
 
-/// A proposal that could not be made yet.
+/// A proposal that is held back until the cluster can accept it.
 pub(super) struct Held {
     data: Bytes,
     reply: oneshot::Sender<Answer>,
     since: Instant,
 }
 
-/// What the thread takes in. What peers say waits for nothing that is asked for here: it may be
-/// what that waits for.
+/// The driver's input queues. Peer messages have their own queue, because pending local requests
+/// may depend on them.
 pub(super) struct Inbox {
     pub(super) asks: mpsc::Receiver<Ask>,
     pub(super) messages: MessageReceiver,
@@ -153,10 +159,10 @@ pub(super) struct Inbox {
     pub(super) reports: mpsc::UnboundedReceiver<Report>,
 }
 
-/// Starts the thread; it ends when the store is closed, fails, or has no more users.
+/// Starts the driver thread. It exits when the store is closed, fails or has no handles left.
 pub(super) fn start(mut driver: Driver, mut inbox: Inbox) -> Result<(), StoreError> {
     let fault = |error: std::io::Error| {
-        StoreError::Fatal(format!("the thread of the store cannot be started: {error}").into())
+        StoreError::Fatal(format!("cannot start the Raft thread: {error}").into())
     };
     let runtime = tokio::runtime::Builder::new_current_thread()
         .enable_time()
@@ -165,18 +171,18 @@ pub(super) fn start(mut driver: Driver, mut inbox: Inbox) -> Result<(), StoreErr
     let thread = std::thread::Builder::new().name("kvtool-raft".into());
     let run = move || {
         let shared = driver.shared.clone();
-        // The libraries below panic where a promise cannot be kept any more.
+        // The Raft and log libraries panic when they cannot uphold their guarantees.
         let ran = catch_unwind(AssertUnwindSafe(|| {
             runtime.block_on(driver.run(&mut inbox))
         }));
-        let sentence = match ran {
+        let message = match ran {
             Ok(Ok(close)) => {
                 drop(driver);
-                // So that the next start has nothing to do again; it could.
+                // This is optional: it saves replaying the log at the next start.
                 if let Ok(engine) = shared.engine()
                     && let Err(error) = engine.sync()
                 {
-                    tracing::warn!(%error, "the state was not made durable, the log is");
+                    tracing::warn!(%error, "failed to sync the state on shutdown; the Raft log is durable");
                 }
                 shared.end(closed());
                 if let Some(reply) = close {
@@ -185,16 +191,16 @@ pub(super) fn start(mut driver: Driver, mut inbox: Inbox) -> Result<(), StoreErr
                 return;
             }
             Ok(Err(error)) => error.to_string().into(),
-            Err(_) => "the log or the state could not be kept: start kvtool again".into(),
+            Err(_) => "the Raft log or state could not be maintained: restart kvtool".into(),
         };
-        shared.end(sentence);
+        shared.end(message);
     };
     thread.spawn(run).map_err(fault)?;
     Ok(())
 }
 
 impl Driver {
-    /// Runs until it is asked to close, or nobody is left to ask.
+    /// Runs until a close request arrives or all handles are dropped.
     async fn run(&mut self, inbox: &mut Inbox) -> Result<Option<oneshot::Sender<()>>, StoreError> {
         let Inbox {
             asks,
@@ -217,8 +223,8 @@ impl Driver {
                 Some(report) = reports.recv() => {
                     self.core.snapshot_sent(report.member, report.term, report.has_arrived);
                 }
-                ask = asks.recv(), if self.held.len() < HELD_MAX => match ask {
-                    Some(ask) => next = Some(ask),
+                request = asks.recv(), if self.held.len() < HELD_MAX => match request {
+                    Some(request) => next = Some(request),
                     None => return Ok(None),
                 },
                 () = self.shared.room(), if !self.unapplied.is_empty() => {
@@ -241,16 +247,16 @@ impl Driver {
             self.propose_held();
             let mut close = None;
             let mut taken = 0;
-            while let Some(ask) = next {
-                if let Ask::Close(reply) = ask {
+            while let Some(request) = next {
+                if let Ask::Close(reply) = request {
                     close = Some(reply);
                     break;
                 }
-                if let Ask::End(sentence) = ask {
-                    tracing::warn!("{sentence}");
-                    return Err(StoreError::Fatal(sentence));
+                if let Ask::End(reason) = request {
+                    tracing::warn!("{reason}");
+                    return Err(StoreError::Fatal(reason));
                 }
-                self.take(ask);
+                self.take(request);
                 taken += 1;
                 let is_full = taken >= TURN_ASKS_MAX || self.held.len() >= HELD_MAX;
                 next = match is_full {
@@ -260,28 +266,29 @@ impl Driver {
             }
             while self.turn()? {}
             if let Some(taken) = taken_state {
-                // Still there when it was no news.
+                // The snapshot is still here if the node ignored it as stale.
                 let _ = taken.send(self.arrived.take());
             }
             if self.ends_at.is_some() {
-                // The others answer it no more, and its callers are to ask them.
+                // Peers no longer respond to a removed member, so its callers must retry on another
+                // one.
                 self.waiting.clear();
                 self.held.clear();
                 self.closing = close.or(self.closing.take());
             } else if close.is_some() {
-                // Somebody may wait for what is committed.
+                // Callers may be waiting for committed entries.
                 self.apply_committed(true)?;
                 return Ok(close);
             }
         }
     }
 
-    /// Applies entries that are known to be committed, up to one.
+    /// Applies the log up to `index`, which must be known to be committed.
     pub(super) fn catch_up(&mut self, index: u64) -> Result<(), StoreError> {
         while self.core.point().index < index {
             if !self.turn()? && self.unapplied.is_empty() {
-                let sentence = "entries of the log that were committed cannot be applied";
-                return Err(StoreError::Unreadable(sentence.into()));
+                let message = "committed Raft log entries cannot be applied";
+                return Err(StoreError::Unreadable(message.into()));
             }
             self.apply_committed(true)?;
         }
@@ -294,8 +301,8 @@ impl Driver {
         self.next_token
     }
 
-    fn take(&mut self, ask: Ask) {
-        match ask {
+    fn take(&mut self, request: Ask) {
+        match request {
             Ask::Apply(batch, reply) => self.propose(Held {
                 data: encode(&batch),
                 reply,
@@ -319,7 +326,7 @@ impl Driver {
 
     fn step(&mut self, message: Message) -> Result<(), StoreError> {
         if message.get_msg_type() == MessageType::MsgSnapshot && self.arrived.is_none() {
-            tracing::warn!("a peer sent the message of a state without the state");
+            tracing::warn!("ignoring a snapshot message that arrived without snapshot data");
             return Ok(());
         }
         let from = message.from;
@@ -336,10 +343,10 @@ impl Driver {
         }
     }
 
-    /// Says of each member once that what it sends is refused.
+    /// Logs a rejected message, once per sender and reason.
     fn tell_refused(&mut self, from: u64, refusal: Refusal) {
         let member = self.members.borrow().members.get(&from).cloned();
-        // All that are no members count as one.
+        // All non-members share one entry, which keeps the set small.
         let member = member.unwrap_or_default();
         if self.refused.insert((member.id, refusal)) {
             let (from, name) = (format!("{from:x}"), member.name);
@@ -347,10 +354,10 @@ impl Driver {
         }
     }
 
-    /// Proposes a change of members to whoever leads.
+    /// Proposes a membership change, forwarding it if this member is not the leader.
     fn change(&mut self, change: Change, reply: oneshot::Sender<Result<(), NotChanged>>) {
-        let leads = self.core.standing().role == Role::Leader;
-        let planned = match leads {
+        let is_leading = self.core.standing().role == Role::Leader;
+        let planned = match is_leading {
             true => self.plan(change),
             false => Ok(change.to_bytes()),
         };
@@ -370,22 +377,22 @@ impl Driver {
         }
     }
 
-    /// The entry that makes a change, if this leader makes it.
+    /// Validates a change on the leader and returns the data of its log entry.
     fn plan(&self, change: Change) -> Result<Vec<u8>, Refused> {
         match self.core.is_changing() {
             true => Err(Refused::Busy),
             false => {
-                let mut vitals = self.core.vitals();
+                let mut health = self.core.vitals();
                 let is_steady =
                     |id: &u64| *id == self.id || self.carrier.connected_for(*id) >= HEALTH_INTERVAL;
-                let active = vitals.active.iter().copied();
-                vitals.steady = active.filter(is_steady).collect();
-                self.members.borrow().plan(change, &vitals, self.policy)
+                let active = health.active.iter().copied();
+                health.steady = active.filter(is_steady).collect();
+                self.members.borrow().plan(change, &health, self.policy)
             }
         }
     }
 
-    /// Decides what other members have proposed.
+    /// Accepts or rejects the membership changes that other members forwarded.
     fn decide(&mut self) {
         for (from, mut entry) in self.core.asked() {
             let name = entry.context.clone();
@@ -401,7 +408,7 @@ impl Driver {
     }
 
     fn propose(&mut self, held: Held) {
-        // Those who came first go first.
+        // Preserve the order of proposals.
         if !self.held.is_empty() {
             return self.held.push_back(held);
         }
@@ -425,32 +432,32 @@ impl Driver {
         }
     }
 
-    fn answer(&mut self, token: Token, answer: Answer) {
-        // A caller that has gone away does not mind.
+    fn answer(&mut self, token: Token, response: Answer) {
+        // A send fails only if the caller is gone, which is harmless.
         match self.waiting.remove(&token) {
             Some(Waiting(Waiter::Write(reply))) => {
-                let _ = reply.send(answer);
+                let _ = reply.send(response);
             }
             Some(Waiting(Waiter::Change(reply))) => {
-                let _ = reply.send(answer.map_err(|_| NotChanged::Unknown));
+                let _ = reply.send(response.map_err(|_| NotChanged::Unknown));
             }
             Some(Waiting(Waiter::Read(_))) | None => {}
         }
     }
 
-    /// One turn of the core; whether there was anything to do.
+    /// Processes one `Ready`. Returns whether there was one.
     fn turn(&mut self) -> Result<bool, StoreError> {
-        let Some(mut turn) = self.core.begin() else {
+        let Some(mut ready) = self.core.begin() else {
             self.answer_lost();
             self.answer_reads();
             return Ok(false);
         };
-        let mut unreached = self.send(std::mem::take(&mut turn.send))?;
-        if let Some(snapshot) = &turn.write.install {
+        let mut unreached = self.send(std::mem::take(&mut ready.send))?;
+        if let Some(snapshot) = &ready.write.install {
             self.install(&Point::of(snapshot))?;
         }
-        self.core.log_mut().write(&turn.write)?;
-        let effects = self.core.end(turn);
+        self.core.log_mut().write(&ready.write)?;
+        let effects = self.core.end(ready);
         unreached.extend(self.send(effects.send)?);
         if !effects.committed.is_empty() {
             self.take_committed(effects.committed)?;
@@ -465,14 +472,15 @@ impl Driver {
         Ok(true)
     }
 
-    /// Sends messages; which members those that are lost were for.
+    /// Sends messages. Returns the members whose messages were dropped.
     fn send(&mut self, messages: Vec<Message>) -> Result<Vec<u64>, StoreError> {
         let mut unreached = Vec::new();
         for mut message in messages {
             let member = message.to;
             if message.get_msg_type() == MessageType::MsgSnapshot {
                 let view = LocalView::of(&self.shared)?;
-                // How far this view goes, whatever the state was when the message was made.
+                // Use the position of this view. The state may have advanced since the message was
+                // created.
                 message.set_snapshot(self.core.point().snapshot());
                 let reporting = self.reporting.clone();
                 self.carrier
@@ -485,17 +493,17 @@ impl Driver {
         Ok(unreached)
     }
 
-    /// Puts the state that has arrived in the place of this one, durably.
+    /// Durably replaces the state with the received snapshot.
     fn install(&mut self, point: &Point) -> Result<(), StoreError> {
         let Some(state) = self.arrived.take_if(|state| state.is(point)) else {
-            let sentence = "a whole state was to be installed that has not come";
-            return Err(StoreError::Fatal(sentence.into()));
+            let message = "cannot install a snapshot that was not received";
+            return Err(StoreError::Fatal(message.into()));
         };
         self.shared.replace(state.into_staged())?;
         self.elsewhere.announce();
         self.sealed.clear();
         self.durable = [point.index].into();
-        // The new state has these, but does not say what became of each.
+        // The snapshot includes these entries, but not their individual results.
         self.unapplied_bytes = 0;
         let replaced = std::mem::take(&mut self.unapplied).into_iter().flatten();
         for token in replaced.filter_map(|entry| entry.token) {
@@ -503,28 +511,29 @@ impl Driver {
         }
         let engine = self.shared.engine().map_err(StoreError::Fatal)?;
         let record = engine.record(MEMBERS_KEY);
-        let record = record.map_err(|error| engine.fault("reading its members", &error))?;
+        let record = record.map_err(|error| engine.fault("reading the membership", &error))?;
         self.tell_members(decode_members(record.unwrap_or_default())?);
-        tracing::info!(index = point.index, "took a whole state from the leader");
+        tracing::info!(index = point.index, "installed a snapshot from the leader");
         Ok(())
     }
 
-    /// Lets another member lead when this one's state has had no room for long.
+    /// Transfers leadership if a write stall has lasted too long.
     fn yield_if_stuck(&mut self) {
         if self.unapplied.is_empty() {
             self.applied_at = Instant::now();
         } else if self.applied_at.elapsed() >= UNAPPLIED_TIMEOUT
             && self.core.standing().role == Role::Leader
-            && let Some(heir) = self.core.heir(|_| true)
+            && let Some(transferee) = self.core.heir(|_| true)
         {
-            tracing::warn!("the disk is too slow for the state: another member is to lead");
-            self.core.transfer(heir);
+            tracing::warn!("the disk is too slow to apply entries; transferring leadership");
+            self.core.transfer(transferee);
             self.applied_at = Instant::now();
         }
     }
 
-    /// Looks now and then whether a quorum has room on its disks. A leader without lets one with room lead: it ends before
-    /// long, and that is cheaper where another one leads.
+    /// Periodically checks whether a quorum has free disk space. A leader whose disk is nearly full
+    /// transfers leadership to a member with space: it may stop soon, and losing a follower is less
+    /// disruptive.
     fn watch_disks(&mut self) {
         let is_full = {
             let mut disk = self.shared.disk.lock();
@@ -538,44 +547,45 @@ impl Driver {
             false => self.carrier.has_room(id),
         };
         let has_room = |id: u64| room(id) == Some(true);
-        let is_group_full = {
+        let is_cluster_full = {
             let members = self.members.borrow();
-            // Who is away takes nothing, which matters where another one is full.
+            // An unreachable member accepts no writes either, which matters once another member is
+            // full.
             members.voters().any(|voter| room(voter.id) == Some(false))
                 && !members.have_quorum(has_room)
         };
         match (
-            self.is_full.swap(is_group_full, Ordering::Relaxed),
-            is_group_full,
+            self.is_full.swap(is_cluster_full, Ordering::Relaxed),
+            is_cluster_full,
         ) {
-            (false, true) => tracing::warn!("no quorum has room on its disks: nothing is added"),
-            (true, false) => tracing::info!("there is room on the disks: writes are taken again"),
+            (false, true) => tracing::warn!("no quorum has free disk space; rejecting writes that add data"),
+            (true, false) => tracing::info!("a quorum has free disk space again; accepting writes"),
             _ => {}
         }
-        // One that cannot take over would hold up writes each time.
+        // Limit the rate: each transfer that fails blocks writes for a while.
         let may_yield = self.yielded_at.is_none_or(|at| at.elapsed() >= YIELD_PAUSE);
         if is_full
             && may_yield
-            && let Some(heir) = self.core.heir(has_room)
+            && let Some(transferee) = self.core.heir(has_room)
         {
-            tracing::warn!("the disk is nearly full: another member is to lead");
+            tracing::warn!("the disk is nearly full; transferring leadership");
             self.yielded_at = Some(Instant::now());
-            self.core.transfer(heir);
+            self.core.transfer(transferee);
         }
     }
 
-    /// Applies committed entries as soon as the state has room for them.
+    /// Queues committed entries and applies them as soon as the state machine can accept them.
     fn take_committed(&mut self, committed: Vec<Committed>) -> Result<(), StoreError> {
         let is_change = |entry: &Committed| matches!(entry.payload, Payload::Members(..));
-        // The core goes by the new members already: the state that others are sent must name them.
+        // The node already uses the new membership, so outgoing snapshots must include it.
         let is_urgent = committed.iter().any(is_change);
         self.unapplied_bytes += size_bytes(&committed);
         self.unapplied.push_back(committed);
         self.apply_committed(is_urgent || self.unapplied_bytes >= UNAPPLIED_BYTES_MAX)
     }
 
-    /// Applies what is committed, in order: as far as the state has room for it, or all of it if the
-    /// thread may wait for the disk.
+    /// Applies queued entries in order. Stops at a write stall unless `may_wait` allows blocking on
+    /// the disk.
     fn apply_committed(&mut self, may_wait: bool) -> Result<(), StoreError> {
         while let Some(committed) = self.unapplied.pop_front() {
             let engine = self.shared.engine().map_err(StoreError::Fatal)?;
@@ -596,9 +606,9 @@ impl Driver {
         let applied = self.core.point().index;
         self.sealed.extend(sealed.map(|number| (number, applied)));
         let is_data = |entry: &&Committed| matches!(entry.payload, Payload::Data(_));
-        let mut news = committed.iter().filter(is_data).peekable();
-        let is_news = news.peek().is_some();
-        let is_from_elsewhere = news.any(|entry| entry.token.is_none());
+        let mut batches = committed.iter().filter(is_data).peekable();
+        let has_batches = batches.peek().is_some();
+        let has_remote_batches = batches.any(|entry| entry.token.is_none());
         let outcome = evaluate(engine, self.core.point(), committed);
         let mut outcome = outcome.map_err(|stop| match stop {
             Stop::State(error) => fault(error),
@@ -610,23 +620,24 @@ impl Driver {
         let key = Bytes::from_static(POINT_KEY);
         outcome.changes.insert(key, Some(record));
         engine.acknowledge(outcome.point.index).map_err(fault)?;
-        // Who waits may go on as soon as no view is opened without the changes.
-        let tell = || {
+        // Callers may continue as soon as every new view includes the changes.
+        let notify = || {
             self.core.applied(outcome.point);
-            // First: who hears of the rest may ask how far this member is, and whether it is alone.
+            // Publish progress first: a notified caller may check it, including whether this is the
+            // only member.
             self.tell_progress();
             if let Some(members) = members {
                 self.tell_members(members);
             }
-            for (token, answer) in outcome.answers {
-                self.answer(token, answer);
+            for (token, response) in outcome.answers {
+                self.answer(token, response);
             }
         };
-        engine.apply(outcome.changes, tell).map_err(fault)?;
-        if is_news {
+        engine.apply(outcome.changes, notify).map_err(fault)?;
+        if has_batches {
             self.shared.announce();
         }
-        if is_from_elsewhere {
+        if has_remote_batches {
             self.elsewhere.announce();
         }
         self.cut_log(engine)
@@ -637,7 +648,7 @@ impl Driver {
         self.leave_if_removed();
     }
 
-    /// Ends soon when the member was removed; until then it votes, and does nothing else.
+    /// Schedules the shutdown of a removed member. Until then it only votes.
     pub(super) fn leave_if_removed(&mut self) {
         if self.ends_at.is_none() && self.members.borrow().was_removed(self.id) {
             tracing::warn!("{}", removed(self.id));
@@ -645,7 +656,7 @@ impl Driver {
         }
     }
 
-    /// Cuts the log some way behind the state that is durable.
+    /// Compacts the log, keeping some entries before the durable applied index.
     fn cut_log(&mut self, engine: &Engine) -> Result<(), StoreError> {
         let flushed = engine.flushed();
         while let Some(&(_, index)) = self.sealed.front().filter(|(number, _)| *number <= flushed) {
@@ -684,7 +695,7 @@ impl Driver {
         }
     }
 
-    /// Forgets reads whose callers have given up: while nobody leads there would be ever more.
+    /// Drops cancelled reads, which would otherwise accumulate while there is no leader.
     fn forget_reads(&mut self) {
         self.waiting.retain(|_, Waiting(waiter)| match waiter {
             Waiter::Read(reply) => !reply.is_closed(),
@@ -694,16 +705,17 @@ impl Driver {
             .retain_reads(|token| self.waiting.contains_key(&token));
     }
 
-    /// Removes what has come of a whole state when this one has come as far without it: another leader had the
-    /// entries that were missing, and nobody sends the rest.
+    /// Discards a partly received snapshot once the state has caught up without it. This happens
+    /// when a new leader has the missing entries, so the rest of the snapshot is never sent.
     fn forget_state(&self) {
         let applied = self.core.point();
-        if let Ok(mut place) = self.staged.clone().try_lock_owned()
-            && let Some(state) = place.take_if(|state| !state.is_news(applied))
+        if let Ok(mut slot) = self.staged.clone().try_lock_owned()
+            && let Some(state) = slot.take_if(|state| !state.is_news(applied))
         {
             let state = Some(state);
-            let stage = Stage { place, state };
-            // It waits for the disk, and no other one begins meanwhile.
+            let stage = Stage { place: slot, state };
+            // Discarding blocks on the disk. The lock prevents another snapshot from starting until
+            // it is done.
             tokio::task::spawn_blocking(move || stage.discard());
         }
     }
@@ -722,45 +734,45 @@ impl Driver {
             term,
             members,
         } = self.core.point();
-        let standing = self.core.standing();
+        let status = self.core.standing();
         let is_alone = members.voters == [self.id]
             && members.voters_outgoing.is_empty()
             && members.learners.is_empty();
-        // An entry of its own term is behind everything that was ever committed.
-        let leads = standing.role == Role::Leader && standing.term == *term;
+        // An entry of the leader's own term comes after every entry that was committed earlier.
+        let is_leading = status.role == Role::Leader && status.term == *term;
         let before = self.progress.load().alone_since;
         self.progress.store(Arc::new(Progress {
             committed: self.core.committed_index(),
             applied: *index,
             is_learner: members.learners.contains(&self.id),
-            alone_since: (is_alone && leads).then(|| before.unwrap_or(*index)),
+            alone_since: (is_alone && is_leading).then(|| before.unwrap_or(*index)),
         }));
     }
 
     fn tell_leadership(&mut self) {
-        let standing = self.core.standing();
-        let is_leader = standing.role == Role::Leader;
+        let status = self.core.standing();
+        let is_leader = status.role == Role::Leader;
         let is_alone = self.core.point().members.voters == [self.id];
         let now = Leadership {
             is_leader,
-            leader: standing.leader,
+            leader: status.leader,
             is_heard: true,
-            term: standing.term,
-            // A leader that hears of no quorum for so long steps down at its next tick, which a
-            // frozen one does not have.
+            term: status.term,
+            // A leader that has not heard from a quorum for this long steps down at its next tick.
+            // A paused process does not tick, so leadership also needs a deadline.
             until: (is_leader && !is_alone).then(|| Instant::now() + self.tenure),
         };
-        self.leadership.send_if_modified(|told| {
-            let is_same = told.is_leader == now.is_leader
-                && told.leader == now.leader
-                && told.term == now.term;
-            *told = now;
+        self.leadership.send_if_modified(|published| {
+            let is_same = published.is_leader == now.is_leader
+                && published.leader == now.leader
+                && published.term == now.term;
+            *published = now;
             !is_same
         });
     }
 }
 
-/// What entries take in memory, about.
+/// Returns the approximate memory size of the entries.
 fn size_bytes(committed: &[Committed]) -> usize {
     let data = committed.iter().map(|entry| match &entry.payload {
         Payload::Data(data) => data.len(),

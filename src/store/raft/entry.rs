@@ -1,4 +1,4 @@
-//! A batch as an entry of the log.
+//! Encodes a batch as a Raft log entry.
 //!
 //! ```text
 //! version 1, writer (8 bytes), sequence (8 bytes)
@@ -7,12 +7,12 @@
 //!   0 key value                           set
 //!   1 key                                 clear
 //!   2 start end                           clear a range
-//!   3 key head op length                  set to the head, and the last `length` bytes of the
-//!                                         value that the op of that number sets
+//!   3 key head op length                  set to `head` followed by the last `length` bytes
+//!                                         of the value set by the op with index `op`
 //! ```
-//! Numbers are varints, keys and values are preceded by their length. The fourth op is there
-//! because a keyspace stores a value under more than one key, each time behind another head: the
-//! log, its fsync and the network carry it once.
+//! Numbers are varints. Keys and values are length-prefixed. Op 3 exists because the keyspace
+//! stores a value under several keys, each time with a different header. Sharing the suffix means
+//! that the value is logged, synced and sent only once.
 
 use crate::store::{Batch, BatchId, Guard, Op};
 use bytes::{Buf, BufMut, Bytes, BytesMut};
@@ -20,11 +20,11 @@ use foldhash::{HashMap, HashMapExt};
 use prost::encoding::{decode_varint, encode_varint};
 
 const VERSION: u8 = 1;
-/// Ends of values are compared by so many bytes, and shared from this length on.
+/// The minimum length of a shared suffix, and the length of the key used to look one up.
 const SHARED_BYTES_MIN: usize = 32;
-/// So many bytes are compared at once.
+/// The block size for comparing suffixes.
 const COMPARED_BYTES: usize = 32;
-/// Values that are put together have so much memory in common: else each would have its own.
+/// The size of the buffer that reassembled values share, which avoids one allocation per value.
 const JOINED_BYTES: usize = 64 << 10;
 
 const NO_GUARD: u8 = 0;
@@ -35,12 +35,12 @@ const CLEAR: u8 = 1;
 const CLEAR_RANGE: u8 = 2;
 const SET_SHARED: u8 = 3;
 
-/// An entry that is no batch of this version.
+/// The error returned for an entry that is not a valid batch in this format version.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
-#[error("an entry of the log cannot be read: it is damaged, or of a newer kvtool")]
+#[error("cannot decode a Raft log entry: it is corrupt or was written by a newer kvtool")]
 pub struct Malformed;
 
-/// A batch as bytes.
+/// Encodes a batch as the data of a log entry.
 pub fn encode(batch: &Batch) -> Bytes {
     let bytes: usize = batch.ops.iter().map(Op::size_bytes).sum();
     let mut out = BytesMut::with_capacity(bytes + 64);
@@ -87,7 +87,7 @@ pub fn encode(batch: &Batch) -> Bytes {
     out.freeze()
 }
 
-/// An earlier op whose value ends as this one does, and by how many bytes.
+/// Returns an earlier op whose value shares a suffix with `value`, and the length of that suffix.
 fn shared<'a>(
     ends: &mut HashMap<&'a [u8], usize>,
     ops: &'a [Op],
@@ -102,7 +102,7 @@ fn shared<'a>(
     Some((earlier, common_end_bytes(value, other)))
 }
 
-/// How many bytes at the end of two values are the same. Most often all of one are.
+/// Returns the length of the common suffix of two values. It usually covers most of one value.
 fn common_end_bytes(one: &[u8], other: &[u8]) -> usize {
     let is_same = |(one, other): &(&[u8], &[u8])| one == other;
     let blocks = one.rchunks_exact(COMPARED_BYTES);
@@ -113,7 +113,11 @@ fn common_end_bytes(one: &[u8], other: &[u8]) -> usize {
     same + pairs.take_while(|(one, other)| one == other).count()
 }
 
-/// The batch in an entry, which may hold at most `bytes_max` of keys and values.
+/// Decodes the batch in a log entry.
+///
+/// # Errors
+///
+/// Fails if the entry is malformed or holds more than `bytes_max` bytes of keys and values.
 pub fn decode(mut entry: Bytes, bytes_max: usize) -> Result<Batch, Malformed> {
     let entry = &mut entry;
     if take_u8(entry)? != VERSION {
@@ -136,7 +140,7 @@ pub fn decode(mut entry: Bytes, bytes_max: usize) -> Result<Batch, Malformed> {
         _ => return Err(Malformed),
     };
     let count = take_number(entry)?;
-    // Each op takes a byte at least: no more is set aside than the entry can hold.
+    // Each op takes at least one byte, which limits the allocation below.
     if count > entry.len() {
         return Err(Malformed);
     }
@@ -158,7 +162,7 @@ pub fn decode(mut entry: Bytes, bytes_max: usize) -> Result<Batch, Malformed> {
     }
 }
 
-/// Takes the next op; a value that is not in one piece is put together behind those in `joined`.
+/// Decodes the next op. A value with a shared suffix is reassembled in `joined`.
 fn take_op(
     entry: &mut Bytes,
     before: &[Op],
@@ -253,14 +257,14 @@ mod tests {
 
     proptest! {
         #[test]
-        fn batches_come_back(batch in batch()) {
+        fn batches_round_trip(batch in batch()) {
             let back = decode(encode(&batch), BYTES_MAX).unwrap();
             prop_assert_eq!((back.id, back.guard, back.ops), (batch.id, batch.guard, batch.ops));
         }
 
-        /// Whatever an entry holds, it is a batch or refused.
+        /// Decoding arbitrary bytes either succeeds or returns an error.
         #[test]
-        fn damage_is_refused_or_read(batch in batch(), at in any::<prop::sample::Index>(), byte: u8) {
+        fn corrupt_entry_does_not_panic(batch in batch(), at in any::<prop::sample::Index>(), byte: u8) {
             let mut entry = encode(&batch).to_vec();
             let at = at.index(entry.len());
             entry[at] = byte;
@@ -268,7 +272,7 @@ mod tests {
         }
 
         #[test]
-        fn a_cut_entry_is_refused(batch in batch(), at in any::<prop::sample::Index>()) {
+        fn truncated_entry_is_rejected(batch in batch(), at in any::<prop::sample::Index>()) {
             let entry = encode(&batch);
             let cut = entry.slice(..at.index(entry.len()));
             prop_assert_eq!(decode(cut, BYTES_MAX).unwrap_err(), Malformed);
@@ -276,7 +280,7 @@ mod tests {
     }
 
     #[test]
-    fn ends_of_values_are_as_long_as_they_are_the_same() {
+    fn common_suffix_length_is_exact() {
         let one: Vec<u8> = (0..200).collect();
         for length in 0..=one.len() {
             let other = [b"other", &one[one.len() - length..]].concat();
@@ -287,9 +291,9 @@ mod tests {
         }
     }
 
-    /// A value under two keys, behind different heads, is in the entry once.
+    /// A value stored under two keys with different headers appears once in the entry.
     #[test]
-    fn a_value_is_carried_once() {
+    fn shared_value_is_encoded_once() {
         let value: Vec<u8> = (0..100_000_u32).map(|number| number as u8).collect();
         let set = |key: &'static str, head: &[u8]| {
             Op::Set(key.into(), [head, value.as_slice()].concat().into())
@@ -305,7 +309,7 @@ mod tests {
         let entry = encode(&batch);
         assert!(entry.len() < value.len() + 200, "{} bytes", entry.len());
         assert_eq!(decode(entry.clone(), BYTES_MAX).unwrap().ops, batch.ops);
-        // And nobody makes much memory out of little.
+        // The limit applies to the decoded size, so a small entry cannot expand without limit.
         assert_eq!(decode(entry, 2 * value.len()).unwrap_err(), Malformed);
     }
 }

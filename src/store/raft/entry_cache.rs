@@ -1,14 +1,14 @@
-//! The end of a log, in memory: an entry is read once or more soon after it was written, to be
-//! applied and to be sent, and the one before it for its term.
+//! An in-memory cache of the log tail. Soon after an entry is written, it is read to be applied and
+//! replicated, and its predecessor is read for its term.
 
 use protobuf::Message as _;
 use raft::eraftpb::Entry;
 use std::collections::VecDeque;
 
-/// What the entries kept take together; a larger one is kept alone.
+/// The maximum total size of cached entries. A larger entry is cached alone.
 const BYTES_MAX: u64 = if cfg!(test) { 4 << 10 } else { 8 << 20 };
 
-/// Entries one behind the other, as they were written last.
+/// The most recently written entries, with consecutive indexes.
 #[derive(Default)]
 pub(super) struct Recent {
     entries: VecDeque<Entry>,
@@ -16,7 +16,7 @@ pub(super) struct Recent {
 }
 
 impl Recent {
-    /// The log from the first of them on is these.
+    /// Appends `entries`, replacing any cached entries from the first one's index onward.
     pub(super) fn write(&mut self, entries: &[Entry]) {
         let Some(first) = entries.first() else {
             return;
@@ -34,17 +34,17 @@ impl Recent {
         }
     }
 
-    /// The term of an entry, if it is here.
+    /// Returns the term of an entry, if it is cached.
     pub(super) fn term(&self, index: u64) -> Option<u64> {
         let entry = self.entries.get(self.place(index)?)?;
         Some(entry.term)
     }
 
-    /// The entries in `[low, high)` as [`Log::entries`](super::Log::entries) has them, if all are
-    /// here.
+    /// Returns the entries in `[low, high)` like [`Log::entries`](super::Log::entries), if all are
+    /// cached.
     pub(super) fn entries(&self, low: u64, high: u64, bytes_max: u64) -> Option<Vec<Entry>> {
         let (start, end) = (self.place(low)?, self.place(high)?);
-        // What is behind the limit is not copied to be dropped.
+        // Stop at the limit to avoid copying entries that would be dropped.
         let mut bytes = 0;
         let within = |entry: &&Entry| {
             let fits = bytes == 0 || bytes + size(entry) <= bytes_max;
@@ -55,11 +55,11 @@ impl Recent {
         Some(within.cloned().collect())
     }
 
-    /// Where an entry is, or would be behind the last one.
+    /// Returns the cache position of an index. The index may be one past the last entry.
     fn place(&self, index: u64) -> Option<usize> {
-        let place = index.checked_sub(self.entries.front()?.index)?;
-        let place = usize::try_from(place).ok()?;
-        (place <= self.entries.len()).then_some(place)
+        let position = index.checked_sub(self.entries.front()?.index)?;
+        let position = usize::try_from(position).ok()?;
+        (position <= self.entries.len()).then_some(position)
     }
 }
 
@@ -73,7 +73,7 @@ mod tests {
     use proptest::prelude::*;
     use raft::util::limit_size;
 
-    /// Entries behind each other, from an index on.
+    /// Generates a write: a start position and the sizes of consecutive entries.
     fn written() -> impl Strategy<Value = (prop::sample::Index, Vec<usize>)> {
         let sizes = prop_oneof![9 => 0_usize..300, 1 => Just(2 * BYTES_MAX as usize)];
         (
@@ -83,21 +83,21 @@ mod tests {
     }
 
     proptest! {
-        /// What it answers is what a log that forgets nothing answers.
+        /// Cache hits return the same results as a complete log.
         #[test]
-        fn it_answers_as_a_whole_log(writes in prop::collection::vec(written(), 1..20), limit in 0_u64..3000) {
+        fn cache_matches_complete_log(writes in prop::collection::vec(written(), 1..20), limit in 0_u64..3000) {
             let (mut recent, mut whole) = (Recent::default(), Vec::<Entry>::new());
             for (term, (at, sizes)) in writes.into_iter().enumerate() {
-                let place = at.index(whole.len() + 1);
+                let position = at.index(whole.len() + 1);
                 let entries = sizes.into_iter().enumerate().map(|(behind, size)| Entry {
                     term: term as u64,
-                    index: (place + behind) as u64,
+                    index: (position + behind) as u64,
                     data: vec![7; size].into(),
                     ..Entry::default()
                 });
                 let entries: Vec<_> = entries.collect();
                 recent.write(&entries);
-                whole.truncate(place);
+                whole.truncate(position);
                 whole.extend(entries);
                 let last = whole.len() - 1;
                 prop_assert_eq!(recent.term(last as u64), Some(term as u64));

@@ -1,4 +1,4 @@
-//! A group whose quorum is lost for good: one of its members becomes a group of one.
+//! Recovers from permanent quorum loss by turning one member into a single-member cluster.
 
 use super::apply::{Stop, evaluate};
 use super::data_dir::unreadable;
@@ -13,51 +13,59 @@ use protobuf::Message as _;
 use raft::eraftpb::{ConfChangeSingle, ConfChangeType, ConfChangeV2, ConfState, Entry, EntryType};
 use std::path::Path;
 
-/// What became of a group.
+/// The result of [`force_new_cluster`].
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Survivor {
-    /// The group's id, as before.
+    /// The cluster ID, which is unchanged.
     pub cluster_id: u64,
-    /// The member that is left.
+    /// The remaining member.
     pub member: Member,
-    /// Those that belong to it no more.
+    /// The members that were removed.
     pub removed: Vec<Member>,
-    /// The term of the last entry it has. Of two logs the one with the later term is newer, however long they are.
+    /// The term of the member's last entry. Of two logs, the one with the higher last term is
+    /// newer, regardless of length.
     pub last_term: u64,
     /// The index of that entry.
     pub last_index: u64,
-    /// So many entries before that it did not know to be committed. They are kept.
+    /// The number of entries at the end of the log that were not known to be committed. They are
+    /// kept.
     pub uncertain: u64,
 }
 
-/// Makes a member a group of one, in a directory that nobody has open. All it has in its log is
-/// kept; what the others have committed without it is lost.
+/// Turns a stopped member into a single-member cluster. Every entry in its log is kept. Entries
+/// that other members committed without it are lost.
 ///
-/// A failure may leave a part of the state with entries that were never committed: then
-/// [`Raft::open`] refuses it, until this was called again. The others must not be started again: a
-/// quorum of them would go on by itself.
+/// A failure may leave uncommitted entries in part of the state. [`Raft::open`] then rejects the
+/// directory until this function succeeds. The other members must not be restarted, because a
+/// quorum of them would continue as a separate cluster.
 ///
-/// In a `dry_run` only what would become of it is said. `None`: it knows of no others, and nothing was changed.
+/// With `dry_run`, the result is reported and nothing is changed. Returns `None`, and changes
+/// nothing, if the member knows of no other members.
+///
+/// # Errors
+///
+/// Fails if `path` is not the data directory of a current member, is in use, or cannot be read or
+/// written.
 pub fn force_new_cluster(path: &Path, dry_run: bool) -> Result<Option<Survivor>, StoreError> {
     if !Raft::is_member(path) {
         let directory = path.display();
-        let sentence = format!("{directory} is not the data directory of a member of a group");
-        return Err(StoreError::Fatal(sentence.into()));
+        let message = format!("{directory} is not the data directory of a cluster member");
+        return Err(StoreError::Fatal(message.into()));
     }
     let local = Local::open_replica(path, BlockCache::default())?;
     let engine = local.shared().engine().map_err(StoreError::Fatal)?;
-    let fault = |error| engine.fault("making a group of one", &error);
+    let fault = |error| engine.fault("forcing a new cluster", &error);
     let wal = Wal::open(&path.join(super::LOG))?;
     let Some(record) = engine.record(POINT_KEY).map_err(fault)? else {
-        return Err(unreadable("the state of the member is not there"));
+        return Err(unreadable("the member's state is missing"));
     };
-    let home = Home::known(&engine, &wal, &record)?;
+    let data_dir = Home::known(&engine, &wal, &record)?;
     let Home {
         log,
         hard_state,
         point,
         members,
-    } = home;
+    } = data_dir;
     let id = log.owner;
     let last_index = log.last_index();
     let entries = match last_index > point.index {
@@ -65,7 +73,7 @@ pub fn force_new_cluster(path: &Path, dry_run: bool) -> Result<Option<Survivor>,
         false => Ok(Vec::new()),
     };
     let entries = entries.map_err(|error| unreadable(&error.to_string()))?;
-    // The state of a process that was killed may be from before members were added.
+    // After a crash, the state may predate member additions that are in the log.
     let mut known = members;
     for member in named(&entries)? {
         known.members.insert(member.id, member);
@@ -74,7 +82,7 @@ pub fn force_new_cluster(path: &Path, dry_run: bool) -> Result<Option<Survivor>,
         if known.was_removed(id) {
             return Err(StoreError::Fatal(removed(id)));
         }
-        return Err(unreadable("the member has no state of the group yet"));
+        return Err(unreadable("the member has not received the cluster's state yet"));
     };
     if known.members.len() == 1 {
         return Ok(None);
@@ -117,23 +125,23 @@ pub fn force_new_cluster(path: &Path, dry_run: bool) -> Result<Option<Survivor>,
     }))
 }
 
-/// The members that changes in the log are about, each as the change says.
+/// Returns the members that the entries add or update, as recorded in each change.
 fn named(entries: &[Entry]) -> Result<Vec<Member>, StoreError> {
     let is_change = |entry: &&Entry| entry.get_entry_type() == EntryType::EntryConfChangeV2;
-    let damaged = || unreadable("a change of the members in the log cannot be read");
-    let mut said = Vec::new();
+    let corrupt = || unreadable("cannot decode a membership change in the Raft log");
+    let mut changed = Vec::new();
     for entry in entries.iter().filter(is_change) {
-        let change = ConfChangeV2::parse_from_bytes(&entry.data).map_err(|_| damaged())?;
-        // Of one that is removed it has the id alone.
+        let change = ConfChangeV2::parse_from_bytes(&entry.data).map_err(|_| corrupt())?;
+        // A removal records only the member ID.
         let is_removal = |it: &ConfChangeSingle| it.get_change_type() == ConfChangeType::RemoveNode;
         if !change.changes.iter().any(is_removal) {
-            said.push(Member::decode(change.context).map_err(|_| damaged())?);
+            changed.push(Member::decode(change.context).map_err(|_| corrupt())?);
         }
     }
-    Ok(said)
+    Ok(changed)
 }
 
-/// An entry as it is applied here: changes of members have no effect any more.
+/// Converts an entry for applying. Membership changes become no-ops.
 fn committed(entry: Entry) -> Committed {
     let has_data = entry.get_entry_type() == EntryType::EntryNormal && !entry.data.is_empty();
     Committed {

@@ -1,4 +1,4 @@
-//! The log as the core reads it.
+//! The read interface of the Raft log.
 
 use raft::eraftpb::{ConfState, Entry, HardState, Snapshot};
 use raft::{GetEntriesContext, RaftState, Storage, StorageError};
@@ -6,46 +6,55 @@ use std::error::Error;
 
 /// The log could not be read.
 #[derive(Debug, thiserror::Error)]
-#[error("the log cannot be read: {0}")]
+#[error("cannot read the Raft log: {0}")]
 pub struct LogError(pub Box<dyn Error + Send + Sync>);
 
-/// What is written of a log, durable or not yet. All of it is read through the writer's own
-/// eyes: an entry is here as soon as it was handed to the disk.
+/// Read access to a Raft log. An entry is visible as soon as it is written, even if it is not yet
+/// durable.
 pub trait Log {
-    /// The entry that the log was cut behind: the last of those that are gone, and its term.
+    /// Returns the compaction point: the index and term of the last compacted entry.
     fn cut(&self) -> (u64, u64);
 
-    /// The last entry; that of [`cut`](Self::cut) when there is none behind it.
+    /// Returns the index of the last entry, or that of [`cut`](Self::cut) if the log is empty.
     fn last_index(&self) -> u64;
 
-    /// The term of an entry behind the cut.
+    /// Returns the term of an entry after the compaction point.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the entry is missing or cannot be read.
     fn term(&self, index: u64) -> Result<u64, LogError>;
 
-    /// The entries in `[low, high)`, all of them behind the cut: at least one, and no more
-    /// than of `bytes_max` together.
+    /// Returns the entries in `[low, high)`, which must lie after the compaction point. The result
+    /// is limited to `bytes_max` bytes but has at least one entry.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the entries cannot be read.
     fn entries(&self, low: u64, high: u64, bytes_max: u64) -> Result<Vec<Entry>, LogError>;
 
-    /// Whether an entry is among the last ones, which are in memory and few bytes together.
+    /// Returns whether an entry is in the small in-memory cache of the log tail.
     fn is_recent(&self, index: u64) -> bool;
 }
 
-/// How far a state goes: the last entry that was applied to it, and the members after it.
+/// The applied position of a state machine: its last applied entry and the membership at that
+/// entry.
 #[derive(Debug, Clone, PartialEq, Default)]
 pub struct Point {
     /// The entry's index.
     pub index: u64,
     /// Its term.
     pub term: u64,
-    /// Who belongs to the group.
+    /// The cluster membership.
     pub members: ConfState,
 }
 
-/// A log with what the protocol library wants to know beside it.
+/// Adapts a log to raft-rs's [`Storage`] trait.
 pub(super) struct View<L> {
     pub(super) log: L,
-    /// How far the state goes.
+    /// The applied position of the state machine.
     pub(super) point: Point,
-    /// What was written of votes and commits when the member was started.
+    /// The hard state that was on disk at startup.
     pub(super) first_hard_state: HardState,
 }
 
@@ -95,7 +104,7 @@ impl<L: Log> Storage for View<L> {
         Ok(self.log.last_index())
     }
 
-    /// Says how far the state goes; whoever sends the message adds the state itself.
+    /// Returns only the snapshot metadata. The driver attaches the data when it sends the message.
     fn snapshot(&self, request_index: u64, _: u64) -> raft::Result<Snapshot> {
         if self.point.index == 0 || self.point.index < request_index {
             return Err(raft::Error::Store(
@@ -106,19 +115,24 @@ impl<L: Log> Storage for View<L> {
     }
 }
 
-/// How a log and a state that were found on a disk belong together.
+/// How the log and the state found on disk relate to each other.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Fit {
-    /// The state goes as far as some entry of the log, which goes on from there.
+    /// The applied position matches an entry of the log.
     Whole,
-    /// A new state was installed, and the log behind it was not replaced: cut it at the state.
+    /// A snapshot was installed, but the log was not reset yet. The log must restart at the applied
+    /// position.
     LogBehind,
-    /// The log begins behind the end of the state: one of them is damaged.
+    /// The log starts after the applied position, so the log or the state is corrupt.
     Gap,
 }
 
 impl Point {
-    /// How the state belongs to a log.
+    /// Returns how this applied position relates to `log`.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the log cannot be read.
     pub fn fit(&self, log: &impl Log) -> Result<Fit, LogError> {
         let (cut, cut_term) = log.cut();
         if self.index < cut {
@@ -136,7 +150,7 @@ impl Point {
         })
     }
 
-    /// An empty snapshot of a state that goes so far.
+    /// Returns a snapshot with this position as its metadata and no data.
     pub fn snapshot(&self) -> Snapshot {
         let mut snapshot = Snapshot::default();
         let metadata = snapshot.mut_metadata();
@@ -146,7 +160,7 @@ impl Point {
         snapshot
     }
 
-    /// How far the state in a snapshot goes.
+    /// Returns the applied position of a snapshot.
     pub fn of(snapshot: &Snapshot) -> Self {
         let metadata = snapshot.get_metadata();
         Self {

@@ -1,8 +1,8 @@
-//! What the protocol library has to say goes to the log of the process.
+//! Forwards raft-rs's `slog` output to `tracing`.
 
 use slog::{Drain, Level, Logger, Never, OwnedKVList, Record, o};
 
-/// Hands records on.
+/// A drain that forwards records to `tracing`.
 struct ToTracing;
 
 impl Drain for ToTracing {
@@ -14,14 +14,14 @@ impl Drain for ToTracing {
         match record.level() {
             Level::Critical | Level::Error => tracing::error!(target: "kvtool::raft", "{words}"),
             Level::Warning => tracing::warn!(target: "kvtool::raft", "{words}"),
-            // The library tells of each of its steps as information.
+            // raft-rs logs every step at info level, which is too verbose.
             _ => tracing::debug!(target: "kvtool::raft", "{words}"),
         }
         Ok(())
     }
 }
 
-/// A logger for the library.
+/// Returns a logger for raft-rs.
 pub(super) fn logger() -> Logger {
     Logger::root(ToTracing, o!())
 }

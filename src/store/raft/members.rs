@@ -1,7 +1,8 @@
-//! Who belongs to a group, and where they are.
+//! Cluster membership and member URLs.
 //!
-//! The record of it is part of the state, so all members have the same one at the same point of
-//! their history. Entries that change the members carry who was added, or what is new of him.
+//! The membership record is part of the replicated state, so all members have the same record at
+//! the same log index. A membership change entry carries the attributes of the added or updated
+//! member.
 
 use super::conf_change::{Refused, quorum};
 use bytes::Bytes;
@@ -10,81 +11,82 @@ use raft::eraftpb::ConfState;
 use ring::digest::{SHA1_FOR_LEGACY_USE_ONLY, digest};
 use std::collections::BTreeMap;
 
-/// The record in the state; byte 0 begins no instance's prefix.
+/// The key of the membership record. No instance prefix starts with byte 0.
 pub(super) const MEMBERS_KEY: &[u8] = b"\x00m";
 
-/// One that belongs to a group.
+/// A cluster member.
 #[derive(Clone, PartialEq, Eq, prost::Message)]
 pub struct Member {
-    /// Its id; not 0.
+    /// The member ID. Never 0.
     #[prost(uint64, tag = "1")]
     pub id: u64,
-    /// What its operator calls it; empty until it has started for the first time.
+    /// The member's name. Empty until the member first starts.
     #[prost(string, tag = "2")]
     pub name: String,
-    /// Where other members reach it.
+    /// The URLs for peer traffic.
     #[prost(string, repeated, tag = "3")]
     pub peer_urls: Vec<String>,
-    /// It has no vote.
+    /// Whether the member is a non-voting learner.
     #[prost(bool, tag = "4")]
     pub is_learner: bool,
-    /// Where clients reach it; none until it has started for the first time.
+    /// The URLs for client traffic. Empty until the member first starts.
     #[prost(string, repeated, tag = "5")]
     pub client_urls: Vec<String>,
 }
 
-/// All that belong to a group, and those that did.
+/// The current and removed members of a cluster.
 #[derive(Clone, PartialEq, Eq, prost::Message)]
 pub struct Members {
-    /// The group's id.
+    /// The cluster ID.
     #[prost(uint64, tag = "1")]
     pub cluster_id: u64,
-    /// By their ids.
+    /// The current members, by ID.
     #[prost(btree_map = "uint64, message", tag = "2")]
     pub members: BTreeMap<u64, Member>,
-    /// Ids that will not come back, in their order.
+    /// The sorted IDs of removed members. They cannot be reused.
     #[prost(uint64, repeated, tag = "3")]
     pub removed: Vec<u64>,
 }
 
 impl Members {
-    /// Those that found a group.
-    pub fn founded(cluster_id: u64, founders: &[Member]) -> Self {
+    /// Returns the membership of a new cluster.
+    pub fn founded(cluster_id: u64, initial_members: &[Member]) -> Self {
         let by_id = |member: &Member| (member.id, member.clone());
         Self {
             cluster_id,
-            members: founders.iter().map(by_id).collect(),
+            members: initial_members.iter().map(by_id).collect(),
             removed: Vec::new(),
         }
     }
 
-    /// Whether an id was that of a member.
+    /// Returns whether `id` belongs to a removed member.
     pub fn was_removed(&self, id: u64) -> bool {
         self.removed.binary_search(&id).is_ok()
     }
 
-    /// One of them.
+    /// Returns the member with this ID.
     pub(super) fn get(&self, id: u64) -> Result<&Member, Refused> {
         self.members.get(&id).ok_or(Refused::NoSuchMember)
     }
 
-    /// The members with a vote.
+    /// Returns the voting members.
     pub(super) fn voters(&self) -> impl Iterator<Item = &Member> {
         self.members.values().filter(|member| !member.is_learner)
     }
 
-    /// Whether something is so of a quorum.
-    pub(super) fn have_quorum(&self, is_so: impl Fn(u64) -> bool) -> bool {
+    /// Returns whether the predicate holds for a quorum of voters.
+    pub(super) fn have_quorum(&self, predicate: impl Fn(u64) -> bool) -> bool {
         let (mut all, mut agreeing) = (0, 0);
         for voter in self.voters() {
             all += 1;
-            agreeing += usize::from(is_so(voter.id));
+            agreeing += usize::from(predicate(voter.id));
         }
         agreeing >= quorum(all) || all == 0
     }
 
-    /// Makes a change: the roles are these now, and `said` is what the entry says of a member.
-    pub(super) fn change(&mut self, roles: &ConfState, said: Member) {
+    /// Applies a membership change. `roles` is the new configuration, and `changed` is the member
+    /// recorded in the entry.
+    pub(super) fn change(&mut self, roles: &ConfState, changed: Member) {
         let all = [
             &roles.voters,
             &roles.voters_outgoing,
@@ -92,7 +94,7 @@ impl Members {
             &roles.learners_next,
         ];
         let mut before = std::mem::take(&mut self.members);
-        before.insert(said.id, said);
+        before.insert(changed.id, changed);
         for id in all.into_iter().flatten() {
             let mut member = before.remove(id).unwrap_or_default();
             member.id = *id;
@@ -107,14 +109,15 @@ impl Members {
         self.removed.sort_unstable();
     }
 
-    /// The record.
+    /// Encodes the membership record.
     pub(super) fn encode(&self) -> Bytes {
         self.encode_to_vec().into()
     }
 }
 
-/// The id of a member, by etcd's rule: all founders come to the same ids without talking. One that
-/// is added later is told apart from an earlier one at its place by the time, in seconds.
+/// Computes a member ID as etcd does, so that all initial members derive the same IDs without
+/// communicating. For a member added later, `added` is the time in seconds, which distinguishes it
+/// from an earlier member with the same URLs.
 pub fn member_id(peer_urls: &[String], cluster_token: &str, added: Option<u64>) -> u64 {
     let mut urls = peer_urls.to_vec();
     urls.sort_unstable();
@@ -129,7 +132,7 @@ pub fn member_id(peer_urls: &[String], cluster_token: &str, added: Option<u64>) 
     )
 }
 
-/// The id of a group, by etcd's rule, from the ids of its founders.
+/// Computes the cluster ID from the IDs of the initial members, as etcd does.
 pub fn cluster_id(members: impl IntoIterator<Item = u64>) -> u64 {
     let mut ids: Vec<u64> = members.into_iter().collect();
     ids.sort_unstable();
@@ -148,9 +151,9 @@ fn hash(bytes: &[u8]) -> u64 {
 mod tests {
     use super::*;
 
-    /// What etcd says of itself when it is started without any settings.
+    /// The expected IDs are those that etcd reports with its default configuration.
     #[test]
-    fn ids_are_those_of_etcd() {
+    fn ids_match_etcd() {
         let urls = ["http://localhost:2380".to_owned()];
         let id = member_id(&urls, "etcd-cluster", None);
         assert_eq!(id, 0x8e9e_05c5_2164_694d);
@@ -158,10 +161,10 @@ mod tests {
     }
 
     #[test]
-    fn ids_depend_on_no_order_and_on_the_time() {
+    fn ids_depend_on_time_but_not_order() {
         let urls = ["http://b:2380".to_owned(), "http://a:2380".to_owned()];
-        let turned = [urls[1].clone(), urls[0].clone()];
-        assert_eq!(member_id(&urls, "t", None), member_id(&turned, "t", None));
+        let reversed = [urls[1].clone(), urls[0].clone()];
+        assert_eq!(member_id(&urls, "t", None), member_id(&reversed, "t", None));
         assert_ne!(
             member_id(&urls, "t", None),
             member_id(&urls, "t", Some(1_700_000_000))
@@ -178,16 +181,16 @@ mod tests {
     }
 
     #[test]
-    fn learners_are_no_part_of_a_quorum() {
-        let mut group = Members::founded(7, &[1, 2, 3].map(|id| member(id, &id.to_string())));
-        assert!(group.have_quorum(|id| id != 2));
-        group.members.get_mut(&3).unwrap().is_learner = true;
-        assert!(!group.have_quorum(|id| id != 2));
+    fn learners_do_not_count_toward_quorum() {
+        let mut cluster = Members::founded(7, &[1, 2, 3].map(|id| member(id, &id.to_string())));
+        assert!(cluster.have_quorum(|id| id != 2));
+        cluster.members.get_mut(&3).unwrap().is_learner = true;
+        assert!(!cluster.have_quorum(|id| id != 2));
         assert!(Members::default().have_quorum(|_| false));
     }
 
     #[test]
-    fn changes_keep_the_roles_and_who_has_gone() {
+    fn changes_track_roles_and_removed_members() {
         let mut members = Members::founded(7, &[member(1, "a"), member(2, "b")]);
         let roles = |voters: &[u64], learners: &[u64]| ConfState {
             voters: voters.to_vec(),

@@ -1,27 +1,29 @@
-//! A keyspace that several servers keep together, by the Raft protocol.
+//! A store that is replicated across several servers with Raft.
 //!
-//! - `entry`: a batch as an entry of the log.
-//! - `core`: one member of one group. It is told of messages, ticks and proposals, and answers
-//!   with what is to be sent, written and applied, and in which order.
-//! - `log`: the log as the core reads it.
-//! - `proposals`, `reads`: whom this member owes an answer.
-//! - `check`: what is refused of what peers send.
-//! - `change`: which changes of members are made.
-//! - `members`: who belongs to the group, and where they are.
-//! - `state`: committed entries applied to a state.
-//! - `queue`: messages that wait.
-//! - `sim`: whole clusters in one thread, from a seed.
+//! These modules use no disk, socket or clock, so a simulator can run a whole cluster:
 //!
-//! Nothing of these touches a disk, a socket or a clock, so a cluster can be run by a simulator.
-//! What does:
-//! - `wal`: the log on a disk, and `recent`, its end in memory.
-//! - `home`: what a member finds on its disk when it starts.
-//! - `founding`: a group that begins with a state.
-//! - `survivor`: a group of one, of a member whose group has lost its quorum.
-//! - `driver`: the one thread that drives a member.
-//! - `whole`: whole states, for members that lag behind the log.
+//! - `entry`: encodes a batch as a log entry.
+//! - `node`: one Raft node. It takes messages, ticks and proposals.
+//! - `ready`: what the node needs sent, written and applied, and in which order.
+//! - `log`: the read interface of the log.
+//! - `proposals`, `read_index`: pending proposals and linearizable reads.
+//! - `validate`: checks messages from peers.
+//! - `conf_change`: validates membership changes.
+//! - `members`: the membership record.
+//! - `apply`: applies committed entries to the state machine.
+//! - `queue`: bounded message queues.
+//! - `sim`: a deterministic, single-threaded cluster simulator.
 //!
-//! `docs/adr/0013-raft-store.md` says why the order of its effects is safe.
+//! These modules connect the node to I/O:
+//!
+//! - `wal`, `entry_cache`: the log on disk, and its tail in memory.
+//! - `data_dir`: initializes and loads a member's data directory.
+//! - `bootstrap`: starts a cluster from existing data.
+//! - `force_new_cluster`: recovers a single-member cluster after quorum loss.
+//! - `driver`: the thread that drives the node.
+//! - `snapshot`: snapshots for members that need entries already compacted from the log.
+//!
+//! ADR 13 explains why the order of writes, sends and applies is safe.
 
 mod apply;
 mod bootstrap;
@@ -83,54 +85,59 @@ use std::time::{Duration, Instant};
 use tokio::sync::{Mutex, OwnedMutexGuard, mpsc, oneshot, watch};
 use wal::Wal;
 
-/// Names a caller who waits for an answer; the one who makes it says what it means.
+/// Identifies a pending request. The caller chooses the value, and the node returns it with the
+/// result.
 pub type Token = u64;
 
-/// The only group of a process, so far.
+/// The ID of the Raft group in the WAL. A process has only one group for now.
 const GROUP: u64 = 1;
-/// Where the log is in a member's directory.
+/// The log's subdirectory in the data directory.
 const LOG: &str = "log";
-/// Lies there until the directory is that of a member: a start may be cut short.
+/// A marker file that exists until the data directory is fully initialized, in case the first start
+/// is interrupted.
 const BEGINNING: &str = "BEGINNING";
-/// Lies there when the member must not start again: it has founded its group a second time.
+/// A marker file that prevents the member from starting, because it bootstrapped its cluster a
+/// second time.
 const ALREADY_STARTED: &str = "ALREADY_STARTED";
-/// The index and the term that a group begins with.
+/// The initial index and term of a new cluster.
 const FIRST: u64 = 1;
-/// What waits for the thread; further callers wait their turn.
+/// The capacity of the driver's request queue. Further callers wait.
 const QUEUE_ASKS: usize = 1024;
-/// What peers have sent and the thread has not taken; further messages are lost.
+/// The capacity of the driver's queue of peer messages. Further messages are dropped.
 const QUEUE_MESSAGES: usize = 1024;
 /// How long a read waits for a quorum.
 const READ_TIMEOUT: Duration = Duration::from_secs(5);
-/// How long a change of members waits for a leader and for others to end, and another member for
-/// being the leader.
+/// How long a membership change waits for a leader and for other changes to finish. Also the
+/// timeout of a leadership transfer.
 const CHANGE_TIMEOUT: Duration = Duration::from_secs(5);
-/// How long a member that ends waits for another one to lead.
+/// How long a member that is shutting down waits for its leadership transfer.
 const HAND_OVER_TIMEOUT: Duration = Duration::from_secs(1);
-/// After this long a change that others were in the way of is tried again.
+/// The delay before retrying a membership change that was blocked by another one.
 const CHANGE_PAUSE: Duration = Duration::from_millis(100);
 
-/// The way to other members. A message may be lost, or come late, or twice.
+/// The transport to other members. Messages may be lost, delayed or duplicated.
 pub trait Carrier: Send + Sync {
-    /// Takes a message to the member it names, and does not wait; `false` when it is lost.
+    /// Sends a message to its recipient without blocking. Returns `false` if the message was
+    /// dropped.
     fn send(&self, message: Message) -> bool;
 
-    /// Takes a whole state to the member that its message names, and does not wait.
+    /// Sends a snapshot to the recipient of its message without blocking.
     fn send_state(&self, state: Outgoing);
 
-    /// For how long it has been connected to a member without a break; one that needs no
-    /// connections always was.
+    /// Returns how long the connection to a member has been up. A connectionless transport returns
+    /// the maximum duration.
     fn connected_for(&self, _: u64) -> Duration {
         Duration::MAX
     }
 
-    /// Whether a member has room on its disk, as far as it has said; `None`: nothing was heard of it for long.
+    /// Returns whether a member last reported free disk space, or `None` if it has not reported
+    /// recently.
     fn has_room(&self, _: u64) -> Option<bool> {
         Some(true)
     }
 }
 
-/// A carrier for those who are alone.
+/// A transport that drops everything, for single-member clusters.
 #[derive(Debug, Clone, Copy)]
 pub struct Nobody;
 
@@ -142,64 +149,65 @@ impl Carrier for Nobody {
     fn send_state(&self, _: Outgoing) {}
 }
 
-/// Who a member is, and how it keeps time.
+/// A member's identity, timing and other options.
 #[derive(Debug, Clone)]
 pub struct Options {
-    /// Its id; not 0. As with all that follows up to the founders, a directory that is a member's
-    /// already knows better.
+    /// The member ID. Never 0. An initialized data directory overrides this, the cluster ID and the
+    /// initial members.
     pub id: u64,
-    /// The group's id.
+    /// The cluster ID.
     pub cluster_id: u64,
-    /// All who found the group, itself too: the same on each of them. None for one that joins a
-    /// group which knows of it.
+    /// The initial members, including this one. The list must be the same on each of them. Empty
+    /// for a member that joins an existing cluster to which it was added.
     pub founders: Vec<Member>,
-    /// Time between two signs of life of a leader.
+    /// The heartbeat interval.
     pub heartbeat: Duration,
-    /// So many of them are missed before others ask to be elected.
+    /// The election timeout, in heartbeat intervals.
     pub election_heartbeats: usize,
-    /// Which changes of the members it refuses while it leads.
+    /// The restrictions on membership changes that this member enforces as leader.
     pub policy: Policy,
-    /// For its state.
+    /// The block cache of the state machine.
     pub blocks: BlockCache,
 }
 
-/// A member of a group. Cheap to clone; clones are the same member.
+/// A handle to a cluster member. Clones are cheap and refer to the same member.
 #[derive(Clone)]
 pub struct Raft {
     id: u64,
-    /// Its data directory.
+    /// The data directory.
     path: Arc<Path>,
     local: Local,
     asks: mpsc::Sender<Ask>,
     messages: MessageSender,
     states: mpsc::Sender<Arrived>,
-    /// A state that has not come whole.
+    /// A partly received snapshot.
     staged: Arc<Mutex<Option<Incoming>>>,
     leadership: watch::Receiver<Leadership>,
     members: watch::Receiver<Members>,
-    /// What its log began behind, if there was nothing else in it when it was opened.
+    /// The initial index of the log, if the log had no entries when it was opened.
     begins_behind: Option<u64>,
     progress: Arc<ArcSwap<Progress>>,
-    /// Of what was not proposed here.
+    /// Notifies of applied batches that other members proposed.
     elsewhere: Arc<Changes>,
     write_times: Arc<Histogram>,
-    /// No quorum has room on its disks.
+    /// Whether too few voters have free disk space to form a quorum.
     is_full: Arc<AtomicBool>,
 }
 
-/// A state that comes in; what there is of it stays for the next try when this is dropped.
+/// Exclusive access to an incoming snapshot. When this is dropped, the received data is kept so
+/// that the transfer can resume.
 pub struct Stage {
     place: OwnedMutexGuard<Option<Incoming>>,
     state: Option<Incoming>,
 }
 
 impl Stage {
-    /// The state, to be added to.
+    /// Returns the incoming snapshot, so that data can be added.
     pub fn state(&mut self) -> Option<&mut Incoming> {
         self.state.as_mut()
     }
 
-    /// Removes what there is: it has failed, and the next try begins anew.
+    /// Deletes the received data after a failure. The next transfer starts from the beginning.
     pub fn discard(mut self) {
         if let Some(state) = self.state.take() {
             state.into_staged().discard();
@@ -214,28 +222,34 @@ impl Drop for Stage {
 }
 
 impl Raft {
-    /// Opens a member in a directory. An empty one becomes that of a founder, or of one that
-    /// joins; one that a single server has kept alone becomes a group of one with all it holds.
+    /// Opens a member in a data directory. An empty directory is initialized for an initial or
+    /// joining member. The directory of a standalone server becomes a single-member cluster and
+    /// keeps its data.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the directory is in use, corrupt, inconsistent with `options`, or cannot be read or
+    /// written.
     pub fn open(
         path: &Path,
         options: &Options,
-        carrier: Arc<dyn Carrier>,
+        transport: Arc<dyn Carrier>,
     ) -> Result<Self, StoreError> {
         let local = Local::open_replica(path, options.blocks)?;
         let shared = local.shared().clone();
         let engine = shared.engine().map_err(StoreError::Fatal)?;
-        let fault = |error| engine.fault("reading its point", &error);
+        let fault = |error| engine.fault("reading the applied index", &error);
         let beginning = path.join(BEGINNING);
         let failed = |error: io::Error| {
             let directory = path.display();
-            StoreError::Fatal(format!("cannot make {directory} that of a member: {error}").into())
+            StoreError::Fatal(format!("cannot initialize the data directory {directory}: {error}").into())
         };
         if !path.join(LOG).exists() {
             let marked = File::create(&beginning).and_then(|_| sync_directory(path));
             marked.map_err(failed)?;
         }
         let wal = Wal::open(&path.join(LOG))?;
-        let home = match engine.record(POINT_KEY).map_err(fault)? {
+        let data_dir = match engine.record(POINT_KEY).map_err(fault)? {
             Some(point) => Home::known(&engine, &wal, &point)?,
             None => Home::found(&engine, &wal, options)?,
         };
@@ -249,7 +263,7 @@ impl Raft {
             hard_state,
             point,
             members,
-        } = home;
+        } = data_dir;
         if log.is_half_forced(&point) {
             return Err(StoreError::Fatal(HALF_FORCED.into()));
         }
@@ -259,7 +273,7 @@ impl Raft {
         }
         let committed = hard_state.commit;
         let (cut, cut_term) = log.cut();
-        // There may be nothing behind a whole state either, but that is of a later term.
+        // The log may also be empty after a snapshot, but then it starts at a later term.
         let is_new = log.last_index() == cut && cut_term <= FIRST;
         let settings = Settings {
             id,
@@ -269,13 +283,14 @@ impl Raft {
         };
         let write_times = log.write_times.clone();
         let is_alone = point.members.voters == [id];
-        // Else a log whose member never runs for long enough to fill memtables would not be cut.
+        // Without this, a member that always restarts before filling enough memtables would never
+        // compact its log.
         let durable = log.file_ends(point.index).collect();
         let mut core = Core::new(&settings, log, hard_state, point);
         if is_alone {
             core.campaign();
         }
-        let (leadership, told) = watch::channel(Leadership {
+        let (leadership, leadership_receiver) = watch::channel(Leadership {
             is_leader: false,
             leader: None,
             is_heard: true,
@@ -283,9 +298,9 @@ impl Raft {
             until: None,
         });
         let progress = Arc::new(ArcSwap::from_pointee(Progress::default()));
-        let (members, members_told) = watch::channel(members);
-        let (asks, asked) = mpsc::channel(QUEUE_ASKS);
-        let (messages, said) = message_queue(QUEUE_MESSAGES);
+        let (members, members_receiver) = watch::channel(members);
+        let (asks, received) = mpsc::channel(QUEUE_ASKS);
+        let (messages, message_receiver) = message_queue(QUEUE_MESSAGES);
         let (states, arrived) = mpsc::channel(1);
         let staged = Arc::new(Mutex::new(None));
         let (reporting, reports) = mpsc::unbounded_channel();
@@ -296,7 +311,7 @@ impl Raft {
             id,
             core,
             shared,
-            carrier,
+            carrier: transport,
             policy: options.policy,
             leadership,
             progress: progress.clone(),
@@ -322,12 +337,13 @@ impl Raft {
             closing: None,
         };
         let inbox = Inbox {
-            asks: asked,
-            messages: said,
+            asks: received,
+            messages: message_receiver,
             states: arrived,
             reports,
         };
-        // Before anybody is told who belongs to the group, or sees a state that is ahead in parts.
+        // Catch up before exposing the membership, or a state in which some parts are ahead of
+        // others.
         driver.catch_up(committed)?;
         driver.leave_if_removed();
         driver::start(driver, inbox)?;
@@ -339,8 +355,8 @@ impl Raft {
             messages,
             states,
             staged,
-            leadership: told,
-            members: members_told,
+            leadership: leadership_receiver,
+            members: members_receiver,
             begins_behind: is_new.then_some(cut),
             progress,
             elsewhere,
@@ -349,46 +365,51 @@ impl Raft {
         })
     }
 
-    /// Its id.
+    /// Returns the member ID.
     pub fn id(&self) -> u64 {
         self.id
     }
 
-    /// The group's id.
+    /// Returns the cluster ID.
     pub fn cluster_id(&self) -> u64 {
         self.members.borrow().cluster_id
     }
 
-    /// Who belongs to the group, now and as it changes.
+    /// Returns a receiver for the current membership and its changes.
     pub fn members(&self) -> watch::Receiver<Members> {
         self.members.clone()
     }
 
-    /// Takes a message that another member has sent; it is lost when too many wait, or too large ones.
+    /// Queues a message from a peer. The message is dropped if the queue's count or byte limit is
+    /// reached.
     pub fn receive(&self, message: Message) {
         self.messages.send(message);
     }
 
-    /// Whether this member is as far as the state that goes with a message.
+    /// Returns whether this member has already applied everything in the message's snapshot.
     pub fn has_state(&self, message: &Message) -> bool {
         Point::of(message.get_snapshot()).index <= self.progress().applied
     }
 
-    /// Begins to take in the state that goes with a message, or goes on where that was left;
-    /// `None` while another one comes in, or when its sender leads no more.
+    /// Starts or resumes receiving the message's snapshot. Returns `None` if another snapshot is
+    /// being received or the sender is no longer the leader.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the store has stopped or the staging area cannot be created.
     pub fn stage(&self, message: &Message) -> Result<Option<Stage>, StoreError> {
-        // The message would not be heeded, and the state must not take the place of a newer one.
+        // The node would ignore the message, and its snapshot must not replace a newer staged one.
         if message.term < self.leadership.borrow().term {
             return Ok(None);
         }
-        let Ok(mut place) = self.staged.clone().try_lock_owned() else {
+        let Ok(mut slot) = self.staged.clone().try_lock_owned() else {
             return Ok(None);
         };
         let point = Point::of(message.get_snapshot());
-        let state = match place.take() {
+        let state = match slot.take() {
             Some(state) if state.is(&point) => state,
             other => {
-                // First, for both have one place on the disk.
+                // Drop the old snapshot first, because both use the same location on disk.
                 drop(other);
                 let engine = self.local.shared().engine();
                 let staged = engine.map_err(StoreError::Fatal)?.stage()?;
@@ -396,181 +417,215 @@ impl Raft {
             }
         };
         Ok(Some(Stage {
-            place,
+            place: slot,
             state: Some(state),
         }))
     }
 
-    /// Takes a message, with the state that goes with it: whole and durable.
+    /// Delivers a snapshot message with its data, which must be complete and durable.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the member stops before it has processed the snapshot.
     pub async fn install(&self, message: Message, mut stage: Stage) -> Result<(), StoreError> {
-        let (taken, answer) = oneshot::channel();
+        let (taken, response) = oneshot::channel();
         if let Some(state) = stage.state.take() {
             let arrived = Arrived {
                 message,
                 state,
                 taken,
             };
-            // An error is the end of the thread, which the answer tells of.
+            // A send fails only if the thread has exited, which the receiver below reports.
             let _ = self.states.send(arrived).await;
         }
-        let lost = || StoreError::Unavailable("the state was not taken".into());
-        stage.state = answer.await.map_err(|_| lost())?;
-        // What was no news would only take room. What an error leaves goes at the next start.
+        let lost = || StoreError::Unavailable("the snapshot was not installed".into());
+        stage.state = response.await.map_err(|_| lost())?;
+        // A stale snapshot would only waste disk space. Anything left after an error is removed at
+        // the next start.
         let _ = tokio::task::spawn_blocking(move || stage.discard()).await;
         Ok(())
     }
 
-    /// Whether the disks of so many members are nearly full that no quorum has room.
+    /// Returns whether too few voters have free disk space to form a quorum.
     pub fn is_full(&self) -> bool {
         self.is_full.load(Ordering::Relaxed)
     }
 
-    /// Whether the disk of this one is.
+    /// Returns whether this member's disk is nearly full.
     pub fn is_disk_full(&self) -> bool {
         self.local.shared().disk.lock().is_full
     }
 
-    /// A snapshot.
+    /// Returns a point-in-time view of the state with the given consistency.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the store has stopped, or if a linearizable read does not reach a quorum in time.
     pub async fn view(&self, consistency: Consistency) -> Result<LocalView, StoreError> {
-        // Who is alone has applied whatever was acknowledged, and nobody has to be asked.
+        // The only member of a cluster has applied every acknowledged write, so it can skip
+        // ReadIndex.
         if consistency == Consistency::Linearizable && self.progress().alone_since.is_none() {
             let (reply, safe) = oneshot::channel();
             match tokio::time::timeout(READ_TIMEOUT, self.ask(Ask::Read(reply), safe)).await {
                 Ok(safe) => safe.map_err(StoreError::Fatal)?,
                 Err(_) => {
-                    let sentence = "no quorum of the members says how far the data goes";
-                    return Err(StoreError::Unavailable(sentence.into()));
+                    let reason = "the linearizable read timed out waiting for a quorum";
+                    return Err(StoreError::Unavailable(reason.into()));
                 }
             }
         }
         self.local.view()
     }
 
-    /// Applies a batch, by way of the member that leads.
+    /// Proposes a batch through the leader and waits until it is applied.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the batch is too large, its guard fails, there is no leader, the outcome is unknown
+    /// or the store has stopped.
     pub async fn apply(&self, batch: Batch) -> Result<(), ApplyError> {
         self.limits().check(&batch)?;
-        let (reply, answer) = oneshot::channel();
-        let answer = self.ask(Ask::Apply(batch, reply), answer).await;
-        answer.map_err(ApplyError::Fatal)?
+        let (reply, response) = oneshot::channel();
+        let response = self.ask(Ask::Apply(batch, reply), response).await;
+        response.map_err(ApplyError::Fatal)?
     }
 
-    /// Changes who belongs to the group, by way of the member that leads. `Ok` when the change is
-    /// in the [`members`](Self::members) of this one.
+    /// Changes the membership through the leader. Returns once the change is visible in
+    /// [`members`](Self::members).
+    ///
+    /// # Errors
+    ///
+    /// Fails if the change is rejected, there is no leader, the outcome is unknown or the store has
+    /// stopped.
     pub async fn change(&self, change: Change) -> Result<(), NotChanged> {
         let deadline = Instant::now() + CHANGE_TIMEOUT;
         let mut members = self.members();
         loop {
             members.mark_unchanged();
-            let (reply, answer) = oneshot::channel();
-            let asked = self.ask(Ask::Change(change.clone(), reply), answer).await;
-            match asked.map_err(NotChanged::Fatal)? {
+            let (reply, response) = oneshot::channel();
+            let received = self.ask(Ask::Change(change.clone(), reply), response).await;
+            match received.map_err(NotChanged::Fatal)? {
                 Err(NotChanged::Refused(Refused::Busy) | NotChanged::NoLeader)
                     if Instant::now() < deadline =>
                 {
-                    // Most often it is another change that ends.
+                    // The usual cause is another change, so retry as soon as the membership
+                    // changes.
                     let _ = tokio::time::timeout(CHANGE_PAUSE, members.changed()).await;
                 }
-                answer => return answer,
+                response => return response,
             }
         }
     }
 
-    /// Ends the member: others say that it was removed, which it could not hear of. One that has heard of it
-    /// ends by itself, when it has given its last votes.
+    /// Stops the member because peers report that it was removed. A member that has applied its own
+    /// removal is left running: it stops by itself after a grace period in which it still votes.
     pub async fn expel(&self) {
         if !self.members.borrow().was_removed(self.id) {
             self.end(removed(self.id)).await;
         }
     }
 
-    /// Others say that this member has started before. One that knows nothing of it has lost its disk, with
-    /// what it had acknowledged and for whom it had voted: it ends, and the error says why.
+    /// Handles a peer's report that this member has started before. A member with no record of that
+    /// has lost its disk, including its acknowledged entries and its vote, so it is stopped.
+    ///
+    /// # Errors
+    ///
+    /// Returns the reason if the member was stopped or cannot decide yet.
     pub async fn remember(&self) -> Result<(), String> {
-        // Before the members are looked at: whoever is added in between calls later than now.
+        // Read the progress before the membership: a member added in between can only connect
+        // later.
         let progress = self.progress();
         let is_new = |begin: u64| progress.applied <= begin;
-        let sentence = if self.has_added_nobody() {
+        let reason = if self.has_added_nobody() {
             if progress.alone_since.is_none() {
-                return Err("its log may name members that its state does not have yet".to_owned());
+                return Err("the Raft log may contain member additions that are not applied yet".to_owned());
             }
-            let sentence = founded_again(self.id);
-            // Else each further start would serve until somebody calls. If this fails, the next one does.
-            let _ = std::fs::write(self.path.join(ALREADY_STARTED), &sentence);
-            sentence
+            let reason = founded_again(self.id);
+            // Without the marker, each restart would serve clients until a peer connects. If this
+            // write fails, the next start tries again.
+            let _ = std::fs::write(self.path.join(ALREADY_STARTED), &reason);
+            reason
         } else if self.begins_behind.is_some_and(is_new) {
             already_started(self.id)
         } else {
             return Ok(());
         };
-        self.end(sentence.as_str().into()).await;
-        Err(sentence)
+        self.end(reason.as_str().into()).await;
+        Err(reason)
     }
 
-    /// Whether this member has founded its group alone and knows of no other, so that no other can know it. One that
-    /// was made a group of one by force may have missed that members were added, but it has removed some.
+    /// Returns whether this member bootstrapped alone and never added a member, so that no peer can
+    /// know it. After force-new-cluster a member may have missed additions, but it has removed
+    /// members.
     fn has_added_nobody(&self) -> bool {
         let members = self.members.borrow();
         members.members.keys().eq([&self.id]) && members.removed.is_empty()
     }
 
-    async fn end(&self, sentence: Arc<str>) {
-        // One that has ended already need not be told.
-        let _ = self.asks.send(Ask::End(sentence)).await;
+    async fn end(&self, reason: Arc<str>) {
+        // A send fails only if the member has already stopped.
+        let _ = self.asks.send(Ask::End(reason)).await;
     }
 
-    /// Whether it has ended because it was removed.
+    /// Returns whether the member has stopped because it was removed.
     pub fn was_removed(&self) -> bool {
         let ended = self.local.shared().engine().err();
-        ended.is_some_and(|sentence| sentence == removed(self.id))
+        ended.is_some_and(|reason| reason == removed(self.id))
     }
 
-    /// Lets another member lead, if this one does and that one can; false when it does not in time.
+    /// Transfers leadership to `to`, if this member is the leader. Returns `false` if `to` does not
+    /// become the leader in time.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the store has stopped.
     pub async fn transfer(&self, to: u64) -> Result<bool, Arc<str>> {
         let mut leadership = self.leadership();
-        let (reply, answer) = oneshot::channel();
-        self.ask(Ask::Transfer(to, reply), answer).await?;
-        let leads = |now: &Leadership| match to == self.id {
+        let (reply, response) = oneshot::channel();
+        self.ask(Ask::Transfer(to, reply), response).await?;
+        let is_leading = |now: &Leadership| match to == self.id {
             true => now.is_leader,
             false => now.leader == Some(to),
         };
-        let led = tokio::time::timeout(CHANGE_TIMEOUT, leadership.wait_for(leads)).await;
+        let led = tokio::time::timeout(CHANGE_TIMEOUT, leadership.wait_for(is_leading)).await;
         Ok(matches!(led, Ok(Ok(_))))
     }
 
-    /// Lets another member lead, if this one does and one can: for one that is about to end, so that
-    /// the others need not find out that it has.
+    /// Transfers leadership to the best candidate, if this member is the leader. Call this before
+    /// shutdown so that the cluster does not have to wait for an election timeout.
     pub async fn hand_over(&self) {
-        let (reply, answer) = oneshot::channel();
-        let handing_over = async {
-            if let Ok(Some(heir)) = self.ask(Ask::Heir(reply), answer).await {
-                let _ = self.transfer(heir).await;
+        let (reply, response) = oneshot::channel();
+        let transfer = async {
+            if let Ok(Some(transferee)) = self.ask(Ask::Heir(reply), response).await {
+                let _ = self.transfer(transferee).await;
             }
         };
-        // Else they do find out.
-        let _ = tokio::time::timeout(HAND_OVER_TIMEOUT, handing_over).await;
+        // If the transfer fails, the other members fall back to an election.
+        let _ = tokio::time::timeout(HAND_OVER_TIMEOUT, transfer).await;
     }
 
-    /// Asks the thread; the error is why it has gone.
-    async fn ask<T>(&self, ask: Ask, answer: oneshot::Receiver<T>) -> Result<T, Arc<str>> {
-        if self.asks.send(ask).await.is_ok()
-            && let Ok(answer) = answer.await
+    /// Sends a request to the driver thread and waits for the response. The error is the reason the
+    /// thread exited.
+    async fn ask<T>(&self, request: Ask, response: oneshot::Receiver<T>) -> Result<T, Arc<str>> {
+        if self.asks.send(request).await.is_ok()
+            && let Ok(response) = response.await
         {
-            return Ok(answer);
+            return Ok(response);
         }
         match self.local.shared().engine() {
             Ok(_) if self.members.borrow().was_removed(self.id) => Err(removed(self.id)),
-            Ok(_) => Err("the thread of the store has died: start kvtool again".into()),
-            Err(sentence) => Err(sentence),
+            Ok(_) => Err("the Raft thread has exited unexpectedly: restart kvtool".into()),
+            Err(reason) => Err(reason),
         }
     }
 
-    /// Whether a directory is that of a member already.
+    /// Returns whether `path` is an initialized data directory of a member.
     pub fn is_member(path: &Path) -> bool {
         path.join(LOG).is_dir() && !path.join(BEGINNING).exists()
     }
 
-    /// Completes with the reason when the member serves nobody any more: it has ended, or was removed and
-    /// stays for its last votes alone.
+    /// Waits until the member stops serving, and returns the reason. This includes a removed member
+    /// that is still running only to vote.
     pub async fn failed(&self) -> Arc<str> {
         let mut members = self.members();
         let is_gone = |members: &Members| members.was_removed(self.id);
@@ -581,66 +636,79 @@ impl Raft {
         engine.err().unwrap_or_else(closed)
     }
 
-    /// Completes after the next batch of any key that is applied here, whoever wrote it.
+    /// Completes after the next batch is applied on this member, regardless of its keys and origin.
     pub fn changed(&self) -> BoxFuture<'static, ()> {
         self.local.changed()
     }
 
-    /// Completes after the next batch that is applied here and was not proposed here.
+    /// Completes after this member next applies a batch that another member proposed.
     pub fn changed_elsewhere(&self) -> BoxFuture<'static, ()> {
         self.elsewhere.next()
     }
 
-    /// Who leads the group.
+    /// Returns a receiver for the current leadership and its changes.
     pub fn leadership(&self) -> watch::Receiver<Leadership> {
         self.leadership.clone()
     }
 
-    /// What a batch may hold.
+    /// Returns the size limits of a batch.
     pub fn limits(&self) -> Limits {
         self.local.limits()
     }
 
-    /// What the state occupies.
+    /// Returns the disk usage of the state.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the store has stopped.
     pub fn usage(&self) -> Result<Usage, StoreError> {
         self.local.usage()
     }
 
-    /// How far it is.
+    /// Returns the member's commit and apply progress.
     pub fn progress(&self) -> Progress {
         **self.progress.load()
     }
 
-    /// How long writes of the log took that had to become durable, in nanoseconds.
+    /// Returns the latencies of synced log writes, in nanoseconds.
     pub fn disk_times(&self) -> Distribution {
         self.write_times.get()
     }
 
-    /// How long writes of the state took, in nanoseconds; `None` once it has ended.
+    /// Returns the latencies of state writes in nanoseconds, or `None` if the store has stopped.
     pub fn commit_times(&self) -> Option<Distribution> {
         self.local.disk_times()
     }
 
-    /// Rewrites the state without what is dead.
+    /// Rewrites the state to reclaim the space of deleted data.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the store has stopped or the rewrite fails.
     pub async fn reclaim(&self) -> Result<(), StoreError> {
         self.local.reclaim().await
     }
 
-    /// Finishes what is waiting and gives up the directory; one that was removed gives its last votes first.
+    /// Finishes pending requests and releases the data directory. A removed member first waits for
+    /// its grace period to end.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the store has already stopped.
     pub async fn close(&self) -> Result<(), StoreError> {
-        // Before it is asked: the thread may be waiting for them.
+        // Stop table compactions first, because the driver thread may be waiting for them.
         self.local.shared().end_merges();
-        let (reply, answer) = oneshot::channel();
-        let closed = self.ask(Ask::Close(reply), answer).await;
+        let (reply, response) = oneshot::channel();
+        let closed = self.ask(Ask::Close(reply), response).await;
         closed.map_err(StoreError::Fatal)
     }
 }
 
-/// What a member says that was to become a group of one, and has only a part of the state for it.
+/// The error message for a data directory in which force-new-cluster was interrupted.
 const HALF_FORCED: &str = "`kvtool force-new-cluster` was not completed here: run it again; or, if the other members \
                            are back, remove this one, empty its data directory and add it again";
 
-/// What a member says that others know from before, and that has nothing of it.
+/// Returns the error message for a member that has started before but lost its data.
 pub fn already_started(id: u64) -> String {
     format!(
         "member {id:x} has already been bootstrapped, and its data directory has lost what it held: remove \
@@ -649,19 +717,21 @@ pub fn already_started(id: u64) -> String {
     )
 }
 
-/// The same of one that has founded its group alone, a second time.
+/// Like [`already_started`], for a member that has bootstrapped a single-member cluster a second
+/// time.
 fn founded_again(id: u64) -> String {
-    let sentence = already_started(id);
+    let reason = already_started(id);
     format!(
-        "{sentence}; or, if the members that call it are of another cluster, stop those and delete the file \
-         {ALREADY_STARTED} in its data directory"
+        "{reason}; or, if the members connecting to it belong to another cluster, stop \
+         them and delete the file {ALREADY_STARTED} in its data directory"
     )
 }
 
-/// How it begins what a member says that was removed from its group: in etcd's words, for scripts wait for them.
+/// The prefix of the error message for a removed member. It matches etcd's, because scripts wait
+/// for it.
 const REMOVED: &str = "the member has been permanently removed from the cluster";
 
-/// What a member says that was removed from its group.
+/// Returns the error message for a member that was removed from the cluster.
 pub fn removed(id: u64) -> Arc<str> {
     format!(
         "{REMOVED}: to join again, {id:x} needs an empty data directory and a new id, which `kvtool member \
@@ -670,7 +740,7 @@ pub fn removed(id: u64) -> Arc<str> {
     .into()
 }
 
-/// Whether a store has ended with that sentence.
-pub fn tells_removal(sentence: &str) -> bool {
-    sentence.starts_with(REMOVED)
+/// Returns whether an error message reports that the member was removed.
+pub fn tells_removal(reason: &str) -> bool {
+    reason.starts_with(REMOVED)
 }

@@ -1,21 +1,22 @@
-//! One member of one group, without I/O.
+//! A Raft node that performs no I/O.
 //!
 //! ```text
-//! tick, step, propose, read ...        what has happened
+//! tick, step, propose, read ...        inputs
 //! begin  -> Turn                       send `send`; make `write` durable
 //! end    -> Effects                    send `send`; apply `committed`
-//! applied                              what was applied
-//! lost                                 whose proposals nobody will hear of
-//! safe_reads                           who may read now
+//! applied                              report the applied position
+//! lost                                 proposals whose outcome is unknown
+//! safe_reads                           reads that can be served now
 //! ```
 //!
-//! ### To ensure correctness, whoever drives it
-//! - makes a turn's write durable, all of it, before it calls [`Core::end`]: what is sent then are
-//!   promises about it. A write that fails ends the member; it is not tried again.
-//! - puts the installed state before the log behind it, see [`Write::install`].
-//! - applies committed entries in order, each once, and stores with them how far they go. It may do so
-//!   after their turn, but for a change of members: the core goes by the new ones at once.
-//! - hands in nothing between `begin` and `end`.
+//! ### Requirements on the caller
+//!
+//! - Make the entire write durable before calling [`Core::end`], because the messages it returns
+//!   acknowledge that write. If the write fails, stop the member and do not retry.
+//! - Make an installed snapshot durable before the log that follows it. See [`Write::install`].
+//! - Apply committed entries in order and exactly once, and store the applied index with them.
+//!   Applying may be deferred, except for a membership change, which the node uses immediately.
+//! - Provide no input between `begin` and `end`.
 
 use super::conf_change::Vitals;
 use super::log::{Log, Point, View};
@@ -33,97 +34,101 @@ use rand::rngs::SmallRng;
 use rand::{RngExt, SeedableRng};
 use std::collections::{BTreeSet, HashMap, HashSet};
 
-/// Entries of one message; a larger entry travels alone.
+/// Maximum bytes of entries in one message. A larger entry is sent alone.
 const MESSAGE_BYTES_MAX: u64 = 1 << 20;
-/// Messages on their way to one member.
+/// Maximum number of in-flight messages to one member.
 const INFLIGHT_MESSAGES_MAX: usize = 256;
-/// The same for one that is far behind. They are as large as they may be, and read from the disk at once: all of
-/// them are to fit into the queue to the member, also where each is one large entry.
+/// Maximum number of in-flight messages to a member that is far behind. These messages are
+/// full-sized and read from disk at once. They must all fit in the peer's send queue, even if each
+/// is one large entry.
 const CATCH_UP_MESSAGES_MAX: usize = 8;
-/// Entries proposed and not committed; further proposals wait.
+/// Maximum bytes of uncommitted entries. Further proposals wait.
 const UNCOMMITTED_BYTES_MAX: u64 = 64 << 20;
-/// Entries applied in one turn.
+/// Maximum bytes of committed entries in one `Ready`.
 const COMMITTED_BYTES_MAX: u64 = 4 << 20;
-/// Election timeouts for which a member that got a whole state may say nothing before it has caught up: it waits for
-/// its disk.
+/// How many election timeouts a member may be silent while catching up after a snapshot. It may be
+/// blocked on its disk.
 const CATCH_UP_TIMEOUTS: u64 = 30;
-/// Entries that the log keeps for such a member: each takes 48 bytes in the memory of the log's engine.
+/// Maximum number of entries kept for such a member. Each takes 48 bytes in the log engine's
+/// in-memory index.
 const LOG_ENTRIES_MAX: u64 = 16 << 20;
-/// Election timeouts after an opening in which the others are waited for: they may still be calling, or electing.
+/// How many election timeouts after startup the log is kept for peers that are still connecting or
+/// electing a leader.
 const OPENING_TIMEOUTS: u64 = 5;
 
-/// What a member is told once.
+/// The fixed configuration of a node.
 #[derive(Debug, Clone)]
 pub struct Settings {
-    /// Its id; not 0.
+    /// The member ID. Never 0.
     pub id: u64,
-    /// A number that no other opening of the member has: names travel under it, and chance
-    /// follows from it.
+    /// A number that is unique to this start of the member. It is part of every request ID and
+    /// seeds the random number generator.
     pub opening: u64,
-    /// Followers wait so many ticks for their leader, up to twice as many by chance.
+    /// The election timeout in ticks. The actual timeout is random, up to twice this value.
     pub election_ticks: usize,
-    /// Leaders make themselves heard every so many ticks.
+    /// The heartbeat interval in ticks.
     pub heartbeat_ticks: usize,
 }
 
-/// What a member is in its group.
+/// The Raft role of a member.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Role {
-    /// It follows a leader, or waits for one.
+    /// Follows a leader or waits for one.
     Follower,
-    /// It asks to be elected.
+    /// Is running for election.
     Candidate,
-    /// It leads.
+    /// Leads the cluster.
     Leader,
 }
 
-/// Where a member stands.
+/// The role, leader and term of a member.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Standing {
-    /// What it is.
+    /// The member's role.
     pub role: Role,
-    /// Who leads, when known; itself while it does.
+    /// The ID of the leader, if known. This may be the member itself.
     pub leader: Option<u64>,
-    /// The term it is in.
+    /// The current term.
     pub term: u64,
 }
 
-/// One member of one group.
+/// The Raft state machine of one member.
 pub struct Core<L: Log> {
     node: RawNode<View<L>>,
     proposals: Proposals,
-    /// Those of others, while this member leads.
+    /// Deduplicates the proposals forwarded to this member while it is the leader.
     passed_on: PassedOn,
     asked: Vec<(u64, Entry)>,
     refused: Vec<(Token, u64)>,
     reads: Reads,
     outbox: Vec<Message>,
     ticks: u64,
-    /// When each other member was last heard of.
+    /// The tick at which each peer's last message arrived.
     heard: HashMap<u64, u64>,
     /// See [`keeps_log`](Self::keeps_log).
     restoring: HashSet<u64>,
     random: SmallRng,
     election_ticks: usize,
-    /// The chance of this wait, and how long it had lasted when last looked at.
+    /// The randomized election timeout, in ticks.
     timeout: usize,
+    /// The election timer's value at the last check.
     waited: usize,
     last_standing: Standing,
-    /// The commit index has grown since the last write.
+    /// Whether the commit index has advanced since the last write.
     is_commit_unwritten: bool,
     /// The term and the vote of the last write.
     written: (u64, u64),
 }
 
 impl<L: Log> Core<L> {
-    /// A member with the log it has, whose state goes as far as `point`.
+    /// Creates a node from its log, with a state machine that has applied the log up to `point`.
     ///
-    /// A group begins with members whose `point` names the same first entry and the same members,
-    /// and whose logs are cut there; a member that joins begins with nothing at all.
+    /// All initial members must have the same `point`, with their logs compacted up to it. A
+    /// joining member starts with an empty log and state.
     pub fn new(settings: &Settings, log: L, mut hard_state: HardState, point: Point) -> Self {
-        // How far was committed is written without haste, and what was applied was committed.
+        // The commit index is written lazily, and every applied entry was committed.
         hard_state.commit = hard_state.commit.max(point.index);
-        // An entry that was committed in a term is no part of an earlier one.
+        // The current term cannot be lower than the term of a committed entry.
         hard_state.term = hard_state.term.max(point.term);
         let config = Config {
             id: settings.id,
@@ -145,7 +150,7 @@ impl<L: Log> Core<L> {
             first_hard_state: hard_state,
         };
         let node = RawNode::new(&config, view, &logger::logger());
-        let node = node.expect("the settings are right, and nothing else can fail");
+        let node = node.expect("the Raft configuration is valid");
         let mut core = Self {
             last_standing: standing(&node),
             node,
@@ -169,7 +174,7 @@ impl<L: Log> Core<L> {
         core
     }
 
-    /// Time passes.
+    /// Advances the logical clock by one tick.
     pub fn tick(&mut self) {
         self.ticks += 1;
         self.reads.tick();
@@ -180,10 +185,12 @@ impl<L: Log> Core<L> {
         self.settle_timeout();
     }
 
-    /// Lets the others hear that this member leads while a large entry is on its way to them. Heartbeats come behind
-    /// that: when one is answered, the library takes entries that were not acknowledged for lost, and sends them
-    /// again. So this is an append that follows nothing and brings nothing. It fits every log, and so may overtake
-    /// whatever it likes.
+    /// Sends each peer a keepalive, so that it hears from the leader while a large entry is in
+    /// transit.
+    ///
+    /// Heartbeats must stay ordered after that entry: on a heartbeat response, raft-rs assumes that
+    /// unacknowledged entries were lost and resends them. The keepalive is instead an empty append
+    /// at index 0. It matches every log, so it can safely overtake other messages.
     fn show_life(&mut self) {
         if !self.is_leader() {
             return;
@@ -191,28 +198,32 @@ impl<L: Log> Core<L> {
         let raft = &mut self.node.raft;
         let (from, term) = (raft.id, raft.term);
         let others = raft.prs().iter().map(|(id, _)| *id);
-        let signs = others.filter(|id| *id != from).map(|to| {
-            let mut sign = Message {
+        let keepalives = others.filter(|id| *id != from).map(|to| {
+            let mut keepalive = Message {
                 from,
                 to,
                 term,
                 ..Message::default()
             };
-            sign.set_msg_type(MessageType::MsgAppend);
-            sign
+            keepalive.set_msg_type(MessageType::MsgAppend);
+            keepalive
         });
-        let signs: Vec<_> = signs.collect();
-        raft.msgs.extend(signs);
+        let keepalives: Vec<_> = keepalives.collect();
+        raft.msgs.extend(keepalives);
     }
 
-    /// Asks to be elected at once, as who is alone can.
+    /// Starts an election immediately, as the only voter of a cluster can.
     pub fn campaign(&mut self) {
-        // Who may not be elected, or leads, stays what it is.
+        // This has no effect on a leader or on a member that cannot be elected.
         let _ = self.node.campaign();
         self.settle_timeout();
     }
 
-    /// A message has come.
+    /// Processes a message from a peer.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the message is invalid or shows that a member has lost log entries.
     pub fn step(&mut self, message: Message) -> Result<(), Refusal> {
         let own = Own {
             id: self.node.raft.id,
@@ -226,7 +237,8 @@ impl<L: Log> Core<L> {
             self.take_over(message);
             return Ok(());
         }
-        // The library would pass it on, in the name of the member that had asked: it asks again.
+        // raft-rs would forward the request under the original sender's ID. Drop it instead, and
+        // the sender retries.
         if message.get_msg_type() == MessageType::MsgReadIndex && !own.is_leader {
             return Ok(());
         }
@@ -236,23 +248,25 @@ impl<L: Log> Core<L> {
             }
             self.fit_window(message.from, message.index);
         }
-        // The library refuses answers from those who were removed, which is no news.
+        // raft-rs rejects responses from removed members, which is expected.
         let _ = self.node.step(message);
         self.settle_timeout();
         Ok(())
     }
 
-    /// Takes the answer to a [sign of life](Self::show_life) for no more than one, while the first entries are on their
-    /// way to the member that answers; whether it was that. It names what the member has committed, which the library
-    /// would take for the end of its log, and send the entries again.
-    fn take_sign(&mut self, answer: &Message) -> bool {
+    /// Intercepts the response to a [keepalive](Self::show_life) from a peer that is being probed,
+    /// and only marks the peer as active. Returns whether the message was such a response.
+    ///
+    /// The response carries the peer's commit index. raft-rs would mistake it for the end of the
+    /// peer's log and resend the entries in transit.
+    fn take_sign(&mut self, response: &Message) -> bool {
         let raft = &mut self.node.raft;
-        if answer.term == raft.term
-            && let Some(progress) = raft.mut_prs().get_mut(answer.from)
+        if response.term == raft.term
+            && let Some(progress) = raft.mut_prs().get_mut(response.from)
             && progress.state == ProgressState::Probe
             && progress.paused
-            // Whoever has the entries names one of them, or a later one.
-            && answer.index < progress.next_idx
+            // A peer that received the entries acknowledges one of them or a later one.
+            && response.index < progress.next_idx
         {
             progress.recent_active = true;
             return true;
@@ -260,42 +274,56 @@ impl<L: Log> Core<L> {
         false
     }
 
-    /// Sets how many messages may be on their way to a member that has the log up to an entry.
+    /// Sets the in-flight message limit of a peer whose log matches up to `matched`.
     fn fit_window(&mut self, id: u64, matched: u64) {
         let progress = self.node.raft.prs().get(id);
         let is_probed = progress.is_some_and(|progress| progress.state == ProgressState::Probe);
         let window = match self.log().is_recent(matched) {
             true => INFLIGHT_MESSAGES_MAX,
             false if is_probed => CATCH_UP_MESSAGES_MAX,
-            // More may be on their way already: a smaller window would be shut until most of them have come.
+            // More messages may already be in flight. A smaller window would block until most of
+            // them arrive.
             false => return,
         };
         self.node.raft.adjust_max_inflight_msgs(id, window);
     }
 
-    /// Proposes an entry, by way of the leader; `token` is answered when it is committed, or lost.
+    /// Proposes an entry through the leader. `token` is returned when the entry is committed or its
+    /// outcome becomes unknown.
+    ///
+    /// # Errors
+    ///
+    /// Fails if there is no leader or the leader cannot accept proposals now.
     pub fn propose(&mut self, data: Bytes, token: Token) -> Result<(), NotProposed> {
         self.propose_entry(EntryType::EntryNormal, data, token)
     }
 
-    /// Proposes other members. Who leads appends what is given, which must be an encoded
-    /// `ConfChangeV2`; who follows passes it on for the leader to make one of it.
+    /// Proposes a membership change. On the leader, `change` must be an encoded `ConfChangeV2` and
+    /// is appended as is. A follower forwards it for the leader to validate and convert.
+    ///
+    /// # Errors
+    ///
+    /// Fails if there is no leader or another change is in progress.
     pub fn propose_change(&mut self, change: Bytes, token: Token) -> Result<(), NotProposed> {
         self.propose_entry(EntryType::EntryConfChangeV2, change, token)
     }
 
-    /// Changes that other members propose to this one, which leads: each is to be
-    /// [granted](Self::grant) or [refused](Self::refuse) at once.
+    /// Takes the membership changes forwarded to this leader. The caller must [grant](Self::grant)
+    /// or [refuse](Self::refuse) each one immediately.
     pub fn asked(&mut self) -> Vec<(u64, Entry)> {
         std::mem::take(&mut self.asked)
     }
 
-    /// Appends a change that another member has proposed, and that is a `ConfChangeV2` by now.
+    /// Appends a forwarded membership change, which the caller has converted to a `ConfChangeV2`.
+    ///
+    /// # Errors
+    ///
+    /// Fails if another change is in progress or the leader cannot accept proposals now.
     pub fn grant(&mut self, entry: Entry) -> Result<(), NotProposed> {
         self.append(entry)
     }
 
-    /// Tells another member that its proposal of that name will not be made.
+    /// Notifies a peer that its proposal with the ID `name` was rejected.
     pub fn refuse(&mut self, to: u64, name: Bytes, reason: u64) {
         let mut message = Message::default();
         message.set_msg_type(MessageType::MsgPropose);
@@ -312,7 +340,7 @@ impl<L: Log> Core<L> {
         self.outbox.push(message);
     }
 
-    /// Proposals of this member that its leader has refused, and why.
+    /// Takes this member's proposals that the leader rejected, with the reason codes.
     pub fn refused(&mut self) -> Vec<(Token, u64)> {
         std::mem::take(&mut self.refused)
     }
@@ -344,7 +372,7 @@ impl<L: Log> Core<L> {
         Ok(())
     }
 
-    /// Appends an entry to the log of the group, which this member leads.
+    /// Appends an entry to the log. This member must be the leader.
     fn append(&mut self, entry: Entry) -> Result<(), NotProposed> {
         if entry.get_entry_type() == EntryType::EntryConfChangeV2 && self.is_changing() {
             return Err(NotProposed::Busy);
@@ -357,9 +385,11 @@ impl<L: Log> Core<L> {
         raft.step(message).map_err(|_| NotProposed::Busy)
     }
 
-    /// Proposes what another member was asked for. It was sent to the leader of its term, and what
-    /// cannot be taken is lost: it must not be appended in another term, for a message may come
-    /// late and twice, and who leads remembers within its term alone what it has taken.
+    /// Handles a proposal forwarded by a peer, or the leader's rejection of one.
+    ///
+    /// A proposal that cannot be accepted in its own term is dropped. It must not be appended in a
+    /// later term, because messages can be delayed and duplicated, and the leader deduplicates only
+    /// within a term.
     fn take_over(&mut self, message: Message) {
         if message.reject {
             for entry in message.entries {
@@ -386,7 +416,7 @@ impl<L: Log> Core<L> {
         }
     }
 
-    /// Whether a change of members, or of leaders, is under way.
+    /// Returns whether a membership change or a leadership transfer is in progress.
     pub fn is_changing(&self) -> bool {
         let raft = &self.node.raft;
         let conf = raft.prs().conf().to_conf_state();
@@ -395,7 +425,7 @@ impl<L: Log> Core<L> {
             || raft.lead_transferee.is_some()
     }
 
-    /// What this member, which leads, knows of all.
+    /// Returns the leader's view of member health.
     pub(super) fn vitals(&self) -> Vitals {
         let raft = &self.node.raft;
         let last_index = raft.raft_log.last_index();
@@ -404,25 +434,28 @@ impl<L: Log> Core<L> {
         let is_active = |id: &u64| *id == raft.id || self.is_heard(*id, 1);
         Vitals {
             active: all().map(|(id, _)| *id).filter(is_active).collect(),
-            // Of connections nothing is known here.
+            // The node knows nothing about connections. The driver fills this in.
             steady: BTreeSet::new(),
             in_sync: all()
-                // One that has died stays close for as long as little is written.
+                // A dead member's log stays close while there are few writes, so it must also be
+                // active.
                 .filter(|(id, progress)| is_active(id) && is_close(progress.matched))
                 .map(|(id, _)| *id)
                 .collect(),
         }
     }
 
-    /// Whether another member was heard of within so many election timeouts.
+    /// Returns whether a peer sent a message within the last `timeouts` election timeouts.
     fn is_heard(&self, id: u64, timeouts: u64) -> bool {
         let heard = self.heard.get(&id);
         heard.is_some_and(|at| self.ticks < at + timeouts * self.election_ticks as u64)
     }
 
-    /// Up to which entry nobody needs the log of this member. While it leads, those who get a whole
-    /// state go on behind that, and those who are heard, or have yet to catch up with it, behind what they have.
-    /// Soon after the opening, whoever was not heard yet may need all of it.
+    /// Returns the index up to which no peer needs this member's log.
+    ///
+    /// On the leader, a peer that is receiving a snapshot needs the entries after it. A peer that
+    /// is active or catching up after a snapshot needs those after its match index. Shortly after
+    /// startup, a peer that has not been heard from may need the whole log.
     pub fn spare_index(&self) -> u64 {
         let raft = &self.node.raft;
         let is_unheard = |id: &u64| *id != raft.id && !self.heard.contains_key(id);
@@ -432,15 +465,15 @@ impl<L: Log> Core<L> {
             return 0;
         }
         let others = raft.prs().iter().filter(|(id, _)| **id != raft.id);
-        let had = others.filter_map(|(id, progress)| match progress.state {
+        let needed_after = others.filter_map(|(id, progress)| match progress.state {
             ProgressState::Snapshot => Some(progress.pending_snapshot.max(progress.matched)),
             _ => (self.is_heard(*id, 1) || self.restoring.contains(id)).then_some(progress.matched),
         });
-        had.min().filter(|_| self.is_leader()).unwrap_or(u64::MAX)
+        needed_after.min().filter(|_| self.is_leader()).unwrap_or(u64::MAX)
     }
 
-    /// Whether the log behind an entry is kept as long as the disk has room: another member gets a whole state, or got
-    /// one and has yet to catch up behind it.
+    /// Returns whether the log after `index` should be kept while disk space allows, because a peer
+    /// is receiving a snapshot or catching up after one.
     pub fn keeps_log(&self, index: u64) -> bool {
         !self.restoring.is_empty() && self.log().last_index() < index + LOG_ENTRIES_MAX
     }
@@ -450,7 +483,7 @@ impl<L: Log> Core<L> {
         let all = self.node.raft.prs().iter();
         let restoring = all.filter_map(|(id, progress)| {
             let is_restoring = match progress.state {
-                // Where the log begins behind it, the member will need another one.
+                // If the log starts after the snapshot, the peer will need another snapshot anyway.
                 ProgressState::Snapshot => progress.pending_snapshot >= cut,
                 _ => {
                     self.restoring.contains(id)
@@ -463,32 +496,32 @@ impl<L: Log> Core<L> {
         restoring.collect()
     }
 
-    /// Asks when a read may be answered from the state here: [`safe_reads`](Self::safe_reads)
-    /// names the token when the state holds everything acknowledged before this call.
+    /// Requests a linearizable read. [`safe_reads`](Self::safe_reads) returns the token once the
+    /// local state includes every write acknowledged before this call.
     pub fn read(&mut self, token: Token) {
         self.reads.add(token);
     }
 
-    /// Forgets the reads that nobody waits for any more.
+    /// Drops the pending reads that were cancelled.
     pub fn retain_reads(&mut self, is_waited_for: impl Fn(Token) -> bool) {
         self.reads.retain(is_waited_for);
     }
 
-    /// Who is to lead when this member, which does, ends: of the voters that are heard of and `may` the one
-    /// with most of the log.
+    /// Returns the best target for a leadership transfer: the active voter with the longest log
+    /// among those that `may` accepts. Returns `None` if this member is not the leader.
     pub fn heir(&self, may: impl Fn(u64) -> bool) -> Option<u64> {
         let raft = &self.node.raft;
         let active = self.vitals().active;
-        let is_heir = |id: u64| {
+        let is_eligible = |id: u64| {
             let is_voter = self.point().members.voters.contains(&id);
             id != raft.id && is_voter && active.contains(&id) && may(id)
         };
-        let others = raft.prs().iter().filter(|(id, _)| is_heir(**id));
-        let heir = others.max_by_key(|(_, progress)| progress.matched);
-        heir.map(|(id, _)| *id).filter(|_| self.is_leader())
+        let others = raft.prs().iter().filter(|(id, _)| is_eligible(**id));
+        let transferee = others.max_by_key(|(_, progress)| progress.matched);
+        transferee.map(|(id, _)| *id).filter(|_| self.is_leader())
     }
 
-    /// Asks another member to lead, if this one does.
+    /// Starts a leadership transfer, if this member is the leader.
     pub fn transfer(&mut self, to: u64) {
         if self.is_leader() {
             self.node.transfer_leader(to);
@@ -496,14 +529,14 @@ impl<L: Log> Core<L> {
         }
     }
 
-    /// Messages to a member were lost.
+    /// Reports that messages to a peer were dropped.
     pub fn unreachable(&mut self, id: u64) {
         self.node.report_unreachable(id);
     }
 
-    /// A snapshot that was sent to a member in a term has arrived there, or has not.
+    /// Reports whether a snapshot sent to a peer in `term` was delivered.
     pub fn snapshot_sent(&mut self, id: u64, term: u64, has_arrived: bool) {
-        // The library would take it for the one that the member is sent in this term.
+        // raft-rs would attribute the report to the snapshot of the current term.
         if term != self.node.raft.term {
             return;
         }
@@ -514,7 +547,7 @@ impl<L: Log> Core<L> {
         self.node.report_snapshot(id, status);
     }
 
-    /// What is to be done first; `None` when there is nothing.
+    /// Starts processing the next `Ready`. Returns `None` if there is nothing to do.
     pub fn begin(&mut self) -> Option<Turn> {
         self.ask_for_reads();
         let mut send = std::mem::take(&mut self.outbox);
@@ -528,17 +561,18 @@ impl<L: Log> Core<L> {
         }
         let mut ready = self.node.ready();
         let install = Some(ready.snapshot().clone()).filter(|snapshot| !snapshot.is_empty());
-        // The library names a commit index that grew at the end of a turn once, and there. It must
-        // be written no later than the entries that follow it: who has an entry that was proposed
-        // after a change of members must not forget that the change was committed, or it could be
-        // elected by the members before.
+        // raft-rs reports a commit index that advances in `end` only once, in the `LightReady`. It
+        // must be written no later than the entries that follow. A member that stores an entry
+        // proposed after a membership change must remember that the change was committed, or the
+        // old configuration could elect it.
         let is_due = ready.hs().is_some() || self.is_commit_unwritten;
         let hard_state = is_due.then(|| self.node.raft.hard_state());
         self.is_commit_unwritten = false;
         let mut late = ready.take_messages();
-        // Who votes alone leads at once, in a term that a crash would still take back.
-        let stand = (self.node.raft.term, self.node.raft.vote);
-        if std::mem::replace(&mut self.written, stand) == stand {
+        // A sole voter becomes leader immediately, in a term that a crash could still undo. Hold
+        // its messages until the term and vote are durable.
+        let term_and_vote = (self.node.raft.term, self.node.raft.vote);
+        if std::mem::replace(&mut self.written, term_and_vote) == term_and_vote {
             send.append(&mut late);
         }
         Some(Turn {
@@ -554,7 +588,8 @@ impl<L: Log> Core<L> {
         })
     }
 
-    /// The write of a turn is done: what is to be done now.
+    /// Finishes a `Ready` whose write is complete. Returns the messages to send and the entries to
+    /// apply.
     pub fn end(&mut self, turn: Turn) -> Effects {
         let Turn {
             write,
@@ -579,16 +614,17 @@ impl<L: Log> Core<L> {
         }
         let committed = entries.into_iter().map(|entry| self.committed(entry));
         let committed = committed.collect();
-        let standing = self.standing();
-        if self.last_standing != standing {
-            self.last_standing = standing;
+        let status = self.standing();
+        if self.last_standing != status {
+            self.last_standing = status;
             self.reads.retry();
         }
         self.settle_timeout();
         Effects { send, committed }
     }
 
-    /// Proposals of which this member will not hear: they may be applied or not.
+    /// Takes the proposals whose outcome this member will never learn. They may or may not be
+    /// applied.
     pub fn lost(&mut self) -> Vec<Token> {
         let Standing { leader, term, .. } = self.standing();
         self.proposals.lost(leader.map(|_| term))
@@ -599,7 +635,7 @@ impl<L: Log> Core<L> {
             EntryType::EntryNormal if entry.data.is_empty() => Payload::Nothing,
             EntryType::EntryNormal => Payload::Data(entry.data),
             EntryType::EntryConfChangeV2 => self.change(&entry.data),
-            // Nobody proposes the older form.
+            // kvtool never proposes the legacy format.
             EntryType::EntryConfChange => Payload::Members(None, Bytes::new()),
         };
         Committed {
@@ -610,21 +646,23 @@ impl<L: Log> Core<L> {
         }
     }
 
-    /// Changes the members, or not: on every member alike, for all look at the same ones.
+    /// Applies a membership change. An invalid change fails on every member alike, because all have
+    /// the same configuration.
     fn change(&mut self, data: &[u8]) -> Payload {
         let Ok(change) = ConfChangeV2::parse_from_bytes(data) else {
             return Payload::Members(None, Bytes::new());
         };
         let mut members = self.node.apply_conf_change(&change).ok();
         if let Some(members) = &mut members {
-            // The library keeps them in no order, and states must be the same everywhere.
+            // raft-rs keeps the IDs unordered, but the state must be identical on all members.
             members.voters.sort_unstable();
             members.learners.sort_unstable();
             members.voters_outgoing.sort_unstable();
             members.learners_next.sort_unstable();
         }
-        // Who was removed leads no more: it could say how far it has committed without asking
-        // anybody. It still votes, for the others may need it to learn that it was removed.
+        // A removed leader steps down, or it could serve ReadIndex without consulting a quorum. It
+        // still votes, because the remaining members may need its vote to learn that it was
+        // removed.
         if self.is_leader() && !self.node.raft.promotable() {
             let term = self.node.raft.term;
             self.node.raft.become_follower(term, 0);
@@ -632,39 +670,39 @@ impl<L: Log> Core<L> {
         Payload::Members(members, change.context)
     }
 
-    /// The state goes so far now.
+    /// Reports that the state machine has applied the log up to `point`.
     pub fn applied(&mut self, point: Point) {
         let index = point.index;
         self.node.mut_store().point = point;
         self.node.advance_apply_to(index);
     }
 
-    /// Those who may read the state as it is now, or a later one.
+    /// Takes the reads that can be served from the current state or any later one.
     pub fn safe_reads(&mut self) -> Vec<Token> {
         self.reads.safe(self.node.store().point.index)
     }
 
-    /// Where this member stands.
+    /// Returns the member's role, leader and term.
     pub fn standing(&self) -> Standing {
         standing(&self.node)
     }
 
-    /// The last entry that is known to be committed.
+    /// Returns the commit index.
     pub fn committed_index(&self) -> u64 {
         self.node.raft.raft_log.committed
     }
 
-    /// How far the state goes.
+    /// Returns the applied position.
     pub fn point(&self) -> &Point {
         &self.node.store().point
     }
 
-    /// The log.
+    /// Returns the log.
     pub fn log(&self) -> &L {
         &self.node.store().log
     }
 
-    /// The log, to cut it behind an entry that is applied, durably.
+    /// Returns the log for writing. It may be compacted only up to a durably applied entry.
     pub fn log_mut(&mut self) -> &mut L {
         &mut self.node.mut_store().log
     }
@@ -673,14 +711,14 @@ impl<L: Log> Core<L> {
         self.node.raft.state == StateRole::Leader
     }
 
-    /// Asks for the next round of reads, where asking can lead to an answer.
+    /// Starts the next ReadIndex round, if one is due and can succeed.
     fn ask_for_reads(&mut self) {
         let raft = &self.node.raft;
-        let can_answer = match raft.state {
+        let can_succeed = match raft.state {
             StateRole::Leader => raft.commit_to_current_term(),
             _ => raft.leader_id != 0,
         };
-        if can_answer && let Some(name) = self.reads.next_round() {
+        if can_succeed && let Some(name) = self.reads.next_round() {
             self.node.read_index(name);
         }
     }
@@ -692,8 +730,8 @@ impl<L: Log> Core<L> {
         self.node.raft.set_randomized_election_timeout(self.timeout);
     }
 
-    /// The library draws how long to wait from the system's chance; here it follows from the
-    /// seed. A wait that has begun anew is a new one.
+    /// Overrides raft-rs's randomized election timeout with one derived from the seed, which keeps
+    /// simulations deterministic. A new timeout is drawn whenever the timer is reset.
     fn settle_timeout(&mut self) {
         let elapsed = self.node.raft.election_elapsed;
         if elapsed < self.waited {

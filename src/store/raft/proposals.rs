@@ -1,35 +1,36 @@
-//! Proposals that this member owes an answer for.
+//! Tracks this member's pending proposals and deduplicates forwarded ones.
 
 use super::Token;
 use bytes::{Buf, BufMut, Bytes, BytesMut};
 use std::collections::{BTreeMap, HashMap};
 
-/// An opening, and a number.
+/// The size of a proposal ID: an incarnation and a sequence number.
 pub(super) const NAME_BYTES: usize = 16;
-/// How long a proposal may be on its way by another member.
+/// How long a forwarded proposal may be pending before its outcome is reported as unknown.
 const PATIENCE_TICKS: u64 = 50;
 
-/// Why something was not proposed; it will not be applied.
+/// The reason an entry was not proposed. It will not be applied.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum NotProposed {
-    /// Nobody leads, as far as this member knows.
-    #[error("no member leads")]
+    /// This member knows of no leader.
+    #[error("the cluster has no leader")]
     NoLeader,
-    /// Too much is under way, or a change of members or of leaders is: try again later.
-    #[error("this member takes no proposals at this moment")]
+    /// Too much is uncommitted, or a membership change or leadership transfer is in progress. Retry
+    /// later.
+    #[error("the member cannot accept proposals right now")]
     Busy,
 }
 
-/// Proposals under way. A leader that stays one in its term commits all that it has taken; what
-/// becomes of the others nobody can know.
+/// Pending proposals. A leader commits everything it accepted as long as it stays leader in that
+/// term. Otherwise the outcome is unknown.
 pub(super) struct Proposals {
-    /// Tells this opening's proposals from those of all others.
+    /// Distinguishes this run's proposals from those of other runs and members.
     opening: u64,
     next: u64,
-    /// The term of all that are under way.
+    /// The term of all pending proposals.
     term: u64,
     under_way: BTreeMap<u64, UnderWay>,
-    /// Not told yet.
+    /// Proposals with an unknown outcome that have not been reported yet.
     lost: Vec<Token>,
     ticks: u64,
 }
@@ -40,9 +41,9 @@ struct UnderWay {
 }
 
 impl Proposals {
-    pub(super) fn new(opening: u64) -> Self {
+    pub(super) fn new(incarnation: u64) -> Self {
         Self {
-            opening,
+            opening: incarnation,
             next: 0,
             term: 0,
             under_way: BTreeMap::new(),
@@ -51,7 +52,7 @@ impl Proposals {
         }
     }
 
-    /// Time passes. What was given to another member may have been lost on its way.
+    /// Advances the clock and expires forwarded proposals, which may have been lost in transit.
     pub(super) fn tick(&mut self, is_leader: bool) {
         self.ticks += 1;
         if is_leader {
@@ -64,15 +65,15 @@ impl Proposals {
         }
     }
 
-    /// The name that the next proposal travels under.
+    /// Returns the ID of the next proposal.
     pub(super) fn name(&self) -> Bytes {
-        let mut name = BytesMut::with_capacity(NAME_BYTES);
-        name.put_u64(self.opening);
-        name.put_u64(self.next);
-        name.freeze()
+        let mut id = BytesMut::with_capacity(NAME_BYTES);
+        id.put_u64(self.opening);
+        id.put_u64(self.next);
+        id.freeze()
     }
 
-    /// The proposal of that name was made in this term.
+    /// Records that the proposal with the next ID was made in `term`.
     pub(super) fn made(&mut self, term: u64, token: Token) {
         self.is_led_in(Some(term));
         self.term = term;
@@ -81,17 +82,18 @@ impl Proposals {
         self.next += 1;
     }
 
-    /// Who waits for the entry of this name, if it was made here.
-    pub(super) fn committed(&mut self, mut name: Bytes) -> Option<Token> {
-        let opening = name.try_get_u64().ok()?;
-        let number = name.try_get_u64().ok()?;
-        if opening != self.opening {
+    /// Removes the proposal with this ID and returns its token, if this member made it.
+    pub(super) fn committed(&mut self, mut id: Bytes) -> Option<Token> {
+        let incarnation = id.try_get_u64().ok()?;
+        let number = id.try_get_u64().ok()?;
+        if incarnation != self.opening {
             return None;
         }
         Some(self.under_way.remove(&number)?.token)
     }
 
-    /// Those that nobody will hear of; `term` is that of the leader which this member knows.
+    /// Takes the proposals whose outcome is unknown. `term` is the term of the current leader, if
+    /// there is one.
     pub(super) fn lost(&mut self, term: Option<u64>) -> Vec<Token> {
         self.is_led_in(term);
         std::mem::take(&mut self.lost)
@@ -105,27 +107,28 @@ impl Proposals {
     }
 }
 
-/// What a leader has taken of others in its term.
+/// The forwarded proposals that the leader has accepted in its term.
 #[derive(Default)]
 pub(super) struct PassedOn {
     term: u64,
-    /// The next number of each opening.
+    /// The next expected sequence number of each incarnation.
     next: HashMap<u64, u64>,
 }
 
 impl PassedOn {
-    /// Whether a proposal of that name comes for the first time. One that was overtaken is lost.
-    pub(super) fn is_news(&mut self, term: u64, mut name: &[u8]) -> bool {
-        let (Ok(opening), Ok(number)) = (name.try_get_u64(), name.try_get_u64()) else {
+    /// Returns whether the proposal with this ID is new. One that arrives after a later proposal
+    /// counts as a duplicate and is dropped.
+    pub(super) fn is_news(&mut self, term: u64, mut id: &[u8]) -> bool {
+        let (Ok(incarnation), Ok(number)) = (id.try_get_u64(), id.try_get_u64()) else {
             return false;
         };
         if self.term != term {
             self.term = term;
             self.next.clear();
         }
-        let next = self.next.entry(opening).or_default();
-        let is_news = number >= *next;
+        let next = self.next.entry(incarnation).or_default();
+        let is_new = number >= *next;
         *next = (*next).max(number.saturating_add(1));
-        is_news
+        is_new
     }
 }

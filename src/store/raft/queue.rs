@@ -1,24 +1,24 @@
-//! Messages that wait for somebody who may be slow: so many of them, and so many bytes.
+//! A queue of Raft messages, limited by both count and size because the consumer may be slow.
 
 use raft::eraftpb::Message;
 use std::iter;
 use std::sync::Arc;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc};
 
-/// Bytes that wait in one queue; a larger message waits alone.
+/// Maximum bytes in one queue. A larger message is accepted only into an empty queue.
 const BYTES_MAX: usize = 64 << 20;
 
-/// A queue of at most so many messages.
+/// Creates a queue that holds at most `messages_max` messages.
 pub fn message_queue(messages_max: usize) -> (MessageSender, MessageReceiver) {
     let (messages, waiting) = mpsc::channel(messages_max);
     let room = Arc::new(Semaphore::new(BYTES_MAX));
     (MessageSender { messages, room }, MessageReceiver(waiting))
 }
 
-/// A message, and its room in the queue.
+/// A queued message and the permit for its bytes.
 type Waiting = (Message, OwnedSemaphorePermit);
 
-/// Where messages are put. Clones put them into the same queue.
+/// The sending half of a message queue. Clones send to the same queue.
 #[derive(Clone)]
 pub struct MessageSender {
     messages: mpsc::Sender<Waiting>,
@@ -26,7 +26,7 @@ pub struct MessageSender {
 }
 
 impl MessageSender {
-    /// Adds a message, unless it does not fit: then it is lost, and the answer is `false`.
+    /// Queues a message. Drops it and returns `false` if the queue is full.
     pub fn send(&self, message: Message) -> bool {
         let bytes = size_bytes(&message).min(BYTES_MAX) as u32;
         let room = self.room.clone().try_acquire_many_owned(bytes);
@@ -34,21 +34,21 @@ impl MessageSender {
     }
 }
 
-/// Where messages are taken out, in their order.
+/// The receiving half of a message queue. Messages arrive in order.
 pub struct MessageReceiver(mpsc::Receiver<Waiting>);
 
 impl MessageReceiver {
-    /// The next message, once there is one; `None` when nobody is left to send any.
+    /// Waits for the next message. Returns `None` once all senders are dropped.
     pub async fn recv(&mut self) -> Option<Message> {
         self.0.recv().await.map(|(message, _)| message)
     }
 
-    /// The next message, if one waits.
+    /// Returns the next message, if one is queued.
     pub fn try_recv(&mut self) -> Option<Message> {
         self.0.try_recv().ok().map(|(message, _)| message)
     }
 
-    /// The messages that wait; none follows when these have so many bytes.
+    /// Returns queued messages until their total size reaches `bytes_max`.
     pub(super) fn up_to(&mut self, bytes_max: usize) -> impl Iterator<Item = Message> {
         let mut bytes = 0;
         iter::from_fn(move || {
@@ -62,7 +62,7 @@ impl MessageReceiver {
     }
 }
 
-/// What a message takes in memory, about.
+/// Returns the approximate memory size of a message.
 fn size_bytes(message: &Message) -> usize {
     let entries = message.entries.iter().map(|entry| entry.data.len());
     size_of::<Message>() + entries.sum::<usize>()
@@ -84,9 +84,9 @@ mod tests {
     }
 
     #[test]
-    fn what_exceeds_the_bytes_of_a_queue_is_lost() {
+    fn messages_over_the_byte_limit_are_dropped() {
         let (sender, mut receiver) = message_queue(8);
-        assert!(sender.send(message(2 * BYTES_MAX)), "alone");
+        assert!(sender.send(message(2 * BYTES_MAX)), "an empty queue accepts an oversized message");
         assert!(!sender.send(message(0)));
         assert!(receiver.try_recv().is_some());
         assert!(sender.send(message(BYTES_MAX / 2)));
@@ -95,7 +95,7 @@ mod tests {
     }
 
     #[test]
-    fn no_more_is_taken_at_once_than_so_many_bytes() {
+    fn up_to_stops_at_the_byte_limit() {
         let (sender, mut receiver) = message_queue(8);
         for _ in 0..5 {
             assert!(sender.send(message(1 << 20)));

@@ -1,45 +1,44 @@
-//! Reads that must see everything acknowledged before them.
+//! Batches linearizable reads into ReadIndex rounds.
 //!
-//! All that wait share one round: the leader says how far it has committed, once a quorum has
-//! said that it still leads. A round that takes long is not waited for: another one is asked for, under a
-//! name that no other has or had, because an answer is good for the reads that were there when it was
-//! asked for, and for no later ones.
+//! All waiting reads share one round, in which the leader returns its commit index after a quorum
+//! confirms its leadership. If a round is slow, another one is started. Each round has a unique ID,
+//! because a response is valid only for the reads that were waiting when the round started.
 
 use super::Token;
 use bytes::{BufMut, BytesMut};
 use std::collections::{BTreeMap, VecDeque};
 
-/// When the last round was not answered in this many ticks, another one is asked for.
+/// How many ticks to wait for the latest round before starting another one.
 const PATIENCE_TICKS: u32 = 5;
-/// Rounds under way; with more of them the reads of the oldest go with the newest.
+/// Maximum number of pending rounds. Beyond it, the reads of the oldest round move to the newest.
 const ROUNDS_MAX: usize = 64;
 
-/// Reads that wait.
+/// Pending linearizable reads.
 pub(super) struct Reads {
     member: u64,
     opening: u64,
     next_attempt: u64,
-    /// Of no round yet.
+    /// Reads that are not assigned to a round yet.
     waiting: Vec<Token>,
-    /// Rounds under way, the oldest first.
+    /// Pending rounds, oldest first.
     rounds: VecDeque<Round>,
-    /// Waiting for the state to reach an entry.
+    /// Confirmed reads, keyed by the index that must be applied before they are served.
     confirmed: BTreeMap<u64, Vec<Token>>,
 }
 
 struct Round {
     name: Vec<u8>,
-    /// Those that no earlier round has.
+    /// The reads that are not part of an earlier round.
     tokens: Vec<Token>,
-    /// Since it was asked for, as long as it is the last one.
+    /// Ticks since the round started. Only counted for the latest round.
     ticks: u32,
 }
 
 impl Reads {
-    pub(super) fn new(member: u64, opening: u64) -> Self {
+    pub(super) fn new(member: u64, incarnation: u64) -> Self {
         Self {
             member,
-            opening,
+            opening: incarnation,
             next_attempt: 0,
             waiting: Vec::new(),
             rounds: VecDeque::new(),
@@ -51,7 +50,7 @@ impl Reads {
         self.waiting.push(token);
     }
 
-    /// Forgets those that nobody waits for.
+    /// Drops cancelled reads.
     pub(super) fn retain(&mut self, is_waited_for: impl Fn(Token) -> bool) {
         let rounds = self.rounds.iter_mut().map(|round| &mut round.tokens);
         for tokens in rounds.chain([&mut self.waiting]) {
@@ -65,16 +64,17 @@ impl Reads {
         }
     }
 
-    /// The last round may never be answered: the next one need not wait for it.
+    /// Lets the next round start immediately, because the latest one may never complete.
     pub(super) fn retry(&mut self) {
         if let Some(last) = self.rounds.back_mut() {
             last.ticks = PATIENCE_TICKS;
         }
     }
 
-    /// The name of a round to ask for, when there should be one.
+    /// Starts a round if one is due, and returns its ID.
     pub(super) fn next_round(&mut self) -> Option<Vec<u8>> {
-        // Those behind a round with reads are kept: their answers are good for these, too.
+        // Empty rounds after a round with reads are kept, because their responses also confirm
+        // those reads.
         let is_over = |round: &Round| round.tokens.is_empty();
         while self.rounds.front().is_some_and(is_over) {
             self.rounds.pop_front();
@@ -106,16 +106,17 @@ impl Reads {
         Some(name)
     }
 
-    /// A round was answered: everything acknowledged before it was asked for is up to `index`.
+    /// Completes a round and all earlier ones. Every write acknowledged before the round started is
+    /// at or before `index`.
     pub(super) fn answered(&mut self, name: &[u8], index: u64) {
-        if let Some(place) = self.rounds.iter().position(|round| round.name == name) {
-            let answered = self.rounds.drain(..=place);
-            let tokens = answered.flat_map(|round| round.tokens);
+        if let Some(position) = self.rounds.iter().position(|round| round.name == name) {
+            let completed = self.rounds.drain(..=position);
+            let tokens = completed.flat_map(|round| round.tokens);
             self.confirmed.entry(index).or_default().extend(tokens);
         }
     }
 
-    /// Those that may read a state that goes so far.
+    /// Takes the reads that can be served once the log is applied up to `applied`.
     pub(super) fn safe(&mut self, applied: u64) -> Vec<Token> {
         let later = self.confirmed.split_off(&(applied + 1));
         let safe = std::mem::replace(&mut self.confirmed, later);
@@ -127,16 +128,16 @@ impl Reads {
 mod tests {
     use super::*;
 
-    /// An answer to an earlier attempt says nothing of what came behind that.
+    /// The response to an earlier round must not confirm reads that arrived after it started.
     #[test]
-    fn a_round_that_is_retried_has_another_name_as_in_etcd_20418() {
+    fn retried_round_has_a_new_id_etcd_20418() {
         let mut reads = Reads::new(1, 7);
         reads.add(1);
-        let first = reads.next_round().expect("one waits");
+        let first = reads.next_round().expect("a read is waiting");
         reads.add(2);
-        assert_eq!(reads.next_round(), None, "it waits for the first");
+        assert_eq!(reads.next_round(), None, "the first round is still pending");
         (0..PATIENCE_TICKS).for_each(|_| reads.tick());
-        let second = reads.next_round().expect("two wait");
+        let second = reads.next_round().expect("two reads are waiting");
         assert_ne!(first, second);
         reads.answered(&first, 10);
         assert_eq!(reads.safe(u64::MAX - 1), [1]);
@@ -145,26 +146,26 @@ mod tests {
         reads.answered(&second, 12);
         assert_eq!(reads.safe(11), [0; 0]);
         assert_eq!(reads.safe(12), [2]);
-        // Nor has another opening any of them.
+        // Another incarnation uses different IDs.
         let mut again = Reads::new(1, 8);
         again.add(1);
-        let other = again.next_round().expect("one waits");
+        let other = again.next_round().expect("a read is waiting");
         assert!(other != first && other != second);
     }
 
-    /// Where a disk or a network is slow, each answer comes after the next round was asked for.
+    /// With a slow disk or network, each response arrives after the next round has started.
     #[test]
-    fn rounds_that_take_long_are_answered() {
+    fn slow_rounds_complete() {
         const ROUNDS: u64 = 2 * ROUNDS_MAX as u64;
         let mut reads = Reads::new(1, 7);
         let mut last = Vec::new();
         for token in 0..ROUNDS {
             reads.add(token);
             reads.retry();
-            last = reads.next_round().expect("nothing is answered");
+            last = reads.next_round().expect("no round has completed");
         }
         assert_eq!(reads.rounds.len(), ROUNDS_MAX);
-        // Those before it were lost, and their reads were there when it was asked for.
+        // The earlier rounds were lost, but their reads were waiting when the last one started.
         reads.answered(&last, 10);
         let mut safe = reads.safe(10);
         safe.sort_unstable();
@@ -173,10 +174,10 @@ mod tests {
     }
 
     #[test]
-    fn reads_that_were_given_up_are_forgotten() {
+    fn cancelled_reads_are_dropped() {
         let mut reads = Reads::new(1, 7);
         reads.add(1);
-        reads.next_round().expect("one waits");
+        reads.next_round().expect("a read is waiting");
         reads.add(2);
         reads.retry();
         reads.retain(|_| false);

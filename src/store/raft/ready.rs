@@ -1,67 +1,69 @@
-//! What a member of a group has to do: the halves of a turn of [`Core`](super::node::Core), and what
-//! is between them.
+//! The work that a [`Core`](super::node::Core) gives its driver for one Raft `Ready`: what to do
+//! before, during and after the log write.
 
 use super::Token;
 use bytes::Bytes;
 use raft::Ready;
 use raft::eraftpb::{ConfState, Entry, HardState, Message, Snapshot};
 
-/// What must become durable, all or nothing, in this order.
+/// The data to persist, atomically and in field order.
 #[derive(Debug, Default)]
 pub struct Write {
-    /// Replaces the state and, behind it, the whole log. The state must be durable first: then
-    /// a member that crashes in between finds its log behind its state and cuts it there.
+    /// A snapshot that replaces the state and the whole log. The state must become durable first,
+    /// so that a member that crashes in between finds its log behind its state and resets the log.
     pub install: Option<Snapshot>,
-    /// Replaces the log from the first of them on.
+    /// Entries that replace the log from the first one's index onward.
     pub entries: Vec<Entry>,
     /// The term, the vote and the commit index.
     pub hard_state: Option<HardState>,
-    /// Whether it must be durable before [`Core::end`](super::node::Core::end); else it is enough if it ever is.
+    /// Whether the write must be synced before [`Core::end`](super::node::Core::end). Otherwise it
+    /// may become durable later.
     pub must_sync: bool,
 }
 
-/// The first half of a turn.
+/// The first phase of a `Ready`, up to the log write.
 #[derive(Debug)]
 pub struct Turn {
-    /// To be sent, before or after the write.
+    /// Messages that may be sent before or after the write.
     pub send: Vec<Message>,
-    /// To be written.
+    /// The data to persist.
     pub write: Write,
-    /// `None` when there is nothing but what the core itself has to send.
+    /// `None` if the only work is sending messages that did not come from raft-rs.
     pub(super) ready: Option<Ready>,
-    /// To be sent after the write alone.
+    /// Messages that may be sent only after the write.
     pub(super) late: Vec<Message>,
 }
 
-/// The second half of a turn.
+/// The second phase of a `Ready`, after the log write.
 #[derive(Debug, Default)]
 pub struct Effects {
-    /// To be sent.
+    /// Messages to send.
     pub send: Vec<Message>,
-    /// To be applied, in order.
+    /// Entries to apply, in order.
     pub committed: Vec<Committed>,
 }
 
-/// An entry that every member applies at its place.
+/// A committed log entry.
 #[derive(Debug)]
 pub struct Committed {
-    /// Its place.
+    /// The entry's index.
     pub index: u64,
-    /// The term it was made in.
+    /// The entry's term.
     pub term: u64,
-    /// Who waits for it here.
+    /// The token of the local caller that is waiting for the entry, if any.
     pub token: Option<Token>,
-    /// What it says.
+    /// The entry's content.
     pub payload: Payload,
 }
 
-/// What an entry says.
+/// The content of a log entry.
 #[derive(Debug, PartialEq)]
 pub enum Payload {
-    /// Nothing: a leader's first entry.
+    /// The empty entry that a new leader appends.
     Nothing,
-    /// What was proposed.
+    /// Proposed data.
     Data(Bytes),
-    /// The members are these from now on; `None` when the change made no sense, and was not made.
+    /// A membership change: the new configuration (`None` if the change was invalid and ignored)
+    /// and the encoded member.
     Members(Option<ConfState>, Bytes),
 }

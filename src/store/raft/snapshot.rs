@@ -1,9 +1,9 @@
-//! Whole states, for members that lag behind the log.
+//! Raft snapshots, for members that need entries already compacted from the log.
 //!
-//! The leader sends a view of its state in pages of ascending keys. A stream that breaks goes on
-//! behind the last key: members that have applied the same entries have the same state. The member
-//! makes what came durable beside its own state; only then is the core told of the message that
-//! goes with it, and if that is still news, the new state takes the place of the old one.
+//! The leader sends a view of its state in pages, in key order. An interrupted transfer resumes
+//! after the last key, which is safe because members that applied the same entries have the same
+//! state. The receiver first stores the snapshot durably next to its own state. Only then does the
+//! node get the snapshot message, and the snapshot replaces the state unless it is stale.
 
 use super::Point;
 use crate::store::local::{LocalView, Staged};
@@ -12,20 +12,21 @@ use bytes::Bytes;
 use raft::eraftpb::Message;
 use tokio::sync::{mpsc, oneshot};
 
-/// One page of a state on its way.
+/// The size limit of one snapshot page.
 const PAGE: PageLimit = PageLimit {
     items: 10_000,
     bytes: 1 << 20,
 };
 
-/// A state on its way to a member.
+/// A snapshot that is being sent to a member.
 pub struct Outgoing {
     message: Message,
     view: LocalView,
     errand: Errand,
 }
 
-/// That a member is to get a state. Dropped, it is lost, and another will be sent.
+/// A pending request to send a snapshot. Dropping it reports the result to the leader, which sends
+/// another snapshot if this one was not delivered.
 pub struct Errand {
     member: u64,
     term: u64,
@@ -33,22 +34,22 @@ pub struct Errand {
     has_arrived: bool,
 }
 
-/// Whether a state has arrived at a member.
+/// Reports whether a snapshot was delivered to a member.
 pub(super) struct Report {
     pub(super) member: u64,
-    /// That in which it was sent.
+    /// The term in which the snapshot was sent.
     pub(super) term: u64,
     pub(super) has_arrived: bool,
 }
 
 impl Outgoing {
-    /// The state in a view, as far as the message says that it goes.
+    /// Creates a snapshot from a view whose applied position matches `message`.
     pub(super) fn new(
         message: Message,
         view: LocalView,
         reports: mpsc::UnboundedSender<Report>,
     ) -> Self {
-        let errand = Errand {
+        let request = Errand {
             member: message.to,
             term: message.term,
             reports,
@@ -57,32 +58,38 @@ impl Outgoing {
         Self {
             message,
             view,
-            errand,
+            errand: request,
         }
     }
 
-    /// The message that goes with it.
+    /// Returns the snapshot's Raft message.
     pub fn message(&self) -> &Message {
         &self.message
     }
 
-    /// Keys and values that follow a key, in order; none when that was the last.
+    /// Returns the next page of key-value pairs after `key`. The page is empty at the end of the
+    /// snapshot.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the state cannot be read.
     pub fn after(&self, key: &[u8]) -> Result<Vec<(Bytes, Bytes)>, StoreError> {
         Ok(self.view.after(key, PAGE)?.items)
     }
 
-    /// Whether this member's disk has room for what is written meanwhile: it keeps all tables that there were since the view
-    /// was opened.
+    /// Returns whether the local disk has space for further writes during the transfer. The view
+    /// pins every table that has existed since it was opened.
     pub fn has_room(&self) -> bool {
         self.view.has_room()
     }
 
-    /// The member has it, and has taken the message if that was news.
+    /// Reports that the peer received the snapshot and installed it, unless it was stale.
     pub fn arrived(mut self) {
         self.errand.has_arrived = true;
     }
 
-    /// Gives up the view, with all that is kept for it. The member gets another state when this is dropped.
+    /// Releases the view and the tables that it pins. The leader sends another snapshot after the
+    /// returned request is dropped.
     pub fn put_off(self) -> Errand {
         self.errand
     }
@@ -90,7 +97,7 @@ impl Outgoing {
 
 impl Drop for Errand {
     fn drop(&mut self) {
-        // An error is the end of the store.
+        // A send fails only if the store has stopped.
         let _ = self.reports.send(Report {
             member: self.member,
             term: self.term,
@@ -99,7 +106,7 @@ impl Drop for Errand {
     }
 }
 
-/// A state that comes to this member.
+/// A snapshot that this member is receiving.
 pub struct Incoming {
     point: Point,
     staged: Staged,
@@ -110,28 +117,35 @@ impl Incoming {
         Self { point, staged }
     }
 
-    /// Whether it is the one that goes so far.
+    /// Returns whether this is the snapshot at `point`.
     pub(super) fn is(&self, point: &Point) -> bool {
         (self.point.index, self.point.term) == (point.index, point.term)
     }
 
-    /// Whether it is news to who has applied as much.
+    /// Returns whether the snapshot is ahead of the applied position.
     pub(super) fn is_news(&self, applied: &Point) -> bool {
         applied.index < self.point.index
     }
 
-    /// The last key that is here; empty before the first.
+    /// Returns the last key received, or an empty key if there is none.
     pub fn last_key(&self) -> &Bytes {
         self.staged.last_key()
     }
 
-    /// Adds the keys that follow; `false` when they do not. Fails with [`StoreError::Unavailable`] when the disk
-    /// has no room for more.
+    /// Appends key-value pairs. Returns `false` if they do not follow the last key in order.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the write fails, with [`StoreError::Unavailable`] if the disk has no space.
     pub fn add(&mut self, items: Vec<(Bytes, Bytes)>) -> Result<bool, StoreError> {
         self.staged.add(items)
     }
 
-    /// Makes it durable.
+    /// Makes the received data durable.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the data cannot be synced.
     pub fn sync(&mut self) -> Result<(), StoreError> {
         self.staged.sync()
     }
@@ -141,10 +155,10 @@ impl Incoming {
     }
 }
 
-/// A state that is complete and durable, with its message, for the thread.
+/// A complete, durable snapshot and its message, for the driver thread.
 pub(super) struct Arrived {
     pub(super) message: Message,
     pub(super) state: Incoming,
-    /// Gives the state back when it was no news.
+    /// Returns the snapshot to the sender if it was stale.
     pub(super) taken: oneshot::Sender<Option<Incoming>>,
 }

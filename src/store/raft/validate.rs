@@ -1,28 +1,29 @@
-//! What is refused of what peers send.
+//! Validates messages from peers.
 //!
-//! The protocol library trusts its peers: it ends the process when they contradict themselves, or
-//! when they remember more of this member than it does itself. Here both are told apart first.
+//! raft-rs trusts its peers. It panics on an inconsistent message, or when a peer knows of entries
+//! that this member has lost. This module detects and distinguishes both cases first.
 
 use super::proposals::NAME_BYTES;
 use raft::eraftpb::{Entry, Message, MessageType};
 
-/// Why a message was not taken.
+/// The reason a peer's message was rejected.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, thiserror::Error)]
 pub enum Refusal {
-    /// It is for another member, or of a kind that is not sent between members.
+    /// The message is addressed to another member, or its type is local-only.
     #[error("a peer sent a message that is not for this member")]
     Misdirected,
-    /// It contradicts itself.
-    #[error("a peer sent a message that makes no sense")]
+    /// The message is inconsistent.
+    #[error("a peer sent a malformed Raft message")]
     Senseless,
-    /// A follower has committed entries that this member, which leads, does not have.
+    /// A follower has committed entries that this leader does not have.
     #[error(
-        "a member has committed entries that its leader does not have: others that had them have lost \
-         their disks, and the group went on without. To keep what it has, stop all others and use `kvtool \
-         force-new-cluster` on it; else remove it from the cluster, empty its data directory and add it again"
+        "a member has committed entries that its leader does not have: other members that \
+         stored them lost their disks, and the cluster continued without the entries. To keep \
+         them, stop all other members and run `kvtool force-new-cluster` on that member; \
+         otherwise remove it from the cluster, empty its data directory and add it again"
     )]
     Ahead,
-    /// The leader knows that this member has had entries which it does not have.
+    /// This member has lost entries that it acknowledged to the leader.
     #[error(
         "this member's log has lost entries that it had acknowledged: remove the member from the \
          cluster, empty its data directory and add it again"
@@ -30,7 +31,7 @@ pub enum Refusal {
     LogLost,
 }
 
-/// What this member knows of itself.
+/// The local state that messages are validated against.
 pub(super) struct Own {
     pub(super) id: u64,
     pub(super) term: u64,
@@ -38,7 +39,7 @@ pub(super) struct Own {
     pub(super) is_leader: bool,
 }
 
-/// Refuses what would be wrong to step.
+/// Rejects a message that would be unsafe to pass to raft-rs.
 pub(super) fn check(message: &Message, own: &Own) -> Result<(), Refusal> {
     if message.to != own.id || message.from == own.id || message.from == 0 {
         return Err(Refusal::Misdirected);
@@ -54,7 +55,8 @@ pub(super) fn check(message: &Message, own: &Own) -> Result<(), Refusal> {
                 term = entry.term;
             }
         }
-        // A leader says only what this member has acknowledged to it in this term.
+        // A heartbeat's commit index never exceeds what this member acknowledged in the leader's
+        // term.
         MessageType::MsgHeartbeat => {
             if message.term >= own.term && message.commit > own.last_index {
                 return Err(Refusal::LogLost);
@@ -88,7 +90,7 @@ pub(super) fn check(message: &Message, own: &Own) -> Result<(), Refusal> {
                 return Err(Refusal::Senseless);
             }
         }
-        // The others are no messages between members.
+        // These types are local and are never sent between members.
         MessageType::MsgTransferLeader
         | MessageType::MsgHup
         | MessageType::MsgBeat

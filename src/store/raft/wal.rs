@@ -1,5 +1,4 @@
-//! The log on a disk: one set of files for all groups of the process, one fsync for what all of
-//! them have to write.
+//! The write-ahead log. All Raft groups of a process share one set of files and one fsync.
 
 use super::Log;
 use super::entry_cache::Recent;
@@ -18,21 +17,21 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Instant;
 
-/// Files begin anew from this size on; tests come to it sooner.
+/// The size at which a log file is rotated. Smaller in tests.
 const FILE_BYTES: u64 = if cfg!(test) { 4 << 20 } else { 64 << 20 };
-/// While a log takes about so much, files in which nothing lives any more are kept to be written over.
+/// Obsolete log files are kept for reuse while the log is about this size or smaller.
 const REUSE_BYTES: u64 = 4 * FILE_BYTES;
 
-/// Where a group's log was cut, and the term there.
+/// The key of the compaction point: its index and term.
 const CUT_KEY: &[u8] = b"cut";
-/// Whose votes these are.
+/// The key of the ID of the member that owns the log.
 const OWNER_KEY: &[u8] = b"owner";
-/// The term, the vote and the commit index.
+/// The key of the term, vote and commit index.
 const HARD_STATE_KEY: &[u8] = b"hard state";
-/// How far the state was to go that makes the member a group of one.
+/// The key of the index up to which force-new-cluster applies the log.
 const FORCED_KEY: &[u8] = b"forced";
 
-/// How the engine finds its way in an entry.
+/// Gives raft-engine access to an entry's index.
 struct Indexed;
 
 impl MessageExt for Indexed {
@@ -47,41 +46,42 @@ impl MessageExt for Indexed {
 #[derive(Clone)]
 pub(super) struct Wal(Arc<Engine>);
 
-/// The log of one group, as its member reads it.
+/// The log of one Raft group.
 pub(super) struct GroupLog {
     wal: Wal,
     group: u64,
-    /// The member whose log it is.
+    /// The ID of the member that owns the log.
     pub(super) owner: u64,
-    /// See [`Wal::force`]; 0 where that never was.
+    /// The index recorded by [`Wal::force`], or 0 if there is none.
     forced: u64,
     cut: (u64, u64),
     last_index: u64,
     recent: Recent,
-    /// Empty between writes; kept for its memory.
+    /// Empty between writes. Kept to reuse its allocation.
     batch: LogBatch,
-    /// How long writes took that had to become durable.
+    /// The latencies of synced writes.
     pub(super) write_times: Arc<Histogram>,
 }
 
-/// What the engine's errors say when the disk is full: they carry no kind.
+/// Substrings that identify a full disk in raft-engine's errors, which have no error kind.
 const FULL: [&str; 3] = ["nospace", "ENOSPC", "No space left"];
 
 fn fault(doing: &str, error: &raft_engine::Error) -> StoreError {
     let text = error.to_string();
-    let sentence = match FULL.iter().any(|word| text.contains(word)) {
+    let message = match FULL.iter().any(|word| text.contains(word)) {
         true => format!(
-            "the disk of the log is full (while {doing}): free some space and start kvtool again; \
-             nothing acknowledged is lost"
+            "the disk of the Raft log is full (while {doing}): free some space and restart \
+             kvtool; no acknowledged write is lost"
         ),
         false => {
-            format!("the log failed while {doing} ({text}): repair the disk and start kvtool again")
+            format!("the Raft log failed while {doing} ({text}): repair the disk and restart \
+                 kvtool")
         }
     };
-    StoreError::Fatal(sentence.into())
+    StoreError::Fatal(message.into())
 }
 
-/// The files of the log in a directory that may not be there yet, with their numbers.
+/// Returns the log files and their sequence numbers. The directory does not have to exist.
 fn files(directory: &Path) -> io::Result<Vec<(u64, PathBuf)>> {
     let entries = match fs::read_dir(directory) {
         Err(error) if error.kind() == ErrorKind::NotFound => return Ok(Vec::new()),
@@ -100,8 +100,8 @@ fn files(directory: &Path) -> io::Result<Vec<(u64, PathBuf)>> {
     Ok(files)
 }
 
-/// Fails where the disk does not give the newest file. The engine would take that for the torn end of the log, and cut
-/// off what is there.
+/// Checks that the newest file is readable. raft-engine would treat a read error as a torn tail and
+/// truncate the file.
 fn read_newest(directory: &Path) -> io::Result<()> {
     if let Some((_, newest)) = files(directory)?.into_iter().max() {
         io::copy(&mut File::open(newest)?, &mut io::sink())?;
@@ -109,8 +109,8 @@ fn read_newest(directory: &Path) -> io::Result<()> {
     Ok(())
 }
 
-/// Removes the files before the first one that the engine goes on from. It keeps some old ones to write over, and
-/// if a crash comes before that, passes them over for ever.
+/// Removes the files before the engine's first active file. The engine keeps old files for reuse,
+/// but leaks them if it crashes before reusing them.
 fn remove_passed_over(directory: &Path, engine: &Engine) -> io::Result<()> {
     let (first, _) = engine.file_span(LogQueue::Append);
     for (number, path) in files(directory)? {
@@ -122,7 +122,7 @@ fn remove_passed_over(directory: &Path, engine: &Engine) -> io::Result<()> {
 }
 
 impl Wal {
-    /// Opens the logs in a directory, or makes it.
+    /// Opens the WAL in a directory, creating it if needed.
     pub(super) fn open(directory: &Path) -> Result<Self, StoreError> {
         let config = Config {
             dir: directory.to_string_lossy().into_owned(),
@@ -137,7 +137,8 @@ impl Wal {
         let opened = read.and_then(|()| {
             let engine = Engine::open(config)?;
             remove_passed_over(directory, &engine)?;
-            // Earlier versions wrote again what lived on in old files: that goes once most of it is dead.
+            // Earlier versions rewrote live data from old files. Purge those rewrites once they are
+            // mostly obsolete.
             engine.purge_expired_files()?;
             Ok(engine)
         });
@@ -145,17 +146,17 @@ impl Wal {
         Ok(Self(Arc::new(engine)))
     }
 
-    /// The log of a group as it was left; `None` where there is none yet.
+    /// Loads a group's log and hard state. Returns `None` if the group has no log yet.
     pub(super) fn group(&self, group: u64) -> Result<Option<(GroupLog, HardState)>, StoreError> {
         let Some(cut) = self.0.get(group, CUT_KEY) else {
             return Ok(None);
         };
         let number = |bytes: Option<&[u8]>| Some(u64::from_be_bytes(bytes?.try_into().ok()?));
-        let damaged = || StoreError::Unreadable("the log is damaged: add the member anew".into());
-        let index = number(cut.get(..8)).ok_or_else(damaged)?;
-        let term = number(cut.get(8..)).ok_or_else(damaged)?;
+        let corrupt = || StoreError::Unreadable("the Raft log is corrupt: remove the member and add it again".into());
+        let index = number(cut.get(..8)).ok_or_else(corrupt)?;
+        let term = number(cut.get(8..)).ok_or_else(corrupt)?;
         let owner = self.0.get(group, OWNER_KEY);
-        let owner = number(owner.as_deref()).ok_or_else(damaged)?;
+        let owner = number(owner.as_deref()).ok_or_else(corrupt)?;
         let forced = self.0.get(group, FORCED_KEY);
         let forced = forced.map_or(Some(0), |index| number(Some(index.as_slice())));
         let hard_state = self.0.get_message(group, HARD_STATE_KEY);
@@ -164,7 +165,7 @@ impl Wal {
             wal: self.clone(),
             group,
             owner,
-            forced: forced.ok_or_else(damaged)?,
+            forced: forced.ok_or_else(corrupt)?,
             cut: (index, term),
             last_index: self.0.last_index(group).unwrap_or(index).max(index),
             recent: Recent::default(),
@@ -174,8 +175,8 @@ impl Wal {
         Ok(Some((log, hard_state.unwrap_or_default())))
     }
 
-    /// Begins the log of a member behind a state that goes as far as `point`, whatever is there.
-    /// Votes are kept.
+    /// Resets a member's log to start after `point`, discarding any entries. The hard state is
+    /// kept.
     pub(super) fn begin(
         &self,
         group: u64,
@@ -186,12 +187,12 @@ impl Wal {
         let begun = put_begin(&mut batch, group, (point.index, point.term))
             .and_then(|()| batch.put(group, OWNER_KEY.to_vec(), owner.to_be_bytes().to_vec()))
             .and_then(|()| self.0.write(&mut batch, true));
-        begun.map_err(|error| fault("being begun", &error))?;
+        begun.map_err(|error| fault("being initialized", &error))?;
         let begun = self.group(group)?;
-        begun.ok_or_else(|| StoreError::Unreadable("the log was begun and is gone".into()))
+        begun.ok_or_else(|| StoreError::Unreadable("the Raft log is missing after it was initialized".into()))
     }
 
-    /// Notes, durably, that the member becomes a group of one, with a state that goes as far as `index`.
+    /// Durably records that force-new-cluster is about to apply the log up to `index`.
     pub(super) fn force(&self, group: u64, index: u64) -> Result<(), StoreError> {
         let mut batch = LogBatch::default();
         let noted = batch
@@ -207,20 +208,21 @@ fn put_cut(batch: &mut LogBatch, group: u64, cut: (u64, u64)) -> raft_engine::Re
     batch.put(group, CUT_KEY.to_vec(), value)
 }
 
-/// Nothing is left but what will follow `cut`.
+/// Adds commands that delete all entries and set the compaction point to `cut`.
 fn put_begin(batch: &mut LogBatch, group: u64, cut: (u64, u64)) -> raft_engine::Result<()> {
     batch.add_command(group, Command::Compact { index: u64::MAX });
     put_cut(batch, group, cut)
 }
 
 impl GroupLog {
-    /// Whether the state, which goes as far as `point`, was left half made when the member was to become a group
-    /// of one: parts of it may have entries that were never committed.
+    /// Returns whether force-new-cluster was interrupted, given the applied position. If so, parts
+    /// of the state may include entries that were never committed.
     pub(super) fn is_half_forced(&self, point: &Point) -> bool {
         point.index < self.forced
     }
 
-    /// Up to an entry of the state, about where each file of the log ends: as if all had as many entries.
+    /// Estimates the last index of each log file up to the applied `index`, assuming that all files
+    /// hold the same number of entries.
     pub(super) fn file_ends(&self, index: u64) -> impl Iterator<Item = u64> {
         let (first, last) = self.wal.0.file_span(LogQueue::Append);
         let files = last - first + 1;
@@ -228,9 +230,9 @@ impl GroupLog {
         (1..=files).map(move |file| cut + (index - cut) * file / files)
     }
 
-    /// Writes a turn, all of it or nothing; durably where it must be.
+    /// Writes a `Ready` atomically, and syncs it if required.
     ///
-    /// A sync that fails panics, so that nobody goes on.
+    /// A failed sync panics, so that the member cannot continue.
     pub(super) fn write(&mut self, write: &Write) -> Result<(), StoreError> {
         let begin = Instant::now();
         let (group, batch) = (self.group, &mut self.batch);
@@ -260,29 +262,30 @@ impl GroupLog {
         Ok(())
     }
 
-    /// Cuts the log behind an entry, which is in a state that no crash can take.
+    /// Compacts the log up to and including `index`, which must be durably applied.
     pub(super) fn cut_behind(&mut self, index: u64) -> Result<(), StoreError> {
         if index <= self.cut.0 {
             return Ok(());
         }
-        let fault = |error| fault("being cut", &error);
+        let fault = |error| fault("being compacted", &error);
         let term = self.term(index);
         let term = term.map_err(|error| StoreError::Fatal(error.to_string().into()))?;
         let engine = &self.wal.0;
         let mut batch = LogBatch::default();
         batch.add_command(self.group, Command::Compact { index: index + 1 });
         put_cut(&mut batch, self.group, (index, term)).map_err(fault)?;
-        // These are in no entry, and would keep an old file.
+        // Rewrite these keys, which would otherwise keep an old file alive.
         for key in [OWNER_KEY, HARD_STATE_KEY, FORCED_KEY] {
             if let Some(value) = engine.get(self.group, key) {
                 batch.put(self.group, key.to_vec(), value).map_err(fault)?;
             }
         }
-        // Durably: the cut before this one may go with its file.
+        // Sync, because the file with the previous compaction point may be deleted below.
         engine.write(&mut batch, true).map_err(fault)?;
         self.cut = (index, term);
-        // Removes files in which nothing lives. The engine's usual purge would also write again what lives
-        // in the others: most of the log, while a member lags. This does so up to file 0, and there is none.
+        // Remove obsolete files. The engine's normal purge would also rewrite live entries from
+        // other files, which is most of the log while a member lags. This call rewrites only up to
+        // file 0, which does not exist.
         engine
             .purge_manager()
             .must_rewrite_append_queue(Some(0), None);
@@ -328,15 +331,15 @@ impl Log for GroupLog {
     }
 }
 
-/// Who belongs to a group, as bytes.
+/// Encodes an applied position, including its membership.
 pub(super) fn encode_point(point: &Point) -> Vec<u8> {
     let members = point.members.write_to_bytes();
-    let members = members.expect("a message without required fields can be written");
+    let members = members.expect("encoding a message without required fields cannot fail");
     let numbers = [point.index.to_be_bytes(), point.term.to_be_bytes()];
     [numbers.concat(), members].concat()
 }
 
-/// How far a state goes, from its record.
+/// Decodes an applied position. Returns `None` if the record is corrupt.
 pub(super) fn decode_point(record: &[u8]) -> Option<Point> {
     let (index, rest) = record.split_first_chunk()?;
     let (term, members) = rest.split_first_chunk()?;
@@ -352,9 +355,9 @@ pub(super) fn decode_point(record: &[u8]) -> Option<Point> {
 mod tests {
     use super::*;
 
-    /// As a crash leaves it, with what was allocated behind the log.
+    /// The copy resembles a log after a crash, with preallocated space after the last entry.
     #[test]
-    fn a_copy_made_while_it_is_written_has_all_of_it() {
+    fn copy_of_open_log_has_all_entries() {
         let directory = tempfile::tempdir().unwrap();
         let (first, copy) = (directory.path().join("log"), directory.path().join("copy"));
         let wal = Wal::open(&first).unwrap();
@@ -385,15 +388,15 @@ mod tests {
             let file = file.unwrap();
             bytes += std::fs::copy(file.path(), copy.join(file.file_name())).unwrap();
         }
-        assert!(bytes > 7 << 20, "{bytes}: nothing is allocated behind it");
+        assert!(bytes > 7 << 20, "{bytes} bytes: no space was preallocated");
         let (log, _) = Wal::open(&copy).unwrap().group(1).unwrap().unwrap();
         let entries = log.entries(1, 701, u64::MAX).unwrap();
         assert!(entries.into_iter().eq(indices.map(entry)));
     }
 
-    /// Nothing is written twice for it, and the votes go on.
+    /// Compaction rewrites no entries and keeps the hard state.
     #[test]
-    fn files_go_with_the_entries_that_were_cut() {
+    fn compaction_removes_obsolete_files() {
         let directory = tempfile::tempdir().unwrap();
         let wal = Wal::open(directory.path()).unwrap();
         let (mut log, _) = wal.begin(1, 7, &Point::default()).unwrap();
@@ -403,7 +406,7 @@ mod tests {
             vote: 7,
             ..HardState::default()
         };
-        // Eight of them fill a file.
+        // Eight entries fill a file.
         for index in 1..=40 {
             let entry = Entry {
                 index,
@@ -424,7 +427,7 @@ mod tests {
         assert_eq!(wal.0.file_span(LogQueue::Append).0, 4);
         assert_eq!(wal.0.file_span(LogQueue::Rewrite), (1, 1));
         drop((log, wal));
-        // As one that was kept to be written over.
+        // Simulate a file that was kept for reuse.
         let left = directory.path().join("0000000000000001.raftlog");
         fs::write(&left, "").unwrap();
         let (log, found) = Wal::open(directory.path())
@@ -437,9 +440,10 @@ mod tests {
         assert_eq!((log.cut(), log.last_index()), ((30, 1), 40));
     }
 
-    /// The engine would go on without what is in it. A directory stands for it, which cannot be read either.
+    /// The engine would continue without the file's entries. A directory stands in for the
+    /// unreadable file.
     #[test]
-    fn a_newest_file_that_cannot_be_read_is_not_passed_over() {
+    fn unreadable_newest_file_fails_open() {
         let directory = tempfile::tempdir().unwrap();
         drop(Wal::open(directory.path()).unwrap());
         fs::create_dir(directory.path().join("0000000000000002.raftlog")).unwrap();
@@ -447,9 +451,9 @@ mod tests {
         assert!(refused.contains("repair the disk"), "{refused}");
     }
 
-    /// As the engine says it when a file has no room, and when the next one cannot be begun.
+    /// The engine reports a full disk differently when appending and when creating a file.
     #[test]
-    fn a_full_disk_is_named_whichever_way_the_engine_puts_it() {
+    fn full_disk_is_detected_in_both_error_forms() {
         let full = std::io::Error::from_raw_os_error(28);
         for error in [
             raft_engine::Error::Io(full),

@@ -31,9 +31,9 @@ fn vitals(active: &[u64]) -> Vitals {
     }
 }
 
-/// What is refused, and what is not; as etcd with its strict checks.
+/// Changes are accepted and rejected as in etcd with strict reconfiguration checks.
 #[test]
-fn only_changes_that_leave_a_quorum_are_made() {
+fn strict_checks_accept_only_changes_that_keep_quorum() {
     use Change::*;
     use Refused::*;
     let three: &[Member] = &[member(1), member(2), member(3)];
@@ -48,7 +48,7 @@ fn only_changes_that_leave_a_quorum_are_made() {
         (three, &[1, 2, 3][..], Add(member(4)), Ok(())),
         (three, &[1, 2], Add(member(4)), Err(Unhealthy)),
         (three, &[1, 2], Add(learner(4)), Err(Unhealthy)),
-        // There is a quorum also when the new one does not come.
+        // A quorum remains even if the new member never starts.
         (four, &[1, 2, 3], Add(learner(5)), Ok(())),
         (four, &[1, 2], Add(learner(5)), Err(Unhealthy)),
         (three, &[1, 2, 3], Add(member(3)), Err(IdTaken)),
@@ -60,7 +60,7 @@ fn only_changes_that_leave_a_quorum_are_made() {
             Err(UrlTaken),
         ),
         (one, &[1], Add(member(2)), Ok(())),
-        // A second one that never came.
+        // The second member never started.
         (
             &[member(1), unstarted(2)],
             &[1],
@@ -80,7 +80,7 @@ fn only_changes_that_leave_a_quorum_are_made() {
         (with_learner, &[1, 2], Promote(3), Err(NoSuchMember)),
         (with_learner, &[1], Remove(2), Ok(())),
         (three, &[1, 2, 3], Remove(1), Ok(())),
-        // The one that is down may go; of those that are not, none.
+        // The member that is down can be removed, but the healthy ones cannot.
         (three, &[1, 2], Remove(3), Ok(())),
         (three, &[1, 2], Remove(2), Err(Unhealthy)),
         (three, &[1, 2, 3], Remove(9), Err(NoSuchMember)),
@@ -104,16 +104,16 @@ fn only_changes_that_leave_a_quorum_are_made() {
     ];
     for (members, active, change, expected) in cases {
         let members = Members::founded(7, members);
-        let words = format!("{change:?} of {members:?} with {active:?}");
+        let case = format!("{change:?} of {members:?} with {active:?}");
         let back = Change::of_bytes(&change.to_bytes());
         assert_eq!(back.as_ref(), Some(&change));
         let planned = members.plan(change, &vitals(active), Policy::default());
-        assert_eq!(planned.map(|_| ()), expected, "{words}");
+        assert_eq!(planned.map(|_| ()), expected, "{case}");
     }
 }
 
 #[test]
-fn without_strict_checks_a_quorum_may_be_lost_but_not_the_last_member() {
+fn non_strict_policy_allows_quorum_loss_but_keeps_last_voter() {
     let members = Members::founded(7, &[member(1), unstarted(2), learner(3)]);
     let policy = Policy {
         is_strict: false,
@@ -129,31 +129,31 @@ fn without_strict_checks_a_quorum_may_be_lost_but_not_the_last_member() {
     assert_eq!(planned, Err(Refused::NotEnoughStarted));
 }
 
-/// Connections that have just come may go as soon.
+/// A new connection may drop again just as quickly.
 #[test]
-fn who_has_just_come_does_not_count_for_a_quorum() {
+fn recently_connected_member_does_not_count_toward_quorum() {
     let members = Members::founded(7, &[member(1), member(2), member(3)]);
-    let vitals = Vitals {
+    let health = Vitals {
         steady: [1, 2].into(),
         ..vitals(&[1, 2, 3])
     };
-    let plan = |change| members.plan(change, &vitals, Policy::default()).map(drop);
+    let plan = |change| members.plan(change, &health, Policy::default()).map(drop);
     assert_eq!(plan(Change::Add(member(4))), Err(Refused::Unhealthy));
     assert_eq!(plan(Change::Remove(2)), Err(Refused::Unhealthy));
     assert_eq!(plan(Change::Remove(3)), Ok(()));
 }
 
 #[test]
-fn a_removed_id_does_not_come_back() {
+fn removed_id_cannot_be_reused() {
     let mut members = Members::founded(7, &[member(1)]);
     members.removed.push(2);
     let planned = members.plan(Change::Add(member(2)), &vitals(&[1]), Policy::default());
     assert_eq!(planned, Err(Refused::IdTaken));
 }
 
-/// Else an update of its URLs would promote it, and nobody would know.
+/// Updating a learner's URLs must not silently promote it.
 #[test]
-fn an_update_leaves_a_learner_one_as_in_etcd_21694() {
+fn update_does_not_promote_learner_etcd_21694() {
     let members = Members::founded(7, &[member(1), learner(2)]);
     for change in [Change::Update(member(2)), Change::Publish(member(2))] {
         let planned = members.plan(change, &vitals(&[1]), Policy::default());
@@ -166,7 +166,7 @@ fn an_update_leaves_a_learner_one_as_in_etcd_21694() {
 }
 
 #[test]
-fn refusals_keep_their_numbers() {
+fn rejection_codes_round_trip() {
     for number in 0..9 {
         assert_eq!(Refused::of(number) as u64, number);
     }

@@ -1,4 +1,4 @@
-//! What must hold after every step.
+//! The invariants that are checked after every step.
 
 use super::disk::{Disk, Map};
 use crate::store::apply::Answer;
@@ -10,19 +10,19 @@ use prost::Message as _;
 use raft::eraftpb::{ConfState, Entry};
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 
-/// The one history that all members share, and who may claim what of it.
+/// Records the committed history and checks each member's behavior against it.
 pub struct Judge {
-    /// Committed entries from the founders' on, and the state after each.
+    /// The committed entries since bootstrap, and the state after each.
     history: Vec<Moment>,
-    /// Who led in a term.
+    /// The leader of each term.
     leaders: BTreeMap<u64, u64>,
-    /// By index and term: the term before, and what the entry says.
+    /// Each written entry and the term of its predecessor, by index and term.
     entries: HashMap<(u64, u64), (u64, Entry)>,
-    /// Proposals that were committed, and where.
+    /// The index of each committed proposal.
     committed: HashMap<Token, u64>,
-    /// Proposals of which was said that they never will be.
+    /// Proposals that were rejected and must never be committed.
     refused: HashSet<Token>,
-    /// The newest moment that anybody outside has seen.
+    /// The highest index that any client has observed.
     pub floor: u64,
 }
 
@@ -36,7 +36,7 @@ struct Moment {
 
 const FIRST: u64 = 1;
 
-/// The plainest way to apply a batch.
+/// Applies a batch with a simple reference implementation.
 fn apply(map: &mut Map, payload: &Payload) -> (Answer, Option<Token>) {
     let Payload::Data(data) = payload else {
         return (Ok(()), None);
@@ -65,13 +65,13 @@ fn apply(map: &mut Map, payload: &Payload) -> (Answer, Option<Token>) {
     (Ok(()), token)
 }
 
-/// Changes the record of the members; whoever has gone does not come back.
-fn change_members(map: &mut Map, roles: &ConfState, said: &Bytes) {
+/// Updates the membership record and checks that removed members do not return.
+fn change_members(map: &mut Map, roles: &ConfState, context: &Bytes) {
     let key = Bytes::from_static(MEMBERS_KEY);
     let record = map.get(&key).cloned().unwrap_or_default();
     let before = Members::decode(record).expect("written by a member");
     let mut members = before.clone();
-    members.change(roles, Member::decode(said.clone()).expect("proposed here"));
+    members.change(roles, Member::decode(context.clone()).expect("proposed here"));
     let all = roles.voters.iter().chain(&roles.voters_outgoing);
     let all = all.chain(&roles.learners).chain(&roles.learners_next);
     let all: BTreeSet<u64> = all.copied().collect();
@@ -92,14 +92,14 @@ fn is_quorum(members: &ConfState, has: impl Fn(u64) -> bool) -> bool {
 }
 
 impl Judge {
-    pub fn new(founders: &Point) -> Self {
-        assert_eq!(founders.index, FIRST);
+    pub fn new(initial: &Point) -> Self {
+        assert_eq!(initial.index, FIRST);
         Self {
             history: vec![Moment {
-                term: founders.term,
+                term: initial.term,
                 payload: Payload::Nothing,
                 map: Map::new(),
-                members: founders.members.clone(),
+                members: initial.members.clone(),
                 answer: Ok(()),
             }],
             leaders: BTreeMap::new(),
@@ -110,7 +110,7 @@ impl Judge {
         }
     }
 
-    /// The last committed entry that was applied anywhere.
+    /// Returns the highest index that any member has applied.
     pub fn last(&self) -> u64 {
         FIRST + self.history.len() as u64 - 1
     }
@@ -119,12 +119,13 @@ impl Judge {
         &self.history[(index - FIRST) as usize]
     }
 
-    /// The newest members.
+    /// Returns the latest configuration.
     pub fn members(&self) -> &ConfState {
         &self.at(self.last()).members
     }
 
-    /// Log matching: an entry of the same place and term says the same, after the same.
+    /// Checks log matching: entries with the same index and term have the same content and
+    /// predecessor.
     pub fn written(&mut self, before: Option<u64>, entries: &[Entry]) {
         let mut before = before;
         for entry in entries {
@@ -142,14 +143,14 @@ impl Judge {
         }
     }
 
-    /// Election safety and leader completeness.
-    pub fn stands(&mut self, id: u64, standing: Standing, disk: &Disk) {
-        // Nobody has heard of a term that is not on its leader's disk.
+    /// Checks election safety and leader completeness.
+    pub fn stands(&mut self, id: u64, status: Standing, disk: &Disk) {
+        // A term is not visible to other members until it is on the leader's disk.
         let written = disk.log.borrow().durable.hard_state.term;
-        if standing.role != Role::Leader || written < standing.term {
+        if status.role != Role::Leader || written < status.term {
             return;
         }
-        let leader = *self.leaders.entry(standing.term).or_insert_with(|| {
+        let leader = *self.leaders.entry(status.term).or_insert_with(|| {
             let log = disk.log.borrow();
             for index in FIRST..=FIRST + self.history.len() as u64 - 1 {
                 let moment = &self.history[(index - FIRST) as usize];
@@ -158,11 +159,11 @@ impl Judge {
             }
             id
         });
-        assert_eq!(leader, id, "two lead in term {}", standing.term);
+        assert_eq!(leader, id, "two leaders in term {}", status.term);
     }
 
-    /// State machine safety, and durability: who applies an entry for the first time must find
-    /// it on the disks of a quorum.
+    /// Checks state machine safety and durability: when an entry is first applied, it must be
+    /// durable on a quorum.
     pub fn applies<'a>(
         &mut self,
         entry: &Committed,
@@ -182,17 +183,18 @@ impl Judge {
                 log.durable.holds(index, entry.term) || disk.flushed().index >= index
             })
         };
-        // Whoever committed it may not have applied the last change of members yet.
+        // The leader that committed the entry may not have applied the latest membership change
+        // yet.
         let now = &self.at(index - 1).members;
         let mut earlier = self.history.iter().rev().map(|moment| &moment.members);
         let before = earlier.find(|members| *members != now).unwrap_or(now);
         let is_durable = is_quorum(now, is_durable) || is_quorum(before, is_durable);
         assert!(
             is_durable,
-            "entry {index} is committed and on no quorum of disks"
+            "entry {index} is committed but not durable on a quorum"
         );
         let mut map = self.at(index - 1).map.clone();
-        let (answer, token) = apply(&mut map, &entry.payload);
+        let (response, token) = apply(&mut map, &entry.payload);
         if let Payload::Members(Some(roles), said) = &entry.payload {
             change_members(&mut map, roles, said);
         }
@@ -220,11 +222,11 @@ impl Judge {
             payload,
             map,
             members,
-            answer,
+            answer: response,
         });
     }
 
-    /// Every copy of the state is the same at the same point.
+    /// Checks that all members have the same state at the same index.
     pub fn state(&self, id: u64, point: &Point, map: &Map) {
         if point.index < FIRST {
             assert!(map.is_empty());
@@ -239,21 +241,22 @@ impl Judge {
         assert_eq!(point.term, moment.term, "member {id} at {}", point.index);
         assert!(
             *map == moment.map,
-            "member {id} has another state at {}",
+            "member {id} has a different state at {}",
             point.index
         );
     }
 
-    /// A write was answered; it was asked for when `floor` was the newest anybody had seen.
-    pub fn answered(&mut self, token: Token, answer: &Answer, floor: u64) {
+    /// Checks the response to a write. `floor` is the highest index observed when the write was
+    /// sent.
+    pub fn answered(&mut self, token: Token, response: &Answer, floor: u64) {
         let index = self.committed.get(&token);
-        let index = *index.unwrap_or_else(|| panic!("{token} is answered and not committed"));
-        assert!(index > floor, "{token} took effect before it was asked for");
-        assert_eq!(*answer, self.at(index).answer, "{token} at {index}");
+        let index = *index.unwrap_or_else(|| panic!("{token} got a response but is not committed"));
+        assert!(index > floor, "{token} took effect before it was sent");
+        assert_eq!(*response, self.at(index).answer, "{token} at {index}");
         self.floor = self.floor.max(index);
     }
 
-    /// A write was refused.
+    /// Records that a write was rejected.
     pub fn refused(&mut self, token: Token) {
         assert!(
             !self.committed.contains_key(&token),
@@ -262,15 +265,15 @@ impl Judge {
         self.refused.insert(token);
     }
 
-    /// A read was answered from a state at `index`.
+    /// Checks a read that was served from the state at `index`.
     pub fn read(&mut self, token: Token, index: u64, floor: u64) {
         assert!(
             index >= floor,
-            "read {token} at {index} misses what {floor} has shown"
+            "read {token} at {index} is stale: index {floor} was already observed"
         );
         assert!(
             index <= self.last(),
-            "read {token} sees what is not committed"
+            "read {token} observed an uncommitted entry"
         );
         self.floor = self.floor.max(index);
     }

@@ -1,4 +1,4 @@
-//! A disk that forgets what was not synced, by chance.
+//! A simulated disk that loses a random amount of unsynced data in a crash.
 
 use super::random::Random;
 use crate::store::apply::{Base, ChangeSet};
@@ -12,10 +12,10 @@ use std::collections::VecDeque;
 use std::convert::Infallible;
 use std::rc::Rc;
 
-/// So many entries count as the last ones of a log.
+/// The number of entries at the end of a log that count as cached.
 const RECENT_ENTRIES: u64 = 4;
 
-/// A state: it can be kept at many points at once.
+/// A state machine. The map is persistent, so keeping many versions is cheap.
 pub type Map = OrdMap<Bytes, Bytes>;
 
 impl Base for Map {
@@ -31,18 +31,18 @@ impl Base for Map {
     }
 }
 
-/// One atomic write to a log: all of it survives a crash, or nothing.
+/// One atomic log write. It survives a crash entirely or not at all.
 #[derive(Debug, Clone, Default)]
 struct Record {
-    /// Nothing is left but what lies behind this entry.
+    /// Deletes all entries and restarts the log after this index and term.
     reset: Option<(u64, u64)>,
     entries: Vec<Entry>,
     hard_state: Option<HardState>,
-    /// Entries up to this one are gone.
+    /// Compacts the log up to and including this index.
     cut: Option<u64>,
 }
 
-/// A log as it is, or as it would be found after a crash.
+/// The content of a log, either current or as it would be after a crash.
 #[derive(Debug, Clone, Default)]
 pub struct Image {
     cut: (u64, u64),
@@ -82,12 +82,12 @@ impl Image {
         self.entries.get(behind as usize)
     }
 
-    /// Whether an entry is in this log, or was.
+    /// Returns whether an entry is in the log or was compacted.
     pub fn holds(&self, index: u64, term: u64) -> bool {
         index <= self.cut.0 || self.get(index).is_some_and(|entry| entry.term == term)
     }
 
-    /// The term of an entry that is there.
+    /// Returns the term at an index, if it is known.
     pub fn term_at(&self, index: u64) -> Option<u64> {
         match index == self.cut.0 {
             true => Some(self.cut.1),
@@ -99,9 +99,9 @@ impl Image {
 /// A log file.
 #[derive(Debug, Default)]
 pub struct LogFile {
-    /// As its reader sees it.
+    /// The log as its member reads it.
     pub current: Image,
-    /// As it is on the disk for sure.
+    /// The log that is guaranteed to survive a crash.
     pub durable: Image,
     unsynced: VecDeque<Record>,
 }
@@ -116,7 +116,7 @@ impl LogFile {
         self.reach(self.unsynced.len());
     }
 
-    /// So many of the writes that were not synced are on the disk.
+    /// Makes the first `count` unsynced writes durable.
     fn reach(&mut self, count: usize) {
         for record in self.unsynced.drain(..count) {
             self.durable.take(&record);
@@ -142,7 +142,7 @@ impl Log for Shared {
         Ok(log
             .current
             .get(index)
-            .expect("asked for what is there")
+            .expect("the requested entry exists")
             .term)
     }
 
@@ -151,7 +151,7 @@ impl Log for Shared {
         let mut bytes = 0;
         let mut entries = Vec::new();
         for index in low..high {
-            let entry = log.current.get(index).expect("asked for what is there");
+            let entry = log.current.get(index).expect("the requested entry exists");
             bytes += entry.data.len() as u64;
             if !entries.is_empty() && bytes > bytes_max {
                 break;
@@ -169,12 +169,12 @@ impl Log for Shared {
 /// The disk of one member.
 pub struct Disk {
     pub log: Shared,
-    /// The state at points from the last flush on; the last is what its reader sees.
+    /// The versions of the state since the last flush. The last one is current.
     states: Vec<(Point, Map)>,
 }
 
 impl Disk {
-    /// Of a founder, or of one that joins with nothing.
+    /// Creates the disk of an initial member, or an empty disk for a joining member.
     pub fn new(point: Point) -> Self {
         let mut log = LogFile::default();
         log.write(Record {
@@ -193,12 +193,12 @@ impl Disk {
         }
     }
 
-    /// The state as its reader sees it.
+    /// Returns the current state.
     pub fn state(&self) -> &(Point, Map) {
         self.states.last().expect("never empty")
     }
 
-    /// The state that a crash cannot take.
+    /// Returns the position of the durable state.
     pub fn flushed(&self) -> &Point {
         &self.states[0].0
     }
@@ -224,7 +224,7 @@ impl Disk {
         self.states = vec![(point, map)];
     }
 
-    /// Writes a turn, but for the state.
+    /// Writes the log part of a `Ready`. The snapshot data is installed separately.
     pub fn write(&mut self, write: &Write) {
         let install = write.install.as_ref().map(Point::of);
         self.log.borrow_mut().write(Record {
@@ -235,7 +235,7 @@ impl Disk {
         });
     }
 
-    /// Cuts the log behind an entry.
+    /// Compacts the log up to and including `index`.
     pub fn cut(&mut self, index: u64) {
         self.log.borrow_mut().write(Record {
             cut: Some(index),
@@ -243,7 +243,7 @@ impl Disk {
         });
     }
 
-    /// The power fails: of what was not synced a part is there, from its beginning.
+    /// Simulates a power failure. A random prefix of the unsynced writes survives.
     pub fn crash(&mut self, random: &mut Random) {
         let mut log = self.log.borrow_mut();
         let survive = random.below(log.unsynced.len() as u64 + 1) as usize;
@@ -256,7 +256,7 @@ impl Disk {
         self.flush();
     }
 
-    /// What a start does before all else.
+    /// Reconciles the log with the state, as a member does first at startup.
     pub fn recover(&mut self) {
         let point = self.state().0.clone();
         match point.fit(&self.log).expect("this log can be read") {
@@ -269,7 +269,7 @@ impl Disk {
                 });
                 log.sync();
             }
-            Fit::Gap => panic!("the log begins behind the state at {}", point.index),
+            Fit::Gap => panic!("the log starts after the applied index {}", point.index),
         }
     }
 }

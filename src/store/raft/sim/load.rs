@@ -1,4 +1,5 @@
-//! Clients: each asks for one thing at a time, and remembers what everybody had seen by then.
+//! Simulated clients. Each sends one request at a time and records the highest index observed
+//! before it.
 
 use super::member::Input;
 use super::random::Random;
@@ -7,14 +8,14 @@ use crate::store::{Batch, BatchId, Guard, Op};
 use bytes::Bytes;
 use std::collections::HashMap;
 
-/// A client gives up after so long.
+/// The time after which a client abandons a request.
 const PATIENCE: u64 = 3_000;
 const KEYS: [&str; 3] = ["a", "b", "c"];
 
-/// Something asked for and not answered.
+/// A request that has no response yet.
 pub struct Asked {
     pub token: Token,
-    /// The newest moment that anybody had seen.
+    /// The highest index that any client had observed when the request was sent.
     pub floor: u64,
     pub is_read: bool,
     since: u64,
@@ -23,9 +24,9 @@ pub struct Asked {
 /// A client.
 pub struct Client {
     pub asked: Option<Asked>,
-    /// Whom it asks next.
+    /// The member that gets the next request.
     pub target: Option<u64>,
-    /// What it has read.
+    /// The values that the client last read.
     pub seen: HashMap<Bytes, Option<Bytes>>,
 }
 
@@ -47,7 +48,7 @@ impl Client {
         self.asked.as_ref().is_some_and(waits)
     }
 
-    /// Asks for something.
+    /// Creates the next request.
     pub fn ask(&mut self, token: Token, floor: u64, now: u64, random: &mut Random) -> Input {
         let is_read = random.one_in(3);
         self.asked = Some(Asked {

@@ -1,4 +1,5 @@
-//! A member as a process with a disk: what drives the core, and where it can die.
+//! A simulated member process: it drives a node against a simulated disk and can crash between any
+//! two effects.
 
 use super::checker::Judge;
 use super::disk::{Disk, Map, Shared};
@@ -18,14 +19,14 @@ use std::collections::{BTreeMap, VecDeque};
 
 pub const ELECTION_TICKS: usize = 10;
 
-/// A message, and the state when it carries one.
+/// A message, with its data if it is a snapshot message.
 #[derive(Clone)]
 pub struct Envelope {
     pub message: Message,
     pub state: Option<(Point, Map)>,
 }
 
-/// What a member is told.
+/// An input to a member.
 pub enum Input {
     Message(Envelope),
     Tick,
@@ -40,41 +41,41 @@ pub enum Input {
     Transfer(u64),
 }
 
-/// What it says.
+/// An output of a member.
 pub enum Output {
     Send(Envelope),
-    /// It waits for its disk.
+    /// The member is waiting for a disk sync.
     Sync,
-    /// To a write.
+    /// The response to a write.
     Answer(Token, Answer),
-    /// To a read: the state it may be read from.
+    /// The response to a read: the position of the state that serves it.
     State(Token, Point),
 }
 
-/// What is done wrong on purpose, to see whether it is found.
+/// A deliberate bug, used to verify that the checker detects it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Sabotage {
-    /// Nothing.
+    /// No bug.
     None,
-    /// Promises are sent before the disk has what they are about.
+    /// Acknowledgements are sent before the write is durable.
     SendsBeforeSync,
-    /// Nothing is synced at all.
+    /// Writes are never synced.
     NeverSyncs,
-    /// Reads are answered from whatever state there is.
+    /// Reads are served from the local state without ReadIndex.
     ReadsAtOnce,
-    /// The log is cut where the state is not durable.
+    /// The log is compacted beyond the durable state.
     CutsTooFar,
-    /// An answer tells of success, whatever it was.
+    /// Every write reports success, regardless of its result.
     AlwaysOk,
-    /// Who lost its leadership says that nothing was done.
+    /// Proposals with an unknown outcome are reported as rejected.
     LostIsRefused,
 }
 
-/// Where a process can die or wait, and how likely that is in a thousand.
+/// The probabilities of random events, in thousandths.
 pub struct Odds {
     pub crash: u64,
     pub flush: u64,
-    /// That the state has no room for what is committed in a turn.
+    /// The probability of a write stall when committed entries are to be applied.
     pub stall: u64,
 }
 
@@ -83,25 +84,25 @@ pub struct Member {
     pub id: u64,
     pub disk: Disk,
     pub sabotage: Sabotage,
-    /// `None` while it is down.
+    /// `None` while the member is down.
     pub process: Option<Process>,
-    /// Counts its starts.
+    /// The number of times the member has started.
     pub starts: u64,
 }
 
-/// What a crash takes.
+/// The volatile state that a crash loses.
 pub struct Process {
     core: Core<Shared>,
     inbox: VecDeque<Input>,
-    /// Waiting for the disk.
+    /// The `Ready` that is waiting for a disk sync.
     turn: Option<Turn>,
-    /// States that came with messages of this turn.
+    /// The snapshots that arrived with the messages of this `Ready`.
     staged: Vec<(Point, Map)>,
-    /// Committed entries that wait for room in the state.
+    /// Committed entries queued during a write stall.
     unapplied: Vec<Committed>,
 }
 
-/// The process has died.
+/// The process crashed.
 pub struct Died;
 
 impl Member {
@@ -161,7 +162,7 @@ impl Member {
     }
 }
 
-/// Whether a change names one that was removed: those who lead refuse it.
+/// Returns whether a change refers to a removed member. The leader rejects such changes.
 fn brings_back(map: &Map, change: &Bytes) -> bool {
     let record = map.get(MEMBERS_KEY).cloned().unwrap_or_default();
     let members = Members::decode(record).expect("written by a member");
@@ -170,7 +171,7 @@ fn brings_back(map: &Map, change: &Bytes) -> bool {
     changes.any(|single| members.was_removed(single.node_id))
 }
 
-/// All members, and what one of them needs to go on.
+/// All members, and the context needed to run one of them.
 pub struct Scene<'a> {
     pub members: &'a mut BTreeMap<u64, Member>,
     pub judge: &'a mut Judge,
@@ -188,7 +189,7 @@ impl Scene<'_> {
         self.member(id).process.as_mut().expect("it is up")
     }
 
-    /// A boundary at which the process may die.
+    /// Marks a point at which the process may crash.
     fn boundary(&mut self) -> Result<(), Died> {
         match self.random.below(1000) < self.odds.crash {
             true => Err(Died),
@@ -196,7 +197,7 @@ impl Scene<'_> {
         }
     }
 
-    /// Goes on until the member waits for its disk, or for news.
+    /// Runs the member until it waits for its disk or for more input.
     pub fn go_on(&mut self, id: u64) -> Result<(), Died> {
         while self.member(id).is_up() && !self.member(id).is_writing() {
             while let Some(input) = self.process(id).inbox.pop_front() {
@@ -217,8 +218,8 @@ impl Scene<'_> {
 
     fn stands(&mut self, id: u64) {
         let member = self.members.get(&id).expect("a member of the scene");
-        if let Some(standing) = member.standing() {
-            self.judge.stands(id, standing, &member.disk);
+        if let Some(status) = member.standing() {
+            self.judge.stands(id, status, &member.disk);
         }
     }
 
@@ -245,7 +246,7 @@ impl Scene<'_> {
                 process.staged.extend(envelope.state);
                 let sent = format!("{:?}", envelope.message);
                 if let Err(refusal) = core.step(envelope.message) {
-                    panic!("member {id} refuses what a member has sent: {refusal}: {sent}");
+                    panic!("member {id} rejected a peer's message: {refusal}: {sent}");
                 }
                 for (from, entry) in core.asked() {
                     let name = entry.context.clone();
@@ -263,11 +264,11 @@ impl Scene<'_> {
             }
             Input::Change(token, change) => (token, core.propose_change(change, token)),
         };
-        let answer = match proposed {
+        let response = match proposed {
             Ok(()) => return,
             Err(NotProposed::NoLeader | NotProposed::Busy) => Err(ApplyError::NoLeader),
         };
-        self.out.push(Output::Answer(token, answer));
+        self.out.push(Output::Answer(token, response));
     }
 
     fn send(&mut self, id: u64, messages: Vec<Message>) {
@@ -313,7 +314,7 @@ impl Scene<'_> {
         }
     }
 
-    /// The disk has what it was given.
+    /// Completes a disk sync and resumes the member.
     pub fn synced(&mut self, id: u64) -> Result<(), Died> {
         let member = self.member(id);
         member.disk.log.borrow_mut().sync();
@@ -347,12 +348,12 @@ impl Scene<'_> {
     }
 
     fn answer_lost(&mut self, id: u64) {
-        let answer = match self.member(id).sabotage {
+        let response = match self.member(id).sabotage {
             Sabotage::LostIsRefused => ApplyError::NoLeader,
             _ => ApplyError::Unknown,
         };
         let lost = self.process(id).core.lost().into_iter();
-        let lost = lost.map(|token| Output::Answer(token, Err(answer.clone())));
+        let lost = lost.map(|token| Output::Answer(token, Err(response.clone())));
         self.out.extend(lost);
         for (token, _) in self.process(id).core.refused() {
             let refused = Output::Answer(token, Err(ApplyError::NoLeader));
@@ -374,9 +375,9 @@ impl Scene<'_> {
         self.judge.state(id, point, map);
         self.boundary()?;
         let always_ok = self.member(id).sabotage == Sabotage::AlwaysOk;
-        for (token, answer) in outcome.answers {
-            let answer = if always_ok { Ok(()) } else { answer };
-            self.out.push(Output::Answer(token, answer));
+        for (token, response) in outcome.answers {
+            let response = if always_ok { Ok(()) } else { response };
+            self.out.push(Output::Answer(token, response));
         }
         self.process(id).core.applied(outcome.point);
         if self.random.below(1000) < self.odds.flush {
@@ -385,7 +386,7 @@ impl Scene<'_> {
         self.boundary()
     }
 
-    /// Makes the state durable, and cuts the log somewhere below it.
+    /// Makes the state durable and compacts the log to a random index below it.
     fn flush_and_cut(&mut self, id: u64) {
         let keep = self.random.below(8);
         let member = self.members.get_mut(&id).expect("a member of the scene");

@@ -1,15 +1,20 @@
-//! Whole clusters in one thread, from a seed.
+//! A deterministic simulation of whole clusters in one thread.
 //!
-//! Members are the product's core, with a disk and a network that are simulated: messages are
-//! lost, doubled, delayed and overtaken, links are cut, also one way; processes die at every
-//! boundary between two effects and lose what was not synced, or a part of it; disks are slow,
-//! states have no room, clocks jump, processes freeze, members come and go, all under load. After
-//! every step the judge looks whether it is still one history: one leader in a term, logs that match,
-//! nothing committed that is not on the disks of a quorum, nothing committed that is lost, one state
-//! at each point of it, answers that are true, and reads that miss nothing. In the end all faults go,
-//! and everybody must agree.
+//! Members run the production Raft node with a simulated disk and network. While clients send
+//! requests, the simulator injects these faults:
 //!
-//! A seed is a run: `KVTOOL_SIM_SEEDS=10000` runs more of them, `KVTOOL_SIM_SEED=17` one.
+//! - Messages are lost, duplicated, delayed and reordered, and links are cut in one or both
+//!   directions.
+//! - Processes crash between any two effects and lose some or all of their unsynced data.
+//! - Disks slow down, writes stall, clocks jump, processes pause, and members are added and
+//!   removed.
+//!
+//! After every step, the checker verifies that there is one leader per term, logs match, committed
+//! entries are durable on a quorum and never lost, states are equal at equal indexes, responses are
+//! correct and reads are not stale. At the end all faults stop, and the members must converge.
+//!
+//! A seed determines a run. `KVTOOL_SIM_SEEDS=10000` runs more seeds, and `KVTOOL_SIM_SEED=17` runs
+//! one.
 #![allow(clippy::unwrap_used, clippy::large_enum_variant)]
 
 mod checker;
@@ -27,25 +32,26 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use world::{Counts, World};
 
 const SEEDS: u64 = 100;
-/// One of so many seeds finds what is done wrong, and those behind it are not run.
+/// The maximum number of seeds tried to detect each deliberate bug. The search stops at the first
+/// detection.
 const WRONG_SEEDS_MAX: u64 = 300;
 
-/// Runs a seed; the error is what the judge has found.
+/// Runs one seed. The error is the violation that the checker found.
 fn run(seed: u64, sabotage: Sabotage) -> Result<Counts, String> {
-    let is_told = number("KVTOOL_SIM_SEED").is_some();
-    // Half of the seeds are of three founders, half of five.
-    let founders = if seed.is_multiple_of(2) { 3 } else { 5 };
+    let is_verbose = number("KVTOOL_SIM_SEED").is_some();
+    // Even seeds start with three members, odd seeds with five.
+    let initial_members = if seed.is_multiple_of(2) { 3 } else { 5 };
     let ran = catch_unwind(AssertUnwindSafe(|| {
-        let mut world = World::new(seed, founders, sabotage);
-        world.is_told = is_told;
+        let mut world = World::new(seed, initial_members, sabotage);
+        world.is_told = is_verbose;
         world.run();
         world.counts
     }));
     ran.map_err(|panic| match panic.downcast::<String>() {
-        Ok(words) => *words,
+        Ok(message) => *message,
         Err(panic) => panic
             .downcast::<&str>()
-            .map_or_else(|_| String::new(), |words| words.to_string()),
+            .map_or_else(|_| String::new(), |message| message.to_string()),
     })
 }
 
@@ -54,7 +60,7 @@ fn number(name: &str) -> Option<u64> {
 }
 
 #[test]
-fn one_history_whatever_happens() {
+fn one_history_holds_under_random_faults() {
     let seeds = match number("KVTOOL_SIM_SEED") {
         Some(seed) => seed..seed + 1,
         None => 0..number("KVTOOL_SIM_SEEDS").unwrap_or(SEEDS),
@@ -64,9 +70,9 @@ fn one_history_whatever_happens() {
     for seed in seeds.clone() {
         match run(seed, Sabotage::None) {
             Ok(counts) => all.add(counts),
-            Err(words) => {
+            Err(message) => {
                 let again = format!("KVTOOL_SIM_SEED={seed} cargo test --lib one_history");
-                println!("{words}\n  {again}");
+                println!("{message}\n  {again}");
                 failures.push(again);
             }
         }
@@ -83,9 +89,9 @@ fn one_history_whatever_happens() {
     }
 }
 
-/// A failure can be looked at again.
+/// A failure can be reproduced from its seed.
 #[test]
-fn a_seed_is_a_run() {
+fn runs_are_deterministic() {
     for seed in [1, 2, 3, 17] {
         assert_eq!(
             run(seed, Sabotage::None),
@@ -95,10 +101,10 @@ fn a_seed_is_a_run() {
     }
 }
 
-/// A judge that finds nothing proves something only if it would.
+/// A passing run is meaningful only if the checker can detect real bugs.
 #[test]
-fn what_is_done_wrong_is_found() {
-    let wrongs = [
+fn checker_detects_deliberate_bugs() {
+    let bugs = [
         Sabotage::SendsBeforeSync,
         Sabotage::NeverSyncs,
         Sabotage::ReadsAtOnce,
@@ -106,9 +112,9 @@ fn what_is_done_wrong_is_found() {
         Sabotage::AlwaysOk,
         Sabotage::LostIsRefused,
     ];
-    for wrong in wrongs {
-        let found = (0..WRONG_SEEDS_MAX).find_map(|seed| Some((seed, run(seed, wrong).err()?)));
-        let (seed, words) = found.unwrap_or_else(|| panic!("{wrong:?} is not found"));
-        println!("{wrong:?}: seed {seed}: {words}");
+    for bug in bugs {
+        let found = (0..WRONG_SEEDS_MAX).find_map(|seed| Some((seed, run(seed, bug).err()?)));
+        let (seed, message) = found.unwrap_or_else(|| panic!("{bug:?} is not found"));
+        println!("{bug:?}: seed {seed}: {message}");
     }
 }

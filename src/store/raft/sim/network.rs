@@ -1,15 +1,16 @@
-//! The network between members: what becomes of each message.
+//! The simulated network, which loses, duplicates and delays messages.
 
 use super::random::Random;
 use std::collections::BTreeSet;
 
-/// How bad a network is.
+/// The fault rates and delays of a network.
 #[derive(Debug, Clone, Copy)]
 pub struct Weather {
-    /// Of a thousand messages, so many are lost, and so many come twice.
+    /// The number of messages per thousand that are lost.
     pub lost: u64,
+    /// The number of messages per thousand that are duplicated.
     pub doubled: u64,
-    /// The shortest and the longest way of a message.
+    /// The minimum and maximum delay of a message.
     pub delay: (i64, i64),
 }
 
@@ -21,22 +22,23 @@ impl Weather {
     };
 }
 
-/// Who hears whom.
+/// The links between members.
 pub struct Network {
     pub weather: Weather,
-    /// From, to.
+    /// The links that are cut, as `(from, to)`.
     cut: BTreeSet<(u64, u64)>,
 }
 
 impl Network {
-    pub fn new(weather: Weather) -> Self {
+    pub fn new(conditions: Weather) -> Self {
         Self {
-            weather,
+            weather: conditions,
             cut: BTreeSet::new(),
         }
     }
 
-    /// When the copies of a message arrive, in how much time from now.
+    /// Returns the delivery delay of each copy of a message. The result is empty if the message is
+    /// lost.
     pub fn fate(&self, from: u64, to: u64, random: &mut Random) -> Vec<u64> {
         let Weather {
             lost,
@@ -52,7 +54,8 @@ impl Network {
             .collect()
     }
 
-    /// Nobody of one side hears the other; one way only when `is_one_way`.
+    /// Partitions the two sides. With `is_one_way`, only messages from the first side to the second
+    /// are dropped.
     pub fn split(&mut self, sides: (&[u64], &[u64]), is_one_way: bool) {
         for one in sides.0 {
             for other in sides.1 {

@@ -1,18 +1,18 @@
-//! Members that are added, promoted, removed and moved.
+//! Tests of adding, promoting, removing and updating members.
 
 use super::*;
 
-/// All know of a change soon.
+/// Waits until the membership satisfies the predicate on every member.
 async fn all_know(trio: &Trio, known: impl Fn(&Members) -> bool) {
     for raft in trio.all() {
         let mut members = raft.members();
-        let told = tokio::time::timeout(WAIT_MAX, members.wait_for(&known));
-        told.await.unwrap().unwrap();
+        let changed = tokio::time::timeout(WAIT_MAX, members.wait_for(&known));
+        changed.await.unwrap().unwrap();
     }
 }
 
-/// Changes the members until it is so: leaders may change meanwhile, and an outcome is not heard of
-/// when it comes within a whole state.
+/// Retries a change until it is applied. The leader may change, and the result of a change is not
+/// reported if it arrives in a snapshot.
 async fn make(raft: &Raft, change: Change, is_made: impl Fn(&Members) -> bool) {
     let members = raft.members();
     let made = async {
@@ -27,10 +27,10 @@ fn refused(refusal: Refused) -> Result<(), NotChanged> {
     Err(NotChanged::Refused(refusal))
 }
 
-/// A learner comes, gets a vote when it has caught up, and is as good as any; asked for at every
-/// member in turn.
+/// A learner joins, is promoted once it has caught up, and then acts as a full member. The requests
+/// go to different members.
 #[tokio::test(flavor = "multi_thread")]
-async fn a_learner_becomes_a_member() {
+async fn learner_is_added_promoted_and_updated() {
     let root = tempfile::tempdir().unwrap();
     let trio = Trio::new(root.path().to_owned());
     let (_, leader) = trio.leader().await;
@@ -83,39 +83,42 @@ async fn a_learner_becomes_a_member() {
     four.apply(batch("a", "last")).await.unwrap();
     let seen = read(&leader, "a", Consistency::Linearizable).await;
     assert_eq!(seen.unwrap(), "last");
-    // What was published and changed is there after a restart.
+    // The published attributes survive a restart.
     trio.stop(4).await;
     trio.open(4);
     let members = trio.get(4).members().borrow().clone();
     assert_eq!(members.members[&4].client_urls, ["http://m4:2379"]);
 }
 
-/// A removed member ends and says why, a leader too; the others go on, and it does not come back.
+/// A removed member stops with a reason, even if it is the leader. The cluster continues, and the
+/// member cannot rejoin.
 #[tokio::test(flavor = "multi_thread")]
-async fn a_removed_member_ends() {
+async fn removed_member_stops() {
     let root = tempfile::tempdir().unwrap();
     let trio = Trio::new(root.path().to_owned());
     let (id, leader) = trio.leader().await;
     leader.apply(batch("a", "1")).await.unwrap();
-    // It removes nobody before it has heard of a quorum of the others, and a read asks it.
+    // The leader allows a removal only after hearing from a quorum of the others. A read makes each
+    // one contact it.
     for raft in trio.all() {
         let seen = read(&raft, "a", Consistency::Linearizable).await;
         assert_eq!(seen.unwrap(), "1");
     }
     leader.change(Change::Remove(id)).await.unwrap();
-    let sentence = tokio::time::timeout(WAIT_MAX, leader.failed())
+    let reason = tokio::time::timeout(WAIT_MAX, leader.failed())
         .await
         .unwrap();
     assert!(
-        sentence.contains("permanently removed from the cluster"),
-        "{sentence}"
+        reason.contains("permanently removed from the cluster"),
+        "{reason}"
     );
-    // It gives its last votes, whatever others tell it, and its callers do not wait for that.
+    // The member keeps voting during the grace period even if it is expelled, but its requests fail
+    // immediately.
     leader.expel().await;
-    let (reply, answer) = oneshot::channel();
-    assert!(leader.ask(Ask::Heir(reply), answer).await.is_ok());
+    let (reply, response) = oneshot::channel();
+    assert!(leader.ask(Ask::Heir(reply), response).await.is_ok());
     assert!(!leader.was_removed());
-    let ended = StoreError::Fatal(sentence);
+    let ended = StoreError::Fatal(reason);
     let view = leader.view(Consistency::Linearizable).await;
     assert_eq!(view.err().as_ref(), Some(&ended));
     trio.forget(id);
@@ -126,24 +129,24 @@ async fn a_removed_member_ends() {
     assert!(leader.was_removed());
     let path = root.path().join(id.to_string());
     let again = Raft::open(&path, &options(id, 3), Arc::new(Nobody)).unwrap();
-    let sentence = tokio::time::timeout(WAIT_MAX, again.failed())
+    let reason = tokio::time::timeout(WAIT_MAX, again.failed())
         .await
         .unwrap();
     assert!(
-        sentence.contains("permanently removed from the cluster"),
-        "{sentence}"
+        reason.contains("permanently removed from the cluster"),
+        "{reason}"
     );
     let back = next.change(Change::Add(member(id))).await;
     assert_eq!(back, refused(Refused::IdTaken));
 }
 
-/// Nobody has to be asked by who is alone, and only then.
+/// ReadIndex may be skipped only while a member is the only one in its cluster.
 #[tokio::test]
-async fn a_member_knows_since_when_it_is_alone() {
+async fn alone_since_tracks_single_member_periods() {
     let root = tempfile::tempdir().unwrap();
     let raft = alone(root.path());
     let alone_since = async |value: &str| {
-        // The turn of the first is over when the second is answered.
+        // The first write's `Ready` is fully processed once the second write returns.
         for _ in 0..2 {
             raft.apply(batch("a", value)).await.unwrap();
         }
@@ -164,13 +167,13 @@ async fn a_member_knows_since_when_it_is_alone() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn leadership_is_handed_over() {
+async fn leadership_is_transferred() {
     let root = tempfile::tempdir().unwrap();
     let trio = Trio::new(root.path().to_owned());
     for _ in 0..3 {
         let (id, _) = trio.leader().await;
         let to = id % 3 + 1;
-        // A leader hands over to those who have its log; on a busy machine one try may take too long.
+        // The target must have caught up first, so an attempt may time out on a busy machine.
         while !trio.leader().await.1.transfer(to).await.unwrap() {}
         let (now, next) = trio.leader().await;
         assert_eq!(now, to);
@@ -181,9 +184,9 @@ async fn leadership_is_handed_over() {
     assert_eq!(trio.leader().await.0, id);
 }
 
-/// Without a quorum nobody is added, removed or moved, and nothing hangs.
+/// Without a quorum, a membership change fails instead of hanging.
 #[tokio::test(flavor = "multi_thread")]
-async fn a_minority_changes_nothing() {
+async fn minority_cannot_change_membership() {
     let root = tempfile::tempdir().unwrap();
     let trio = Trio::new(root.path().to_owned());
     let (id, leader) = trio.leader().await;
@@ -192,19 +195,18 @@ async fn a_minority_changes_nothing() {
     }
     let before = leader.members().borrow().clone();
     let changed = leader.change(Change::Add(member(4))).await;
-    let answers = [
+    let responses = [
         Err(NotChanged::Unknown),
         Err(NotChanged::NoLeader),
         refused(Refused::Unhealthy),
     ];
-    assert!(answers.contains(&changed), "{changed:?}");
+    assert!(responses.contains(&changed), "{changed:?}");
     assert_eq!(*leader.members().borrow(), before);
 }
 
-/// A member that was killed may have its state from before the others were added, and its log from
-/// after that.
+/// After a crash, the state may predate member additions that are in the log.
 #[tokio::test]
-async fn a_survivor_knows_members_from_its_log() {
+async fn force_new_cluster_finds_members_in_the_log() {
     let root = tempfile::tempdir().unwrap();
     let (path, crashed) = (root.path().join("member"), root.path().join("crashed"));
     alone(&path).close().await.unwrap();
@@ -214,8 +216,8 @@ async fn a_survivor_knows_members_from_its_log() {
     copy(&path, &crashed);
     raft.close().await.unwrap();
     for (path, is_done) in [(&path, true), (&crashed, true), (&crashed, false)] {
-        let survivor = force_new_cluster(path, false).unwrap();
-        let removed = survivor.map(|survivor| survivor.removed);
+        let forced = force_new_cluster(path, false).unwrap();
+        let removed = forced.map(|forced| forced.removed);
         let ids = removed.map(|removed| removed.iter().map(|gone| gone.id).collect());
         assert_eq!(ids, is_done.then(|| vec![2]));
     }
@@ -226,9 +228,9 @@ async fn a_survivor_knows_members_from_its_log() {
     assert!(members.was_removed(2) && members.members.len() == 1);
 }
 
-/// Its directory is a new one, or from before it added anybody: nobody else can know it then.
+/// A directory that is new, or predates the first member addition, cannot be known to any peer.
 #[tokio::test]
-async fn a_founder_that_has_lost_the_members_it_added_ends_for_good() {
+async fn initial_member_that_lost_its_peers_stops_permanently() {
     let root = tempfile::tempdir().unwrap();
     let (path, restored) = (root.path().join("member"), root.path().join("restored"));
     let raft = alone(&path);
@@ -239,20 +241,20 @@ async fn a_founder_that_has_lost_the_members_it_added_ends_for_good() {
     raft.change(Change::Add(member(2))).await.unwrap();
     assert_eq!(raft.remember().await, Ok(()));
     let raft = alone(&restored);
-    // It is up to date then.
+    // The read ensures that the member has applied its whole log.
     let seen = read(&raft, "a", Consistency::Linearizable).await;
     assert_eq!(seen.unwrap(), "1");
-    let sentence = raft.remember().await.unwrap_err();
-    assert!(sentence.contains("already been bootstrapped"), "{sentence}");
+    let reason = raft.remember().await.unwrap_err();
+    assert!(reason.contains("already been bootstrapped"), "{reason}");
     let ended = tokio::time::timeout(WAIT_MAX, raft.failed()).await;
-    assert_eq!(*ended.unwrap(), *sentence);
+    assert_eq!(*ended.unwrap(), *reason);
     let again = Raft::open(&restored, &options(1, 1), Arc::new(Nobody));
-    assert_eq!(again.err(), Some(StoreError::Fatal(sentence.into())));
+    assert_eq!(again.err(), Some(StoreError::Fatal(reason.into())));
 }
 
-/// The state of a member that was killed is from long before, and the others ask it at once.
+/// After a crash the state may be old, but peers query the membership as soon as the member starts.
 #[tokio::test]
-async fn a_member_that_was_killed_knows_who_has_started() {
+async fn published_attributes_are_restored_after_crash() {
     let root = tempfile::tempdir().unwrap();
     let (path, crashed) = (root.path().join("member"), root.path().join("crashed"));
     alone(&path).close().await.unwrap();
@@ -263,7 +265,7 @@ async fn a_member_that_was_killed_knows_who_has_started() {
     };
     let published = raft.change(Change::Publish(started.clone()));
     published.await.unwrap();
-    // That it was committed is written with the next entry.
+    // The commit index is written with the next entry.
     raft.apply(batch("a", "1")).await.unwrap();
     copy(&path, &crashed);
     raft.close().await.unwrap();
@@ -271,9 +273,9 @@ async fn a_member_that_was_killed_knows_who_has_started() {
     assert_eq!(raft.members().borrow().members[&1], started);
 }
 
-/// It has made a log, and no member whose group could be lost.
+/// The failed start creates a log, but the directory must not count as a member's.
 #[tokio::test]
-async fn a_start_that_was_refused_leaves_no_member() {
+async fn failed_start_does_not_initialize_member() {
     let root = tempfile::tempdir().unwrap();
     let local = Local::open(root.path(), BlockCache::default()).unwrap();
     local.apply(batch("a", "1")).await.unwrap();
@@ -288,21 +290,23 @@ async fn a_start_that_was_refused_leaves_no_member() {
     );
 }
 
-/// Lets the next flush of a member's state fail behind that of what is appended, until this directory is removed.
+/// Makes the next flush of the state fail after the appended tree was flushed. Removing the
+/// returned directory undoes this.
 fn break_flush(path: &Path) -> PathBuf {
     let data = path.join("data");
     let current = fs::read(data.join("current")).unwrap();
     let version = u64::from_le_bytes(current[..8].try_into().unwrap());
-    // Where the next list of tables would be written.
+    // Block the path of the next table manifest.
     let in_the_way = data.join(format!("v{}", version + 1));
     fs::create_dir(&in_the_way).unwrap();
     in_the_way
 }
 
-/// One of three is left: it keeps what it has, goes on alone, and grows again. Its disk fails first, and
-/// what that leaves does not start: parts of it have what was never committed.
+/// The last of three members keeps its data, continues alone and accepts new members. The first
+/// attempt hits a disk failure, after which the member must not start, because parts of its state
+/// have uncommitted entries.
 #[tokio::test(flavor = "multi_thread")]
-async fn a_survivor_becomes_a_group_of_one() {
+async fn force_new_cluster_recovers_from_quorum_loss() {
     let root = tempfile::tempdir().unwrap();
     let trio = Trio::new(root.path().to_owned());
     let (id, leader) = trio.leader().await;
@@ -315,7 +319,7 @@ async fn a_survivor_becomes_a_group_of_one() {
     leader.apply(batch("b", "acknowledged")).await.unwrap();
     let third = 6 - id - other;
     trio.stop(third).await;
-    // Nobody but this member has it.
+    // Only this member has the entry.
     let lonely = leader.apply(batch("c", "never acknowledged")).await;
     assert_eq!(lonely, Err(ApplyError::Unknown));
     let term = leader.leadership().borrow().term;
@@ -327,11 +331,11 @@ async fn a_survivor_becomes_a_group_of_one() {
     let half_made = Raft::open(&path, &options(id, 3), Arc::new(Nobody));
     let refused = half_made.err().unwrap().to_string();
     assert!(refused.contains("run it again"), "{refused}");
-    let survivor = force_new_cluster(&path, false).unwrap().unwrap();
-    assert_eq!((survivor.cluster_id, survivor.member.id), (CLUSTER, id));
-    assert_eq!(survivor.last_term, term);
-    assert_eq!(survivor.removed.len(), 2);
-    assert!(survivor.uncertain >= 1, "{survivor:?}");
+    let forced = force_new_cluster(&path, false).unwrap().unwrap();
+    assert_eq!((forced.cluster_id, forced.member.id), (CLUSTER, id));
+    assert_eq!(forced.last_term, term);
+    assert_eq!(forced.removed.len(), 2);
+    assert!(forced.uncertain >= 1, "{forced:?}");
     assert_eq!(force_new_cluster(&path, false), Ok(None));
     trio.open(id);
     let alone = trio.get(id);
@@ -346,7 +350,7 @@ async fn a_survivor_becomes_a_group_of_one() {
     }
     let members = alone.members().borrow().clone();
     assert!(members.was_removed(other) && members.was_removed(third));
-    // It may have missed that somebody was added, who calls it.
+    // The member may have missed the addition of the peer that contacts it.
     assert_eq!(alone.remember().await, Ok(()));
     alone.change(Change::Add(member(4))).await.unwrap();
     trio.open(4);

@@ -1,4 +1,4 @@
-//! Members with real logs and states, in one process.
+//! Tests of in-process members with real logs and state machines.
 #![allow(clippy::unwrap_used)]
 
 mod membership;
@@ -15,19 +15,19 @@ use parking_lot::Mutex;
 use std::fs;
 use std::path::PathBuf;
 
-/// Longer than anything takes, shorter than a stuck test is worth.
+/// The timeout for any wait. It is generous, but still ends a stuck test.
 const WAIT_MAX: Duration = Duration::from_secs(30);
 pub const CLUSTER: u64 = 77;
 
-/// Carries messages between the members of one process.
+/// An in-process transport between members.
 struct Hub {
     members: Mutex<HashMap<u64, Raft>>,
-    /// Of each of so many states one page comes through, and nothing of further ones; `None`: all
-    /// of all.
+    /// The number of snapshots that are interrupted after one page. Later snapshots are dropped.
+    /// `None` delivers all snapshots in full.
     cuts: Mutex<Option<usize>>,
-    /// How many have been cut off.
+    /// The number of snapshot transfers that have ended.
     cut_off: watch::Sender<usize>,
-    /// States that have not set out yet, where they are to wait.
+    /// If set, outgoing snapshots are held here instead of being sent.
     held: Mutex<Option<Vec<Outgoing>>>,
 }
 
@@ -71,11 +71,11 @@ fn member(id: u64) -> Member {
     }
 }
 
-fn options(id: u64, founders: u64) -> Options {
+fn options(id: u64, initial_members: u64) -> Options {
     Options {
         id,
         cluster_id: CLUSTER,
-        founders: (1..=founders).map(member).collect(),
+        founders: (1..=initial_members).map(member).collect(),
         heartbeat: Duration::from_millis(30),
         election_heartbeats: 50,
         policy: Policy::default(),
@@ -83,12 +83,12 @@ fn options(id: u64, founders: u64) -> Options {
     }
 }
 
-/// A member that is alone.
+/// Opens a single-member cluster.
 pub fn alone(path: &Path) -> Raft {
     Raft::open(path, &options(1, 1), Arc::new(Nobody)).unwrap()
 }
 
-/// Three members.
+/// A three-member cluster.
 pub struct Trio {
     hub: Arc<Hub>,
     root: PathBuf,
@@ -106,7 +106,8 @@ impl Trio {
             root,
         };
         (1..=3).for_each(|id| trio.open(id));
-        // What a leader says that hands over: else they would wait for one first.
+        // Trigger an election with a leadership transfer message, to avoid waiting for the election
+        // timeout.
         let mut message = Message::default();
         message.set_msg_type(eraftpb::MessageType::MsgTimeoutNow);
         (message.from, message.to) = (2, 1);
@@ -114,7 +115,7 @@ impl Trio {
         trio
     }
 
-    /// Opens a member: one of the three founders, or one that joins them.
+    /// Opens one of the three initial members, or a joining member if `id` is greater than 3.
     pub fn open(&self, id: u64) {
         let path = self.root.join(id.to_string());
         let raft = Raft::open(
@@ -126,13 +127,13 @@ impl Trio {
         self.hub.members.lock().insert(id, raft);
     }
 
-    /// Ends a member; without a word, for nothing is made durable at the end.
+    /// Stops a member without notifying the others.
     pub async fn stop(&self, id: u64) {
         let raft = self.hub.members.lock().remove(&id).unwrap();
         raft.close().await.unwrap();
     }
 
-    /// A member that has ended by itself.
+    /// Drops the handle of a member that has stopped by itself.
     fn forget(&self, id: u64) {
         self.hub.members.lock().remove(&id);
     }
@@ -145,12 +146,12 @@ impl Trio {
         self.hub.members.lock()[&id].clone()
     }
 
-    /// The member that leads, once one does.
+    /// Waits for a leader and returns it.
     pub async fn leader(&self) -> (u64, Raft) {
         let leading = async |(id, raft): (u64, Raft)| {
-            let mut told = raft.leadership();
-            // One that ends meanwhile never leads.
-            if told.wait_for(Leadership::leads).await.is_err() {
+            let mut leadership = raft.leadership();
+            // A member that stops during the wait never becomes leader.
+            if leadership.wait_for(Leadership::leads).await.is_err() {
                 std::future::pending::<()>().await;
             }
             (id, raft)
@@ -170,10 +171,10 @@ impl Trio {
 }
 
 impl Drop for Trio {
-    /// Ends the members, which would go on as long as the process: each has the hub, and that has them.
+    /// Stops the members, which would otherwise leak: they and the hub refer to each other.
     fn drop(&mut self) {
         for (_, raft) in self.hub.members.lock().drain() {
-            // One that cannot be asked any more has ended.
+            // A send fails only if the member has already stopped.
             let _ = raft.asks.try_send(Ask::End(closed()));
         }
     }
@@ -210,9 +211,9 @@ fn copy(from: &Path, to: &Path) {
     }
 }
 
-/// The log brings a state up that was never made durable, and nothing twice.
+/// Log replay restores state that was never flushed, and applies no entry twice.
 #[tokio::test]
-async fn a_state_that_fell_back_is_brought_up() {
+async fn log_replay_restores_unflushed_state() {
     let root = tempfile::tempdir().unwrap();
     let (path, crashed) = (root.path().join("member"), root.path().join("crashed"));
     let raft = alone(&path);
@@ -247,10 +248,10 @@ async fn a_state_that_fell_back_is_brought_up() {
     assert!(read(&raft, "50", Consistency::Serializable).await.is_some());
 }
 
-/// Where the newest file of the log is damaged, the engine goes on without what is behind that. Nothing else has what
-/// was acknowledged since the last flush.
+/// If the newest log file is corrupt, the engine drops everything after the corruption. The log is
+/// the only copy of the writes acknowledged since the last flush.
 #[tokio::test]
-async fn a_log_that_has_lost_what_was_acknowledged_is_refused() {
+async fn log_missing_acknowledged_entries_fails_open() {
     let root = tempfile::tempdir().unwrap();
     let (path, crashed) = (root.path().join("member"), root.path().join("crashed"));
     let raft = alone(&path);
@@ -262,22 +263,23 @@ async fn a_log_that_has_lost_what_was_acknowledged_is_refused() {
     let log = crashed.join("log/0000000000000001.raftlog");
     let mut bytes = fs::read(&log).unwrap();
     let end = bytes.iter().rposition(|byte| *byte != 0).unwrap();
-    // More than one write of it.
+    // Corrupt more than one write.
     bytes[end / 2..end * 3 / 4].fill(0);
     fs::write(&log, bytes).unwrap();
     for _ in 0..2 {
         let refused = Raft::open(&crashed, &options(1, 1), Arc::new(Nobody));
-        let sentence = refused.err().unwrap().to_string();
-        assert!(sentence.contains("entries are missing"), "{sentence}");
+        let message = refused.err().unwrap().to_string();
+        assert!(message.contains("entries are missing"), "{message}");
     }
     fs::remove_file(crashed.join("ACKNOWLEDGED")).unwrap();
     let raft = alone(&crashed);
     raft.apply(batch("a", "21")).await.unwrap();
 }
 
-/// A crash between two flushes leaves what is appended ahead of the rest. Nobody sees that.
+/// A crash between two flushes leaves the appended tree ahead of the rest. Readers must never
+/// observe that.
 #[tokio::test]
-async fn a_state_that_is_ahead_in_parts_is_brought_up() {
+async fn log_replay_repairs_partly_flushed_state() {
     let root = tempfile::tempdir().unwrap();
     let (path, crashed) = (root.path().join("member"), root.path().join("crashed"));
     let appended = |number: u8| Bytes::from(vec![1, 0, 0, 1, APPENDED_SUBSPACE, number]);
@@ -311,9 +313,9 @@ async fn a_state_that_is_ahead_in_parts_is_brought_up() {
     assert!(Local::open_read_only(&crashed).is_ok());
 }
 
-/// A leader that ends is followed by another at once: nobody has to find out that it has gone.
+/// A leader that shuts down is replaced immediately, without an election timeout.
 #[tokio::test(flavor = "multi_thread")]
-async fn a_leader_that_ends_hands_over() {
+async fn stopping_leader_transfers_leadership() {
     let root = tempfile::tempdir().unwrap();
     let trio = Trio::new(root.path().to_owned());
     let (id, leader) = trio.leader().await;
@@ -321,11 +323,11 @@ async fn a_leader_that_ends_hands_over() {
     let (_, follower) = trio.follower().await;
     follower.hand_over().await;
     assert!(leader.leadership().borrow().leads());
-    // On a busy machine one try may take too long.
+    // An attempt may time out on a busy machine.
     let next = loop {
         leader.hand_over().await;
-        let (heir, next) = trio.leader().await;
-        if heir != id {
+        let (new_leader, next) = trio.leader().await;
+        if new_leader != id {
             break next;
         }
     };
@@ -334,9 +336,9 @@ async fn a_leader_that_ends_hands_over() {
     alone(&root.path().join("alone")).hand_over().await;
 }
 
-/// A log that is cut, and a state behind the cut.
+/// The log is compacted, and a state older than the compaction point is rejected.
 #[tokio::test]
-async fn the_log_is_cut_behind_a_durable_state() {
+async fn log_is_compacted_after_state_is_durable() {
     let root = tempfile::tempdir().unwrap();
     let (path, old) = (root.path().join("member"), root.path().join("old"));
     let raft = alone(&path);
@@ -344,7 +346,7 @@ async fn the_log_is_cut_behind_a_durable_state() {
     raft.close().await.unwrap();
     copy(&path.join("data"), &old);
     let raft = alone(&path);
-    // More than some memtables hold, in as many turns.
+    // Fill several memtables, over several `Ready` batches.
     let value = "v".repeat(1_000);
     for round in 0..10 {
         let writes = (0..1_000).map(|number| {
@@ -369,13 +371,13 @@ async fn the_log_is_cut_behind_a_durable_state() {
     fs::remove_file(path.join("ACKNOWLEDGED")).unwrap();
     copy(&old, &path.join("data"));
     let refused = Raft::open(&path, &options(1, 1), Arc::new(Nobody));
-    let sentence = refused.err().unwrap().to_string();
-    assert!(sentence.contains("does not reach back"), "{sentence}");
+    let message = refused.err().unwrap().to_string();
+    assert!(message.contains("does not reach back"), "{message}");
 }
 
-/// None of these runs fills a memtable, and together they write more than one file of the log.
+/// No single run fills a memtable, but together the runs write more than one log file.
 #[tokio::test]
-async fn short_runs_cut_the_log_too() {
+async fn log_is_compacted_across_short_runs() {
     let root = tempfile::tempdir().unwrap();
     let value = "v".repeat(900_000);
     for run in 0..8 {
@@ -394,9 +396,9 @@ async fn short_runs_cut_the_log_too() {
     }
 }
 
-/// Each of these writes is in tables before a memtable is full.
+/// Defragmentation flushes each write before a memtable is full.
 #[tokio::test]
-async fn the_log_is_cut_between_defragmentations_too() {
+async fn log_is_compacted_despite_frequent_defragmentation() {
     let root = tempfile::tempdir().unwrap();
     let value = "v".repeat(600_000);
     let raft = alone(root.path());
@@ -409,32 +411,33 @@ async fn the_log_is_cut_between_defragmentations_too() {
     let (log, _) = wal.group(GROUP).unwrap().unwrap();
     let (cut, _) = log.cut();
     assert!(cut > FIRST);
-    // As much stays for members that are away as without defragmentations: more than two of these fill a memtable.
+    // Lagging members keep as much log as without defragmentation: one memtable holds more than two
+    // of these entries.
     assert!(cut + 2 < log.last_index(), "{cut}");
 }
 
-/// Who leads would end: the others get a whole state instead.
+/// A full disk would stop the leader, so lagging members get a snapshot instead.
 #[tokio::test]
-async fn the_log_that_others_need_does_not_fill_the_disk() {
-    // All that is written fits on both.
+async fn log_kept_for_lagging_members_does_not_fill_the_disk() {
+    // The written data fits on both disks.
     for (mebibytes, is_kept) in [(64, false), (256, true)] {
         let Some(disk) = SmallDisk::mount(mebibytes) else {
             return;
         };
         let path = disk.0.path().join("member");
-        // The learner never comes, and is waited for longer than this takes.
-        let patient = Options {
+        // The learner never starts, and the leader waits for it for longer than the test runs.
+        let long_timeout = Options {
             election_heartbeats: 10_000,
             ..options(1, 1)
         };
-        let raft = Raft::open(&path, &patient, Arc::new(Nobody)).unwrap();
+        let raft = Raft::open(&path, &long_timeout, Arc::new(Nobody)).unwrap();
         raft.apply(batch("a", "0")).await.unwrap();
         let learner = Member {
             is_learner: true,
             ..member(2)
         };
         raft.change(Change::Add(learner)).await.unwrap();
-        // Each fills a memtable, and no more than two of these wait to become tables.
+        // Each write fills a memtable, and at most two memtables wait to be flushed.
         let value = "v".repeat(1 << 20);
         for _ in 0..6 {
             raft.apply(batch("a", &value)).await.unwrap();
@@ -447,21 +450,21 @@ async fn the_log_that_others_need_does_not_fill_the_disk() {
 }
 
 #[tokio::test]
-async fn a_local_directory_becomes_a_group_of_one() {
+async fn local_directory_becomes_single_member_cluster() {
     let root = tempfile::tempdir().unwrap();
     let local = Local::open(root.path(), BlockCache::default()).unwrap();
     local.apply(batch("a", "1")).await.unwrap();
     local.close().await.unwrap();
     let three = Raft::open(root.path(), &options(1, 3), Arc::new(Nobody));
-    let sentence = three.err().unwrap().to_string();
-    assert!(sentence.contains("holds data"), "{sentence}");
+    let message = three.err().unwrap().to_string();
+    assert!(message.contains("holds data"), "{message}");
     let raft = alone(root.path());
     assert_eq!(
         read(&raft, "a", Consistency::Linearizable).await.unwrap(),
         "1"
     );
     raft.close().await.unwrap();
-    // The directory knows better who it is.
+    // The directory's identity overrides the options.
     let again = Raft::open(root.path(), &options(2, 3), Arc::new(Nobody)).unwrap();
     assert_eq!(again.id(), 1);
     assert_eq!(again.members().borrow().members.len(), 1);
@@ -474,7 +477,8 @@ async fn a_local_directory_becomes_a_group_of_one() {
     assert!(Local::open_read_only(root.path()).is_ok());
 }
 
-/// Any member writes, reads what any other has acknowledged, and says who leads.
+/// Every member accepts writes, reads writes acknowledged by any other member, and reports the
+/// leader.
 #[tokio::test(flavor = "multi_thread")]
 async fn followers_read_write_and_name_the_leader() {
     let root = tempfile::tempdir().unwrap();
@@ -492,12 +496,12 @@ async fn followers_read_write_and_name_the_leader() {
         let mut elsewhere = leader.changed_elsewhere();
         leader.apply(batch("a", &value)).await.unwrap();
         let own = futures_util::poll!(&mut elsewhere);
-        assert!(own.is_pending(), "told of its own write");
+        assert!(own.is_pending(), "the leader was notified of its own write");
         let seen = read(&follower, "a", Consistency::Linearizable)
             .await
             .unwrap();
         assert_eq!(seen, value);
-        // What a follower has applied it can read, and so can all others.
+        // A write through a follower is visible on that follower and on all other members.
         follower.apply(batch("b", &value)).await.unwrap();
         let own = read(&follower, "b", Consistency::Serializable).await;
         let others = read(&leader, "b", Consistency::Linearizable).await;
@@ -512,9 +516,9 @@ async fn followers_read_write_and_name_the_leader() {
     assert!(Store::Raft(follower).is_shared());
 }
 
-/// The others go on without a leader that has gone; it finds what it missed.
+/// The cluster continues after its leader stops, and the old leader catches up when it returns.
 #[tokio::test(flavor = "multi_thread")]
-async fn a_leader_goes_and_comes_back() {
+async fn old_leader_catches_up_after_restart() {
     let root = tempfile::tempdir().unwrap();
     let trio = Trio::new(root.path().to_owned());
     for round in 0..3 {
@@ -537,7 +541,7 @@ async fn a_leader_goes_and_comes_back() {
     }
 }
 
-/// Keeps a member's state from making tables, and writes until it has no room.
+/// Blocks memtable flushes and writes until the state machine stalls.
 async fn fill(raft: &Raft) -> Arc<Engine> {
     let engine = raft.local.shared().engine().unwrap();
     engine.stall(true);
@@ -548,9 +552,9 @@ async fn fill(raft: &Raft) -> Arc<Engine> {
     engine
 }
 
-/// It leads on, and what it has committed is answered once there is room.
+/// The leader stays leader, and responds to committed writes once the stall ends.
 #[tokio::test(flavor = "multi_thread")]
-async fn a_leader_whose_state_has_no_room_is_still_heard() {
+async fn leader_keeps_leading_during_short_write_stall() {
     let root = tempfile::tempdir().unwrap();
     let trio = Trio::new(root.path().to_owned());
     let (_, leader) = trio.leader().await;
@@ -559,7 +563,7 @@ async fn a_leader_whose_state_has_no_room_is_still_heard() {
     let term = leader.leadership().borrow().term;
     let writer = leader.clone();
     let written = tokio::spawn(async move { writer.apply(batch("b", "1")).await });
-    // Each of these reads asks the leader how far it has committed.
+    // Each of these reads sends ReadIndex to the leader.
     while read(&follower, "b", Consistency::Linearizable)
         .await
         .is_none()
@@ -572,9 +576,9 @@ async fn a_leader_whose_state_has_no_room_is_still_heard() {
     assert_eq!(seen.unwrap(), "1");
 }
 
-/// Where that lasts, another member leads.
+/// If the stall lasts, another member becomes leader.
 #[tokio::test(flavor = "multi_thread")]
-async fn a_leader_whose_state_gets_no_room_gives_up_the_lead() {
+async fn long_write_stall_transfers_leadership() {
     let root = tempfile::tempdir().unwrap();
     let trio = Trio::new(root.path().to_owned());
     let (id, leader) = trio.leader().await;
@@ -583,30 +587,30 @@ async fn a_leader_whose_state_gets_no_room_gives_up_the_lead() {
     let written = tokio::spawn(async move { writer.apply(batch("b", "1")).await });
     let mut leadership = leader.leadership();
     let other = leadership.wait_for(|now| now.leader.is_some_and(|leader| leader != id));
-    let heir = tokio::time::timeout(WAIT_MAX, other).await.unwrap();
-    let heir = trio.get(heir.unwrap().leader.unwrap());
-    let seen = read(&heir, "b", Consistency::Linearizable).await;
+    let new_leader = tokio::time::timeout(WAIT_MAX, other).await.unwrap();
+    let new_leader = trio.get(new_leader.unwrap().leader.unwrap());
+    let seen = read(&new_leader, "b", Consistency::Linearizable).await;
     assert_eq!(seen.unwrap(), "1");
     engine.stall(false);
     written.await.unwrap().unwrap();
 }
 
-/// What waits for room is not forgotten by a member that ends.
+/// Closing a member applies the entries that were queued during a write stall.
 #[tokio::test]
-async fn a_member_that_ends_applies_what_it_has_committed() {
+async fn close_applies_committed_entries() {
     let root = tempfile::tempdir().unwrap();
     let raft = alone(root.path());
     let engine = fill(&raft).await;
     let writing = raft.apply(batch("b", "1"));
     let room = async { engine.stall(false) };
-    // In this order.
+    // The futures must be polled in this order.
     let (written, closed, ()) = tokio::join!(writing, raft.close(), room);
     assert_eq!((written, closed), (Ok(()), Ok(())));
 }
 
-/// Without a quorum nothing is acknowledged, and nothing hangs.
+/// Without a quorum, requests fail instead of hanging, and no write is acknowledged.
 #[tokio::test(flavor = "multi_thread")]
-async fn a_minority_says_so() {
+async fn requests_fail_without_quorum() {
     let root = tempfile::tempdir().unwrap();
     let trio = Trio::new(root.path().to_owned());
     let (id, leader) = trio.leader().await;

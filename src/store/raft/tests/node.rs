@@ -1,4 +1,4 @@
-//! What the simulator meets too seldom to rely on.
+//! Tests of cases that the simulator reaches too rarely.
 #![allow(clippy::unwrap_used)]
 
 use crate::store::raft::apply::evaluate;
@@ -39,7 +39,7 @@ fn member_at(point: Point) -> Member {
     Member { core, disk }
 }
 
-/// One that votes alone, beside a learner, 2.
+/// Creates a sole voter whose cluster also has learner 2.
 fn beside_a_learner(point_index: u64) -> Member {
     let members = ConfState {
         voters: vec![1],
@@ -70,7 +70,7 @@ fn data_of(ops: Vec<Op>) -> Bytes {
 }
 
 impl Member {
-    /// Does all there is to do; what was sent.
+    /// Processes every pending `Ready` and returns the messages that were sent.
     fn settle(&mut self) -> Vec<Message> {
         let mut sent = Vec::new();
         while let Some(mut turn) = self.core.begin() {
@@ -88,10 +88,10 @@ impl Member {
     }
 }
 
-/// Who has an entry that was proposed behind a commit knows of that commit after a crash. Else
-/// it could forget a change of members that it has applied, and be elected by the members before.
+/// A member that stores an entry proposed after a commit must remember that commit after a crash.
+/// Otherwise it could forget an applied membership change and be elected by the old configuration.
 #[test]
-fn the_commit_index_is_written_no_later_than_what_follows() {
+fn commit_index_is_written_with_the_next_entries() {
     let mut member = member(&[1], 1);
     member.core.campaign();
     member.settle();
@@ -117,25 +117,25 @@ fn message(kind: MessageType, change: impl FnOnce(&mut Message)) -> Message {
     message
 }
 
-fn entries(places: &[(u64, u64)]) -> Vec<Entry> {
+fn entries(positions: &[(u64, u64)]) -> Vec<Entry> {
     let entry = |(index, term): &(u64, u64)| Entry {
         index: *index,
         term: *term,
         ..Entry::default()
     };
-    places.iter().map(entry).collect()
+    positions.iter().map(entry).collect()
 }
 
-/// What the protocol library would end the process for, or take for true.
+/// raft-rs would panic on these messages or wrongly trust them.
 #[test]
-fn senseless_messages_are_refused() {
+fn malformed_messages_are_rejected() {
     use MessageType::*;
     use Refusal::*;
-    let append = |places: &'static [(u64, u64)]| {
+    let append = |positions: &'static [(u64, u64)]| {
         message(MsgAppend, |message| {
             message.index = 1;
             message.log_term = 1;
-            message.set_entries(entries(places).into());
+            message.set_entries(entries(positions).into());
         })
     };
     let refused = [
@@ -159,14 +159,14 @@ fn senseless_messages_are_refused() {
         (message(MsgReadIndex, |_| {}), Senseless),
         (message(MsgReadIndexResp, |_| {}), Senseless),
         (message(MsgSnapshot, |_| {}), Senseless),
-        // The leader has heard from this member of entries that it does not have.
+        // This member acknowledged entries that it no longer has.
         (message(MsgHeartbeat, |message| message.commit = 9), LogLost),
     ];
     for (message, refusal) in refused {
-        let words = format!("{message:?}");
+        let case = format!("{message:?}");
         let mut member = member(&[1, 2, 3], 1);
-        assert_eq!(member.core.step(message), Err(refusal), "{words}");
-        assert!(member.core.begin().is_none(), "{words}");
+        assert_eq!(member.core.step(message), Err(refusal), "{case}");
+        assert!(member.core.begin().is_none(), "{case}");
     }
     let mut member = member(&[1, 2, 3], 1);
     assert_eq!(member.core.step(append(&[(2, 2), (3, 5)])), Ok(()));
@@ -174,9 +174,9 @@ fn senseless_messages_are_refused() {
     assert_eq!(crate::store::raft::Log::last_index(member.core.log()), 3);
 }
 
-/// The group has gone on without a quorum that had its log.
+/// This happens when the cluster continued after a quorum lost its log.
 #[test]
-fn a_follower_that_has_committed_more_than_its_leader_is_refused() {
+fn follower_ahead_of_leader_is_rejected() {
     let mut member = member(&[1], 1);
     member.core.campaign();
     member.settle();
@@ -187,9 +187,10 @@ fn a_follower_that_has_committed_more_than_its_leader_is_refused() {
     assert_eq!(member.core.step(ahead), Err(Refusal::Ahead));
 }
 
-/// Who votes alone leads at once. Its term is the next one of whoever forgets it, with other entries.
+/// A sole voter becomes leader immediately. If a crash lost its term, it would reuse that term for
+/// different entries.
 #[test]
-fn who_votes_alone_says_nothing_of_its_term_before_that_is_written() {
+fn sole_voter_sends_nothing_before_its_term_is_durable() {
     let mut member = beside_a_learner(1);
     member.core.campaign();
     member.core.propose(data(), 1).unwrap();
@@ -198,13 +199,13 @@ fn who_votes_alone_says_nothing_of_its_term_before_that_is_written() {
     assert!(turn.send.is_empty(), "{:?}", turn.send);
     member.disk.write(&turn.write);
     member.disk.log.borrow_mut().sync();
-    let said = member.core.end(turn).send;
-    let terms: Vec<u64> = said.iter().map(|message| message.term).collect();
+    let sent = member.core.end(turn).send;
+    let terms: Vec<u64> = sent.iter().map(|message| message.term).collect();
     assert!(
         !terms.is_empty() && terms.iter().all(|term| *term == 2),
-        "{said:?}"
+        "{sent:?}"
     );
-    // From then on what is new goes off before it is written here.
+    // Once the term is durable, new entries are sent before the local write.
     member.settle();
     let heard = message(MessageType::MsgAppendResponse, |message| {
         message.term = 2;
@@ -216,9 +217,10 @@ fn who_votes_alone_says_nothing_of_its_term_before_that_is_written() {
     assert!(!member.core.begin().unwrap().send.is_empty());
 }
 
-/// It is heard while a large entry is on its way, and goes on leading. Who answers is not sent that again.
+/// Keepalives maintain leadership while a large entry is in transit, and their responses do not
+/// cause a resend.
 #[test]
-fn a_leader_shows_life_beside_its_entries() {
+fn keepalives_maintain_leadership_without_resending_entries() {
     let mut leader = member(&[1, 2], 5);
     leader.core.campaign();
     leader.settle();
@@ -231,19 +233,19 @@ fn a_leader_shows_life_beside_its_entries() {
         leader.settle();
     }
     leader.core.tick();
-    let is_sign =
+    let is_keepalive =
         |message: &Message| message.get_msg_type() == MessageType::MsgAppend && message.index == 0;
-    let mut sign = leader.settle().into_iter().find(is_sign).unwrap();
-    // Each of the two is member 1 to itself.
-    (sign.from, sign.to) = (2, 1);
+    let mut keepalive = leader.settle().into_iter().find(is_keepalive).unwrap();
+    // Both nodes have ID 1, so rewrite the addresses.
+    (keepalive.from, keepalive.to) = (2, 1);
     let mut follower = member(&[1, 2], 5);
-    follower.core.step(sign).unwrap();
-    let mut answer = follower.settle().remove(0);
+    follower.core.step(keepalive).unwrap();
+    let mut response = follower.settle().remove(0);
     assert_eq!(follower.core.standing().leader, Some(2));
-    (answer.from, answer.to) = (2, 1);
-    // For longer than it leads without news of a quorum.
+    (response.from, response.to) = (2, 1);
+    // Run for longer than the quorum check allows without responses.
     for _ in 0..30 {
-        leader.core.step(answer.clone()).unwrap();
+        leader.core.step(response.clone()).unwrap();
         let sent = leader.settle();
         assert!(sent.is_empty(), "{sent:?}");
         leader.core.tick();
@@ -252,10 +254,10 @@ fn a_leader_shows_life_beside_its_entries() {
     assert_eq!(leader.core.standing().role, Role::Leader);
 }
 
-/// What a member lacks that is far behind is read into memory to be sent. Small messages to one that is not are
-/// held up by none of that.
+/// Entries for a member that is far behind are read into memory to be sent, so its window is small.
+/// The limit does not apply to a member that has caught up.
 #[test]
-fn a_member_that_is_far_behind_gets_little_of_the_log_at_a_time() {
+fn lagging_member_has_small_inflight_window() {
     const ENTRIES: u64 = 20;
     let mut member = beside_a_learner(1);
     member.core.campaign();
@@ -271,12 +273,12 @@ fn a_member_that_is_far_behind_gets_little_of_the_log_at_a_time() {
         let sent = member.settle().into_iter();
         sent.filter(|message| !message.entries.is_empty()).count()
     };
-    // No two of them go into one message.
+    // Each of these entries needs its own message.
     let large = data_of(vec![Op::Set("a".into(), vec![0; 600 << 10].into())]);
     for token in 0..ENTRIES {
         member.core.propose(large.clone(), token).unwrap();
     }
-    assert_eq!(settle(&mut member), 0, "nothing was heard of the learner");
+    assert_eq!(settle(&mut member), 0, "the learner has not responded yet");
     acknowledge(&mut member, 2);
     assert_eq!(settle(&mut member), 8);
     let last = crate::store::raft::Log::last_index(member.core.log());
@@ -287,14 +289,15 @@ fn a_member_that_is_far_behind_gets_little_of_the_log_at_a_time() {
     assert_eq!(settle(&mut member), ENTRIES as usize);
 }
 
-/// That is all it lacks. It may wait for its disk meanwhile, and say nothing. What memory has no room for is not kept.
+/// The member needs only the entries after the snapshot, and may be silent while it waits for its
+/// disk. The number of entries kept is limited by memory.
 #[test]
-fn the_log_behind_a_whole_state_is_kept_until_its_member_has_caught_up() {
+fn log_after_snapshot_is_kept_until_member_catches_up() {
     const BEGIN: u64 = 1 << 40;
     let mut member = beside_a_learner(BEGIN);
     member.core.campaign();
     member.settle();
-    let answer = |member: &mut Member, index, reject| {
+    let response = |member: &mut Member, index, reject| {
         let heard = message(MessageType::MsgAppendResponse, |message| {
             message.term = 2;
             message.index = index;
@@ -303,28 +306,28 @@ fn the_log_behind_a_whole_state_is_kept_until_its_member_has_caught_up() {
         member.core.step(heard).unwrap();
         member.settle();
     };
-    answer(&mut member, BEGIN, true);
+    response(&mut member, BEGIN, true);
     member.core.tick();
     let state = member.core.point().index;
     for token in 0..10 {
         member.core.propose(data(), token).unwrap();
         member.settle();
     }
-    answer(&mut member, state, false);
-    // Others are given up by then.
+    response(&mut member, state, false);
+    // Any other silent member would count as inactive by now.
     (0..20).for_each(|_| member.core.tick());
     assert!(member.core.keeps_log(state));
     assert!(!member.core.keeps_log(1));
     assert_eq!(member.core.spare_index(), state);
     let last = crate::store::raft::Log::last_index(member.core.log());
-    answer(&mut member, last, false);
+    response(&mut member, last, false);
     member.core.tick();
     assert!(!member.core.keeps_log(state));
 }
 
-/// It was kept for members that lag, and these may be heard a moment later.
+/// The log was kept for lagging members, which may reconnect shortly after the restart.
 #[test]
-fn a_member_that_starts_keeps_its_log_until_others_can_be_heard() {
+fn log_is_kept_at_startup_until_peers_can_connect() {
     let alone = member(&[1], 5);
     assert_eq!(alone.core.spare_index(), u64::MAX);
     let mut member = beside_a_learner(5);
@@ -332,14 +335,14 @@ fn a_member_that_starts_keeps_its_log_until_others_can_be_heard() {
     member.core.campaign();
     member.settle();
     assert_eq!(member.core.spare_index(), 0);
-    // Who stays away is given up.
+    // The log is no longer kept for a peer that stays away.
     (0..100).for_each(|_| member.core.tick());
     assert_eq!(member.core.spare_index(), u64::MAX);
 }
 
-/// By then the member may be sent another one, which must not be taken for lost.
+/// A stale report must not mark the current term's snapshot as failed.
 #[test]
-fn what_became_of_a_state_of_an_earlier_term_says_nothing() {
+fn snapshot_report_from_earlier_term_is_ignored() {
     let mut member = beside_a_learner(5);
     member.core.campaign();
     member.settle();

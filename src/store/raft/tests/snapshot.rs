@@ -1,4 +1,4 @@
-//! Whole states.
+//! Tests of Raft snapshots.
 
 use super::*;
 use crate::store::{Direction, PageLimit};
@@ -8,7 +8,8 @@ const ALL: PageLimit = PageLimit {
     bytes: usize::MAX,
 };
 
-/// Takes a state to a member, as far as so many pages.
+/// Transfers at most `pages_max` pages of a snapshot to a member, and installs it if it is
+/// complete.
 pub(super) fn take(to: &Raft, state: Outgoing, pages_max: usize) {
     let message = state.message().clone();
     let Ok(Some(mut stage)) = to.stage(&message) else {
@@ -37,12 +38,13 @@ fn everything(view: &LocalView) -> Vec<(Bytes, Bytes)> {
     page.unwrap().items
 }
 
-/// More than the log keeps, also for those who need it: some memtables, in as many turns.
+/// Writes more than the log keeps even for lagging members: several memtables, over several `Ready`
+/// batches.
 async fn write_much(raft: &Raft) {
     write(raft, "1", 60).await;
 }
 
-/// So many hundred keys, of which four fill a memtable.
+/// Writes `hundreds` times 100 keys. About 400 keys fill a memtable.
 async fn write(raft: &Raft, digit: &str, hundreds: u32) {
     let value = digit.repeat(3000);
     for hundred in 0..hundreds {
@@ -56,7 +58,8 @@ async fn write(raft: &Raft, digit: &str, hundreds: u32) {
 }
 
 impl Trio {
-    /// Lets a page of each of so many states through, and waits until it has.
+    /// Interrupts the next `count` snapshots after one page each, and waits until that has
+    /// happened.
     async fn cut_off(&self, count: usize) {
         let mut counted = self.hub.cut_off.subscribe();
         let before = *counted.borrow();
@@ -68,12 +71,12 @@ impl Trio {
             .unwrap();
     }
 
-    /// Waits until a member has what the one that leads has; it is the same then.
+    /// Waits until a member has caught up, then asserts that its state equals the leader's.
     async fn caught_up(&self, id: u64) {
         let member = self.get(id);
         let same = async {
             loop {
-                // A view of before the new state is of no use any more.
+                // Retry, because installing a snapshot invalidates earlier views.
                 if let Ok(view) = member.view(Consistency::Linearizable).await
                     && let Ok(page) = view.scan(&[1], &[0xff], ALL, Direction::Forward)
                 {
@@ -88,10 +91,10 @@ impl Trio {
     }
 }
 
-/// A member was away while the log was cut. What it gets breaks off again and again, and it is
-/// stopped in the middle.
+/// The log is compacted while a member is down. The snapshot transfer is interrupted repeatedly,
+/// and the member restarts partway through.
 #[tokio::test(flavor = "multi_thread")]
-async fn a_member_that_lags_behind_the_log_gets_the_whole_state() {
+async fn member_behind_compacted_log_receives_snapshot() {
     let root = tempfile::tempdir().unwrap();
     let trio = Trio::new(root.path().to_owned());
     let (leader_id, leader) = trio.leader().await;
@@ -113,7 +116,7 @@ async fn a_member_that_lags_behind_the_log_gets_the_whole_state() {
     trio.open(away);
     assert!(!path.exists());
     trio.cut_off(3).await;
-    // Before a state may come whole: it would be a view of that one otherwise.
+    // Open the view before a snapshot can complete, so that it refers to the old state.
     let before = trio.get(away).view(Consistency::Serializable).await;
     let before = before.unwrap();
     *trio.hub.cuts.lock() = None;
@@ -123,7 +126,7 @@ async fn a_member_that_lags_behind_the_log_gets_the_whole_state() {
     assert_eq!(seen, None);
     assert!(!path.exists());
 
-    // It is a member as any other: it leads, and opens again with what it has.
+    // The member now works like any other: it can lead, and it restarts from its own data.
     trio.stop(leader_id).await;
     let (_, next) = trio.leader().await;
     next.apply(batch("after", "1")).await.unwrap();
@@ -135,10 +138,10 @@ async fn a_member_that_lags_behind_the_log_gets_the_whole_state() {
     assert_eq!(seen.unwrap(), "1");
 }
 
-/// While a member takes in a whole state, the others write more than the log keeps for those who lag. It goes on
-/// behind that state, and needs no other one.
+/// During a snapshot transfer, the cluster writes more than the log normally keeps for lagging
+/// members. The member catches up from the log without a second snapshot.
 #[tokio::test(flavor = "multi_thread")]
-async fn the_log_waits_for_who_gets_a_whole_state() {
+async fn log_is_kept_during_snapshot_transfer() {
     let root = tempfile::tempdir().unwrap();
     let trio = Trio::new(root.path().to_owned());
     let (leader_id, leader) = trio.leader().await;
@@ -161,19 +164,19 @@ async fn the_log_waits_for_who_gets_a_whole_state() {
     let to = trio.get(away);
     let taking = tokio::task::spawn_blocking(move || take(&to, state, usize::MAX));
     taking.await.unwrap();
-    // The log is looked at again, which is still longer than it is kept for others.
+    // Trigger another compaction check while the log is still over its normal limit.
     leader.apply(batch("after", "1")).await.unwrap();
-    // Another one would not set out.
+    // A second snapshot would be held, so this succeeds only through the log.
     trio.caught_up(away).await;
 }
 
-/// The term it leads, which is told a moment after its first write is answered.
+/// Returns the leader's term, which is published shortly after its first write returns.
 async fn term_led(raft: &Raft) -> u64 {
-    let mut told = raft.leadership();
-    told.wait_for(|now| now.is_leader).await.unwrap().term
+    let mut leadership = raft.leadership();
+    leadership.wait_for(|now| now.is_leader).await.unwrap().term
 }
 
-/// What goes with a state that a second member sends to the first.
+/// Returns a snapshot message from member 2 to member 1.
 fn message(index: u64, term: u64) -> Message {
     let point = Point {
         index,
@@ -190,9 +193,9 @@ fn message(index: u64, term: u64) -> Message {
     message
 }
 
-/// The next leader may still have the entries that were missing, and then sends those and no state.
+/// A new leader may still have the missing entries, and then sends those instead of the snapshot.
 #[tokio::test]
-async fn a_part_of_a_state_goes_when_its_entries_have_come() {
+async fn partial_snapshot_is_discarded_after_catching_up() {
     let root = tempfile::tempdir().unwrap();
     let raft = alone(root.path());
     raft.apply(batch("a", "1")).await.unwrap();
@@ -201,7 +204,7 @@ async fn a_part_of_a_state_goes_when_its_entries_have_come() {
     let stage = raft.stage(&message).unwrap();
     let path = root.path().join("data.stage");
     assert!(path.exists());
-    // As when the stream is cut off.
+    // Simulate an interrupted stream.
     drop(stage);
     let removed = async {
         while path.exists() {
@@ -211,9 +214,9 @@ async fn a_part_of_a_state_goes_when_its_entries_have_come() {
     tokio::time::timeout(WAIT_MAX, removed).await.unwrap();
 }
 
-/// When the answer to a state is lost, it is sent again.
+/// A snapshot is sent again if its response is lost.
 #[tokio::test]
-async fn a_state_that_is_no_news_does_not_stay() {
+async fn stale_snapshot_is_discarded() {
     let root = tempfile::tempdir().unwrap();
     let raft = alone(root.path());
     raft.apply(batch("a", "1")).await.unwrap();
@@ -228,9 +231,9 @@ async fn a_state_that_is_no_news_does_not_stay() {
     assert!(!path.exists());
 }
 
-/// The messages that go with states are worth nothing without them.
+/// A snapshot message is meaningless without its data.
 #[tokio::test]
-async fn a_message_without_its_state_is_refused() {
+async fn snapshot_message_without_data_is_ignored() {
     let root = tempfile::tempdir().unwrap();
     let raft = alone(root.path());
     raft.apply(batch("a", "1")).await.unwrap();

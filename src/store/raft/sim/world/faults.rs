@@ -1,4 +1,4 @@
-//! What befalls a cluster.
+//! Fault injection.
 
 use super::super::member::{Input, Member};
 use super::super::network::Weather;
@@ -12,7 +12,7 @@ use std::collections::BTreeSet;
 
 const MEMBERS_EVER_MAX: u64 = 12;
 
-/// What a seed makes of a run.
+/// The parameters of a run, derived from its seed.
 #[derive(Debug)]
 pub(super) struct Plan {
     pub(super) founders: u64,
@@ -21,10 +21,11 @@ pub(super) struct Plan {
     pub(super) odds_crash: u64,
     pub(super) odds_flush: u64,
     pub(super) odds_stall: u64,
-    /// What happens now and then, and how often.
+    /// The kinds of fault that this run injects.
     pub(super) mishaps: Vec<Mishap>,
+    /// The maximum interval between faults.
     pub(super) mishap_pause: i64,
-    /// How long a disk takes to sync.
+    /// The minimum and maximum duration of a disk sync.
     pub(super) sync: (i64, i64),
 }
 
@@ -43,7 +44,7 @@ pub(super) enum Mishap {
 }
 
 impl Plan {
-    pub(super) fn of(random: &mut Random, founders: u64) -> Self {
+    pub(super) fn of(random: &mut Random, initial_members: u64) -> Self {
         use Mishap::*;
         let kinds = [
             Crash,
@@ -56,12 +57,12 @@ impl Plan {
             Change,
             Transfer,
         ];
-        // Each run meets some of them: rare combinations come up more often so.
-        let mut mishaps: Vec<Mishap> = kinds.into_iter().filter(|_| random.one_in(2)).collect();
-        mishaps.extend([Heal, Heal]);
+        // Each run uses a random subset of the faults, which makes rare combinations more likely.
+        let mut faults: Vec<Mishap> = kinds.into_iter().filter(|_| random.one_in(2)).collect();
+        faults.extend([Heal, Heal]);
         let longest = random.pick(&[5, 40, 150, 600]);
         Self {
-            founders,
+            founders: initial_members,
             end: 150 * TICK,
             weather: Weather {
                 lost: random.pick(&[0, 0, 10, 100, 300]),
@@ -71,7 +72,7 @@ impl Plan {
             odds_crash: random.pick(&[0, 0, 1, 4]),
             odds_flush: random.pick(&[5, 50, 300]),
             odds_stall: random.pick(&[0, 0, 500]),
-            mishaps,
+            mishaps: faults,
             mishap_pause: random.pick(&[2, 5, 15, 40]) * TICK as i64,
             sync: random.pick(&[(0, 1), (1, 20), (1, 200)]),
         }
@@ -79,18 +80,18 @@ impl Plan {
 }
 
 impl World {
-    pub(super) fn happen(&mut self, mishap: Mishap) {
+    pub(super) fn happen(&mut self, fault: Mishap) {
         let ids: Vec<u64> = self.members.keys().copied().collect();
         let one = self.random.pick(&ids);
-        self.print(|| format!("{mishap:?}, perhaps of {one}"));
-        match mishap {
+        self.print(|| format!("{fault:?} (target, if any: {one})"));
+        match fault {
             Mishap::Crash => self.crash(one),
             Mishap::CrashAll => ids.iter().for_each(|id| self.crash(*id)),
             Mishap::Split | Mishap::SplitOneWay => {
                 let (left, right): (Vec<u64>, Vec<u64>) =
                     ids.iter().partition(|_| self.random.one_in(2));
                 self.network
-                    .split((&left, &right), mishap == Mishap::SplitOneWay);
+                    .split((&left, &right), fault == Mishap::SplitOneWay);
             }
             Mishap::Heal => self.network.heal(),
             Mishap::Pause => {
@@ -115,7 +116,7 @@ impl World {
         }
     }
 
-    /// Asks whoever leads for other members.
+    /// Proposes a random membership change.
     fn change(&mut self) {
         let now = self.judge.members().clone();
         let mut singles = Vec::new();
@@ -162,23 +163,23 @@ impl World {
         }
         let mut change = ConfChangeV2::default();
         change.set_transition(ConfChangeTransition::Auto);
-        // As many are told of as one entry can tell of.
-        let said = raft::Member {
+        // An entry can carry the attributes of only one member.
+        let subject = raft::Member {
             id: singles[0].node_id,
             name: format!("m{}", self.changes),
             ..raft::Member::default()
         };
-        change.context = said.encode_to_vec().into();
+        change.context = subject.encode_to_vec().into();
         change.set_changes(singles.into());
         self.changes += 1;
-        self.print(|| format!("somebody is asked for {change:?}"));
+        self.print(|| format!("proposing {change:?}"));
         let change = change.write_to_bytes().unwrap().into();
-        // It may be asked for anywhere.
+        // Any member can receive the request.
         let ids: Vec<u64> = self.members.keys().copied().collect();
-        let asked = match self.leader() {
+        let target = match self.leader() {
             Some(leader) if !self.random.one_in(4) => leader,
             _ => self.random.pick(&ids),
         };
-        self.tell(asked, Input::Change(CHANGE_TOKENS + self.changes, change));
+        self.tell(target, Input::Change(CHANGE_TOKENS + self.changes, change));
     }
 }

@@ -1,4 +1,4 @@
-//! Members, clients and what befalls them, one event after the other.
+//! The simulator's event loop, which runs members, clients and faults one event at a time.
 
 mod faults;
 
@@ -18,9 +18,9 @@ use std::collections::{BTreeMap, BinaryHeap};
 /// Units of time between two ticks.
 const TICK: u64 = 100;
 const CLIENTS: usize = 4;
-/// Tokens of changes of members; below are those of clients.
+/// The first token used for membership changes. Clients use lower tokens.
 const CHANGE_TOKENS: Token = 1 << 60;
-/// How long a cluster without faults may take to agree.
+/// The time allowed for a cluster to converge after faults stop.
 const CALM_TIME_MAX: u64 = 2_000 * TICK;
 
 enum Event {
@@ -33,7 +33,7 @@ enum Event {
     SnapshotSent(u64, Input),
 }
 
-/// A whole run.
+/// One simulation run.
 pub struct World {
     now: u64,
     random: Random,
@@ -53,12 +53,12 @@ pub struct World {
     slow: BTreeMap<u64, u64>,
     sabotage: Sabotage,
     is_calm: bool,
-    /// Prints what happens.
+    /// Whether to print every event.
     pub is_told: bool,
     pub counts: Counts,
 }
 
-/// What a run has seen, to tell that it was not idle.
+/// Event counts, used to verify that a run exercised each code path.
 #[derive(Debug, Default, Clone, Copy, PartialEq, Eq)]
 pub struct Counts {
     pub events: u64,
@@ -69,14 +69,14 @@ pub struct Counts {
     pub crashes: u64,
     pub installs: u64,
     pub changes: u64,
-    /// Proposals that went by another member, and arrived.
+    /// Forwarded proposals that were delivered.
     pub passed_on: u64,
 }
 
 impl World {
-    pub fn new(seed: u64, founders: u64, sabotage: Sabotage) -> Self {
+    pub fn new(seed: u64, initial_members: u64, sabotage: Sabotage) -> Self {
         let mut random = Random::new(seed);
-        let plan = Plan::of(&mut random, founders);
+        let plan = Plan::of(&mut random, initial_members);
         let members: ConfState = ConfState {
             voters: (1..=plan.founders).collect(),
             ..ConfState::default()
@@ -137,7 +137,7 @@ impl World {
             .push(Reverse((self.now + delay, self.next_event)));
     }
 
-    /// Runs with faults, then without until all agree.
+    /// Runs with faults, then without faults until the members converge.
     pub fn run(&mut self) {
         while self.now < self.plan.end {
             self.step();
@@ -148,7 +148,7 @@ impl World {
         while self.counts.answered < before + 5 || !self.agree() {
             assert!(
                 self.now < end,
-                "no agreement after all faults are gone: {:?}",
+                "the cluster did not converge after faults stopped: {:?}",
                 self.plan
             );
             self.step();
@@ -173,8 +173,8 @@ impl World {
             Event::Client(client) => self.client(client),
             Event::Mishap if self.is_calm => {}
             Event::Mishap => {
-                let mishap = self.random.pick(&self.plan.mishaps);
-                self.happen(mishap);
+                let fault = self.random.pick(&self.plan.mishaps);
+                self.happen(fault);
                 let pause = self.random.between(1, self.plan.mishap_pause);
                 self.later(pause as u64, Event::Mishap);
             }
@@ -199,12 +199,12 @@ impl World {
             return;
         }
         self.tell(id, Input::Tick);
-        // No two clocks are the same.
+        // Add jitter, because real clocks drift.
         let next = TICK - TICK / 10 + self.random.below(TICK / 5);
         self.later(next, Event::Tick(id, start));
     }
 
-    /// Tells a member, which does what it can do now.
+    /// Delivers an input to a member and runs the member unless it is paused.
     fn tell(&mut self, id: u64, input: Input) {
         let Some(member) = self.members.get_mut(&id) else {
             return;
@@ -226,9 +226,9 @@ impl World {
             out: &mut out,
         };
         let played = act(&mut scene);
-        let standing = self.members[&id].standing();
-        self.print(|| format!("{id}: {standing:?}"));
-        // What a process said before it died was said.
+        let status = self.members[&id].standing();
+        self.print(|| format!("{id}: {status:?}"));
+        // Outputs produced before a crash still take effect.
         for output in out {
             self.output(id, output);
         }
@@ -237,7 +237,7 @@ impl World {
         }
     }
 
-    /// A member waits for its disk.
+    /// Schedules the completion of a member's disk sync.
     fn sync(&mut self, id: u64) {
         let (low, high) = self.plan.sync;
         let mut took = self.random.between(low, high) as u64;
@@ -266,14 +266,14 @@ impl World {
         match output {
             Output::Send(envelope) => self.send(from, envelope),
             Output::Sync => self.sync(from),
-            Output::Answer(token, answer) if token >= CHANGE_TOKENS => {
-                self.counts.changes += u64::from(answer.is_ok());
+            Output::Answer(token, response) if token >= CHANGE_TOKENS => {
+                self.counts.changes += u64::from(response.is_ok());
             }
-            Output::Answer(token, answer) => {
+            Output::Answer(token, response) => {
                 let client = self.client_of(token);
                 let floor = client.map(|client| self.clients[client].asked.take());
                 let floor = floor.flatten().map_or(0, |asked| asked.floor);
-                match &answer {
+                match &response {
                     Err(ApplyError::NoLeader) => {
                         self.judge.refused(token);
                         if let Some(client) = client {
@@ -281,10 +281,10 @@ impl World {
                         }
                     }
                     Err(ApplyError::Unknown) => self.counts.unknown += 1,
-                    answer => {
-                        self.judge.answered(token, answer, floor);
+                    response => {
+                        self.judge.answered(token, response, floor);
                         self.counts.answered += 1;
-                        self.counts.conflicts += u64::from(answer.is_err());
+                        self.counts.conflicts += u64::from(response.is_err());
                     }
                 }
             }
@@ -322,7 +322,7 @@ impl World {
         self.print(|| format!("{from} in {copies:?}: {:?}", envelope.message));
         if envelope.state.is_some() {
             self.counts.installs += 1;
-            // Whoever sends a state learns in the end whether it came over, or is told so wrongly.
+            // The sender always gets a delivery report, but it may be a false failure.
             let has_arrived = !copies.is_empty() && !self.random.one_in(10);
             let report = Input::SnapshotSent {
                 to,
@@ -351,7 +351,7 @@ impl World {
             let input = client.ask(token, floor, self.now, &mut self.random);
             let is_read = matches!(input, Input::Read(_));
             if !is_read {
-                // Clients keep to a member that they have found.
+                // A client keeps using the same member until a write is rejected.
                 client.target = Some(target);
             }
             self.tell(target, input);
@@ -364,7 +364,7 @@ impl World {
         let leads = |member: &&Member| {
             member
                 .standing()
-                .is_some_and(|standing| standing.role == Role::Leader)
+                .is_some_and(|status| status.role == Role::Leader)
         };
         self.members
             .values()
@@ -373,7 +373,7 @@ impl World {
             .map(|member| member.id)
     }
 
-    /// No further faults; whoever is down comes back.
+    /// Stops all faults and restarts the members that are down.
     fn calm_down(&mut self) {
         self.is_calm = true;
         self.network.heal();
@@ -389,7 +389,7 @@ impl World {
         }
     }
 
-    /// Whether all members have all of the history.
+    /// Returns whether all members have caught up with the committed history.
     fn agree(&self) -> bool {
         let members = self.judge.members();
         let is_simple = members.voters_outgoing.is_empty();
@@ -413,7 +413,7 @@ impl Counts {
         self.passed_on += other.passed_on;
     }
 
-    /// Everything that should come up did.
+    /// Asserts that every kind of event occurred often enough.
     pub fn check_busy(&self) {
         let rare = [
             self.conflicts,
