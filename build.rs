@@ -1,5 +1,5 @@
-//! Compiles the wire contracts in `proto/` without `protoc`, lists their methods, and keeps their
-//! descriptors for the JSON gateway.
+//! Compiles the protobuf definitions in `proto/` without `protoc`, lists their methods, and saves
+//! their descriptors for the JSON gateway.
 
 use protox::prost::Message;
 use std::path::PathBuf;
@@ -50,7 +50,7 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
     tonic_prost_build::configure()
         .bytes(".")
         .codec_path("crate::pb::codec::Codec")
-        // Theirs is in `src/pb.rs`: it shows no password and no token.
+        // `src/pb.rs` implements `Debug` for these and redacts passwords and tokens.
         .skip_debug(SECRET)
         .compile_fds(descriptors)?;
     Ok(())

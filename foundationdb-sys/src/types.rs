@@ -2,7 +2,7 @@
 
 use std::ffi::{c_int, c_uint, c_void};
 
-/// 0, or the number of an error.
+/// An error code, or 0 for success.
 pub type fdb_error_t = c_int;
 /// 0 is false.
 pub type fdb_bool_t = c_int;
@@ -37,7 +37,7 @@ opaque! {
     FDBDatabase
     /// A transaction.
     FDBTransaction
-    /// An answer to come.
+    /// The pending result of an asynchronous operation.
     FDBFuture
 }
 

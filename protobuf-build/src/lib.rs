@@ -1,9 +1,9 @@
-//! Compiles the messages of the `raft` crate, as its build script asks.
+//! A replacement for the `protobuf-build` crate that compiles the `raft` crate's messages for its
+//! build script.
 //!
-//! The crate that this one stands in for runs `protoc`: one from the path, one that it brings along
-//! for a few systems, or the one that `PROTOC` names, and then it fails when that is version 4 or
-//! later. Here it is the compiler that builds our own messages, so a plain `cargo build` depends on
-//! nothing outside.
+//! The original runs `protoc`: from `PATH`, from a bundled binary for a few platforms, or from
+//! `PROTOC`. It fails with version 4 or later. This crate uses the compiler that builds kvtool's
+//! own messages, so a plain `cargo build` needs no external tool.
 
 use protobuf::Message;
 use protobuf::descriptor::FileDescriptorSet;
@@ -12,7 +12,7 @@ use std::env;
 use std::fs;
 use std::path::{Path, PathBuf};
 
-/// What to compile.
+/// The files to compile and their include paths.
 #[derive(Default)]
 pub struct Builder {
     directory: PathBuf,
@@ -20,32 +20,34 @@ pub struct Builder {
 }
 
 impl Builder {
-    /// Nothing yet.
+    /// Creates an empty builder.
     pub fn new() -> Self {
         Self::default()
     }
 
-    /// All contracts of this directory.
+    /// Adds all `.proto` files in a directory.
     pub fn search_dir_for_protos(&mut self, directory: &str) -> &mut Self {
         self.directory = directory.into();
         self
     }
 
-    /// Where they may import from, as far as that exists.
+    /// Sets the include paths. Paths that do not exist are ignored.
     pub fn includes<T: ToString>(&mut self, includes: &[T]) -> &mut Self {
         let includes = includes.iter().map(T::to_string);
         self.includes = includes.filter(|path| Path::new(path).exists()).collect();
         self
     }
 
-    /// They may import the options of the generator. The compiler knows Google's own contracts.
+    /// Allows imports of the generator's options. The compiler already includes Google's well-known
+    /// types.
     pub fn include_google_protos(&mut self) -> &mut Self {
         let own = concat!(env!("CARGO_MANIFEST_DIR"), "/include");
         self.includes.push(own.to_owned());
         self
     }
 
-    /// Writes a module for each contract, and one that names them, to `OUT_DIR/protos`.
+    /// Writes a module for each `.proto` file, and a module that declares them, to
+    /// `OUT_DIR/protos`.
     pub fn generate(&self) {
         let out = Path::new(&env::var("OUT_DIR").expect("run by cargo")).join("protos");
         fs::create_dir_all(&out).expect("the output directory can be written");
@@ -64,7 +66,7 @@ impl Builder {
         files.sort();
         let mut compiler = protox::Compiler::new(&self.includes).expect("the includes exist");
         compiler.include_imports(true).include_source_info(true);
-        // As bytes: they keep the options that say how to generate.
+        // Use the encoded descriptors, which preserve the code generation options.
         let compiled = compiler
             .open_files(&files)
             .expect("the contracts are right");
