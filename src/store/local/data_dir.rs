@@ -1,28 +1,28 @@
-//! The data directory: whose it is, its lock and its format.
+//! The data directory: its layout, lock and format version.
 //!
 //! ```text
 //! LOCK          locked while a process has the store open
-//! FORMAT        "kvtool data format N", written by rename. 1: the engine has a journal. 2: it may have
-//!               none. 3: its large values may be apart from their keys, too. 4: and what is only
-//!               appended from the rest
-//! ACKNOWLEDGED  the number of the last acknowledged commit, 8 bytes, and their CRC, 4 bytes; the same of
-//!               the last acknowledged entry, where there is a log beside the engine
+//! FORMAT        "kvtool data format N", replaced by rename. 1: journaled engine.
+//!               2: the journal is optional. 3: adds key-value separation.
+//!               4: adds a separate tree for appended keys
+//! ACKNOWLEDGED  the last acknowledged commit number (8 bytes) and its CRC (4 bytes),
+//!               then the same for the last acknowledged Raft log entry, if any
 //! data/         the engine's files
-//! data.new/     an engine being made; becomes data/ when it is complete
-//! data.stage/   a whole state that comes from elsewhere; it is worth nothing yet
-//! data.whole/   the same, complete: it takes the place of data/, whatever is there
-//! data.old/     what was there before; it is removed
+//! data.new/     an engine being created; renamed to data/ when complete
+//! data.stage/   a Raft snapshot being received; discarded at startup
+//! data.whole/   a complete Raft snapshot; always replaces data/
+//! data.old/     the replaced state, awaiting removal
 //! ```
 //!
-//! The engine cannot tell a journal that a crash has torn from one that lost its end to a bad
-//! disk: it opens both with the commits before. So each commit carries a number, which is
-//! written to `ACKNOWLEDGED` when the commit is durable, itself without an fsync. After a crash
-//! it may be old but never too high; an engine that opens with a lower number has lost data. So it is with
-//! a log beside the engine, and its entries.
+//! The engine cannot distinguish a journal torn by a crash from one truncated by a faulty disk: it
+//! recovers the preceding commits in both cases. So each commit has a number, which is written to
+//! `ACKNOWLEDGED`, without an fsync, once the commit is durable. After a crash that number may be
+//! stale but is never too high, so an engine that opens with a lower number has lost data. The Raft
+//! log is checked in the same way.
 //!
-//! `data.new` exists before `FORMAT`, and `FORMAT` before `data`. So a crash while the store is
-//! made leaves a directory that is either finished or begun anew, and a directory that has lost
-//! its `data` is told apart from both.
+//! `data.new` is created before `FORMAT`, and `FORMAT` before `data`. A crash during creation
+//! therefore leaves a directory that is either complete or can be created again, and both cases
+//! differ from a directory that has lost its `data`.
 
 use super::errors;
 use crate::store::StoreError;
@@ -34,9 +34,9 @@ use std::io::{self, ErrorKind, Read, Write};
 use std::os::unix::fs::{DirBuilderExt, FileExt, MetadataExt};
 use std::path::{Path, PathBuf};
 
-/// The file that makes a directory that of one process at a time.
+/// The lock file, which restricts a data directory to one process at a time.
 pub const LOCK: &str = "LOCK";
-/// The file that makes a directory one of kvtool's: it says the format of what is there.
+/// The file that marks a kvtool data directory and holds its format version.
 pub const FORMAT: &str = "FORMAT";
 const FORMAT_NEW: &str = "FORMAT.new";
 const ACKNOWLEDGED: &str = "ACKNOWLEDGED";
@@ -46,47 +46,51 @@ const DATA_STAGE: &str = "data.stage";
 const DATA_WHOLE: &str = "data.whole";
 const DATA_OLD: &str = "data.old";
 
-/// What a directory may hold and still be taken for a new store: what an unfinished first start
-/// leaves, the certificates of a server that makes its own, and what a file system puts into its
-/// root.
+/// Entries that a directory may contain and still count as empty: leftovers of an interrupted first
+/// start, self-signed certificates, and the file system's `lost+found`.
 const NEW_STORE_NAMES: [&str; 5] = [LOCK, FORMAT_NEW, DATA_NEW, CERTIFICATES, "lost+found"];
 
-/// Where in its directory an etcd keeps its database.
+/// The path of etcd's database within an etcd data directory.
 pub const ETCD_DATABASE: &str = "member/snap/db";
-/// Where the data is kept, by who serves in an etcd's place, below a directory that has that etcd's or other files.
+/// The subdirectory that kvtool uses when it replaces etcd in a directory that holds etcd's data or
+/// other files.
 pub const TAKEN_OVER: &str = "kvtool";
 
-/// Where in a data directory the certificates are that a server has made: etcd's name for it.
+/// The subdirectory for self-signed certificates, named as in etcd.
 pub const CERTIFICATES: &str = "fixtures";
 
 const FORMAT_WORDS: &str = "kvtool data format ";
 const FIRST_FORMAT: u64 = 1;
-/// What a member of a group has: the engine may have no journal, beside a log that kvtool keeps, and
-/// large values apart from their keys, and what is only appended apart from the rest.
+/// The format of a cluster member: an optional journal next to kvtool's Raft log, key-value
+/// separation, and a separate tree for appended keys.
 pub(super) const MEMBER_FORMAT: u64 = 4;
 /// Longer than any format line.
 const FORMAT_BYTES_MAX: u64 = 64;
 
-/// Where the numbers of `ACKNOWLEDGED` are.
+/// Offsets of the records in `ACKNOWLEDGED`.
 const COMMIT_AT: u64 = 0;
 const ENTRY_AT: u64 = 12;
 
-/// What its owner may do with a new directory, and nobody else: the keys are in it, and the secrets of users and
-/// servers.
+/// The mode of a new data directory. It is private because it holds all keys, and the secrets of
+/// users and servers.
 const OWNER_ONLY: u32 = 0o700;
-/// What others may do with a directory.
+/// The permission bits for group and others.
 const OTHERS: u32 = 0o077;
 
 fn fatal(path: &Path, doing: &str) -> impl Fn(io::Error) -> StoreError {
     move |error| errors::io(path, doing, &error)
 }
 
-/// Makes a data directory for its owner alone; one that is there stays as it is. Those above it may hold what is for
-/// others, too.
+/// Creates a data directory that only its owner can access. An existing directory is left
+/// unchanged. Parent directories get default permissions, because they may hold shared files.
+///
+/// # Errors
+///
+/// Fails if the directory cannot be created.
 pub fn make_directory(path: &Path) -> Result<(), StoreError> {
     let make = || {
-        if let Some(above) = path.parent() {
-            fs::create_dir_all(above)?;
+        if let Some(parent) = path.parent() {
+            fs::create_dir_all(parent)?;
         }
         let mut directory = DirBuilder::new();
         directory.recursive(true).mode(OWNER_ONLY).create(path)
@@ -94,19 +98,24 @@ pub fn make_directory(path: &Path) -> Result<(), StoreError> {
     make().map_err(|error| errors::not_made(path, &error))
 }
 
-/// Removes the store in a directory, and nothing else there. The next one is made as in a new directory.
+/// Removes the store in a directory and leaves other files alone. The directory can then be used
+/// for a new store.
+///
+/// # Errors
+///
+/// Fails if the directory holds no store, is in use, or its files cannot be removed.
 pub fn remove_store(path: &Path) -> Result<(), StoreError> {
-    // Nobody else opens it meanwhile.
-    let home = Home::claim_existing(path)?;
+    // Hold the lock during the removal.
+    let dir = Home::claim_existing(path)?;
     let remove = || {
-        remove_tree(&home.data())?;
+        remove_tree(&dir.data())?;
         fs::remove_file(path.join(ACKNOWLEDGED))?;
         fs::remove_file(path.join(FORMAT))
     };
     remove().map_err(fatal(path, "removing its store"))
 }
 
-/// A claimed data directory; given up when dropped.
+/// A locked data directory, which is released on drop.
 pub(super) struct Home {
     path: PathBuf,
     lock: File,
@@ -114,10 +123,10 @@ pub(super) struct Home {
 }
 
 impl Home {
-    /// Checks the format, takes the lock, and makes a new or empty directory ours.
+    /// Checks the format, takes the lock and initializes the directory if it is new or empty.
     pub(super) fn claim(path: &Path) -> Result<Self, StoreError> {
         make_directory(path)?;
-        // Before anything is written: neither a stranger's nor a newer directory is touched.
+        // Check before writing, so that a foreign or newer directory is never modified.
         format(path)?;
         let lock = OpenOptions::new()
             .create(true)
@@ -126,30 +135,30 @@ impl Home {
             .open(path.join(LOCK))
             .map_err(fatal(path, "opening its lock file"))?;
         take(&lock, path)?;
-        // Again, because another process may have made and closed a store in between.
+        // Check again, because another process may have created and closed a store in between.
         if format(path)?.is_none() {
-            make_staging(path).map_err(fatal(path, "making the directory"))?;
+            make_staging(path).map_err(fatal(path, "creating the directory"))?;
             write_format(path, FIRST_FORMAT).map_err(fatal(path, "writing its format"))?;
         }
-        warn_if_open(path).map_err(fatal(path, "looking who may read it"))?;
+        warn_if_open(path).map_err(fatal(path, "checking its permissions"))?;
         Self::locked(path, lock)
     }
 
-    /// Claims a directory that holds a store already.
+    /// Locks a directory that already holds a store.
     pub(super) fn claim_existing(path: &Path) -> Result<Self, StoreError> {
         let missing =
-            || StoreError::Fatal(format!("{} holds no store of kvtool", path.display()).into());
+            || StoreError::Fatal(format!("{} does not contain a kvtool store", path.display()).into());
         if !path.is_dir() || format(path)?.is_none() {
             return Err(missing());
         }
         let lock = OpenOptions::new().write(true).open(path.join(LOCK));
         let lock = lock.map_err(fatal(path, "opening its lock file"))?;
         take(&lock, path)?;
-        let home = Self::locked(path, lock)?;
-        if !home.holds_data()? {
+        let dir = Self::locked(path, lock)?;
+        if !dir.holds_data()? {
             return Err(missing());
         }
-        Ok(home)
+        Ok(dir)
     }
 
     fn locked(path: &Path, lock: File) -> Result<Self, StoreError> {
@@ -159,21 +168,22 @@ impl Home {
             .read(true)
             .write(true)
             .open(path.join(ACKNOWLEDGED))
-            .map_err(fatal(path, "opening its number of commits"))?;
-        let home = Self {
+            .map_err(fatal(path, "opening its ACKNOWLEDGED file"))?;
+        let dir = Self {
             path: path.to_owned(),
             lock,
             acknowledged,
         };
-        home.adopt_stage()?;
-        home.remove_replaced()?;
-        // Whoever took it in begins anew.
+        dir.adopt_stage()?;
+        dir.remove_replaced()?;
+        // An interrupted snapshot transfer restarts from the beginning.
         let removed = remove_tree(&path.join(DATA_STAGE));
-        removed.map_err(fatal(path, "removing an unfinished state"))?;
-        Ok(home)
+        removed.map_err(fatal(path, "removing an incomplete Raft snapshot"))?;
+        Ok(dir)
     }
 
-    /// Names the format anew, before there is anything of it: older programs leave it alone then.
+    /// Raises the format version. Call this before writing data in that format, so that older
+    /// versions refuse the directory.
     pub(super) fn name_format(&self, number: u64) -> Result<(), StoreError> {
         match format(&self.path)? {
             Some(named) if named >= number => Ok(()),
@@ -181,17 +191,17 @@ impl Home {
         }
     }
 
-    /// The directory itself.
+    /// Returns the path of the data directory.
     pub(super) fn path(&self) -> &Path {
         &self.path
     }
 
-    /// Where the engine lives.
+    /// Returns the path of the engine's files.
     pub(super) fn data(&self) -> PathBuf {
         self.path.join(DATA)
     }
 
-    /// Whether the engine has been made.
+    /// Returns whether the engine has been created.
     pub(super) fn holds_data(&self) -> Result<bool, StoreError> {
         let fatal = fatal(&self.path, "looking for its data");
         if self.data().try_exists().map_err(&fatal)? {
@@ -204,12 +214,12 @@ impl Home {
         Err(fatal(io::Error::new(ErrorKind::NotFound, cause)))
     }
 
-    /// Notes that a commit is durable; higher numbers come later.
+    /// Records that a commit is durable. Numbers must increase.
     pub(super) fn acknowledge(&self, commit: u64) -> io::Result<()> {
         self.note(COMMIT_AT, commit)
     }
 
-    /// Notes that an entry of the log beside the engine is committed, and durable.
+    /// Records that a Raft log entry is committed and durable.
     pub(super) fn acknowledge_entry(&self, index: u64) -> io::Result<()> {
         self.note(ENTRY_AT, index)
     }
@@ -220,37 +230,38 @@ impl Home {
         self.acknowledged.write_all_at(&record, at)
     }
 
-    /// Refuses an engine whose last commit is older than the last one acknowledged.
+    /// Fails if the engine's last commit is older than the last acknowledged one.
     pub(super) fn check_complete(&self, last_commit: u64) -> Result<(), StoreError> {
         let missing = self.acknowledged(COMMIT_AT).saturating_sub(last_commit);
         if missing == 0 {
             return Ok(());
         }
-        let sentence = format!(
-            "the data in {} is damaged ({missing} acknowledged commits are missing): restore it \
-             from a backup, or delete the file {ACKNOWLEDGED} there to go on without them",
+        let message = format!(
+            "the data in {} is corrupt ({missing} acknowledged commits are missing): restore \
+             it from a backup, or delete its {ACKNOWLEDGED} file to continue without them",
             self.path.display()
         );
-        Err(StoreError::Unreadable(sentence.into()))
+        Err(StoreError::Unreadable(message.into()))
     }
 
-    /// Refuses a log that ends before the last entry acknowledged, as the state does.
+    /// Fails if the Raft log and the state both end before the last acknowledged entry.
     pub(super) fn check_log(&self, last_index: u64) -> Result<(), StoreError> {
         let missing = self.acknowledged(ENTRY_AT).saturating_sub(last_index);
         if missing == 0 {
             return Ok(());
         }
-        let sentence = format!(
-            "the log in {} is damaged ({missing} acknowledged entries are missing): if the other members \
-             of its group are there, remove this one, empty its data directory and add it again; else \
-             restore it from a backup, or delete the file {ACKNOWLEDGED} there to go on without them",
+        let message = format!(
+            "the log in {} is corrupt ({missing} acknowledged entries are missing): if the \
+             other cluster members are available, remove this member, empty its data \
+             directory and add it again; otherwise restore it from a backup, or delete its \
+             {ACKNOWLEDGED} file to continue without them",
             self.path.display()
         );
-        Err(StoreError::Unreadable(sentence.into()))
+        Err(StoreError::Unreadable(message.into()))
     }
 
-    /// The last commit or entry known to be acknowledged; 0 when the file does not tell, since it is
-    /// nothing that an acknowledged one depends on.
+    /// Returns the last commit or entry known to be acknowledged, or 0 if the record is missing or
+    /// invalid. That is safe because no acknowledged data depends on this file.
     fn acknowledged(&self, at: u64) -> u64 {
         let (mut number, mut check) = ([0; 8], [0; 4]);
         let file = &self.acknowledged;
@@ -264,12 +275,12 @@ impl Home {
         }
     }
 
-    /// Makes the engine: complete or not at all.
+    /// Creates the engine atomically.
     pub(super) fn create(
         &self,
         engine: impl FnOnce(&Path, &Path) -> Result<(), StoreError>,
     ) -> Result<(), StoreError> {
-        let fatal = fatal(&self.path, "making the store");
+        let fatal = fatal(&self.path, "creating the store");
         make_staging(&self.path).map_err(&fatal)?;
         let staging = self.path.join(DATA_NEW);
         engine(&self.path, &staging)?;
@@ -278,28 +289,28 @@ impl Home {
         sync_directory(&self.path).map_err(&fatal)
     }
 
-    /// An empty directory for a state that comes from elsewhere.
+    /// Returns an empty directory for staging a Raft snapshot.
     pub(super) fn empty_stage(&self) -> Result<PathBuf, StoreError> {
         let stage = self.path.join(DATA_STAGE);
         let made = remove_tree(&stage).and_then(|()| fs::create_dir(&stage));
-        made.map_err(fatal(&self.path, "making room for a state"))?;
+        made.map_err(fatal(&self.path, "creating the snapshot staging directory"))?;
         Ok(stage)
     }
 
-    /// From here on the staged state, which is durable, is the one that counts.
+    /// Makes the staged state, which must be durable, the authoritative one.
     pub(super) fn prefer_stage(&self) -> Result<(), StoreError> {
         let stage = self.path.join(DATA_STAGE);
         let renamed = sync_directory(&stage)
             .and_then(|()| fs::rename(stage, self.path.join(DATA_WHOLE)))
             .and_then(|()| sync_directory(&self.path));
-        renamed.map_err(fatal(&self.path, "preferring a new state"))
+        renamed.map_err(fatal(&self.path, "committing a Raft snapshot"))
     }
 
-    /// Makes a part of the engine's directory, with all that counts, the whole of it.
+    /// Replaces the engine's directory with its subdirectory `part`, which must hold all data.
     pub(super) fn adopt(&self, part: &Path) -> Result<(), StoreError> {
-        let fatal = fatal(&self.path, "leaving its journal");
+        let fatal = fatal(&self.path, "removing its journal");
         match fs::rename(part, self.path.join(DATA_WHOLE)) {
-            // A directory that a container has from its image cannot be moved.
+            // A directory from a container's image layer cannot be renamed.
             Err(error) if error.kind() == ErrorKind::CrossesDevices => {
                 copy_tree(part, &self.empty_stage()?).map_err(&fatal)?;
                 self.prefer_stage()?;
@@ -312,18 +323,20 @@ impl Home {
         self.remove_replaced()
     }
 
-    /// Puts a state that counts in its place, if there is one, once nobody uses the one before.
+    /// Moves a committed staged state into place, if there is one. The previous state must no
+    /// longer be in use.
     pub(super) fn adopt_stage(&self) -> Result<(), StoreError> {
-        let whole = self.path.join(DATA_WHOLE);
+        let snapshot = self.path.join(DATA_WHOLE);
         let adopt = || {
-            if !whole.try_exists()? {
+            if !snapshot.try_exists()? {
                 return Ok(());
             }
-            // Else a crash came behind this.
+            // `data` is missing if a crash interrupted this function after the next step.
             if self.data().try_exists()? {
                 let old = self.path.join(DATA_OLD);
                 if remove_tree(&old).is_err() {
-                    // NFS keeps files that a view has open. They go along, and are removed with what is there now.
+                    // NFS keeps files that a view has open. Move them into the current state, to be
+                    // removed with it.
                     fs::rename(&old, self.data().join(DATA_OLD))?;
                 }
                 match fs::rename(self.data(), old) {
@@ -334,19 +347,19 @@ impl Home {
                     renamed => renamed?,
                 }
             }
-            fs::rename(&whole, self.data())?;
+            fs::rename(&snapshot, self.data())?;
             sync_directory(&self.path)
         };
         adopt().map_err(fatal(&self.path, "installing a new state"))
     }
 
-    /// Removes the state whose place another one has taken.
+    /// Removes the replaced state.
     pub(super) fn remove_replaced(&self) -> Result<(), StoreError> {
         let removed = remove_tree(&self.path.join(DATA_OLD));
-        removed.map_err(fatal(&self.path, "removing the state before"))
+        removed.map_err(fatal(&self.path, "removing the previous state"))
     }
 
-    /// The disk space that the data takes.
+    /// Returns the disk space that the engine's files use.
     pub(super) fn allocated_bytes(&self) -> Result<u64, StoreError> {
         tree_bytes(&self.data()).map_err(fatal(&self.path, "measuring it"))
     }
@@ -354,14 +367,14 @@ impl Home {
 
 impl Drop for Home {
     fn drop(&mut self) {
-        // Closing the file is not enough while a process forked meanwhile has a copy of it. An
-        // error leaves nothing to do: the lock ends with the process.
+        // Closing the file is not enough if a forked process has a copy of the descriptor. An error
+        // can be ignored, because the lock ends with the process.
         let _ = self.lock.unlock();
     }
 }
 
-/// An empty `data.new`, durable. One that is there stays: a crash that finds none and a `FORMAT` would
-/// leave what looks like a store without its data.
+/// Durably creates an empty `data.new`. An existing one is emptied rather than recreated, because a
+/// crash that left `FORMAT` without it would look like a store that has lost its data.
 fn make_staging(path: &Path) -> io::Result<()> {
     let staging = path.join(DATA_NEW);
     fs::create_dir_all(&staging)?;
@@ -375,7 +388,7 @@ fn make_staging(path: &Path) -> io::Result<()> {
     sync_directory(path)
 }
 
-/// Whether the directory holds a store of this format; `false` when it may become one.
+/// Takes the directory's lock without blocking.
 fn take(lock: &File, path: &Path) -> Result<(), StoreError> {
     lock.try_lock().map_err(|error| match error {
         TryLockError::WouldBlock => errors::in_use(path),
@@ -383,7 +396,7 @@ fn take(lock: &File, path: &Path) -> Result<(), StoreError> {
     })
 }
 
-/// The number of the format; `None` where nothing has been made yet.
+/// Returns the format version, or `None` if no store has been created yet.
 fn format(path: &Path) -> Result<Option<u64>, StoreError> {
     let fatal = fatal(path, "reading its format");
     let text = match File::open(path.join(FORMAT)) {
@@ -406,8 +419,8 @@ fn format(path: &Path) -> Result<Option<u64>, StoreError> {
         Some(FIRST_FORMAT..=MEMBER_FORMAT) => Ok(number),
         Some(newer) if newer > MEMBER_FORMAT => Err(StoreError::Unreadable(
             format!(
-                "{} has data format {newer} and this kvtool knows format {MEMBER_FORMAT}: use a \
-                 newer kvtool; nothing was changed",
+                "{} has data format {newer}, but this kvtool supports formats up to \
+                 {MEMBER_FORMAT}: use a newer kvtool; nothing was changed",
                 path.display()
             )
             .into(),
@@ -425,7 +438,7 @@ fn refuse_strangers(path: &Path) -> Result<(), StoreError> {
     };
     Err(StoreError::Fatal(
         format!(
-            "{} holds {} and no kvtool data: {}",
+            "{} contains {} and no kvtool data: {}",
             path.display(),
             name.display(),
             instead(path)
@@ -434,7 +447,11 @@ fn refuse_strangers(path: &Path) -> Result<(), StoreError> {
     ))
 }
 
-/// The name of something in a directory that keeps it from becoming a new store.
+/// Returns the name of an entry that prevents a directory from being used for a new store.
+///
+/// # Errors
+///
+/// Fails if the directory cannot be listed.
 pub fn stranger(path: &Path) -> Result<Option<OsString>, StoreError> {
     let fatal = fatal(path, "listing it");
     for entry in fs::read_dir(path).map_err(&fatal)? {
@@ -446,18 +463,18 @@ pub fn stranger(path: &Path) -> Result<Option<OsString>, StoreError> {
     Ok(None)
 }
 
-/// What to do about a directory that is not empty, and not ours.
+/// Returns advice for a non-empty directory that holds no kvtool store.
 fn instead(path: &Path) -> String {
     let database = path.join(ETCD_DATABASE);
     let taken = path.join(TAKEN_OVER);
     match (taken.is_dir(), database.is_file()) {
-        (true, _) => format!("that is in {}, name it", taken.display()),
+        (true, _) => format!("the data is in {}; specify that directory", taken.display()),
         (false, true) => format!(
-            "it is an etcd's; stop that, and have a new directory made by `kvtool snapshot restore {} \
-             --skip-hash-check`",
+            "it is an etcd data directory; stop etcd and create a new directory with `kvtool \
+             snapshot restore {} --skip-hash-check`",
             database.display()
         ),
-        (false, false) => "name an empty directory".to_owned(),
+        (false, false) => "specify an empty directory".to_owned(),
     }
 }
 
@@ -470,20 +487,21 @@ fn write_format(path: &Path, number: u64) -> io::Result<()> {
     sync_directory(path)
 }
 
-/// Says so where others can look into the directory. One that belongs to another user may have to be open, for this
-/// process is one of those others.
+/// Warns if other users can access the directory. A directory owned by another user is exempt,
+/// because this process may depend on those permissions.
 fn warn_if_open(path: &Path) -> io::Result<()> {
     let metadata = fs::metadata(path)?;
     if metadata.uid() == geteuid().as_raw() && metadata.mode() & OTHERS != 0 {
         tracing::warn!(
-            "{0} is open to other users of this machine, with all keys and secrets: `chmod 700 {0}`",
+            "{0} holds all keys and secrets but is accessible to other users: run `chmod 700 \
+             {0}`",
             path.display()
         );
     }
     Ok(())
 }
 
-/// Copies what is in a directory into another one, durably.
+/// Durably copies the contents of a directory into another one.
 fn copy_tree(from: &Path, to: &Path) -> io::Result<()> {
     for entry in fs::read_dir(from)? {
         let entry = entry?;
@@ -499,7 +517,7 @@ fn copy_tree(from: &Path, to: &Path) -> io::Result<()> {
     sync_directory(to)
 }
 
-/// Removes a directory and all in it, if it is there.
+/// Removes a directory recursively, if it exists.
 fn remove_tree(path: &Path) -> io::Result<()> {
     match fs::remove_dir_all(path) {
         Err(error) if error.kind() != ErrorKind::NotFound => Err(error),
@@ -512,7 +530,7 @@ pub(in crate::store) fn sync_directory(path: &Path) -> io::Result<()> {
     File::open(path)?.sync_all()
 }
 
-/// The disk space of all files below a directory, which may come and go meanwhile.
+/// Returns the disk space of all files below a directory, tolerating concurrent deletions.
 fn tree_bytes(directory: &Path) -> io::Result<u64> {
     let mut bytes = 0;
     for entry in fs::read_dir(directory)? {
@@ -531,7 +549,7 @@ fn tree_bytes(directory: &Path) -> io::Result<u64> {
     Ok(bytes)
 }
 
-/// What a file takes from the disk: journals are mostly holes.
+/// Returns the allocated size of a file, which differs from its length because journals are sparse.
 fn disk_bytes(metadata: &fs::Metadata) -> u64 {
     const BLOCK_BYTES: u64 = 512;
     metadata.blocks() * BLOCK_BYTES

@@ -1,5 +1,4 @@
-//! The engine: a tree in a data directory, which counts its commits, and the few calls the store
-//! makes.
+//! The storage engine: an LSM tree in a data directory, with a commit counter.
 
 use super::data_dir::Home;
 use super::errors;
@@ -19,23 +18,24 @@ use std::sync::Arc;
 use std::time::Instant;
 use tokio::sync::Notify;
 
-/// Counts the openings; byte 0 begins no instance's prefix.
+/// Counts how often the store has been opened. No instance prefix starts with byte 0.
 pub(super) const TERM_KEY: &[u8] = b"\x00t";
 /// Counts the commits.
 pub(super) const COMMIT_KEY: &[u8] = b"\x00c";
 
-/// How far the state of a member of a group goes; its log may hold more.
+/// The last Raft log position applied to a cluster member's state. The log may hold further
+/// entries.
 pub(in crate::store) const POINT_KEY: &[u8] = b"\x00p";
 
-/// An open engine. Dropping it ends its thread, then gives up the directory.
+/// An open engine. Dropping it stops its threads and then releases the directory.
 pub(in crate::store) struct Engine {
-    // In the order of dropping: the home, with its lock, last.
+    // Fields drop in order, so the data directory and its lock come last.
     tree: Tree,
     blocks: BlockCache,
-    /// The number of the last commit; held while the next one is made, so that they become
+    /// The number of the last commit. It is locked during each commit, so that commits become
     /// durable in order.
     last_commit: Mutex<u64>,
-    /// How long commits took, each with its fsync.
+    /// Commit latencies, including fsync.
     pub(super) commit_times: Histogram,
     home: Home,
 }
@@ -46,66 +46,67 @@ pub(super) fn entry(key: &'static [u8], number: u64) -> (Bytes, Option<Bytes>) {
 }
 
 impl Engine {
-    /// Makes an empty engine in `data`, in the data directory `home`.
-    pub(super) fn create(home: &Path, data: &Path) -> Result<(), StoreError> {
+    /// Creates an empty journaled engine in `data`, inside the data directory `dir`.
+    pub(super) fn create(dir: &Path, data: &Path) -> Result<(), StoreError> {
         let made = Tree::create_journaled(data);
-        made.map_err(|error| errors::engine(home, "making the store", &error))
+        made.map_err(|error| errors::engine(dir, "creating the store", &error))
     }
 
-    /// Makes an empty engine for someone who has a log of his own.
-    pub(super) fn create_bare(home: &Path, data: &Path) -> Result<(), StoreError> {
+    /// Creates an empty engine without a journal, for a caller that has its own log.
+    pub(super) fn create_bare(dir: &Path, data: &Path) -> Result<(), StoreError> {
         let made = Tree::open(data, BlockCache::default()).map(drop);
-        made.map_err(|error| errors::engine(home, "making the store", &error))
+        made.map_err(|error| errors::engine(dir, "creating the store", &error))
     }
 
-    /// Lets go of the journal in a directory whose owner has a log of his own.
-    pub(super) fn drop_journal(home: &Home) -> Result<(), StoreError> {
-        let taken = Tree::take_from_journal(&home.data());
+    /// Converts a journaled engine to an unjournaled one, for a caller that has its own log.
+    pub(super) fn drop_journal(dir: &Home) -> Result<(), StoreError> {
+        let taken = Tree::take_from_journal(&dir.data());
         let tree =
-            taken.map_err(|error| errors::engine(home.path(), "leaving its journal", &error));
+            taken.map_err(|error| errors::engine(dir.path(), "removing its journal", &error));
         match tree? {
-            Some(tree) => home.adopt(&tree),
+            Some(tree) => dir.adopt(&tree),
             None => Ok(()),
         }
     }
 
     /// Opens the engine and begins a new term.
-    pub(super) fn open(home: Home, blocks: BlockCache) -> Result<(Self, u64), StoreError> {
-        let engine = Self::open_replica(home, blocks)?;
-        // Before anything is written: that is for whoever has the log.
+    pub(super) fn open(dir: Home, blocks: BlockCache) -> Result<(Self, u64), StoreError> {
+        let engine = Self::open_replica(dir, blocks)?;
+        // Check before writing anything, because only the owner of the Raft log may write a
+        // member's state.
         engine.check_complete()?;
         let fault = |error| engine.fault("reading its counters", &error);
         let term = engine.number(TERM_KEY).map_err(fault)? + 1;
         engine
             .commit(BTreeMap::from([entry(TERM_KEY, term)]))
-            .map_err(|error| engine.fault("beginning a term", &error))?;
+            .map_err(|error| engine.fault("starting a new term", &error))?;
         Ok((engine, term))
     }
 
-    /// Opens the engine and commits nothing.
-    pub(super) fn open_replica(home: Home, blocks: BlockCache) -> Result<Self, StoreError> {
-        let tree = Tree::open(&home.data(), blocks);
-        Self::with_tree(tree, home, blocks)
+    /// Opens the engine without committing anything.
+    pub(super) fn open_replica(dir: Home, blocks: BlockCache) -> Result<Self, StoreError> {
+        let tree = Tree::open(&dir.data(), blocks);
+        Self::with_tree(tree, dir, blocks)
     }
 
-    /// The same, to read only: nothing is flushed or merged, either.
-    pub(super) fn open_read_only(home: Home, blocks: BlockCache) -> Result<Self, StoreError> {
-        let tree = Tree::open_read_only(&home.data(), blocks);
-        Self::with_tree(tree, home, blocks)
+    /// Opens the engine read-only, without flushes or compactions.
+    pub(super) fn open_read_only(dir: Home, blocks: BlockCache) -> Result<Self, StoreError> {
+        let tree = Tree::open_read_only(&dir.data(), blocks);
+        Self::with_tree(tree, dir, blocks)
     }
 
     fn with_tree(
         tree: fjall::Result<Tree>,
-        home: Home,
+        dir: Home,
         blocks: BlockCache,
     ) -> Result<Self, StoreError> {
-        let tree = tree.map_err(|error| errors::engine(home.path(), "opening it", &error))?;
+        let tree = tree.map_err(|error| errors::engine(dir.path(), "opening it", &error))?;
         let engine = Self {
             tree,
             blocks,
             last_commit: Mutex::new(0),
             commit_times: Histogram::of_times(DISK_TIMES.0, DISK_TIMES.1),
-            home,
+            home: dir,
         };
         let fault = |error| engine.fault("reading its counters", &error);
         let last_commit = engine.number(COMMIT_KEY).map_err(fault)?;
@@ -114,65 +115,66 @@ impl Engine {
         Ok(engine)
     }
 
-    /// Refuses the state of a member of a group to those who do not read its log.
+    /// Rejects the state of a cluster member, which is incomplete without its Raft log.
     fn check_complete(&self) -> Result<(), StoreError> {
         let record = self.record(POINT_KEY);
-        let record = record.map_err(|error| self.fault("reading its kind", &error))?;
+        let record = record.map_err(|error| self.fault("reading its store type", &error))?;
         if record.is_none() && matches!(self.tree, Tree::Journaled(_)) {
             return Ok(());
         }
         let directory = self.home.path().display();
-        let sentence = format!("{directory} is of a member of a group: open it as one");
-        Err(StoreError::Fatal(sentence.into()))
+        let message = format!("{directory} belongs to a cluster member and cannot be opened as a standalone \
+             store");
+        Err(StoreError::Fatal(message.into()))
     }
 
-    /// Refuses a state that a crash has left further in some parts than in others to those who do not
-    /// bring it on.
+    /// Rejects a state whose two trees were left at different log positions by a crash. Only
+    /// replaying the log can repair it.
     pub(super) fn check_even(&self) -> Result<(), StoreError> {
         let read = || Ok((self.reach()?, self.record(POINT_KEY)?));
-        let (reach, point) =
-            read().map_err(|error| self.fault("reading how far it goes", &error))?;
-        // Both begin with the index.
-        if reach.is_none() || reach <= point {
+        let (watermark, point) =
+            read().map_err(|error| self.fault("reading its applied index", &error))?;
+        // Both records start with the log index, so they can be compared as bytes.
+        if watermark.is_none() || watermark <= point {
             return Ok(());
         }
-        let sentence = format!(
-            "{} was left by a crash between two writes: let `kvtool serve` open it once",
+        let message = format!(
+            "{} needs crash recovery: open it once with `kvtool serve`",
             self.home.path().display()
         );
-        Err(StoreError::Unreadable(sentence.into()))
+        Err(StoreError::Unreadable(message.into()))
     }
 
-    /// Whether there are no keys but the engine's own.
+    /// Returns whether the engine holds only its internal keys.
     pub(in crate::store) fn is_empty(&self) -> bool {
-        // Byte 0 begins the engine's own.
+        // Internal keys start with byte 0.
         let range = (Bound::Included([1].as_slice()), Bound::Unbounded);
         self.tree.keys(range).next().is_none()
     }
 
-    /// One of the engine's own numbers; 0 when it was never set.
+    /// Returns an internal counter, or 0 if it was never set.
     fn number(&self, key: &[u8]) -> fjall::Result<u64> {
         let value = self.record(key)?;
         let value = value.and_then(|value| value.as_ref().try_into().ok());
         Ok(value.map_or(0, u64::from_be_bytes))
     }
 
-    /// An error met while `doing` something, as the store's answer.
+    /// Converts an error that occurred while `doing` something into a store error.
     pub(in crate::store) fn fault(&self, doing: &str, error: &fjall::Error) -> StoreError {
         errors::engine(self.home.path(), doing, error)
     }
 
-    /// An error met by a read of a view, as the store's answer.
+    /// Converts an error from reading a view into a store error.
     pub(super) fn read_fault(&self, error: &fjall::Error) -> StoreError {
         errors::reading(self.home.path(), error)
     }
 
-    /// A view of all committed changes.
+    /// Returns a snapshot of all committed changes.
     pub(super) fn snapshot(&self) -> Arc<Snapshot> {
         self.tree.snapshot()
     }
 
-    /// Makes changes visible and durable, all or none, with one fsync.
+    /// Makes changes visible and durable atomically, with one fsync.
     pub(in crate::store) fn commit(&self, changes: ChangeSet) -> fjall::Result<()> {
         let mut last_commit = self.last_commit.lock();
         let write = |changes| self.tree.write(changes, true);
@@ -180,28 +182,29 @@ impl Engine {
         Ok(self.home.acknowledge(*last_commit)?)
     }
 
-    /// Makes changes visible, all or none, and tells of them no sooner than a view that is opened then
-    /// sees them. A crash may take them, and all that came after them.
+    /// Makes changes visible atomically, but not durable: a crash may lose them and all later ones.
+    /// Any view opened after `notify` is called sees them.
     pub(in crate::store) fn apply(
         &self,
         changes: ChangeSet,
-        tell: impl FnOnce(),
+        notify: impl FnOnce(),
     ) -> fjall::Result<()> {
-        let write = |changes| self.tree.write_telling(changes, tell);
+        let write = |changes| self.tree.write_telling(changes, notify);
         self.count(&mut self.last_commit.lock(), changes, write)
     }
 
-    /// Notes that an entry of the owner's log is committed, and durable, before anybody is told of it.
+    /// Records that a Raft log entry is committed and durable. Call this before acknowledging the
+    /// entry.
     pub(in crate::store) fn acknowledge(&self, index: u64) -> fjall::Result<()> {
         Ok(self.home.acknowledge_entry(index)?)
     }
 
-    /// Refuses a member whose log and state end before an entry that was acknowledged.
+    /// Fails if the member's log and state end before an acknowledged entry.
     pub(in crate::store) fn check_log(&self, last_index: u64) -> Result<(), StoreError> {
         self.home.check_log(last_index)
     }
 
-    /// Makes everything durable that is visible.
+    /// Makes all visible changes durable.
     pub(in crate::store) fn sync(&self) -> fjall::Result<()> {
         let last_commit = self.last_commit.lock();
         self.tree.persist()?;
@@ -223,33 +226,34 @@ impl Engine {
         Ok(())
     }
 
-    /// The newest value of a key.
+    /// Returns the latest value of a key.
     pub(in crate::store) fn record(&self, key: &[u8]) -> fjall::Result<Option<Bytes>> {
         self.tree.get(key)
     }
 
-    /// Without a journal: a record of [`POINT_KEY`] that parts of the state may go as far as, beyond
-    /// the one that is there, since a crash came between two flushes.
+    /// Returns the watermark of an unjournaled tree: the [`POINT_KEY`] record that part of the
+    /// state may have reached. It is ahead of the stored record after a crash between two flushes.
     pub(in crate::store) fn reach(&self) -> fjall::Result<Option<Bytes>> {
         self.tree.reach()
     }
 
-    /// Begins a new memtable when the current one is full; what number that one had, without a
-    /// journal.
+    /// Rotates the memtable if it is full. An unjournaled tree returns the number of the sealed
+    /// memtable.
     pub(in crate::store) fn make_room(&self) -> fjall::Result<Option<u64>> {
         self.tree.make_room()
     }
 
-    /// Whether [`make_room`](Self::make_room) need not wait for the disk.
+    /// Returns whether [`rotate_if_full`](Self::rotate_if_full) can run without waiting for the
+    /// disk.
     pub(in crate::store) fn has_room(&self) -> bool {
         match &self.tree {
-            // Who writes there has a thread that may wait.
+            // A journaled tree has a dedicated writer thread, which may block.
             Tree::Journaled(_) => true,
             Tree::Bare(tree) => tree.has_room(),
         }
     }
 
-    /// Without a journal: is notified whenever there may be room again.
+    /// Returns a notifier that fires when a write stall of an unjournaled tree may have ended.
     pub(super) fn room(&self) -> Arc<Notify> {
         match &self.tree {
             Tree::Journaled(_) => Arc::default(),
@@ -257,7 +261,7 @@ impl Engine {
         }
     }
 
-    /// Lets memtables wait as for a busy disk, or go on to become tables.
+    /// Pauses or resumes memtable flushes, to simulate a busy disk.
     #[cfg(test)]
     pub(in crate::store) fn stall(&self, is_stalled: bool) {
         match &self.tree {
@@ -266,7 +270,7 @@ impl Engine {
         }
     }
 
-    /// Without a journal: the number of the last memtable that is durable.
+    /// Returns the number of the last durable memtable of an unjournaled tree.
     pub(in crate::store) fn flushed(&self) -> u64 {
         match &self.tree {
             Tree::Journaled(_) => 0,
@@ -274,81 +278,85 @@ impl Engine {
         }
     }
 
-    /// Rewrites all tables without dead data; reads and writes go on. The new tables need room
-    /// beside the old ones; when there is none, the old ones stay and nothing else is affected.
+    /// Rewrites all tables without obsolete data while reads and writes continue. The new tables
+    /// need space next to the old ones. Without enough space, this fails and changes nothing.
     pub(super) fn reclaim(&self) -> Result<(), StoreError> {
         let refused = |cause: &dyn Display| {
-            let sentence = format!("no space was given back ({cause}); the data is unharmed");
-            StoreError::Unavailable(sentence.into())
+            let message = format!("cannot reclaim disk space ({cause}); the data is intact");
+            StoreError::Unavailable(message.into())
         };
-        // What a failed merge has written stays until the next start, so none begins without room.
+        // The output of a failed compaction stays on disk until the next start, so check for space
+        // first.
         let spare = spare_bytes(self.home.path(), self.tree.merged_bytes());
         let spare = spare.map_err(|error| refused(&error))?;
         let flush = || self.flush().map_err(|error| self.fault("flushing", &error));
         flush()?;
         let merged = self.tree.merge_all(spare);
         merged.map_err(|error| refused(&error))?;
-        // Deletes the old tables: the engine does so when it begins a memtable.
+        // The engine deletes the old tables only when it rotates a memtable.
         flush()
     }
 
-    /// Whether the disk has room for so many memtables more, and for what is written meanwhile.
+    /// Returns whether the disk has space for this many more memtables, plus a reserve for
+    /// concurrent writes.
     pub(in crate::store) fn has_disk_for(&self, memtables: usize) -> bool {
         spare_bytes(self.home.path(), memtables as u64 * MEMTABLE_BYTES).is_ok()
     }
 
-    /// Turns all memtables into tables.
+    /// Flushes all memtables to tables.
     pub(super) fn flush(&self) -> fjall::Result<()> {
-        // The engine passes over an empty memtable, and this puts the commit's number into it. Whoever
-        // writes does not wait for the tables.
+        // The engine skips an empty memtable, so write the commit number into it. The writer is not
+        // blocked while the tables are written.
         self.apply(ChangeSet::new(), || ())?;
         self.tree.flush()
     }
 
-    /// With a journal: lets whoever writes finish without waiting for merges, which may take minutes.
+    /// Disables write stalls of a journaled tree, so that the writer can finish without waiting
+    /// minutes for compactions.
     pub(super) fn end_waits(&self) {
         if let Tree::Journaled(tree) = &self.tree {
             tree.end_waits();
         }
     }
 
-    /// Cuts merges short, for the engine is to end. One with a journal may be written no more.
+    /// Cancels compactions before shutdown. A journaled engine must not be written afterwards.
     pub(super) fn end_merges(&self) {
         self.tree.end_merges();
     }
 
-    /// Begins to take a whole state from elsewhere, beside this one.
+    /// Starts staging a Raft snapshot next to the current state.
     pub(in crate::store) fn stage(&self) -> Result<Staged, StoreError> {
         Staged::begin(self.home.path(), self.home.empty_stage()?)
     }
 
-    /// Makes a staged state the one that who opens the directory later finds. This one can still be
-    /// read, and is written no more.
+    /// Commits a staged state, so that the next open of the directory uses it. This engine remains
+    /// readable, but must not be written.
     pub(super) fn prefer(&self, staged: Staged) -> Result<(), StoreError> {
-        // No commit that was acknowledged may seem to be missing.
+        // Continue the commit count, so that no acknowledged commit appears to be missing.
         staged.finish(*self.last_commit.lock() + 1)?;
         self.home.prefer_stage()?;
         self.tree.end_threads();
         Ok(())
     }
 
-    /// Gives its place to the state that is preferred.
+    /// Closes this engine and opens the committed staged state in its place.
     pub(super) fn replace(self) -> Result<Self, StoreError> {
         let Self {
-            tree, blocks, home, ..
+            tree, blocks, home: dir, ..
         } = self;
         let closed = tree.close();
-        closed.map_err(|error| errors::engine(home.path(), "closing the state before", &error))?;
-        home.adopt_stage()?;
-        Self::open_replica(home, blocks)
+        closed.map_err(|error| errors::engine(dir.path(), "closing the previous state", &error))?;
+        dir.adopt_stage()?;
+        Self::open_replica(dir, blocks)
     }
 
-    /// Removes what had this one's place before.
+    /// Removes the state that this engine replaced.
     pub(super) fn remove_replaced(&self) -> Result<(), StoreError> {
         self.home.remove_replaced()
     }
 
-    /// Bytes of the directory, with what has yet to go there, and of the tables and memtables.
+    /// Returns the directory's size plus unflushed data as allocated, and the tables and memtables
+    /// as live.
     pub(super) fn usage(&self) -> Result<Usage, StoreError> {
         let allocated_bytes = self.home.allocated_bytes()? + self.tree.unwritten_bytes();
         let live_bytes = self.tree.bytes();
@@ -359,7 +367,7 @@ impl Engine {
     }
 }
 
-/// The newest values.
+/// Reads the latest values.
 impl Base for Engine {
     type Error = fjall::Error;
 

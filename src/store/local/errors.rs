@@ -1,4 +1,4 @@
-//! Errors of disks and engines as one sentence that says what to do.
+//! Turns disk and engine errors into messages that say what to do.
 
 use crate::store::StoreError;
 use fjall::LsmError;
@@ -6,43 +6,44 @@ use std::fs::{self, File};
 use std::io::{self, ErrorKind, Write};
 use std::path::Path;
 
-/// How much the probe writes: as a flush of the engine would.
+/// How much the probe writes, which is as much as a memtable flush.
 const PROBE_BYTES: usize = 32 << 20;
 const PROBE_CHUNK_BYTES: usize = 1 << 20;
 
-/// An I/O error met while `doing` something in a data directory.
+/// Converts an I/O error that occurred while `doing` something in a data directory.
 pub(super) fn io(directory: &Path, doing: &str, error: &io::Error) -> StoreError {
     let directory = directory.display();
-    let sentence = match error.kind() {
+    let message = match error.kind() {
         ErrorKind::StorageFull | ErrorKind::QuotaExceeded => format!(
-            "the disk of {directory} is full (while {doing}): free some space and start kvtool \
-             again; nothing acknowledged is lost"
+            "the disk of {directory} is full (while {doing}): free some space and restart \
+             kvtool; no acknowledged write is lost"
         ),
         ErrorKind::ReadOnlyFilesystem => format!(
-            "{directory} is on a read-only file system (while {doing}): mount it for writing and \
-             start kvtool again; nothing acknowledged is lost"
+            "{directory} is on a read-only file system (while {doing}): remount it \
+             read-write and restart kvtool; no acknowledged write is lost"
         ),
         ErrorKind::PermissionDenied => format!(
-            "no permission for {directory} (while {doing}): let the user who runs kvtool read and \
-             write it"
+            "permission denied for {directory} (while {doing}): give the user that runs \
+             kvtool read and write access"
         ),
         ErrorKind::NotADirectory | ErrorKind::AlreadyExists => {
-            format!("{directory} is not a directory (while {doing}): name another data directory")
+            format!("{directory} is not a directory (while {doing}): specify another data \
+                 directory")
         }
-        // What reading a file that is cut short or empty ends in.
+        // These errors result from reading a truncated, empty or missing file.
         ErrorKind::UnexpectedEof
         | ErrorKind::InvalidData
         | ErrorKind::InvalidInput
         | ErrorKind::NotFound => return corrupted(directory, error),
         _ => format!(
-            "the disk of {directory} failed while {doing} ({error}): repair it and start kvtool \
-             again"
+            "the disk of {directory} failed while {doing} ({error}): repair it and restart \
+             kvtool"
         ),
     };
-    StoreError::Fatal(sentence.into())
+    StoreError::Fatal(message.into())
 }
 
-/// An error of the engine.
+/// Converts an engine error.
 pub(super) fn engine(directory: &Path, doing: &str, error: &fjall::Error) -> StoreError {
     match error {
         fjall::Error::Io(error) | fjall::Error::Storage(LsmError::Io(error)) => {
@@ -54,49 +55,50 @@ pub(super) fn engine(directory: &Path, doing: &str, error: &fjall::Error) -> Sto
     }
 }
 
-/// An error met by a read of an open store. Where the system is short of something, it can be tried again.
+/// Converts an error from reading an open store. Resource exhaustion is reported as transient.
 pub(super) fn reading(directory: &Path, error: &fjall::Error) -> StoreError {
-    let told = engine(directory, "reading", error);
+    let converted = engine(directory, "reading", error);
     let (fjall::Error::Io(error) | fjall::Error::Storage(LsmError::Io(error))) = error else {
-        return told;
+        return converted;
     };
     match error.raw_os_error() {
         Some(libc::EMFILE | libc::ENFILE | libc::ENOMEM | libc::EINTR | libc::EAGAIN) => {
-            tracing::warn!("{told}");
-            // Clients are told this, and no paths of this machine.
-            let sentence = "a file of it cannot be read, the server's log says why";
-            StoreError::Unavailable(sentence.into())
+            tracing::warn!("{converted}");
+            // Clients see this message, so it must not contain local paths.
+            let message = "cannot read a data file; see the server log";
+            StoreError::Unavailable(message.into())
         }
-        _ => told,
+        _ => converted,
     }
 }
 
-/// A directory that another process has open.
+/// Returns the error for a directory that another process has open.
 pub(super) fn in_use(directory: &Path) -> StoreError {
     let directory = directory.display();
     StoreError::Fatal(
-        format!("another kvtool uses {directory}: stop it, or name another data directory").into(),
+        format!("another kvtool process is using {directory}: stop it, or specify another data \
+             directory").into(),
     )
 }
 
-/// A directory that cannot be made.
+/// Returns the error for a directory that cannot be created.
 pub(super) fn not_made(directory: &Path, error: &io::Error) -> StoreError {
     if error.kind() == ErrorKind::NotFound {
         let directory = directory.display();
-        let sentence = format!("{directory} cannot be made there: name another data directory");
-        return StoreError::Fatal(sentence.into());
+        let message = format!("{directory} cannot be created: specify another data directory");
+        return StoreError::Fatal(message.into());
     }
-    io(directory, "making the directory", error)
+    io(directory, "creating the directory", error)
 }
 
 fn corrupted(directory: impl std::fmt::Display, cause: impl std::fmt::Display) -> StoreError {
-    let sentence =
-        format!("the data in {directory} is damaged ({cause}): restore it from a backup");
-    StoreError::Unreadable(sentence.into())
+    let message =
+        format!("the data in {directory} is corrupt ({cause}): restore it from a backup");
+    StoreError::Unreadable(message.into())
 }
 
-/// A failure of the engine's own thread, which does not tell its cause: writes
-/// what it was about to write, to meet the same error.
+/// Diagnoses a failure of the engine's background thread, which does not report its cause, by
+/// repeating a write of the same size to reproduce the error.
 fn background(directory: &Path) -> StoreError {
     let doing = "writing tables";
     match probe(directory) {

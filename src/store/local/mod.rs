@@ -1,11 +1,11 @@
-//! A store in one directory of one disk.
+//! A store in a directory on a local disk.
 //!
-//! - `home`: the directory: whose it is, its lock, its format.
-//! - `tree`: the log-structured merge tree, its bounds, and views of it.
-//! - `engine`: the tree of a directory.
-//! - `stage`: a whole state that comes from elsewhere.
-//! - `writer`: the one thread that writes; it commits all waiting batches with one fsync.
-//! - `fault`: errors of disks as sentences an operator can act on.
+//! - `data_dir`: the layout, lock and format version of the data directory.
+//! - `tree`: the log-structured merge (LSM) tree, its limits and its snapshots.
+//! - `engine`: combines a tree with its data directory.
+//! - `staging`: receives a Raft snapshot next to the current state.
+//! - `writer`: the single writer thread, which commits all waiting batches with one fsync.
+//! - `errors`: turns disk errors into messages that an operator can act on.
 
 mod data_dir;
 mod engine;
@@ -43,37 +43,38 @@ use tree::Snapshot;
 pub use tree::{BlockCache, JOURNALS_BYTES, OPEN_FILES_MAX};
 use writer::Work;
 
-/// Keys are bounded by the 16 bits of the engine's length field, less the one byte by which the
-/// end of a range may be longer. A batch lies in memory a few times while it is written.
+/// The key limit is the engine's 16-bit length field, minus one byte because a range end may be one
+/// byte longer than a key. A batch is held in memory several times while it is written.
 pub(super) const LIMITS: Limits = Limits {
     batch_bytes: 64 << 20,
     key_bytes: u16::MAX as usize - 1,
     value_bytes: 48 << 20,
 };
 
-/// How often it is looked whether an engine that is to be replaced is still in use.
+/// Interval for checking whether an engine that is being replaced is still in use.
 const REPLACE_POLL: Duration = Duration::from_millis(1);
 
-/// Batches waiting for the writer; further callers wait their turn.
+/// Capacity of the writer's queue, in batches. Further callers wait.
 const QUEUE_BATCHES: usize = 256;
 
-/// A store in a directory. Cheap to clone; clones are the same store, which lives until the
-/// last of them is gone or one is closed.
+/// A store in a directory. Clones are cheap and share the same store, which stays open until it is
+/// closed or the last clone is dropped.
 #[derive(Clone)]
 pub struct Local {
     shared: Arc<Shared>,
     work: mpsc::Sender<Work>,
 }
 
-/// What callers and whoever writes share.
+/// State shared between callers and the writer.
 pub(super) struct Shared {
-    /// The engine, or the sentence that every call answers since it failed or was closed.
+    /// The engine, or the error message that every call returns after a failure or close.
     engine: RwLock<Result<Arc<Engine>, Arc<str>>>,
-    /// Held while the engine is rewritten, and while it is replaced.
+    /// Held during a major compaction and while the engine is replaced.
     reclaiming: Mutex<()>,
-    /// When the last successful rewriting began. Held during each: who waits for it takes no thread, and can give up.
+    /// The start time of the last successful major compaction. The lock is held during each one,
+    /// and is async so that waiters need no thread and can be cancelled.
     reclaimed: Arc<tokio::sync::Mutex<Option<Instant>>>,
-    /// Counts the engines; it changes while the lock is held.
+    /// Incremented each time the engine is replaced, under the `engine` write lock.
     generation: AtomicU64,
     changes: Changes,
     leadership: watch::Sender<Leadership>,
@@ -81,50 +82,52 @@ pub(super) struct Shared {
 }
 
 impl Shared {
-    /// Runs a short read; the engine cannot be closed meanwhile.
+    /// Runs a short read, during which the engine cannot be closed.
     fn read<T>(
         &self,
         read: impl FnOnce(&Engine) -> Result<T, StoreError>,
     ) -> Result<T, StoreError> {
         match &*self.engine.read() {
             Ok(engine) => read(engine),
-            Err(sentence) => Err(StoreError::Fatal(sentence.clone())),
+            Err(message) => Err(StoreError::Fatal(message.clone())),
         }
     }
 
-    /// The engine, for work too long to lock it: the store can fail meanwhile.
+    /// Returns the engine, for work that is too long to hold the lock. The store may fail during
+    /// that work.
     pub(super) fn engine(&self) -> Result<Arc<Engine>, Arc<str>> {
         self.engine.read().clone()
     }
 
-    /// Completes when the engine may have room again, or has ended.
+    /// Completes when a write stall may have ended, or the engine has stopped.
     pub(super) async fn room(&self) {
-        // The engine itself is not held meanwhile, for it may be replaced.
+        // Do not hold the engine while waiting, because it may be replaced.
         if let Ok(room) = self.engine().map(|engine| engine.room()) {
             room.notified().await;
         }
     }
 
-    /// Tells waiters that something was written.
+    /// Notifies waiters of a write.
     pub(super) fn announce(&self) {
         self.changes.announce();
     }
 
-    /// Rewrites the data without what is dead.
+    /// Rewrites the tables without obsolete data.
     fn reclaim(&self) -> Result<(), StoreError> {
         let _reclaiming = self.reclaiming.lock();
         self.engine().map_err(StoreError::Fatal)?.reclaim()
     }
 
-    /// Gives the engine's place to a staged state; views of the one before have expired. For whoever
-    /// writes; others read on, but for a moment.
+    /// Replaces the engine with a staged state, which expires all existing views. Only the writer
+    /// may call this. Readers are blocked only briefly.
     pub(super) fn replace(&self, staged: Staged) -> Result<(), StoreError> {
-        // Else whoever rewrites the old state has the lock until all of that is done, which may take minutes.
+        // Otherwise a running major compaction would hold the lock until it finishes, which can
+        // take minutes.
         self.end_merges();
         let _reclaiming = self.reclaiming.lock();
         self.engine().map_err(StoreError::Fatal)?.prefer(staged)?;
         let mut held = self.engine.write();
-        let replaced = std::mem::replace(&mut *held, Err("a new state is installed".into()));
+        let replaced = std::mem::replace(&mut *held, Err("a Raft snapshot is being installed".into()));
         let mut engine = replaced.map_err(StoreError::Fatal)?;
         let engine = loop {
             match Arc::try_unwrap(engine) {
@@ -139,44 +142,47 @@ impl Shared {
         drop(held);
         self.announce();
         if let Err(error) = engine.remove_replaced() {
-            // NFS keeps a file in its directory for as long as a view has it open.
-            tracing::warn!(%error, "the state before takes room on the disk until the next start");
+            // NFS keeps a deleted file in its directory while a view has it open.
+            tracing::warn!(%error, "cannot remove the previous state; it uses disk space until the next start");
         }
         Ok(())
     }
 
-    /// Without a journal: lets whoever writes finish without waiting for merges, which may take minutes.
+    /// Cancels compactions, so that the writer of an unjournaled tree can finish without waiting
+    /// minutes for them.
     pub(super) fn end_merges(&self) {
         if let Ok(engine) = &*self.engine.read() {
             engine.end_merges();
         }
     }
 
-    /// Takes the engine away; all further calls answer with the sentence.
-    pub(super) fn end(&self, sentence: Arc<str>) {
-        let engine = std::mem::replace(&mut *self.engine.write(), Err(sentence));
+    /// Removes the engine. All later calls fail with `message`.
+    pub(super) fn end(&self, message: Arc<str>) {
+        let engine = std::mem::replace(&mut *self.engine.write(), Err(message));
         self.changes.announce();
         if let Ok(engine) = &engine {
-            // Whoever rewrites it has it, too.
+            // A running major compaction also holds a reference to the engine.
             engine.end_merges();
         }
-        // Only now, outside the lock: it ends the engine's threads and gives up the directory.
+        // Drop outside the lock, because this joins the engine's threads and releases the
+        // directory.
         drop(engine);
     }
 }
 
 impl Local {
-    /// Opens the store in a directory, or makes it there when the directory is empty or missing.
+    /// Opens the store in a directory, creating it if the directory is empty or missing.
     ///
-    /// Fails with [`StoreError::Fatal`] when another process has it open, when it holds something
-    /// else or cannot be written, with [`StoreError::Unreadable`] when its data is damaged or of a
-    /// newer format.
+    /// # Errors
+    ///
+    /// Returns [`StoreError::Fatal`] if the directory is in use, holds other files or is not
+    /// writable, and [`StoreError::Unreadable`] if its data is corrupt or has a newer format.
     pub fn open(path: &Path, blocks: BlockCache) -> Result<Self, StoreError> {
-        let home = Home::claim(path)?;
-        if !home.holds_data()? {
-            home.create(Engine::create)?;
+        let dir = Home::claim(path)?;
+        if !dir.holds_data()? {
+            dir.create(Engine::create)?;
         }
-        let (engine, term) = Engine::open(home, blocks)?;
+        let (engine, term) = Engine::open(dir, blocks)?;
         let (work, waiting) = mpsc::channel(QUEUE_BATCHES);
         let shared = Arc::new(Shared {
             engine: RwLock::new(Ok(Arc::new(engine))),
@@ -191,31 +197,35 @@ impl Local {
         Ok(Self { shared, work })
     }
 
-    /// A store to read only, in a directory that nobody has open: nothing is flushed or merged there, for
-    /// new files would belong to the user who reads it. What a crash has left is cleared away as with every
-    /// opening. Every batch is refused, and [`reclaim`](Self::reclaim) must not be called.
+    /// Opens a store read-only. No other process may have the directory open.
     ///
-    /// The state of a member of a group is what it has applied, and its log may hold more.
+    /// Nothing is flushed or compacted, because new files would be owned by the reading user. Crash
+    /// leftovers are still cleaned up, as on every open. All batches are rejected, and
+    /// [`reclaim`](Self::reclaim) must not be called.
     ///
-    /// Fails as [`open`](Self::open) does, and when the directory holds no store.
+    /// For a cluster member this reads the applied state. The Raft log may hold further entries.
+    ///
+    /// # Errors
+    ///
+    /// Fails as [`open`](Self::open) does, and if the directory holds no store.
     pub fn open_read_only(path: &Path) -> Result<Self, StoreError> {
         let engine = Engine::open_read_only(Home::claim_existing(path)?, BlockCache::default())?;
         engine.check_even()?;
         Ok(Self::without_writer(path, engine))
     }
 
-    /// The state of a member of a group, which whoever keeps its log writes. Made when the
-    /// directory is empty or missing.
+    /// Opens the state of a cluster member, which the owner of the Raft log writes. Creates it if
+    /// the directory is empty or missing.
     pub(super) fn open_replica(path: &Path, blocks: BlockCache) -> Result<Self, StoreError> {
-        let home = Home::claim(path)?;
-        home.name_format(MEMBER_FORMAT)?;
-        if !home.holds_data()? {
-            home.create(Engine::create_bare)?;
+        let dir = Home::claim(path)?;
+        dir.name_format(MEMBER_FORMAT)?;
+        if !dir.holds_data()? {
+            dir.create(Engine::create_bare)?;
         }
-        Engine::drop_journal(&home)?;
+        Engine::drop_journal(&dir)?;
         Ok(Self::without_writer(
             path,
-            Engine::open_replica(home, blocks)?,
+            Engine::open_replica(dir, blocks)?,
         ))
     }
 
@@ -233,108 +243,131 @@ impl Local {
         Self { shared, work }
     }
 
-    /// What its writer shares with it.
+    /// Returns the state shared with the writer.
     pub(super) fn shared(&self) -> &Arc<Shared> {
         &self.shared
     }
 
-    /// A snapshot.
+    /// Returns a snapshot.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the store is closed or has failed.
     pub fn view(&self) -> Result<LocalView, StoreError> {
         LocalView::of(&self.shared)
     }
 
-    /// Applies a batch together with all that are waiting.
+    /// Applies a batch in a group commit with all other waiting batches.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the batch is too large, its guard does not hold, or the store is closed or has
+    /// failed.
     pub async fn apply(&self, batch: Batch) -> Result<(), ApplyError> {
         LIMITS.check(&batch)?;
-        let (reply, answer) = oneshot::channel();
-        let answer = self.ask(Work::Apply(batch, reply), answer).await;
-        answer.map_err(ApplyError::Fatal)?
+        let (reply, response) = oneshot::channel();
+        let response = self.ask(Work::Apply(batch, reply), response).await;
+        response.map_err(ApplyError::Fatal)?
     }
 
-    /// Asks the writer; the error is why it has gone.
-    async fn ask<T>(&self, work: Work, answer: oneshot::Receiver<T>) -> Result<T, Arc<str>> {
+    /// Sends work to the writer and waits for the response. The error says why the writer stopped.
+    async fn ask<T>(&self, work: Work, response: oneshot::Receiver<T>) -> Result<T, Arc<str>> {
         if self.work.send(work).await.is_ok()
-            && let Ok(answer) = answer.await
+            && let Ok(response) = response.await
         {
-            return Ok(answer);
+            return Ok(response);
         }
         match self.shared.engine() {
-            Ok(_) => Err("the writing thread of the store has died: start kvtool again".into()),
-            Err(sentence) => Err(sentence),
+            Ok(_) => Err("the store's writer thread has died: restart kvtool".into()),
+            Err(message) => Err(message),
         }
     }
 
-    /// Completes after the next batch of any key.
+    /// Completes after the next batch, whichever keys it writes.
     pub fn changed(&self) -> BoxFuture<'static, ()> {
         self.shared.changes.next()
     }
 
-    /// Always leads; the term counts the openings of the directory.
+    /// Returns the leadership, which this server always holds. The term counts how often the
+    /// directory has been opened.
     pub fn leadership(&self) -> watch::Receiver<Leadership> {
         self.shared.leadership.subscribe()
     }
 
-    /// What a batch may hold.
+    /// Returns the size limits of a batch.
     pub fn limits(&self) -> Limits {
         LIMITS
     }
 
-    /// What the directory occupies.
+    /// Returns the disk space that the store uses.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the store is closed or its directory cannot be read.
     pub fn usage(&self) -> Result<Usage, StoreError> {
         self.shared.read(Engine::usage)
     }
 
-    /// Whether the disk is nearly full.
+    /// Returns whether the disk is nearly full.
     pub fn is_full(&self) -> bool {
         let mut disk = self.shared.disk.lock();
         disk.look();
         disk.is_full
     }
 
-    /// How long the engine's commits took, in nanoseconds; `None` once it has ended.
+    /// Returns the engine's commit latencies in nanoseconds, or `None` once the engine has stopped.
     pub fn disk_times(&self) -> Option<Distribution> {
         let engine = self.shared.engine().ok()?;
         Some(engine.commit_times.get())
     }
 
-    /// Rewrites the data without what is dead, on a thread of its own. All who ask meanwhile share the next run,
-    /// which is not begun when they have given up.
+    /// Runs a major compaction on a blocking thread to drop obsolete data. Callers that arrive
+    /// during a run share the next one, which is skipped if all of them are cancelled.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the disk has too little free space or the compaction fails. A failed flush also
+    /// stops the store.
     pub async fn reclaim(&self) -> Result<(), StoreError> {
-        let asked = Instant::now();
+        let requested = Instant::now();
         let mut last = self.shared.reclaimed.clone().lock_owned().await;
-        if last.is_some_and(|begun| begun > asked) {
+        if last.is_some_and(|begun| begun > requested) {
             return Ok(());
         }
         let begun = Instant::now();
         let shared = self.shared.clone();
         let reclaiming = tokio::task::spawn_blocking(move || {
-            // Held to the end, also when nobody waits any more.
+            // The lock is held until the compaction ends, even if the caller is cancelled.
             shared.reclaim().inspect(|()| *last = Some(begun))
         });
         let reclaimed = reclaiming
             .await
             .unwrap_or_else(|error| Err(StoreError::Unavailable(error.to_string().into())));
-        if let Err(StoreError::Fatal(sentence) | StoreError::Unreadable(sentence)) = &reclaimed {
-            self.shared.end(sentence.clone());
+        if let Err(StoreError::Fatal(message) | StoreError::Unreadable(message)) = &reclaimed {
+            self.shared.end(message.clone());
         }
         reclaimed
     }
 
-    /// Writes what is waiting, then gives up the directory (a running [`reclaim`](Self::reclaim)
-    /// is cut short, and holds it until then).
+    /// Writes the queued batches and releases the directory. A running [`reclaim`](Self::reclaim)
+    /// is cancelled, and holds the directory until it stops.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the store is already closed or has failed.
     pub async fn close(&self) -> Result<(), StoreError> {
-        // Before it is asked: the thread may be waiting for merges.
+        // Do this first, because the writer may be stalled waiting for compactions.
         if let Ok(engine) = &*self.shared.engine.read() {
             engine.end_waits();
         }
-        let (reply, answer) = oneshot::channel();
-        let closed = self.ask(Work::Close(reply), answer).await;
+        let (reply, response) = oneshot::channel();
+        let closed = self.ask(Work::Close(reply), response).await;
         closed.map_err(StoreError::Fatal)
     }
 }
 
-/// As much of the bound of a range as the engine takes. It is longer than any key, so the same keys are
-/// before it.
+/// Truncates a range bound to the length that the engine accepts. The result is still longer than
+/// any key, so the range is unchanged.
 fn bound(key: &[u8]) -> &[u8] {
     &key[..key.len().min(LIMITS.key_bytes + 1)]
 }
@@ -343,19 +376,19 @@ fn bound(key: &[u8]) -> &[u8] {
 #[derive(Clone)]
 pub struct LocalView {
     shared: Arc<Shared>,
-    /// That of the engine the snapshot is of.
+    /// The generation of the engine that the snapshot belongs to.
     generation: u64,
     snapshot: Arc<Snapshot>,
 }
 
 impl LocalView {
-    /// Whether the disk has room for what is written while this is open.
+    /// Returns whether the disk has enough free space for the writes made while this view is open.
     pub(super) fn has_room(&self) -> bool {
         let has_room = self.shared.read(|engine| Ok(engine.has_disk_for(0)));
         has_room.unwrap_or(false)
     }
 
-    /// A view of all committed changes.
+    /// Returns a view of all committed changes.
     pub(super) fn of(shared: &Arc<Shared>) -> Result<Self, StoreError> {
         shared.read(|engine| {
             Ok(Self {
@@ -366,7 +399,7 @@ impl LocalView {
         })
     }
 
-    /// Runs a short read, unless the engine is another by now.
+    /// Runs a short read, unless the engine has been replaced.
     fn read<T>(
         &self,
         read: impl FnOnce(&Engine) -> Result<T, StoreError>,
@@ -379,10 +412,14 @@ impl LocalView {
         })
     }
 
-    /// The value of a key.
+    /// Returns the value of a key.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the view has expired, the store is closed or the disk read fails.
     pub fn get(&self, key: &[u8]) -> Result<Option<Bytes>, StoreError> {
         self.read(|engine| {
-            // There is none, and the engine must not be asked.
+            // No such key can exist, and the engine does not accept one this long.
             if key.len() > LIMITS.key_bytes {
                 return Ok(None);
             }
@@ -391,7 +428,11 @@ impl LocalView {
         })
     }
 
-    /// One page of the keys in `[start, end)`.
+    /// Returns one page of the keys in `[start, end)`.
+    ///
+    /// # Errors
+    ///
+    /// Fails as [`get`](Self::get) does.
     pub fn scan(
         &self,
         start: &[u8],
@@ -410,7 +451,7 @@ impl LocalView {
         )
     }
 
-    /// One page of all keys behind one, the engine's own too.
+    /// Returns one page of all keys after `key`, including the engine's internal keys.
     pub(super) fn after(&self, key: &[u8], limit: PageLimit) -> Result<Page, StoreError> {
         let range = (Bound::Excluded(bound(key)), Bound::Unbounded);
         self.page(range, limit, Direction::Forward)

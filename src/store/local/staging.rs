@@ -1,4 +1,4 @@
-//! A whole state that comes from elsewhere, beside the one that is there.
+//! Stages a received Raft snapshot next to the current state.
 
 use super::engine::{COMMIT_KEY, TERM_KEY, entry};
 use super::errors;
@@ -9,7 +9,7 @@ use bytes::Bytes;
 use std::fs;
 use std::path::{Path, PathBuf};
 
-/// A state that is not complete yet. What is there when it is dropped is removed later.
+/// A partially received state. If it is dropped, its files are removed later.
 pub(in crate::store) struct Staged {
     tree: Tree,
     home: PathBuf,
@@ -18,23 +18,23 @@ pub(in crate::store) struct Staged {
 }
 
 impl Staged {
-    /// Begins with nothing, in an empty directory of the data directory `home`.
-    pub(super) fn begin(home: &Path, stage: PathBuf) -> Result<Self, StoreError> {
+    /// Starts an empty state in `stage`, an empty directory inside the data directory `dir`.
+    pub(super) fn begin(dir: &Path, stage: PathBuf) -> Result<Self, StoreError> {
         let tree = Tree::open(&stage, BlockCache::default(), true);
         Ok(Self {
-            tree: tree.map_err(|error| errors::engine(home, "staging a state", &error))?,
-            home: home.to_owned(),
+            tree: tree.map_err(|error| errors::engine(dir, "staging a Raft snapshot", &error))?,
+            home: dir.to_owned(),
             stage,
             last_key: Bytes::new(),
         })
     }
 
-    /// The last key that was added; empty before the first.
+    /// Returns the last key added, which is empty before the first.
     pub(in crate::store) fn last_key(&self) -> &Bytes {
         &self.last_key
     }
 
-    /// Adds keys that follow the last one, in order; `false` when they do not.
+    /// Adds items. Returns `false` unless their keys are valid, ascending and after the last key.
     pub(in crate::store) fn add(&mut self, items: Vec<(Bytes, Bytes)>) -> Result<bool, StoreError> {
         let mut last_key = &self.last_key;
         for (key, _) in &items {
@@ -44,15 +44,16 @@ impl Staged {
             last_key = key;
         }
         let last_key = last_key.clone();
-        // A member that meets a full disk ends.
+        // Check first, because a full disk would stop the member.
         spare_bytes(&self.home, self.tree.memtable_bytes()).map_err(|error| {
-            let sentence = format!("a whole state has no room: {error}");
-            StoreError::Unavailable(sentence.into())
+            let message = format!("not enough disk space for a Raft snapshot: {error}");
+            StoreError::Unavailable(message.into())
         })?;
-        // These count what has happened in one directory.
+        // These counters belong to the sender's directory.
         let is_counter = |key: &[u8]| key == TERM_KEY || key == COMMIT_KEY;
         let kept = items.into_iter().filter(|(key, _)| !is_counter(key));
-        // Smaller pieces would make more tables, and each that is added is compared with all of them.
+        // Smaller memtables would create more tables, and each new table is compared with all
+        // others.
         let room = self.tree.make_room(MEMTABLE_BYTES);
         room.map_err(|error| self.fault(&error))?;
         self.tree
@@ -61,26 +62,27 @@ impl Staged {
         Ok(true)
     }
 
-    /// Makes all of it durable.
+    /// Makes everything added so far durable.
     pub(in crate::store) fn sync(&mut self) -> Result<(), StoreError> {
         self.tree.flush().map_err(|error| self.fault(&error))
     }
 
-    /// Removes it at once: after an error it takes nothing more, and may be what fills the disk.
+    /// Removes the staged state immediately. After an error it is unusable and may be what is
+    /// filling the disk.
     pub(in crate::store) fn discard(self) {
         let Self { tree, stage, .. } = self;
         drop(tree);
-        // What is left goes when the next one begins.
+        // Any leftovers are removed when the next staging starts.
         let _ = fs::remove_dir_all(stage);
     }
 
-    /// Completes it, durably: it begins with this number of commits.
+    /// Sets the commit counter to `commits` and makes the state durable.
     pub(super) fn finish(self, commits: u64) -> Result<(), StoreError> {
         self.tree.write([entry(COMMIT_KEY, commits)].into());
         self.tree.flush().map_err(|error| self.fault(&error))
     }
 
     fn fault(&self, error: &fjall::Error) -> StoreError {
-        errors::engine(&self.home, "staging a state", error)
+        errors::engine(&self.home, "staging a Raft snapshot", error)
     }
 }

@@ -1,8 +1,8 @@
-//! The one thread that writes: group commit.
+//! The single writer thread, which implements group commit.
 //!
-//! A round takes all batches that are waiting, checks each guard against the state with the
-//! batches before it, and commits what holds as one engine batch with one fsync. The engine
-//! batch is atomic, so each of its batches is.
+//! It takes all waiting batches, checks each guard against the state after the preceding batches,
+//! and commits the accepted ones as one engine batch with one fsync. The engine batch is atomic, so
+//! each batch in it is too.
 
 use super::engine::Engine;
 use super::{LIMITS, Shared, closed, errors};
@@ -12,20 +12,20 @@ use std::path::Path;
 use std::sync::Arc;
 use tokio::sync::{mpsc, oneshot};
 
-/// Batches and bytes of one round. Bytes, because a round lies in memory, in the journal's
-/// buffer and in the memtable at once; it ends with the batch that reaches either.
+/// Limits of one commit group, which ends with the batch that reaches either. Bytes are limited
+/// because a group is in memory, the journal buffer and the memtable at the same time.
 const ROUND_BATCHES_MAX: usize = 256;
 const ROUND_BYTES: usize = 16 << 20;
 
-/// What the thread is asked for.
+/// A request to the writer thread.
 pub(super) enum Work {
     /// Apply a batch.
     Apply(Batch, oneshot::Sender<Answer>),
-    /// Finish what came before, then give up the directory.
+    /// Finish the earlier requests, then release the directory.
     Close(oneshot::Sender<()>),
 }
 
-/// Starts the thread; it ends when the store is closed, fails, or has no more users.
+/// Starts the writer thread, which runs until the store is closed, fails or is dropped.
 pub(super) fn start(
     path: &Path,
     shared: Arc<Shared>,
@@ -34,30 +34,30 @@ pub(super) fn start(
     let thread = std::thread::Builder::new().name("kvtool-store".into());
     match thread.spawn(move || run(&shared, waiting)) {
         Ok(_) => Ok(()),
-        Err(error) => Err(errors::io(path, "starting its thread", &error)),
+        Err(error) => Err(errors::io(path, "starting its writer thread", &error)),
     }
 }
 
 fn run(shared: &Shared, mut waiting: mpsc::Receiver<Work>) {
     while let Some(first) = waiting.blocking_recv() {
-        let round = Round::gather(first, &mut waiting);
+        let group = Round::gather(first, &mut waiting);
         let committed = shared.engine().and_then(|engine| {
-            let answers = commit(&engine, round.batches);
-            answers.map_err(|error| engine.fault("writing", &error).to_string().into())
+            let results = commit(&engine, group.batches);
+            results.map_err(|error| engine.fault("writing", &error).to_string().into())
         });
         match committed {
-            Ok(answers) => {
+            Ok(results) => {
                 shared.changes.announce();
-                for (reply, answer) in round.replies.into_iter().zip(answers) {
-                    // A caller that has gone away does not mind.
-                    let _ = reply.send(answer);
+                for (reply, result) in group.replies.into_iter().zip(results) {
+                    // The caller may have been cancelled.
+                    let _ = reply.send(result);
                 }
             }
-            // All callers, those still in the queue as well, find the sentence when the
-            // channels close with this thread.
-            Err(sentence) => return shared.end(sentence),
+            // This thread's exit closes the channels, and all callers, including queued ones, then
+            // read the stored message.
+            Err(message) => return shared.end(message),
         }
-        if let Some(reply) = round.close {
+        if let Some(reply) = group.close {
             shared.end(closed());
             let _ = reply.send(());
             return;
@@ -65,7 +65,7 @@ fn run(shared: &Shared, mut waiting: mpsc::Receiver<Work>) {
     }
 }
 
-/// What one fsync makes durable.
+/// The batches that share one fsync.
 #[derive(Default)]
 struct Round {
     batches: Vec<Batch>,
@@ -75,42 +75,42 @@ struct Round {
 
 impl Round {
     fn gather(first: Work, waiting: &mut mpsc::Receiver<Work>) -> Self {
-        let mut round = Round::default();
+        let mut group = Round::default();
         let mut bytes = 0;
         let mut next = Some(first);
         while let Some(work) = next {
             match work {
                 Work::Apply(batch, reply) => {
                     bytes += batch.ops.iter().map(Op::size_bytes).sum::<usize>();
-                    round.batches.push(batch);
-                    round.replies.push(reply);
+                    group.batches.push(batch);
+                    group.replies.push(reply);
                 }
                 Work::Close(reply) => {
-                    round.close = Some(reply);
+                    group.close = Some(reply);
                     break;
                 }
             }
-            let is_full = round.batches.len() >= ROUND_BATCHES_MAX || bytes >= ROUND_BYTES;
+            let is_full = group.batches.len() >= ROUND_BATCHES_MAX || bytes >= ROUND_BYTES;
             next = if is_full {
                 None
             } else {
                 waiting.try_recv().ok()
             };
         }
-        round
+        group
     }
 }
 
-/// Answers each batch, and commits those that hold.
+/// Commits the batches that pass their checks, and returns the result of each.
 pub(super) fn commit(engine: &Engine, batches: Vec<Batch>) -> fjall::Result<Vec<Answer>> {
     engine.make_room()?;
     let mut state = Overlay::new(engine, LIMITS.batch_bytes);
-    let mut answers = Vec::with_capacity(batches.len());
+    let mut results = Vec::with_capacity(batches.len());
     for batch in batches {
-        answers.push(state.add(batch)?);
+        results.push(state.add(batch)?);
     }
     if !state.changes.is_empty() {
         engine.commit(state.changes)?;
     }
-    Ok(answers)
+    Ok(results)
 }

@@ -1,32 +1,33 @@
-//! Damage that merges meet. The tables stay as they were, so it ends merges until the next start, and nothing else: reads
-//! that need what is damaged fail.
+//! Handles corruption found by compactions. The tables are left unchanged and compaction stops
+//! until the next start. Only reads of the corrupt data fail.
 //!
-//! Large values need more. Where a part of a file of them is dead, a merge writes the rest anew. For that the engine reads the
-//! whole file, and fails with the first damaged value in it, dead or not. So that is noted, and a tree with a note leaves
-//! large values where they are: a file of them goes when all in it is dead.
+//! Blob files need more care. To rewrite a partly stale file, the engine reads all of it and fails
+//! at the first corrupt value, even a stale one. So a marker file is written, and a marked tree
+//! never rewrites blob files. Each is deleted once it is entirely stale.
 
 use fjall::{AbstractTree, AnyTree, LsmError};
 use std::fs::File;
 use std::io::{self, ErrorKind};
 use std::path::Path;
 
-/// The note: an empty file in the directory of a tree.
+/// The marker, an empty file in the tree's directory.
 const NOTE: &str = "damaged";
 
-/// Whether merges of the tree in a directory leave large values where they are.
+/// Returns whether the tree in `data` is marked, which disables blob file rewriting.
 pub(super) fn is_noted(data: &Path) -> io::Result<bool> {
     let is_noted = data.join(NOTE).try_exists()?;
     if is_noted {
         tracing::warn!(
-            "a merge has met damage in {}: large values that are dead may take room there until the data is made anew",
+            "a compaction found corrupt data in {}: deleted large values may use disk space \
+             until the data directory is rebuilt",
             data.display()
         );
     }
     Ok(is_noted)
 }
 
-/// Whether what a merge of a tree has failed with may be damage: what a file holds, or how long it is. Then that is noted, if
-/// it may be in a large value.
+/// Returns whether a compaction error may indicate corrupt or truncated files. If so, and a blob
+/// file may be affected, marks the tree.
 pub(super) fn note(tree: &AnyTree, error: &LsmError) -> bool {
     if let LsmError::Io(error) = error
         && error.kind() != ErrorKind::UnexpectedEof
@@ -34,9 +35,9 @@ pub(super) fn note(tree: &AnyTree, error: &LsmError) -> bool {
         return false;
     }
     let config = tree.tree_config();
-    let apart = config.kv_separation_opts.as_ref();
-    if apart.is_some_and(|apart| apart.age_cutoff > 0.0) {
-        // Without the note the damage is met again after the next start.
+    let separation = config.kv_separation_opts.as_ref();
+    if separation.is_some_and(|separation| separation.age_cutoff > 0.0) {
+        // If this fails, the corruption is found again after the next start.
         let _ = File::create(config.path.join(NOTE));
     }
     true

@@ -1,10 +1,11 @@
-//! The end of a journal that a crash has torn.
+//! Repairs a journal whose tail was torn by a crash.
 //!
-//! The engine passes over a last batch that breaks off. But the pages of a file come to a disk in any
-//! order, and where the end of a batch is there and something before it is not, the engine takes that for
-//! damage. Nobody was told of such a batch, so it is cut off.
+//! The engine ignores a truncated last batch. But pages can reach the disk in any order, and if a
+//! batch's end marker is present while an earlier part is not, the engine reports corruption. Such
+//! a batch was never acknowledged, so it is safe to truncate it.
 //!
-//! A batch has a head, its items, and an end with their checksum. Nothing but zeros is behind the last one.
+//! A batch consists of a header, its items and an end marker with their checksum. Only zeros follow
+//! the last batch.
 
 use bytes::Buf;
 use lsm_tree::table::filter::standard_bloom::Builder as Filter;
@@ -12,17 +13,17 @@ use std::fs::{self, OpenOptions};
 use std::io;
 use std::path::{Path, PathBuf};
 
-/// What the parts of a batch begin with.
+/// The tag bytes of the parts of a batch.
 const HEAD: u8 = 1;
 const ITEM: u8 = 2;
 const END: u8 = 3;
-/// How long they are; an item without its key and value.
+/// The sizes of the parts. An item's size excludes its key and value.
 const HEAD_BYTES: usize = 13;
 const ITEM_BYTES: usize = 21;
 const END_BYTES: usize = 13;
 
-/// Cuts off the last batch of the newest journal in a directory, if it has an end and is not whole; whether
-/// it was so.
+/// Truncates the last batch of the newest journal if it has an end marker but a bad checksum.
+/// Returns whether it did.
 pub(super) fn cut(data: &Path) -> io::Result<bool> {
     let mut newest = None::<(u64, PathBuf)>;
     for file in fs::read_dir(data)? {
@@ -37,12 +38,12 @@ pub(super) fn cut(data: &Path) -> io::Result<bool> {
     };
     let journal = fs::read(&path)?;
     let mut rest = journal.as_slice();
-    while let Some((behind, is_whole)) = pass(rest) {
-        if is_whole {
-            rest = behind;
+    while let Some((after, is_intact)) = pass(rest) {
+        if is_intact {
+            rest = after;
             continue;
         }
-        let is_last = behind.iter().all(|byte| *byte == 0);
+        let is_last = after.iter().all(|byte| *byte == 0);
         if is_last {
             let file = OpenOptions::new().write(true).open(&path)?;
             file.set_len((journal.len() - rest.len()) as u64)?;
@@ -53,7 +54,8 @@ pub(super) fn cut(data: &Path) -> io::Result<bool> {
     Ok(false)
 }
 
-/// What is behind the first batch of a journal, and whether that is whole; `None` where none has an end.
+/// Returns the bytes after the first batch and whether its checksum matches, or `None` if there is
+/// no complete batch.
 fn pass(journal: &[u8]) -> Option<(&[u8], bool)> {
     if journal.first() != Some(&HEAD) {
         return None;
@@ -64,19 +66,19 @@ fn pass(journal: &[u8]) -> Option<(&[u8], bool)> {
         let mut part = items.get(at..)?;
         match part.try_get_u8().ok()? {
             ITEM => {
-                // Behind its type, its compression and the number of its keyspace.
+                // Skip the value type, the compression type and the keyspace ID.
                 part = part.get(10..)?;
                 let key_bytes = part.try_get_u16_le().ok()?;
-                // Behind the length before the compression.
+                // Skip the uncompressed length.
                 part = part.get(4..)?;
                 let value_bytes = part.try_get_u32_le().ok()?;
                 at += ITEM_BYTES + usize::from(key_bytes) + value_bytes as usize;
             }
             END => {
                 let checksum = part.try_get_u64_le().ok()?;
-                // The hash of the engine's filters is that of its journals.
-                let is_whole = Filter::get_hash(&items[..at]) == checksum;
-                return Some((items.get(at + END_BYTES..)?, is_whole));
+                // The engine uses the same hash for Bloom filters and journal checksums.
+                let is_intact = Filter::get_hash(&items[..at]) == checksum;
+                return Some((items.get(at + END_BYTES..)?, is_intact));
             }
             _ => return None,
         }

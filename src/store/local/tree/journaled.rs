@@ -1,12 +1,12 @@
-//! A tree with a journal: one `fjall` keyspace.
+//! A tree with a journal, implemented as one `fjall` keyspace.
 //!
-//! The store rotates memtables itself. Left to it, the engine asks for a rotation with every
-//! commit behind a full memtable, through a queue that its threads also write to: one thread can
-//! then lock itself out, and of two threads one spins while the other merges tables.
+//! The store rotates memtables itself. Otherwise the engine would request a rotation on every
+//! commit to a full memtable, through a queue that its workers also write to. A single worker can
+//! then deadlock, and with two, one spins while the other compacts.
 //!
-//! A snapshot of the engine's is not taken while it writes: what ends a flush makes the number
-//! of a batch visible that is still being written, and a view of then sees a part of it, and
-//! later more. So one is taken behind each write, and is the view of all who ask before the next.
+//! Engine snapshots are never taken during a write. A finishing flush can publish the sequence
+//! number of a batch that is still being written, and a snapshot taken then would see a growing
+//! part of it. So one snapshot is taken after each write and shared by all views until the next.
 
 use super::major_compaction::{NextMerge, reclaim};
 use super::merged::Contents;
@@ -27,22 +27,23 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread::JoinHandle;
 use std::time::Duration;
 
-/// A larger tree is merged whole only when an operator asks for that: writes would wait for it too long.
+/// Larger trees get a major compaction only on an operator's request, because it would stall writes
+/// for too long.
 const MERGED_BYTES_MAX: u64 = 2 << 30;
 
-/// What journals take beside the tables, at most. They are replayed at the next start, so it also bounds the time of
-/// one.
+/// Maximum disk space for journals. They are replayed at startup, so this also limits startup time.
 pub const JOURNALS_BYTES: u64 = 256 << 20;
-/// One of them makes tables and nothing else: a merge may take longer than memtables take to fill.
+/// One thread only flushes, because a compaction can take longer than a memtable takes to fill.
 const ENGINE_THREADS: usize = 2;
-/// A full memtable; larger means fewer flushes and merges, smaller means less memory.
+/// The size of a full memtable. A larger size means fewer flushes and compactions but more memory.
 const MEMTABLE_BYTES: u64 = 32 << 20;
 const STALL_POLL: Duration = Duration::from_millis(1);
 
 const KEYSPACE: &str = "data";
-/// What only the engine's own directories have.
+/// A subdirectory that exists only in a `fjall` database.
 const KEYSPACES: &str = "keyspaces";
-/// What each of them has: the engine's mark, and those of its list of keyspaces and of ours.
+/// Files that every database has: the engine's version marker, and the `current` files of its meta
+/// keyspace and of the data keyspace.
 const MARKS: [&str; 3] = ["version", "keyspaces/0/current", "keyspaces/1/current"];
 
 /// See [`super::Tree`].
@@ -51,25 +52,25 @@ pub(in super::super) struct Tree {
     keyspace: Keyspace,
     database: Database,
     ending: Ending,
-    /// Whether writes wait for the engine no more.
+    /// Whether write stalls are disabled because the tree is closing.
     is_closing: AtomicBool,
-    /// The engine is behind, whatever it does.
+    /// Whether to simulate an engine that is behind.
     #[cfg(test)]
     is_stalled: AtomicBool,
-    /// Held from looking at the number of memtables to adding one.
+    /// Held from checking the memtable count until the rotation.
     rotation: Mutex<Rotation>,
     /// Held while writing.
     writing: Mutex<()>,
-    /// Of behind the last write.
+    /// The snapshot taken after the last write.
     latest: RwLock<Arc<Snapshot>>,
 }
 
-/// The memtables that were added.
+/// The state of memtable rotation.
 #[derive(Default)]
 struct Rotation {
     memtables: u64,
     next_merge: NextMerge,
-    /// The thread of the last merge of all tables.
+    /// The thread of the last major compaction.
     merge: Option<JoinHandle<()>>,
 }
 
@@ -88,17 +89,17 @@ fn snapshot(database: &Database, trees: &Trees) -> Arc<Snapshot> {
 }
 
 impl Tree {
-    /// Whether there is one in a directory.
+    /// Returns whether a directory holds a journaled tree.
     pub(super) fn is_in(data: &Path) -> bool {
         data.join(KEYSPACES).is_dir()
     }
 
-    /// Opens the tree in a directory, or makes it.
+    /// Opens or creates the tree in a directory.
     pub(super) fn open(data: &Path, blocks: BlockCache) -> fjall::Result<Self> {
         Self::open_with(data, blocks, ENGINE_THREADS)
     }
 
-    /// The same without threads: nothing is flushed or merged.
+    /// Opens the tree without background threads, so nothing is flushed or compacted.
     pub(super) fn open_read_only(data: &Path, blocks: BlockCache) -> fjall::Result<Self> {
         Self::open_with(data, blocks, 0)
     }
@@ -109,19 +110,19 @@ impl Tree {
                 require(&data.join(mark))?;
             }
         }
-        let ending = Ending::default();
+        let shutdown = Ending::default();
         let open = || {
-            let ending = ending.clone();
+            let shutdown = shutdown.clone();
             Database::builder(data)
                 .cache_size(blocks.0)
                 .max_cached_files(Some(OPEN_FILES_MAX))
                 .max_journaling_size(JOURNALS_BYTES)
-                // To check what it reads, the engine compresses it again. Another version of the
-                // compressor may come to other bytes, and all would seem damaged.
+                // The engine verifies a journal by compressing it again. Another compressor version
+                // could produce different bytes, and everything would appear corrupt.
                 .journal_compression(CompressionType::None)
-                // `worker_threads` takes no 0.
+                // `worker_threads` does not accept 0.
                 .worker_threads_unchecked(threads)
-                .with_compaction_filter_factories(Arc::new(move |_: &str| ending.factory()))
+                .with_compaction_filter_factories(Arc::new(move |_: &str| shutdown.factory()))
                 .open()
         };
         let database = match open() {
@@ -146,7 +147,7 @@ impl Tree {
             trees,
             keyspace,
             database,
-            ending,
+            ending: shutdown,
             is_closing: AtomicBool::default(),
             #[cfg(test)]
             is_stalled: AtomicBool::default(),
@@ -159,7 +160,7 @@ impl Tree {
         &self.trees
     }
 
-    /// All that was written, for whoever writes.
+    /// Returns the latest contents. Only the writer may use this.
     pub(super) fn newest(&self) -> Contents {
         Contents {
             memtables: Vec::new(),
@@ -168,7 +169,7 @@ impl Tree {
         }
     }
 
-    /// Where its tables are.
+    /// Returns the directory of the tables.
     pub(super) fn path(&self) -> PathBuf {
         self.keyspace.path().to_owned()
     }
@@ -182,8 +183,8 @@ impl Tree {
         let durability = is_durable.then_some(PersistMode::SyncData);
         let mut batch = OwnedWriteBatch::with_capacity(self.database.clone(), changes.len())
             .durability(durability);
-        // One item per key: the engine gives all items of a batch the same age and could not
-        // tell which came later.
+        // Write one item per key, because all items of a batch share a sequence number and so have
+        // no order.
         for (key, value) in changes {
             match value {
                 Some(value) => batch.insert(&self.keyspace, key, value),
@@ -206,26 +207,26 @@ impl Tree {
         self.rotate()
     }
 
-    /// Whether a new memtable has to wait for the engine.
+    /// Returns whether a rotation must wait for the engine.
     fn is_behind(&self) -> bool {
         #[cfg(test)]
         if self.is_stalled.load(Ordering::Relaxed) {
             return true;
         }
         let tree = &self.keyspace.tree;
-        // The engine's own bound of tables is 30, where it would wait without noticing its own
-        // failure.
+        // Stall before the engine's own limit of 30 tables, at which it would wait without noticing
+        // its own failure.
         tree.sealed_memtable_count() >= SEALED_MEMTABLES_MAX
             || tree.l0_run_count() >= UNMERGED_TABLES_MAX
     }
 
-    /// Begins a new memtable; waits while the engine is behind. All tables are merged behind it when much was
-    /// deleted.
+    /// Rotates the memtable, waiting while the engine is behind. Then starts a major compaction if
+    /// many keys were deleted.
     fn rotate(&self) -> fjall::Result<()> {
         let rotation = &mut *self.rotation.lock();
         while self.is_behind() {
             if self.is_closing.load(Ordering::Relaxed) {
-                // The memtable that is there takes the last writes, too.
+                // The current memtable absorbs the remaining writes.
                 return Ok(());
             }
             self.wait()?;
@@ -238,16 +239,16 @@ impl Tree {
             && tree.disk_space() < MERGED_BYTES_MAX
             && rotation.next_merge.begins(tree, rotation.memtables)
         {
-            let (keyspace, ending) = (self.keyspace.clone(), self.ending.clone());
-            let merge = move || reclaim(&keyspace.tree, &ending, |_| keyspace.major_compact());
+            let (keyspace, shutdown) = (self.keyspace.clone(), self.ending.clone());
+            let merge = move || reclaim(&keyspace.tree, &shutdown, |_| keyspace.major_compact());
             let thread = std::thread::Builder::new().name("kvtool-merges".into());
-            // Without a thread what is dead stays until the next time.
+            // If the thread cannot start, the garbage remains until the next major compaction.
             rotation.merge = thread.spawn(merge).ok();
         }
         Ok(())
     }
 
-    /// Gives the engine's thread time, and notices when it has failed.
+    /// Sleeps briefly, then checks whether the engine has failed.
     fn wait(&self) -> fjall::Result<()> {
         std::thread::sleep(STALL_POLL);
         self.database.persist(PersistMode::Buffer)
@@ -265,18 +266,18 @@ impl Tree {
         self.keyspace.major_compact()
     }
 
-    /// Lets the last writes wait for the engine no more, for the tree is to be closed.
+    /// Disables write stalls, because the tree is about to close.
     pub(in super::super) fn end_waits(&self) {
         self.is_closing.store(true, Ordering::Relaxed);
     }
 
-    /// Lets writes wait as for a long merge once a memtable is full, or go on.
+    /// Starts or stops stalling writes at a full memtable, to simulate a long compaction.
     #[cfg(test)]
     pub(in super::super) fn stall(&self, is_stalled: bool) {
         self.is_stalled.store(is_stalled, Ordering::Relaxed);
     }
 
-    /// Cuts merges short. The engine takes that for a failure, and writes nothing more.
+    /// Cancels compactions. The engine treats this as a failure and accepts no more writes.
     pub(super) fn end_merges(&self) {
         self.ending.begin();
     }
@@ -286,7 +287,7 @@ impl Drop for Tree {
     fn drop(&mut self) {
         self.end_merges();
         if let Some(merge) = self.rotation.get_mut().merge.take() {
-            // A panic there has left the tables as they were.
+            // A panic in that thread leaves the tables unchanged.
             let _ = merge.join();
         }
     }

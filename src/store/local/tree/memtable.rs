@@ -1,8 +1,8 @@
-//! What was written and is in no tables yet, in memory and in order.
+//! The memtable: a sorted in-memory buffer of writes that have not been flushed.
 //!
-//! A key has one entry, however often it is written. What it was before stays only while a view is open
-//! that sees it: such a view reads here until it is closed, also behind the flush, so tables need the
-//! newest versions alone.
+//! Each key has one entry, however often it is written. An older version is kept only if an open
+//! view can see it. Such a view keeps reading the memtable even after the flush, so tables need
+//! only the newest versions.
 
 use super::split::{Range, Side};
 use crate::store::Direction;
@@ -17,28 +17,29 @@ use std::ops::Bound;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
-/// What a reader of a range takes at once; writes wait meanwhile.
+/// Number of items that a range read copies per lock acquisition, during which writes wait.
 const TAKEN_ITEMS: usize = 128;
 
-/// A memtable. One thread at a time writes it; once it is sealed, none.
+/// A memtable. It has one writer at a time, and none once it is sealed.
 #[derive(Default)]
 pub(super) struct Memtable {
     keys: RwLock<Keys>,
-    /// Of all that was written, also of what was replaced: its bytes may be parts of larger ones.
+    /// Total bytes written, including overwritten values, because those may be slices of larger
+    /// buffers that are still alive.
     bytes: AtomicU64,
 }
 
-/// What was written, by key.
+/// The entries of a memtable.
 #[derive(Default)]
 struct Keys {
-    /// Appended keys, each behind the ones that came before it: nearly all of them.
+    /// Appended keys that arrived in ascending order, which is nearly all of them.
     run: Vec<(Bytes, Versions)>,
-    /// Other appended keys: what is deleted of earlier ones.
+    /// Appended keys that arrived out of order, which are deletions of earlier ones.
     late: BTreeMap<Bytes, Versions>,
     rest: BTreeMap<Bytes, Versions>,
 }
 
-/// What a key became with the write of a number; `None`: it went.
+/// The value of a key as of one write. `None` is a tombstone.
 struct Version {
     seqno: SeqNo,
     value: Option<Bytes>,
@@ -46,7 +47,7 @@ struct Version {
 
 struct Versions {
     newest: Version,
-    /// The ones before that a view may see, in the order in which they were written.
+    /// Older versions that an open view may see, oldest first.
     replaced: Vec<Version>,
 }
 
@@ -58,7 +59,8 @@ impl Versions {
         }
     }
 
-    /// A newer one; what it replaces stays for views that see up to `newest_view` or less.
+    /// Adds a newer version. The replaced one is kept if a view at or below `newest_view` may see
+    /// it.
     fn add(&mut self, version: Version, newest_view: Option<SeqNo>) {
         let replaced = std::mem::replace(&mut self.newest, version);
         if newest_view.is_some_and(|view| replaced.seqno < view) {
@@ -66,7 +68,7 @@ impl Versions {
         }
     }
 
-    /// What a view sees up to a number, if it was there.
+    /// Returns the newest version below `seqno`, if there is one.
     fn before(&self, seqno: SeqNo) -> Option<&Option<Bytes>> {
         let mut versions = self.replaced.iter().chain([&self.newest]);
         let version = versions.rfind(|version| version.seqno < seqno)?;
@@ -74,7 +76,7 @@ impl Versions {
     }
 }
 
-/// Keys in order.
+/// An iterator over entries in key order.
 type Ordered<'a> = Box<dyn DoubleEndedIterator<Item = (&'a Bytes, &'a Versions)> + 'a>;
 
 impl Keys {
@@ -84,7 +86,7 @@ impl Keys {
                 return self.run.push((key, Versions::new(version)));
             }
             Side::Appended => match self.place(&key) {
-                Ok(place) => return self.run[place].1.add(version, newest_view),
+                Ok(index) => return self.run[index].1.add(version, newest_view),
                 Err(_) => &mut self.late,
             },
             _ => &mut self.rest,
@@ -102,17 +104,17 @@ impl Keys {
             return self.rest.get(key);
         }
         match self.place(key) {
-            Ok(place) => Some(&self.run[place].1),
+            Ok(index) => Some(&self.run[index].1),
             Err(_) => self.late.get(key),
         }
     }
 
-    /// Where an appended key is, or where it would be.
+    /// Returns the index of an appended key in `run`, or its insertion point.
     fn place(&self, key: &[u8]) -> Result<usize, usize> {
         self.run.binary_search_by(|(at, _)| at.as_ref().cmp(key))
     }
 
-    /// A range, in parts that are each in order.
+    /// Returns the entries in a range as three sorted iterators.
     fn range<'a>(&'a self, (start, end): Range<'a>) -> [Ordered<'a>; 3] {
         let is_before = |(key, _): &(Bytes, _)| match start {
             Bound::Included(start) => key < start,
@@ -133,7 +135,7 @@ impl Keys {
         ]
     }
 
-    /// All keys of a side, in order.
+    /// Returns all entries of one side, in key order.
     fn of(&self, side: Side) -> Ordered<'_> {
         let rest = self.rest.iter();
         if side == Side::Rest {
@@ -150,8 +152,8 @@ impl Keys {
 }
 
 impl Memtable {
-    /// Takes in the write of a number. What it replaces stays for views that see up to `newest_view` or
-    /// less; any later one must see the write.
+    /// Applies the write numbered `seqno`. Replaced versions are kept for views at or below
+    /// `newest_view`. Any later view must see this write.
     pub(super) fn write(&self, changes: ChangeSet, seqno: SeqNo, newest_view: Option<SeqNo>) {
         let mut bytes = 0;
         let mut keys = self.keys.write();
@@ -163,12 +165,12 @@ impl Memtable {
         self.bytes.fetch_add(bytes as u64, Ordering::Relaxed);
     }
 
-    /// What was written of a key before a number; within: `None` if it went.
+    /// Returns the newest version of a key below `seqno`. The inner `None` is a tombstone.
     pub(super) fn get(&self, key: &[u8], seqno: SeqNo) -> Option<Option<Bytes>> {
         self.keys.read().get(key)?.before(seqno).cloned()
     }
 
-    /// What was written of a range's keys before a number, in order.
+    /// Returns the newest versions below `seqno` of the keys in a range, in order.
     pub(super) fn range(
         self: &Arc<Self>,
         (start, end): Range<'_>,
@@ -195,7 +197,7 @@ impl Memtable {
         std::iter::from_fn(take).flatten()
     }
 
-    /// The first items of a range.
+    /// Returns the first chunk of items in a range.
     fn take(
         &self,
         range: Range<'_>,
@@ -223,8 +225,8 @@ impl Memtable {
         taken
     }
 
-    /// Makes tables of a tree from the newest versions of the keys that are in it. No view that is older
-    /// than `oldest` is open.
+    /// Flushes the newest versions of the keys of `side` to tables of `tree`. `oldest` is the
+    /// sequence number of the oldest open view.
     pub(super) fn make_tables(
         &self,
         tree: &AnyTree,
@@ -242,13 +244,13 @@ impl Memtable {
                 None => InternalValue::new_tombstone(key.clone(), *seqno),
             })
         });
-        if let Some((tables, apart)) = tree.flush_to_tables(items)? {
-            tree.register_tables(&tables, apart.as_deref(), None, &[], oldest)?;
+        if let Some((tables, blob_files)) = tree.flush_to_tables(items)? {
+            tree.register_tables(&tables, blob_files.as_deref(), None, &[], oldest)?;
         }
         Ok(())
     }
 
-    /// The bytes that it is bounded by.
+    /// Returns the size that counts toward the memtable limit.
     pub(super) fn bytes(&self) -> u64 {
         self.bytes.load(Ordering::Relaxed)
     }

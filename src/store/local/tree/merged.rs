@@ -1,4 +1,4 @@
-//! What is in a tree at one moment: in memtables and in tables.
+//! A merged view of a tree's memtables and tables at one sequence number.
 
 use super::memtable::Memtable;
 use super::split::{Range, Read, Trees, key_alone, whole};
@@ -8,20 +8,20 @@ use fjall::SeqNo;
 use std::cmp::Ordering;
 use std::sync::Arc;
 
-/// A version of a key; `None`: it is gone.
+/// A version of a key. `None` is a tombstone.
 type Item = fjall::Result<(Bytes, Option<Bytes>)>;
 
-/// See the module.
+/// The contents of a tree at one sequence number.
 pub(super) struct Contents {
-    /// The newest first. What is in tables may be in one of them as well.
+    /// The memtables, newest first. Their data may also be in tables.
     pub(super) memtables: Vec<Arc<Memtable>>,
     pub(super) trees: Trees,
-    /// The number of the first write that is not seen.
+    /// The sequence number of the first write that is not visible.
     pub(super) seqno: SeqNo,
 }
 
 impl Contents {
-    /// The value of a key.
+    /// Returns the value of a key.
     pub(super) fn get(&self, key: &[u8]) -> fjall::Result<Option<Bytes>> {
         let written = |memtable: &Arc<Memtable>| memtable.get(key, self.seqno);
         match self.memtables.iter().find_map(written) {
@@ -30,7 +30,7 @@ impl Contents {
         }
     }
 
-    /// The keys of a range and their values, in order.
+    /// Returns the keys and values in a range, in order.
     pub(super) fn range(
         &self,
         range: Range<'_>,
@@ -39,7 +39,8 @@ impl Contents {
         self.items(range, direction, whole)
     }
 
-    /// The keys of a range, in order. Large values are not read, so that damaged ones can be removed.
+    /// Returns the keys in a range, in order. Blobs are not read, so that keys with corrupt values
+    /// can be deleted.
     pub(super) fn keys(
         &self,
         range: Range<'_>,
@@ -64,7 +65,7 @@ impl Contents {
     }
 }
 
-/// Items in order, and the first of them.
+/// A sorted iterator with its first item peeked.
 struct Source {
     first: Option<Item>,
     others: Box<dyn Iterator<Item = Item>>,
@@ -84,20 +85,20 @@ impl Source {
     }
 }
 
-/// The items of all sources in order. Of those of one key, the one of the first source.
+/// Merges sorted sources. For duplicate keys, the earliest source wins.
 struct Merged {
     sources: Vec<Source>,
     direction: Direction,
 }
 
 impl Merged {
-    /// The source whose first item is next; what that hides in others is passed over.
+    /// Returns the source with the next item, and skips the items that it shadows in other sources.
     fn next_source(&mut self) -> Option<&mut Source> {
         let mut next: Option<(usize, Bytes)> = None;
         for (at, source) in self.sources.iter_mut().enumerate() {
             let key = match &source.first {
                 None => continue,
-                // Before anything else is answered.
+                // Return errors before any further items.
                 Some(Err(_)) => {
                     next = Some((at, Bytes::new()));
                     break;

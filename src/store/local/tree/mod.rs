@@ -1,11 +1,13 @@
-//! A log-structured merge tree on a disk, and views of it.
+//! An on-disk log-structured merge (LSM) tree and its snapshots.
 //!
-//! - `journaled`: with a journal, for a store that has no other log (`fjall`).
-//! - `bare`: without one, for the state of a member of a group (`lsm-tree`, which is below `fjall`).
+//! - `journaled`: a tree with a journal, for a store that has no other log (uses `fjall`).
+//! - `unjournaled`: a tree without a journal, for the state of a cluster member (uses `lsm-tree`,
+//!   on which `fjall` is built).
 //!
-//! ### Bounds, for two cores and modest memory
-//! Writes go to a memtable; other threads turn full memtables into tables and merge tables. Memory
-//! is the block cache and the memtables: about 32 * 3 MiB beside that, and one round of writes.
+//! ### Resource limits
+//! The limits are chosen for two cores and modest memory. Writes go to a memtable, and background
+//! threads flush full memtables and compact tables. Memory use is the block cache, about three
+//! memtables of 32 MiB, and one commit group.
 
 mod corruption;
 mod journal_repair;
@@ -33,26 +35,27 @@ use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-/// Full memtables waiting to become tables; more than this and writes wait.
+/// Writes stall when this many sealed memtables are waiting to be flushed.
 const SEALED_MEMTABLES_MAX: usize = 2;
-/// Unmerged tables; more than this and writes wait, since every read looks into each.
+/// Writes stall at this many level 0 tables, because every read must check each of them.
 const UNMERGED_TABLES_MAX: usize = 20;
-/// Tables that are merged into the first level together. What lies there is written once more with
-/// them, so more at a time make fewer writes; but reads look into each.
+/// Number of level 0 tables that triggers a compaction. Each compaction rewrites level 1, so a
+/// higher number lowers write amplification but slows reads.
 const MERGED_TABLES: u8 = 8;
-/// Small tables make short merges; the first level holds as many of them as are merged into it. Tests come to
-/// further levels sooner.
+/// Target table size. Small tables keep compactions short, and level 1 holds as many tables as one
+/// compaction merges into it. Tests use a smaller size to reach deeper levels.
 const TABLE_BYTES: u64 = if cfg!(test) { 128 << 10 } else { 16 << 20 };
-/// So many of them, about; a tree that would have more has larger ones. Behind a merge the engine compares every two
-/// tables of a level, and nobody reads any meanwhile. Tests come to it sooner.
+/// Approximate maximum number of tables. A larger tree uses larger tables, because after a
+/// compaction the engine compares every pair of tables in a level while reads are blocked. Tests
+/// use a lower limit.
 const TABLES_MAX: u64 = if cfg!(test) { 32 } else { 1_000 };
 
-/// Files that an open tree keeps open, at most: as many as the tables of 8 GiB. Reads open others for
-/// themselves.
+/// Maximum number of files that a tree keeps open, enough for 8 GiB of tables. Reads open further
+/// files temporarily.
 pub const OPEN_FILES_MAX: usize = 512;
 
-/// Bytes of tables' blocks that are kept in memory. With fewer than the least, reads of a few million
-/// keys mostly read a table's index and filter anew; beyond the most it is keys that should be kept.
+/// The size of the block cache in bytes. Below the minimum, reads among a few million keys keep
+/// reloading table indexes and filters. Above the maximum, memory is better spent on the key cache.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct BlockCache(u64);
 
@@ -60,7 +63,8 @@ const BLOCK_CACHE_BYTES_MIN: usize = 16 << 20;
 const BLOCK_CACHE_BYTES_MAX: usize = 64 << 20;
 
 impl BlockCache {
-    /// Of bytes for blocks and for keys a quarter, within bounds; and what is left for keys.
+    /// Splits a memory budget. Returns a block cache of a quarter of it, within the limits, and the
+    /// bytes left for the key cache.
     pub fn divide(bytes: usize) -> (Self, usize) {
         let part = (bytes / 4).min(BLOCK_CACHE_BYTES_MAX);
         (Self(part.max(BLOCK_CACHE_BYTES_MIN) as u64), bytes - part)
@@ -68,34 +72,34 @@ impl BlockCache {
 }
 
 impl Default for BlockCache {
-    /// The most.
+    /// Returns the maximum size.
     fn default() -> Self {
         Self(BLOCK_CACHE_BYTES_MAX as u64)
     }
 }
 
-/// An open tree, which one thread at a time may write. Dropping it ends the tree's own thread.
+/// An open tree, which allows one writer at a time. Dropping it stops its background threads.
 pub(super) enum Tree {
-    /// One that keeps a journal.
+    /// A tree with a journal.
     Journaled(journaled::Tree),
-    /// One whose changes are durable when they are in tables.
+    /// A tree without a journal, whose changes are durable once flushed to tables.
     Bare(unjournaled::Tree),
 }
 
-/// Which tables are merged, and when; how large those are that come of it.
+/// Returns the compaction strategy for the given target table size.
 fn merging(table_bytes: u64) -> Leveled {
     Leveled::default()
         .with_table_target_size(table_bytes)
         .with_l0_threshold(MERGED_TABLES)
 }
 
-/// How large the tables are that merges of a tree make.
+/// Returns the target table size for compactions of `tree`.
 fn merged_table_bytes(tree: &AnyTree) -> u64 {
     TABLE_BYTES.max(tables_bytes(tree) / TABLES_MAX)
 }
 
-/// Fails where a file is missing without which the engine would begin a new tree, and with the next start remove what
-/// is there.
+/// Fails if a required file is missing. Without it, the engine would create a new tree and delete
+/// the existing data at the next start.
 fn require(file: &Path) -> io::Result<()> {
     match file.try_exists()? {
         true => Ok(()),
@@ -107,12 +111,12 @@ fn require(file: &Path) -> io::Result<()> {
 }
 
 impl Tree {
-    /// Makes a tree with a journal.
+    /// Creates a tree with a journal.
     pub(super) fn create_journaled(data: &Path) -> fjall::Result<()> {
         journaled::Tree::open(data, BlockCache::default())?.persist()
     }
 
-    /// Opens what is in a directory; a tree without a journal where there is nothing.
+    /// Opens the tree in a directory. If the directory is empty, creates an unjournaled tree.
     pub(super) fn open(data: &Path, blocks: BlockCache) -> fjall::Result<Self> {
         Ok(match journaled::Tree::is_in(data) {
             true => Self::Journaled(journaled::Tree::open(data, blocks)?),
@@ -120,7 +124,7 @@ impl Tree {
         })
     }
 
-    /// The same, to read only: nothing is flushed or merged.
+    /// Opens the tree read-only, without flushes or compactions.
     pub(super) fn open_read_only(data: &Path, blocks: BlockCache) -> fjall::Result<Self> {
         Ok(match journaled::Tree::is_in(data) {
             true => Self::Journaled(journaled::Tree::open_read_only(data, blocks)?),
@@ -128,7 +132,8 @@ impl Tree {
         })
     }
 
-    /// The directory of the tree within that of its journal, when it has one; it holds everything.
+    /// Flushes a journaled tree and returns its table directory, which then holds all data. Returns
+    /// `None` for an unjournaled tree.
     pub(super) fn take_from_journal(data: &Path) -> fjall::Result<Option<PathBuf>> {
         if !journaled::Tree::is_in(data) {
             return Ok(None);
@@ -138,7 +143,7 @@ impl Tree {
         Ok(Some(tree.path()))
     }
 
-    /// Cuts merges short, for the tree is to end. One with a journal may be written no more.
+    /// Cancels compactions before shutdown. A journaled tree must not be written afterwards.
     pub(super) fn end_merges(&self) {
         match self {
             Self::Journaled(tree) => tree.end_merges(),
@@ -146,15 +151,16 @@ impl Tree {
         }
     }
 
-    /// Without a journal: ends the tree's own threads. It can still be read, and is written no more.
+    /// Stops the background threads of an unjournaled tree. It remains readable, but must not be
+    /// written.
     pub(super) fn end_threads(&self) {
         if let Self::Bare(tree) = self {
             tree.end_threads();
         }
     }
 
-    /// Ends the tree, and takes from views that are still held what they need, for nobody reads them any
-    /// more. They would remove the files of it later, which may be those of another tree by then.
+    /// Closes the tree and releases the old versions that expired views still hold. Otherwise those
+    /// views would delete their files later, when the same paths may belong to another tree.
     pub(super) fn close(self) -> fjall::Result<()> {
         let trees = self.trees().clone();
         drop(self);
@@ -173,7 +179,7 @@ impl Tree {
         }
     }
 
-    /// A view of all that was written.
+    /// Returns a snapshot of all completed writes.
     pub(super) fn snapshot(&self) -> Arc<Snapshot> {
         match self {
             Self::Journaled(tree) => tree.snapshot(),
@@ -181,7 +187,7 @@ impl Tree {
         }
     }
 
-    /// All that was written, for whoever writes.
+    /// Returns the latest contents. Only the writer may use this.
     fn newest(&self) -> Contents {
         match self {
             Self::Journaled(tree) => tree.newest(),
@@ -189,12 +195,12 @@ impl Tree {
         }
     }
 
-    /// The newest value of a key, for whoever writes.
+    /// Returns the latest value of a key. Only the writer may use this.
     pub(super) fn get(&self, key: &[u8]) -> fjall::Result<Option<Bytes>> {
         self.newest().get(key)
     }
 
-    /// The keys of a range, for whoever writes.
+    /// Returns the keys in a range. Only the writer may use this.
     pub(super) fn keys(
         &self,
         range: Range<'_>,
@@ -202,8 +208,8 @@ impl Tree {
         self.newest().keys(range)
     }
 
-    /// Without a journal: how far the owner's log was, at most, in what a crash has left of one part of
-    /// the tree and perhaps not of the other.
+    /// Returns the watermark of an unjournaled tree: the highest log position that a crash may have
+    /// left in one of its two trees but not the other.
     pub(super) fn reach(&self) -> fjall::Result<Option<Bytes>> {
         match self {
             Self::Journaled(_) => Ok(None),
@@ -211,7 +217,7 @@ impl Tree {
         }
     }
 
-    /// Makes changes visible, all or none; durable too, if that is asked for.
+    /// Makes changes visible atomically, and durable if `is_durable` is set.
     pub(super) fn write(&self, changes: ChangeSet, is_durable: bool) -> fjall::Result<()> {
         match self {
             Self::Journaled(tree) => tree.write(changes, is_durable),
@@ -225,24 +231,23 @@ impl Tree {
         }
     }
 
-    /// Makes changes visible, all or none, and tells of them no sooner than a view that is opened then
-    /// sees them.
+    /// Makes changes visible atomically. Any view opened after `notify` is called sees them.
     pub(super) fn write_telling(
         &self,
         changes: ChangeSet,
-        tell: impl FnOnce(),
+        notify: impl FnOnce(),
     ) -> fjall::Result<()> {
         match self {
             Self::Journaled(tree) => {
                 tree.write(changes, false)?;
-                tell();
+                notify();
             }
-            Self::Bare(tree) => tree.write_telling(changes, tell),
+            Self::Bare(tree) => tree.write_telling(changes, notify),
         }
         Ok(())
     }
 
-    /// Makes durable what is visible.
+    /// Makes all visible changes durable.
     pub(super) fn persist(&self) -> fjall::Result<()> {
         match self {
             Self::Journaled(tree) => tree.persist(),
@@ -250,7 +255,7 @@ impl Tree {
         }
     }
 
-    /// Begins a new memtable when the current one is full.
+    /// Rotates the memtable if it is full.
     pub(super) fn make_room(&self) -> fjall::Result<Option<u64>> {
         match self {
             Self::Journaled(tree) => tree.make_room().map(|()| None),
@@ -258,7 +263,7 @@ impl Tree {
         }
     }
 
-    /// Turns all memtables into tables; an empty one is passed over.
+    /// Flushes all non-empty memtables to tables.
     pub(super) fn flush(&self) -> fjall::Result<()> {
         match self {
             Self::Journaled(tree) => tree.flush(),
@@ -266,7 +271,7 @@ impl Tree {
         }
     }
 
-    /// Merges all tables into new ones without what is dead. What is written meanwhile may take so many bytes.
+    /// Runs a major compaction. Concurrent writes may use up to `spare_bytes` of disk space.
     pub(super) fn merge_all(&self, spare_bytes: u64) -> fjall::Result<()> {
         match self {
             Self::Journaled(tree) => tree.merge_all(),
@@ -274,17 +279,17 @@ impl Tree {
         }
     }
 
-    /// Bytes of the tables and memtables.
+    /// Returns the total size of the tables and memtables.
     pub(super) fn bytes(&self) -> u64 {
         self.trees().sum(AbstractTree::disk_space) + self.memtable_bytes()
     }
 
-    /// Bytes that a merge of all tables writes, with what is in memtables yet.
+    /// Returns the bytes that a major compaction would write, including the current memtables.
     pub(super) fn merged_bytes(&self) -> u64 {
         self.trees().sum(merged_bytes) + self.memtable_bytes()
     }
 
-    /// Bytes that are in memory alone.
+    /// Returns the bytes that exist only in memory.
     pub(super) fn unwritten_bytes(&self) -> u64 {
         match self {
             Self::Journaled(_) => 0,
@@ -300,10 +305,10 @@ impl Tree {
     }
 }
 
-/// A view of a tree: of whole writes alone, and the same whenever it is read.
+/// An immutable snapshot of a tree, which contains only complete writes.
 pub(super) struct Snapshot {
     contents: Contents,
-    /// Keeps the tree from forgetting what can be seen here.
+    /// Keeps the tree from discarding data that this snapshot can see.
     _hold: Hold,
 }
 
@@ -313,12 +318,12 @@ enum Hold {
 }
 
 impl Snapshot {
-    /// The value of a key.
+    /// Returns the value of a key.
     pub(super) fn get(&self, key: &[u8]) -> fjall::Result<Option<Bytes>> {
         self.contents.get(key)
     }
 
-    /// The keys of a range and their values, in order.
+    /// Returns the keys and values in a range, in order.
     pub(super) fn range(
         &self,
         range: Range<'_>,

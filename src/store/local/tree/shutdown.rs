@@ -1,12 +1,12 @@
-//! The end of a tree, which cuts short the merges that are under way.
+//! The shutdown signal of a tree, which cancels running compactions.
 
 use lsm_tree::compaction::filter::{CompactionFilter, Context, Factory, ItemAccessor, Verdict};
 use std::io::{self, ErrorKind};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-/// Whether a tree is to end. Merges look at it with every item, and fail then: one of all tables may take
-/// minutes. Clones are of the same tree.
+/// Whether a tree is shutting down. Compactions check it for every item and abort, because a major
+/// compaction can take minutes. Clones share the flag.
 #[derive(Clone, Default)]
 pub(super) struct Ending(Arc<AtomicBool>);
 
@@ -19,7 +19,7 @@ impl Ending {
         self.0.load(Ordering::Relaxed)
     }
 
-    /// What the engine asks for a filter of the items of a merge.
+    /// Returns the compaction filter factory to register with the engine.
     pub(super) fn factory(&self) -> Option<Arc<dyn Factory>> {
         Some(Arc::new(self.clone()))
     }
@@ -38,7 +38,7 @@ impl Factory for Ending {
 impl CompactionFilter for Ending {
     fn filter_item(&mut self, _: ItemAccessor<'_>, _: &Context) -> lsm_tree::Result<Verdict> {
         match self.has_begun() {
-            true => Err(io::Error::new(ErrorKind::Interrupted, "it was cut short").into()),
+            true => Err(io::Error::new(ErrorKind::Interrupted, "the compaction was cancelled").into()),
             false => Ok(Verdict::Keep),
         }
     }

@@ -1,4 +1,4 @@
-//! What the views of a tree without a journal see, and keep from being forgotten.
+//! Tracks the open snapshots of an unjournaled tree and the data that they pin.
 
 use super::memtable::Memtable;
 use crate::store::apply::ChangeSet;
@@ -7,15 +7,15 @@ use parking_lot::Mutex;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-/// The views of a tree that are open, and what memtables the next one has.
+/// The open views of a tree, and the memtables that a new view sees.
 pub(super) struct Views(Mutex<Open>);
 
 struct Open {
-    /// The number of the first write that cannot be seen yet.
+    /// The sequence number of the first write that is not yet visible.
     visible: SeqNo,
-    /// How many see up to which.
+    /// The number of open views at each sequence number.
     count: BTreeMap<SeqNo, usize>,
-    /// The one that is written, and those that are sealed and not in tables yet, the newest first.
+    /// The active memtable followed by the sealed, unflushed ones, newest first.
     memtables: Vec<Arc<Memtable>>,
 }
 
@@ -36,10 +36,10 @@ impl Views {
         (Place { seqno, views }, open.memtables.clone())
     }
 
-    /// Tells of changes, writes them, and shows them to views that are opened from now on.
-    pub(super) fn write(&self, changes: ChangeSet, seqno: SeqNo, tell: impl FnOnce()) {
+    /// Calls `notify`, writes the changes and makes them visible to new views.
+    pub(super) fn write(&self, changes: ChangeSet, seqno: SeqNo, notify: impl FnOnce()) {
         let mut open = self.0.lock();
-        // Held meanwhile: a view that is opened sees none of it or all.
+        // The lock is held throughout, so a new view sees all of the changes or none.
         tell();
         let newest_view = open.count.keys().next_back().copied();
         open.memtables[0].write(changes, seqno, newest_view);
@@ -59,7 +59,7 @@ impl Views {
         self.0.lock().memtables[0].clone()
     }
 
-    /// Begins a new memtable, unless the one that is written is empty.
+    /// Seals the active memtable and starts a new one, unless it is empty.
     pub(super) fn seal(&self) -> Option<Arc<Memtable>> {
         let mut open = self.0.lock();
         let sealed = open.memtables[0].clone();
@@ -70,14 +70,14 @@ impl Views {
         Some(sealed)
     }
 
-    /// Forgets a memtable that is in tables, which new views see.
+    /// Drops a flushed memtable. Its tables must already be visible to new views.
     pub(super) fn remove(&self, flushed: &Arc<Memtable>) {
         let mut open = self.0.lock();
         open.memtables
             .retain(|memtable| !Arc::ptr_eq(memtable, flushed));
     }
 
-    /// What the oldest view sees up to.
+    /// Returns the sequence number of the oldest open view.
     pub(super) fn oldest(&self) -> SeqNo {
         let open = self.0.lock();
         let oldest = open.count.keys().next();
@@ -85,7 +85,7 @@ impl Views {
     }
 }
 
-/// The place of an open view.
+/// Registers a view as open until dropped.
 pub(super) struct Place {
     pub(super) seqno: SeqNo,
     views: Arc<Views>,

@@ -1,7 +1,7 @@
-//! What a store's keys are in: one tree, or two of which the other has what is only appended.
+//! Routes keys to the main tree or to an optional second tree for appended keys.
 //!
-//! Tables of keys that follow one another never overlap, so in a tree of their own they are written
-//! once; between other keys they are rewritten with each merge of those.
+//! Tables of ascending keys never overlap, so in their own tree they are written only once. Mixed
+//! with other keys, they would be rewritten by every compaction.
 
 use crate::store::Direction;
 use crate::store::directory::appended;
@@ -10,26 +10,26 @@ use fjall::{AbstractTree, AnyTree, SeqNo};
 use lsm_tree::{Guard, IterGuardImpl};
 use std::ops::Bound;
 
-/// The keys of a range.
+/// A range of keys.
 pub(super) type Range<'a> = (Bound<&'a [u8]>, Bound<&'a [u8]>);
 
 type Item = fjall::Result<(Bytes, Bytes)>;
 
-/// What is read of each item of a range.
+/// A function that extracts what a scan needs from each item.
 pub(super) type Read = fn(IterGuardImpl) -> Item;
 
-/// All of it.
+/// Reads the key and the value.
 pub(super) fn whole(item: IterGuardImpl) -> Item {
     let (key, value) = item.into_inner()?;
     Ok((key.into(), value.into()))
 }
 
-/// The key; the value is empty. One that is apart is not looked for.
+/// Reads only the key and returns an empty value, without accessing blob files.
 pub(super) fn key_alone(item: IterGuardImpl) -> Item {
     Ok((item.key()?.into(), Bytes::new()))
 }
 
-/// Where keys are.
+/// The tree or trees that a key or range belongs to.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Side {
     Rest,
@@ -53,10 +53,10 @@ impl Side {
             return Self::Either;
         };
         match appended(start) {
-            Some((first, behind)) if start >= &first[..] && end <= &behind[..] => Self::Appended,
+            Some((first, after)) if start >= &first[..] && end <= &after[..] => Self::Appended,
             Some((first, _)) if end <= &first[..] => Self::Rest,
-            // Up to the next instance's.
-            Some((_, behind)) if start >= &behind[..] && end.get(..4) == start.get(..4) => {
+            // The range ends before the next instance's keys.
+            Some((_, after)) if start >= &after[..] && end.get(..4) == start.get(..4) => {
                 Self::Rest
             }
             _ => Self::Either,
@@ -64,17 +64,17 @@ impl Side {
     }
 }
 
-/// See the module. Cheap to clone; clones are the same trees.
+/// The one or two trees of a store. Clones are cheap and share the same trees.
 #[derive(Clone)]
 pub(super) struct Trees {
-    /// All other keys; all of them where there is one tree.
+    /// The main tree, which holds all keys that are not in `appended`.
     pub(super) rest: AnyTree,
-    /// Those that are [`appended`].
+    /// The tree of [`appended`] keys.
     pub(super) appended: Option<AnyTree>,
 }
 
 impl Trees {
-    /// The one that has a key.
+    /// Returns the tree that holds `key`.
     pub(super) fn of(&self, key: &[u8]) -> &AnyTree {
         match &self.appended {
             Some(appended) if Side::of_key(key) == Side::Appended => appended,
@@ -82,7 +82,7 @@ impl Trees {
         }
     }
 
-    /// Both, and which keys are in each.
+    /// Iterates over the trees with the side that each holds, appended keys first.
     pub(super) fn each_with_side(&self) -> impl Iterator<Item = (&AnyTree, Side)> {
         let appended = self.appended.iter().map(|tree| (tree, Side::Appended));
         let rest = match self.appended {
@@ -92,28 +92,28 @@ impl Trees {
         appended.chain([(&self.rest, rest)])
     }
 
-    /// Both.
+    /// Iterates over the trees.
     pub(super) fn each(&self) -> impl Iterator<Item = &AnyTree> {
         self.appended.iter().chain([&self.rest])
     }
 
-    /// The sum of a number of each.
+    /// Returns the sum of `number` over the trees.
     pub(super) fn sum(&self, number: impl Fn(&AnyTree) -> u64) -> u64 {
         self.each().map(number).sum()
     }
 
-    /// Tables that wait to be merged, in the tree with more of them.
+    /// Returns the number of level 0 runs in the tree that has the most.
     pub(super) fn unmerged(&self) -> usize {
         let unmerged = self.each().map(AbstractTree::l0_run_count);
         unmerged.max().unwrap_or_default()
     }
 
-    /// The value of a key.
+    /// Returns the value of a key.
     pub(super) fn get(&self, key: &[u8], seqno: SeqNo) -> fjall::Result<Option<Bytes>> {
         Ok(self.of(key).get(key, seqno)?.map(Bytes::from))
     }
 
-    /// The items of a range, in order; in each tree that has any.
+    /// Returns one sorted iterator for each tree that overlaps the range.
     pub(super) fn range(
         &self,
         range: Range<'_>,

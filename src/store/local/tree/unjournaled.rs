@@ -1,20 +1,19 @@
-//! A tree without a journal: what is not in tables yet is gone after a crash, the newest first. Its
-//! owner has a log to bring it back from.
+//! A tree without a journal. A crash loses the most recent writes, those not yet flushed to tables,
+//! and the owner replays them from its own log.
 //!
-//! A thread of its own turns memtables that are full into tables, and another merges tables until
-//! there is nothing to merge: a merge may take longer than memtables take to fill. When much was deleted it
-//! merges all of them (`reclaim`). Memtables are numbered; those up to [`Tree::flushed`] are durable.
+//! One thread flushes full memtables and another compacts tables, because a compaction can take
+//! longer than a memtable takes to fill. After many deletions it runs a major compaction. Memtables
+//! are numbered, and those up to [`Tree::flushed`] are durable.
 //!
-//! Large values are in files of their own, which merges leave as they are until a good part of one is
-//! dead. What is only appended is in a tree of its own, which is written by the same writes and seen
-//! by the same views; of each round of memtables it becomes durable first. A tree that was made
-//! otherwise stays so.
+//! Large values are stored in blob files, which compactions rewrite only once a large part of a
+//! file is garbage. Appended keys are stored in a second tree, which shares writes and views with
+//! the main tree and is flushed first. A tree created without these features keeps its layout.
 //!
-//! ### What a view sees
-//! A write has a number, and is visible once all of it is in the memtable. A view has the number of
-//! the first write that it does not see, and of each key's versions the newest that is older than
-//! that number. It keeps the memtables of when it was opened; tables come behind them, and whoever
-//! opens a view later sees all that is in those.
+//! ### Visibility
+//! Each write has a sequence number and becomes visible once all of it is in the memtable. A view
+//! has the number of the first write that it does not see, and reads the newest version of each key
+//! below that number. It keeps the memtables that existed when it was opened and reads them before
+//! the tables. A view opened after a flush sees everything in the flushed tables.
 
 use super::major_compaction::{NextMerge, merged_bytes, reclaim, spare_bytes};
 use super::memtable::Memtable;
@@ -46,42 +45,45 @@ use std::sync::Arc;
 use std::thread::JoinHandle;
 use tokio::sync::Notify;
 
-/// A full memtable; larger means fewer flushes and merges, smaller means less memory. Tests come
-/// to it sooner.
+/// The size of a full memtable. A larger size means fewer flushes and compactions but more memory.
+/// Tests use a smaller size.
 pub(in super::super) const MEMTABLE_BYTES: u64 = if cfg!(test) { 1 << 20 } else { 32 << 20 };
 
-/// So many more while all tables are merged at once, which no other merge can be done beside, if there is
-/// room for them: some 2.5 GB.
+/// Additional level 0 tables (about 2.5 GB) allowed during a major compaction, which blocks all
+/// other compactions, if the disk has space.
 const UNMERGED_TABLES_MORE: usize = 80;
-/// More than these there are only where some were damaged before this start: writes wait at fewer, and each start and
-/// end adds a few at most.
+/// More level 0 tables than this indicate corruption in an earlier run: writes stall at fewer, and
+/// each restart adds only a few.
 const UNMERGED_TABLES_SOUND: usize = 120;
-/// With so many nothing more is written: the engine counts them in one byte, and would lose all of them with the 256th.
+/// Flushes fail at this many level 0 tables, because the engine counts them in one byte and would
+/// lose all of them at 256.
 const UNMERGED_TABLES_END: usize = 200;
 
-/// Values of this length are apart from their keys: the pieces of what is larger. Shorter ones would
-/// gain too, but a file is only rewritten when all tables that name a value of it are merged at once:
-/// those of pieces lie together, of other values they do not, and what is dead would stay.
+/// Values of at least this size, which are the chunks of large values, go to blob files. Smaller
+/// values would benefit too, but a blob file is rewritten only when all tables that reference it
+/// are compacted together. Chunks are adjacent, but other values are scattered, so their garbage
+/// would remain.
 const APART_BYTES: u32 = 64 << 10;
-/// A file of them; in smaller ones less that is dead waits for the rest.
+/// Target size of a blob file. Smaller files let garbage be freed sooner.
 const APART_FILE_BYTES: u64 = 8 << 20;
-/// So many of them does one merge rewrite, about: it opens them all, and needs room for the new ones before it
-/// gives any back.
+/// Approximate number of blob files that one compaction rewrites. It opens all of them, and needs
+/// space for the new files before it frees any.
 const REWRITTEN_FILES: usize = 200;
-/// The greatest part of them that one merge rewrites, for most merges do not look for room: the part is given when a
-/// tree is opened, which may come to have any number of files. Fewer than four stay until all in them is dead.
+/// Maximum fraction of the blob files that one compaction rewrites. Most compactions do not check
+/// free space, and the fraction is fixed when the tree is opened although the file count may grow.
+/// With fewer than four files, each stays until it is all garbage.
 const REWRITTEN_PART_MAX: f32 = 0.25;
-/// A defragmentation is over when no more than one in so many bytes of a tree is of a dead large value.
+/// Defragmentation stops when stale blobs are at most 1/N of the tree's size.
 const DEAD_PART: u64 = 8;
-/// So many times does it merge all tables of a tree, at most: with a quarter rewritten each time, an eighth of what
-/// was dead is left then.
+/// Maximum number of major compactions per defragmentation. If each rewrites a quarter, an eighth
+/// of the garbage remains.
 const WHOLE_MERGES_MAX: usize = 8;
 
-/// In the directory of the tree: the tree of what is appended.
+/// The subdirectory for the tree of appended keys.
 const APPENDED: &str = "appended";
-/// How far that may be ahead. It is there where that is.
+/// The watermark file, which exists exactly if the tree of appended keys does.
 const REACH: &str = "reach";
-/// What is in the directory of every tree.
+/// A file that every tree's directory contains.
 const CURRENT: &str = "current";
 
 /// See [`super::Tree`].
@@ -90,55 +92,56 @@ pub(in super::super) struct Tree {
     workers: Mutex<Vec<JoinHandle<()>>>,
 }
 
-/// What whoever writes, whoever reads and the threads share.
+/// State shared by the writer, the readers and the background threads.
 struct Shared {
     trees: Trees,
-    /// Where there are two: how far the appended may be ahead.
+    /// How far the tree of appended keys may be ahead, if there are two trees.
     reach: Option<Reach>,
-    /// Numbers of writes and of versions.
+    /// Issues sequence numbers for writes and table versions.
     seqno: SequenceNumberCounter,
     views: Arc<Views>,
     /// Held while writing, and while a memtable is sealed.
     writing: Mutex<()>,
     work: Mutex<Work>,
-    /// Is notified when `work` changes.
+    /// Notified when `work` changes.
     changed: Condvar,
-    /// The same, for a writer that does not block its thread.
+    /// Like `changed`, for an async writer.
     room: Arc<Notify>,
-    /// That of merges. Begins while `work` is held.
+    /// Cancels compactions. It is set while `work` is locked.
     ending: Ending,
 }
 
-/// A memtable that is written no more.
+/// A memtable that no longer accepts writes.
 struct Sealed {
-    /// How far the owner's log was in them.
+    /// The owner's log position when the memtable was sealed.
     point: Option<Bytes>,
     memtable: Arc<Memtable>,
 }
 
-/// What the threads have to do, and how far they are.
+/// The queue and progress of the background threads.
 #[derive(Default)]
 struct Work {
-    /// What becomes tables next.
+    /// Memtables waiting to be flushed.
     waiting: VecDeque<Sealed>,
-    /// Memtables that were sealed.
+    /// Number of memtables sealed so far.
     sealed: u64,
-    /// Bytes of those that were since [`Tree::make_room`] did so.
+    /// Bytes sealed by explicit flushes since [`Tree::rotate_if_full`] last sealed a memtable.
     sealed_bytes: u64,
-    /// Those that are in tables.
+    /// Number of memtables flushed so far.
     flushed: u64,
-    /// So many want all tables of a tree merged at once.
+    /// Number of major compactions running or waiting.
     reclaiming: usize,
-    /// How many unmerged tables there may be beyond [`UNMERGED_TABLES_MAX`], then and until they are merged.
+    /// Level 0 tables allowed beyond [`L0_STALL_TABLES`], during a major compaction and until they
+    /// are compacted.
     unmerged_more: usize,
-    /// No memtable becomes tables any more.
+    /// Whether flushing has been stopped.
     has_ended: bool,
-    /// No more tables are merged, for some are damaged.
+    /// Whether compaction has stopped because of corrupt tables.
     is_damaged: bool,
     has_failed: bool,
-    /// Why, until somebody was told.
+    /// The cause of the failure, until it has been reported once.
     failure: Option<fjall::Error>,
-    /// No memtable becomes tables, as if the disk had no time for it.
+    /// Whether flushes are paused to simulate a busy disk.
     #[cfg(test)]
     is_stalled: bool,
 }
@@ -151,7 +154,7 @@ impl Work {
         }
     }
 
-    /// The memtable that becomes tables next.
+    /// Takes the next memtable to flush.
     fn pop(&mut self) -> Option<Sealed> {
         #[cfg(test)]
         if self.is_stalled {
@@ -161,7 +164,7 @@ impl Work {
     }
 }
 
-/// Whether nothing is in a directory, or it is not there.
+/// Returns whether a directory is empty or missing.
 fn is_empty(directory: &Path) -> fjall::Result<bool> {
     match fs::read_dir(directory) {
         Ok(mut entries) => Ok(entries.next().is_none()),
@@ -170,39 +173,40 @@ fn is_empty(directory: &Path) -> fjall::Result<bool> {
     }
 }
 
-/// Opens one tree, or makes it. Where keys come in order, tables are not merged but moved to the last level as they
-/// are.
+/// Opens or creates one LSM tree. If keys arrive in order, its tables move to the last level
+/// without being rewritten.
 fn open(
     data: &Path,
     is_ordered: bool,
     seqno: &SequenceNumberCounter,
     cache: &Arc<Cache>,
     files: &Arc<DescriptorTable>,
-    ending: &Ending,
+    shutdown: &Ending,
 ) -> fjall::Result<AnyTree> {
     let bits = |bits| FilterPolicyEntry::Bloom(BloomConstructionPolicy::BitsPerKey(bits));
     let rare = BloomConstructionPolicy::FalsePositiveRate(0.0001);
-    // The engine keeps the filter and the index of a new table in memory for as long as it has that open, unless they
-    // are in parts, which are read when they are needed. Whole ones are faster: for tables that are soon merged.
+    // The engine pins a new table's filter and index in memory unless they are partitioned.
+    // Unpartitioned ones are faster, so use them for tables that will soon be compacted.
     let partitioning = PartitioningPolicy::new([is_ordered, is_ordered, is_ordered, true]);
     let folder = data.join(BLOBS_FOLDER);
-    // Without it the engine takes the large values for such that never were; in an empty one it misses them.
+    // Without the folder, the engine assumes that there never were blobs. With an empty one, it
+    // detects that they are missing.
     let has_no_folder = data.join(CURRENT).try_exists()? && !folder.try_exists()?;
     if has_no_folder {
         fs::create_dir(&folder)?;
     }
-    let files_apart = fs::read_dir(&folder).map_or(0, Iterator::count);
+    let blob_files = fs::read_dir(&folder).map_or(0, Iterator::count);
     let rewritten_part = match corruption::is_noted(data)? {
         true => 0.0,
-        false => (REWRITTEN_FILES as f32 / files_apart as f32).min(REWRITTEN_PART_MAX),
+        false => (REWRITTEN_FILES as f32 / blob_files as f32).min(REWRITTEN_PART_MAX),
     };
-    let apart = KvSeparationOptions::default()
+    let separation = KvSeparationOptions::default()
         .separation_threshold(APART_BYTES)
         .file_target_size(APART_FILE_BYTES)
-        // Of those that a merge may rewrite it takes the oldest part.
+        // A compaction rewrites the oldest fraction of the eligible blob files.
         .age_cutoff(rewritten_part);
-    let open = |apart| {
-        // What the tree makes visible by itself is not heeded.
+    let open = |separation| {
+        // The tree's own visibility counter is unused, because `Views` tracks visibility.
         Config::new(data, seqno.clone(), SequenceNumberCounter::default())
             .use_cache(cache.clone())
             .use_descriptor_table(Some(files.clone()))
@@ -218,18 +222,19 @@ fn open(
                 CompressionType::None,
                 CompressionType::Lz4,
             ]))
-            .with_kv_separation(apart)
-            .with_compaction_filter_factory(ending.factory())
+            .with_kv_separation(separation)
+            .with_compaction_filter_factory(shutdown.factory())
             .open()
     };
-    match open(Some(apart)) {
-        // Its answer also to a tree that was made without.
+    match open(Some(separation)) {
+        // The engine also returns this error for a tree created without key-value separation.
         Err(lsm_tree::Error::Unrecoverable) => {
             if has_no_folder {
                 fs::remove_dir(&folder)?;
             }
             match open(None) {
-                // A tree that was made without has lost a table, another one its large values.
+                // Either a tree without separation has lost a table, or a tree with it has lost its
+                // blobs.
                 Err(lsm_tree::Error::Unrecoverable) if has_no_folder => {
                     let cause = format!("a table or {} is missing", folder.display());
                     Err(io::Error::new(ErrorKind::NotFound, cause).into())
@@ -242,21 +247,22 @@ fn open(
 }
 
 impl Tree {
-    /// Opens the tree in a directory, or makes it. Where `is_ordered`, all keys come in order, not just those that are
-    /// appended.
+    /// Opens or creates the tree in a directory. Set `is_ordered` if all keys arrive in order, not
+    /// only the appended ones.
     pub(in super::super) fn open(
         data: &Path,
         blocks: BlockCache,
         is_ordered: bool,
     ) -> fjall::Result<Self> {
-        // Before the threads: should one not start, dropping this ends the other.
+        // Create the tree first, so that if the second thread fails to start, dropping it stops the
+        // first.
         let mut opened = Self::open_read_only(data, blocks, is_ordered)?;
         opened.start("kvtool-flushes", Shared::flush)?;
         opened.start("kvtool-merges", Shared::merge)?;
         Ok(opened)
     }
 
-    /// The same without threads: nothing is flushed or merged.
+    /// Opens the tree without background threads, so nothing is flushed or compacted.
     pub(super) fn open_read_only(
         data: &Path,
         blocks: BlockCache,
@@ -265,36 +271,36 @@ impl Tree {
         let seqno = SequenceNumberCounter::default();
         let cache = Arc::new(Cache::with_capacity_bytes(blocks.0));
         let files = Arc::new(DescriptorTable::new(OPEN_FILES_MAX));
-        let ending = Ending::default();
-        let (appended, reach) = (data.join(APPENDED), data.join(REACH));
+        let shutdown = Ending::default();
+        let (appended, watermark) = (data.join(APPENDED), data.join(REACH));
         let is_new = is_empty(data)?;
-        let has_two = is_new || appended.try_exists()? || reach.try_exists()?;
+        let has_two = is_new || appended.try_exists()? || watermark.try_exists()?;
         if !is_new {
             require(&data.join(CURRENT))?;
             if has_two {
                 require(&appended.join(CURRENT))?;
-                require(&reach)?;
+                require(&watermark)?;
             }
         }
         let appended = has_two
-            .then(|| open(&appended, true, &seqno, &cache, &files, &ending))
+            .then(|| open(&appended, true, &seqno, &cache, &files, &shutdown))
             .transpose()?;
-        let reach = has_two.then(|| Reach::open(&reach)).transpose()?;
-        let rest = open(data, is_ordered, &seqno, &cache, &files, &ending)?;
+        let watermark = has_two.then(|| Reach::open(&watermark)).transpose()?;
+        let rest = open(data, is_ordered, &seqno, &cache, &files, &shutdown)?;
         let trees = Trees { rest, appended };
         let highest = trees.each().filter_map(AbstractTree::get_highest_seqno);
         let visible = highest.max().map_or(0, |highest| highest + 1);
         seqno.fetch_max(visible);
         let shared = Arc::new(Shared {
             trees,
-            reach,
+            reach: watermark,
             seqno,
             views: Arc::new(Views::new(visible)),
             writing: Mutex::new(()),
             work: Mutex::default(),
             changed: Condvar::new(),
             room: Arc::default(),
-            ending,
+            ending: shutdown,
         });
         Ok(Self {
             shared,
@@ -310,7 +316,7 @@ impl Tree {
         Ok(())
     }
 
-    /// Cuts merges short, and begins no more of them. What is written becomes durable as before.
+    /// Cancels running compactions and starts no more. Flushes continue.
     pub(super) fn end_merges(&self) {
         {
             let _work = self.shared.work.lock();
@@ -319,12 +325,13 @@ impl Tree {
         self.shared.tell();
     }
 
-    /// Ends the threads. The tree can still be read; what is written is not made durable any more.
+    /// Stops the background threads. The tree remains readable, but writes no longer become
+    /// durable.
     pub(super) fn end_threads(&self) {
         self.shared.work.lock().has_ended = true;
         self.end_merges();
         for worker in self.workers.lock().drain(..) {
-            // A panic there is told of by `work`.
+            // A panic in the thread is reported through `work`.
             let _ = worker.join();
         }
     }
@@ -334,11 +341,11 @@ impl Tree {
     }
 
     pub(super) fn reach(&self) -> fjall::Result<Option<Bytes>> {
-        let reach = self.shared.reach.as_ref().map(Reach::get).transpose()?;
-        Ok(reach.flatten())
+        let watermark = self.shared.reach.as_ref().map(Reach::get).transpose()?;
+        Ok(watermark.flatten())
     }
 
-    /// All that was written, for whoever writes.
+    /// Returns the latest contents. Only the writer may use this.
     pub(super) fn newest(&self) -> Contents {
         Contents {
             memtables: self.shared.views.memtables(),
@@ -348,40 +355,40 @@ impl Tree {
     }
 
     pub(super) fn snapshot(&self) -> Snapshot {
-        let (place, memtables) = self.shared.views.open();
+        let (guard, memtables) = self.shared.views.open();
         Snapshot {
             contents: Contents {
                 memtables,
                 trees: self.shared.trees.clone(),
-                seqno: place.seqno,
+                seqno: guard.seqno,
             },
-            _hold: Hold::Bare { _place: place },
+            _hold: Hold::Bare { _place: guard },
         }
     }
 
-    /// Makes changes visible, all or none.
+    /// Makes changes visible atomically.
     pub(in super::super) fn write(&self, changes: ChangeSet) {
         self.write_telling(changes, || ());
     }
 
-    /// The same, and tells of them as soon as no view is opened any more that does not see them.
-    pub(super) fn write_telling(&self, changes: ChangeSet, tell: impl FnOnce()) {
+    /// Like `write`, and calls `notify` as soon as every new view is certain to see the changes.
+    pub(super) fn write_telling(&self, changes: ChangeSet, notify: impl FnOnce()) {
         let _writing = self.shared.writing.lock();
         let seqno = self.shared.seqno.next();
-        self.shared.views.write(changes, seqno, tell);
+        self.shared.views.write(changes, seqno, notify);
     }
 
-    /// Bytes that are in memtables.
+    /// Returns the total size of the memtables.
     pub(in super::super) fn memtable_bytes(&self) -> u64 {
         let memtables = self.shared.views.memtables();
         memtables.iter().map(|memtable| memtable.bytes()).sum()
     }
 
-    /// Seals the memtable when so much was written since this did so last, and answers its number; waits while the
-    /// threads are behind.
+    /// Seals the memtable and returns its number if `memtable_bytes` were written since this
+    /// function last did so. Blocks while the background threads are behind.
     ///
-    /// The owner cuts its log by these numbers. So what flushes have sealed counts too: where they are frequent, no
-    /// memtable is ever full.
+    /// The owner truncates its log by these numbers. Bytes sealed by explicit flushes therefore
+    /// count too, because with frequent flushes no memtable would ever be full.
     pub(in super::super) fn make_room(&self, memtable_bytes: u64) -> fjall::Result<Option<u64>> {
         let written_bytes = self.shared.written_bytes(&self.shared.work.lock());
         if written_bytes < memtable_bytes {
@@ -392,41 +399,42 @@ impl Tree {
         Ok(Some(number))
     }
 
-    /// Whether [`make_room`](Self::make_room) of a whole memtable need not wait.
+    /// Returns whether [`rotate_if_full`](Self::rotate_if_full) with the default memtable size can
+    /// run without blocking.
     pub(in super::super) fn has_room(&self) -> bool {
         let work = self.shared.work.lock();
         if self.shared.written_bytes(&work) < MEMTABLE_BYTES {
             return true;
         }
-        // Who makes room hears of the failure.
+        // After a failure, let the caller proceed so that it receives the error.
         work.has_failed || !self.shared.is_behind(&work)
     }
 
-    /// Is notified whenever there may be room again.
+    /// Returns a notifier that fires when a write stall may have ended.
     pub(in super::super) fn room(&self) -> Arc<Notify> {
         self.shared.room.clone()
     }
 
-    /// Lets memtables wait, or go on to become tables.
+    /// Pauses or resumes memtable flushes.
     #[cfg(test)]
     pub(in super::super) fn stall(&self, is_stalled: bool) {
         self.shared.work.lock().is_stalled = is_stalled;
         self.shared.tell();
     }
 
-    /// Bytes that tables keep in memory as long as they are open.
+    /// Returns the bytes that open tables pin in memory.
     #[cfg(test)]
     pub(in super::super) fn pinned_bytes(&self) -> u64 {
         let pinned = |tree: &AnyTree| tree.pinned_filter_size() + tree.pinned_block_index_size();
         self.shared.trees.sum(|tree| pinned(tree) as u64)
     }
 
-    /// How many memtables are in tables.
+    /// Returns the number of memtables flushed so far.
     pub(in super::super) fn flushed(&self) -> u64 {
         self.shared.work.lock().flushed
     }
 
-    /// The number of the last memtable that was sealed: this one, unless it is empty.
+    /// Seals the active memtable unless it is empty, and returns the number of the last sealed one.
     fn seal(&self) -> fjall::Result<u64> {
         let mut work = self.shared.work.lock();
         loop {
@@ -447,7 +455,7 @@ impl Tree {
         Ok(work.sealed)
     }
 
-    /// Makes everything durable that is visible.
+    /// Makes all visible changes durable.
     pub(in super::super) fn flush(&self) -> fjall::Result<()> {
         let number = self.seal()?;
         let mut work = self.shared.work.lock();
@@ -462,20 +470,22 @@ impl Tree {
         let shared = &self.shared;
         for tree in shared.trees.each() {
             shared.merge_whole(tree, spare_bytes)?;
-            // Only now it is known which large values are dead, and each merge rewrites a part of their files.
-            let mut dead = tree.stale_blob_bytes();
-            let mut merges = 1;
-            while dead > 0 && merges < WHOLE_MERGES_MAX {
-                // Each looks for room again, for views may keep all that those before have replaced.
+            // Stale blobs are known only after the first compaction, and each further one rewrites
+            // a fraction of the blob files.
+            let mut stale = tree.stale_blob_bytes();
+            let mut compactions = 1;
+            while stale > 0 && compactions < WHOLE_MERGES_MAX {
+                // Check free space each time, because open views may pin the files that earlier
+                // compactions replaced.
                 reclaim(tree, &shared.ending, |spare| {
                     shared.merge_whole(tree, spare)
                 });
-                merges += 1;
+                compactions += 1;
                 let left = tree.stale_blob_bytes();
-                if left >= dead || left * DEAD_PART <= tree.disk_space() {
+                if left >= stale || left * DEAD_PART <= tree.disk_space() {
                     break;
                 }
-                dead = left;
+                stale = left;
             }
         }
         Ok(())
@@ -500,18 +510,19 @@ impl Shared {
         self.tell();
     }
 
-    /// Tells whoever waits that `work` has changed.
+    /// Notifies waiters that `work` has changed.
     fn tell(&self) {
         self.changed.notify_all();
         self.room.notify_one();
     }
 
-    /// What was written since [`Tree::make_room`] sealed a memtable.
+    /// Returns the bytes written since [`Tree::rotate_if_full`] last sealed a memtable.
     fn written_bytes(&self, work: &Work) -> u64 {
         work.sealed_bytes + self.views.active().bytes()
     }
 
-    /// Whether the threads have so much to do that writes wait for them. The last ones do not wait for merges.
+    /// Returns whether writes must stall for the background threads. Once compaction has stopped,
+    /// only flushes count.
     fn is_behind(&self, work: &Work) -> bool {
         let unmerged_max = UNMERGED_TABLES_MAX + work.unmerged_more;
         work.sealed - work.flushed >= SEALED_MEMTABLES_MAX as u64
@@ -519,7 +530,7 @@ impl Shared {
                 && self.trees.unmerged() >= unmerged_max
     }
 
-    /// Turns memtables into tables, until the tree is to end.
+    /// Runs the flush loop until shutdown.
     fn flush(&self) -> fjall::Result<()> {
         let mut work = self.work.lock();
         loop {
@@ -534,8 +545,9 @@ impl Shared {
             };
             MutexGuard::unlocked(&mut work, || {
                 if self.trees.unmerged() >= UNMERGED_TABLES_END {
-                    let sentence = "there is no place for more tables until these are merged, and some are damaged";
-                    return Err(io::Error::new(ErrorKind::InvalidData, sentence).into());
+                    let message = "too many level 0 tables: they cannot be compacted because some are \
+                         corrupt";
+                    return Err(io::Error::new(ErrorKind::InvalidData, message).into());
                 }
                 self.make_tables(&sealed)?;
                 self.forget();
@@ -547,10 +559,11 @@ impl Shared {
         }
     }
 
-    /// What is appended comes first: it may be there without the rest, not the other way round.
+    /// Flushes a memtable. Appended keys go first, because they may be durable without the other
+    /// keys but not the reverse.
     fn make_tables(&self, sealed: &Sealed) -> fjall::Result<()> {
-        if let (Some(reach), Some(point)) = (&self.reach, &sealed.point) {
-            reach.note(point)?;
+        if let (Some(watermark), Some(point)) = (&self.reach, &sealed.point) {
+            watermark.note(point)?;
         }
         for (tree, side) in self.trees.each_with_side() {
             let oldest = self.views.oldest();
@@ -559,7 +572,7 @@ impl Shared {
         Ok(())
     }
 
-    /// Merges tables, until the tree is to end; those that were left first.
+    /// Runs the compaction loop until shutdown, starting with any backlog.
     fn merge(&self) -> fjall::Result<()> {
         let mut next_merges = <[NextMerge; 2]>::default();
         let mut work = self.work.lock();
@@ -568,7 +581,8 @@ impl Shared {
             let (flushed, is_reclaiming) = (work.flushed, work.reclaiming > 0);
             let merged = MutexGuard::unlocked(&mut work, || {
                 for (tree, next_merge) in self.trees.each().zip(&mut next_merges) {
-                    // Tables that writes wait for come first: an end may have left many of them.
+                    // Tables that stall writes have priority. A shutdown may have left many of
+                    // them.
                     let may_reclaim = !is_reclaiming && self.trees.unmerged() < UNMERGED_TABLES_MAX;
                     if may_reclaim && next_merge.begins(tree, flushed) {
                         reclaim(tree, &self.ending, |spare| self.merge_whole(tree, spare));
@@ -577,7 +591,7 @@ impl Shared {
                         && let Err(error) =
                             spare_bytes(&tree.tree_config().path, merged_bytes(tree))
                     {
-                        tracing::error!(%error, "tables are merged no more until the next start");
+                        tracing::error!(%error, "not enough disk space; compaction is stopped until the next start");
                         return Ok(false);
                     }
                     let strategy = Arc::new(merging(merged_table_bytes(tree)));
@@ -586,7 +600,7 @@ impl Shared {
                         && corruption::note(tree, error)
                     {
                         let path = tree.tree_config().path.display();
-                        tracing::error!(%error, %path, "data is damaged: tables are merged no more until the next start");
+                        tracing::error!(%error, %path, "data is corrupt; compaction is stopped until the next start");
                         return Ok(false);
                     }
                     merged?;
@@ -606,7 +620,7 @@ impl Shared {
                 let more = self.trees.unmerged().saturating_sub(UNMERGED_TABLES_MAX);
                 work.unmerged_more = work.unmerged_more.min(2 * more);
             }
-            // Who waits for fewer tables looks again.
+            // Wake writers that are stalled on the table count.
             self.tell();
             while self.version() == before && !self.ending.has_begun() {
                 self.changed.wait(&mut work);
@@ -615,7 +629,8 @@ impl Shared {
         Ok(())
     }
 
-    /// Merges all tables of a tree at once. What is written meanwhile may take so many bytes.
+    /// Runs a major compaction of one tree. Concurrent writes may use up to `spare_bytes` of disk
+    /// space.
     fn merge_whole(&self, tree: &AnyTree, spare_bytes: u64) -> fjall::Result<()> {
         {
             let mut work = self.work.lock();
@@ -625,7 +640,7 @@ impl Shared {
         }
         self.tell();
         let merged = tree.major_compact(merged_table_bytes(tree), self.views.oldest());
-        // So that the next one finds the room that this one has given back.
+        // Delete the replaced files now, so that the next compaction sees the freed space.
         self.forget();
         self.work.lock().reclaiming -= 1;
         self.tell();
@@ -635,10 +650,10 @@ impl Shared {
         })
     }
 
-    /// Shows views the newest tables, and lets go of those that none needs any more.
+    /// Makes the newest tables visible and releases those that no view needs.
     fn forget(&self) {
         {
-            // Nothing is half written now, so views may see up to the newest version.
+            // No write is in progress under this lock, so the newest version is safe to publish.
             let _writing = self.writing.lock();
             self.views.publish(self.seqno.get());
         }
@@ -646,13 +661,13 @@ impl Shared {
             let path = &tree.tree_config().path;
             let mut versions = tree.get_version_history_lock();
             if let Err(error) = versions.maintenance(path, self.views.oldest()) {
-                // It is tried again with the next.
-                tracing::warn!(%error, "an old list of tables was not removed");
+                // The next call tries again.
+                tracing::warn!(%error, "cannot remove an old version of the table list");
             }
         }
     }
 
-    /// Grows with each change of the tables.
+    /// Returns a number that increases whenever the set of tables changes.
     fn version(&self) -> u64 {
         self.trees.sum(|tree| tree.current_version().id())
     }

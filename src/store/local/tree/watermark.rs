@@ -1,7 +1,7 @@
-//! How far the tree of what is appended may be ahead of the other.
+//! Records how far the tree of appended keys may be ahead of the main tree.
 //!
-//! The two become durable one after the other. A crash in between leaves the first with entries of
-//! the owner's log that the second does not have, so before that it is noted up to which.
+//! The two trees are flushed one after the other. A crash in between leaves the first with Raft log
+//! entries that the second lacks, so the highest such entry is recorded before the flush.
 
 use bytes::Bytes;
 use crc32c::crc32c;
@@ -9,22 +9,22 @@ use std::fs::{File, OpenOptions};
 use std::io::{self, Read, Seek, SeekFrom, Write};
 use std::path::Path;
 
-/// Records begin with the index of the last entry.
+/// A record starts with the index of its last log entry.
 const INDEX_BYTES: usize = 8;
 
-/// The note, in a file of its own: its length and its checksum, 4 bytes each, and the owner's record.
+/// The watermark file: the record's length and checksum, 4 bytes each, followed by the record.
 pub(super) struct Reach(File);
 
 impl Reach {
-    /// Opens the note, or makes it.
+    /// Opens the file, creating it if necessary.
     pub(super) fn open(path: &Path) -> io::Result<Self> {
         let mut options = OpenOptions::new();
         options.create(true).truncate(false).read(true).write(true);
         options.open(path).map(Self)
     }
 
-    /// Notes a record, durably, unless there is one of a later entry: after a crash the owner goes through
-    /// entries again that the first tree has.
+    /// Durably stores a record, unless the stored one has a later index. That happens after a
+    /// crash, when entries that the first tree already has are replayed.
     pub(super) fn note(&self, record: &Bytes) -> io::Result<()> {
         let index = |record: &Bytes| record.slice(..record.len().min(INDEX_BYTES));
         if self
@@ -40,8 +40,8 @@ impl Reach {
         self.0.sync_data()
     }
 
-    /// The last record. `None`: there is none, or it was not written whole. Then both trees go as far
-    /// as the other, for the first one waits for it.
+    /// Returns the stored record, or `None` if it is missing or torn. In that case both trees are
+    /// at the same position, because a flush starts only after the record is durable.
     pub(super) fn get(&self) -> io::Result<Option<Bytes>> {
         let mut bytes = Vec::new();
         (&self.0).seek(SeekFrom::Start(0))?;
@@ -50,8 +50,8 @@ impl Reach {
             let (length, rest) = bytes.split_first_chunk()?;
             let (check, rest) = rest.split_first_chunk()?;
             let record = rest.get(..u32::from_be_bytes(*length) as usize)?;
-            let is_whole = crc32c(record) == u32::from_be_bytes(*check);
-            is_whole.then(|| Bytes::copy_from_slice(record))
+            let is_intact = crc32c(record) == u32::from_be_bytes(*check);
+            is_intact.then(|| Bytes::copy_from_slice(record))
         };
         Ok(record())
     }
@@ -65,25 +65,25 @@ mod tests {
     use std::fs;
 
     #[test]
-    fn a_note_is_whole_or_not_there() {
+    fn torn_watermark_reads_as_absent() {
         let file = tempfile::NamedTempFile::new().unwrap();
-        let reach = Reach::open(file.path()).unwrap();
-        assert_eq!(reach.get().unwrap(), None);
+        let watermark = Reach::open(file.path()).unwrap();
+        assert_eq!(watermark.get().unwrap(), None);
         for record in ["a longer record", "short"] {
-            reach.note(&record.into()).unwrap();
-            assert_eq!(reach.get().unwrap().unwrap(), record);
+            watermark.note(&record.into()).unwrap();
+            assert_eq!(watermark.get().unwrap().unwrap(), record);
         }
-        reach.note(&"an earlier one".into()).unwrap();
-        assert_eq!(reach.get().unwrap().unwrap(), "short");
-        let whole = fs::read(file.path()).unwrap();
-        // Behind the length and the checksum there are 5 bytes, and what is left of the one before.
+        watermark.note(&"an earlier one".into()).unwrap();
+        assert_eq!(watermark.get().unwrap().unwrap(), "short");
+        let intact = fs::read(file.path()).unwrap();
+        // The 8-byte header is followed by the 5-byte record and leftovers of the previous one.
         for byte in 0..8 + 5 {
-            let mut torn = whole.clone();
+            let mut torn = intact.clone();
             torn[byte] ^= 1;
             fs::write(file.path(), torn).unwrap();
-            assert_eq!(reach.get().unwrap(), None, "byte {byte}");
-            fs::write(file.path(), &whole[..byte]).unwrap();
-            assert_eq!(reach.get().unwrap(), None, "{byte} bytes");
+            assert_eq!(watermark.get().unwrap(), None, "byte {byte}");
+            fs::write(file.path(), &intact[..byte]).unwrap();
+            assert_eq!(watermark.get().unwrap(), None, "{byte} bytes");
         }
     }
 }
