@@ -1,4 +1,4 @@
-//! Several servers in turns, and how the first compares with the others.
+//! Runs a workload on several servers in alternation and compares the first with the others.
 
 use super::plan::Plan;
 use super::report::{Report, time};
@@ -12,18 +12,18 @@ use rand::{SeedableRng, rngs::SmallRng, seq::SliceRandom};
 use serde::Serialize;
 use std::{collections::BTreeMap, sync::Arc};
 
-/// All runs of one workload, and what they say together.
+/// All runs of one workload, with their summaries.
 #[derive(Debug, Serialize)]
 pub struct Comparison {
-    /// One per server, the first one first.
+    /// One summary per server, in command-line order.
     pub sides: Vec<SideSummary>,
     /// The first server against each of the others.
     pub ratios: Vec<Ratio>,
-    /// Every run, in the order they were made.
+    /// Every run, in execution order.
     pub runs: Vec<Report>,
 }
 
-/// The runs of one server together.
+/// The summary of one server's runs.
 #[derive(Debug, Serialize)]
 pub struct SideSummary {
     /// Name of the server.
@@ -32,47 +32,48 @@ pub struct SideSummary {
     pub operations_per_second: Summary,
     /// Median latency in microseconds.
     pub p50_us: Summary,
-    /// 99th percentile in microseconds.
+    /// 99th percentile latency in microseconds.
     pub p99_us: Summary,
-    /// Failed requests of all runs.
+    /// Failed requests across all runs.
     pub error_count: u64,
-    /// Memory after the last run, if the process is known.
+    /// Resident memory after the last run, if the process is known.
     pub resident_bytes: Option<u64>,
-    /// Processor seconds of all runs for a thousand operations, if the process is known.
+    /// CPU milliseconds per operation across all runs, if the process is known.
     pub cpu_ms_per_operation: Option<f64>,
-    /// The same of this process and of the watched ones.
+    /// The CPU cost of the load generator and of each `--watch-pid` process.
     pub others: Vec<OtherCost>,
 }
 
-/// What an operation costs a process that is not the server.
+/// The CPU cost of a process other than the server.
 #[derive(Debug, Serialize)]
 pub struct OtherCost {
     /// Name of the process.
     pub name: String,
-    /// Processor time of all runs for an operation.
+    /// CPU milliseconds per operation across all runs.
     pub cpu_ms_per_operation: Option<f64>,
 }
 
-/// Medians of the first server divided by those of another.
+/// The first server's medians divided by another server's.
 #[derive(Debug, Clone, PartialEq, Serialize)]
 pub struct Ratio {
     /// The first server.
     pub server: String,
-    /// The other one.
+    /// The other server.
     pub against: String,
-    /// More is better.
+    /// The throughput ratio; higher is better.
     pub throughput: Option<f64>,
-    /// Of the ratios of throughput within each round, which a machine whose speed drifts moves less.
+    /// The confidence interval of the per-round throughput ratios, which are less sensitive to
+    /// drift in machine speed.
     pub throughput_by_round: Option<Interval>,
-    /// Less is better.
+    /// The median latency ratio; lower is better.
     pub p50: Option<f64>,
-    /// Less is better.
+    /// The 99th percentile latency ratio; lower is better.
     pub p99: Option<f64>,
 }
 
-/// Runs `plan` on every side in turn, round after round. Before the first round each gets
-/// `overwrites` more puts. What was measured before a stop is kept, and also before a failure, which
-/// comes with it then.
+/// Runs `plan` on every server in each round, after sending each `overwrites` extra puts.
+///
+/// Completed runs are returned even after a stop or a failure; the second result holds the failure.
 pub async fn run(
     plan: &Arc<Plan>,
     sides: &Sides,
@@ -111,8 +112,8 @@ async fn prepare_and_run(
     alternate(plan, servers, sides, stop, runs).await
 }
 
-/// The same on servers that are ready. After the first round their order is left to chance: in a fixed one, what a
-/// database does every few seconds, or has left to do of a turn, would always fall on the same side.
+/// Runs the rounds on prepared servers. The order is shuffled after the first round. Otherwise
+/// periodic or leftover database work would always hit the same server.
 async fn alternate(
     plan: &Arc<Plan>,
     mut servers: Vec<(&Side, &Prepared)>,
@@ -158,14 +159,14 @@ impl Comparison {
         }
     }
 
-    /// The ratio that is lower than `least`, if there is one. One that cannot be told is lower.
+    /// Returns the first throughput ratio that is below `least` or unknown.
     pub fn below(&self, least: f64) -> Option<&Ratio> {
         self.ratios
             .iter()
             .find(|ratio| ratio.throughput.is_none_or(|throughput| throughput < least))
     }
 
-    /// The comparison for people.
+    /// Formats the comparison as human-readable text.
     pub fn text(&self) -> String {
         let columns = [
             "SERVER", "RUNS", "OPS/S", "SPREAD", "P50", "P99", "ERRORS", "MEMORY", "CPU/OP",
@@ -225,7 +226,7 @@ impl Comparison {
 }
 
 impl SideSummary {
-    /// The runs of the server `name`; `None` if there are none.
+    /// Summarizes the runs of server `name`, or returns `None` if it has none.
     fn of(name: &str, runs: &[Report]) -> Option<Self> {
         let own: Vec<_> = runs.iter().filter(|run| run.counts_for(name)).collect();
         let last_process = own.iter().rev().find_map(|run| run.process);
@@ -248,7 +249,7 @@ impl SideSummary {
         })
     }
 
-    /// What an operation costs the other processes, for people.
+    /// Formats the CPU cost per operation of the other processes.
     fn others_text(&self) -> String {
         let cost = |other: &OtherCost| {
             let cost = or_dash(other.cpu_ms_per_operation.map(|ms| time(ms * 1000.0)));
@@ -258,7 +259,7 @@ impl SideSummary {
         costs.join(", ")
     }
 
-    /// Operations per second of its runs, round by round.
+    /// Returns this server's operations per second in each round.
     fn rates(&self, runs: &[Report]) -> impl Iterator<Item = f64> {
         let own = runs.iter().filter(|run| run.counts_for(&self.server));
         own.map(|run| run.operations_per_second)
@@ -268,7 +269,7 @@ impl SideSummary {
         let of = |mine: &Summary, theirs: &Summary| {
             ratio(mine.median, theirs.median).map(|ratio| round(ratio, 3))
         };
-        // A run without operations has a latency of 0, which is no speed.
+        // A run without operations reports a latency of 0, which is meaningless.
         let of_latency = |mine: &Summary, theirs: &Summary| {
             of(mine, theirs).filter(|_| mine.min > 0.0 && theirs.min > 0.0)
         };
@@ -285,7 +286,7 @@ impl SideSummary {
     }
 }
 
-/// What an operation costs a process, by the runs of which it is known what that has used.
+/// Returns a process's CPU cost per operation, over the runs where its CPU time is known.
 fn cpu_ms_per_operation(
     runs: &[&Report],
     cpu_seconds: impl Fn(&Report) -> Option<f64>,
@@ -343,7 +344,7 @@ mod tests {
     }
 
     #[test]
-    fn the_least_ratio_counts_and_an_unknown_one_fails() {
+    fn below_finds_low_and_unknown_ratios() {
         let good = side("a", 300.0, 1.0).against(&side("b", 200.0, 1.0), &[]);
         let bad = side("a", 300.0, 1.0).against(&side("c", 400.0, 1.0), &[]);
         let unknown = side("a", 300.0, 1.0).against(&side("d", 0.0, 1.0), &[]);

@@ -1,8 +1,8 @@
-//! FoundationDB itself: every put is a transaction of its own, sent by this process.
+//! A baseline that writes directly to FoundationDB, with one transaction per put.
 //!
-//! It writes the records that `kvtool serve` writes, in a directory of the run's own, with a
-//! versionstamp in place of the revision. What a server adds to a put, and what it saves by
-//! putting many into one transaction, is the difference to this.
+//! It writes the same records as `kvtool serve` into a temporary directory, with a versionstamp in
+//! place of the revision. Comparing with it shows a server's overhead per put and its gain from
+//! batching.
 
 use super::keys::Keys;
 use super::plan::Data;
@@ -25,20 +25,21 @@ use rand::{SeedableRng, rngs::SmallRng};
 use std::sync::Arc;
 use tonic::Status;
 
-/// `first_in_batch` of `fdb.options`, which hides it: nothing of the same commit version comes
-/// before the transaction, so that the version is of no other transaction with this option.
+/// The hidden `first_in_batch` option of `fdb.options`. It orders the transaction first within its
+/// commit version, so no two such transactions share a version.
 const FIRST_IN_BATCH: u32 = 710;
-/// FoundationDB fills these bytes with the version and the order of a commit.
+/// The size of a versionstamp: the commit version and the order within its batch.
 const STAMP_BYTES: usize = 10;
-/// What ends a key of `h` and `k`: the stamp, and the place within the transaction.
+/// The size of the suffix of `h` and `k` keys: the versionstamp and the position in the
+/// transaction.
 const REVISION_BYTES: usize = STAMP_BYTES + 2;
-/// Puts of one transaction when the keys are written before a run.
+/// Puts per transaction during prefill.
 const FILL_PUTS: u64 = 100;
 const FILLS_IN_FLIGHT: usize = 16;
-/// Tries to make or remove the directory.
+/// Maximum attempts to create or remove the directory.
 const DIRECTORY_ATTEMPTS: usize = 20;
 
-/// The run's directory of a cluster.
+/// The benchmark's directory in a FoundationDB cluster.
 pub struct Cluster {
     connection: Connection,
     layout: Layout,
@@ -47,7 +48,7 @@ pub struct Cluster {
 }
 
 impl Cluster {
-    /// Connects and makes the directory.
+    /// Connects and creates the directory.
     pub async fn open(options: &Options, is_first_in_batch: bool) -> Result<Self> {
         let connection = Connection::open(options).await;
         let connection = connection.map_err(crate::error::Error::from)?;
@@ -65,7 +66,7 @@ impl Cluster {
         })
     }
 
-    /// Removes the directory with all that is in it.
+    /// Removes the directory and its contents.
     pub async fn clear(&self) -> Result<()> {
         in_directory(&self.connection, async |transaction| {
             let layer = DirectoryLayer::default();
@@ -75,7 +76,7 @@ impl Cluster {
         Ok(())
     }
 
-    /// Writes `puts` values over the keys of `data`, again and again from the first key.
+    /// Writes `puts` values, cycling through the keys of `data`.
     pub async fn fill(&self, data: &Data, puts: u64, stop: &Stop) -> Result<()> {
         let at_once = FILL_PUTS.min(data.keys.count());
         let fills = (0..puts).step_by(at_once as usize).map(|from| async move {
@@ -94,10 +95,10 @@ impl Cluster {
         let mut transaction = self.connection.database().create_trx()?;
         loop {
             let mut rng = SmallRng::seed_from_u64(data.seed.wrapping_add(numbers.start));
-            for (place, number) in (0..).zip(numbers.clone()) {
+            for (position, number) in (0..).zip(numbers.clone()) {
                 let key = data.keys.key(number % data.keys.count());
                 let value = data.values.pick(&mut rng);
-                self.write(&transaction, place, &key, &value, None);
+                self.write(&transaction, position, &key, &value, None);
             }
             match transaction.commit().await {
                 Ok(_) => return Ok(()),
@@ -106,7 +107,7 @@ impl Cluster {
         }
     }
 
-    /// The revisions of `keys`.
+    /// Returns the current revisions of `keys`.
     pub async fn versions(&self, keys: &Keys) -> Result<Versions> {
         let mut versions = Versions::none(keys);
         let (start, end) = self.layout.subspace(b'c');
@@ -120,7 +121,7 @@ impl Cluster {
         Ok(versions)
     }
 
-    /// Puts, if the key is at the revision `expected`; whatever its revision without one.
+    /// Puts a key if its revision is `expected`, or unconditionally if that is `None`.
     async fn commit(
         &self,
         key: &Bytes,
@@ -152,7 +153,8 @@ impl Cluster {
         }
     }
 
-    /// Fills a transaction with one put, unless the key is not as expected.
+    /// Adds one put to a transaction. Returns the conflict instead if the revision is not
+    /// `expected`.
     async fn prepare(
         &self,
         transaction: &Transaction,
@@ -175,23 +177,23 @@ impl Cluster {
         Ok(None)
     }
 
-    /// The three records of a put; `place` is its place within the transaction.
+    /// Writes the three records of a put at `position` within the transaction.
     fn write(
         &self,
         transaction: &Transaction,
-        place: u32,
+        position: u32,
         key: &Bytes,
         value: &Bytes,
         replaced: Option<&[u8]>,
     ) {
         let at = Revision {
             main: 0,
-            sub: place,
+            sub: position,
         };
         let mut current = BytesMut::with_capacity(STAMP_BYTES + value.len() + size_of::<u32>());
         current.put_bytes(0, STAMP_BYTES);
         current.put_slice(value);
-        // The last four bytes say where FoundationDB is to write the stamp.
+        // The last four bytes give the offset at which FoundationDB writes the versionstamp.
         current.put_u32_le(0);
         let key_of_current = self.layout.current(key);
         let stamped = MutationType::SetVersionstampedValue;
@@ -218,14 +220,14 @@ impl Writer for Arc<Cluster> {
     }
 }
 
-/// A key that ends with a revision, as FoundationDB wants it: with the place of the stamp.
+/// Appends the versionstamp offset to a key that ends in a revision, as FoundationDB requires.
 fn stamped_key(key: &[u8]) -> Vec<u8> {
-    let place = (key.len() - REVISION_BYTES) as u32;
-    [key, &place.to_le_bytes()].concat()
+    let position = (key.len() - REVISION_BYTES) as u32;
+    [key, &position.to_le_bytes()].concat()
 }
 
-/// A number that tells two stamps apart: what follows their first two bytes, which stay the same
-/// for years.
+/// Derives a revision from a versionstamp by dropping its first two bytes, which stay constant for
+/// years.
 fn revision_of(record: &[u8]) -> i64 {
     let low = record
         .get(2..STAMP_BYTES)
@@ -237,7 +239,7 @@ fn status(error: FdbError) -> Status {
     Status::unavailable(format!("FoundationDB: {error}"))
 }
 
-/// Changes the directories of a cluster in one transaction.
+/// Runs a directory layer operation in one transaction, with retries.
 async fn in_directory<T>(
     connection: &Connection,
     change: impl AsyncFn(&Transaction) -> Result<T, DirectoryError>,
@@ -253,11 +255,12 @@ async fn in_directory<T>(
                 }
             },
             Err(DirectoryError::FdbError(error)) => error,
-            Err(error) => return Err(anyhow!("FoundationDB's directory of the run: {error:?}")),
+            Err(error) => return Err(anyhow!("cannot change the benchmark's FoundationDB directory: {error:?}")),
         };
         transaction = transaction.on_error(error).await?;
     }
     Err(anyhow!(
-        "the directory of the run could not be changed in {DIRECTORY_ATTEMPTS} attempts"
+        "cannot change the benchmark's FoundationDB directory after {DIRECTORY_ATTEMPTS} \
+         attempts"
     ))
 }

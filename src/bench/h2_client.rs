@@ -1,7 +1,8 @@
-//! The generator's own connections: gRPC calls straight on HTTP/2.
+//! The load generator's gRPC client, built directly on HTTP/2.
 //!
-//! tonic's channel reconnects, is shared by threads and can be balanced, and every call pays for that. A
-//! generator needs none of it, and what it saves of a small machine its server has.
+//! tonic's channel supports reconnects, sharing between threads and load balancing, at a cost on
+//! every call. The generator needs none of these, and on a small machine the CPU it saves goes to
+//! the server.
 
 use super::unary::Kv;
 use crate::api::transport::write_buffer::{Call, Underway, gathered};
@@ -44,26 +45,28 @@ use tonic::{
     service::Interceptor,
 };
 
-/// The header that says who calls.
+/// The header that carries the auth token.
 const TOKEN: &str = "token";
 
-/// The clients of one such connection.
+/// The service clients of one connection.
 #[derive(Clone)]
 pub struct Connection {
-    /// Keys and values.
+    /// The client for unary KV calls.
     pub kv: Kv,
-    /// Lists in pieces.
+    /// The client for `RangeStream`.
     pub lists: KvClient<Wire>,
-    /// Watches.
+    /// The Watch client.
     pub watch: WatchClient<Wire>,
-    /// Leases.
+    /// The Lease client.
     pub lease: LeaseClient<Wire>,
 }
 
 impl Connection {
-    /// Opens those with these `numbers`, under one login, which is renewed by a task of the
-    /// [`LocalSet`](tokio::task::LocalSet) that this is called on. The connections of a run are numbered
-    /// across its threads, and take turns at the `endpoints`.
+    /// Opens the connections with these `numbers`. Numbers are global across a run's threads and
+    /// map round-robin to `endpoints`.
+    ///
+    /// The connections share one token, which a task on the current
+    /// [`LocalSet`](tokio::task::LocalSet) renews.
     pub async fn open_many(
         dialer: &Arc<Dialer>,
         endpoints: &[Endpoint],
@@ -90,16 +93,16 @@ impl Connection {
     }
 }
 
-/// The login of connections that were opened together.
+/// The auth token shared by connections that were opened together.
 struct Login {
-    /// Goes with every request.
+    /// The token sent with every request.
     token: ArcSwap<HeaderValue>,
-    /// Told when a server does not take the token.
+    /// Notified when a server rejects the token.
     refused: Notify,
 }
 
 impl Login {
-    /// Logs in; `None` without `--user`.
+    /// Authenticates, or returns `None` without `--user`.
     async fn open(dialer: &Arc<Dialer>, endpoint: &Endpoint) -> Result<Option<Arc<Self>>> {
         let Some(token) = log_in(dialer, endpoint).await? else {
             return Ok(None);
@@ -112,11 +115,12 @@ impl Login {
         Ok(Some(login))
     }
 
-    /// Logs in anew whenever the token is refused: a JSON web token ends at its time, however much it is used.
+    /// Authenticates again whenever the token is rejected. A JWT expires at a fixed time even while
+    /// in use.
     async fn renew(self: Arc<Self>, dialer: Arc<Dialer>, endpoint: Endpoint) {
         loop {
             self.refused.notified().await;
-            // If this fails, the next request is refused as well, and it is tried again.
+            // If this fails, the next request is rejected too and triggers another attempt.
             if let Ok(Some(token)) = log_in(&dialer, &endpoint).await {
                 self.token.store(Arc::new(token));
             }
@@ -130,12 +134,12 @@ async fn log_in(dialer: &Dialer, endpoint: &Endpoint) -> Result<Option<HeaderVal
     Ok(metadata.into_headers().remove(TOKEN))
 }
 
-/// One HTTP/2 connection. Clones share it; it ends when the last one is gone.
+/// One HTTP/2 connection, shared by its clones and closed when the last is dropped.
 #[derive(Clone)]
 pub struct Wire {
     requests: SendRequest<Bytes>,
     underway: Underway,
-    /// Has those too whose answer has begun and not ended.
+    /// Counts all unfinished calls, including those whose response has started.
     owed: Underway,
     origin: Uri,
     login: Option<Arc<Login>>,
@@ -153,42 +157,42 @@ impl Wire {
         let opened = http2.handshake(stream).await;
         let (requests, mut connection) = opened.map_err(|error| chain(&error))?;
         let pings = connection.ping_pong();
-        // How it ended, the calls under way are told.
+        // The connection's result can be dropped, because calls in flight receive the error.
         let underway = Underway::default();
         let others = underway.clone();
         let driven = driver.drive(connection, move || others.count() > 1);
         let driving = tokio::spawn(driven.map(drop));
-        let owed = Underway::default();
-        let (pause, patience) = (endpoint.keepalive_time, endpoint.keepalive_timeout);
-        // As with etcdctl, a pause of 0 is for ever.
-        if let Some(pings) = pings.filter(|_| !pause.is_zero()) {
-            tokio::spawn(keep_alive(driving, pings, owed.clone(), pause, patience));
+        let unfinished = Underway::default();
+        let (interval, ping_timeout) = (endpoint.keepalive_time, endpoint.keepalive_timeout);
+        // As in etcdctl, an interval of 0 disables keepalive pings.
+        if let Some(pings) = pings.filter(|_| !interval.is_zero()) {
+            tokio::spawn(keep_alive(driving, pings, unfinished.clone(), interval, ping_timeout));
         }
         Ok(Self {
             requests,
             underway,
-            owed,
+            owed: unfinished,
             origin: endpoint.uri().clone(),
             login,
         })
     }
 
-    /// Where a path is on the other side.
+    /// Returns the URI of `path` on the server.
     pub fn uri(&self, path: PathAndQuery) -> Result<Uri, Status> {
         let mut parts = self.origin.clone().into_parts();
         parts.path_and_query = Some(path);
         Uri::from_parts(parts).map_err(|error| Status::internal(error.to_string()))
     }
 
-    /// Makes a call with one message, once there is room for it.
+    /// Sends a single-message request as soon as a stream is available.
     pub async fn ask(&mut self, head: Request<()>, message: Bytes) -> Result<Waiting, Status> {
         future::poll_fn(|cx| self.requests.poll_ready(cx)).await?;
-        let (answer, mut stream) = self.begin(head)?;
+        let (response, mut stream) = self.begin(head)?;
         stream.send_data(message, true)?;
-        Ok(self.waiting(answer))
+        Ok(self.waiting(response))
     }
 
-    /// Begins a call, with the token of the latest login.
+    /// Starts a call with the current token.
     fn begin(
         &mut self,
         mut head: Request<()>,
@@ -200,9 +204,9 @@ impl Wire {
         self.requests.send_request(head, false)
     }
 
-    fn waiting(&self, answer: ResponseFuture) -> Waiting {
+    fn waiting(&self, response: ResponseFuture) -> Waiting {
         Waiting {
-            answer,
+            answer: response,
             _call: self.underway.begin(),
             owed: Some(self.owed.begin()),
             login: self.login.clone(),
@@ -215,48 +219,48 @@ impl Wire {
             head.uri = self.uri(path.clone())?;
         }
         let head = Request::from_parts(head, ());
-        let (answer, stream) = self.begin(head)?;
-        // A single message is there at once.
+        let (response, stream) = self.begin(head)?;
+        // A unary body is ready immediately, so it needs no task.
         let mut upload = Box::pin(upload(body, stream));
         match upload.as_mut().now_or_never() {
             Some(sent) => sent?,
             None => drop(tokio::spawn(upload)),
         }
-        Ok(answer)
+        Ok(response)
     }
 }
 
-/// Ends a connection when its server owes answers and does not even answer a ping: who waits for them is told
-/// then. Who is owed nothing does not ping, for which an etcd would hang up.
+/// Closes the connection if calls are unfinished and a ping times out, which fails those calls. An
+/// idle connection sends no pings, because etcd would disconnect it.
 async fn keep_alive(
     driving: JoinHandle<()>,
     mut pings: PingPong,
-    owed: Underway,
-    pause: Duration,
-    patience: Duration,
+    unfinished: Underway,
+    interval: Duration,
+    ping_timeout: Duration,
 ) {
     while !driving.is_finished() {
-        sleep(pause).await;
-        if owed.count() > 0 {
-            let answered = timeout(patience, pings.ping(Ping::opaque())).await;
-            if !matches!(answered, Ok(Ok(_))) {
+        sleep(interval).await;
+        if unfinished.count() > 0 {
+            let pong = timeout(ping_timeout, pings.ping(Ping::opaque())).await;
+            if !matches!(pong, Ok(Ok(_))) {
                 return driving.abort();
             }
         }
     }
 }
 
-/// Sends a body. The last piece closes the stream, if it is known to be the last by then.
+/// Sends a request body. The last chunk carries END_STREAM if the end is already known.
 async fn upload(mut body: Body, mut stream: SendStream<Bytes>) -> Result<(), Status> {
-    let mut piece = next(&mut body).await?;
-    while let Some(data) = piece {
+    let mut chunk = next(&mut body).await?;
+    while let Some(data) = chunk {
         let ahead = next(&mut body).now_or_never();
         let is_last = matches!(ahead, Some(Ok(None)));
         stream.send_data(data, is_last)?;
         if is_last {
             return Ok(());
         }
-        piece = match ahead {
+        chunk = match ahead {
             Some(ahead) => ahead?,
             None => next(&mut body).await?,
         };
@@ -269,11 +273,11 @@ async fn next(body: &mut Body) -> Result<Option<Bytes>, Status> {
     Ok(frame.transpose()?.and_then(|frame| frame.into_data().ok()))
 }
 
-/// A call whose answer has not begun.
+/// A call that is waiting for its response headers.
 pub struct Waiting {
     answer: ResponseFuture,
     _call: Call,
-    /// Goes along with the answer.
+    /// Moves to the response body when the headers arrive.
     owed: Option<Call>,
     login: Option<Arc<Login>>,
 }
@@ -282,15 +286,15 @@ impl Future for Waiting {
     type Output = Result<Response<Answer>, Status>;
 
     fn poll(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Self::Output> {
-        let answer = ready!(self.answer.poll_unpin(cx))?;
+        let response = ready!(self.answer.poll_unpin(cx))?;
         if let Some(login) = &self.login
-            && let Some(code) = answer.headers().get(Status::GRPC_STATUS)
+            && let Some(code) = response.headers().get(Status::GRPC_STATUS)
             && Code::from_bytes(code.as_bytes()) == Code::Unauthenticated
         {
             login.refused.notify_one();
         }
-        let owed = self.owed.take();
-        Poll::Ready(Ok(answer.map(|body| Answer(body, owed))))
+        let unfinished = self.owed.take();
+        Poll::Ready(Ok(response.map(|body| Answer(body, unfinished))))
     }
 }
 
@@ -305,13 +309,14 @@ impl Service<Request<Body>> for Wire {
 
     fn call(&mut self, request: Request<Body>) -> Self::Future {
         match self.send(request) {
-            Ok(answer) => self.waiting(answer).left_future(),
+            Ok(response) => self.waiting(response).left_future(),
             Err(status) => future::err(status).right_future(),
         }
     }
 }
 
-/// The body of an answer, which is owed as long as this is there. What was read of it makes room for more.
+/// A response body. The call counts as unfinished until it is dropped. Reading releases
+/// flow-control capacity.
 pub struct Answer(pub RecvStream, pub Option<Call>);
 
 impl http_body::Body for Answer {
@@ -353,13 +358,13 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn the_connections_of_all_threads_take_turns_at_the_endpoints() {
+    async fn connections_map_round_robin_across_threads() {
         let first = TcpListener::bind("127.0.0.1:0").unwrap();
         let second = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
         let addresses = [first.local_addr(), second.local_addr()].map(|it| it.unwrap().to_string());
         let flags = Flags::parse_from(["test", "--endpoints", &addresses.join(",")]);
         let dialer = Arc::new(Dialer::new(&flags.client).unwrap());
-        // What the second of two threads opens.
+        // Open the connection that the second of two threads would.
         let opened = Connection::open_many(&dialer, dialer.endpoints(), 1..2).await;
         assert_eq!(opened.unwrap().len(), 1);
         let accepted = timeout(Duration::from_secs(10), second.accept()).await;
@@ -367,8 +372,8 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn who_waits_for_a_frozen_server_is_told() {
-        // The system takes connections, and nobody ever reads them.
+    async fn calls_to_a_frozen_server_fail() {
+        // The kernel accepts connections, but nothing reads from them.
         let frozen = TcpListener::bind("127.0.0.1:0").unwrap();
         let address = frozen.local_addr().unwrap().to_string();
         let pings = ["--keepalive-time=1ms", "--keepalive-timeout=1ms"];
@@ -376,7 +381,7 @@ mod tests {
         let endpoints = Flags::parse_from(flags).client.endpoints().unwrap();
         let wire = Wire::open(&endpoints[0], None).await.unwrap();
         let mut kv = Kv::new(wire).unwrap();
-        let answer = timeout(Duration::from_secs(10), kv.put(PutRequest::default()));
-        assert!(answer.await.unwrap().is_err());
+        let response = timeout(Duration::from_secs(10), kv.put(PutRequest::default()));
+        assert!(response.await.unwrap().is_err());
     }
 }

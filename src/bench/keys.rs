@@ -1,16 +1,17 @@
-//! The keys and values a run uses, made before the clock starts.
+//! The keys and values of a run, generated before measuring starts.
 
 use crate::client::scan::KeyRange;
 use crate::mvcc::keyspace::successor;
 use bytes::Bytes;
 use rand::{RngExt, SeedableRng, rngs::SmallRng};
 
-/// Random bytes the values are cut from: large enough that neighbours differ, small enough for the cache.
+/// The size of the random pool that values are sliced from: large enough for values to differ,
+/// small enough for the CPU cache.
 const VALUE_POOL_BYTES: usize = 1 << 20;
 
-/// Keys of one length under one prefix: the prefix, then the index with leading zeros.
+/// Fixed-length keys, each a prefix followed by a zero-padded index.
 ///
-/// They lie in one block of memory, so that taking one allocates nothing.
+/// All keys share one buffer, so taking one does not allocate.
 #[derive(Debug)]
 pub struct Keys {
     prefix: Bytes,
@@ -20,7 +21,8 @@ pub struct Keys {
 }
 
 impl Keys {
-    /// Makes `count` keys of `key_bytes` each. The caller has checked that index and prefix fit.
+    /// Generates `count` keys of `key_bytes` each. The caller must ensure that prefix and index
+    /// fit.
     pub fn new(prefix: &str, key_bytes: usize, count: u64) -> Self {
         let digits = key_bytes - prefix.len();
         let mut block = String::with_capacity(key_bytes * count as usize);
@@ -36,23 +38,23 @@ impl Keys {
         }
     }
 
-    /// How many keys there are.
+    /// Returns the number of keys.
     pub fn count(&self) -> u64 {
         self.count
     }
 
-    /// Length of a key in bytes, with its prefix.
+    /// Returns the key size in bytes, including the prefix.
     pub fn key_bytes(&self) -> usize {
         self.key_bytes
     }
 
-    /// Key number `index`, which is below [`Keys::count`].
+    /// Returns the key at `index`, which must be below [`Keys::count`].
     pub fn key(&self, index: u64) -> Bytes {
         let start = index as usize * self.key_bytes;
         self.block.slice(start..start + self.key_bytes)
     }
 
-    /// A key outside the set, for creates: `index` is not below [`Keys::count`].
+    /// Returns a key outside the set, for creates. `index` must be at least [`Keys::count`].
     pub fn fresh(&self, index: u64) -> Bytes {
         let mut key = String::with_capacity(self.key_bytes);
         key.push_str(&String::from_utf8_lossy(&self.prefix));
@@ -60,29 +62,30 @@ impl Keys {
         key.into()
     }
 
-    /// The number of `key`, if it is spelled as these keys are.
+    /// Returns the index of `key`, if it has the format of these keys.
     pub fn index_of(&self, key: &[u8]) -> Option<u64> {
         let digits = key.strip_prefix(self.prefix.as_ref())?;
         std::str::from_utf8(digits).ok()?.parse().ok()
     }
 
-    /// What all keys start with.
+    /// Returns the prefix of all keys.
     pub fn prefix(&self) -> Bytes {
         self.prefix.clone()
     }
 
-    /// The range of these keys: from the first to just behind the last. Others may have the prefix too.
+    /// Returns the range from the first key to just after the last. Other keys may share the
+    /// prefix.
     pub fn range(&self) -> (Bytes, Bytes) {
         (self.key(0), successor(&self.key(self.count - 1)))
     }
 
-    /// The end of the range of all keys with the prefix.
+    /// Returns the end of the range of all keys with the prefix.
     pub fn prefix_end(&self) -> Bytes {
         KeyRange::prefix(&self.prefix).end
     }
 }
 
-/// How many decimal digits the largest of `count` indexes takes.
+/// Returns the number of decimal digits in the largest of `count` indexes.
 pub fn index_digits(count: u64) -> usize {
     count.saturating_sub(1).max(1).ilog10() as usize + 1
 }
@@ -93,8 +96,7 @@ fn push_padded(text: &mut String, index: u64, digits: usize) {
     let _ = write!(text, "{index:0digits$}");
 }
 
-/// Values of one length, cut from a pool of random bytes, so that no store gets them for free by
-/// compressing or sharing them.
+/// Fixed-length values sliced from random bytes, so that no store can compress or deduplicate them.
 #[derive(Debug)]
 pub struct Values {
     pool: Bytes,
@@ -102,7 +104,7 @@ pub struct Values {
 }
 
 impl Values {
-    /// Values of `value_bytes`; the same seed makes the same values.
+    /// Creates values of `value_bytes` each. The same seed produces the same values.
     pub fn new(value_bytes: usize, seed: u64) -> Self {
         let mut pool = vec![0; VALUE_POOL_BYTES + value_bytes];
         SmallRng::seed_from_u64(seed).fill(&mut pool[..]);
@@ -112,12 +114,12 @@ impl Values {
         }
     }
 
-    /// Length of a value in bytes.
+    /// Returns the value size in bytes.
     pub fn value_bytes(&self) -> usize {
         self.value_bytes
     }
 
-    /// Some value.
+    /// Returns a random value.
     pub fn pick(&self, rng: &mut SmallRng) -> Bytes {
         let start = rng.random_range(0..VALUE_POOL_BYTES);
         self.pool.slice(start..start + self.value_bytes)

@@ -1,8 +1,7 @@
-//! A log on the disk, as short as one can be: what no server that makes writes durable can do without.
+//! A minimal write-ahead log: the least work that any durable server must do.
 //!
-//! One thread takes all records that wait, writes them behind one another and syncs once for all of
-//! them. The file has its full length from the start and is written over again and again, so that
-//! a sync has nothing to say but the records.
+//! One thread appends all waiting records and syncs once for the group. The file is preallocated
+//! and reused as a ring, so a sync never has to write metadata.
 
 use anyhow::{Context, Result, bail};
 use bytes::Bytes;
@@ -14,77 +13,77 @@ use std::{
 };
 use tokio::sync::{mpsc, oneshot};
 
-/// Bytes of the file.
+/// The size of the log file.
 const FILE_BYTES: usize = 64 << 20;
-/// Records that may wait for their turn; who has more waits before.
+/// The capacity of the record queue. Writers wait when it is full.
 const WAITING_MAX: usize = 4096;
-/// Bytes that are synced at a time, but for the last record.
+/// The limit on bytes per sync, which the last record may exceed.
 const SYNCED_BYTES_MAX: usize = 8 << 20;
 
-/// A key, its value, and whom to tell when they are durable.
+/// A key, its value, and the channel to notify once they are durable.
 type Record = (Bytes, Bytes, oneshot::Sender<()>);
 
-/// The log of a server.
+/// A handle to the log thread.
 pub struct Log(mpsc::Sender<Record>);
 
 impl Log {
-    /// In a new file where the system keeps what is temporary; it is gone with the process.
+    /// Creates a log in an anonymous temporary file, which disappears when the process exits.
     pub fn open() -> Result<Self> {
-        let mut file = tempfile::tempfile().context("cannot make the log's file")?;
+        let mut file = tempfile::tempfile().context("cannot create the log file")?;
         let zeros = vec![0; SYNCED_BYTES_MAX];
         for _ in 0..FILE_BYTES / zeros.len() {
             file.write_all(&zeros)
-                .context("cannot fill the log's file")?;
+                .context("cannot preallocate the log file")?;
         }
-        file.sync_all().context("cannot sync the log's file")?;
+        file.sync_all().context("cannot sync the log file")?;
         let (log, records) = mpsc::channel(WAITING_MAX);
         thread::Builder::new()
             .name("log".to_owned())
             .spawn(move || keep(&file, records))
-            .context("cannot start the log's thread")?;
+            .context("cannot start the log thread")?;
         Ok(Self(log))
     }
 
-    /// Waits until a key and its value are durable.
+    /// Appends a key and value, and waits until they are durable.
     pub async fn write(&self, key: Bytes, value: Bytes) -> Result<()> {
         let (durable, is_durable) = oneshot::channel();
-        // Either fails when the file could not be written, of which the thread has told.
+        // Both fail only after a write error, which the log thread has already reported.
         self.0.send((key, value, durable)).await?;
         Ok(is_durable.await?)
     }
 }
 
-/// Keeps records until there are no more, or the disk fails.
+/// Writes records until the channel closes or the disk fails.
 fn keep(file: &File, mut records: mpsc::Receiver<Record>) {
     let mut bytes = Vec::new();
-    let mut kept = Vec::new();
+    let mut waiters = Vec::new();
     let mut at = 0;
     while let Some(first) = records.blocking_recv() {
         let mut next = Some(first);
         while let Some((key, value, durable)) = next {
             bytes.extend_from_slice(&key);
             bytes.extend_from_slice(&value);
-            kept.push(durable);
-            let has_room = bytes.len() < SYNCED_BYTES_MAX;
-            next = has_room.then(|| records.try_recv().ok()).flatten();
+            waiters.push(durable);
+            let has_capacity = bytes.len() < SYNCED_BYTES_MAX;
+            next = has_capacity.then(|| records.try_recv().ok()).flatten();
         }
         if let Err(error) = append(file, &bytes, &mut at) {
-            // Nobody reads it where the terminal is lost.
-            let _ = writeln!(io::stderr(), "the bare server's log: {error:#}");
+            // Ignore write errors: the terminal may be gone.
+            let _ = writeln!(io::stderr(), "cannot write the bare server's log: {error:#}");
             return;
         }
         bytes.clear();
-        for durable in kept.drain(..) {
-            // Who does not wait any more need not know.
+        for durable in waiters.drain(..) {
+            // The writer may have stopped waiting.
             let _ = durable.send(());
         }
     }
 }
 
-/// Writes behind what was written last, or again from the beginning.
+/// Writes and syncs `bytes` at offset `at`, wrapping to the start of the file if they do not fit.
 fn append(file: &File, bytes: &[u8], at: &mut usize) -> Result<()> {
     if bytes.len() > FILE_BYTES {
-        bail!("{} bytes are more than it has room for", bytes.len());
+        bail!("{} bytes exceed the size of the log file", bytes.len());
     }
     if *at + bytes.len() > FILE_BYTES {
         *at = 0;
@@ -102,7 +101,7 @@ mod tests {
     use futures_util::future::join_all;
 
     #[test]
-    fn records_follow_one_another_and_begin_anew_at_the_end() {
+    fn append_is_sequential_and_wraps_around() {
         let file = tempfile::tempfile().unwrap();
         let mut at = 0;
         append(&file, b"one", &mut at).unwrap();
@@ -118,7 +117,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn everybody_hears_of_his_record() {
+    async fn all_concurrent_writes_are_acknowledged() {
         let log = Log::open().unwrap();
         let value = Bytes::from(vec![7; 1 << 20]);
         let writes = (0..40).map(|_| log.write(Bytes::from_static(b"key"), value.clone()));

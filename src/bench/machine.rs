@@ -1,8 +1,8 @@
-//! The machine a run is made on, for answers that are kept.
+//! Describes the benchmark machine, for reports that are archived.
 
 use serde::Serialize;
 
-/// What figures depend on.
+/// The hardware and kernel that results depend on.
 #[derive(Debug, Serialize)]
 pub struct Machine {
     processors: usize,
@@ -11,7 +11,7 @@ pub struct Machine {
 }
 
 impl Machine {
-    /// This machine, as the kernel describes it.
+    /// Returns a description of this machine.
     pub fn here() -> Self {
         let read = |file| std::fs::read_to_string(file).ok();
         let model = read("/proc/cpuinfo").and_then(|text| {

@@ -1,14 +1,15 @@
-//! `kvtool bench`: how fast a server is, alone or beside others.
+//! `kvtool bench`: measures a server's performance, alone or against others.
 //!
 //! # Layout
-//! - `args` (as typed) becomes `plan` (checked) and `side` (the servers).
-//! - `runner` prepares a server and starts the `lane`s, one per generator thread; each drives
-//!   its `session`s, or the streams of `watch`, through a `gate` that may follow a `schedule`.
-//! - Lanes fill a `record`; `report` and `compare` put it into numbers with `stats`.
-//! - `wire` is a connection of the generator, `unary` the calls that most of its requests are.
-//! - `memory` makes many of each thing a server holds, and asks `process` what they took.
-//! - `noop` is the empty server, and with a `log` the bare one; `raw` is FoundationDB without a server;
-//!   `process` reads memory and processor time of one.
+//! - `args` holds the raw flags, which are validated into a `plan` and the servers in `target`.
+//! - `runner` prepares a server and starts one `worker` per generator thread. Each worker drives
+//!   `workload` clients or `watch` streams, limited by `pacing` and an optional `schedule`.
+//! - Workers fill a `record`, which `report` and `compare` summarize using `stats`.
+//! - `h2_client` is the generator's connection, and `unary` its fast path for unary calls.
+//! - `suite` runs the standard benchmarks, and `memory` measures memory use per object.
+//! - `noop` is the no-op server, which with a `log` becomes the bare server. `fdb_baseline` writes
+//!   to FoundationDB directly.
+//! - `process` reads the memory and CPU time of a process.
 
 mod args;
 mod compare;
@@ -52,10 +53,11 @@ use stop::Stop;
 use target::Sides;
 use tokio::signal::unix::Signal;
 
-/// Measure a server: throughput, latency, watch delay; alone or in turns with others
+/// Benchmark a server, alone or against others
 ///
-/// Latency is measured in the client, from when a request was due to its answer. Ctrl-C and
-/// SIGTERM end a run and show what was measured so far.
+/// Measures throughput, latency and watch delay. Latency is measured in the client, from the time a
+/// request was scheduled until its response. Ctrl-C and SIGTERM stop a run and print the results so
+/// far.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
@@ -86,10 +88,10 @@ pub struct BenchArgs {
 enum Choice {
     #[command(flatten)]
     Workload(WorkloadArgs),
-    /// Run every row of the project's table of goals and say which goals are met
+    /// Run the standard suite and check its performance goals
     ///
-    /// The rows need servers they may fill: a million keys are written, and overwritten as often.
-    /// Start a real etcd with --quota-backend-bytes=17179869184.
+    /// Use disposable servers: the suite writes a million keys and makes as many overwrites. Start
+    /// etcd with --quota-backend-bytes=17179869184.
     #[command(after_help = "\
 Examples:
   kvtool bench all --name kvtool --compare 127.0.0.1:12379,etcd --compare noop
@@ -100,10 +102,11 @@ Fields of -o json and yaml:
   machine (processors, model, kernel), interrupted, rows (row, title, metric, sides and
   ratios as in a comparison, goals with against, goal, ratio and met)")]
     All(Box<suite::AllArgs>),
-    /// Measure what keys, watchers, connections and leases take in a server's memory
+    /// Measure memory per key, watcher, connection and lease
     ///
-    /// Makes many of each, waits until the memory of the server's process is steady, and divides
-    /// what it grew by. Nothing is taken away until all were made. Use a server just started.
+    /// Creates many objects of each kind, waits until the server's memory use is steady, and
+    /// divides the growth by their number. Nothing is removed until all kinds are measured. Use a
+    /// freshly started server.
     #[command(after_help = "\
 Examples:
   kvtool bench memory --name kvtool --pid kvtool=4242
@@ -116,14 +119,14 @@ Fields of -o json and yaml:
   idle_bytes, full_bytes, left_bytes, is_steady, costs with thing, title, count, grown_bytes,
   bytes_each and is_steady)")]
     Memory(Box<memory::MemoryArgs>),
-    /// The empty server, as another process of this program starts it
+    /// Run the no-op server (started by the benchmark itself)
     #[command(hide = true)]
     NoopServer(noop::NoopArgs),
 }
 
 #[derive(Debug, Subcommand)]
 enum WorkloadArgs {
-    /// Put values under keys
+    /// Measure puts
     #[command(after_help = "\
 Examples:
   kvtool bench put
@@ -133,73 +136,78 @@ Examples:
         #[command(flatten)]
         common: Box<CommonArgs>,
     },
-    /// Write as Kubernetes does: if the key is still at the revision known, put
+    /// Measure compare-and-put transactions, as in Kubernetes
     ///
-    /// Every client updates keys of its own; keys that do not exist yet are created.
+    /// Each transaction puts a key if its mod revision is unchanged. Every client updates its own
+    /// keys and creates those that do not exist yet.
     #[command(after_help = "\
 Examples:
   kvtool bench txn-put --prefill --clients 1000
   kvtool bench txn-put --create-percent 20 --duration 30s")]
     TxnPut {
-        /// How many of 100 requests create a new key instead of updating one
+        /// Percentage of requests that create a new key
         #[arg(long, value_name = "PERCENT", default_value_t = 0, value_parser = clap::value_parser!(u8).range(0..=100))]
         create_percent: u8,
         #[command(flatten)]
         common: Box<CommonArgs>,
     },
-    /// Read single keys
+    /// Measure single-key reads
     #[command(after_help = "\
 Examples:
   kvtool bench get --prefill
   kvtool bench get --serializable --clients 1000 --duration 30s")]
     Get {
-        /// Read what the asked member has, without asking the others
+        /// Use serializable instead of linearizable reads
         #[arg(long)]
         serializable: bool,
         #[command(flatten)]
         common: Box<CommonArgs>,
     },
-    /// List all keys of the key space in one request
+    /// Measure listing the whole key space in one request
     #[command(after_help = "\
 Examples:
   kvtool bench range --prefill --key-space 10000 --clients 1 --total 100
   kvtool bench range --keys-only --clients 4
   kvtool bench range --stream --clients 4")]
     Range {
-        /// Read what the asked member has, without asking the others
+        /// Use serializable instead of linearizable reads
         #[arg(long)]
         serializable: bool,
-        /// Leave the values out
+        /// Omit values
         #[arg(long, conflicts_with = "count_only")]
         keys_only: bool,
-        /// Ask only how many there are
+        /// Request only the number of keys
         #[arg(long)]
         count_only: bool,
-        /// Receive the list in pieces (etcd 3.7 and newer)
+        /// Use RangeStream (etcd 3.7 and later)
         #[arg(long)]
         stream: bool,
         #[command(flatten)]
         common: Box<CommonArgs>,
     },
-    /// Read a page of a large key space, with the count of all keys
+    /// Measure paged reads of a large key space
+    ///
+    /// Each response also carries the count of all remaining keys.
     #[command(after_help = "\
 Examples:
   kvtool bench page --prefill --key-space 1000000 --limit 500 --clients 1
   kvtool bench page --walk --key-space 100000 --clients 4")]
     Page {
-        /// Keys on a page
+        /// Keys per page
         #[arg(long, value_name = "N", default_value_t = 500)]
         limit: u64,
-        /// Go on to the next page, at the revision of the first, instead of reading the first again
+        /// Page through all keys instead of rereading the first page
+        ///
+        /// Later pages are read at the revision of the first.
         #[arg(long)]
         walk: bool,
         #[command(flatten)]
         common: Box<CommonArgs>,
     },
-    /// Measure how long until watchers have seen a put
+    /// Measure the delay from a put to its watch events
     ///
-    /// One client puts; without --rate it waits until every watcher has seen a put before it
-    /// sends the next. An operation is a put that all its watchers have seen.
+    /// One client puts. Without --rate, it waits until every watcher has received a put before
+    /// sending the next. One operation is a put that all its watchers have received.
     #[command(after_help = "\
 Examples:
   kvtool bench watch --watchers 1000 --streams 10
@@ -207,63 +215,64 @@ Examples:
   kvtool bench watch --distinct --watchers 10000 --rate 1000
   kvtool bench watch --apart --watchers 1 --streams 1 --endpoints 10.0.0.1:2379,10.0.0.2:2379")]
     Watch {
-        /// Watchers in all
+        /// Total number of watchers
         #[arg(long, value_name = "N", default_value_t = 100)]
         watchers: u64,
-        /// Streams they share
+        /// Number of streams shared by the watchers
         #[arg(long, value_name = "N", default_value_t = 10)]
         streams: u64,
-        /// Give every watcher a key of its own instead of the whole prefix
+        /// Watch one key per watcher instead of the whole prefix
         #[arg(long)]
         distinct: bool,
-        /// Ask for the previous value with each event
+        /// Request the previous value with each event
         #[arg(long)]
         prev_kv: bool,
-        /// Write to the first of --endpoints and watch at the others: how long an event takes
-        /// from one server to another
+        /// Write to the first endpoint and watch on the others
+        ///
+        /// Measures how long an event takes to travel between servers.
         #[arg(long)]
         apart: bool,
         #[command(flatten)]
         common: Box<CommonArgs>,
     },
-    /// Measure how long watches take that begin in the past
+    /// Measure watches that start at a past revision
     ///
-    /// Each request watches all keys of the server from some revisions ago, until it has heard of
-    /// what was the newest one when it began.
+    /// Each request watches all keys of the server from a past revision, until it reaches the
+    /// revision that was current when it began.
     #[command(after_help = "\
 Examples:
   kvtool bench put --total 20000
   kvtool bench catch-up --clients 1
   kvtool bench catch-up --revisions 1000 --clients 100 --duration 30s")]
     CatchUp {
-        /// How many revisions ago it begins
+        /// Number of revisions to replay
         #[arg(long, value_name = "N", default_value_t = 10_000)]
         revisions: u64,
         #[command(flatten)]
         common: Box<CommonArgs>,
     },
-    /// Read and write single keys
+    /// Measure a mix of single-key reads and writes
     #[command(after_help = "\
 Examples:
   kvtool bench mixed --prefill
   kvtool bench mixed --reads-per-write 9 --clients 1000")]
     Mixed {
-        /// Reads for every write, on average
+        /// Average number of reads per write
         #[arg(long, value_name = "RATIO", default_value_t = 4.0)]
         reads_per_write: f64,
-        /// Read what the asked member has, without asking the others
+        /// Use serializable instead of linearizable reads
         #[arg(long)]
         serializable: bool,
         #[command(flatten)]
         common: Box<CommonArgs>,
     },
-    /// Grant leases, keep them alive once and revoke them
+    /// Measure lease grant, keep-alive and revoke
     #[command(after_help = "\
 Examples:
   kvtool bench lease --clients 100
   kvtool bench lease --ttl 600 --total 30000")]
     Lease {
-        /// Time to live of the leases, in seconds
+        /// Lease TTL in seconds
         #[arg(long, value_name = "SECONDS", default_value_t = 60)]
         ttl: i64,
         #[command(flatten)]
@@ -271,7 +280,12 @@ Examples:
     },
 }
 
-/// Runs the verb.
+/// Runs the `bench` subcommand.
+///
+/// # Errors
+///
+/// Fails on invalid flags, an unreachable server, a failed run, a missed `--fail-below` or an
+/// interrupt.
 pub async fn run(args: BenchArgs) -> Result<()> {
     let (workload, common) = match args.choice {
         Choice::Workload(args) => args.split(),
@@ -285,7 +299,8 @@ pub async fn run(args: BenchArgs) -> Result<()> {
     let has_others = common.client.endpoints.len() > 1;
     if matches!(plan.workload, Workload::Watch { apart: true, .. }) && !has_others {
         return Err(UsageError::new(
-            "--apart watches at the second of --endpoints and those behind it: name two",
+            "--apart needs at least two --endpoints: it writes to the first and watches on \
+             the others",
         )
         .into());
     }
@@ -328,19 +343,18 @@ async fn measure(
     let below = sides.fail_below.and_then(|least| comparison.below(least));
     match below.filter(|_| !stop.is_set()) {
         Some(ratio) => bail!(
-            "{} reaches {} of {}'s throughput: less than --fail-below asks for",
+            "{} reached {} of {}'s throughput, which is below --fail-below",
             ratio.server,
             ratio
                 .throughput
-                .map_or("an unknown part".to_owned(), |ratio| format!("{ratio:.2}x")),
+                .map_or("an unknown fraction".to_owned(), |ratio| format!("{ratio:.2}x")),
             ratio.against
         ),
         None => Ok(()),
     }
 }
 
-/// Ends the run on Ctrl-C and SIGTERM, and when the terminal is lost. The second of the signals ends the program
-/// at once.
+/// Stops the run on SIGINT, SIGTERM or SIGHUP. A second SIGINT or SIGTERM exits immediately.
 fn stop_on_signals() -> Result<Arc<Stop>> {
     let (mut signals, mut hangup) = (Signals::listen()?, hangup()?);
     let stop: Arc<Stop> = Arc::default();
@@ -353,7 +367,8 @@ fn stop_on_signals() -> Result<Arc<Stop>> {
                         std::process::exit(crate::error::EXIT_INTERRUPTED.into());
                     }
                 }
-                // The system and the shell both tell of a lost terminal: that is no wish to end at once.
+                // The kernel and the shell may both send SIGHUP, so a repeat must not force an
+                // exit.
                 Some(_) = OptionFuture::from(hangup.as_mut().map(Signal::recv)) => {}
             }
             on_signal.set();
@@ -363,7 +378,7 @@ fn stop_on_signals() -> Result<Arc<Stop>> {
 }
 
 impl WorkloadArgs {
-    /// The workload and the flags all workloads share.
+    /// Splits the arguments into the workload and the shared flags.
     fn split(self) -> (Workload, Box<CommonArgs>) {
         match self {
             Self::Put { common } => (Workload::Put, common),

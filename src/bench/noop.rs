@@ -1,7 +1,7 @@
-//! The empty server: what any gRPC server can reach at most on this machine with this generator.
+//! The no-op server: the upper bound for any gRPC server on this machine with this load generator.
 //!
-//! It decodes every request and answers with as many bytes as a real server would, from memory
-//! made at the start, and keeps nothing; the bare one keeps what it is told in a table and a log.
+//! It decodes every request and sends a response of realistic size from preallocated data, but
+//! stores nothing. The bare variant also stores writes in a hash table and a log.
 
 use super::{
     keys::{Keys, Values},
@@ -54,34 +54,34 @@ use tokio_stream::{Stream, StreamExt, wrappers::ReceiverStream};
 use tonic::service::Routes;
 use tonic::{Request, Response, Result as Answer, Status, Streaming};
 
-/// Events a slow watch stream may be behind; then the puts wait for it.
+/// The number of events queued per watch stream before puts block.
 const STREAM_QUEUE: usize = 1024;
 const FULL_TTL_SECONDS: i64 = 60;
-/// What tonic takes, too.
+/// The request size limit, equal to tonic's default.
 const REQUEST_BYTES_MAX: usize = 4 * 1024 * 1024;
 
-/// Flags of the hidden subcommand that runs it.
+/// Flags of the hidden `noop-server` subcommand.
 #[derive(Debug, Clone, Args)]
 pub struct NoopArgs {
-    /// What all keys start with
+    /// Prefix of all keys
     #[arg(long)]
     pub prefix: String,
-    /// Length of a key
+    /// Key size in bytes
     #[arg(long)]
     pub key_size: usize,
-    /// Number of keys it pretends to hold
+    /// Number of simulated keys
     #[arg(long)]
     pub key_space: u64,
-    /// Length of a value
+    /// Value size in bytes
     #[arg(long)]
     pub value_size: usize,
-    /// Keep keys, and answer a write when it is on the disk
+    /// Store keys and sync each write before responding
     #[arg(long)]
     pub bare: bool,
 }
 
-/// Serves on a free port of the loopback address, prints the port, and ends with its input:
-/// it cannot outlive the run that started it.
+/// Serves on a free loopback port, which it prints. Exits when stdin closes, so it cannot outlive
+/// the benchmark that started it.
 pub async fn serve(args: NoopArgs) -> Result<()> {
     let listener = Listener::bind("127.0.0.1", 0, None)
         .await
@@ -111,18 +111,18 @@ async fn input_closed() {
 struct Noop(Arc<State>);
 
 struct State {
-    /// Every key with a value, in order.
+    /// All simulated key-value pairs, in key order.
     kvs: Vec<KeyValue>,
     value: Bytes,
     revision: AtomicI64,
     leases: AtomicI64,
     watchers: Mutex<Vec<Watcher>>,
-    /// How many there are; puts look at it without the lock.
+    /// The number of watchers, which puts read without taking the lock.
     watching: AtomicUsize,
     kept: Option<Kept>,
 }
 
-/// The least that keeps keys and loses none.
+/// The bare server's minimal durable storage.
 struct Kept {
     table: RwLock<HashMap<Bytes, KeyValue>>,
     log: Log,
@@ -164,7 +164,7 @@ impl Noop {
     }
 
     fn read(&self, request: &RangeRequest) -> RangeResponse {
-        let mut answer = RangeResponse {
+        let mut response = RangeResponse {
             header: self.header(),
             ..RangeResponse::default()
         };
@@ -174,38 +174,38 @@ impl Noop {
             .as_ref()
             .filter(|_| request.range_end.is_empty())
         {
-            answer
+            response
                 .kvs
                 .extend(kept.table.read().get(&request.key).cloned());
-            answer.count = answer.kvs.len() as i64;
-            return answer;
+            response.count = response.kvs.len() as i64;
+            return response;
         }
         if request.range_end.is_empty() {
-            answer.count = 1;
-            answer.kvs.push(KeyValue {
+            response.count = 1;
+            response.kvs.push(KeyValue {
                 value: self.0.value.clone(),
                 ..key_value(request.key.clone())
             });
-            return answer;
+            return response;
         }
         let from = self.0.kvs.partition_point(|kv| kv.key < request.key);
         let found = &self.0.kvs[from..];
-        answer.count = found.len() as i64;
+        response.count = found.len() as i64;
         if request.count_only {
-            return answer;
+            return response;
         }
         let limit = match request.limit {
             0 => found.len(),
             limit => found.len().min(limit as usize),
         };
-        answer.more = limit < found.len();
-        answer.kvs = found[..limit].to_vec();
+        response.more = limit < found.len();
+        response.kvs = found[..limit].to_vec();
         if request.keys_only {
-            for kv in &mut answer.kvs {
+            for kv in &mut response.kvs {
                 kv.value = Bytes::new();
             }
         }
-        answer
+        response
     }
 
     async fn write(&self, request: PutRequest) -> Answer<PutResponse> {
@@ -247,7 +247,8 @@ impl Noop {
         })
     }
 
-    /// Does at once what there is nothing to wait for; the rest is in a box, or every call would be as large.
+    /// Completes `work` inline if it cannot block. Otherwise boxes it, to keep the future of every
+    /// call small.
     fn at_once<'a, T: Send + 'a>(
         &self,
         work: impl Future<Output = Answer<T>> + Send + 'a,
@@ -257,7 +258,7 @@ impl Noop {
             true => Either::Right(work.boxed()),
             false => {
                 Either::Left(ready(work.now_or_never().unwrap_or_else(|| {
-                    Err(Status::unavailable("a watcher came meanwhile"))
+                    Err(Status::unavailable("a watcher was created during the request"))
                 })))
             }
         }
@@ -278,7 +279,7 @@ impl Noop {
             .map(|watcher| (watcher.id, watcher.stream.clone()))
             .collect();
         for (watch_id, stream) in interested {
-            let answer = WatchResponse {
+            let response = WatchResponse {
                 header: self.header(),
                 watch_id,
                 events: vec![Event {
@@ -287,8 +288,8 @@ impl Noop {
                 }],
                 ..WatchResponse::default()
             };
-            // A stream that is gone is forgotten when its task ends.
-            let _ = stream.send(Ok(answer)).await;
+            // A closed stream is removed when its task ends.
+            let _ = stream.send(Ok(response)).await;
         }
     }
 
@@ -305,7 +306,7 @@ impl Noop {
 }
 
 impl Kept {
-    /// Each key with a value of its own.
+    /// Creates the table, with a separate copy of `value` for each key.
     fn new(keys: &Keys, value: &Bytes) -> Result<Self> {
         let keys = (0..keys.count()).map(|index| keys.key(index));
         let kept = keys.map(|key| {
@@ -327,7 +328,7 @@ impl Kept {
     async fn write(&self, request: &PutRequest) -> Result<()> {
         let (key, value) = (&request.key, &request.value);
         self.log.write(key.clone(), value.clone()).await?;
-        // With bytes of its own, for those of a request may hold much else in memory.
+        // Copy the bytes, because slices of a request would keep its whole buffer alive.
         let (key, value) = (Bytes::copy_from_slice(key), Bytes::copy_from_slice(value));
         let kept = KeyValue {
             value,
@@ -359,7 +360,7 @@ fn key_value(key: Bytes) -> KeyValue {
 
 fn not_offered<T>() -> Answer<T> {
     Err(Status::unimplemented(
-        "the empty server has no such request",
+        "the no-op server does not support this request",
     ))
 }
 
@@ -407,10 +408,10 @@ impl Kv for Noop {
         &self,
         request: Request<RangeRequest>,
     ) -> Answer<Response<Self::RangeStreamStream>> {
-        let answer = RangeStreamResponse {
+        let response = RangeStreamResponse {
             range_response: Some(self.read(request.get_ref())),
         };
-        Ok(Response::new(Box::pin(tokio_stream::once(Ok(answer)))))
+        Ok(Response::new(Box::pin(tokio_stream::once(Ok(response)))))
     }
 
     async fn put(&self, request: Request<PutRequest>) -> Answer<Response<PutResponse>> {
@@ -442,7 +443,7 @@ impl Watch for Noop {
         request: Request<Streaming<WatchRequest>>,
     ) -> Answer<Response<Self::WatchStream>> {
         let mut requests = request.into_inner();
-        let (stream, answers) = mpsc::channel(STREAM_QUEUE);
+        let (stream, responses) = mpsc::channel(STREAM_QUEUE);
         let noop = self.clone();
         tokio::spawn(async move {
             let mut id = 0;
@@ -455,7 +456,7 @@ impl Watch for Noop {
             }
             noop.forget_stream(&stream);
         });
-        Ok(Response::new(Box::pin(ReceiverStream::new(answers))))
+        Ok(Response::new(Box::pin(ReceiverStream::new(responses))))
     }
 }
 
@@ -513,14 +514,14 @@ impl Lease for Noop {
         request: Request<Streaming<LeaseKeepAliveRequest>>,
     ) -> Answer<Response<Self::LeaseKeepAliveStream>> {
         let noop = self.clone();
-        let answers = request.into_inner().map(move |request| {
+        let responses = request.into_inner().map(move |request| {
             request.map(|request| LeaseKeepAliveResponse {
                 header: noop.header(),
                 id: request.id,
                 ttl: FULL_TTL_SECONDS,
             })
         });
-        Ok(Response::new(Box::pin(answers)))
+        Ok(Response::new(Box::pin(responses)))
     }
 
     async fn lease_time_to_live(

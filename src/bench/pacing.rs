@@ -1,4 +1,4 @@
-//! Who may send the next request, and when the run is over.
+//! Decides when a client may send its next request, and when the run ends.
 
 use super::{
     plan::Limit,
@@ -15,33 +15,33 @@ use tokio::{
     time::{sleep_until, timeout_at},
 };
 
-/// Leave to send one request.
+/// Permission to send one request.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Ticket {
-    /// Its number among the requests of this thread.
+    /// The request's index within this thread.
     pub index: u64,
-    /// When it is due; latency counts from here.
+    /// The scheduled time, from which latency is measured.
     pub due: Instant,
 }
 
-/// Gives the clients of one thread their tickets.
+/// Issues tickets to the clients of one thread.
 #[derive(Debug)]
 pub struct Gate {
     start: Instant,
     measured_from: Instant,
     deadline: Option<Instant>,
-    /// Measured requests left.
+    /// The number of measured requests remaining.
     quota: Cell<u64>,
     next: Cell<u64>,
     paced: Option<(Schedule, Pacer)>,
-    /// Tells clients that wait for their time that the last ticket is gone.
+    /// Wakes waiting clients when the last ticket has been issued.
     sold_out: Notify,
     stop: Arc<Stop>,
 }
 
 impl Gate {
-    /// A gate that opens at `start`, measures after `warmup` and closes at `limit`.
-    /// `rate` and `limit` are this thread's share.
+    /// Creates a gate that opens at `start`, measures after `warmup` and closes at `limit`. `rate`
+    /// and `limit` are this thread's share.
     pub fn new(
         start: Instant,
         warmup: Duration,
@@ -70,12 +70,13 @@ impl Gate {
         }
     }
 
-    /// The start of the measuring, after the warm-up.
+    /// Returns the time at which the warm-up ends and measuring starts.
     pub fn measured_from(&self) -> Instant {
         self.measured_from
     }
 
-    /// Waits for leave to send; `now` is the present. `None` when the run is over.
+    /// Waits for permission to send, given the current time `now`. Returns `None` when the run is
+    /// over.
     pub async fn ticket(&self, now: Instant) -> Option<Ticket> {
         if self.is_over(now) {
             return None;
@@ -90,7 +91,7 @@ impl Gate {
                 }
             }
         };
-        // The wait may have been long: another client may have taken the last one.
+        // Check again: another client may have taken the last ticket during the wait.
         if self.quota.get() == 0 || self.deadline.is_some_and(|deadline| due >= deadline) {
             return None;
         }
@@ -104,8 +105,8 @@ impl Gate {
         Some(Ticket { index, due })
     }
 
-    /// Measured requests that were due before the end and for which no client was free. Leaving
-    /// them out would flatter a server that is too slow for the rate.
+    /// Returns the number of measured requests that were scheduled but not sent because no client
+    /// was free. Omitting them would favor a server that cannot sustain the rate.
     pub fn unsent(&self) -> u64 {
         match (&self.paced, self.deadline) {
             (Some((schedule, _)), Some(deadline)) if !self.stop.is_set() => {
@@ -120,7 +121,8 @@ impl Gate {
         }
     }
 
-    /// Completes `grace` after the run is over, for requests that never get an answer.
+    /// Completes `grace` after the run ends, to limit the wait for requests that never get a
+    /// response.
     pub async fn overdue(&self, grace: Duration) {
         self.over().await;
         tokio::time::sleep(grace).await;
@@ -134,7 +136,7 @@ impl Gate {
 
     async fn over(&self) {
         match self.deadline {
-            // Either way it is over: in time, or early.
+            // The run ends at the deadline or on a stop, whichever comes first.
             Some(deadline) => {
                 let _ = timeout_at(deadline.into(), self.stop.wait()).await;
             }
@@ -190,7 +192,7 @@ mod tests {
         let start = Instant::now();
         let (warmup, time) = (Duration::from_secs(1), Duration::from_secs(2));
         let gate = Gate::new(start, warmup, Limit::Time(time), Some(10.0), Arc::default());
-        // 10 are due in the warm-up, 20 after it.
+        // 10 requests are scheduled during the warm-up and 20 after it.
         assert_eq!(gate.unsent(), 20);
         gate.next.set(25);
         assert_eq!(gate.unsent(), 5);
@@ -199,10 +201,10 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn nobody_waits_for_a_ticket_when_the_last_one_is_gone() {
+    async fn last_ticket_releases_waiting_clients() {
         let start = Instant::now();
         let limit = Limit::Total(1);
-        // The second one would be due after an hour.
+        // The second ticket would be due after an hour.
         let rate = Some(1.0 / 3600.0);
         let gate = Gate::new(start, Duration::ZERO, limit, rate, Arc::default());
         let both = async { tokio::join!(gate.ticket(start), gate.ticket(start)) };
@@ -212,7 +214,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_paced_ticket_is_due_when_the_schedule_says() {
+    async fn paced_tickets_follow_the_schedule() {
         let start = Instant::now();
         let limit = Limit::Total(50);
         let gate = Gate::new(start, Duration::ZERO, limit, Some(10_000.0), Arc::default());

@@ -1,4 +1,4 @@
-//! What a run does, once the flags are checked.
+//! The validated parameters of a run.
 
 use super::{
     args::{DataArgs, LoadArgs},
@@ -9,76 +9,76 @@ use crate::cli::exit::UsageError;
 use serde::Serialize;
 use std::{sync::Arc, thread, time::Duration};
 
-/// All keys together, in memory.
+/// The limit on the total size of all keys in memory.
 const KEY_BLOCK_BYTES_MAX: u64 = 1 << 30;
-/// Above this no server takes a value in one request.
+/// The value size limit. No server accepts larger values in one request.
 const VALUE_BYTES_MAX: usize = 64 << 20;
 const CLIENTS_MAX: u64 = 100_000;
-/// The empty server takes as many.
+/// The connection limit, which the no-op server shares.
 pub const CONNECTIONS_MAX: usize = 10_000;
-/// The most watchers a run has.
+/// The maximum number of watchers in a run.
 pub const WATCHERS_MAX: u64 = 1_000_000;
-/// Without `--conns`: clients per connection, and the most connections.
+/// The defaults without `--conns`: clients per connection, and the maximum number of connections.
 const CLIENTS_PER_CONNECTION: u64 = 10;
 const DEFAULT_CONNECTIONS_MAX: u64 = 100;
 
-/// What the clients ask for.
+/// The requests that the clients send.
 #[derive(Debug, Clone, PartialEq, Serialize)]
 #[serde(tag = "name", rename_all = "kebab-case")]
 pub enum Workload {
     /// Puts.
     Put,
-    /// Transactions as Kubernetes sends them: compare the modification revision, then put.
+    /// Kubernetes-style transactions: compare the mod revision, then put.
     TxnPut {
-        /// How many of 100 are creates of new keys.
+        /// The percentage of requests that create a new key.
         create_percent: u8,
     },
-    /// Reads of one key.
+    /// Single-key reads.
     Get {
-        /// Read what the asked member has, without a quorum.
+        /// Whether reads are serializable instead of linearizable.
         serializable: bool,
     },
-    /// Lists of all keys of the key space.
+    /// Range reads of the whole key space.
     Range {
-        /// Read what the asked member has, without a quorum.
+        /// Whether reads are serializable instead of linearizable.
         serializable: bool,
-        /// Leave the values out.
+        /// Whether to omit values.
         keys_only: bool,
-        /// Only the number of keys.
+        /// Whether to request only the number of keys.
         count_only: bool,
-        /// Receive the answer in pieces, by `RangeStream`.
+        /// Whether to use `RangeStream`.
         stream: bool,
     },
-    /// Pages of the keys of the key space.
+    /// Paged range reads.
     Page {
-        /// Keys on a page.
+        /// Keys per page.
         limit: u64,
-        /// Go on to the next page instead of asking for the first one again.
+        /// Whether to continue with the next page instead of rereading the first.
         walk: bool,
     },
-    /// One writer and many watchers of what it writes.
+    /// One writer and many watchers.
     Watch {
-        /// Watchers in all.
+        /// The total number of watchers.
         watchers: u64,
-        /// Streams they share.
+        /// The number of streams that the watchers share.
         streams: u64,
-        /// Every watcher has a key of its own, so that one put goes to one watcher.
+        /// Whether each watcher has its own key, so that each put reaches one watcher.
         distinct: bool,
-        /// Ask for the previous value.
+        /// Whether to request the previous value.
         prev_kv: bool,
-        /// Write to the first endpoint and watch at the others.
+        /// Whether to write to the first endpoint and watch on the others.
         apart: bool,
     },
-    /// Watches of all keys that begin in the past.
+    /// Watches of all keys that start at a past revision.
     CatchUp {
-        /// How many revisions ago.
+        /// The number of revisions to replay.
         revisions: u64,
     },
-    /// Reads of one key and puts.
+    /// A mix of single-key reads and puts.
     Mixed {
         /// Reads per put.
         reads_per_write: f64,
-        /// Read what the asked member has, without a quorum.
+        /// Whether reads are serializable instead of linearizable.
         serializable: bool,
     },
     /// Grant a lease, keep it alive, revoke it.
@@ -89,7 +89,7 @@ pub enum Workload {
 }
 
 impl Workload {
-    /// The name of the subcommand.
+    /// Returns the name of the subcommand.
     pub fn name(&self) -> &'static str {
         match self {
             Self::Put => "put",
@@ -104,7 +104,7 @@ impl Workload {
         }
     }
 
-    /// The kinds of operation it measures.
+    /// Returns the names of the operation kinds that are measured separately.
     pub fn kinds(&self) -> &'static [&'static str] {
         match self {
             Self::TxnPut { .. } => &["update", "create", "conflict"],
@@ -119,7 +119,8 @@ impl Workload {
         }
     }
 
-    /// The kinds its totals speak of. A watch is done when the last watcher has seen the put.
+    /// Returns the indexes of the kinds that count toward the totals. A watch operation completes
+    /// when the last watcher receives the put.
     pub fn headline(&self) -> &'static [usize] {
         match self {
             Self::TxnPut { .. } | Self::Lease { .. } => &[0, 1, 2],
@@ -129,15 +130,15 @@ impl Workload {
         }
     }
 
-    /// How many of the generator's `lanes` send requests: of a watch run only the first does.
-    pub fn senders(&self, lanes: usize) -> usize {
+    /// Returns how many of the `workers` send requests. In a watch run only the first does.
+    pub fn senders(&self, workers: usize) -> usize {
         match self {
             Self::Watch { .. } => 1,
-            _ => lanes,
+            _ => workers,
         }
     }
 
-    /// Whether it makes sense only when every key of the key space exists.
+    /// Returns whether the workload needs every key of the key space to exist.
     pub fn reads(&self) -> bool {
         matches!(
             self,
@@ -146,29 +147,29 @@ impl Workload {
     }
 }
 
-/// When a run is over.
+/// The end condition of a run.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Limit {
     /// After this many requests.
     Total(u64),
-    /// After this time.
+    /// After this duration.
     Time(Duration),
 }
 
-/// How hard and how long.
+/// The intensity and duration of the load.
 #[derive(Debug, Clone)]
 pub struct Load {
     /// Concurrent clients.
     pub clients: u64,
-    /// Connections they share.
+    /// Connections shared by the clients.
     pub connections: usize,
     /// Generator threads, at most one per connection.
     pub threads: usize,
-    /// Requests due per second; without it as many as the server takes.
+    /// Target requests per second, or `None` for no limit.
     pub rate: Option<f64>,
-    /// When it is over.
+    /// The end condition.
     pub limit: Limit,
-    /// Load before the measuring.
+    /// Time under load before measuring starts.
     pub warmup: Duration,
 }
 
@@ -179,27 +180,27 @@ pub struct Data {
     pub keys: Arc<Keys>,
     /// All values.
     pub values: Arc<Values>,
-    /// Keys in order, not at random.
+    /// Whether keys are used in order instead of at random.
     pub sequential: bool,
-    /// Seed of what is random.
+    /// The random seed.
     pub seed: u64,
-    /// Write all keys first.
+    /// Whether to write all keys first.
     pub prefill: bool,
 }
 
-/// A run: a workload, a load and the data.
+/// The workload, load and data of a run.
 #[derive(Debug, Clone)]
 pub struct Plan {
-    /// What the clients ask for.
+    /// The requests to send.
     pub workload: Workload,
-    /// How hard and how long.
+    /// The intensity and duration.
     pub load: Load,
-    /// On which keys.
+    /// The keys and values.
     pub data: Data,
 }
 
 impl Plan {
-    /// Checks that the three fit together; the error says which flag to change.
+    /// Validates the flags together. An error names the flag to change.
     pub fn new(workload: Workload, load: &LoadArgs, data: &DataArgs) -> Result<Self, UsageError> {
         check_workload(&workload, load, data)?;
         let load = Load::new(&workload, load)?;
@@ -214,7 +215,7 @@ impl Plan {
 impl Load {
     fn new(workload: &Workload, args: &LoadArgs) -> Result<Self, UsageError> {
         bounded("--clients", args.clients, CLIENTS_MAX)?;
-        // One client writes; the streams share the connections.
+        // A watch run has one writer, and its streams share the connections.
         let (clients, sharers) = match workload {
             Workload::Watch { streams, .. } => (1, *streams),
             _ => (args.clients, args.clients),
@@ -224,8 +225,8 @@ impl Load {
                 bounded("--conns", count as u64, CONNECTIONS_MAX as u64)?;
                 if count as u64 > sharers {
                     return refuse(format!(
-                        "--conns {count} is more than the {sharers} that would share them: \
-                         lower --conns or raise --clients (for watch, --streams)"
+                        "--conns {count} exceeds the {sharers} clients or streams that would \
+                         share them: lower --conns or raise --clients (for watch, --streams)"
                     ));
                 }
                 count
@@ -260,7 +261,7 @@ impl Load {
 }
 
 impl Data {
-    /// Checks that the keys fit in memory and the values in a request, and makes them.
+    /// Checks that the keys fit in memory and a value fits in a request, then generates both.
     pub fn new(args: &DataArgs) -> Result<Self, UsageError> {
         if args.key_space == 0 {
             return refuse("--key-space must be at least 1");
@@ -300,7 +301,7 @@ impl Data {
 fn check_workload(workload: &Workload, load: &LoadArgs, data: &DataArgs) -> Result<(), UsageError> {
     match *workload {
         Workload::TxnPut { .. } if data.key_space < load.clients => refuse(format!(
-            "txn-put gives every client keys of its own: raise --key-space to at least {}",
+            "txn-put gives each client its own keys: raise --key-space to at least {}",
             load.clients
         )),
         Workload::Page { limit: 0, .. } => refuse("--limit must be at least 1"),
@@ -315,12 +316,14 @@ fn check_workload(workload: &Workload, load: &LoadArgs, data: &DataArgs) -> Resu
             bounded("--streams", streams, watchers)?;
             if data.value_size < STAMP_BYTES {
                 return refuse(format!(
-                    "watch numbers its puts inside the value: --value-size must be at least {STAMP_BYTES}"
+                    "watch stores a timestamp in each value: --value-size must be at least \
+                     {STAMP_BYTES}"
                 ));
             }
             if distinct && data.key_space < watchers {
                 return refuse(format!(
-                    "--distinct gives every watcher a key of its own: raise --key-space to at least {watchers}"
+                    "--distinct gives each watcher its own key: raise --key-space to at \
+                     least {watchers}"
                 ));
             }
             Ok(())
@@ -337,14 +340,14 @@ fn check_workload(workload: &Workload, load: &LoadArgs, data: &DataArgs) -> Resu
     }
 }
 
-/// Checks that a flag's number is from 1 to `most`.
-pub fn bounded(flag: &str, value: u64, most: u64) -> Result<(), UsageError> {
-    if (1..=most).contains(&value) {
+/// Checks that a flag's value is between 1 and `max`.
+pub fn bounded(flag: &str, value: u64, max: u64) -> Result<(), UsageError> {
+    if (1..=max).contains(&value) {
         return Ok(());
     }
-    refuse(format!("{flag} must be from 1 to {most}"))
+    refuse(format!("{flag} must be from 1 to {max}"))
 }
 
-fn refuse<T>(sentence: impl Into<String>) -> Result<T, UsageError> {
-    Err(UsageError::new(sentence))
+fn refuse<T>(message: impl Into<String>) -> Result<T, UsageError> {
+    Err(UsageError::new(message))
 }

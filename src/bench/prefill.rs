@@ -1,4 +1,4 @@
-//! Writing many keys: those a run reads, before its clock starts, and those whose memory is measured.
+//! Bulk writes that populate the key space before a run or for a memory measurement.
 
 use super::{plan::Data, stop::Stop};
 use crate::cli::exit::{Interrupted, UsageError};
@@ -10,12 +10,12 @@ use bytes::Bytes;
 use futures_util::{StreamExt, TryStreamExt, stream};
 use rand::{SeedableRng, rngs::SmallRng};
 
-/// etcd takes 128 operations in a transaction by default, and 1.5 MiB in a request.
+/// Transactions stay below etcd's default limits of 128 operations and 1.5 MiB.
 const TXN_PUTS: u64 = 64;
 const TXN_BYTES: u64 = 512 << 10;
 const TXNS_IN_FLIGHT: usize = 16;
 
-/// Writes `puts` values over all keys in order, again and again from the first key.
+/// Writes `puts` values, cycling through the keys in order.
 pub async fn write(client: &Client, data: &Data, puts: u64, stop: &Stop) -> Result<()> {
     let mut rng = SmallRng::seed_from_u64(data.seed);
     let put_bytes = (data.keys.key_bytes() + data.values.value_bytes()).max(1) as u64;
@@ -38,8 +38,8 @@ pub async fn write(client: &Client, data: &Data, puts: u64, stop: &Stop) -> Resu
         if stop.is_set() {
             return Err(Interrupted.into());
         }
-        let answer = client.kv.clone().txn(txn).await;
-        answer.context("cannot write the keys").map(drop)
+        let response = client.kv.clone().txn(txn).await;
+        response.context("cannot write the keys").map(drop)
     });
     stream::iter(sent)
         .buffer_unordered(TXNS_IN_FLIGHT)
@@ -47,7 +47,7 @@ pub async fn write(client: &Client, data: &Data, puts: u64, stop: &Stop) -> Resu
         .await
 }
 
-/// Fails if a run that reads would find fewer keys than it asks for.
+/// Fails if the server lacks keys that a read workload needs.
 pub async fn check(client: &Client, data: &Data) -> Result<()> {
     let (key, range_end) = data.keys.range();
     let request = RangeRequest {
@@ -56,8 +56,8 @@ pub async fn check(client: &Client, data: &Data) -> Result<()> {
         count_only: true,
         ..RangeRequest::default()
     };
-    let answer = client.kv.clone().range(client.request(request)).await;
-    let found = answer.context("cannot count the keys")?.into_inner().count;
+    let response = client.kv.clone().range(client.request(request)).await;
+    let found = response.context("cannot count the keys")?.into_inner().count;
     if found >= data.keys.count() as i64 {
         return Ok(());
     }

@@ -1,37 +1,38 @@
-//! What a server process on this machine uses, as the kernel counts it.
+//! Reads a local process's resource use from `/proc`.
 
 use anyhow::{Context, Result};
 use serde::Serialize;
 use std::fs;
 
-/// The kernel counts processor time in hundredths of a second, on every Linux platform.
+/// `/proc` reports CPU time in hundredths of a second on every Linux platform.
 const TICKS_PER_SECOND: f64 = 100.0;
-/// Position of the user time in `/proc/PID/stat`, counted from the field after the name.
+/// The index of the user time in `/proc/PID/stat`, counting from the field after the name.
 const USER_TIME_FIELD: usize = 11;
 
-/// Memory and processor time of a process.
+/// The memory and CPU time of a process.
 #[derive(Debug, Clone, Copy, PartialEq, Serialize)]
 pub struct Usage {
-    /// Memory it has resident now.
+    /// Current resident memory.
     pub resident_bytes: u64,
-    /// The most it ever had resident.
+    /// Peak resident memory.
     pub peak_resident_bytes: u64,
-    /// Processor seconds it has used since its start.
+    /// CPU seconds used since the process started.
     pub cpu_seconds: f64,
 }
 
 impl Usage {
-    /// Asks the kernel about the process `pid`.
+    /// Reads the usage of process `pid`.
     pub fn of(pid: u32) -> Result<Self> {
         let read = |file| {
             fs::read_to_string(format!("/proc/{pid}/{file}"))
-                .with_context(|| format!("cannot look at process {pid}: does it still run?"))
+                .with_context(|| format!("cannot inspect process {pid}: is it still running?"))
         };
         parse(&read("status")?, &read("stat")?)
-            .with_context(|| format!("process {pid} shows no memory: is it a kernel thread?"))
+            .with_context(|| format!("process {pid} reports no memory use: is it a kernel thread?"))
     }
 
-    /// What these processes use together, each at its own peak; `None` of none.
+    /// Returns the summed usage of `pids`, or `None` if there are none. The peak is the sum of the
+    /// individual peaks.
     pub fn of_all(pids: &[u32]) -> Result<Option<Self>> {
         let each: Vec<_> = pids.iter().copied().map(Self::of).collect::<Result<_>>()?;
         Ok(each.into_iter().reduce(|sum, one| Self {
@@ -51,7 +52,7 @@ fn parse(status: &str, stat: &str) -> Option<Usage> {
             .parse()
             .ok()
     };
-    // The name is in parentheses and may hold anything, parentheses and spaces too.
+    // The name is in parentheses and may itself contain parentheses and spaces.
     let (_, fields) = stat.rsplit_once(") ")?;
     let ticks: f64 = fields
         .split_whitespace()
@@ -72,7 +73,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn reads_what_the_kernel_writes() {
+    fn parses_proc_status_and_stat() {
         let status = "Name:\ta b\nVmHWM:\t    2048 kB\nVmRSS:\t    1024 kB\n";
         let stat = "7 (a) b) S 1 7 7 0 -1 4194560 1 0 0 0 250 50 0 0 20 0 1 0 9 1 1";
         let usage = parse(status, stat).unwrap();

@@ -1,4 +1,4 @@
-//! What one generator thread saw, and how the threads' records become one.
+//! The measurements of one generator thread, and their merging across threads.
 
 use hdrhistogram::Histogram;
 use std::{
@@ -6,24 +6,25 @@ use std::{
     time::{Duration, Instant},
 };
 
-/// Latencies below this are not told apart.
+/// The resolution of the latency histograms.
 const LATENCY_MIN_NS: u64 = 100;
-/// Latencies above this count as this much: an hour.
+/// Latencies are capped at one hour.
 const LATENCY_MAX_NS: u64 = 3_600_000_000_000;
-/// Three digits: a latency is off by less than 0.1 percent.
+/// Three significant digits keep the error below 0.1 percent.
 const LATENCY_DIGITS: u8 = 3;
-/// A server that puts a number into its error texts must not fill our memory.
+/// The limit on distinct error messages, which keeps messages that contain numbers from exhausting
+/// memory.
 const ERROR_TEXTS_MAX: usize = 32;
 const OTHER_ERRORS: &str = "other errors";
-/// One day; later seconds are counted in the last one.
+/// The time series is limited to one day. Later seconds count toward the last entry.
 const SERIES_SECONDS_MAX: usize = 86_400;
 
-/// What happened in one second of the run.
+/// The statistics of one second of the run.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Second {
-    /// Operations that ended in it.
+    /// Operations completed in this second.
     pub operations: u64,
-    /// Errors that ended in it.
+    /// Errors in this second.
     pub errors: u64,
     /// Sum of the latencies, in nanoseconds.
     pub latency_sum_ns: u64,
@@ -45,8 +46,8 @@ pub struct Record {
 }
 
 impl Record {
-    /// An empty record of a run that is measured from `start`, with `kinds` kinds of operation.
-    /// The `headline` kinds are those its totals and its series speak of.
+    /// Creates an empty record for `kinds` kinds of operation, measured from `start`. Only the
+    /// `headline` kinds count toward the totals and the time series.
     pub fn new(start: Instant, kinds: usize, headline: &'static [usize]) -> Self {
         Self {
             start,
@@ -60,8 +61,8 @@ impl Record {
         }
     }
 
-    /// An operation that was due at `due` was answered at `ended`. What was due before the
-    /// measuring began is warm-up and not counted. True if it was counted as a headline.
+    /// Records an operation scheduled at `due` and completed at `ended`, unless it was part of the
+    /// warm-up. Returns whether it counted toward the totals.
     pub fn done(&mut self, kind: usize, due: Instant, ended: Instant) -> bool {
         if due < self.start {
             return false;
@@ -79,7 +80,7 @@ impl Record {
         headline
     }
 
-    /// An operation that was due at `due` failed at `ended`.
+    /// Records an operation that was scheduled at `due` and failed at `ended`.
     pub fn failed(&mut self, due: Instant, ended: Instant, text: String) {
         if due < self.start {
             return;
@@ -89,14 +90,14 @@ impl Record {
         self.count_errors(text, 1);
     }
 
-    /// When the run was over, `unfinished` requests had no answer, and `unsent` were due and had
-    /// not even been sent.
+    /// Records the requests that at the end of the run had no response (`unfinished`), or were due
+    /// but not sent (`unsent`).
     pub fn abandoned(&mut self, unfinished: u64, unsent: u64) {
         self.unfinished += unfinished;
         self.unsent += unsent;
     }
 
-    /// Adds what another thread of the same run saw.
+    /// Merges in the record of another thread of the same run.
     pub fn merge(&mut self, other: Self) {
         self.end = self.end.max(other.end);
         self.unfinished += other.unfinished;
@@ -118,12 +119,12 @@ impl Record {
         }
     }
 
-    /// Latencies of one kind, in nanoseconds.
+    /// Returns the latencies of one kind, in nanoseconds.
     pub fn kind(&self, kind: usize) -> &Histogram<u64> {
         &self.kinds[kind]
     }
 
-    /// Latencies of all headline kinds together, in nanoseconds.
+    /// Returns the combined latencies of the headline kinds, in nanoseconds.
     pub fn headline(&self) -> Histogram<u64> {
         let mut all = empty_histogram();
         for &kind in self.headline {
@@ -132,27 +133,27 @@ impl Record {
         all
     }
 
-    /// From the start of the measuring to the last answer.
+    /// Returns the time from the start of measuring to the last response.
     pub fn elapsed(&self) -> Duration {
         self.end.duration_since(self.start)
     }
 
-    /// How often each error text was seen.
+    /// Returns the count of each error message.
     pub fn errors(&self) -> &BTreeMap<String, u64> {
         &self.errors
     }
 
-    /// Operations without an answer when the run was over.
+    /// Returns the number of requests without a response at the end of the run.
     pub fn unfinished(&self) -> u64 {
         self.unfinished
     }
 
-    /// Requests that were due and never sent.
+    /// Returns the number of requests that were due but never sent.
     pub fn unsent(&self) -> u64 {
         self.unsent
     }
 
-    /// Second by second from the start of the measuring.
+    /// Returns the per-second statistics from the start of measuring.
     pub fn series(&self) -> &[Second] {
         &self.series
     }
@@ -202,7 +203,7 @@ mod tests {
     }
 
     #[test]
-    fn merged_threads_read_as_one() {
+    fn merge_combines_two_threads() {
         let start = Instant::now();
         let mut left = Record::new(start, 2, &[1]);
         let mut right = left.clone();
@@ -220,7 +221,7 @@ mod tests {
             ),
             (1, 2, 2)
         );
-        // Kind 0 ended at 900 ms and is no headline: it is in no second of the series.
+        // Kind 0 is not a headline kind, so its operation at 900 ms is not in the series.
         let operations: Vec<_> = left
             .series()
             .iter()

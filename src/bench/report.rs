@@ -1,4 +1,4 @@
-//! What one run found, for programs and for people.
+//! The results of one run, as structured data and as text.
 
 use super::{
     plan::{Limit, Plan, Workload},
@@ -11,54 +11,55 @@ use hdrhistogram::Histogram;
 use serde::Serialize;
 use std::{fmt::Write, time::Duration};
 
-/// Bars of the histogram are at most this long.
+/// The maximum length of a histogram bar.
 const BAR_CHARS: u64 = 40;
-/// Steps per halving of the rest, from the median outwards.
+/// Percentiles reported per halving of the distance to 100 %.
 const PERCENTILE_STEPS: u32 = 2;
 const NS_PER_US: f64 = 1000.0;
 
-/// One run against one server.
+/// The results of one run against one server.
 #[derive(Debug, Serialize)]
 pub struct Report {
     /// Name of the server.
     pub server: String,
-    /// What was asked for.
+    /// The workload.
     pub workload: Workload,
-    /// How hard, how long, on which data.
+    /// The load and data settings.
     pub settings: Settings,
-    /// Whether a signal ended it early.
+    /// Whether a signal ended the run early.
     pub interrupted: bool,
-    /// From the start of the measuring to the last answer, and no less than was planned.
+    /// The time from the start of measuring to the last response. Unless interrupted, it is at
+    /// least the planned duration.
     pub seconds: f64,
-    /// Answered requests; for `watch` puts that every watcher has seen.
+    /// Successful requests. For `watch`, the puts that every watcher received.
     pub operations: u64,
-    /// The same per second.
+    /// Operations per second.
     pub operations_per_second: f64,
     /// Failed requests.
     pub error_count: u64,
-    /// Requests without an answer five seconds after the end.
+    /// Requests still without a response five seconds after the end.
     pub unfinished: u64,
-    /// With a rate: requests that were due and never sent, because all clients were waiting.
+    /// With `--rate`, requests that were due but never sent because all clients were busy.
     pub unsent: u64,
     /// Latency of the operations.
     pub latency: Latency,
-    /// Each kind of operation of the workload.
+    /// Results per kind of operation.
     pub kinds: Vec<Kind>,
-    /// How many operations took how long.
+    /// The latency histogram.
     pub histogram: Vec<Bucket>,
-    /// Latencies at ever finer percentiles.
+    /// Latencies at increasingly fine percentiles.
     pub percentiles: Vec<Percentile>,
-    /// Second by second.
+    /// Per-second statistics.
     pub series: Vec<Second>,
-    /// Error texts.
+    /// Error messages and their counts.
     pub errors: Vec<ErrorCount>,
-    /// What the server's process used, with `--pid` or for the empty server.
+    /// The server's resource use, with `--pid` or for the no-op server.
     pub process: Option<Process>,
-    /// What this process and the watched ones used.
+    /// The resource use of the load generator and of each `--watch-pid` process.
     pub others: Vec<Other>,
 }
 
-/// The plan of a run.
+/// The settings of a run.
 #[derive(Debug, Serialize)]
 pub struct Settings {
     clients: u64,
@@ -83,23 +84,23 @@ pub struct Latency {
     pub mean_us: f64,
     /// Standard deviation.
     pub stddev_us: f64,
-    /// Smallest.
+    /// Minimum.
     pub min_us: f64,
-    /// Half of the operations were faster.
+    /// Median.
     pub p50_us: f64,
-    /// 90 of 100 were faster.
+    /// 90th percentile.
     pub p90_us: f64,
-    /// 95 of 100 were faster.
+    /// 95th percentile.
     pub p95_us: f64,
-    /// 99 of 100 were faster.
+    /// 99th percentile.
     pub p99_us: f64,
-    /// 999 of 1000 were faster.
+    /// 99.9th percentile.
     pub p999_us: f64,
-    /// Largest.
+    /// Maximum.
     pub max_us: f64,
 }
 
-/// One kind of operation.
+/// The results for one kind of operation.
 #[derive(Debug, Serialize)]
 pub struct Kind {
     name: &'static str,
@@ -108,7 +109,7 @@ pub struct Kind {
     latency: Latency,
 }
 
-/// Operations that took longer than the bucket before it and at most `to_us`.
+/// A histogram bucket: operations slower than the previous bucket, up to `to_us`.
 #[derive(Debug, PartialEq, Serialize)]
 pub struct Bucket {
     to_us: f64,
@@ -132,41 +133,41 @@ pub struct Second {
     max_us: f64,
 }
 
-/// An error text and how often it came.
+/// An error message and its count.
 #[derive(Debug, Serialize)]
 pub struct ErrorCount {
-    /// What the server said.
+    /// The error message.
     pub text: String,
-    /// How often.
+    /// The number of occurrences.
     pub count: u64,
 }
 
-/// What the server's process used.
+/// The resource use of a process.
 #[derive(Debug, Clone, Copy, Serialize)]
 pub struct Process {
-    /// Memory it had resident after the run.
+    /// Resident memory after the run.
     pub resident_bytes: u64,
-    /// The most it ever had resident.
+    /// Peak resident memory.
     pub peak_resident_bytes: u64,
-    /// Processor seconds it used during the run.
+    /// CPU seconds used during the run.
     pub cpu_seconds: f64,
 }
 
-/// What a process that is not the server used.
+/// The resource use of a process other than the server.
 #[derive(Debug, Serialize)]
 pub struct Other {
-    /// Its name.
+    /// The process name.
     pub name: String,
-    /// What it used.
+    /// Its resource use.
     #[serde(flatten)]
     pub process: Process,
 }
 
 impl Report {
-    /// Puts a run into numbers.
+    /// Summarizes a run.
     pub fn new(server: &str, plan: &Plan, measured: &Measured, interrupted: bool) -> Self {
         let record = &measured.record;
-        // A server that stops answering early has the rest of the time against it.
+        // Count the full planned time, so that a server that hangs early does not look faster.
         let planned = match plan.load.limit {
             Limit::Time(time) if !interrupted => time,
             _ => Duration::ZERO,
@@ -210,7 +211,8 @@ impl Report {
         }
     }
 
-    /// Whether it says how fast this server is: a run that was stopped while it warmed up does not.
+    /// Returns whether this is a valid measurement of `server`. A run interrupted during its
+    /// warm-up is not.
     pub fn counts_for(&self, server: &str) -> bool {
         self.server == server && (self.operations > 0 || !self.interrupted)
     }
@@ -221,13 +223,13 @@ impl Report {
             return Ok(());
         }
         let error = self.errors.first();
-        let cause = error.map_or("no answer came in the time that was measured", |error| {
+        let cause = error.map_or("no response arrived during the measured time", |error| {
             error.text.as_str()
         });
-        bail!("no operation has succeeded on {}: {cause}", self.server)
+        bail!("no operation succeeded on {}: {cause}", self.server)
     }
 
-    /// The report for people.
+    /// Formats the report as human-readable text.
     pub fn text(&self) -> String {
         let mut text = format!(
             "{} on {}: {} operations in {:.1} s, {:.0} per second, {} errors{}\n\n",
@@ -261,15 +263,15 @@ impl Report {
         if self.unfinished > 0 {
             writeln!(
                 text,
-                "\n{} requests had no answer at the end",
+                "\n{} requests had no response when the run ended",
                 self.unfinished
             )?;
         }
         if self.unsent > 0 {
             writeln!(
                 text,
-                "\n{} requests were due and never sent: the rate is too high for the server, \
-                 or the clients are too few",
+                "\n{} requests were due but never sent: --rate is too high for the server, \
+                 or --clients is too low",
                 self.unsent
             )?;
         }
@@ -279,7 +281,7 @@ impl Report {
         for (name, process) in server.chain(others.map(|it| (it.name.as_str(), &it.process))) {
             writeln!(
                 text,
-                "{name} process: {} resident, {} at most, {:.2} processor seconds in this run",
+                "{name} process: {} resident, {} peak, {:.2} CPU seconds in this run",
                 bytes(process.resident_bytes),
                 bytes(process.peak_resident_bytes),
                 process.cpu_seconds,
@@ -384,7 +386,7 @@ impl Process {
     }
 }
 
-/// A latency for people, with three digits that matter.
+/// Formats a latency with three significant digits.
 pub fn time(us: f64) -> String {
     let (value, unit) = match us {
         us if us < 1e3 => (us, "us"),
@@ -430,7 +432,8 @@ fn us(ns: u64) -> f64 {
     round(ns as f64 / NS_PER_US, 1)
 }
 
-/// Buckets at 1, 2 and 5 times the powers of ten, from the fastest to the slowest operation.
+/// Returns buckets at 1, 2 and 5 times the powers of ten, from the fastest operation to the
+/// slowest.
 fn buckets(latencies: &Histogram<u64>) -> Vec<Bucket> {
     let mut buckets = Vec::new();
     let mut below = 0;
@@ -490,16 +493,16 @@ mod tests {
     }
 
     #[test]
-    fn a_run_without_an_answer_fails_unless_it_was_interrupted() {
+    fn run_without_responses_fails_unless_interrupted() {
         let mut record = Record::new(Instant::now(), 1, &[0]);
         record.abandoned(1, 0);
         let error = report(&record, false).check().unwrap_err().to_string();
-        assert!(error.contains("no answer came"), "{error}");
+        assert!(error.contains("no response arrived"), "{error}");
         assert!(report(&record, true).check().is_ok());
     }
 
     #[test]
-    fn a_server_that_hangs_pays_for_the_time_that_was_planned() {
+    fn throughput_of_a_hung_server_uses_the_planned_duration() {
         let start = Instant::now();
         let mut record = Record::new(start, 1, &[0]);
         record.done(0, start, start + Duration::from_secs(2));
@@ -518,7 +521,7 @@ mod tests {
     }
 
     #[test]
-    fn latencies_read_well_at_every_size() {
+    fn latencies_format_with_three_digits() {
         for (us, text) in [
             (7.25, "7.25 us"),
             (72.0, "72.0 us"),
@@ -532,7 +535,7 @@ mod tests {
     }
 
     #[test]
-    fn percentiles_are_the_histogram_s() {
+    fn percentiles_match_the_histogram() {
         let values: Vec<u64> = (1..=1000).collect();
         let latency = Latency::of(&histogram(&values));
         let close = |value: f64, expected: f64| (value - expected).abs() / expected < 0.002;

@@ -1,4 +1,5 @@
-//! One run against one server: prepare, start the lanes together, wait, add up.
+//! Executes one run against one server: prepares it, starts the workers together and merges their
+//! records.
 
 use super::args::Target;
 use super::fdb_baseline::Cluster;
@@ -25,30 +26,30 @@ use std::{
 };
 use tokio::sync::{mpsc, watch};
 
-/// Lanes hear of the start a moment before it, so that they begin together.
+/// The start is announced this far in advance, so that all workers begin together.
 const START_DELAY: Duration = Duration::from_millis(2);
-/// The name of this process among those that are watched.
+/// The name of the load generator among the monitored processes.
 const GENERATOR: &str = "bench";
 const PROGRESS_INTERVAL: Duration = Duration::from_millis(200);
 
-/// A run's record, with what its server used.
+/// The record of a run and the resource use of its processes.
 #[derive(Debug)]
 pub struct Measured {
-    /// What the clients saw.
+    /// The client-side measurements.
     pub record: Record,
-    /// What the server used, at the start and at the end of the run, if its process is known.
+    /// The server's usage at the start and end of the run, if its process is known.
     pub usage: Option<(Usage, Usage)>,
-    /// The same of this process and of the watched ones, with their names.
+    /// The name and the start and end usage of the load generator and each `--watch-pid` process.
     pub others: Vec<(String, Usage, Usage)>,
-    /// Fails if a process was gone when the run was over: then nobody knows what they all used.
+    /// An error if a process had exited by the end of the run. No usage is reported then.
     pub looked: Result<()>,
 }
 
-/// A server made ready for runs: reachable, and, if it is the empty one, started.
+/// A server that is connected and ready for runs.
 pub struct Prepared {
     kind: Kind,
     pids: Vec<u32>,
-    /// This process and the watched ones.
+    /// The load generator and the `--watch-pid` processes.
     others: Vec<(String, u32)>,
 }
 
@@ -56,14 +57,14 @@ enum Kind {
     Server {
         dialer: Arc<Dialer>,
         client: Box<Client>,
-        // Ends with this.
+        // Dropping this stops the no-op server.
         noop: Option<Box<Noop>>,
     },
     Raw(Arc<Cluster>),
 }
 
 impl Prepared {
-    /// Starts the empty server if need be, connects, and writes or checks the keys.
+    /// Starts the no-op server if needed, connects, and writes or checks the keys.
     pub async fn new(plan: &Plan, sides: &Sides, side: &Side, stop: &Stop) -> Result<Self> {
         let is_bare = side.target == Some(Target::Bare);
         let noop = match side.target {
@@ -106,7 +107,7 @@ impl Prepared {
         Ok(prepared)
     }
 
-    /// Writes the keys of `plan`, or checks that those it reads are there.
+    /// Prefills the keys if requested, and checks that a read workload's keys exist.
     async fn fill(&self, plan: &Plan, stop: &Stop) -> Result<()> {
         if plan.data.prefill {
             self.write(plan, plan.data.keys.count(), stop).await?;
@@ -119,7 +120,7 @@ impl Prepared {
         }
     }
 
-    /// Writes `puts` values over the keys of `plan`, if the server keeps any.
+    /// Writes `puts` values over the keys of `plan`. Does nothing for the no-op and bare servers.
     pub async fn write(&self, plan: &Plan, puts: u64, stop: &Stop) -> Result<()> {
         match &self.kind {
             Kind::Server { noop: Some(_), .. } => Ok(()),
@@ -128,7 +129,7 @@ impl Prepared {
         }
     }
 
-    /// Takes away what only the runs needed.
+    /// Removes the FoundationDB baseline's directory, if there is one.
     pub async fn close(self) -> Result<()> {
         match self.kind {
             Kind::Server { .. } => Ok(()),
@@ -136,11 +137,11 @@ impl Prepared {
         }
     }
 
-    /// The revisions that a run of `plan` starts from.
+    /// Returns the key revisions that a run of `plan` starts from.
     async fn versions(&self, plan: &Plan) -> Result<Versions> {
         match (&plan.workload, &self.kind) {
             (Workload::TxnPut { .. }, Kind::Server { dialer, client, .. }) => {
-                // It has asked nothing while other servers had their turns: its login may have ended.
+                // Reconnect, because the token may have expired while other servers were measured.
                 let client = dialer.connect_again(client).await?;
                 Versions::load(&client, &plan.data.keys).await
             }
@@ -161,17 +162,17 @@ impl Prepared {
     /// Runs `plan` once.
     pub async fn run(&self, plan: &Arc<Plan>, label: &str, stop: &Arc<Stop>) -> Result<Measured> {
         let versions = self.versions(plan).await?;
-        let lanes = plan.load.threads;
-        let (events, inbox) = mpsc::channel(2 * lanes);
+        let workers = plan.load.threads;
+        let (events, inbox) = mpsc::channel(2 * workers);
         let (go, start) = watch::channel(None);
-        let progress: Vec<Arc<AtomicU64>> = (0..lanes).map(|_| Arc::default()).collect();
+        let progress: Vec<Arc<AtomicU64>> = (0..workers).map(|_| Arc::default()).collect();
         let (versions, fanout) = (Arc::new(versions), Arc::new(Fanout::new(plan)));
         for (number, progress) in progress.iter().enumerate() {
-            let lane = Lane {
+            let worker = Lane {
                 plan: plan.clone(),
                 way: self.way(),
                 number,
-                lanes,
+                lanes: workers,
                 versions: versions.clone(),
                 fanout: fanout.clone(),
                 stop: stop.clone(),
@@ -181,7 +182,7 @@ impl Prepared {
             };
             thread::Builder::new()
                 .name(format!("lane-{number}"))
-                .spawn(move || lane.run())
+                .spawn(move || worker.run())
                 .context("cannot start a generator thread")?;
         }
         drop(events);
@@ -196,15 +197,15 @@ impl Prepared {
         go: watch::Sender<Option<Instant>>,
         bar: Bar,
     ) -> Result<Measured> {
-        let lanes = plan.load.threads;
+        let workers = plan.load.threads;
         let mut ready = 0;
         let mut finished = 0;
         let mut before = None;
         let mut sum: Option<Record> = None;
         let mut tick = tokio::time::interval(PROGRESS_INTERVAL);
-        // Warm-up is not counted: not its operations, nor what they take of the processes.
+        // Read the initial usage after the warm-up, so that its cost is excluded too.
         let mut warm = pin!(tokio::time::sleep(Duration::MAX));
-        while finished < lanes {
+        while finished < workers {
             let event = tokio::select! {
                 event = inbox.recv() => event.context("a generator thread failed")?,
                 () = &mut warm, if before.is_none() => {
@@ -219,7 +220,7 @@ impl Prepared {
             match event {
                 Event::Ready => {
                     ready += 1;
-                    if ready == lanes {
+                    if ready == workers {
                         let start = Instant::now() + START_DELAY;
                         warm.as_mut().reset((start + plan.load.warmup).into());
                         go.send_replace(Some(start));
@@ -239,7 +240,7 @@ impl Prepared {
             Ok(usages) => (usages, Ok(())),
             Err(error) => (Default::default(), Err(error)),
         };
-        // A run that ends while it warms up has measured nothing.
+        // A run that ends during the warm-up has no initial usage.
         let (server_before, others_before) = before.unwrap_or_default();
         let names = self.others.iter().map(|(name, _)| name.clone());
         let others = names.zip(others_before).zip(others);
@@ -253,7 +254,8 @@ impl Prepared {
         })
     }
 
-    /// What the server uses by now, if its process is known, and what the others do.
+    /// Returns the current usage of the server, if its process is known, and of the other
+    /// processes.
     fn usages(&self) -> Result<(Option<Usage>, Vec<Usage>)> {
         let server = Usage::of_all(&self.pids)?;
         let others = self.others.iter().map(|(_, pid)| Usage::of(*pid));
@@ -261,7 +263,7 @@ impl Prepared {
     }
 }
 
-/// A progress bar on the terminal, if stderr is one.
+/// A progress bar, shown if stderr is a terminal.
 struct Bar {
     bar: ProgressBar,
     lanes: Vec<Arc<AtomicU64>>,
@@ -270,8 +272,8 @@ struct Bar {
 }
 
 impl Bar {
-    fn new(plan: &Plan, label: &str, lanes: Vec<Arc<AtomicU64>>) -> Self {
-        // indicatif draws nothing when stderr is no terminal.
+    fn new(plan: &Plan, label: &str, workers: Vec<Arc<AtomicU64>>) -> Self {
+        // indicatif draws nothing if stderr is not a terminal.
         let target = ProgressDrawTarget::stderr();
         let length = match plan.load.limit {
             Limit::Total(total) => total,
@@ -284,7 +286,7 @@ impl Bar {
         bar.set_prefix(format!("{} {label}", plan.workload.name()));
         Self {
             bar,
-            lanes,
+            lanes: workers,
             started: Instant::now(),
             limit: plan.load.limit,
         }
@@ -294,7 +296,7 @@ impl Bar {
         let done: u64 = self
             .lanes
             .iter()
-            .map(|lane| lane.load(Ordering::Relaxed))
+            .map(|worker| worker.load(Ordering::Relaxed))
             .sum();
         let elapsed = self.started.elapsed();
         self.bar.set_position(match self.limit {

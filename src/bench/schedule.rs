@@ -1,7 +1,7 @@
-//! Open-loop pacing: when each operation is due, whether or not the ones before it are done.
+//! Open-loop pacing: operations are scheduled regardless of whether earlier ones have finished.
 //!
-//! Latency counts from the moment an operation was due. A server that stalls is then charged
-//! for everything that had to wait, not only for the one request it held.
+//! Latency is measured from the scheduled time, which avoids coordinated omission: a stall counts
+//! against every request it delays.
 
 use std::{
     sync::{
@@ -13,34 +13,34 @@ use std::{
 };
 use tokio::sync::Semaphore;
 
-/// The pacing thread wakes at most this often: finer steps cost the server its processor.
+/// The pacing thread's minimum sleep. Waking more often would take CPU time from the server.
 const TICK_MIN: Duration = Duration::from_micros(200);
-/// The pacing thread looks at least this often whether the run is over.
+/// The pacing thread's maximum sleep, so that it notices the end of the run.
 const TICK_MAX: Duration = Duration::from_millis(100);
 
-/// Operations due at a steady rate.
+/// A schedule of operations at a constant rate.
 #[derive(Debug, Clone, Copy)]
 pub struct Schedule {
     per_second: f64,
 }
 
 impl Schedule {
-    /// `per_second` operations per second; more than zero.
+    /// Creates a schedule. `per_second` must be positive.
     pub fn new(per_second: f64) -> Self {
         Self { per_second }
     }
 
-    /// When operation number `index` is due, counted from the start.
+    /// Returns when operation `index` is due, relative to the start.
     pub fn due_at(&self, index: u64) -> Duration {
         Duration::from_secs_f64(index as f64 / self.per_second)
     }
 
-    /// How many operations are due once `elapsed` has passed: the first one is due at once.
+    /// Returns how many operations are due after `elapsed`. The first is due immediately.
     pub fn due_by(&self, elapsed: Duration) -> u64 {
         (elapsed.as_secs_f64() * self.per_second) as u64 + 1
     }
 
-    /// How long to sleep after `elapsed`, with `released` operations already due.
+    /// Returns how long to sleep at `elapsed`, with `released` operations already due.
     fn pause(&self, elapsed: Duration, released: u64) -> Duration {
         self.due_at(released)
             .saturating_sub(elapsed)
@@ -48,10 +48,10 @@ impl Schedule {
     }
 }
 
-/// Hands out one permit per due operation.
+/// Releases one permit per due operation.
 ///
-/// A thread of its own: the runtime's timer counts in milliseconds, which is longer than most
-/// of the latencies measured here.
+/// It uses its own thread because tokio's timer has millisecond resolution, which is coarser than
+/// most latencies measured here.
 #[derive(Debug)]
 pub struct Pacer {
     permits: Arc<Semaphore>,
@@ -59,7 +59,7 @@ pub struct Pacer {
 }
 
 impl Pacer {
-    /// Starts handing out permits at `start`.
+    /// Starts releasing permits at `start`.
     pub fn start(schedule: Schedule, start: Instant) -> Self {
         let permits = Arc::new(Semaphore::new(0));
         let stopped = Arc::new(AtomicBool::new(false));
@@ -140,7 +140,7 @@ mod tests {
         }
         let permits = pacer.permits.clone();
         drop(pacer);
-        // The thread holds the other count; it lets go once it has seen the stop.
+        // The thread holds the other reference and drops it when it stops.
         while Arc::strong_count(&permits) > 1 {
             tokio::task::yield_now().await;
         }

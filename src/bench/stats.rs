@@ -1,11 +1,11 @@
-//! The arithmetic of comparing runs.
+//! Statistics for comparing runs.
 
 use serde::Serialize;
 
-/// The middle of some runs, and how far they lie apart.
+/// The median and range of several runs.
 #[derive(Debug, Clone, Copy, PartialEq, Serialize)]
 pub struct Summary {
-    /// The middle value; between the two middle ones if their number is even.
+    /// The median, which for an even count is the mean of the two middle values.
     pub median: f64,
     /// The smallest value.
     pub min: f64,
@@ -14,7 +14,7 @@ pub struct Summary {
 }
 
 impl Summary {
-    /// Of at least one run.
+    /// Summarizes `values`, or returns `None` if there are none.
     pub fn of(values: impl IntoIterator<Item = f64>) -> Option<Self> {
         let mut values: Vec<f64> = values.into_iter().collect();
         values.sort_by(f64::total_cmp);
@@ -28,34 +28,35 @@ impl Summary {
         })
     }
 
-    /// Largest minus smallest, in percent of the median.
+    /// Returns the range as a percentage of the median.
     pub fn spread_percent(&self) -> f64 {
         ratio(self.max - self.min, self.median).unwrap_or(0.0) * 100.0
     }
 }
 
-/// How often an [`Interval`] may miss what it is for.
+/// The significance level of an [`Interval`].
 const MISS_PROBABILITY: f64 = 0.05;
 
-/// The median of some values, and where that of very many more would lie, with a confidence of 95 % or more.
+/// A sample median with a confidence interval of at least 95 % for the true median.
 #[derive(Debug, Clone, Copy, PartialEq, Serialize)]
 pub struct Interval {
-    /// The middle value.
+    /// The sample median.
     pub median: f64,
-    /// The lower end.
+    /// The lower bound.
     pub low: f64,
-    /// The upper end.
+    /// The upper bound.
     pub high: f64,
 }
 
 impl Interval {
-    /// Of six to a thousand values that are independent of each other, however they are distributed: each is below
-    /// the true median as often as a coin shows heads (the sign test). Fewer have no such interval.
+    /// Computes the distribution-free (sign test) interval of up to 1,000 independent values.
+    /// Returns `None` for fewer than six.
     pub fn of(values: impl IntoIterator<Item = f64>) -> Option<Self> {
         let mut values: Vec<f64> = values.into_iter().collect();
         values.sort_by(f64::total_cmp);
         let count = values.len();
-        // That exactly so many are below the median, and that no more are.
+        // The binomial probabilities that exactly, and at most, `below` values lie under the
+        // median.
         let (mut exactly, mut at_most) = (0.5_f64.powi(count as i32), 0.0);
         let unlikely = (0..count).take_while(|&below| {
             at_most += exactly;
@@ -71,7 +72,7 @@ impl Interval {
     }
 }
 
-/// `a / b`; nothing when `b` is zero.
+/// Returns `a / b`, or `None` if `b` is zero.
 pub fn ratio(a: f64, b: f64) -> Option<f64> {
     (b != 0.0).then(|| a / b)
 }
@@ -102,9 +103,9 @@ mod tests {
         assert_eq!(Summary::of([0.0]).unwrap().spread_percent(), 0.0);
     }
 
-    /// The ranks are those of the tables of the sign test.
+    /// The expected ranks come from sign test tables.
     #[test]
-    fn an_interval_is_between_two_ranks() {
+    fn interval_matches_sign_test_ranks() {
         let ranks = |count: u32| {
             let interval = Interval::of((1..=count).rev().map(f64::from))?;
             Some((interval.low, interval.median, interval.high))
@@ -118,7 +119,7 @@ mod tests {
     }
 
     #[test]
-    fn a_ratio_needs_something_to_compare_with() {
+    fn ratio_is_none_for_a_zero_divisor() {
         assert_eq!(ratio(3.0, 2.0), Some(1.5));
         assert_eq!(ratio(0.0, 2.0), Some(0.0));
         assert_eq!(ratio(3.0, 0.0), None);

@@ -1,9 +1,9 @@
-//! The one way to end a run early.
+//! The cancellation flag that ends a run early.
 
 use std::sync::atomic::{AtomicBool, Ordering};
 use tokio::sync::watch;
 
-/// Set once, on a signal; looked at before every request and waited for by those who sleep.
+/// A flag that a signal sets. Clients check it before every request, and sleeping tasks await it.
 #[derive(Debug)]
 pub struct Stop {
     flag: AtomicBool,
@@ -20,20 +20,20 @@ impl Default for Stop {
 }
 
 impl Stop {
-    /// Ends the run.
+    /// Stops the run.
     pub fn set(&self) {
         self.flag.store(true, Ordering::Relaxed);
         self.signal.send_replace(true);
     }
 
-    /// Whether the run was ended.
+    /// Returns whether the run was stopped.
     pub fn is_set(&self) -> bool {
         self.flag.load(Ordering::Relaxed)
     }
 
-    /// Completes when the run is ended.
+    /// Waits until the run is stopped.
     pub async fn wait(&self) {
-        // The sender lives in `self`, so the channel cannot close meanwhile.
+        // The sender lives in `self`, so the channel cannot close during the wait.
         let _ = self.signal.subscribe().wait_for(|set| *set).await;
     }
 }

@@ -1,4 +1,4 @@
-//! The servers a run measures.
+//! The servers that a run measures.
 
 use super::{
     args::{SideArgs, Target},
@@ -16,44 +16,44 @@ use tokio::{
     time::timeout,
 };
 
-/// The empty server makes its keys first; a million take a second or two.
+/// The no-op server generates its keys before listening, which takes a second or two per million.
 const NOOP_START_TIMEOUT: Duration = Duration::from_secs(60);
-/// Every side is measured in every round.
+/// The maximum number of servers in a comparison.
 const SIDES_MAX: usize = 8;
 const ROUNDS_MAX: usize = 1000;
 
 /// One server to measure.
 #[derive(Debug)]
 pub struct Side {
-    /// Its name in the answers.
+    /// The name in reports.
     pub name: String,
-    /// How to reach it; for the empty server once it runs.
+    /// The connection flags. For the no-op server, the endpoint is replaced once it runs.
     pub client: ClientArgs,
-    /// What is measured in place of a server there, if anything is.
+    /// The built-in baseline to measure instead of a server, if any.
     pub target: Option<Target>,
-    /// Its processes on this machine, as far as they are known.
+    /// The server's known local processes.
     pub pids: Vec<u32>,
 }
 
-/// All servers of a run, the first one first.
+/// The servers of a run and the settings for comparing them.
 #[derive(Debug)]
 pub struct Sides {
-    /// The servers.
+    /// The servers. The first is compared with the others.
     pub all: Vec<Side>,
-    /// How often each has its turn.
+    /// The number of runs per server.
     pub rounds: usize,
-    /// How long nothing is asked before each.
+    /// The idle time before each run.
     pub rest: Duration,
-    /// The least ratio to another server that is no failure.
+    /// The minimum acceptable throughput ratio.
     pub fail_below: Option<f64>,
-    /// Other processes that are watched, with their names.
+    /// The names and IDs of the `--watch-pid` processes.
     pub watched: Vec<(String, u32)>,
-    /// The cluster of the sides that are FoundationDB itself.
+    /// The cluster used by the FoundationDB baselines.
     pub fdb: fdb::Options,
 }
 
 impl Sides {
-    /// Checks the flags. Nothing is started or reached yet.
+    /// Validates the flags without starting or contacting anything.
     pub fn new(args: &SideArgs, client: &ClientArgs) -> Result<Self, UsageError> {
         let first = match args.target {
             Some(target) => side(name_of(target), client),
@@ -91,7 +91,7 @@ impl Sides {
         for (name, pid) in processes("--pid", &args.pid)? {
             let Some(side) = all.iter_mut().find(|side| side.name == name) else {
                 return refuse(format!(
-                    "--pid names {name}, but no server of this run is called so"
+                    "--pid names {name}, but no server in this run has that name"
                 ));
             };
             if !side.pids.contains(&pid) {
@@ -108,13 +108,13 @@ impl Sides {
         })
     }
 
-    /// Refuses a workload that some side cannot do.
+    /// Rejects a workload that one of the servers does not support.
     pub fn check(&self, workload: &Workload) -> Result<(), UsageError> {
         let raw = self.all.iter().find(|side| side.is_raw());
         match (raw, workload) {
             (None, _) | (Some(_), Workload::Put | Workload::TxnPut { .. }) => Ok(()),
             (Some(raw), workload) => refuse(format!(
-                "{} can only be written to: it takes put and txn-put, not {}",
+                "{} supports only put and txn-put, not {}",
                 raw.name,
                 workload.name()
             )),
@@ -123,7 +123,7 @@ impl Sides {
 }
 
 impl Side {
-    /// Whether it is FoundationDB itself.
+    /// Returns whether this is a FoundationDB baseline.
     pub fn is_raw(&self) -> bool {
         matches!(
             self.target,
@@ -132,11 +132,11 @@ impl Side {
     }
 }
 
-/// Asks for the password, once for all `sides`, where nothing else gives it. Whoever listens for signals does so
-/// after this: until then, Ctrl-C ends the program while it asks.
+/// Prompts for a missing password, once for all `sides`. Call it before installing signal handlers,
+/// so that Ctrl-C still aborts the prompt.
 pub fn ask_password<'a>(sides: impl IntoIterator<Item = &'a mut Side>) -> Result<()> {
     let mut known = None;
-    // Nobody logs in to what is measured in place of a server.
+    // Built-in baselines need no authentication.
     for side in sides.into_iter().filter(|side| side.target.is_none()) {
         if known.is_none() {
             known = side.client.credentials()?;
@@ -146,7 +146,7 @@ pub fn ask_password<'a>(sides: impl IntoIterator<Item = &'a mut Side>) -> Result
     Ok(())
 }
 
-/// The name of a target in flags and answers.
+/// Returns the name of a target in flags and reports.
 fn name_of(target: Target) -> &'static str {
     match target {
         Target::Noop => "noop",
@@ -189,29 +189,29 @@ fn processes(flag: &str, specs: &[String]) -> Result<Vec<(String, u32)>, UsageEr
         .iter()
         .map(|spec| {
             pid(spec).ok_or_else(|| {
-                UsageError::new(format!("{flag} {spec}: write NAME=PID, such as etcd=1234"))
+                UsageError::new(format!("{flag} {spec}: expected NAME=PID, such as etcd=1234"))
             })
         })
         .collect()
 }
 
-fn refuse<T>(sentence: impl Into<String>) -> Result<T, UsageError> {
-    Err(UsageError::new(sentence))
+fn refuse<T>(message: impl Into<String>) -> Result<T, UsageError> {
+    Err(UsageError::new(message))
 }
 
-/// The empty server at work; dropping it ends it.
+/// A running no-op server, which is killed on drop.
 #[derive(Debug)]
 pub struct Noop {
-    // It ends when its input closes, even if this process is killed.
+    // The child exits when its stdin closes, even if this process is killed.
     child: Child,
     port: u16,
 }
 
 impl Noop {
-    /// Starts this program once more as the empty server, so that it uses a process of its own as
-    /// real servers do.
+    /// Starts the no-op server as a child of this executable, so that it has its own process like a
+    /// real server.
     pub async fn start(plan: &Plan, is_bare: bool) -> Result<Self> {
-        let program = std::env::current_exe().context("cannot find this program's file")?;
+        let program = std::env::current_exe().context("cannot find the current executable")?;
         let keys = &plan.data.keys;
         let alone = program
             .file_stem()
@@ -227,24 +227,24 @@ impl Noop {
             .args(is_bare.then_some("--bare"))
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())
-            // Ctrl-C in a terminal is for this process, which still asks what the other one used.
+            // Keep Ctrl-C from reaching the child, because its usage is read after the run stops.
             .process_group(0)
             .kill_on_drop(true)
             .spawn()
-            .context("cannot start the empty server")?;
+            .context("cannot start the no-op server")?;
         let mut line = String::new();
         if let Some(stdout) = child.stdout.take() {
             let mut stdout = BufReader::new(stdout);
             timeout(NOOP_START_TIMEOUT, stdout.read_line(&mut line))
                 .await
-                .context("the empty server did not start in time")??;
+                .context("the no-op server did not start in time")??;
         }
         let port = line.trim().parse();
-        let port = port.context("the empty server ended before it served")?;
+        let port = port.context("the no-op server exited before listening")?;
         Ok(Self { child, port })
     }
 
-    /// How to reach it.
+    /// Returns the connection flags for this server.
     pub fn client(&self, client: &ClientArgs) -> ClientArgs {
         ClientArgs {
             endpoints: vec![format!("http://127.0.0.1:{}", self.port)],
@@ -254,7 +254,7 @@ impl Noop {
         }
     }
 
-    /// Its process.
+    /// Returns the process ID.
     pub fn pid(&self) -> Option<u32> {
         self.child.id()
     }
@@ -300,7 +300,7 @@ mod tests {
     }
 
     #[test]
-    fn several_servers_may_be_one_side() {
+    fn one_server_entry_may_have_several_endpoints_and_pids() {
         let flags = "--compare=b:2+c:3,two --pid=two=7 --pid=two=8 --pid=two=7";
         let sides = sides(&Vec::from_iter(flags.split(' '))).unwrap();
         assert_eq!(sides.all[1].client.endpoints, ["b:2", "c:3"]);
@@ -308,13 +308,13 @@ mod tests {
     }
 
     #[test]
-    fn a_server_may_be_called_noop_and_not_be_it() {
+    fn naming_a_server_noop_does_not_select_the_baseline() {
         let sides = sides(&["--compare=b:2,noop"]).unwrap();
         assert_eq!(sides.all[1].target, None);
     }
 
     #[test]
-    fn a_password_is_asked_for_once_and_only_where_one_logs_in() {
+    fn password_is_shared_by_servers_and_skipped_for_baselines() {
         let mut servers = sides(&["--endpoints=a:1", "--compare=b:2", "--user=root:x"]).unwrap();
         ask_password(&mut servers.all).unwrap();
         for Side { client, .. } in &servers.all {
@@ -327,15 +327,15 @@ mod tests {
     }
 
     #[test]
-    fn what_makes_no_sense_gets_a_sentence() {
+    fn invalid_flags_produce_usage_errors() {
         for (flags, part) in [
             (
                 vec!["--endpoints=a:1", "--compare=a:1"],
                 "two servers are called a:1",
             ),
-            (vec!["--pid=etcd=1"], "no server of this run is called so"),
+            (vec!["--pid=etcd=1"], "no server in this run has that name"),
             (vec!["--pid=etcd"], "NAME=PID"),
-            (vec!["--watch-pid=1"], "--watch-pid 1: write NAME=PID"),
+            (vec!["--watch-pid=1"], "--watch-pid 1: expected NAME=PID"),
             (vec!["--compare=noop", "--rounds=0"], "--rounds"),
             (vec!["--compare=noop", "--fail-below=0"], "--fail-below"),
         ] {

@@ -1,5 +1,5 @@
-//! Calls with one message each way, without tonic: the generator makes little else, and what tonic's
-//! client takes for one is a fifth of what the whole generator does.
+//! Unary gRPC calls without tonic. They are most of the generator's requests, and tonic's client
+//! would account for a fifth of its CPU time.
 
 use super::h2_client::{Answer, Wire};
 use crate::client::MESSAGE_LIMIT_BYTES;
@@ -19,22 +19,22 @@ use tonic::{
     },
 };
 
-/// In front of a message: whether it is compressed, and its length.
+/// The size of the gRPC message prefix: a compression flag and the length.
 const PREFIX_BYTES: usize = 5;
 const OK: &[u8] = b"0";
 
-/// Keys and values on a connection. Clones share it.
+/// A KV client. Clones share the connection.
 #[derive(Clone)]
 pub struct Kv {
     wire: Wire,
-    /// What a call of each method begins with.
+    /// The prebuilt request head of each method.
     range: Request<()>,
     put: Request<()>,
     txn: Request<()>,
 }
 
 impl Kv {
-    /// On an open connection.
+    /// Creates a client on an open connection.
     pub fn new(wire: Wire) -> Result<Self, Status> {
         let mut headers = HeaderMap::new();
         headers.insert(TE, HeaderValue::from_static("trailers"));
@@ -65,7 +65,7 @@ impl Kv {
         call::<PutRequest, _>(&mut self.wire, &self.put, request).await
     }
 
-    /// Compares, then reads and writes.
+    /// Executes a transaction.
     pub async fn txn(&mut self, request: TxnRequest) -> Result<TxnResponse, Status> {
         call::<TxnRequest, _>(&mut self.wire, &self.txn, request).await
     }
@@ -77,16 +77,17 @@ async fn call<Q: Message, A: Message + Default>(
     request: impl Borrow<Q>,
 ) -> Result<A, Status> {
     let waiting = wire.ask(head.clone(), framed::<Q>(request)?).await?;
-    let (head, Answer(body, _owed)) = waiting.await?.into_parts();
+    let (head, Answer(body, _unfinished)) = waiting.await?.into_parts();
     check(&head.headers)?;
     if !head.status.is_success() {
-        let sentence = format!("the server answers with HTTP status {}", head.status);
-        return Err(Status::unknown(sentence));
+        let message = format!("the server responded with HTTP status {}", head.status);
+        return Err(Status::unknown(message));
     }
     received(body).await
 }
 
-/// A message with its prefix. What it is given is gone then, and not only when there is an answer.
+/// Encodes a message with its prefix. An owned message is freed here instead of when the response
+/// arrives.
 fn framed<M: Message>(message: impl Borrow<M>) -> Result<Bytes, Status> {
     let message = message.borrow();
     let length = message.encoded_len();
@@ -99,41 +100,41 @@ fn framed<M: Message>(message: impl Borrow<M>) -> Result<Bytes, Status> {
     Ok(bytes.freeze())
 }
 
-/// Reads the one message of an answer, and how the call ended.
+/// Reads the single message of a response and checks the trailers.
 async fn received<A: Message + Default>(mut body: RecvStream) -> Result<A, Status> {
-    // Mostly all of it comes in one piece.
+    // Most responses arrive in one chunk, which needs no copy.
     let mut first = Bytes::new();
     let mut all = BytesMut::new();
-    while let Some(piece) = body.data().await {
-        let piece = piece?;
-        body.flow_control().release_capacity(piece.len())?;
+    while let Some(chunk) = body.data().await {
+        let chunk = chunk?;
+        body.flow_control().release_capacity(chunk.len())?;
         if first.is_empty() {
-            first = piece;
+            first = chunk;
             continue;
         }
         if all.is_empty() {
             all.reserve(announced_bytes(&first));
             all.extend_from_slice(&first);
         }
-        all.extend_from_slice(&piece);
+        all.extend_from_slice(&chunk);
         if all.len() > PREFIX_BYTES + MESSAGE_LIMIT_BYTES {
-            return Err(Status::resource_exhausted("the answer is too large"));
+            return Err(Status::resource_exhausted("the response is too large"));
         }
     }
     check(&body.trailers().await?.unwrap_or_default())?;
     unframed(if all.is_empty() { first } else { all.freeze() })
 }
 
-/// How long a message says it is, with its prefix, as far as that is there.
-fn announced_bytes(mut piece: &[u8]) -> usize {
-    let _ = piece.try_get_u8();
-    let length = piece.try_get_u32().map_or(0, |length| length as usize);
+/// Returns the message size, including the prefix, that the first chunk announces.
+fn announced_bytes(mut chunk: &[u8]) -> usize {
+    let _ = chunk.try_get_u8();
+    let length = chunk.try_get_u32().map_or(0, |length| length as usize);
     PREFIX_BYTES + length.min(MESSAGE_LIMIT_BYTES)
 }
 
-/// A message without its prefix.
+/// Decodes a length-prefixed message.
 fn unframed<A: Message + Default>(mut bytes: Bytes) -> Result<A, Status> {
-    let malformed = |detail: &str| Status::internal(format!("a malformed answer: {detail}"));
+    let malformed = |detail: &str| Status::internal(format!("malformed response: {detail}"));
     if bytes.len() < PREFIX_BYTES {
         return Err(malformed("no message"));
     }
@@ -141,18 +142,18 @@ fn unframed<A: Message + Default>(mut bytes: Bytes) -> Result<A, Status> {
         return Err(malformed("compressed"));
     }
     if bytes.get_u32() as usize != bytes.len() {
-        return Err(malformed("another length than it says"));
+        return Err(malformed("length does not match the prefix"));
     }
     A::decode(bytes).map_err(|error| malformed(&error.to_string()))
 }
 
-/// How a call ended, if these headers say that.
+/// Fails if the headers carry a gRPC status other than OK.
 fn check(headers: &HeaderMap) -> Result<(), Status> {
     match headers.get(Status::GRPC_STATUS) {
         None => Ok(()),
         Some(code) if code.as_bytes() == OK => Ok(()),
         Some(_) => Err(Status::from_header_map(headers)
-            .unwrap_or_else(|| Status::new(Code::Unknown, "a malformed status"))),
+            .unwrap_or_else(|| Status::new(Code::Unknown, "malformed gRPC status"))),
     }
 }
 
@@ -162,7 +163,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_message_comes_back_out_of_its_frame() {
+    fn framing_round_trips_and_rejects_malformed_input() {
         let request = PutRequest {
             key: "k".into(),
             value: vec![7; 300].into(),
@@ -184,7 +185,7 @@ mod tests {
     }
 
     #[test]
-    fn a_call_ends_well_with_0_alone() {
+    fn nonzero_grpc_status_is_an_error() {
         let headers = |code: &'static str| {
             let mut headers = HeaderMap::new();
             headers.insert(Status::GRPC_STATUS, code.parse().unwrap());

@@ -1,8 +1,8 @@
-//! The `watch` workload: how long until the watchers have seen a put.
+//! The `watch` workload, which measures the delay from a put to its events.
 //!
-//! Every value starts with a random number of the run, the number of its put and the time it was
-//! due, so that a watcher needs nothing but the event to know the latency, even when the event
-//! overtakes the answer to the put, and takes no other writer's event for one.
+//! Every value starts with a random run ID, the put's number and its scheduled time. A watcher can
+//! thus compute the latency from the event alone, even if it arrives before the put's response, and
+//! can ignore events from other writers.
 
 use super::h2_client::Connection;
 use super::plan::{Plan, Workload};
@@ -38,36 +38,36 @@ use tonic::{
     codegen::{Body as HttpBody, StdError},
 };
 
-/// The run, and number and due time of a put, at the start of its value.
+/// The size of the stamp at the start of a value: run ID, put number and scheduled time.
 pub const STAMP_BYTES: usize = 24;
 
-/// With `--rate`: puts that some watcher has not seen yet; more of them wait.
+/// With `--rate`, the maximum number of puts that some watcher has not yet received.
 const WINDOW_PUTS: usize = 1024;
-/// All watchers of a stream must exist within this time.
+/// The timeout for creating all watchers of a stream.
 const CREATE_TIMEOUT: Duration = Duration::from_secs(60);
-/// After the last put, its watchers are waited for this long.
+/// How long to wait for outstanding events after the last put.
 const LAST_EVENT_GRACE: Duration = Duration::from_secs(5);
 
 const PUT: usize = 0;
 const EACH_WATCHER: usize = 1;
 const LAST_WATCHER: usize = 2;
 
-/// The puts under way, shared by the writer and all watchers.
+/// The puts in flight, shared by the writer and all watchers.
 pub struct Fanout {
-    /// Tells its puts from those of others.
+    /// A random ID that distinguishes this run's puts from others.
     run: u64,
     epoch: Instant,
-    /// Watchers of each put.
+    /// The number of watchers that receive each put.
     expected: u64,
-    /// A permit for every put that may be under way.
+    /// One permit per put that may be in flight.
     window: Semaphore,
     permits: usize,
-    /// By put number modulo the window: who has seen it.
+    /// Delivery counts, indexed by put number modulo the window size.
     slots: Vec<Slot>,
     over: Stop,
 }
 
-/// How many watchers have seen one put.
+/// The number of watchers that have received one put.
 #[derive(Default)]
 struct Slot {
     number: AtomicU64,
@@ -75,7 +75,7 @@ struct Slot {
 }
 
 impl Fanout {
-    /// The state of one run. Without a rate each put waits for the one before it.
+    /// Creates the state of a run. Without a rate, only one put is in flight at a time.
     pub fn new(plan: &Plan) -> Self {
         let expected = match plan.workload {
             Workload::Watch {
@@ -111,7 +111,7 @@ impl Fanout {
         &self.slots[number as usize % self.slots.len()]
     }
 
-    /// Waits until one more put may be under way. False if a watch broke.
+    /// Waits until another put may be sent. Returns `false` if a watch has failed.
     async fn enter(&self, number: u64) -> bool {
         let Ok(permit) = self.window.acquire().await else {
             return false;
@@ -123,10 +123,10 @@ impl Fanout {
         true
     }
 
-    /// One more watcher has seen the put; true if it was the last one.
+    /// Records that a watcher received the put. Returns whether it was the last one.
     fn seen(&self, number: u64) -> bool {
         let slot = self.slot(number);
-        // A failed put gave its place to a later one; if its events come after all, they are late.
+        // A failed put's slot is reused, so ignore its events if they arrive after all.
         if slot.number.load(Ordering::Acquire) != number {
             return false;
         }
@@ -137,12 +137,12 @@ impl Fanout {
         last
     }
 
-    /// The put failed: no watcher will see it.
+    /// Releases the permit of a put that failed or was not sent.
     fn give_up(&self) {
         self.window.add_permits(1);
     }
 
-    /// Waits until every put under way was seen, then ends the run for the watchers.
+    /// Waits for the outstanding events, then ends the run for the watchers.
     async fn finish(&self) {
         let _ = timeout(
             LAST_EVENT_GRACE,
@@ -161,7 +161,7 @@ impl Fanout {
         value.freeze()
     }
 
-    /// The number of a put and when it was due; `None` if someone else wrote the value.
+    /// Returns the put's number and scheduled time, or `None` if another writer wrote the value.
     fn read_stamp(&self, mut value: &[u8]) -> Option<(u64, Instant)> {
         if value.len() < STAMP_BYTES || value.get_u64() != self.run {
             return None;
@@ -174,26 +174,26 @@ impl Fanout {
     }
 }
 
-/// Opens this lane's streams on `connections` and runs its part: the first lane writes, all lanes
-/// watch.
+/// Opens this worker's streams on `connections` and runs its share. All workers watch, and the
+/// first also writes.
 pub async fn run(
-    lane: Lane,
+    worker: Lane,
     writer: Option<Connection>,
     connections: Vec<Connection>,
 ) -> Result<Option<Record>> {
-    let plan = lane.plan.clone();
-    let fanout = lane.fanout.clone();
+    let plan = worker.plan.clone();
+    let fanout = worker.fanout.clone();
     let mut streams = Vec::new();
     if let Workload::Watch { streams: total, .. } = plan.workload {
-        for (number, client) in lane.share(total).zip(connections.iter().cycle()) {
+        for (number, client) in worker.share(total).zip(connections.iter().cycle()) {
             streams.push(open(&client.watch, create_requests(&plan, number)).await?);
         }
     }
-    let writer = match (lane.number, writer) {
-        (0, Some(client)) => Some(Writer::new(&lane, &client)),
+    let writer = match (worker.number, writer) {
+        (0, Some(client)) => Some(Writer::new(&worker, &client)),
         _ => None,
     };
-    let Some(run) = lane.ready().await else {
+    let Some(run) = worker.ready().await else {
         return Ok(None);
     };
     for stream in streams {
@@ -210,7 +210,7 @@ pub async fn run(
     Ok(Some(run.finish()))
 }
 
-/// The watches of stream `number`.
+/// Returns the create requests of stream `number`.
 fn create_requests(plan: &Plan, number: u64) -> Vec<WatchRequest> {
     let Workload::Watch {
         watchers,
@@ -237,7 +237,7 @@ fn create_requests(plan: &Plan, number: u64) -> Vec<WatchRequest> {
         .collect()
 }
 
-/// Asks for a watcher of what is put from now on.
+/// Returns a request that watches from the next revision.
 pub fn create_request(key: Bytes, range_end: Bytes, prev_kv: bool) -> WatchRequest {
     WatchRequest {
         request_union: Some(RequestUnion::CreateRequest(WatchCreateRequest {
@@ -249,14 +249,14 @@ pub fn create_request(key: Bytes, range_end: Bytes, prev_kv: bool) -> WatchReque
     }
 }
 
-/// A stream of watches, which the server keeps for as long as this is there.
+/// A watch stream that stays open until it is dropped.
 pub struct WatchStream {
     answers: Streaming<WatchResponse>,
     _open: oneshot::Sender<()>,
 }
 
-/// The requests of a stream that stays open, though no more come, until the sender is dropped. A call whose
-/// requests never end goes on for ever, whether or not anyone reads the answers.
+/// Returns a request stream that sends `creates` and stays open until the sender is dropped.
+/// Without that end, the call would continue forever even after its responses are dropped.
 pub fn held_open(
     creates: Vec<WatchRequest>,
 ) -> (oneshot::Sender<()>, impl Stream<Item = WatchRequest>) {
@@ -265,7 +265,7 @@ pub fn held_open(
     (open, requests.take_until(closed))
 }
 
-/// Opens a stream with these watches and waits until the server has them all.
+/// Opens a stream and waits until the server has created all its watches.
 pub async fn open<T>(client: &WatchClient<T>, creates: Vec<WatchRequest>) -> Result<WatchStream>
 where
     T: GrpcService<Body, ResponseBody: HttpBody<Data = Bytes, Error: Into<StdError> + Send> + Send>
@@ -275,22 +275,22 @@ where
     let expected = creates.len();
     let (open, requests) = held_open(creates);
     let created = async {
-        let mut answers = client.clone().watch(requests).await?.into_inner();
+        let mut responses = client.clone().watch(requests).await?.into_inner();
         let mut created = 0;
         while created < expected {
-            let answer = answers
+            let response = responses
                 .message()
                 .await?
-                .context("the server ended the stream")?;
+                .context("the server closed the stream")?;
             ensure!(
-                !answer.canceled,
-                "the server refused it: {}",
-                answer.cancel_reason
+                !response.canceled,
+                "the server canceled the watch: {}",
+                response.cancel_reason
             );
-            created += usize::from(answer.created);
+            created += usize::from(response.created);
         }
         Ok(WatchStream {
-            answers,
+            answers: responses,
             _open: open,
         })
     };
@@ -305,24 +305,24 @@ where
 async fn watch(mut stream: WatchStream, run: Rc<Run>, fanout: Arc<Fanout>) {
     loop {
         let broken = match stream.answers.message().await {
-            Ok(Some(answer)) if !answer.canceled => {
-                arrived(&answer, &run, &fanout);
+            Ok(Some(response)) if !response.canceled => {
+                arrived(&response, &run, &fanout);
                 continue;
             }
-            Ok(Some(answer)) => format!("the server cancelled a watch: {}", answer.cancel_reason),
-            Ok(None) => "the server ended a watch stream".to_owned(),
-            Err(status) => format!("a watch stream broke: {}", status.message()),
+            Ok(Some(response)) => format!("the server canceled a watch: {}", response.cancel_reason),
+            Ok(None) => "the server closed a watch stream".to_owned(),
+            Err(status) => format!("a watch stream failed: {}", status.message()),
         };
-        // Its watchers will miss every further put, so nothing more can be measured.
+        // This stream's watchers will miss all later puts, so end the run.
         run.failed(broken);
         fanout.window.close();
         return;
     }
 }
 
-fn arrived(answer: &WatchResponse, run: &Run, fanout: &Fanout) {
+fn arrived(response: &WatchResponse, run: &Run, fanout: &Fanout) {
     let now = Instant::now();
-    let values = answer.events.iter().filter_map(|event| event.kv.as_ref());
+    let values = response.events.iter().filter_map(|event| event.kv.as_ref());
     for (number, due) in values.filter_map(|kv| fanout.read_stamp(&kv.value)) {
         run.done(EACH_WATCHER, due, now);
         if fanout.seen(number) {
@@ -331,30 +331,30 @@ fn arrived(answer: &WatchResponse, run: &Run, fanout: &Fanout) {
     }
 }
 
-/// Puts what the others watch.
+/// The client that puts the watched keys.
 struct Writer {
     kv: Kv,
     picker: Picker,
     filler: Bytes,
-    /// Keys to choose from.
+    /// The number of keys to choose from.
     keys: u64,
 }
 
 impl Writer {
-    fn new(lane: &Lane, client: &Connection) -> Self {
-        let mut seat = Seat::new(lane, 0, client);
-        let keys = match lane.plan.workload {
+    fn new(worker: &Lane, client: &Connection) -> Self {
+        let mut slot = Seat::new(worker, 0, client);
+        let keys = match worker.plan.workload {
             Workload::Watch {
                 watchers,
                 distinct: true,
                 ..
             } => watchers,
-            _ => seat.picker.keys().count(),
+            _ => slot.picker.keys().count(),
         };
         Self {
-            filler: seat.values.pick(seat.picker.rng()),
-            kv: seat.client.kv,
-            picker: seat.picker,
+            filler: slot.values.pick(slot.picker.rng()),
+            kv: slot.client.kv,
+            picker: slot.picker,
             keys,
         }
     }
@@ -379,11 +379,11 @@ impl Writer {
     }
 
     async fn put(&mut self, request: PutRequest, fanout: &Fanout) -> Result<usize, Status> {
-        let answer = self.kv.put(request).await;
-        if answer.is_err() {
+        let response = self.kv.put(request).await;
+        if response.is_err() {
             fanout.give_up();
         }
-        answer.map(|_| PUT)
+        response.map(|_| PUT)
     }
 }
 
@@ -395,7 +395,7 @@ mod tests {
     use tokio::sync::Notify;
     use tonic::{Request, Response};
 
-    /// Says nothing, and tells when the requests of a stream have ended.
+    /// A server that sends nothing and signals when a request stream ends.
     struct Silent(Arc<Notify>);
 
     #[tonic::async_trait]
@@ -422,12 +422,12 @@ mod tests {
         let client = WatchClient::new(WatchServer::new(Silent(ended.clone())));
         let stream = open(&client, Vec::new()).await.unwrap();
         drop(stream);
-        let told = timeout(Duration::from_secs(10), ended.notified()).await;
-        assert!(told.is_ok());
+        let notified = timeout(Duration::from_secs(10), ended.notified()).await;
+        assert!(notified.is_ok());
     }
 
     #[test]
-    fn a_stamp_survives_the_value() {
+    fn stamp_round_trips_within_its_run() {
         let fanout = Fanout::with(1, 1);
         let due = fanout.epoch + Duration::from_nanos(12_345);
         let value = fanout.stamp(7, due, &Bytes::from(vec![9; 30]));
@@ -439,7 +439,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn the_last_watcher_lets_the_next_put_in() {
+    async fn last_watcher_admits_the_next_put() {
         let fanout = Fanout::with(3, 1);
         assert!(fanout.enter(0).await);
         assert_eq!(
@@ -447,7 +447,7 @@ mod tests {
             [false, false, true]
         );
         assert!(fanout.enter(1).await);
-        assert!(!fanout.seen(0), "a put that is over is not counted again");
+        assert!(!fanout.seen(0), "a finished put is not counted again");
         fanout.give_up();
         assert!(fanout.enter(2).await);
     }

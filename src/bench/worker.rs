@@ -1,7 +1,7 @@
-//! One generator thread: its own runtime, connections, clients and record.
+//! One generator thread, with its own runtime, connections, clients and record.
 //!
-//! Nothing on the path of a request is shared between threads, so that on a small machine the
-//! generator takes as little from the server as it can.
+//! Threads share nothing on the request path, so that on a small machine the generator takes as
+//! little CPU time from the server as possible.
 
 use super::h2_client::Connection;
 use super::pacing::{Gate, Ticket};
@@ -32,56 +32,56 @@ use tokio::{
 };
 use tonic::Status;
 
-/// After the end of a run, answers are waited for this long.
+/// How long to wait for outstanding responses after the run ends.
 const ANSWER_GRACE: Duration = Duration::from_secs(5);
-/// A client pauses after an error: a server that is down must not be answered by a busy loop.
+/// The delay after an error, which keeps clients from busy-looping while a server is down.
 const ERROR_PAUSE: Duration = Duration::from_millis(10);
 
-/// What a lane tells the main thread.
+/// A message from a worker to the main thread.
 pub enum Event {
-    /// Connected and prepared.
+    /// The worker is connected and prepared.
     Ready,
     /// The run is over.
     Finished(Record),
-    /// It could not be prepared.
+    /// The worker failed to start.
     Failed(anyhow::Error),
 }
 
-/// Where the requests go.
+/// The destination of the requests.
 #[derive(Clone)]
 pub enum Way {
-    /// To a server, by connections that this opens.
+    /// A server, reached through this dialer.
     Server(Arc<Dialer>),
-    /// Straight to FoundationDB.
+    /// FoundationDB directly.
     Raw(Arc<fdb_baseline::Cluster>),
 }
 
-/// What one generator thread is given.
+/// The inputs of one generator thread.
 pub struct Lane {
-    /// The run.
+    /// The plan of the run.
     pub plan: Arc<Plan>,
-    /// Where its requests go.
+    /// The destination of the requests.
     pub way: Way,
-    /// Its number, from 0.
+    /// The index of this worker, from 0.
     pub number: usize,
-    /// How many lanes there are.
+    /// The number of workers.
     pub lanes: usize,
-    /// The revisions `txn-put` starts from.
+    /// The key revisions that `txn-put` starts from.
     pub versions: Arc<Versions>,
-    /// Shared by the lanes of a watch run.
+    /// The state shared by the workers of a watch run.
     pub fanout: Arc<watch::Fanout>,
     /// Ends the run early.
     pub stop: Arc<Stop>,
-    /// Requests answered, for the progress bar.
+    /// The number of completed operations, for the progress bar.
     pub progress: Arc<AtomicU64>,
-    /// To the main thread.
+    /// The channel to the main thread.
     pub events: mpsc::Sender<Event>,
-    /// The start of the run, once every lane is ready; closed if another one failed.
+    /// The start time, sent once every worker is ready. The channel closes if one fails.
     pub start: signal::Receiver<Option<Instant>>,
 }
 
 impl Lane {
-    /// Does the lane's part of the run on the calling thread.
+    /// Runs this worker's share on the calling thread.
     pub fn run(self) {
         let events = self.events.clone();
         let runtime = tokio::runtime::Builder::new_current_thread()
@@ -96,11 +96,11 @@ impl Lane {
             Ok(None) => return,
             Err(error) => Event::Failed(error),
         };
-        // The main thread may have given up already; then nobody asks for the answer.
+        // The main thread may already have given up and dropped the receiver.
         let _ = events.blocking_send(event);
     }
 
-    /// This lane's part of `total`; the first lanes take what is left over.
+    /// Returns this worker's share of `0..total`. The first workers take the remainder.
     pub fn share(&self, total: u64) -> Range<u64> {
         share(total, self.number as u64, self.lanes as u64)
     }
@@ -120,10 +120,10 @@ impl Lane {
             Workload::Put => self.drive(&[cluster], PutSession::new).await,
             Workload::TxnPut { create_percent } => {
                 let versions = self.versions.clone();
-                let open = |seat: Seat<_>| TxnPutSession::new(seat, &versions, create_percent);
+                let open = |slot: Seat<_>| TxnPutSession::new(slot, &versions, create_percent);
                 self.drive(&[cluster], open).await
             }
-            _ => bail!("FoundationDB itself can only be written to"),
+            _ => bail!("the FoundationDB baselines support only put and txn-put"),
         }
     }
 
@@ -137,35 +137,35 @@ impl Lane {
             Workload::Put => self.drive(&clients, PutSession::new).await,
             Workload::TxnPut { create_percent } => {
                 let versions = self.versions.clone();
-                let open = |seat: Seat| TxnPutSession::new(seat, &versions, create_percent);
+                let open = |slot: Seat| TxnPutSession::new(slot, &versions, create_percent);
                 self.drive(&clients, open).await
             }
             Workload::Get { serializable } => {
-                let open = |seat: Seat| GetSession::new(seat, serializable);
+                let open = |slot: Seat| GetSession::new(slot, serializable);
                 self.drive(&clients, open).await
             }
             Workload::Range { .. } => {
                 let workload = self.plan.workload.clone();
-                self.drive(&clients, |seat| RangeSession::new(seat, &workload))
+                self.drive(&clients, |slot| RangeSession::new(slot, &workload))
                     .await
             }
             Workload::Page { limit, walk } => {
-                let open = |seat: Seat| PageSession::new(seat, limit, walk);
+                let open = |slot: Seat| PageSession::new(slot, limit, walk);
                 self.drive(&clients, open).await
             }
             Workload::Mixed {
                 reads_per_write,
                 serializable,
             } => {
-                let open = |seat: Seat| MixedSession::new(seat, reads_per_write, serializable);
+                let open = |slot: Seat| MixedSession::new(slot, reads_per_write, serializable);
                 self.drive(&clients, open).await
             }
             Workload::Lease { ttl_seconds } => {
-                let open = |seat: Seat| LeaseSession::new(seat, ttl_seconds);
+                let open = |slot: Seat| LeaseSession::new(slot, ttl_seconds);
                 self.drive(&clients, open).await
             }
             Workload::CatchUp { revisions } => {
-                let open = |seat: Seat| CatchUpSession::new(seat, revisions);
+                let open = |slot: Seat| CatchUpSession::new(slot, revisions);
                 self.drive(&clients, open).await
             }
             Workload::Watch { .. } => {
@@ -175,7 +175,7 @@ impl Lane {
         }
     }
 
-    /// Writes to the first endpoint and watches at the others.
+    /// Writes to the first endpoint and watches on the others.
     async fn watch_apart(self, dialer: &Arc<Dialer>, conns: Range<u64>) -> Result<Option<Record>> {
         let Some((first, others)) = dialer.endpoints().split_first() else {
             return Ok(None);
@@ -213,7 +213,8 @@ impl Lane {
         Ok(Some(run.finish()))
     }
 
-    /// Reports that this lane is prepared and waits for the others. `None` if one of them failed.
+    /// Reports that this worker is ready and waits for the start. Returns `None` if another worker
+    /// failed.
     pub async fn ready(mut self) -> Option<Rc<Run>> {
         self.events.send(Event::Ready).await.ok()?;
         let start = (*self.start.wait_for(|start| start.is_some()).await.ok()?)?;
@@ -246,9 +247,9 @@ impl Lane {
     }
 }
 
-/// A lane at work.
+/// The state of a running worker.
 pub struct Run {
-    /// Gives leave to send.
+    /// Admits requests.
     pub gate: Gate,
     record: RefCell<Record>,
     in_flight: Cell<u64>,
@@ -256,7 +257,7 @@ pub struct Run {
 }
 
 impl Run {
-    /// Runs `work`, but leaves it when the run is over and answers stay away.
+    /// Runs `work`, abandoning it if responses are still missing after the grace period.
     pub async fn until_over(&self, work: impl Future<Output = ()>) {
         tokio::select! {
             () = work => {}
@@ -264,17 +265,17 @@ impl Run {
         }
     }
 
-    /// Sends one request and records its answer; returns the present.
+    /// Sends one request and records its result. Returns the current time.
     pub async fn measure(
         &self,
         ticket: Ticket,
         request: impl Future<Output = Result<usize, Status>>,
     ) -> Instant {
         self.in_flight.set(self.in_flight.get() + 1);
-        let answer = request.await;
+        let result = request.await;
         self.in_flight.set(self.in_flight.get() - 1);
         let now = Instant::now();
-        match answer {
+        match result {
             Ok(kind) => {
                 self.done(kind, ticket.due, now);
                 now
@@ -289,20 +290,20 @@ impl Run {
         }
     }
 
-    /// Records one answer.
+    /// Records one completed operation.
     pub fn done(&self, kind: usize, due: Instant, ended: Instant) {
         if self.record.borrow_mut().done(kind, due, ended) {
             self.progress.fetch_add(1, Ordering::Relaxed);
         }
     }
 
-    /// Records an error that is no answer to one request.
+    /// Records an error that does not belong to a single request.
     pub fn failed(&self, text: String) {
         let now = Instant::now();
         self.record.borrow_mut().failed(now, now, text);
     }
 
-    /// Closes the record.
+    /// Returns the final record, including unfinished and unsent requests.
     pub fn finish(&self) -> Record {
         let mut record = self.record.borrow().clone();
         record.abandoned(self.in_flight.get(), self.gate.unsent());

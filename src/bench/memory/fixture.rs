@@ -1,4 +1,4 @@
-//! What is made on one server, and kept until all was measured.
+//! Creates objects on one server and keeps them until the measurement ends.
 
 use super::{
     super::{
@@ -24,34 +24,34 @@ use rand::{SeedableRng, rngs::SmallRng};
 use std::sync::Arc;
 use tonic::Code;
 
-/// Requests under way at a time.
+/// The number of concurrent requests.
 const IN_FLIGHT: usize = 64;
-/// What the first requests of a server take belongs to nothing that is counted.
+/// Puts sent before the baseline is read, so that a server's one-time allocations are not counted.
 const WARM_UP_PUTS: u64 = 2000;
-/// Streams and watchers are spread over connections and streams as clients spread them: many
-/// servers and proxies allow a hundred streams on a connection.
+/// Streams and watchers are spread as real clients spread them. Many servers and proxies allow 100
+/// streams per connection.
 const STREAMS_PER_CONNECTION: u64 = 100;
 const WATCHERS_PER_STREAM: u64 = 1000;
-/// A lease that could not be revoked ends by itself.
+/// The lease TTL, after which a lease that could not be revoked expires.
 const TTL_SECONDS: i64 = 3600;
 const PAGE_KEYS: i64 = 1000;
 
-/// A server with all that was made on it.
+/// A server and the objects created on it.
 pub struct Site<'a> {
     plan: &'a Plan,
     dialer: &'a Dialer,
-    /// The one whose process is measured.
+    /// The single endpoint whose process is measured.
     endpoints: Vec<Endpoint>,
-    /// Carry the requests and the watch streams.
+    /// The connections that carry requests and watch streams.
     clients: Vec<Client>,
-    /// Are counted, and carry nothing.
+    /// Idle connections, whose cost is measured.
     idle: Vec<Client>,
     watches: Vec<WatchStream>,
     leases: Vec<i64>,
 }
 
 impl<'a> Site<'a> {
-    /// Connects, and deletes what another run may have left.
+    /// Connects and deletes any keys left by an earlier run.
     pub async fn open(dialer: &'a Dialer, plan: &'a Plan) -> Result<Self> {
         let connections = plan.streams.div_ceil(STREAMS_PER_CONNECTION).max(1);
         let first = dialer.connect().await?;
@@ -61,7 +61,7 @@ impl<'a> Site<'a> {
         let more = dialer.connect_many(&endpoints, connections as usize - 1);
         let mut clients = more.await?;
         clients.push(first);
-        let mut site = Self {
+        let mut fixture = Self {
             plan,
             dialer,
             endpoints,
@@ -70,11 +70,11 @@ impl<'a> Site<'a> {
             watches: Vec::new(),
             leases: Vec::new(),
         };
-        site.clear().await?;
-        Ok(site)
+        fixture.clear().await?;
+        Ok(fixture)
     }
 
-    /// Lets every connection that carries something, and the way of a write, come into being.
+    /// Warms up the active connections and the server's write path.
     pub async fn warm_up(&self) -> Result<()> {
         let key = Bytes::from(format!("{}warm-up", self.plan.prefix));
         let value = Bytes::from(vec![0; 16]);
@@ -83,10 +83,10 @@ impl<'a> Site<'a> {
         all(puts).await
     }
 
-    /// Makes as many of `thing` as the plan says.
-    pub async fn make(&mut self, thing: Thing) -> Result<()> {
+    /// Creates the planned number of objects of one kind.
+    pub async fn make(&mut self, kind: Thing) -> Result<()> {
         let plan = self.plan;
-        match thing {
+        match kind {
             Thing::Connection => self.connect().await,
             Thing::Stream => {
                 let each = (0..plan.streams).map(|number| vec![self.own_key(number)]);
@@ -111,7 +111,7 @@ impl<'a> Site<'a> {
             Thing::Lease => self.grant().await.map(drop),
             Thing::KeyWithLease => self.grant_with_keys().await,
             Thing::KeyWritten => match &plan.keys {
-                // A stop drops the whole of this, so nothing inside need look for one.
+                // A stop drops this whole future, so it needs no stop flag of its own.
                 Some(keys) => {
                     prefill::write(self.client(), keys, keys.keys.count(), &Stop::default()).await
                 }
@@ -124,7 +124,7 @@ impl<'a> Site<'a> {
         }
     }
 
-    /// Takes everything away again.
+    /// Removes all created objects.
     pub async fn clear(&mut self) -> Result<()> {
         self.watches.clear();
         self.idle.clear();
@@ -135,7 +135,7 @@ impl<'a> Site<'a> {
         Ok(())
     }
 
-    /// Deletes the first keys that are left; false if there were none. A store need not be able to
+    /// Deletes one page of keys, and returns `false` if none were left. A store may be unable to
     /// delete them all in one transaction.
     async fn delete_page(&self) -> Result<bool> {
         let client = self.client();
@@ -180,14 +180,14 @@ impl<'a> Site<'a> {
             key: Bytes::copy_from_slice(self.plan.prefix.as_bytes()),
             ..RangeRequest::default()
         };
-        let asked = self.idle.iter().map(|client| async {
-            let answer = client.kv.clone().range(client.request(request())).await;
-            answer.context("cannot read").map(drop)
+        let reads = self.idle.iter().map(|client| async {
+            let response = client.kv.clone().range(client.request(request())).await;
+            response.context("cannot read").map(drop)
         });
-        all(asked).await
+        all(reads).await
     }
 
-    /// One stream for each list of watches.
+    /// Opens one stream for each list of watches.
     async fn watch(&mut self, streams: Vec<Vec<WatchRequest>>) -> Result<()> {
         let streams = streams.into_iter().zip(self.clients.iter().cycle());
         for (creates, client) in streams {
@@ -204,15 +204,15 @@ impl<'a> Site<'a> {
                 ttl: TTL_SECONDS,
                 id: 0,
             });
-            let answer = client.lease.clone().lease_grant(request).await;
-            let granted = answer.context("cannot grant a lease")?;
+            let response = client.lease.clone().lease_grant(request).await;
+            let granted = response.context("cannot grant a lease")?;
             anyhow::Ok(granted.into_inner().id)
         });
         let mut grants = stream::iter(grants).buffer_unordered(IN_FLIGHT);
         let mut granted = Vec::new();
         while let Some(id) = grants.next().await {
             let id = id?;
-            // At once, so that a stop leaves none behind but those under way.
+            // Record the lease at once, so that a stop leaks only the grants in flight.
             self.leases.push(id);
             granted.push(id);
         }
@@ -240,8 +240,8 @@ impl<'a> Site<'a> {
             lease,
             ..PutRequest::default()
         });
-        let answer = client.kv.clone().put(request).await;
-        answer.context("cannot write a key").map(drop)
+        let response = client.kv.clone().put(request).await;
+        response.context("cannot write a key").map(drop)
     }
 
     async fn revoke(&self, client: &Client, id: i64) -> Result<()> {
@@ -265,8 +265,8 @@ impl<'a> Site<'a> {
                 limit: PAGE_KEYS,
                 ..RangeRequest::default()
             });
-            let answer = client.kv.clone().range(request).await;
-            let page = answer.context("cannot list the keys")?.into_inner();
+            let response = client.kv.clone().range(request).await;
+            let page = response.context("cannot list the keys")?.into_inner();
             let Some(last) = page.kvs.last().filter(|_| page.more) else {
                 return Ok(());
             };
@@ -275,18 +275,18 @@ impl<'a> Site<'a> {
     }
 }
 
-/// The smallest key above `key`.
+/// Returns the smallest key after `key`.
 fn after(key: &[u8]) -> Bytes {
     [key, b"\0"].concat().into()
 }
 
-/// The watches of each stream.
+/// Splits watches into one list per stream.
 fn grouped(creates: Vec<WatchRequest>) -> Vec<Vec<WatchRequest>> {
     let groups = creates.chunks(WATCHERS_PER_STREAM as usize);
     groups.map(<[_]>::to_vec).collect()
 }
 
-/// Makes requests, some at a time.
+/// Runs requests with limited concurrency.
 async fn all(requests: impl Iterator<Item = impl Future<Output = Result<()>>>) -> Result<()> {
     stream::iter(requests)
         .buffer_unordered(IN_FLIGHT)

@@ -1,9 +1,9 @@
-//! `kvtool bench memory`: what each thing a server holds takes in its memory.
+//! `kvtool bench memory`: measures a server's memory use per object.
 //!
-//! Everything is kept until the end, so that nothing is made of memory that another thing left.
-//! - `site` makes the things on one server and takes them away again.
-//! - `steady` reads the memory of its process once that has come to rest.
-//! - `report` puts servers side by side.
+//! All objects are kept until the end, so that no kind reuses memory that another has freed.
+//! - `fixture` creates and removes the objects on one server.
+//! - `steady` reads the process's memory use once it has stabilized.
+//! - `report` shows the servers side by side.
 
 mod fixture;
 mod report;
@@ -35,31 +35,39 @@ const STREAMS_MAX: u64 = 100_000;
 /// Flags of `bench memory`.
 #[derive(Debug, Args)]
 pub struct MemoryArgs {
-    /// Keys to write, and then to list; 0 leaves this and each of the following out
+    /// Number of keys to write and then list (0 to skip)
     #[arg(long, value_name = "N", default_value_t = 100_000)]
     keys: u64,
-    /// Watchers, with a key of their own each; and as many of one prefix
+    /// Number of watchers of each kind (0 to skip)
+    ///
+    /// Creates this many with one key each, and as many on a shared prefix.
     #[arg(long, value_name = "N", default_value_t = 10_000)]
     watchers: u64,
-    /// Watch streams, with one watcher each
+    /// Number of watch streams with one watcher each (0 to skip)
     #[arg(long, value_name = "N", default_value_t = 1000)]
     streams: u64,
-    /// Connections; this process needs as many open files
+    /// Number of connections (0 to skip)
+    ///
+    /// This process needs as many file descriptors.
     #[arg(long, value_name = "N", default_value_t = 500)]
     conns: usize,
-    /// Leases without keys; and as many with one
+    /// Number of leases of each kind (0 to skip)
+    ///
+    /// Creates this many without keys, and as many with one key.
     #[arg(long, value_name = "N", default_value_t = 10_000)]
     leases: u64,
-    /// Length of a value in bytes
+    /// Value size in bytes
     #[arg(long, value_name = "BYTES", default_value_t = 256)]
     value_size: usize,
-    /// Length of a key in bytes, with its prefix
+    /// Key size in bytes, including the prefix
     #[arg(long, value_name = "BYTES", default_value_t = 32)]
     key_size: usize,
-    /// What all keys start with; what is there is deleted
+    /// Prefix of all keys; existing keys under it are deleted
     #[arg(long, value_name = "TEXT", default_value = "bench/memory/")]
     prefix: String,
-    /// Memory is read once it has kept still for this long; ten times as long is waited for that
+    /// Time that memory use must stay stable before it is read
+    ///
+    /// The wait is limited to ten times this duration.
     #[arg(long, value_name = "DURATION", default_value = "2s", value_parser = duration::parse)]
     steady: Duration,
     #[command(flatten)]
@@ -74,24 +82,24 @@ pub struct MemoryArgs {
 #[derive(Debug, Args)]
 #[command(next_help_heading = "Servers")]
 struct ServerArgs {
-    /// Name of the measured server in the answer [default: its address]
+    /// Server name in the report [default: its address]
     #[arg(long, value_name = "NAME")]
     name: Option<String>,
-    /// Measure this server too, after the first. May be repeated
+    /// Also measure this server; may be repeated
     #[arg(long, value_name = "ENDPOINT[,NAME]")]
     compare: Vec<String>,
-    /// Process of a named server on this machine, whose memory is read. Once for each server
+    /// Local process whose memory is read, one per server
     #[arg(long, value_name = "NAME=PID")]
     pid: Vec<String>,
 }
 
-/// What is made, once the flags are checked.
+/// The validated parameters of a memory benchmark.
 #[derive(Debug)]
 pub struct Plan {
     keys: Option<Data>,
-    /// Keys that leases hold; one for each lease.
+    /// Keys to attach to leases, one per lease.
     leased: Option<Data>,
-    /// Keys that are watched and never written; one for each watcher.
+    /// Keys that are watched but never written, one per watcher.
     watched: Option<Data>,
     watchers: u64,
     streams: u64,
@@ -102,7 +110,7 @@ pub struct Plan {
     servers: Vec<(Side, u32)>,
 }
 
-/// The things that are measured, in this order.
+/// The kinds of object that are measured, in order.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Thing {
     Connection,
@@ -127,7 +135,7 @@ impl Thing {
         Self::KeyRead,
     ];
 
-    /// What programs call it.
+    /// Returns the machine-readable name.
     fn name(self) -> &'static str {
         match self {
             Self::Connection => "connection",
@@ -141,7 +149,7 @@ impl Thing {
         }
     }
 
-    /// What people call it.
+    /// Returns the human-readable title.
     fn title(self) -> &'static str {
         match self {
             Self::Connection => "connection, asked once",
@@ -155,7 +163,7 @@ impl Thing {
         }
     }
 
-    /// How many of it are made.
+    /// Returns how many objects of this kind the plan creates.
     fn count(self, plan: &Plan) -> u64 {
         match self {
             Self::Connection => plan.connections as u64,
@@ -168,11 +176,11 @@ impl Thing {
 }
 
 impl Plan {
-    /// Checks the flags, and that the processes are there.
+    /// Validates the flags and checks that the processes exist.
     fn new(args: &MemoryArgs) -> Result<Self, UsageError> {
-        let up_to = |flag, count, most| match count {
+        let up_to = |flag, count, max| match count {
             0 => Ok(()),
-            _ => bounded(flag, count, most),
+            _ => bounded(flag, count, max),
         };
         up_to("--watchers", args.watchers, WATCHERS_MAX)?;
         up_to("--streams", args.streams, STREAMS_MAX)?;
@@ -201,7 +209,7 @@ impl Plan {
     }
 }
 
-/// The keys of one kind of thing, if there are any.
+/// Generates the keys for one kind of object, or returns `None` if `count` is 0.
 fn data(args: &MemoryArgs, part: &str, count: u64) -> Result<Option<Data>, UsageError> {
     let of = DataArgs {
         prefix: format!("{}{part}", args.prefix),
@@ -233,12 +241,12 @@ fn servers(args: &MemoryArgs) -> Result<Vec<(Side, u32)>, UsageError> {
         let name = &side.name;
         if side.target.is_some() {
             return Err(UsageError::new(format!(
-                "{name} keeps nothing whose memory could be measured: name servers"
+                "{name} is a built-in baseline: bench memory needs the address of a server"
             )));
         }
         let [pid] = side.pids[..] else {
             return Err(UsageError::new(format!(
-                "memory is read from the server's process: add --pid {name}=PID, once"
+                "memory is read from the server's process: give exactly one --pid {name}=PID"
             )));
         };
         Usage::of(pid)
@@ -248,7 +256,7 @@ fn servers(args: &MemoryArgs) -> Result<Vec<(Side, u32)>, UsageError> {
     with_process.collect()
 }
 
-/// Measures one server after the other.
+/// Measures each server in sequence.
 pub async fn run(args: &MemoryArgs) -> Result<()> {
     let mut plan = Plan::new(args)?;
     ask_password(plan.servers.iter_mut().map(|(side, _)| side))?;
@@ -270,7 +278,7 @@ pub async fn run(args: &MemoryArgs) -> Result<()> {
         value_bytes: args.value_size,
         servers,
     };
-    // What was measured before a failure took its time, and is shown all the same.
+    // Print partial results even after a failure, because they are slow to obtain.
     if !report.servers.is_empty() {
         args.output.print(&report, MemoryReport::text)?;
     }
@@ -278,7 +286,7 @@ pub async fn run(args: &MemoryArgs) -> Result<()> {
     ended(&stop)
 }
 
-/// Measures a server. The report has what was found, also before a failure.
+/// Measures one server. `report` keeps the partial results if this fails.
 async fn measure(
     plan: &Plan,
     side: &Side,
@@ -287,10 +295,10 @@ async fn measure(
     report: &mut Option<ServerReport>,
 ) -> Result<()> {
     let dialer = Dialer::new(&side.client)?;
-    let mut site = Site::open(&dialer, plan).await?;
-    let filled = fill(plan, &mut site, &side.name, pid, stop, report).await;
-    // An error of the measuring says more than one of the clearing that may follow from it.
-    let cleared = site.clear().await;
+    let mut fixture = Site::open(&dialer, plan).await?;
+    let filled = fill(plan, &mut fixture, &side.name, pid, stop, report).await;
+    // Prefer the measurement error, since a cleanup error may only be its consequence.
+    let cleared = fixture.clear().await;
     filled.and(cleared)?;
     if !stop.is_set()
         && let Some(report) = report
@@ -302,16 +310,16 @@ async fn measure(
     Ok(())
 }
 
-/// Makes every thing and keeps it.
+/// Creates each kind of object and records the memory growth.
 async fn fill(
     plan: &Plan,
-    site: &mut Site<'_>,
+    fixture: &mut Site<'_>,
     name: &str,
     pid: u32,
     stop: &Stop,
     report: &mut Option<ServerReport>,
 ) -> Result<()> {
-    site.warm_up().await?;
+    fixture.warm_up().await?;
     let mut before = rest(plan, pid, stop).await?;
     let report = report.insert(ServerReport {
         server: name.to_owned(),
@@ -321,13 +329,13 @@ async fn fill(
         is_steady: before.is_steady,
         costs: Vec::new(),
     });
-    for thing in Thing::ALL {
-        let count = thing.count(plan);
+    for kind in Thing::ALL {
+        let count = kind.count(plan);
         if count == 0 {
             continue;
         }
         let made = async {
-            site.make(thing).await?;
+            fixture.make(kind).await?;
             rest(plan, pid, stop).await
         };
         let after = tokio::select! {
@@ -337,7 +345,7 @@ async fn fill(
             },
             () = stop.wait() => break,
         };
-        report.costs.push(Cost::new(thing, count, before, after));
+        report.costs.push(Cost::new(kind, count, before, after));
         report.full_bytes = after.bytes;
         before = after;
     }

@@ -1,43 +1,43 @@
-//! What things took, for programs and for people.
+//! The results of `bench memory`, as structured data and as text.
 
 use super::{super::machine::Machine, Thing, steady::Resting};
 use crate::cli::output::bytes;
 use comfy_table::{Table, presets};
 use serde::Serialize;
 
-/// What all servers took.
+/// The memory use of all servers.
 #[derive(Debug, Serialize)]
 pub struct MemoryReport {
-    /// Where it ran.
+    /// The benchmark machine.
     pub machine: Machine,
-    /// Whether Ctrl-C ended it early.
+    /// Whether a signal ended the benchmark early.
     pub interrupted: bool,
-    /// Length of a key.
+    /// The key size.
     pub key_bytes: usize,
-    /// Length of a value.
+    /// The value size.
     pub value_bytes: usize,
-    /// One after the other.
+    /// The servers, in measurement order.
     pub servers: Vec<ServerReport>,
 }
 
-/// What one server took.
+/// The memory use of one server.
 #[derive(Debug, Serialize)]
 pub struct ServerReport {
-    /// Its name.
+    /// The server name.
     pub server: String,
-    /// Resident memory before anything was made.
+    /// Resident memory before any object was created.
     pub idle_bytes: u64,
-    /// The same with everything.
+    /// Resident memory with all objects.
     pub full_bytes: u64,
-    /// The same after everything was taken away, if it was looked at.
+    /// Resident memory after cleanup, if it was measured.
     pub left_bytes: Option<u64>,
-    /// Whether memory had come to rest before and after it all.
+    /// Whether memory use was stable at the first and last reading.
     pub is_steady: bool,
-    /// Each thing, in the order they were made.
+    /// The cost of each kind of object, in creation order.
     pub costs: Vec<Cost>,
 }
 
-/// What one kind of thing took.
+/// The memory cost of one kind of object.
 #[derive(Debug, Serialize)]
 pub struct Cost {
     thing: &'static str,
@@ -45,12 +45,12 @@ pub struct Cost {
     count: u64,
     grown_bytes: i64,
     bytes_each: i64,
-    /// Whether memory had come to rest when it was read.
+    /// Whether memory use was stable at both readings.
     is_steady: bool,
 }
 
 impl Cost {
-    /// `count` things made the process grow from `before` to `after`.
+    /// Computes the cost of `count` objects that grew the process from `before` to `after`.
     pub fn new(thing: Thing, count: u64, before: Resting, after: Resting) -> Self {
         let grown = after.bytes as i64 - before.bytes as i64;
         Self {
@@ -65,14 +65,15 @@ impl Cost {
 }
 
 impl MemoryReport {
-    /// As a Markdown table, which reads as well on a terminal as in a document.
+    /// Formats the report as a Markdown table, which is readable both in a terminal and in a
+    /// document.
     pub fn text(&self) -> String {
         let mut table = Table::new();
         table.load_style(presets::ASCII_MARKDOWN);
-        let mut header = vec!["each".to_owned(), "made".to_owned()];
+        let mut header = vec!["object".to_owned(), "count".to_owned()];
         header.extend(self.servers.iter().map(|server| server.server.clone()));
         table.set_header(header);
-        // A stop leaves the last servers with fewer lines.
+        // After a stop, the last server has fewer rows.
         let longest = self.servers.iter().max_by_key(|it| it.costs.len());
         for (line, cost) in longest.iter().flat_map(|it| it.costs.iter()).enumerate() {
             let mut cells = vec![cost.title.to_owned(), cost.count.to_string()];
@@ -84,7 +85,7 @@ impl MemoryReport {
             }));
             table.add_row(cells);
         }
-        let mut whole = |title: &str, of: fn(&ServerReport) -> Option<u64>| {
+        let mut add_total = |title: &str, of: fn(&ServerReport) -> Option<u64>| {
             let cell = |server: &ServerReport| {
                 of(server).map_or("-".to_owned(), |bytes| {
                     marked(bytes as i64, server.is_steady)
@@ -94,20 +95,20 @@ impl MemoryReport {
             cells.extend(self.servers.iter().map(cell));
             table.add_row(cells);
         };
-        whole("server with none of it", |it| Some(it.idle_bytes));
-        whole("server with all of it", |it| Some(it.full_bytes));
-        whole("server after all was taken away", |it| it.left_bytes);
+        add_total("total when idle", |it| Some(it.idle_bytes));
+        add_total("total with all objects", |it| Some(it.full_bytes));
+        add_total("total after cleanup", |it| it.left_bytes);
         let mut text = table.to_string();
-        let is_restless =
+        let is_unstable =
             |it: &ServerReport| !it.is_steady || it.costs.iter().any(|it| !it.is_steady);
-        if self.servers.iter().any(is_restless) {
-            text.push_str("\n\n~: memory still moved when it was read");
+        if self.servers.iter().any(is_unstable) {
+            text.push_str("\n\n~: memory use had not stabilized");
         }
         text
     }
 }
 
-/// An amount, marked if it was read while it moved.
+/// Formats a byte count, prefixed with `~` if the reading was unstable.
 fn marked(amount: i64, is_steady: bool) -> String {
     let sign = if amount < 0 { "-" } else { "" };
     let mark = if is_steady { "" } else { "~" };
@@ -134,7 +135,7 @@ mod tests {
     }
 
     #[test]
-    fn servers_stand_side_by_side() {
+    fn text_has_one_column_per_server() {
         let lease = |to, is_steady| Cost::new(Thing::Lease, 10, at(5000, true), at(to, is_steady));
         let report = MemoryReport {
             machine: Machine::here(),
@@ -154,7 +155,7 @@ mod tests {
         };
         let text = report.text();
         let lines: Vec<_> = text.lines().map(cells).collect();
-        assert_eq!(lines[0], ["", "each", "made", "a", "b", "c", ""]);
+        assert_eq!(lines[0], ["", "object", "count", "a", "b", "c", ""]);
         let lease = [
             "",
             "lease without keys",
@@ -167,9 +168,9 @@ mod tests {
         assert_eq!(lines[2], lease);
         assert_eq!(
             lines[5][1..4],
-            ["server after all was taken away", "", "2.0 MiB"]
+            ["total after cleanup", "", "2.0 MiB"]
         );
         assert_eq!(lines[5][4], "-");
-        assert!(text.ends_with("~: memory still moved when it was read"));
+        assert!(text.ends_with("~: memory use had not stabilized"));
     }
 }

@@ -1,28 +1,28 @@
-//! The memory of a process once it has come to rest.
+//! Reads a process's memory use once it has stabilized.
 
 use super::super::process::Usage;
 use anyhow::Result;
 use std::{collections::VecDeque, time::Duration};
 
-/// Samples that must agree.
+/// The number of sampling intervals over which the readings must agree.
 const SAMPLES: usize = 8;
-/// It is waited for rest so many times as long as rest must last.
+/// The maximum wait, as a multiple of the required stable time.
 const PATIENCE: usize = 10;
-/// Samples agree when they differ by no more than this,
+/// The absolute difference up to which samples agree.
 const TOLERANCE_BYTES: u64 = 64 << 10;
-/// or by no more than this part of the memory.
+/// Samples also agree if they differ by at most the memory size divided by this.
 const TOLERANCE_PART: u64 = 1000;
 
-/// What a process has resident.
+/// A reading of resident memory.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Resting {
-    /// The memory.
+    /// The resident bytes.
     pub bytes: u64,
-    /// Whether it kept still; if not, it is the last sample.
+    /// Whether the reading was stable. If not, `bytes` is simply the last sample.
     pub is_steady: bool,
 }
 
-/// Reads the memory of process `pid` once it has not changed for the time `still`.
+/// Returns the resident memory of process `pid` once it has been stable for `still`, or on timeout.
 pub async fn rest(pid: u32, still: Duration) -> Result<Resting> {
     let mut samples = Samples::default();
     let mut clock = tokio::time::interval(still / SAMPLES as u32);
@@ -39,13 +39,13 @@ pub async fn rest(pid: u32, still: Duration) -> Result<Resting> {
     })
 }
 
-/// The newest samples.
+/// A sliding window of samples.
 #[derive(Debug, Default)]
 struct Samples(VecDeque<u64>);
 
 impl Samples {
     fn add(&mut self, bytes: u64) {
-        // One more than the pauses between them.
+        // `SAMPLES` intervals need one more sample.
         if self.0.len() > SAMPLES {
             self.0.pop_front();
         }
@@ -75,7 +75,7 @@ mod tests {
     }
 
     #[test]
-    fn rest_is_when_all_newest_samples_agree() {
+    fn stable_when_the_whole_window_agrees() {
         let still = 100 << 20;
         assert!(!samples([]).agree());
         assert!(!samples([still; SAMPLES]).agree(), "not for long enough");
@@ -83,14 +83,14 @@ mod tests {
         let jump = still * 2;
         let moved = |after| samples([jump].into_iter().chain(vec![still; after]));
         assert!(!moved(SAMPLES).agree());
-        assert!(moved(SAMPLES + 1).agree(), "what was before is forgotten");
+        assert!(moved(SAMPLES + 1).agree(), "old samples leave the window");
         assert_eq!(moved(1).last(), still);
     }
 
     #[test]
-    fn a_little_may_change() {
+    fn small_changes_are_tolerated() {
         let around = |bytes: u64, by: u64| {
-            let all = (0..=SAMPLES as u64).map(|turn| bytes + turn % 2 * by);
+            let all = (0..=SAMPLES as u64).map(|index| bytes + index % 2 * by);
             samples(all).agree()
         };
         assert!(around(1 << 20, TOLERANCE_BYTES));

@@ -1,4 +1,4 @@
-//! `kvtool bench all`: every row of the project's table of goals, one after the other.
+//! `kvtool bench all`: runs each row of the standard suite and checks its performance goals.
 
 mod rows;
 
@@ -27,19 +27,19 @@ const WARM_UP: Duration = Duration::from_secs(1);
 /// Flags of `bench all`.
 #[derive(Debug, Args)]
 pub struct AllArgs {
-    /// Run these rows only
+    /// Run only these rows
     #[arg(long, value_name = "ROW,...", value_delimiter = ',')]
     only: Vec<String>,
-    /// Time of each run
+    /// Duration of each run
     #[arg(long, value_name = "DURATION", default_value = "5s", value_parser = duration::parse)]
     duration: Duration,
-    /// Keys of the row that reads a page out of many
+    /// Number of keys for the page-many row
     #[arg(long, value_name = "N", default_value_t = 1_000_000)]
     keys: u64,
-    /// Overwrites before the row that lists overwritten keys
+    /// Number of overwrites before the list-overwritten row
     #[arg(long, value_name = "N", default_value_t = 1_000_000)]
     overwrites: u64,
-    /// What all keys start with; every row adds a name of its own
+    /// Prefix of all keys; each row adds its own sub-prefix
     #[arg(long, value_name = "TEXT", default_value = "bench/")]
     prefix: String,
     #[command(flatten)]
@@ -50,7 +50,7 @@ pub struct AllArgs {
     client: ClientArgs,
 }
 
-/// What the suite found.
+/// The results of the suite.
 #[derive(Debug, Serialize)]
 struct SuiteReport {
     machine: Machine,
@@ -68,12 +68,12 @@ struct RowReport {
     goals: Vec<Verdict>,
 }
 
-/// Runs the rows.
+/// Runs the selected rows.
 pub async fn run(args: &AllArgs) -> Result<()> {
     let mut sides = Sides::new(&args.sides, &args.client)?;
     if let Some(raw) = sides.all.iter().find(|side| side.is_raw()) {
         return Err(UsageError::new(format!(
-            "the table of goals is about servers: measure {} with bench put or txn-put",
+            "bench all measures only servers: measure {} with bench put or txn-put",
             raw.name
         ))
         .into());
@@ -112,7 +112,7 @@ pub async fn run(args: &AllArgs) -> Result<()> {
                 row.name, ratio.server, ratio.against
             ));
         }
-        // The other rows run all the same.
+        // A run without successful operations fails the command, but the remaining rows still run.
         let checked = comparison.runs.iter().try_for_each(Report::check);
         outcome = finished.and(outcome).and(checked);
         report.rows.push(row.report(comparison, &sides));
@@ -121,7 +121,7 @@ pub async fn run(args: &AllArgs) -> Result<()> {
         }
     }
     report.interrupted = stop.is_set();
-    // The rows before one that fails took their time, and are shown all the same.
+    // Print the completed rows even after a failure, because they are slow to obtain.
     if !report.rows.is_empty() {
         args.output.print(&report, SuiteReport::text)?;
     }
@@ -137,7 +137,7 @@ fn chosen(mut rows: Vec<Row>, only: &[String]) -> Result<Vec<Row>, UsageError> {
     if let Some(name) = only.iter().find(|name| !known(name)) {
         let names: Vec<_> = rows.iter().map(|row| row.name).collect();
         return Err(UsageError::new(format!(
-            "no row is called {name}: the rows are {}",
+            "unknown row {name}: the rows are {}",
             names.join(", ")
         )));
     }
@@ -177,7 +177,7 @@ impl Row {
             let noop = match target(&ratio.against) {
                 None => Some(false),
                 Some(Target::Noop) => Some(true),
-                // Nobody is to reach what keeps no more than it must.
+                // No goals are defined against the other baselines.
                 Some(_) => None,
             };
             let goals = self.goals.iter();
@@ -196,13 +196,15 @@ impl Row {
 }
 
 impl SuiteReport {
-    /// The servers, in the order of their columns: a stop or a failure leaves the last row with fewer.
+    /// Returns the servers in column order. It uses the first row, because a stop or failure may
+    /// cut the last one short.
     fn servers(&self) -> Vec<&str> {
         let sides = self.rows.first().map_or(&[][..], |row| &row.sides);
         sides.iter().map(|side| side.server.as_str()).collect()
     }
 
-    /// As a Markdown table, which reads as well on a terminal as in a document.
+    /// Formats the report as Markdown tables, which are readable both in a terminal and in a
+    /// document.
     fn text(&self) -> String {
         let mut table = Table::new();
         table.load_style(presets::ASCII_MARKDOWN);
@@ -218,7 +220,7 @@ impl SuiteReport {
         format!("{table}\n\n{}", self.cost_table())
     }
 
-    /// How far the runs of a row lie apart, and what an operation costs the server's process.
+    /// Returns a table of each row's spread, CPU time per operation and memory use.
     fn cost_table(&self) -> Table {
         let mut table = Table::new();
         table.load_style(presets::ASCII_MARKDOWN);
@@ -247,12 +249,12 @@ impl SuiteReport {
 }
 
 impl RowReport {
-    /// What a server did in this row, if it had its turn.
+    /// Returns a server's results in this row, if it was measured.
     fn side(&self, server: &str) -> Option<&SideSummary> {
         self.sides.iter().find(|side| side.server == server)
     }
 
-    /// The first server against this one.
+    /// Returns the ratio of the first server to `against`.
     fn ratio(&self, against: &str) -> Option<f64> {
         let ratio = self.ratios.iter().find(|ratio| ratio.against == against)?;
         self.metric.of(ratio)
@@ -283,7 +285,7 @@ mod tests {
     use super::{super::stats::Summary, *};
 
     #[test]
-    fn a_server_without_a_turn_leaves_its_column_empty() {
+    fn unmeasured_server_has_empty_cells() {
         let numbers = Summary::of([7.0]).unwrap();
         let ours = SideSummary {
             server: "ours".to_owned(),
@@ -317,7 +319,7 @@ mod tests {
             .unwrap()
             .to_string();
         assert!(
-            error.contains("no row is called fly: the rows are list-fresh"),
+            error.contains("unknown row fly: the rows are list-fresh"),
             "{error}"
         );
     }

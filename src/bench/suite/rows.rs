@@ -1,41 +1,41 @@
-//! The rows of the table of goals.
+//! The rows of the standard suite and their performance goals.
 
 use super::super::{compare::Ratio, plan::Workload};
 use serde::Serialize;
 
-/// Keys of every row that does not say otherwise.
+/// The default number of keys of a row.
 const KEYS: u64 = 10_000;
-/// Keys of the small page, whose time a page out of many is compared with.
+/// The number of keys for `page-few`, the reference for `page-many`.
 const FEW_KEYS: u64 = 1_000;
 const PAGE_KEYS: u64 = 500;
 const WATCHERS_PER_STREAM: u64 = 100;
 
-/// One row: a workload, its load, and what it is to reach.
+/// One benchmark of the suite: a workload, its load and its goals.
 pub struct Row {
-    /// What `--only` calls it.
+    /// The name used with `--only`.
     pub name: &'static str,
-    /// What people call it.
+    /// The human-readable title.
     pub title: &'static str,
-    /// What the clients ask for.
+    /// The requests to send.
     pub workload: Workload,
-    /// How many ask.
+    /// The number of clients.
     pub clients: u64,
-    /// Rows with the same name of data share it.
+    /// The name of the data set. Rows with the same name share their keys.
     pub data: &'static str,
-    /// How many keys it has.
+    /// The number of keys in the data set.
     pub keys: u64,
-    /// What happens before the first run.
+    /// The preparation before the first run.
     pub setup: Setup,
-    /// What it is judged by.
+    /// The metric that the goals apply to.
     pub metric: Metric,
-    /// The bounds of its ratios.
+    /// The limits on the row's ratios.
     pub goals: &'static [Goal],
 }
 
-/// What happens before the first run of a row.
+/// The preparation before the first run of a row.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Setup {
-    /// Nothing is needed.
+    /// No preparation.
     Nothing,
     /// Every key is written.
     Prefill,
@@ -43,20 +43,20 @@ pub enum Setup {
     Overwrite,
 }
 
-/// What a row is judged by.
+/// The metric that a row's goals apply to.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Metric {
-    /// More is better.
+    /// Throughput; higher is better.
     OperationsPerSecond,
-    /// Less is better.
+    /// Median latency; lower is better.
     P50,
 }
 
-/// The bound of a ratio.
+/// A limit on a ratio.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub struct Goal {
-    /// Against the empty server, or against any other.
+    /// Whether the goal applies against the no-op server instead of a real one.
     pub noop: bool,
     bound: Bound,
 }
@@ -105,9 +105,10 @@ const fn at_most(ratio: f64) -> Goal {
     }
 }
 
-/// All rows, in the order they run; the last one reads out of `keys` keys.
+/// Returns all rows in execution order. The last one pages through `keys` keys.
 ///
-/// Lists come before anything has grown the server, the large key space last.
+/// The list rows run first, before other rows have grown the server, and the large key space comes
+/// last.
 pub fn rows(keys: u64) -> Vec<Row> {
     let list = Workload::Range {
         serializable: false,
@@ -219,7 +220,7 @@ impl Row {
 }
 
 impl Metric {
-    /// The ratio that counts.
+    /// Returns the ratio for this metric.
     pub fn of(self, ratio: &Ratio) -> Option<f64> {
         match self {
             Self::OperationsPerSecond => ratio.throughput,
@@ -229,7 +230,7 @@ impl Metric {
 }
 
 impl Goal {
-    /// Whether `ratio` meets it.
+    /// Checks `ratio` against this goal.
     pub fn verdict(&self, metric: Metric, ratio: &Ratio) -> Verdict {
         let found = metric.of(ratio);
         let (sign, bound, met) = match self.bound {
@@ -246,7 +247,7 @@ impl Goal {
 }
 
 impl Verdict {
-    /// The verdict for people.
+    /// Formats the verdict as human-readable text.
     pub fn text(&self) -> String {
         let met = if self.met { "met" } else { "missed" };
         format!("{} {}: {met}", self.goal, self.against)

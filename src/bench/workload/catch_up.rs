@@ -1,4 +1,4 @@
-//! Watches that begin in the past.
+//! Watches that start at a past revision.
 
 use super::{Seat, Session};
 use crate::bench::h2_client::Wire;
@@ -9,10 +9,10 @@ use crate::pb::etcdserverpb::watch_request::RequestUnion;
 use crate::pb::etcdserverpb::{RangeRequest, WatchCreateRequest, WatchRequest};
 use tonic::Status;
 
-/// Where the keys begin, and, as the end of a range, all that follow.
+/// The smallest key. As a range end, it means no upper bound.
 const ZERO: &[u8] = b"\0";
 
-/// Watches all keys from some revisions ago until it has heard of the newest one, again and again.
+/// A client that repeatedly watches all keys from a past revision until it reaches the current one.
 pub struct CatchUpSession {
     kv: Kv,
     watch: WatchClient<Wire>,
@@ -20,11 +20,11 @@ pub struct CatchUpSession {
 }
 
 impl CatchUpSession {
-    /// A client that begins so many revisions ago.
-    pub fn new(seat: Seat, revisions: u64) -> Self {
+    /// Creates a client that replays `revisions` revisions per request.
+    pub fn new(slot: Seat, revisions: u64) -> Self {
         Self {
-            kv: seat.client.kv,
-            watch: seat.client.watch,
+            kv: slot.client.kv,
+            watch: slot.client.watch,
             revisions: revisions.try_into().unwrap_or(i64::MAX),
         }
     }
@@ -35,8 +35,8 @@ impl CatchUpSession {
             count_only: true,
             ..RangeRequest::default()
         };
-        let answer = self.kv.range(&request).await?;
-        Ok(answer.header.unwrap_or_default().revision)
+        let response = self.kv.range(&request).await?;
+        Ok(response.header.unwrap_or_default().revision)
     }
 }
 
@@ -44,10 +44,10 @@ impl Session for CatchUpSession {
     async fn send(&mut self, _index: u64) -> Result<usize, Status> {
         let newest = self.newest().await?;
         let start = newest.saturating_sub(self.revisions - 1);
-        // The first revision is the one before anything was written.
+        // Revision 1 is the empty store and has no events.
         if start < 2 {
-            let sentence = "the server has not so many revisions: lower --revisions, or write more";
-            return Err(Status::out_of_range(sentence));
+            let message = "the server has too few revisions: lower --revisions, or write more first";
+            return Err(Status::out_of_range(message));
         }
         let create = WatchCreateRequest {
             key: ZERO.into(),
@@ -59,16 +59,16 @@ impl Session for CatchUpSession {
             request_union: Some(RequestUnion::CreateRequest(create)),
         };
         let (_open, requests) = held_open(vec![request]);
-        let mut answers = self.watch.watch(requests).await?.into_inner();
-        while let Some(answer) = answers.message().await? {
-            if answer.canceled {
-                return Err(Status::out_of_range(answer.cancel_reason));
+        let mut responses = self.watch.watch(requests).await?.into_inner();
+        while let Some(response) = responses.message().await? {
+            if response.canceled {
+                return Err(Status::out_of_range(response.cancel_reason));
             }
-            let last = answer.events.last().and_then(|event| event.kv.as_ref());
+            let last = response.events.last().and_then(|event| event.kv.as_ref());
             if last.is_some_and(|kv| kv.mod_revision >= newest) {
                 return Ok(0);
             }
         }
-        Err(Status::unavailable("the server ended the watch"))
+        Err(Status::unavailable("the server closed the watch stream"))
     }
 }

@@ -14,10 +14,10 @@ const GRANT: usize = 0;
 const KEEP_ALIVE: usize = 1;
 const REVOKE: usize = 2;
 
-/// One keep-alive is under way at a time.
+/// Only one keep-alive is in flight at a time.
 const KEEP_ALIVE_QUEUE: usize = 1;
 
-/// Takes one lease after another through its life.
+/// A client that grants, renews and revokes one lease after another.
 pub struct LeaseSession {
     lease: LeaseClient<Wire>,
     ttl_seconds: i64,
@@ -25,7 +25,7 @@ pub struct LeaseSession {
     step: Step,
 }
 
-/// What comes next for the lease with this id.
+/// The next request, with the ID of the current lease.
 #[derive(Clone, Copy)]
 enum Step {
     Grant,
@@ -33,17 +33,17 @@ enum Step {
     Revoke(i64),
 }
 
-/// The stream a client keeps its leases alive on.
+/// A client's keep-alive stream.
 struct KeepAlives {
     requests: mpsc::Sender<LeaseKeepAliveRequest>,
     answers: Streaming<LeaseKeepAliveResponse>,
 }
 
 impl LeaseSession {
-    /// A client whose leases live `ttl_seconds`.
-    pub fn new(seat: Seat, ttl_seconds: i64) -> Self {
+    /// Creates a client whose leases have a TTL of `ttl_seconds`.
+    pub fn new(slot: Seat, ttl_seconds: i64) -> Self {
         Self {
-            lease: seat.client.lease,
+            lease: slot.client.lease,
             ttl_seconds,
             keep_alives: None,
             step: Step::Grant,
@@ -58,7 +58,7 @@ impl LeaseSession {
         Ok(self.lease.lease_grant(request).await?.into_inner().id)
     }
 
-    /// On any error the stream is dropped, and opened again by the next call.
+    /// Renews a lease. After a stream error, the next call opens a new stream.
     async fn keep_alive(&mut self, id: i64) -> Result<(), Status> {
         let mut stream = match self.keep_alives.take() {
             Some(stream) => {
@@ -66,14 +66,14 @@ impl LeaseSession {
                 stream.requests.send(request).await.map_err(|_| ended())?;
                 stream
             }
-            // The server may answer the call only once the first request is there.
+            // The server may send response headers only after the first request.
             None => self.open(LeaseKeepAliveRequest { id }).await?,
         };
-        let answer = stream.answers.message().await?.ok_or_else(ended)?;
+        let response = stream.answers.message().await?.ok_or_else(ended)?;
         self.keep_alives = Some(stream);
-        if answer.ttl <= 0 {
+        if response.ttl <= 0 {
             return Err(Status::not_found(
-                "the lease was gone before its keep-alive",
+                "the lease expired before its keep-alive",
             ));
         }
         Ok(())
@@ -95,7 +95,7 @@ impl LeaseSession {
 
 impl Session for LeaseSession {
     async fn send(&mut self, _index: u64) -> Result<usize, Status> {
-        // Whatever fails, the next lease starts afresh.
+        // After any failure, start over with a new lease.
         match std::mem::replace(&mut self.step, Step::Grant) {
             Step::Grant => {
                 self.step = Step::KeepAlive(self.grant().await?);
@@ -115,5 +115,5 @@ impl Session for LeaseSession {
 }
 
 fn ended() -> Status {
-    Status::unavailable("the server ended the keep-alive stream")
+    Status::unavailable("the server closed the keep-alive stream")
 }

@@ -1,4 +1,4 @@
-//! Gets and puts.
+//! A mix of gets and puts.
 
 use super::{GetSession, PutSession, Seat, Session};
 use crate::bench::h2_client::Connection;
@@ -8,7 +8,7 @@ use tonic::Status;
 const GET: usize = 0;
 const PUT: usize = 1;
 
-/// Reads or writes some key.
+/// A client that randomly chooses between a get and a put.
 pub struct MixedSession {
     get: GetSession,
     put: PutSession<Connection>,
@@ -17,17 +17,17 @@ pub struct MixedSession {
 }
 
 impl MixedSession {
-    /// A client that gets `reads_per_write` times for every put, on average.
-    pub fn new(seat: Seat, reads_per_write: f64, serializable: bool) -> Self {
+    /// Creates a client that averages `reads_per_write` gets per put.
+    pub fn new(slot: Seat, reads_per_write: f64, serializable: bool) -> Self {
         let Seat {
             number,
             clients,
             client,
             mut picker,
             values,
-        } = seat;
+        } = slot;
         let dice = SmallRng::from_rng(picker.rng());
-        let seat = |picker| Seat {
+        let slot = |picker| Seat {
             number,
             clients,
             client: client.clone(),
@@ -35,8 +35,8 @@ impl MixedSession {
             values: values.clone(),
         };
         Self {
-            get: GetSession::new(seat(picker.fork()), serializable),
-            put: PutSession::new(seat(picker)),
+            get: GetSession::new(slot(picker.fork()), serializable),
+            put: PutSession::new(slot(picker)),
             read_share: read_share(reads_per_write),
             dice,
         }
@@ -53,7 +53,7 @@ impl Session for MixedSession {
     }
 }
 
-/// The share of reads among all requests.
+/// Returns the fraction of requests that are reads.
 fn read_share(reads_per_write: f64) -> f64 {
     1.0 - 1.0 / (1.0 + reads_per_write)
 }

@@ -1,4 +1,4 @@
-//! What one client sends, request by request.
+//! The clients of each workload.
 
 mod catch_up;
 mod lease;
@@ -24,56 +24,55 @@ use tonic::Status;
 
 /// One client of a workload.
 pub trait Session {
-    /// Sends the next request; `index` is its number among the thread's requests. Answers with
-    /// the kind of operation it was.
+    /// Sends the next request and returns its operation kind. `index` counts the thread's requests.
     async fn send(&mut self, index: u64) -> Result<usize, Status>;
 }
 
-/// What can be written to.
+/// A destination for writes: a server or FoundationDB.
 pub trait Writer {
-    /// Puts.
+    /// Puts a key.
     async fn put(&mut self, key: Bytes, value: Bytes) -> Result<(), Status>;
 
-    /// Puts, if the key is at this modification revision; 0 if it does not exist.
+    /// Puts a key if its mod revision equals `revision`. 0 matches a missing key.
     async fn put_if(&mut self, key: Bytes, value: Bytes, revision: i64) -> Result<PutIf, Status>;
 }
 
-/// What became of a conditional put.
+/// The result of a conditional put.
 pub struct PutIf {
-    /// It was written.
+    /// Whether the value was written.
     pub succeeded: bool,
-    /// The revision of the key now, whoever wrote it.
+    /// The key's mod revision afterwards, whether or not the put succeeded.
     pub revision: i64,
 }
 
-/// The place of one client: its number, its connection and its data.
+/// The index, connection and data of one client.
 pub struct Seat<C = Connection> {
-    /// Its number among all clients.
+    /// The index among all clients.
     pub number: u64,
-    /// How many clients there are.
+    /// The total number of clients.
     pub clients: u64,
-    /// Its connection.
+    /// The connection.
     pub client: C,
-    /// Its keys.
+    /// The source of keys.
     pub picker: Picker,
-    /// Its values.
+    /// The source of values.
     pub values: Arc<Values>,
 }
 
 impl<C: Clone> Seat<C> {
-    /// The seat of client `number` on `client`'s connection.
-    pub fn new(lane: &Lane, number: u64, client: &C) -> Self {
-        let data = &lane.plan.data;
+    /// Creates the slot of client `number` on the connection `client`.
+    pub fn new(worker: &Lane, number: u64, client: &C) -> Self {
+        let data = &worker.plan.data;
         Self {
             number,
-            clients: lane.plan.load.clients,
+            clients: worker.plan.load.clients,
             client: client.clone(),
             picker: Picker {
                 keys: data.keys.clone(),
                 order: data
                     .sequential
-                    .then_some((lane.number as u64, lane.lanes as u64)),
-                // Neighbouring seeds give unrelated sequences.
+                    .then_some((worker.number as u64, worker.lanes as u64)),
+                // `seed_from_u64` produces unrelated sequences from adjacent seeds.
                 rng: SmallRng::seed_from_u64(data.seed.wrapping_add(number)),
             },
             values: data.values.clone(),
@@ -84,27 +83,27 @@ impl<C: Clone> Seat<C> {
 /// Picks the key of each request.
 pub struct Picker {
     keys: Arc<Keys>,
-    /// In order: the lane's number and the number of lanes, which take turns.
+    /// For sequential keys, the worker's index and the number of workers, which interleave.
     order: Option<(u64, u64)>,
     rng: SmallRng,
 }
 
 impl Picker {
-    /// The number of the key of the lane's request `index`, out of `count` keys.
+    /// Returns the key index, below `count`, for the worker's request `index`.
     pub fn index(&mut self, index: u64, count: u64) -> u64 {
         match self.order {
-            Some((lane, lanes)) => (index * lanes + lane) % count,
+            Some((worker, workers)) => (index * workers + worker) % count,
             None => self.rng.random_range(0..count),
         }
     }
 
-    /// The key of the lane's request `index`.
+    /// Returns the key for the worker's request `index`.
     pub fn key(&mut self, index: u64) -> Bytes {
         let number = self.index(index, self.keys.count());
         self.keys.key(number)
     }
 
-    /// Another picker of the same keys, with a sequence of its own.
+    /// Returns a picker of the same keys with an independent random sequence.
     pub fn fork(&mut self) -> Self {
         Self {
             keys: self.keys.clone(),
@@ -113,12 +112,12 @@ impl Picker {
         }
     }
 
-    /// All keys.
+    /// Returns all keys.
     pub fn keys(&self) -> &Keys {
         &self.keys
     }
 
-    /// Its source of randomness.
+    /// Returns the random number generator.
     pub fn rng(&mut self) -> &mut SmallRng {
         &mut self.rng
     }
@@ -137,10 +136,10 @@ mod tests {
     }
 
     #[test]
-    fn lanes_in_order_cover_every_key_once() {
+    fn sequential_workers_cover_every_key_once() {
         let mut seen = Vec::new();
-        for lane in 0..2 {
-            let mut picker = picker(Some((lane, 2)));
+        for worker in 0..2 {
+            let mut picker = picker(Some((worker, 2)));
             seen.extend((0..5).map(|index| picker.key(index)));
         }
         seen.sort();

@@ -8,7 +8,7 @@ use crate::pb::etcdserverpb::kv_client::KvClient;
 use crate::pb::etcdserverpb::{RangeRequest, RangeResponse};
 use tonic::Status;
 
-/// Reads some key.
+/// A client that reads single keys.
 pub struct GetSession {
     kv: Kv,
     picker: Picker,
@@ -16,11 +16,11 @@ pub struct GetSession {
 }
 
 impl GetSession {
-    /// A client that gets.
-    pub fn new(seat: Seat, serializable: bool) -> Self {
+    /// Creates a client for the `get` workload.
+    pub fn new(slot: Seat, serializable: bool) -> Self {
         Self {
-            kv: seat.client.kv,
-            picker: seat.picker,
+            kv: slot.client.kv,
+            picker: slot.picker,
             serializable,
         }
     }
@@ -33,17 +33,17 @@ impl Session for GetSession {
             serializable: self.serializable,
             ..RangeRequest::default()
         };
-        let answer = self.kv.range(&request).await?;
-        if answer.kvs.is_empty() {
+        let response = self.kv.range(&request).await?;
+        if response.kvs.is_empty() {
             return Err(Status::not_found(
-                "the key is missing: is someone deleting?",
+                "key not found: is another client deleting keys?",
             ));
         }
         Ok(0)
     }
 }
 
-/// Lists all keys of the key space.
+/// A client that lists the whole key space.
 pub struct RangeSession {
     kv: Kv,
     lists: KvClient<Wire>,
@@ -52,17 +52,17 @@ pub struct RangeSession {
 }
 
 impl RangeSession {
-    /// A client that lists as a `range` workload says.
-    pub fn new(seat: Seat, workload: &Workload) -> Self {
-        let (key, range_end) = seat.picker.keys().range();
+    /// Creates a client with the options of a `range` workload.
+    pub fn new(slot: Seat, workload: &Workload) -> Self {
+        let (key, range_end) = slot.picker.keys().range();
         let mut session = Self {
             request: RangeRequest {
                 key,
                 range_end,
                 ..RangeRequest::default()
             },
-            kv: seat.client.kv,
-            lists: seat.client.lists,
+            kv: slot.client.kv,
+            lists: slot.client.lists,
             stream: false,
         };
         if let &Workload::Range {
@@ -85,8 +85,8 @@ impl Session for RangeSession {
     async fn send(&mut self, _index: u64) -> Result<usize, Status> {
         if self.stream {
             let request = self.request.clone();
-            let mut pieces = self.lists.range_stream(request).await?.into_inner();
-            while pieces.message().await?.is_some() {}
+            let mut chunks = self.lists.range_stream(request).await?.into_inner();
+            while chunks.message().await?.is_some() {}
         } else {
             self.kv.range(&self.request).await?;
         }
@@ -94,7 +94,7 @@ impl Session for RangeSession {
     }
 }
 
-/// Reads pages.
+/// A client that reads pages of keys.
 pub struct PageSession {
     kv: Kv,
     first: RangeRequest,
@@ -103,10 +103,10 @@ pub struct PageSession {
 }
 
 impl PageSession {
-    /// A client that reads the first page of `limit` keys again and again, or, with `walk`,
-    /// page after page at the revision of the first, as Kubernetes does.
-    pub fn new(seat: Seat, limit: u64, walk: bool) -> Self {
-        let (key, range_end) = seat.picker.keys().range();
+    /// Creates a client that rereads the first page of `limit` keys. With `walk`, it reads
+    /// successive pages at the revision of the first, as Kubernetes does.
+    pub fn new(slot: Seat, limit: u64, walk: bool) -> Self {
+        let (key, range_end) = slot.picker.keys().range();
         let first = RangeRequest {
             key,
             range_end,
@@ -114,21 +114,21 @@ impl PageSession {
             ..RangeRequest::default()
         };
         Self {
-            kv: seat.client.kv,
+            kv: slot.client.kv,
             next: first.clone(),
             first,
             walk,
         }
     }
 
-    fn turn(&mut self, answer: &RangeResponse) {
-        match answer.kvs.last() {
-            Some(last) if answer.more => {
+    fn turn(&mut self, response: &RangeResponse) {
+        match response.kvs.last() {
+            Some(last) if response.more => {
                 let mut key = last.key.to_vec();
                 key.push(0);
                 self.next.key = key.into();
                 if self.next.revision == 0 {
-                    self.next.revision = answer.header.as_ref().map_or(0, |it| it.revision);
+                    self.next.revision = response.header.as_ref().map_or(0, |it| it.revision);
                 }
             }
             _ => self.next = self.first.clone(),
@@ -138,16 +138,16 @@ impl PageSession {
 
 impl Session for PageSession {
     async fn send(&mut self, _index: u64) -> Result<usize, Status> {
-        let answer = match self.kv.range(&self.next).await {
-            Ok(answer) => answer,
+        let response = match self.kv.range(&self.next).await {
+            Ok(response) => response,
             Err(status) => {
-                // The revision may be gone: the walk starts again.
+                // The revision may have been compacted, so restart from the first page.
                 self.next = self.first.clone();
                 return Err(status);
             }
         };
         if self.walk {
-            self.turn(&answer);
+            self.turn(&response);
         }
         Ok(0)
     }

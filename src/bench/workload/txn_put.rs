@@ -1,4 +1,4 @@
-//! Writes as Kubernetes sends them: if the key is still at the revision I know, put.
+//! Kubernetes-style writes: put a key if its mod revision is unchanged.
 
 use super::{Picker, PutIf, Seat, Session, Writer};
 use crate::bench::keys::{Keys, Values};
@@ -18,24 +18,24 @@ use std::sync::{
 };
 use tonic::Status;
 
-/// Keys asked for at once when the revisions are loaded.
+/// The page size for loading revisions.
 const LOAD_PAGE_KEYS: i64 = 10_000;
 
 const UPDATE: usize = 0;
 const CREATE: usize = 1;
 const CONFLICT: usize = 2;
 
-/// The modification revisions on the server before the run.
+/// The mod revisions of the keys before the run.
 #[derive(Debug, Default)]
 pub struct Versions {
-    /// By key number; 0 for a key that does not exist.
+    /// Revisions by key index, with 0 for a missing key.
     revisions: Vec<i64>,
-    /// Number of the next key that nobody has created yet.
+    /// The index of the next key to create.
     next_fresh: AtomicU64,
 }
 
 impl Versions {
-    /// None of `keys` exists.
+    /// Returns the state in which none of `keys` exists.
     pub fn none(keys: &Keys) -> Self {
         Self {
             revisions: vec![0; keys.count() as usize],
@@ -43,7 +43,7 @@ impl Versions {
         }
     }
 
-    /// A key that exists, and its revision.
+    /// Records the revision of an existing key.
     pub fn add(&mut self, keys: &Keys, key: &[u8], revision: i64) {
         let Some(index) = keys.index_of(key) else {
             return;
@@ -81,12 +81,12 @@ impl Versions {
     }
 }
 
-/// Updates the keys that are its own, and creates new ones.
+/// A client that updates its own keys and creates new ones.
 pub struct TxnPutSession<W> {
     writer: W,
     picker: Picker,
     values: Arc<Values>,
-    /// The first of its keys; the others follow at a distance of `stride`.
+    /// The index of this client's first key. The others follow at intervals of `stride`.
     first: u64,
     stride: u64,
     revisions: Vec<i64>,
@@ -95,20 +95,20 @@ pub struct TxnPutSession<W> {
 }
 
 impl<W: Writer> TxnPutSession<W> {
-    /// A client that updates every `clients`-th key from its number on.
-    pub fn new(seat: Seat<W>, versions: &Arc<Versions>, create_percent: u8) -> Self {
+    /// Creates a client that owns every `clients`-th key, starting at its own index.
+    pub fn new(client_slot: Seat<W>, versions: &Arc<Versions>, create_percent: u8) -> Self {
         let own = versions.revisions.iter().copied();
         Self {
-            first: seat.number,
-            stride: seat.clients,
+            first: client_slot.number,
+            stride: client_slot.clients,
             revisions: own
-                .skip(seat.number as usize)
-                .step_by(seat.clients as usize)
+                .skip(client_slot.number as usize)
+                .step_by(client_slot.clients as usize)
                 .collect(),
             versions: versions.clone(),
-            writer: seat.client,
-            picker: seat.picker,
-            values: seat.values,
+            writer: client_slot.client,
+            picker: client_slot.picker,
+            values: client_slot.values,
             create_percent,
         }
     }
@@ -124,19 +124,19 @@ impl<W: Writer> Session for TxnPutSession<W> {
         if self.picker.rng().random_range(0..100) < self.create_percent {
             let fresh = self.versions.next_fresh.fetch_add(1, Ordering::Relaxed);
             let key = self.picker.keys().fresh(fresh);
-            let answer = self.put_if(key, 0).await?;
-            return Ok(if answer.succeeded { CREATE } else { CONFLICT });
+            let response = self.put_if(key, 0).await?;
+            return Ok(if response.succeeded { CREATE } else { CONFLICT });
         }
         let slot = self.picker.index(index, self.revisions.len() as u64);
         let key = self.picker.keys().key(self.first + slot * self.stride);
         let known = &self.revisions[slot as usize];
-        let answer = self.put_if(key, *known).await?;
-        self.revisions[slot as usize] = answer.revision;
-        Ok(if answer.succeeded { UPDATE } else { CONFLICT })
+        let response = self.put_if(key, *known).await?;
+        self.revisions[slot as usize] = response.revision;
+        Ok(if response.succeeded { UPDATE } else { CONFLICT })
     }
 }
 
-/// The smallest key above `key`.
+/// Returns the smallest key after `key`.
 fn successor(key: &[u8]) -> Bytes {
     let mut next = BytesMut::with_capacity(key.len() + 1);
     next.put_slice(key);
@@ -144,19 +144,19 @@ fn successor(key: &[u8]) -> Bytes {
     next.freeze()
 }
 
-/// The revision of the key after the transaction, whoever wrote it.
-pub fn revision_after(answer: &TxnResponse) -> i64 {
-    if answer.succeeded {
-        return answer.header.as_ref().map_or(0, |header| header.revision);
+/// Returns the key's mod revision after the transaction, whether or not it succeeded.
+pub fn revision_after(response: &TxnResponse) -> i64 {
+    if response.succeeded {
+        return response.header.as_ref().map_or(0, |header| header.revision);
     }
-    let first = answer.responses.first().and_then(|op| op.response.as_ref());
+    let first = response.responses.first().and_then(|op| op.response.as_ref());
     match first {
         Some(Response::ResponseRange(range)) => range.kvs.first().map_or(0, |kv| kv.mod_revision),
         _ => 0,
     }
 }
 
-/// Puts if the key is at the revision, and reads it if not.
+/// Returns a transaction that puts the key if it is at `revision`, and otherwise reads it.
 pub fn put_if(key: Bytes, value: Bytes, revision: i64) -> TxnRequest {
     let op = |request| RequestOp {
         request: Some(request),
@@ -190,30 +190,30 @@ mod tests {
     };
 
     #[test]
-    fn the_next_update_compares_with_what_the_answer_said() {
+    fn revision_is_taken_from_the_response() {
         let header = Some(ResponseHeader {
             revision: 9,
             ..ResponseHeader::default()
         });
-        let mut answer = TxnResponse {
+        let mut response = TxnResponse {
             header,
             succeeded: true,
             responses: Vec::new(),
         };
-        assert_eq!(revision_after(&answer), 9);
-        answer.succeeded = false;
-        assert_eq!(revision_after(&answer), 0);
+        assert_eq!(revision_after(&response), 9);
+        response.succeeded = false;
+        assert_eq!(revision_after(&response), 0);
         let kv = KeyValue {
             mod_revision: 7,
             ..KeyValue::default()
         };
-        answer.responses = vec![ResponseOp {
+        response.responses = vec![ResponseOp {
             response: Some(Response::ResponseRange(RangeResponse {
                 kvs: vec![kv],
                 ..RangeResponse::default()
             })),
         }];
-        assert_eq!(revision_after(&answer), 7);
+        assert_eq!(revision_after(&response), 7);
     }
 
     #[test]

@@ -8,7 +8,7 @@ use bytes::Bytes;
 use std::sync::Arc;
 use tonic::Status;
 
-/// Puts some value under some key.
+/// A client that puts random values.
 pub struct PutSession<W> {
     writer: W,
     picker: Picker,
@@ -16,12 +16,12 @@ pub struct PutSession<W> {
 }
 
 impl<W: Writer> PutSession<W> {
-    /// A client that puts.
-    pub fn new(seat: Seat<W>) -> Self {
+    /// Creates a client for the `put` workload.
+    pub fn new(slot: Seat<W>) -> Self {
         Self {
-            writer: seat.client,
-            picker: seat.picker,
-            values: seat.values,
+            writer: slot.client,
+            picker: slot.picker,
+            values: slot.values,
         }
     }
 }
@@ -47,10 +47,10 @@ impl Writer for Connection {
 
     async fn put_if(&mut self, key: Bytes, value: Bytes, revision: i64) -> Result<PutIf, Status> {
         let request = txn_put::put_if(key, value, revision);
-        let answer = self.kv.txn(request).await?;
+        let response = self.kv.txn(request).await?;
         Ok(PutIf {
-            succeeded: answer.succeeded,
-            revision: txn_put::revision_after(&answer),
+            succeeded: response.succeeded,
+            revision: txn_put::revision_after(&response),
         })
     }
 }
