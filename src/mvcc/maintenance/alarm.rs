@@ -1,4 +1,5 @@
-//! Alarms: what a server has raised about its keyspace, until an operator clears it.
+//! Alarms, which a server raises for its keyspace and which stay active until an operator disarms
+//! them.
 
 use crate::error::{Error, Result};
 use crate::mvcc::keyspace::State;
@@ -7,18 +8,18 @@ use crate::pb::etcdserverpb::alarm_request::AlarmAction;
 use crate::pb::etcdserverpb::{AlarmMember, AlarmRequest, AlarmResponse, AlarmType};
 use bytes::{Buf, BufMut, Bytes, BytesMut};
 
-/// The name of the alarms' metadata record.
+/// The metadata record that lists the active alarms.
 pub const META: &str = "alarms";
-/// Alarms that may be raised at a time: far more than a few for each server.
+/// Maximum number of active alarms, far more than the few that each server needs.
 const ALARMS_MAX: usize = 1024;
 
-/// Reads the record of all raised alarms.
+/// Decodes the list of active alarms.
 pub fn decode(record: Option<Bytes>) -> Result<Vec<AlarmMember>> {
     let mut record = record.unwrap_or_default();
     if !record.len().is_multiple_of(12) {
         return Err(Error::CorruptRecord {
             subspace: 'm',
-            detail: "alarms of a wrong length",
+            detail: "the alarm record has an invalid length",
         });
     }
     let mut alarms = Vec::with_capacity(record.len() / 12);
@@ -30,7 +31,7 @@ pub fn decode(record: Option<Bytes>) -> Result<Vec<AlarmMember>> {
     Ok(alarms)
 }
 
-/// The record of all raised alarms.
+/// Encodes the list of active alarms.
 pub fn encode(alarms: &[AlarmMember]) -> Bytes {
     let mut out = BytesMut::with_capacity(alarms.len() * 12);
     for alarm in alarms {
@@ -40,7 +41,7 @@ pub fn encode(alarms: &[AlarmMember]) -> Bytes {
     out.freeze()
 }
 
-/// The alarms a GET request asks for; NONE asks for all.
+/// Returns the alarms that match a GET request. Type NONE matches all.
 pub fn matching(alarms: Vec<AlarmMember>, request: &AlarmRequest) -> Vec<AlarmMember> {
     let wanted = |alarm: &AlarmMember| {
         request.alarm == AlarmType::None as i32 || alarm.alarm == request.alarm
@@ -48,30 +49,31 @@ pub fn matching(alarms: Vec<AlarmMember>, request: &AlarmRequest) -> Vec<AlarmMe
     alarms.into_iter().filter(wanted).collect()
 }
 
-/// Raises or clears an alarm; answers the alarm if there was something to do.
-pub async fn change(scratch: &mut Scratch, request: &AlarmRequest) -> Result<AlarmResponse> {
-    let mut alarms = decode(scratch.meta(META).await?)?;
+/// Applies an alarm request. The response lists the alarms that were fetched, activated or
+/// deactivated.
+pub async fn change(overlay: &mut Scratch, request: &AlarmRequest) -> Result<AlarmResponse> {
+    let mut alarms = decode(overlay.meta(META).await?)?;
     let named = AlarmMember {
         member_id: request.member_id,
         alarm: request.alarm,
     };
-    let place = alarms.iter().position(|alarm| *alarm == named);
+    let index = alarms.iter().position(|alarm| *alarm == named);
     let mut response = AlarmResponse::default();
-    match (AlarmAction::try_from(request.action), place) {
+    match (AlarmAction::try_from(request.action), index) {
         (Ok(AlarmAction::Get), _) => response.alarms = matching(alarms.clone(), request),
-        (Ok(AlarmAction::Activate), place) if request.alarm != AlarmType::None as i32 => {
-            if place.is_none() {
+        (Ok(AlarmAction::Activate), index) if request.alarm != AlarmType::None as i32 => {
+            if index.is_none() {
                 if alarms.len() >= ALARMS_MAX {
                     return Err(Error::TooManyAlarms);
                 }
                 alarms.push(named);
-                store(scratch, &alarms);
+                store(overlay, &alarms);
             }
             response.alarms.push(named);
         }
-        (Ok(AlarmAction::Deactivate), Some(place)) => {
-            alarms.remove(place);
-            store(scratch, &alarms);
+        (Ok(AlarmAction::Deactivate), Some(index)) => {
+            alarms.remove(index);
+            store(overlay, &alarms);
             response.alarms.push(named);
         }
         _ => {}
@@ -79,12 +81,12 @@ pub async fn change(scratch: &mut Scratch, request: &AlarmRequest) -> Result<Ala
     Ok(response)
 }
 
-fn store(scratch: &mut Scratch, alarms: &[AlarmMember]) {
-    note(&mut scratch.state, alarms);
-    scratch.set_meta(META, encode(alarms));
+fn store(overlay: &mut Scratch, alarms: &[AlarmMember]) {
+    note(&mut overlay.state, alarms);
+    overlay.set_meta(META, encode(alarms));
 }
 
-/// Notes in a state which kinds of alarms are raised.
+/// Sets the alarm flags of `state` from the active alarms.
 pub fn note(state: &mut State, alarms: &[AlarmMember]) {
     let raised = |kind: AlarmType| alarms.iter().any(|alarm| alarm.alarm == kind as i32);
     state.no_space = raised(AlarmType::Nospace);
@@ -98,9 +100,9 @@ mod tests {
     use crate::mvcc::{Instance, Options};
     use crate::store::{Store, memory::Memory};
 
-    /// Any member id is taken, so a client could make the record as long as it likes.
+    /// Any member ID is accepted, so without a limit a client could grow the record indefinitely.
     #[tokio::test]
-    async fn only_so_many_alarms_are_raised_at_a_time() {
+    async fn number_of_active_alarms_is_limited() {
         let store = Store::Memory(Memory::new());
         let opened = Instance::open(store, "test", Options::default()).await;
         let instance = opened.unwrap();
@@ -117,7 +119,7 @@ mod tests {
         }
         let further = change(AlarmAction::Activate, u64::MAX).await;
         assert_eq!(further, Err(Error::TooManyAlarms));
-        // This one is raised already.
+        // This alarm is already active.
         change(AlarmAction::Activate, 0).await.unwrap();
         change(AlarmAction::Deactivate, 0).await.unwrap();
         change(AlarmAction::Activate, u64::MAX).await.unwrap();

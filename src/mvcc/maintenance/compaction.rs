@@ -1,12 +1,12 @@
-//! Compaction: forgetting what happened before a revision.
+//! Compaction: discards the history before a revision.
 //!
-//! The compacted revision is committed first, by the sequencer; from then on older revisions
-//! are refused. Deletion follows in bounded batches off the write path. It walks the history
-//! between the last compaction and this one: every change there supersedes the version of its
-//! key before it, and nothing older is left, for the compaction before has seen to that. So it
-//! costs what has changed, not what is stored. Where a store packs what is appended, it looks ahead
-//! first ([`Ahead`]). How far it came is written with each batch: a
-//! compaction that is killed goes on where it was.
+//! The sequencer first commits the compacted revision, after which older revisions are rejected.
+//! Deletion then runs in bounded batches, off the write path. It scans the history between the
+//! previous compaction and this one. Each change there supersedes the previous version of its key,
+//! and the previous compaction has already removed anything older. The cost is therefore
+//! proportional to the number of changes, not to the amount of stored data. On a store that packs
+//! appended records, deletion uses a [`Lookahead`]. Progress is written with each batch, so an
+//! interrupted compaction resumes where it stopped.
 
 use crate::error::{Error, Result};
 use crate::mvcc::keyspace::background::{Job, pause_after};
@@ -30,94 +30,96 @@ use std::time::Duration;
 use tokio::sync::watch;
 use tokio::time::Instant;
 
-/// The metadata record that says up to where deletion has come.
+/// The metadata record with the deletion progress.
 const META_PROGRESS: &str = "compaction progress";
-/// The metadata record that says which revision the last batch of deletions was to compact to.
+/// The metadata record with the target revision of the last deletion batch.
 const META_TARGET: &str = "compaction target";
-/// What the metadata records begin with that say when somebody held deletion last, in ms since 1970.
+/// The prefix of hold records. Each has the time of the hold's last renewal, in Unix milliseconds.
 const META_HELD: &str = "compaction held/";
-/// The metadata record that says which revision was the newest when: of each sample the time, in ms since 1970 by the
-/// clock of the keyspace, and the revision.
+/// The metadata record that maps times to revisions. Each sample is a keyspace clock time in Unix
+/// milliseconds and the latest revision at that time.
 const META_SAMPLES: &str = "compaction samples";
-/// Changes looked at for one batch of deletions.
+/// The changes examined for one deletion batch.
 const PAGE: PageLimit = PageLimit {
     items: 1000,
     bytes: 1 << 20,
 };
-/// How far a compaction looks ahead: so many changes, or so many bytes of them. In tests of this crate
-/// not far, so that they meet the end of it.
+/// The limits of a lookahead. The item limit is small in unit tests so that they reach it.
 const AHEAD: PageLimit = PageLimit {
     items: if cfg!(test) { 10 } else { 64 * 1024 },
     bytes: 16 << 20,
 };
-/// And for how long, so that the view lasts for what follows.
+/// The time limit of a lookahead, so that the view lasts for the remaining reads.
 const AHEAD_TIME: Duration = Duration::from_secs(1);
-/// Bytes of large values after which a batch of deletions ends: a store that has them in its tables reads them for
-/// that, and writes wait meanwhile.
+/// A deletion batch ends after this many bytes of large values. A store that keeps them in its
+/// tables reads them to delete them, and blocks writes while it does.
 pub(crate) const LARGE_VALUES_BYTES: u64 = 16 << 20;
-/// Pause after a batch, so that writes go in between.
+/// The pause after each batch, which lets client writes through.
 const BATCH_PAUSE: Duration = Duration::from_millis(1);
-/// How long deletion waits where there are several servers, for one that lags a little: it still
-/// finds what its watchers have not seen, and a compaction does not end them. Tests of this crate wait less.
+/// The delay before deletion starts when there are several servers. A slightly lagging server can
+/// then still read the events that its watchers need, so they are not canceled. Shorter in unit
+/// tests.
 pub(crate) const DELETION_DELAY: Duration =
     Duration::from_millis(if cfg!(test) { 300 } else { 1000 });
-/// How often a server that waits for another one looks how far that has come, beside being told.
+/// How often a server polls the leader's deletion progress, in addition to change notifications.
 const FOLLOW_INTERVAL: Duration = Duration::from_millis(500);
-/// How long a server that leads may delete nothing, until those who wait for it elsewhere are told.
+/// How long the leader may make no progress before requests waiting on other servers fail.
 pub(crate) const STALLED: Duration = Duration::from_secs(120);
-/// How long deletion waits after it was seen to be [held](hold) anew.
+/// How long deletion waits after it sees a new or renewed [hold].
 const HELD: Duration = Duration::from_secs(15);
-/// How often somebody tries to hold it while others write how far they have come.
+/// Attempts to write a hold while deletion keeps changing the progress record.
 const HOLD_ATTEMPTS: usize = 100;
-/// Pause before a failed batch is tried again.
+/// Delay before a failed batch is retried.
 const RETRY_PAUSE: Duration = Duration::from_millis(500);
 
-/// How often compaction by number of revisions looks.
+/// The interval of revision-based auto-compaction.
 const REVISION_INTERVAL: Duration = Duration::from_secs(300);
-/// How finely compaction by age knows when a revision was: a tenth of the age, within bounds.
+/// Periodic compaction samples the revision ten times per retention period, within the interval
+/// limits below.
 const PERIODIC_SAMPLES: u32 = 10;
 const MIN_SAMPLE_INTERVAL: Duration = Duration::from_millis(100);
 const MAX_SAMPLE_INTERVAL: Duration = Duration::from_secs(300);
-/// Samples of one age, at most, however long that is and however often the keyspace is opened.
+/// Maximum number of samples per retention period, regardless of its length and of how often the
+/// keyspace is opened.
 const SAMPLES_MAX: i64 = 100;
-/// What one takes in its record.
+/// The encoded size of one sample.
 const SAMPLE_BYTES: usize = 16;
 
-/// When old revisions are compacted without being asked.
+/// The automatic compaction policy.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum AutoCompaction {
-    /// Never.
+    /// Never compact automatically.
     Off,
-    /// Revisions older than this.
+    /// Compact revisions older than this.
     Periodic(Duration),
-    /// All but the newest this many revisions.
+    /// Keep only this many of the latest revisions.
     Revisions(i64),
 }
 
-/// Makes `revision` the oldest that can be read; answers the newest.
-pub fn begin(scratch: &mut Scratch, revision: i64) -> Result<i64> {
-    if revision <= scratch.state.compacted {
+/// Sets the compacted revision and returns the latest revision.
+pub fn begin(overlay: &mut Scratch, revision: i64) -> Result<i64> {
+    if revision <= overlay.state.compacted {
         return Err(Error::Compacted);
     }
-    if revision > scratch.state.revision {
+    if revision > overlay.state.revision {
         return Err(Error::FutureRevision);
     }
-    scratch.state.compacted = revision;
-    Ok(scratch.state.revision)
+    overlay.state.compacted = revision;
+    Ok(overlay.state.revision)
 }
 
-/// How far deletion has come.
+/// The progress of deletion.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 struct Progress {
-    /// The compaction up to this revision is finished.
+    /// Compaction is complete up to this revision.
     complete: i64,
-    /// The next change to look at. What a finished compaction looked at last is looked at again
-    /// by the next one: a deletion at the compacted revision itself stays until then.
+    /// The next change to examine. The next compaction examines this one's last revision again,
+    /// because a tombstone at the compacted revision is kept until then.
     next: Revision,
 }
 
 impl Progress {
-    /// Before the first compaction.
+    /// The progress before the first compaction.
     const START: Self = Self {
         complete: -1,
         next: Revision { main: 0, sub: 0 },
@@ -130,7 +132,7 @@ impl Progress {
         if record.len() != 20 {
             return Err(Error::CorruptRecord {
                 subspace: 'm',
-                detail: "compaction progress of a wrong length",
+                detail: "the compaction progress record has an invalid length",
             });
         }
         Ok(Some(Self {
@@ -154,7 +156,7 @@ impl Progress {
         Op::Set(layout.meta(META_PROGRESS), self.encode())
     }
 
-    /// For what is written only as long as this is how far it has come.
+    /// Returns a guard that holds only while the progress record equals `stored`.
     fn guard(stored: Option<Self>, layout: &Layout) -> Guard {
         Guard {
             key: layout.meta(META_PROGRESS),
@@ -163,26 +165,26 @@ impl Progress {
     }
 }
 
-/// Says that there was no compaction yet. Without a record, a deletion that goes on while its instance is
-/// removed would find nothing that forbids it.
+/// Returns the write of the initial progress record. If the record could be absent, a deletion
+/// batch would still pass its guard after the instance is removed.
 pub fn none(layout: &Layout) -> Op {
     Progress::START.write(layout)
 }
 
-/// The revision up to which superseded versions are deleted.
+/// Returns the revision up to which superseded versions have been deleted.
 pub async fn complete(view: &View, layout: &Layout) -> Result<i64> {
     let progress = Progress::load(view, layout).await?;
     Ok(progress.unwrap_or(Progress::START).complete)
 }
 
-/// The first change whose predecessor may still have to be deleted.
+/// Returns the first change whose predecessor may still have to be deleted.
 pub async fn next(view: &View, layout: &Layout) -> Result<Revision> {
     let progress = Progress::load(view, layout).await?;
     Ok(progress.unwrap_or(Progress::START).next)
 }
 
-/// Keeps compactions from deleting anything for a while, so that the history can be read in several views;
-/// `holder` is a number of the caller's own. They are not kept from being asked for.
+/// Pauses deletion for a while, so that the history can be read across several views. `holder` is
+/// an ID chosen by the caller. Compaction requests are still accepted.
 pub async fn hold(store: &Store, layout: &Layout, holder: u64) -> Result<()> {
     for _ in 0..HOLD_ATTEMPTS {
         let now = Bytes::copy_from_slice(&now_ms().to_be_bytes());
@@ -204,11 +206,11 @@ pub async fn hold(store: &Store, layout: &Layout, holder: u64) -> Result<()> {
             Err(error) => return Err(error.into()),
         }
     }
-    let sentence = "a compaction deletes history too fast to be held";
-    Err(StoreError::Unavailable(sentence.into()).into())
+    let message = "cannot pause compaction: its progress keeps changing";
+    Err(StoreError::Unavailable(message.into()).into())
 }
 
-/// Lets them go on.
+/// Releases a [hold].
 pub async fn release(store: &Store, layout: &Layout, holder: u64) -> Result<()> {
     let batch = Batch {
         id: BatchId::NOBODY,
@@ -222,11 +224,11 @@ fn held(layout: &Layout, holder: u64) -> Bytes {
     layout.meta(&format!("{META_HELD}{holder:016x}"))
 }
 
-/// The records of those who hold deletion, and since when this server has known each as it is. What time they name
-/// is not heeded: it is by the clocks of others.
+/// The hold records, each with the time this server first saw its current value. The timestamps in
+/// the records are ignored because they come from other servers' clocks.
 pub(crate) type Holders = HashMap<(Bytes, Bytes), Instant>;
 
-/// What those have left behind who held deletion and hold it no more; `None` if somebody does.
+/// Returns the operations that remove expired holds, or `None` if a hold is still active.
 async fn released(view: &View, layout: &Layout, holders: &mut Holders) -> Result<Option<Vec<Op>>> {
     let (start, end) = (held(layout, 0), held(layout, u64::MAX));
     let found = view.scan(&start, &end, PAGE, Direction::Forward).await?;
@@ -240,10 +242,11 @@ async fn released(view: &View, layout: &Layout, holders: &mut Holders) -> Result
     Ok((!is_held).then(|| holders.keys().map(clear).collect()))
 }
 
-/// What the next changes replace. Where the store [packs](crate::store::Store::packs), each change that a
-/// compaction passes and does not delete is written again, so it looks ahead which ones it can.
+/// The set of changes that upcoming changes replace. On a store that
+/// [packs](crate::store::Store::packs) records, compaction rewrites every change that it passes and
+/// keeps, so it looks ahead for those it can delete right away.
 pub(crate) struct Ahead {
-    /// Every change from here to `at` that is among `replaced` has been deleted when it was passed.
+    /// Every change in `from..at` that is in `replaced` was deleted when compaction passed it.
     from: Revision,
     at: Revision,
     until: Revision,
@@ -251,7 +254,7 @@ pub(crate) struct Ahead {
 }
 
 impl Ahead {
-    /// Of changes from one on, up to the revision `target` or until there are enough.
+    /// Scans the changes from `from` through revision `target`, or until a limit is reached.
     async fn look(view: &View, layout: &Layout, from: Revision, target: i64) -> Result<Self> {
         let mut ahead = Self {
             from,
@@ -286,7 +289,7 @@ impl Ahead {
     }
 }
 
-/// Says that a compaction is finished.
+/// Returns the write that marks a compaction as finished.
 #[cfg(test)]
 pub fn finished(layout: &Layout, revision: i64) -> Op {
     let progress = Progress {
@@ -296,21 +299,21 @@ pub fn finished(layout: &Layout, revision: i64) -> Op {
     progress.write(layout)
 }
 
-/// Whether all is there yet that happened from a revision on.
+/// Returns whether the history from `revision` on is still complete.
 pub async fn is_whole_from(view: &View, layout: &Layout, revision: i64) -> Result<bool> {
     Ok(next(view, layout).await? <= Revision::first_of(revision))
 }
 
-/// What has come of deleting.
+/// The status of physical deletion.
 #[derive(Debug)]
 pub struct Deletion {
-    /// The revision up to which everything is deleted.
+    /// The revision up to which deletion is complete.
     pub complete: i64,
-    /// Why the last attempt to go on has failed, if the next one will hardly do better.
+    /// The error of the last attempt, if a retry is unlikely to succeed.
     pub failure: Option<Error>,
 }
 
-/// Waits until everything is deleted up to a revision.
+/// Waits until deletion is complete up to `revision`.
 pub async fn wait(mut deletion: watch::Receiver<Deletion>, revision: i64) -> Result<()> {
     let is_over = |it: &Deletion| it.complete >= revision || it.failure.is_some();
     let ended = deletion.wait_for(is_over).await;
@@ -321,7 +324,7 @@ pub async fn wait(mut deletion: watch::Receiver<Deletion>, revision: i64) -> Res
     }
 }
 
-/// Whether an error passes by itself, so that who waits need not hear of it.
+/// Returns whether an error is transient, in which case waiters are not notified.
 fn is_passing(error: &Error) -> bool {
     matches!(
         error,
@@ -329,9 +332,9 @@ fn is_passing(error: &Error) -> bool {
     )
 }
 
-/// Deletes what compactions leave behind, while this server leads, and follows how far another
-/// server has come, while it does not. `compactions` brings the compacted revision; `done` tells those
-/// who wait for a physical compaction.
+/// Deletes compacted history while this server is the leader, and otherwise tracks the leader's
+/// progress. `compactions` provides the compacted revision, and `done` notifies requests that wait
+/// for a physical compaction.
 pub async fn delete_forever(
     mut job: Job,
     mut compactions: watch::Receiver<i64>,
@@ -368,11 +371,11 @@ pub async fn delete_forever(
             }
             Ok(_) => {
                 done.send_if_modified(|deletion| deletion.failure.take().is_some());
-                // So that writes go in between.
+                // Let client writes through.
                 tokio::time::sleep(BATCH_PAUSE).await;
             }
             Err(error) => {
-                tracing::warn!(%error, "compaction will be tried again");
+                tracing::warn!(%error, "compaction failed; retrying");
                 let pause = pause_after(&error, RETRY_PAUSE);
                 if !is_passing(&error) {
                     done.send_modify(|deletion| deletion.failure = Some(error));
@@ -383,11 +386,11 @@ pub async fn delete_forever(
     }
 }
 
-/// Makes one batch of deletions for a compaction to `target`; answers the revision to which
-/// everything is deleted.
+/// Applies one deletion batch of a compaction to `target`, and returns the revision up to which
+/// deletion is complete.
 ///
-/// The batch is guarded by the progress it goes on from. Of two servers that both delete one
-/// goes on and the other looks again, and an old batch cannot turn the progress back.
+/// The batch is guarded by the progress it starts from. If two servers delete at once, one succeeds
+/// and the other reloads, and a delayed batch cannot move the progress backwards.
 pub(crate) async fn delete_page(
     job: &Job,
     target: i64,
@@ -401,7 +404,7 @@ pub(crate) async fn delete_page(
     if before.complete >= target {
         return Ok(before.complete);
     }
-    // A server that knew of a later one came further, and was not finished.
+    // A server that knew of a later compaction got past this target without finishing.
     if before.next >= Revision::first_of(target + 1) {
         return Ok(target);
     }
@@ -409,16 +412,18 @@ pub(crate) async fn delete_page(
         tokio::time::sleep(FOLLOW_INTERVAL).await;
         return Ok(before.complete);
     };
-    // A compaction leaves the deletions at its own revision to the next one, which begins with that revision. So one
-    // that was left in the midst of it is finished first.
+    // A compaction leaves the tombstones at its own revision to the next one, which starts at that
+    // revision. A compaction interrupted within that revision must therefore be finished first.
     let begun = view.get(&layout.meta(META_TARGET)).await?;
     let begun = begun.and_then(|mut record| record.try_get_i64().ok());
     let is_left = |begun: &i64| *begun == before.next.main && before.next.sub > 0;
-    // So is one to a later revision: it has deleted versions that this one would take to be there.
+    // So must one with a later target, because it has deleted versions that this one would expect
+    // to exist.
     let target = begun
         .filter(|begun| is_left(begun) || *begun > target)
         .unwrap_or(target);
-    // Another server may have gone on from there, and would have deleted others.
+    // Discard the lookahead if another server advanced the progress, because it deleted different
+    // changes.
     let known = ahead
         .take()
         .filter(|it| it.at == before.next && it.at < it.until);
@@ -452,8 +457,9 @@ pub(crate) async fn delete_page(
     }
 }
 
-/// Waits for the server that leads to come to `target`, or for a reason to look again; answers as
-/// [`delete_page`] does. `last` is how far that server was at the last look, and since when.
+/// Waits for the leader to make progress towards `target`, or for the next poll, and returns the
+/// same as [`delete_page`]. `last` is the leader's last observed progress and when it was first
+/// seen.
 async fn follow(
     job: &mut Job,
     target: i64,
@@ -461,7 +467,7 @@ async fn follow(
     holders: &mut Holders,
 ) -> Result<i64> {
     let before = last.take();
-    // Before looking, so that what is written after the look ends the wait.
+    // Subscribe before reading, so that any later write ends the wait.
     let changed = job.store.changed(&job.layout.meta(META_PROGRESS));
     let view = job.store.view(Consistency::Linearizable).await?;
     let found = Progress::load(&view, &job.layout).await?;
@@ -485,7 +491,7 @@ async fn follow(
     Ok(found.complete)
 }
 
-/// The next deletions of a compaction to `target`, and how far it will have come with them.
+/// Returns the next deletions of a compaction to `target`, and the progress after them.
 async fn doomed(
     view: &View,
     layout: &Layout,
@@ -505,7 +511,7 @@ async fn doomed(
         let revision = layout.history_revision(&store_key)?;
         changes.push((store_key, revision, Change::decode(revision, record)?));
     }
-    // What this compaction replaced and has passed is deleted.
+    // Replaced changes within the lookahead were already deleted when compaction passed them.
     let is_there = |it: &Replaced| ahead.is_none_or(|ahead| it.revision < ahead.from);
     let replaced = changes.iter().filter_map(|(.., change)| change.replaced);
     let large = replaced.filter(|it| it.is_blob && is_there(it));
@@ -562,11 +568,11 @@ async fn doomed(
     Ok((ops, progress))
 }
 
-/// Compacts by itself, while this server leads, as `mode` says.
+/// Runs automatic compaction according to `mode` while this server is the leader.
 pub async fn compact_automatically(
     mut job: Job,
     sequencer: Handle,
-    feed: Arc<Feed>,
+    publisher: Arc<Feed>,
     mode: AutoCompaction,
     is_tenant: bool,
 ) {
@@ -578,30 +584,30 @@ pub async fn compact_automatically(
         }
     };
     while job.wait_to_lead().await {
-        match compact_old(&job, &sequencer, &feed, mode, is_tenant).await {
-            // Somebody else may have compacted further.
+        match compact_old(&job, &sequencer, &publisher, mode, is_tenant).await {
+            // A client or another server may have compacted further.
             Ok(()) | Err(Error::Compacted) => {}
             Err(Error::Stopped | Error::InstanceDeleted) => return,
-            Err(error) => tracing::warn!(%error, "cannot compact"),
+            Err(error) => tracing::warn!(%error, "automatic compaction failed"),
         }
         tokio::time::sleep(interval).await;
     }
 }
 
-/// Compacts what is old by `mode`, if anything is.
+/// Compacts the revisions that `mode` no longer retains, if there are any.
 async fn compact_old(
     job: &Job,
     sequencer: &Handle,
-    feed: &Feed,
+    publisher: &Feed,
     mode: AutoCompaction,
     is_tenant: bool,
 ) -> Result<()> {
     let revision = match mode {
         AutoCompaction::Off => return Ok(()),
-        AutoCompaction::Revisions(keep) => feed.state().revision - keep,
-        AutoCompaction::Periodic(age) => older_than(job, feed, age, is_tenant).await?,
+        AutoCompaction::Revisions(keep) => publisher.state().revision - keep,
+        AutoCompaction::Periodic(age) => older_than(job, publisher, age, is_tenant).await?,
     };
-    if revision > feed.state().compacted.max(0) {
+    if revision > publisher.state().compacted.max(0) {
         let request = Call::of_server(Request::Compact(revision));
         sequencer.submit(request).await?;
         tracing::info!(revision, "compacted automatically");
@@ -609,36 +615,38 @@ async fn compact_old(
     Ok(())
 }
 
-/// The newest revision that is known to be of this age; 0: none is. Notes which one is the newest now, if that has
-/// changed.
+/// Returns the latest revision known to be at least `age` old, or 0 if there is none. Also samples
+/// the current revision if it has changed.
 ///
-/// The samples are in the store, for no server may have a tenant's keyspace open for as long as that. Elsewhere those
-/// from before this opening are not heeded: the clock may have been another one then.
-async fn older_than(job: &Job, feed: &Feed, age: Duration, is_tenant: bool) -> Result<i64> {
+/// Samples are persisted because a tenant's keyspace may never stay open on one server for the
+/// whole retention period. Other instances ignore samples taken before they were opened, because
+/// the clock may have been different then.
+async fn older_than(job: &Job, publisher: &Feed, age: Duration, is_tenant: bool) -> Result<i64> {
     let Job { store, layout, .. } = job;
     let key = layout.meta(META_SAMPLES);
     let (view, state) = read::look(store, layout, Consistency::Linearizable).await?;
     let record = view.get(&key).await?.unwrap_or_default();
-    let (now_ms, age_ms) = (feed.clock.now_ms(), age.as_millis() as i64);
+    let (now_ms, age_ms) = (publisher.clock.now_ms(), age.as_millis() as i64);
     let since_ms = match is_tenant {
         true => i64::MIN,
-        false => feed.clock.begun_ms(),
+        false => publisher.clock.begun_ms(),
     };
     let samples = record.chunks_exact(SAMPLE_BYTES);
     let samples = samples.map(|mut sample| (sample.get_i64(), sample.get_i64()));
-    // What is compacted needs none. Those of a time or a revision to come were noted by a wrong clock, or before the
-    // store was put back.
+    // Drop samples of compacted revisions, and those of a future time or revision, which come from
+    // a wrong clock or from before a restore.
     let mut samples = Vec::from_iter(samples.filter(|(at_ms, revision)| {
         *at_ms <= now_ms && (state.compacted + 1..=state.revision).contains(revision)
     }));
     let is_old = |at_ms: i64| at_ms <= now_ms - age_ms;
-    let heeded = &samples[samples.partition_point(|(at_ms, _)| *at_ms < since_ms)..];
-    let old = heeded.iter().rfind(|(at_ms, _)| is_old(*at_ms));
+    let usable = &samples[samples.partition_point(|(at_ms, _)| *at_ms < since_ms)..];
+    let old = usable.iter().rfind(|(at_ms, _)| is_old(*at_ms));
     let old = old.map_or(0, |(_, revision)| *revision);
-    let noted = heeded.last().map_or(state.compacted, |(_, it)| *it);
+    let last_sampled = usable.last().map_or(state.compacted, |(_, it)| *it);
     let last_ms = samples.last().map_or(i64::MIN, |(at_ms, _)| *at_ms);
-    if state.revision > noted && last_ms <= now_ms - age_ms / SAMPLES_MAX {
-        // Others may have had it open for longer and heed more. Of what is old the newest is enough for everybody.
+    if state.revision > last_sampled && last_ms <= now_ms - age_ms / SAMPLES_MAX {
+        // Keep ignored samples for servers that have had the instance open longer. Of the expired
+        // samples, only the newest is needed.
         let newest_old = samples.iter().rposition(|(at_ms, _)| is_old(*at_ms));
         samples.drain(..newest_old.unwrap_or(0));
         samples.push((now_ms, state.revision));
@@ -650,12 +658,13 @@ async fn older_than(job: &Job, feed: &Feed, age: Duration, is_tenant: bool) -> R
         let progress = Progress::load(&view, layout).await?;
         let batch = Batch {
             id: job.batch_id(),
-            // Nothing is to be left of an instance that is deleted, and that record goes with it.
+            // The progress record is deleted with the instance, so this guard prevents writing to a
+            // deleted instance.
             guard: Some(Progress::guard(progress, layout)),
             ops: vec![Op::Set(key, record.freeze())],
         };
         if let Err(error) = store.apply(batch).await {
-            tracing::debug!(%error, "the newest revision is noted later");
+            tracing::debug!(%error, "failed to record a revision sample; retrying at the next interval");
         }
     }
     Ok(old)

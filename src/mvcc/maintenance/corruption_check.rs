@@ -1,12 +1,12 @@
-//! Members of a group compare what they hold.
+//! Detects corruption by comparing keyspace hashes across the members of a Raft cluster.
 //!
-//! All of them apply the same batches in the same order, so at one revision, behind one compaction,
-//! their keyspaces have one hash. One that has another was damaged, by its disk or by a bug, and
-//! goes on to give wrong answers: the alarm CORRUPT is raised for it, and nothing more is written
-//! until an operator has replaced it and clears the alarm.
+//! All members apply the same batches in the same order, so their hashes match at the same revision
+//! and compacted revision. A member with a different hash was corrupted by its disk or by a bug and
+//! would keep returning wrong results. The CORRUPT alarm is raised for it, which blocks writes
+//! until an operator replaces the member and disarms the alarm.
 //!
-//! The member that leads compares. Servers that share one store have nothing to compare, and neither
-//! has one that is alone.
+//! The leader runs the check. It does not apply to a single server or to servers that share one
+//! store.
 
 pub use super::hash::Told;
 use crate::error::Result;
@@ -17,44 +17,45 @@ use std::fmt;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-/// How often members are compared after one compaction, until all of them were.
+/// Maximum number of checks after one compaction while some members are missing from the result.
 const ATTEMPTS_MAX: u32 = 5;
-/// In the place of a member's id, when nobody can tell which of them are damaged.
+/// The member ID reported when the corrupt member cannot be identified.
 const ANYBODY: u64 = 0;
 
-/// The way to the other members.
+/// Fetches hashes from the other members.
 pub trait Others: fmt::Debug + Send + Sync {
-    /// What each of them says, with its id; `None`: it does not answer.
+    /// Returns each other member's ID and its hash at `revision`, or `None` if it did not respond.
     fn ask(&self, revision: i64) -> BoxFuture<'_, Vec<(u64, Option<Told>)>>;
 }
 
-/// When to compare.
+/// The configuration of the corruption check.
 #[derive(Debug, Clone)]
 pub struct Audit {
-    /// Whom with.
+    /// The members to compare with.
     pub others: Arc<dyn Others>,
-    /// Again and again after so long.
+    /// The interval of the periodic check.
     pub every: Option<Duration>,
-    /// After so long if there was a compaction meanwhile.
+    /// The interval of the check that runs only after a compaction.
     pub after_compactions: Option<Duration>,
 }
 
-/// Hashes of several members at one revision, behind one compaction.
+/// The hashes of several members at the same revision and compacted revision.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Comparison {
     hashes: Vec<(u64, u32)>,
-    /// No member is missing.
+    /// Whether every member is included.
     is_complete: bool,
 }
 
 impl Comparison {
-    /// Those of the others that say something of the same keyspace beside the member `id`.
+    /// Combines the hash of member `id` with those of `others` that have the same revision and
+    /// compacted revision.
     pub fn new(id: u64, own: Told, others: &[(u64, Option<Told>)]) -> Self {
         let is_same =
-            |told: &Told| (told.revision, told.compacted) == (own.revision, own.compacted);
+            |reported: &Told| (reported.revision, reported.compacted) == (own.revision, own.compacted);
         let same = others
             .iter()
-            .filter_map(|(id, told)| Some((*id, told.filter(is_same)?.hash)));
+            .filter_map(|(id, reported)| Some((*id, reported.filter(is_same)?.hash)));
         let hashes: Vec<_> = [(id, own.hash)].into_iter().chain(same).collect();
         Self {
             is_complete: hashes.len() == others.len() + 1,
@@ -62,35 +63,36 @@ impl Comparison {
         }
     }
 
-    /// Whether all say the same.
+    /// Returns whether all hashes are equal.
     pub fn is_alike(&self) -> bool {
         self.hashes
             .iter()
             .all(|(_, hash)| *hash == self.hashes[0].1)
     }
 
-    /// Who has not what most have; [`ANYBODY`] where no half and more agree.
+    /// Returns the members that differ from the majority, or [`UNKNOWN_MEMBER`] if there is no
+    /// majority.
     pub fn odd_ones(&self) -> Vec<u64> {
         let mut counts = HashMap::<u32, usize>::new();
         for (_, hash) in &self.hashes {
             *counts.entry(*hash).or_default() += 1;
         }
-        let most = counts
+        let majority = counts
             .iter()
             .find(|(_, count)| *count * 2 > self.hashes.len());
-        match most {
-            Some((most, _)) => {
-                let odd = self.hashes.iter().filter(|(_, hash)| hash != most);
-                odd.map(|(id, _)| *id).collect()
+        match majority {
+            Some((majority, _)) => {
+                let outliers = self.hashes.iter().filter(|(_, hash)| hash != majority);
+                outliers.map(|(id, _)| *id).collect()
             }
             None => vec![ANYBODY],
         }
     }
 }
 
-/// Compares while this server leads, and raises the alarm.
-pub async fn audit_forever(instance: Instance, audit: Audit) {
-    let intervals = [audit.every, audit.after_compactions];
+/// Runs the check while this server is the leader, and raises the CORRUPT alarm on a mismatch.
+pub async fn audit_forever(instance: Instance, check: Audit) {
+    let intervals = [check.every, check.after_compactions];
     let Some(pause) = intervals.into_iter().flatten().min() else {
         return;
     };
@@ -99,18 +101,18 @@ pub async fn audit_forever(instance: Instance, audit: Audit) {
     loop {
         tokio::time::sleep(pause).await;
         let state = instance.state();
-        let is_time = audit.every.is_some_and(|every| last.0.elapsed() >= every);
-        let was_compacted = audit.after_compactions.is_some() && state.compacted != last.1;
+        let is_time = check.every.is_some_and(|every| last.0.elapsed() >= every);
+        let was_compacted = check.after_compactions.is_some() && state.compacted != last.1;
         if state.corrupt || !instance.leadership().borrow().leads() || !(is_time || was_compacted) {
             continue;
         }
         last.0 = Instant::now();
         attempts = if was_compacted { attempts + 1 } else { 0 };
-        let compared = compare_and_raise(&instance, &*audit.others).await;
+        let compared = compare_and_raise(&instance, &*check.others).await;
         if let Err(error) = &compared {
-            tracing::warn!(%error, "the members cannot be compared now");
+            tracing::warn!(%error, "failed to run the corruption check");
         }
-        // A member may be away, or not that far, so what a compaction asks for is done once more.
+        // A member may be down or lagging, so the check after a compaction is retried.
         if matches!(compared, Ok(true)) || attempts >= ATTEMPTS_MAX {
             last.1 = state.compacted;
             attempts = 0;
@@ -118,25 +120,25 @@ pub async fn audit_forever(instance: Instance, audit: Audit) {
     }
 }
 
-/// Whether no member was missing.
+/// Compares hashes and raises alarms. Returns whether every member took part.
 async fn compare_and_raise(instance: &Instance, others: &dyn Others) -> Result<bool> {
     let first = instance.compare(others).await?;
-    let odd = first.odd_ones();
+    let outliers = first.odd_ones();
     tracing::debug!(
         members = first.hashes.len(),
-        odd = odd.len(),
-        "compared the members"
+        odd = outliers.len(),
+        "compared member hashes"
     );
-    if odd.is_empty() {
+    if outliers.is_empty() {
         return Ok(first.is_complete);
     }
-    tracing::warn!(hashes = ?first.hashes, "members differ, and are compared once more");
-    // Damage stays.
+    tracing::warn!(hashes = ?first.hashes, "member hashes differ; checking again");
+    // Real corruption persists, so confirm it with a second comparison.
     let second = instance.compare(others).await?.odd_ones();
-    for id in odd.into_iter().filter(|id| second.contains(id)) {
+    for id in outliers.into_iter().filter(|id| second.contains(id)) {
         tracing::error!(
             member = format!("{id:x}"),
-            "the keyspace of a member is damaged, so nothing more is written"
+            "a member's keyspace is corrupt; raising the CORRUPT alarm, which blocks writes"
         );
         instance.raise_corrupt(id).await?;
     }
@@ -153,8 +155,7 @@ mod tests {
     use futures_util::FutureExt;
     use std::sync::atomic::{AtomicUsize, Ordering};
 
-    /// Two other members: one agrees with this instance and one does not, and neither answers when
-    /// it is first asked.
+    /// Two peers, one with a matching hash and one without. Neither responds to the first request.
     struct Late {
         instance: Instance,
         asked: AtomicUsize,
@@ -181,11 +182,11 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn after_a_compaction_members_are_compared_until_all_were() {
+    async fn check_after_compaction_retries_until_all_members_respond() {
         let store = Store::Memory(Memory::new());
         let opened = Instance::open(store, "test", Options::default()).await;
         let instance = opened.unwrap();
-        let audit = Audit {
+        let check = Audit {
             others: Arc::new(Late {
                 instance: instance.clone(),
                 asked: AtomicUsize::new(0),
@@ -193,7 +194,7 @@ mod tests {
             every: None,
             after_compactions: Some(Duration::from_millis(1)),
         };
-        let auditing = tokio::spawn(audit_forever(instance.clone(), audit));
+        let checking = tokio::spawn(audit_forever(instance.clone(), check));
         for _ in 0..2 {
             let put = PutRequest {
                 key: "key".into(),
@@ -217,7 +218,7 @@ mod tests {
         };
         let raised = tokio::time::timeout(Duration::from_secs(20), raised).await;
         assert_eq!(raised.unwrap()[0].member_id, 3);
-        auditing.abort();
+        checking.abort();
         instance.close().await;
     }
 
@@ -230,9 +231,9 @@ mod tests {
     }
 
     #[test]
-    fn who_differs_from_most_is_the_odd_one() {
+    fn member_that_differs_from_the_majority_is_reported() {
         let compare = |others: &[(u64, Told)]| {
-            let others: Vec<_> = others.iter().map(|(id, told)| (*id, Some(*told))).collect();
+            let others: Vec<_> = others.iter().map(|(id, reported)| (*id, Some(*reported))).collect();
             Comparison::new(1, told(5), &others)
         };
         let compared = |others: &[(u64, Told)]| compare(others).odd_ones();
@@ -244,7 +245,7 @@ mod tests {
         assert_eq!(compared(&[(2, told(6)), (3, told(6))]), [1]);
         assert_eq!(compared(&[(2, told(6))]), [ANYBODY]);
         assert_eq!(compared(&[(2, told(6)), (3, told(8))]), [ANYBODY]);
-        // One that is behind, or was compacted, says nothing of this.
+        // Hashes at another revision or compacted revision are ignored.
         let elsewhere = [
             Told {
                 revision: 6,

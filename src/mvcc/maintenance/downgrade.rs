@@ -1,7 +1,7 @@
-//! Downgrades: that one is under way, and to which version.
+//! Records whether a downgrade is in progress, and its target version.
 //!
-//! The format of a keyspace depends on no version of etcd's, so nothing has to be done for one: it
-//! is remembered for those who ask, who are also told its version as the cluster's.
+//! The keyspace format does not depend on the etcd version, so a downgrade converts nothing. The
+//! target is only stored and reported to clients as the cluster version.
 
 use crate::error::{Error, Result};
 use crate::mvcc::write::overlay::Scratch;
@@ -9,15 +9,16 @@ use crate::pb::etcdserverpb::downgrade_request::DowngradeAction;
 use crate::pb::etcdserverpb::{DowngradeInfo, DowngradeRequest};
 use bytes::Bytes;
 
-/// The name of the metadata record: the version; empty or absent: there is none under way.
+/// The metadata record with the target version. It is empty or absent if no downgrade is in
+/// progress.
 pub const META: &str = "downgrade";
 
-/// Reads the record.
+/// Decodes the downgrade record.
 pub fn decode(record: Option<Bytes>) -> Result<DowngradeInfo> {
     let target_version = String::from_utf8(record.unwrap_or_default().to_vec());
     let target_version = target_version.map_err(|_| Error::CorruptRecord {
         subspace: 'm',
-        detail: "the version of a downgrade is no text",
+        detail: "the downgrade target version is not valid UTF-8",
     })?;
     Ok(DowngradeInfo {
         enabled: !target_version.is_empty(),
@@ -25,19 +26,18 @@ pub fn decode(record: Option<Bytes>) -> Result<DowngradeInfo> {
     })
 }
 
-/// Begins or cancels a downgrade, or says whether one could begin. That the version is one that can
-/// be gone back to has been checked.
-pub async fn change(scratch: &mut Scratch, request: &DowngradeRequest) -> Result<()> {
-    let is_under_way = decode(scratch.meta(META).await?)?.enabled;
+/// Validates, enables or cancels a downgrade. The caller has already checked the target version.
+pub async fn change(overlay: &mut Scratch, request: &DowngradeRequest) -> Result<()> {
+    let in_progress = decode(overlay.meta(META).await?)?.enabled;
     match request.action() {
-        DowngradeAction::Validate | DowngradeAction::Enable if is_under_way => {
+        DowngradeAction::Validate | DowngradeAction::Enable if in_progress => {
             return Err(Error::DowngradeInProcess);
         }
         DowngradeAction::Validate => {}
-        DowngradeAction::Enable => scratch.set_meta(META, request.version.clone().into()),
-        // etcd answers as if there was something to cancel.
-        DowngradeAction::Cancel if !is_under_way => {}
-        DowngradeAction::Cancel => scratch.set_meta(META, Bytes::new()),
+        DowngradeAction::Enable => overlay.set_meta(META, request.version.clone().into()),
+        // etcd reports success even if there is nothing to cancel.
+        DowngradeAction::Cancel if !in_progress => {}
+        DowngradeAction::Cancel => overlay.set_meta(META, Bytes::new()),
     }
     Ok(())
 }

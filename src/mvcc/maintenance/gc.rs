@@ -1,4 +1,4 @@
-//! Removes what servers left behind that ended in the middle of something.
+//! Garbage collection of data left behind by servers that stopped in the middle of an operation.
 
 use crate::error::{Error, Result};
 use crate::mvcc::cluster::registry;
@@ -7,11 +7,11 @@ use crate::mvcc::keyspace::{blob, clock};
 use crate::mvcc::write::writer_record;
 use std::time::Duration;
 
-/// How often it looks.
+/// The interval between collections.
 const INTERVAL: Duration = Duration::from_secs(3600);
 
-/// Looks once an interval, while this server leads. What concerns the whole store is left to others by a tenant's
-/// instance.
+/// Collects garbage periodically while this server is the leader. Tenant instances skip the
+/// store-wide sweep.
 pub async fn collect_forever(job: Job, is_tenant: bool) {
     let mut ticks = tokio::time::interval(INTERVAL);
     let mut marks = blob::Marks::new();
@@ -22,19 +22,20 @@ pub async fn collect_forever(job: Job, is_tenant: bool) {
         }
         let now_ms = clock::now_ms();
         report(
-            "unfinished values",
+            "incomplete large values",
             blob::collect_orphans(&job, &mut marks, now_ms).await,
         );
         report(
-            "records of writers",
+            "writer records",
             writer_record::collect_stale(&job, now_ms).await,
         );
         report(
-            "records of servers",
+            "server records",
             registry::collect_stale(&job, now_ms).await,
         );
         if !is_tenant {
-            // Last, for it may take long. Another server may do the same: no number of an instance is given again.
+            // The sweep runs last because it can be slow. Concurrent sweeps are safe because
+            // instance numbers are never reused.
             let swept = job.store.sweep().await.map(|()| 0);
             report("keys of deleted keyspaces", swept.map_err(Error::from));
         }
@@ -44,8 +45,8 @@ pub async fn collect_forever(job: Job, is_tenant: bool) {
 fn report(what: &str, collected: Result<usize>) {
     match collected {
         Ok(0) => {}
-        Ok(count) => tracing::info!(count, "collected {what} that were left behind"),
-        Err(error) => tracing::warn!(%error, "cannot collect {what} that were left behind"),
+        Ok(count) => tracing::info!(count, "removed orphaned {what}"),
+        Err(error) => tracing::warn!(%error, "failed to remove orphaned {what}"),
     }
 }
 
@@ -59,9 +60,9 @@ mod tests {
     use tokio::task::yield_now;
     use tokio::time::timeout;
 
-    /// The server that deleted it has ended before its keys were gone.
+    /// Simulates a server that stopped before it had removed all keys of a deleted instance.
     #[tokio::test]
-    async fn what_is_left_of_a_deleted_instance_goes_when_a_server_starts() {
+    async fn keys_of_deleted_instance_are_removed_at_startup() {
         let store = Store::Memory(Memory::new());
         let open = async |name| {
             let opened = Instance::open(store.clone(), name, Options::default()).await;

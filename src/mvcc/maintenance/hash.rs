@@ -1,4 +1,4 @@
-//! Hashes over a keyspace, to compare members with one another.
+//! Keyspace hashes, used to compare members.
 
 use crate::error::Result;
 use crate::mvcc::keyspace::{Change, Layout, Revision, successor};
@@ -10,40 +10,40 @@ use bytes::{BufMut, Bytes, BytesMut};
 use prost::Message;
 use std::collections::{HashMap, VecDeque};
 
-/// Leases hashed at a time.
+/// The leases read per page.
 const PAGE: PageLimit = PageLimit {
     items: 1000,
     bytes: 1 << 20,
 };
 
-/// Hashes that a server remembers having told.
+/// Number of recently returned hashes that a server caches.
 const REMEMBERED_MAX: usize = 64;
 
-/// What a member says of its keyspace at a revision.
+/// A member's keyspace hash at a revision.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Told {
-    /// The revision.
+    /// The revision that was hashed.
     pub revision: i64,
-    /// The compaction that its history begins behind.
+    /// The compacted revision at the time.
     pub compacted: i64,
-    /// etcd's hash of it.
+    /// The hash, computed as etcd does.
     pub hash: u32,
 }
 
-/// What was told last. A compaction takes away what a hash up to its revision was made of, so what is asked
-/// again then is answered from here.
+/// Recently returned hashes. A compaction deletes the inputs of hashes up to its revision, so
+/// repeated requests for those are served from here.
 #[derive(Debug, Default)]
 pub struct Remembered(VecDeque<Told>);
 
 impl Remembered {
-    /// Keeps what is told now, instead of what was told of that revision before.
-    pub fn keep(&mut self, told: Told) {
-        self.0.retain(|known| known.revision != told.revision);
+    /// Stores a hash, replacing any earlier one for the same revision.
+    pub fn keep(&mut self, hash: Told) {
+        self.0.retain(|known| known.revision != hash.revision);
         self.0.truncate(REMEMBERED_MAX - 1);
-        self.0.push_front(told);
+        self.0.push_front(hash);
     }
 
-    /// What was told of `revision`.
+    /// Returns the cached hash for `revision`.
     pub fn of(&self, revision: i64) -> Option<Told> {
         self.0
             .iter()
@@ -52,28 +52,31 @@ impl Remembered {
     }
 }
 
-/// etcd's hash of the keyspace at a revision, on its way: over the changes up to it, in the form etcd stores
-/// them in. Of the changes up to the last compaction only those count that still hold at the revision; but
-/// when no key is left there, etcd counts all that the compaction has kept.
+/// A resumable computation of etcd's keyspace hash at a revision.
+///
+/// The hash covers the changes up to that revision in etcd's storage encoding. Changes up to the
+/// compacted revision count only if they are still live at the revision. If no key is live there,
+/// etcd instead counts all changes that the compaction kept.
 pub struct Hashing {
     revision: i64,
     compacted: i64,
-    /// Where the next changes are that replace others.
+    /// Where the first pass resumes. It finds the changes that replace others.
     replacing: Option<Bytes>,
-    /// The changes up to `compacted` that others have replaced, and whether such are among those others that
-    /// are no later.
+    /// The replaced changes up to `compacted`, each with whether its replacement is also up to
+    /// `compacted`.
     replaced: HashMap<Revision, bool>,
-    /// Keys that are there at the revision, once all is hashed: of the versions behind the compaction, where
-    /// nothing is deleted, each that replaces another takes one away.
+    /// The number of live keys at the revision, once hashing is complete. Versions after the
+    /// compacted revision are never deleted, so each replacement of one subtracts one.
     live: i64,
-    /// Where the next changes are to be hashed.
+    /// Where the second pass resumes. It hashes the changes.
     rest: Option<Bytes>,
-    /// The hash, and the one where no key is left.
+    /// The normal hash, and the hash to use if no key is live.
     hashes: [u32; 2],
 }
 
 impl Hashing {
-    /// At `revision`, where a compaction to `compacted` has yet to look at the changes from `next` on.
+    /// Starts hashing at `revision`. `next` is the first change that the compaction to `compacted`
+    /// has not yet examined.
     pub fn new(layout: &Layout, revision: i64, compacted: i64, next: Revision) -> Self {
         Self {
             revision,
@@ -86,9 +89,9 @@ impl Hashing {
         }
     }
 
-    /// Goes on to the end.
+    /// Continues hashing to the end. After an error, it can be called again with a new view.
     pub async fn go_on(&mut self, view: &View, layout: &Layout) -> Result<Told> {
-        // Nothing is as old as a negative revision.
+        // A negative revision covers no changes.
         let until = self.revision.max(-1);
         while let Some(start) = &self.replacing {
             let (page, next) = changes::page(view, layout, start, until).await?;
@@ -103,7 +106,7 @@ impl Hashing {
                 }
             }
             self.replacing = next;
-            // Other work on this thread comes first.
+            // Give priority to other tasks on this thread.
             tokio::task::yield_now().await;
         }
         while let Some(start) = &self.rest {
@@ -144,7 +147,7 @@ impl Hashing {
         let stored = match change.put {
             Some(put) => {
                 if put.value.blob().is_some() {
-                    // Other work comes first here, too: a page may name gigabytes of these.
+                    // Yield here too, because one page can refer to gigabytes of blobs.
                     tokio::task::yield_now().await;
                 }
                 let value = read::value(view, layout, &put.value).await?;
@@ -167,7 +170,7 @@ impl Hashing {
     }
 }
 
-/// The hash of a keyspace, continued over its leases.
+/// Extends a keyspace hash with the leases.
 pub async fn with_leases(mut hash: u32, view: &View, layout: &Layout) -> Result<u32> {
     let (mut from, end) = layout.subspace(b'l');
     loop {
@@ -191,9 +194,9 @@ mod tests {
     use crate::store::{Consistency, Store, memory::Memory};
     use futures_util::FutureExt;
 
-    /// A view of this store is read without waiting for anything.
+    /// Reads from the memory store never suspend, so hashing must yield by itself.
     #[tokio::test]
-    async fn other_work_goes_on_while_a_keyspace_is_hashed() {
+    async fn hashing_yields_to_other_tasks() {
         let store = Store::Memory(Memory::new());
         let view = store.view(Consistency::Linearizable).await.unwrap();
         let layout = Layout::new(Bytes::from_static(b"i"));

@@ -1,12 +1,11 @@
-//! What a restored keyspace gets from the first who opens it.
+//! Initializes a restored keyspace when it is first opened.
 //!
-//! A restored keyspace holds nothing that differs from one restore of its file to the next, so that
-//! members of a group who each restore the file begin with the same state. What depends on time or
-//! chance comes with the first opening, through the store like any write: the time leases have left
-//! begins to run, and tokens get a secret.
+//! Restoring is deterministic, so Raft members that each restore the same file start with the same
+//! state. Anything that depends on time or randomness is added at the first open, as ordinary store
+//! writes: lease TTLs start counting down and a token secret is generated.
 //!
-//! Its state record is the guard of all that, as it is of what a [`Mirror`](super::Mirror) writes. So nobody writes
-//! who has not seen what the other wrote last.
+//! The state record guards these writes and those of a [`Mirror`](super::Mirror), so neither can
+//! write without having seen the other's last write.
 
 use crate::error::Result;
 use crate::mvcc::auth::new_secret;
@@ -18,20 +17,24 @@ use crate::store::{
     ApplyError, Batch, BatchId, Consistency, Direction, Guard, Op, PageLimit, Store,
 };
 
-/// Leases that one batch dates.
+/// The leases given a deadline per batch.
 const PAGE: PageLimit = PageLimit {
     items: 1000,
     bytes: 1 << 20,
 };
 
-/// In the place of the batch that wrote the state of a keyspace, once it is settled.
+/// The batch ID in the state record of a keyspace that has just been initialized.
 const SETTLED: BatchId = BatchId {
     writer: 0,
     sequence: 1,
 };
 
-/// Settles a keyspace. Several may do so at once: the first to end it has done it, and nothing is
-/// written after that.
+/// Initializes a restored keyspace. Several servers may do so concurrently: the first to finish
+/// wins, and the others write nothing more.
+///
+/// # Errors
+///
+/// Fails if the store cannot be read or written, or a record is corrupt.
 pub async fn settle(store: &Store, layout: &Layout) -> Result<()> {
     let (view, state) = read::look(store, layout, Consistency::Linearizable).await?;
     if !identity::is_unsettled(&view, layout).await? {
@@ -42,7 +45,7 @@ pub async fn settle(store: &Store, layout: &Layout) -> Result<()> {
         ..state
     };
     if state != begun {
-        // A mirror wrote last. From now on its guard fails.
+        // A mirror wrote last. Changing the state record makes its guard fail from now on.
         let take = vec![Op::Set(layout.state(), begun.encode())];
         if !write(store, layout, &state, take).await? {
             return Ok(());
@@ -71,19 +74,20 @@ pub async fn settle(store: &Store, layout: &Layout) -> Result<()> {
     }
     let mut last = identity::first_records(store, layout);
     last.push(compaction::none(layout));
-    // The tokens of those who logged in where the file was made are worth nothing here.
+    // Tokens issued by the source cluster must not be valid here.
     last.push(Op::Set(layout.secret(), new_secret()));
     last.push(Op::Clear(layout.meta(identity::META_SOURCE)));
     last.push(Op::Clear(layout.meta(identity::META_BUMPED)));
-    let settled = State {
+    let initialized = State {
         batch: SETTLED,
         ..state
     };
-    last.push(Op::Set(layout.state(), settled.encode()));
+    last.push(Op::Set(layout.state(), initialized.encode()));
     write(store, layout, &begun, last).await.map(drop)
 }
 
-/// Writes, unless somebody else has changed this state, or may have.
+/// Applies `ops` if the state record equals `state`. Returns `false` on a conflict or an unknown
+/// outcome.
 async fn write(store: &Store, layout: &Layout, state: &State, ops: Vec<Op>) -> Result<bool> {
     let batch = Batch {
         id: BatchId::NOBODY,
@@ -95,7 +99,7 @@ async fn write(store: &Store, layout: &Layout, state: &State, ops: Vec<Op>) -> R
     };
     match store.apply(batch).await {
         Ok(()) => Ok(true),
-        // Whoever asked looks again.
+        // The caller checks the state again.
         Err(ApplyError::Conflict | ApplyError::Unknown) => Ok(false),
         Err(error) => Err(error.into()),
     }

@@ -1,4 +1,4 @@
-//! A keyspace on its way into a store, change by change.
+//! Loads a keyspace into a store, one change at a time.
 
 use super::damaged;
 use crate::error::Result;
@@ -11,37 +11,38 @@ use crate::store::{ApplyError, Batch, BatchId, Consistency, Guard, Op, Store, St
 use bytes::Bytes;
 use std::collections::HashMap;
 
-/// What one batch holds, where the store takes more.
+/// The usual limits of one batch, unless the store's are lower.
 const BATCH_BYTES_MAX: usize = 1 << 20;
 pub const BATCH_OPS_MAX: usize = 4096;
-/// The same where it should hold a whole revision: FoundationDB takes some 100 bytes for each op beside its own.
+/// The operation limit when a batch should hold a whole revision. FoundationDB adds about 100 bytes
+/// per operation.
 const LARGE_BATCH_OPS_MAX: usize = 1 << 15;
-/// Tries to write one.
+/// Attempts to write one batch.
 const BATCH_ATTEMPTS_MAX: usize = 10;
 
-/// A keyspace that is being filled. Whoever opens it before it is whole is refused.
+/// Writes a keyspace in batches. The keyspace cannot be opened while it is incomplete.
 pub struct Filling<'a> {
     store: &'a Store,
     layout: &'a Layout,
-    /// Bytes and ops of a batch at most.
+    /// The maximum bytes and operations per batch.
     room: (usize, usize),
     ops: Vec<Op>,
     bytes: usize,
-    /// The batch that was written last, and the state record that names it.
+    /// The ID of the last batch written, and the state record that refers to it.
     id: BatchId,
     state: Option<Bytes>,
-    /// The version of each key that the next one replaces, and its lease. The keys are copies: a part of
-    /// a record would keep all of it in memory.
+    /// Each key's live version, which its next change replaces, and its lease. Keys are copied
+    /// because a slice would pin the whole record.
     pub live: HashMap<Box<[u8]>, (Replaced, i64)>,
     /// The revision of the last change.
     pub newest: i64,
-    /// How many changes were taken.
+    /// Number of changes loaded.
     pub changes: usize,
 }
 
 impl<'a> Filling<'a> {
-    /// With nothing in it, or on from a state. Then batches may become as large as the store allows, so that the
-    /// keyspace is whole between them.
+    /// Starts with an empty keyspace, or continues from `state`. When continuing, batches may grow
+    /// to the store's limit, so that the keyspace is complete between batches.
     pub fn new(store: &'a Store, layout: &'a Layout, state: Option<&State>) -> Self {
         let bytes = store.limits().batch_bytes / 2;
         Self {
@@ -64,7 +65,7 @@ impl<'a> Filling<'a> {
         }
     }
 
-    /// Takes one change of a key, as etcd has it.
+    /// Adds one change in etcd's representation.
     pub async fn change(
         &mut self,
         at: Revision,
@@ -73,7 +74,7 @@ impl<'a> Filling<'a> {
     ) -> Result<()> {
         self.newest = self.newest.max(at.main);
         if stored.key.is_empty() {
-            // By this etcd's tools say that a revision was passed over.
+            // etcd's tools write an empty key to mark a revision bump.
             let bumped = self.layout.meta(identity::META_BUMPED);
             return self.set(bumped, Bytes::new()).await;
         }
@@ -113,20 +114,20 @@ impl<'a> Filling<'a> {
         self.set(layout.history(at), change.encode()).await
     }
 
-    /// A version of a key; a large value goes ahead in pieces.
+    /// Builds a key's version. A large value is first written in chunks.
     async fn version(&mut self, at: Revision, stored: KeyValue) -> Result<Current> {
         let value = if stored.value.len() <= BLOB_THRESHOLD_BYTES {
             Value::Inline(stored.value)
         } else {
             let name = blob::restored_name(at, &stored.value);
             let layout = self.layout;
-            for piece in blob::pieces(layout, &name, &stored.value) {
-                self.add(piece).await?;
+            for chunk in blob::pieces(layout, &name, &stored.value) {
+                self.add(chunk).await?;
             }
             Value::Blob(name)
         };
         if stored.create_revision < 1 || stored.create_revision > at.main || stored.version < 1 {
-            return Err(damaged("a version of a key"));
+            return Err(damaged("invalid create revision or version of a key"));
         }
         Ok(Current {
             create_revision: stored.create_revision,
@@ -138,12 +139,12 @@ impl<'a> Filling<'a> {
         })
     }
 
-    /// Adds a record.
+    /// Adds a write of one record.
     pub async fn set(&mut self, key: Bytes, value: Bytes) -> Result<()> {
         self.add(Op::Set(key, value)).await
     }
 
-    /// Adds a change of the store.
+    /// Adds a store operation, first committing the pending batch if it is full.
     pub async fn add(&mut self, op: Op) -> Result<()> {
         let size = op.size_bytes();
         if self.bytes + size > self.room.0 || self.ops.len() >= self.room.1 {
@@ -154,32 +155,33 @@ impl<'a> Filling<'a> {
         Ok(())
     }
 
-    /// Writes what there is so far. Until the next [`end`](Self::end) the keyspace is not whole.
+    /// Commits the pending operations and marks the keyspace as incomplete until the next
+    /// [`end`](Self::end).
     pub async fn commit(&mut self) -> Result<()> {
         self.ops.push(identity::unfinished(self.layout));
         let batch = self.next_batch();
         self.commit_as(&State::new(batch)).await
     }
 
-    /// Writes the rest: with it the keyspace is whole, and has this state.
+    /// Commits the pending operations with `state` and marks the keyspace as complete.
     pub async fn end(&mut self, state: &State) -> Result<()> {
         self.ops.push(identity::restored(self.layout));
         self.commit_as(state).await
     }
 
-    /// Tells the next batch from all others.
+    /// Returns a unique ID for the next batch.
     pub fn next_batch(&mut self) -> BatchId {
         self.id.sequence += 1;
         self.id
     }
 
-    /// Whether there is enough for a batch.
+    /// Returns whether enough operations are pending for a batch.
     pub fn is_full(&self) -> bool {
         self.bytes >= BATCH_BYTES_MAX || self.ops.len() >= BATCH_OPS_MAX
     }
 
-    /// Writes a batch with this state, which is the guard of the next one. So a look tells whether it was
-    /// applied, and an attempt that comes late changes nothing.
+    /// Commits a batch with `state`, which guards the next batch. Reading the state record thus
+    /// shows whether the batch was applied, and a delayed attempt has no effect.
     async fn commit_as(&mut self, state: &State) -> Result<()> {
         self.bytes = 0;
         let (key, state) = (self.layout.state(), state.encode());
@@ -203,14 +205,14 @@ impl<'a> Filling<'a> {
             match self.store.look(&key, Consistency::Linearizable).await {
                 Ok((_, found)) if found.as_ref() == Some(&state) => return Ok(()),
                 Ok((_, found)) if found != before => {
-                    let sentence = "somebody else writes into this keyspace: a server has opened it, or another copy \
-                                    into it has begun";
-                    return Err(StoreError::Fatal(sentence.into()).into());
+                    let message = "another process is writing to this keyspace: a server has opened \
+                         it, or another copy into it has started";
+                    return Err(StoreError::Fatal(message.into()).into());
                 }
                 _ => {}
             }
         }
-        let sentence = format!("a batch was not written in {BATCH_ATTEMPTS_MAX} attempts");
-        Err(StoreError::Unavailable(sentence.into()).into())
+        let message = format!("failed to write a batch after {BATCH_ATTEMPTS_MAX} attempts");
+        Err(StoreError::Unavailable(message.into()).into())
     }
 }

@@ -1,7 +1,8 @@
-//! A restored keyspace that goes on taking in what is written where it is from.
+//! Keeps a restored keyspace up to date with the changes of its source cluster.
 //!
-//! It stays as it was restored, with nothing that depends on time or chance, until a server opens it. That one takes it
-//! away from here, whatever is under way: see [`settle`](super::first_open).
+//! The keyspace stays in its restored form, with nothing that depends on time or randomness, until
+//! a server opens it. That server then takes it over, even during a write; see
+//! [`initialize_restored`](super::initialize_restored).
 
 use super::damaged;
 use super::loader::Filling;
@@ -22,28 +23,32 @@ use std::collections::HashSet;
 use std::sync::Arc;
 use std::time::Duration;
 
-/// Keys whose last versions are read at once: each may have a value of 64 KiB.
+/// Number of keys whose live versions are read at once. Each value may be 64 KiB.
 const KEYS_AT_ONCE: usize = 256;
 
-/// Seconds that a lease gets until its server is asked for it.
+/// The placeholder TTL of a lease until it is fetched from the source.
 const UNKNOWN_LEASE_SECONDS: i64 = 60;
 
-/// Whoever restores a keyspace writes more often than that.
+/// A running restore writes at least this often.
 const AT_WORK_WITHIN: Duration = Duration::from_secs(10);
 
-/// A lease, as its server tells of it.
+/// A lease as reported by the source.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Lease {
-    /// Its id.
+    /// The lease ID.
     pub id: i64,
-    /// Seconds that it was granted for.
+    /// The granted TTL.
     pub ttl_seconds: i64,
-    /// Seconds that it has left.
+    /// The remaining TTL.
     pub left_seconds: i64,
 }
 
-/// Whether there is a keyspace of this name. A part of one, of a restore that was cut off, is of no use to anybody, and
-/// is deleted, but for what the instance is allowed; refused while another process is at work on it.
+/// Returns whether a complete keyspace named `name` exists. The remains of an interrupted restore
+/// are deleted, except for the instance's limits.
+///
+/// # Errors
+///
+/// Fails if another process is still restoring the keyspace, or if the store fails.
 pub async fn has_copy(store: &Store, name: &str) -> Result<bool> {
     let Some(prefix) = store.find_instance(name).await? else {
         return Ok(false);
@@ -59,17 +64,17 @@ pub async fn has_copy(store: &Store, name: &str) -> Result<bool> {
             let view = store.view(Consistency::Linearizable).await?;
             if view.get(&layout.state()).await? != before {
                 return Err(refused(
-                    "another process copies into this keyspace: wait for its end",
+                    "another process is copying into this keyspace: wait for it to finish",
                 ));
             }
         }
-        let said = Overrides::load(&view, &layout).await?;
+        let overrides = Overrides::load(&view, &layout).await?;
         store.remove_instance(name).await?;
-        if said != Overrides::default() {
-            let anew = Layout::new(store.instance_prefix(name).await?);
-            said.save(store, &anew).await?;
+        if overrides != Overrides::default() {
+            let new_layout = Layout::new(store.instance_prefix(name).await?);
+            overrides.save(store, &new_layout).await?;
         }
-        // The next copy may need the room.
+        // The next copy may need the disk space.
         store.sweep().await?;
         let _ = store.reclaim().await;
         return Ok(false);
@@ -77,25 +82,29 @@ pub async fn has_copy(store: &Store, name: &str) -> Result<bool> {
     Ok(view.get(&layout.state()).await?.is_some())
 }
 
-/// A keyspace that nobody has opened since it was restored.
+/// A restored keyspace that no server has opened yet.
 pub struct Mirror<'a> {
     store: &'a Store,
     layout: &'a Layout,
     filling: Filling<'a>,
     state: State,
-    /// The leases that it has.
+    /// The IDs of the leases in the copy.
     leases: HashSet<i64>,
 }
 
 impl<'a> Mirror<'a> {
-    /// Goes on with what was restored from the cluster `source`, or copied since; refuses what is from elsewhere, and
-    /// what a server has opened.
+    /// Resumes mirroring into a keyspace that was restored or copied from the cluster `source`.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the keyspace is a copy of another cluster, a server has opened it, or the store
+    /// fails.
     pub async fn open(store: &'a Store, layout: &'a Layout, source: u64) -> Result<Self> {
         let (view, state) = read::look(store, layout, Consistency::Linearizable).await?;
         if !identity::is_unsettled(&view, layout).await? {
             return Err(refused(
-                "a server has opened this keyspace, and nothing is copied over what it may have written: take a new \
-                 directory or another --instance",
+                "a server has opened this keyspace and may have written to it, so it cannot \
+                 be copied into: use a new data directory or another --instance",
             ));
         }
         let key = layout.meta(identity::META_SOURCE);
@@ -103,7 +112,8 @@ impl<'a> Mirror<'a> {
         let source = Bytes::copy_from_slice(&source.to_be_bytes());
         if known.as_ref().is_some_and(|known| *known != source) {
             return Err(refused(
-                "this keyspace is a copy of another cluster's: take a new directory or another --instance",
+                "this keyspace is a copy of another cluster: use a new data directory or \
+                 another --instance",
             ));
         }
         let leases = lease::all(&view, layout).await?;
@@ -119,42 +129,56 @@ impl<'a> Mirror<'a> {
         Ok(mirror)
     }
 
-    /// Gives it up: no server can open it any more, and the next copy takes its place.
+    /// Marks the copy as incomplete, so that no server can open it and the next copy replaces it.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the store cannot be written or another process has taken over the keyspace.
     pub async fn abandon(&mut self) -> Result<()> {
         self.filling.commit().await
     }
 
-    /// The newest revision that it has.
+    /// Returns the latest revision in the copy.
     pub fn revision(&self) -> i64 {
         self.state.revision
     }
 
-    /// The revision up to which the source was compacted when this was restored; -1: none.
+    /// Returns the source's compacted revision at the time of the restore, or -1 if there was none.
     pub fn compacted(&self) -> i64 {
         self.state.compacted
     }
 
-    /// Whether its source has the same hash of the same keys.
+    /// Returns whether the copy's hash is comparable to the source's. It is not after a revision
+    /// bump.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the store cannot be read.
     pub async fn has_sources_hash(&self) -> Result<bool> {
         let key = self.layout.meta(identity::META_BUMPED);
         let (_, bumped) = self.store.look(&key, Consistency::Linearizable).await?;
         Ok(bumped.is_none())
     }
 
-    /// How many changes were taken in.
+    /// Returns the number of changes applied.
     pub fn changes(&self) -> usize {
         self.filling.changes
     }
 
-    /// Whether it has these rules of who may do what.
+    /// Returns whether the copy has this auth state.
     pub fn has_rules(&self, enabled: bool, revision: u64) -> bool {
         let auth = self.state.auth;
         auth.enabled == enabled && auth.revision == revision
     }
 
-    /// Refuses what its last revision made of a key as its server tells it, if that is something else: then so is its history.
+    /// Checks that an event from the source at the copy's latest revision matches the copy.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the key differs, which means that the histories have diverged, or if the store
+    /// cannot be read.
     pub async fn check(&self, Event { r#type, kv, .. }: Event) -> Result<()> {
-        let kv = kv.ok_or(damaged("an event"))?;
+        let kv = kv.ok_or(damaged("event without a key"))?;
         let (view, _) = read::look(self.store, self.layout, Consistency::Linearizable).await?;
         let found = match view.get(&self.layout.current(&kv.key)).await? {
             Some(record) => {
@@ -164,27 +188,34 @@ impl<'a> Mirror<'a> {
             }
             None => None,
         };
-        let told = (r#type != EventType::Delete as i32).then_some(kv);
-        match found == told {
+        let expected = (r#type != EventType::Delete as i32).then_some(kv);
+        match found == expected {
             true => Ok(()),
             false => Err(refused(
-                "the copy has another history than its server, which may be another one, or was put back: begin again with a \
-                 new directory or another --instance",
+                "the copy's history differs from the source's, which may be another cluster \
+                 or may have been restored: start again with a new data directory or another \
+                 --instance",
             )),
         }
     }
 
-    /// Takes in all changes of the next revisions, in their order.
+    /// Applies all events of the next revisions, in order.
+    ///
+    /// # Errors
+    ///
+    /// Fails if events are missing or out of order, a key is too long, or the keyspace cannot be
+    /// written.
     pub async fn take(&mut self, events: Vec<Event>) -> Result<()> {
         self.know(&events).await?;
         let key_bytes_max = self.store.limits().key_bytes;
         let mut at = Revision::first_of(self.state.revision);
         for Event { r#type, kv, .. } in events {
-            let kv = kv.ok_or(damaged("an event"))?;
+            let kv = kv.ok_or(damaged("event without a key"))?;
             if kv.mod_revision > at.main + 1 {
                 return Err(refused(
-                    "the server has left out changes, as older etcds do where history is compacted meanwhile: begin again with a \
-                     new directory or another --instance",
+                    "the source skipped changes, as older etcd versions do during a \
+                     concurrent compaction: start again with a new data directory or another \
+                     --instance",
                 ));
             }
             if kv.mod_revision > at.main {
@@ -195,11 +226,11 @@ impl<'a> Mirror<'a> {
             } else if kv.mod_revision == at.main && at.main > self.state.revision {
                 at = at.next();
             } else {
-                return Err(damaged("the order of events"));
+                return Err(damaged("events are out of order"));
             }
             check_key(&kv.key, self.layout, key_bytes_max)?;
             if kv.lease != 0 && !self.leases.contains(&kv.lease) {
-                // Without one its keys would stay for ever.
+                // Without a lease record, its keys would never expire.
                 self.set_lease(Lease {
                     id: kv.lease,
                     ttl_seconds: UNKNOWN_LEASE_SECONDS,
@@ -213,7 +244,7 @@ impl<'a> Mirror<'a> {
         self.end(at.main).await
     }
 
-    /// Reads which versions these events replace.
+    /// Loads the versions that these events replace.
     async fn know(&mut self, events: &[Event]) -> Result<()> {
         let keys = events
             .iter()
@@ -234,7 +265,12 @@ impl<'a> Mirror<'a> {
         Ok(())
     }
 
-    /// Has these leases and alarms from now on, and no others: no revision tells of them.
+    /// Replaces all leases and alarms. They are set separately because watch events do not carry
+    /// them.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the store cannot be written or another process has taken over the keyspace.
     pub async fn set_present(&mut self, leases: &[Lease], alarms: &[AlarmMember]) -> Result<()> {
         let ids: HashSet<_> = leases.iter().map(|lease| lease.id).collect();
         let before = std::mem::take(&mut self.leases);
@@ -258,7 +294,11 @@ impl<'a> Mirror<'a> {
         self.filling.set(self.layout.lease(lease.id), record).await
     }
 
-    /// Has the users and roles of a file from now on, and no others.
+    /// Replaces all users and roles with those of a snapshot file.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the file is corrupt, a role is too large, or the keyspace cannot be written.
     pub async fn set_rules(&mut self, database: &Arc<Database>) -> Result<()> {
         check_roles(database, self.store.limits().value_bytes)?;
         let (start, end) = self.layout.subspace(b'u');
@@ -267,16 +307,20 @@ impl<'a> Mirror<'a> {
         self.end(self.state.revision).await
     }
 
-    /// etcd's hash of it, where the source is compacted up to a revision.
+    /// Returns etcd's hash of the copy, given the source's compacted revision.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the store cannot be read or a record is corrupt.
     pub async fn hash(&self, compacted: i64) -> Result<u32> {
         let beginning = Revision::first_of(0);
         let mut hashing = Hashing::new(self.layout, self.state.revision, compacted, beginning);
         loop {
             let (view, _) = read::look(self.store, self.layout, Consistency::Linearizable).await?;
             match hashing.go_on(&view, self.layout).await {
-                // It goes on from where it is.
+                // Hashing resumes in a new view.
                 Err(Error::Store(StoreError::ViewExpired)) => {}
-                told => return told.map(|told| told.hash),
+                result => return result.map(|result| result.hash),
             }
         }
     }
@@ -288,7 +332,7 @@ impl<'a> Mirror<'a> {
         }
     }
 
-    /// Writes what there is so far: all changes up to a revision.
+    /// Commits the pending operations, which include all changes through `revision`.
     async fn end(&mut self, revision: i64) -> Result<()> {
         self.state.revision = revision;
         self.state.batch = self.filling.next_batch();
@@ -296,8 +340,8 @@ impl<'a> Mirror<'a> {
     }
 }
 
-fn refused(sentence: &'static str) -> Error {
-    StoreError::Fatal(sentence.into()).into()
+fn refused(message: &'static str) -> Error {
+    StoreError::Fatal(message.into()).into()
 }
 
 #[cfg(test)]
@@ -317,7 +361,7 @@ mod tests {
     const SOURCE: u64 = 1;
     const LEASE: i64 = 7;
 
-    /// What an etcd without keys has.
+    /// Restores the snapshot of an empty etcd.
     async fn restored(store: &Store) -> Layout {
         let mut writer = Writer::new(tempfile::tempfile().unwrap()).unwrap();
         writer.bucket(bucket::KEY).unwrap();
@@ -331,7 +375,7 @@ mod tests {
         Layout::new(store.instance_prefix(NAME).await.unwrap())
     }
 
-    /// The change of a key that was put in each revision.
+    /// Returns the event at `revision` for a key that is put in every revision.
     fn put(revision: i64) -> Event {
         Event {
             kv: Some(KeyValue {
@@ -355,15 +399,15 @@ mod tests {
         found.kvs.iter().map(|kv| kv.version).collect()
     }
 
-    /// Its bounds are said before there is anything, and are not part of what is given up.
+    /// An instance's limits are set before the copy starts and are not part of it.
     #[tokio::test]
-    async fn a_copy_that_is_given_up_leaves_what_the_instance_is_allowed() {
+    async fn abandoned_copy_keeps_the_instance_limits() {
         let store = Store::Memory(Memory::shared());
-        let said = Overrides {
+        let overrides = Overrides {
             size_bytes: Some(7),
             ..Overrides::default()
         };
-        catalog::create(&store, NAME, said).await.unwrap();
+        catalog::create(&store, NAME, overrides).await.unwrap();
         let layout = restored(&store).await;
         assert!(has_copy(&store, NAME).await.unwrap());
         let mut mirror = Mirror::open(&store, &layout, SOURCE).await.unwrap();
@@ -373,11 +417,11 @@ mod tests {
         assert!(!has_copy(&store, NAME).await.unwrap());
         let layout = restored(&store).await;
         let view = store.view(Consistency::Linearizable).await.unwrap();
-        assert_eq!(Overrides::load(&view, &layout).await, Ok(said));
+        assert_eq!(Overrides::load(&view, &layout).await, Ok(overrides));
     }
 
     #[tokio::test]
-    async fn the_first_server_that_opens_a_copy_has_it() {
+    async fn first_server_to_open_a_copy_takes_it_over() {
         let store = Store::Memory(Memory::shared());
         let layout = restored(&store).await;
         let mut mirror = Mirror::open(&store, &layout, SOURCE).await.unwrap();
@@ -388,7 +432,7 @@ mod tests {
         assert!(refused.contains("a server has opened it"), "{refused}");
         assert!(Mirror::open(&store, &layout, SOURCE).await.is_err());
         assert_eq!(versions(&instance).await, [2]);
-        // Nobody was asked for its lease yet.
+        // The lease was never fetched from the source, so it has the placeholder TTL.
         let lease = LeaseTimeToLiveRequest {
             id: LEASE,
             keys: true,
@@ -398,7 +442,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_copy_goes_on_whatever_becomes_of_single_attempts() {
+    async fn mirror_continues_despite_store_faults() {
         let faulty = Faulty::new(Store::Memory(Memory::shared()), 1, Rates::default());
         let store = Store::Faulty(faulty.clone());
         let layout = restored(&store).await;
@@ -411,7 +455,7 @@ mod tests {
         ];
         for revision in 2..8 {
             faulty.script(faults.iter().copied().map(Some));
-            // Each is a run of its own.
+            // Each revision is copied by a separate run.
             let mut mirror = Mirror::open(&store, &layout, SOURCE).await.unwrap();
             assert_eq!(mirror.revision(), revision - 1);
             mirror.take(vec![put(revision)]).await.unwrap();
@@ -421,7 +465,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_restore_that_was_cut_off_is_begun_anew() {
+    async fn interrupted_restore_starts_over() {
         let store = Store::Memory(Memory::new());
         assert_eq!(has_copy(&store, NAME).await, Ok(false));
         let layout = restored(&store).await;
@@ -429,14 +473,14 @@ mod tests {
         let (_, state) = read::look(&store, &layout, Consistency::Linearizable)
             .await
             .unwrap();
-        let mut filling = Filling::new(&store, &layout, Some(&state));
-        filling.commit().await.unwrap();
+        let mut loader = Filling::new(&store, &layout, Some(&state));
+        loader.commit().await.unwrap();
         assert_eq!(has_copy(&store, NAME).await, Ok(false));
         restored(&store).await;
     }
 
     #[tokio::test]
-    async fn changes_that_do_not_follow_are_refused() {
+    async fn non_consecutive_changes_are_rejected() {
         let store = Store::Memory(Memory::new());
         let layout = restored(&store).await;
         let mut mirror = Mirror::open(&store, &layout, SOURCE).await.unwrap();
@@ -452,7 +496,7 @@ mod tests {
         };
         for other in [other, deletion] {
             let refused = mirror.check(other).await.unwrap_err().to_string();
-            assert!(refused.contains("another history"), "{refused}");
+            assert!(refused.contains("history differs"), "{refused}");
         }
         assert!(Mirror::open(&store, &layout, SOURCE + 1).await.is_err());
     }

@@ -1,8 +1,8 @@
-//! A keyspace as the file in which etcd keeps one, and a keyspace out of such a file.
+//! Saves and restores keyspaces in etcd's snapshot file format.
 //!
-//! Everything is in the buckets and encodings of etcd 3.7: changes under their revisions, leases,
-//! alarms, users and roles. Members are not: who restores a file begins a cluster of his own.
-//! What a compaction has not deleted yet goes along; whoever opens the file deletes it.
+//! Files use the buckets and encodings of etcd 3.7 for changes, leases, alarms, users and roles.
+//! Members are omitted, because a restore starts a new cluster. Compacted history that has not been
+//! deleted yet is included, and the server that opens the file deletes it.
 
 pub(crate) mod first_open;
 mod loader;
@@ -19,7 +19,7 @@ use crate::bolt::BoltError;
 use crate::error::Error;
 use crate::store::StoreError;
 
-/// The names of etcd's buckets, in their order.
+/// The names of etcd's buckets, in sorted order.
 mod bucket {
     pub const ALARM: &str = "alarm";
     pub const AUTH: &str = "auth";
@@ -33,10 +33,10 @@ mod bucket {
     pub const META: &str = "meta";
 }
 
-/// Names in the bucket `auth`.
+/// Keys in the `auth` bucket.
 const AUTH_ENABLED: &[u8] = b"authEnabled";
 const AUTH_REVISION: &[u8] = b"authRevision";
-/// Names in the bucket `meta`: what a compaction was asked for, and what it has finished.
+/// Keys in the `meta` bucket: the revisions of the last requested and last finished compactions.
 const SCHEDULED_COMPACTION: &[u8] = b"scheduledCompactRev";
 const FINISHED_COMPACTION: &[u8] = b"finishedCompactRev";
 
@@ -47,7 +47,7 @@ struct StoredLease {
     id: i64,
     #[prost(int64, tag = "2")]
     ttl: i64,
-    /// What was left of it; 0: nobody has noted that.
+    /// The remaining TTL, or 0 if it was not checkpointed.
     #[prost(int64, tag = "3")]
     remaining_ttl: i64,
 }
@@ -63,7 +63,7 @@ impl From<BoltError> for Error {
 
 fn failed(error: &std::io::Error) -> Error {
     Error::Store(StoreError::Fatal(
-        format!("a snapshot file failed: {error}").into(),
+        format!("snapshot file I/O failed: {error}").into(),
     ))
 }
 

@@ -1,4 +1,4 @@
-//! Makes a keyspace out of a file.
+//! Restores a keyspace from an etcd snapshot file.
 
 use super::loader::Filling;
 use super::*;
@@ -16,43 +16,48 @@ use prost::Message;
 use std::sync::Arc;
 use tokio::sync::mpsc;
 
-/// Of the records of a file, so much is read at once, and as much again while that is stored.
+/// Bytes of records read from the file at a time. The next chunk is read while one is being stored.
 const CHUNK_BYTES: usize = 1 << 20;
-/// What is shown of a key that is too long.
+/// How much of an oversized key is shown in the error.
 const KEY_SHOWN_BYTES: usize = 60;
 
-/// Makes clients that remember a newer revision read anew: the keyspace goes on at a later
-/// revision, and all before is compacted.
+/// A revision bump. It forces clients that have seen a newer revision to list again, by continuing
+/// at a later revision and marking all earlier ones as compacted.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Bump {
-    /// Added to the newest revision.
+    /// The amount added to the latest revision.
     pub by: i64,
-    /// All up to the newest revision is compacted.
+    /// Whether to mark all revisions up to the new latest one as compacted.
     pub mark_compacted: bool,
 }
 
-/// What was restored.
+/// A summary of a restored keyspace.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Restored {
-    /// The newest revision.
+    /// The latest revision.
     pub revision: i64,
-    /// The compacted revision; -1: none.
+    /// The compacted revision, or -1 if there is none.
     pub compacted: i64,
-    /// Live keys.
+    /// Number of live keys.
     pub keys: usize,
-    /// Changes of keys.
+    /// Number of key changes.
     pub changes: usize,
-    /// Leases.
+    /// Number of leases.
     pub leases: usize,
 }
 
-/// A record on its way out of a file.
+/// A key and value read from the file.
 type Record = (Bytes, Bytes);
 
-/// Restores a file into the instance `name` of a store, which must have nothing in it.
+/// Restores a snapshot file into the instance `name`, which must be empty.
 ///
-/// What is half restored is refused by whoever opens it. The same file makes the same keyspace, to
-/// the byte; see [`settle`].
+/// A partially restored keyspace cannot be opened. The same file always produces a byte-identical
+/// keyspace; see [`initialize_restored`].
+///
+/// # Errors
+///
+/// Fails if the instance is not empty, the file is corrupt or exceeds the store's limits, or the
+/// store fails.
 pub async fn restore(
     store: &Store,
     name: &str,
@@ -61,67 +66,67 @@ pub async fn restore(
 ) -> Result<Restored> {
     for required in [bucket::KEY, bucket::META] {
         if database.bucket(required)?.is_none() {
-            return Err(damaged("there is no keyspace in it"));
+            return Err(damaged("the key or meta bucket is missing"));
         }
     }
     let layout = Layout::new(store.instance_prefix(name).await?);
     if !is_empty(store, &layout).await? {
-        let sentence = format!(
-            "the keyspace {name} is not empty, and nothing is restored over it: take a new directory or \
-             another --instance, or let a server that works in another one delete it \
+        let message = format!(
+            "cannot restore into keyspace {name}: it is not empty. Use a new data directory \
+             or another --instance, or delete it through a server that runs another instance \
              (`kvtool instance delete {name}`)"
         );
-        return Err(StoreError::Fatal(sentence.into()).into());
+        return Err(StoreError::Fatal(message.into()).into());
     }
     let (file, within) = (database.clone(), layout.clone());
     let limits = store.limits();
-    // On a thread of its own, as reading waits for the disk.
+    // Use a blocking thread, because the checks read from disk.
     let checking = tokio::task::spawn_blocking(move || {
         check_roles(&file, limits.value_bytes)?;
         check_keys(&file, &within, limits.key_bytes)
     });
     checking.await.unwrap_or(Err(Error::Stopped))?;
-    let mut into = Filling::new(store, &layout, None);
-    into.commit().await?;
+    let mut loader = Filling::new(store, &layout, None);
+    loader.commit().await?;
     let records = |bucket| read(&database, bucket);
 
     let mut changes = records(bucket::KEY);
     while let Some((at, value)) = changes.next().await? {
-        let (at, is_deletion) = revision(&at).ok_or(damaged("a revision"))?;
-        let stored = KeyValue::decode(value).map_err(|_| damaged("a key and its value"))?;
-        into.change(at, stored, is_deletion).await?;
+        let (at, is_deletion) = revision(&at).ok_or(damaged("invalid revision"))?;
+        let stored = KeyValue::decode(value).map_err(|_| damaged("invalid key-value record"))?;
+        loader.change(at, stored, is_deletion).await?;
     }
     let mut count = 0;
     let mut leases = records(bucket::LEASE);
     while let Some((_, lease)) = leases.next().await? {
-        let stored = StoredLease::decode(lease).map_err(|_| damaged("a lease"))?;
+        let stored = StoredLease::decode(lease).map_err(|_| damaged("invalid lease record"))?;
         let left = match stored.remaining_ttl {
             0 => stored.ttl,
             left => left,
         };
         let lease = lease::undated(stored.ttl, left);
-        into.set(layout.lease(stored.id), lease.encode()).await?;
+        loader.set(layout.lease(stored.id), lease.encode()).await?;
         count += 1;
     }
     let mut raised = Vec::new();
     let mut alarms = records(bucket::ALARM);
     while let Some((alarm, _)) = alarms.next().await? {
-        raised.push(AlarmMember::decode(alarm).map_err(|_| damaged("an alarm"))?);
+        raised.push(AlarmMember::decode(alarm).map_err(|_| damaged("invalid alarm record"))?);
     }
-    into.set(layout.meta(alarm::META), alarm::encode(&raised))
+    loader.set(layout.meta(alarm::META), alarm::encode(&raised))
         .await?;
-    let auth = rules(&mut into, &layout, &database).await?;
+    let auth = rules(&mut loader, &layout, &database).await?;
     let mut compacted = -1;
     let mut meta = records(bucket::META);
     while let Some((key, value)) = meta.next().await? {
         if key == SCHEDULED_COMPACTION || key == FINISHED_COMPACTION {
-            compacted = compacted.max(revision(&value).ok_or(damaged("a compaction"))?.0.main);
+            compacted = compacted.max(revision(&value).ok_or(damaged("invalid compaction revision"))?.0.main);
         }
     }
-    let newest = into.newest.max(compacted);
+    let newest = loader.newest.max(compacted);
     let revision = newest
         .checked_add(bump.by)
-        .ok_or(damaged("the newest revision"))?;
+        .ok_or(damaged("the bumped revision overflows"))?;
     if bump.mark_compacted {
         compacted = revision;
     }
@@ -135,17 +140,17 @@ pub async fn restore(
     let restored = Restored {
         revision,
         compacted,
-        keys: into.live.len(),
-        changes: into.changes,
+        keys: loader.live.len(),
+        changes: loader.changes,
         leases: count,
     };
-    into.end(&state).await?;
+    loader.end(&state).await?;
     Ok(restored)
 }
 
-/// Takes in the users and roles of a file, and whether they matter.
+/// Loads the users and roles of a file and returns its auth state.
 pub async fn rules(
-    into: &mut Filling<'_>,
+    loader: &mut Filling<'_>,
     layout: &Layout,
     database: &Arc<Database>,
 ) -> Result<AuthState> {
@@ -157,7 +162,7 @@ pub async fn rules(
         } else if key == AUTH_REVISION {
             let revision = value
                 .first_chunk()
-                .ok_or(damaged("the revision of users"))?;
+                .ok_or(damaged("invalid auth revision"))?;
             auth.revision = u64::from_be_bytes(*revision);
         }
     }
@@ -169,13 +174,13 @@ pub async fn rules(
         while let Some((name, value)) = rules.next().await? {
             let mut key = BytesMut::from(&first[..]);
             key.put_slice(&name);
-            into.set(key.freeze(), value).await?;
+            loader.set(key.freeze(), value).await?;
         }
     }
     Ok(auth)
 }
 
-/// Refuses a role that is longer than what the store takes as one record.
+/// Rejects a file with a role that exceeds the store's value size limit.
 pub fn check_roles(database: &Database, max: usize) -> Result<()> {
     let Some(roles) = database.bucket(bucket::AUTH_ROLES)? else {
         return Ok(());
@@ -189,32 +194,33 @@ pub fn check_roles(database: &Database, max: usize) -> Result<()> {
     })
 }
 
-/// Refuses a key that is longer than what the store can keep, and delete again, also where it was deleted.
+/// Rejects a file with a key, even a deleted one, that is too long for the store to write and
+/// delete.
 fn check_keys(database: &Database, layout: &Layout, key_bytes_max: usize) -> Result<()> {
     let Some(changes) = database.bucket(bucket::KEY)? else {
         return Ok(());
     };
     changes.walk::<Error>(|_, value, _| {
         let KeyValue { key, .. } =
-            KeyValue::decode(value).map_err(|_| damaged("a key and its value"))?;
+            KeyValue::decode(value).map_err(|_| damaged("invalid key-value record"))?;
         check_key(&key, layout, key_bytes_max)
     })
 }
 
-/// Refuses one key that is too long.
+/// Rejects a key that is too long for the store.
 pub fn check_key(key: &[u8], layout: &Layout, key_bytes_max: usize) -> Result<()> {
     if layout.longest_bytes(key) <= key_bytes_max {
         return Ok(());
     }
-    let sentence = format!(
-        "the key \"{}...\" has {} bytes, and here none may have more than {} (a zero counts twice): \
-         where this keyspace is from, delete the key, put another, compact up to that one \
-         (`etcdctl compaction --physical REVISION`), and try again with what is left",
+    let message = format!(
+        "key \"{}...\" has {} bytes, but this store does not allow more than {} (a zero byte \
+         counts twice): in the source cluster, delete the key, put any other key, compact to \
+         that revision (`etcdctl compaction --physical REVISION`), and try again",
         key[..KEY_SHOWN_BYTES.min(key.len())].escape_ascii(),
         key.len(),
         key_bytes_max - layout.longest_bytes(&[]),
     );
-    Err(StoreError::Fatal(sentence.into()).into())
+    Err(StoreError::Fatal(message.into()).into())
 }
 
 async fn is_empty(store: &Store, layout: &Layout) -> Result<bool> {
@@ -228,12 +234,12 @@ async fn is_empty(store: &Store, layout: &Layout) -> Result<bool> {
     let found = view
         .scan(layout.prefix(), &end, two, Direction::Forward)
         .await?;
-    // What it is allowed may have been said before.
-    let allowed = layout.meta(limits::META);
-    Ok(found.items.iter().all(|(key, _)| *key == allowed))
+    // The tenant's limits may have been set before the restore.
+    let limits_key = layout.meta(limits::META);
+    Ok(found.items.iter().all(|(key, _)| *key == limits_key))
 }
 
-/// The records of a bucket, as they are read.
+/// A stream of a bucket's records.
 struct Records {
     chunks: mpsc::Receiver<Result<Vec<Record>>>,
     chunk: std::vec::IntoIter<Record>,
@@ -253,8 +259,8 @@ impl Records {
     }
 }
 
-/// Reads a bucket on a thread of its own, as reading waits for the disk. One that is not there is
-/// empty: older etcds have fewer.
+/// Reads a bucket on a blocking thread. A missing bucket is treated as empty, because older etcd
+/// versions have fewer buckets.
 fn read(database: &Arc<Database>, bucket: &'static str) -> Records {
     let (chunks, read) = mpsc::channel(1);
     let database = database.clone();
@@ -270,10 +276,10 @@ fn read(database: &Arc<Database>, bucket: &'static str) -> Records {
                 }
                 bytes = 0;
                 let sent = chunks.blocking_send(Ok(std::mem::take(&mut chunk)));
-                sent.map_err(|_| BoltError::Damaged("nobody reads it any more"))
+                sent.map_err(|_| BoltError::Damaged("the restore was cancelled"))
             }),
         });
-        // Nobody hears it who has given up before.
+        // The receiver may have been dropped.
         let _ = chunks.blocking_send(walked.map(|()| chunk).map_err(Error::from));
     });
     Records {
@@ -282,7 +288,7 @@ fn read(database: &Arc<Database>, bucket: &'static str) -> Records {
     }
 }
 
-/// A revision that etcd has written, and whether it is that of a deletion.
+/// Parses an etcd revision key, and returns the revision and whether it marks a deletion.
 fn revision(bytes: &[u8]) -> Option<(Revision, bool)> {
     let (main, rest) = bytes.split_first_chunk()?;
     let (sub, rest) = rest.strip_prefix(b"_")?.split_first_chunk()?;
@@ -312,7 +318,7 @@ mod tests {
         Arc::new(Database::open(file, bytes).unwrap())
     }
 
-    /// So many versions of one key.
+    /// Builds a snapshot with `count` versions of one key.
     fn versions(key: &Bytes, count: usize) -> Arc<Database> {
         let mut writer = Writer::new(tempfile::tempfile().unwrap()).unwrap();
         writer.bucket(bucket::KEY).unwrap();
@@ -333,8 +339,8 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn what_becomes_of_single_attempts_changes_nothing() {
-        // They fill several batches.
+    async fn restore_is_identical_despite_store_faults() {
+        // Enough versions for several batches.
         let database = versions(&Bytes::from_static(b"a"), 3 * BATCH_OPS_MAX);
         let faults = [
             Fault::UnknownApplied,
@@ -365,7 +371,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_key_that_is_too_long_is_named_before_anything_is_written() {
+    async fn oversized_key_is_rejected_before_any_write() {
         let store = Store::Memory(Memory::shared());
         let layout = Layout::new(store.instance_prefix("restored").await.unwrap());
         let longest = store.limits().key_bytes - layout.longest_bytes(&[]);
@@ -382,7 +388,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_role_that_is_too_large_is_named_before_anything_is_written() {
+    async fn oversized_role_is_rejected_before_any_write() {
         let store = Store::Memory(Memory::shared());
         let max = store.limits().value_bytes;
         let restore = async |role_bytes: usize| {
@@ -400,10 +406,10 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn what_is_known_of_live_keys_keeps_no_record_in_memory() {
+    async fn live_key_map_does_not_retain_records() {
         let store = Store::Memory(Memory::new());
         let layout = Layout::new(store.instance_prefix("restored").await.unwrap());
-        let mut into = Filling::new(&store, &layout, None);
+        let mut loader = Filling::new(&store, &layout, None);
         let stored = KeyValue {
             key: "a".into(),
             value: "v".into(),
@@ -414,15 +420,15 @@ mod tests {
         };
         let record = Bytes::from(stored.encode_to_vec());
         let stored = KeyValue::decode(record.clone()).unwrap();
-        into.change(Revision::first_of(2), stored, false)
+        loader.change(Revision::first_of(2), stored, false)
             .await
             .unwrap();
-        assert_eq!(into.live.len(), 1);
+        assert_eq!(loader.live.len(), 1);
         assert!(record.is_unique());
     }
 
     #[tokio::test]
-    async fn what_is_read_ahead_is_bounded_in_bytes() {
+    async fn read_ahead_is_limited_in_bytes() {
         let mut writer = Writer::new(tempfile::tempfile().unwrap()).unwrap();
         writer.bucket(bucket::KEY).unwrap();
         for name in 0..5 {
@@ -438,7 +444,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_file_of_another_program_is_refused() {
+    async fn non_etcd_bolt_file_is_rejected() {
         let store = Store::Memory(Memory::new());
         for (buckets, is_etcds) in [
             (&["jobs"][..], false),

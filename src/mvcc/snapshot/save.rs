@@ -1,4 +1,4 @@
-//! Writes a keyspace into a file.
+//! Writes a keyspace to an etcd snapshot file.
 
 use super::*;
 use crate::bolt::Writer;
@@ -17,54 +17,58 @@ use std::fs::File;
 use std::io::{self, BufWriter, Seek, SeekFrom, Write};
 use std::path::Path;
 
-/// Records read at a time. In tests of this crate few, so that a view ends in between.
+/// The size of one store read. It is small in unit tests so that views expire between pages.
 const PAGE: PageLimit = PageLimit {
     items: if cfg!(test) { 10 } else { 1000 },
     bytes: 1 << 20,
 };
-/// What of the file is gathered before it is written.
+/// The size of the file's write buffer.
 const BUFFER_BYTES: usize = 1 << 20;
 
-/// What the file says beside the keyspace.
+/// The metadata stored in a snapshot alongside the keyspace.
 #[derive(Debug, Clone)]
 pub struct About {
     /// etcd's storage version, such as `3.7.0`.
     pub version: String,
-    /// How far the server is in its log.
+    /// The server's log index, stored as `consistent_index`.
     pub index: u64,
-    /// The term.
+    /// The Raft term.
     pub term: u64,
-    /// The server.
+    /// The server's member ID.
     pub member_id: u64,
 }
 
-/// A key of the file and its value.
+/// A key and value in the file.
 type Record = (Vec<u8>, Vec<u8>);
 
-/// Writes the keyspace as it is now, with its history, into a file that no directory names; it is
-/// made in `scratch`. A member of a group that has no quorum writes what it has itself.
+/// Writes the current keyspace and its history to an unlinked temporary file in `temp_dir`. A Raft
+/// member without quorum saves its local state.
 ///
-/// A view may end before the file is full, or its store be out of reach for a while. Then it goes on in a new one, and
-/// is of the state that the last one shows.
-pub async fn save(store: &Store, layout: &Layout, about: &About, scratch: &Path) -> Result<File> {
-    let saved = make(store, layout, about, scratch).await;
+/// If a view expires or the store is temporarily unavailable, the copy continues in a new view. The
+/// snapshot has the state of the last view.
+///
+/// # Errors
+///
+/// Returns `SnapshotUnwritten` if the file cannot be written, or the error of a failed store read.
+pub async fn save(store: &Store, layout: &Layout, about: &About, temp_dir: &Path) -> Result<File> {
+    let saved = make(store, layout, about, temp_dir).await;
     if let Err(Error::SnapshotUnwritten(reason)) = &saved {
-        let directory = scratch.display();
-        tracing::warn!(%reason, %directory, "a snapshot cannot be written to a file");
+        let directory = temp_dir.display();
+        tracing::warn!(%reason, %directory, "failed to write the snapshot file");
     }
     saved
 }
 
-async fn make(store: &Store, layout: &Layout, about: &About, scratch: &Path) -> Result<File> {
+async fn make(store: &Store, layout: &Layout, about: &About, temp_dir: &Path) -> Result<File> {
     let view = match store.view(Consistency::Linearizable).await {
-        // A group that has lost too many is founded anew with what one of them has.
+        // A cluster that has lost quorum is recovered from one member's local state.
         Err(StoreError::Unavailable(_)) if store.member().is_some() => {
             store.view(Consistency::Serializable).await?
         }
         view => view?,
     };
     let mut views = Views::begin(store, layout, view).await?;
-    let begin = || Changes::begin(scratch, layout.history(Revision::first_of(0)));
+    let begin = || Changes::begin(temp_dir, layout.history(Revision::first_of(0)));
     let mut changes = begin()?;
     let others = loop {
         match copy(&mut changes, &views, layout, about).await {
@@ -82,7 +86,7 @@ async fn make(store: &Store, layout: &Layout, about: &About, scratch: &Path) -> 
     finished.await.unwrap_or(Err(Error::Stopped))
 }
 
-/// A file that takes no more of its disk than it may.
+/// A file that checks for enough free disk space before each write.
 pub struct Modest(pub File);
 
 impl Write for Modest {
@@ -102,17 +106,17 @@ impl Seek for Modest {
     }
 }
 
-/// A file with changes, in their order.
+/// A snapshot file whose `key` bucket is being written in revision order.
 struct Changes {
     out: Writer<BufWriter<Modest>>,
-    /// The first that is not copied yet.
+    /// The history key of the next change to copy.
     from: Bytes,
 }
 
-/// What each bucket but that of the changes has.
+/// The records of every bucket except `key`.
 type Others = Vec<(&'static str, Vec<Record>)>;
 
-/// Copies what is not copied yet of the state that the last view shows.
+/// Copies the remaining changes of the current view and reads the other buckets.
 async fn copy(
     changes: &mut Changes,
     Views { view, state, .. }: &Views<'_>,
@@ -125,15 +129,16 @@ async fn copy(
 }
 
 impl Changes {
-    fn begin(scratch: &Path, from: Bytes) -> Result<Self> {
-        let file = tempfile::tempfile_in(scratch).map_err(|error| unwritten(&error))?;
+    fn begin(temp_dir: &Path, from: Bytes) -> Result<Self> {
+        let file = tempfile::tempfile_in(temp_dir).map_err(|error| unwritten(&error))?;
         let file = BufWriter::with_capacity(BUFFER_BYTES, Modest(file));
         let mut out = Writer::new(file).map_err(|error| unwritten(&error))?;
         out.bucket(bucket::KEY).map_err(|error| unwritten(&error))?;
         Ok(Self { out, from })
     }
 
-    /// Copies what a view has up to a store key. It may end before that.
+    /// Copies the changes before the store key `end`. If the view expires, a later call resumes the
+    /// copy.
     async fn copy(&mut self, view: &View, layout: &Layout, end: &Bytes) -> Result<()> {
         while self.from < *end {
             let page = view.scan(&self.from, end, PAGE, Direction::Forward).await?;
@@ -144,7 +149,8 @@ impl Changes {
                 let stored = match change.put {
                     Some(put) => {
                         if put.value.blob().is_some() {
-                            // Other work on this thread comes first: a page may name a gigabyte of these.
+                            // Yield to other tasks, because one page can refer to a gigabyte of
+                            // blobs.
                             tokio::task::yield_now().await;
                         }
                         let value = read::value(view, layout, &put.value).await?;
@@ -169,7 +175,7 @@ impl Changes {
     }
 }
 
-/// All buckets but that of the changes.
+/// Returns the records of every bucket except `key`.
 async fn others(view: &View, layout: &Layout, state: &State, about: &About) -> Result<Others> {
     let record = |key: &str, value: &[u8]| (key.into(), value.to_vec());
     let raised = alarm::decode(view.get(&layout.meta(alarm::META)).await?)?;
@@ -187,7 +193,8 @@ async fn others(view: &View, layout: &Layout, state: &State, about: &About) -> R
         let stored = StoredLease {
             id,
             ttl: lease.ttl_seconds,
-            // By any other number an etcd would renew it for ever, unless it keeps such notes itself.
+            // Without lease checkpointing, etcd would use any other value as the TTL of every
+            // renewal.
             remaining_ttl: 0,
         };
         (id.to_be_bytes().to_vec(), stored.encode_to_vec())
@@ -222,18 +229,18 @@ async fn others(view: &View, layout: &Layout, state: &State, about: &About) -> R
     ])
 }
 
-/// The records whose keys begin like this, under what follows in their keys.
-async fn named(view: &View, first: &Bytes) -> Result<Vec<Record>> {
-    let mut end = first.to_vec();
+/// Returns the records whose keys start with `prefix`, with the prefix removed.
+async fn named(view: &View, prefix: &Bytes) -> Result<Vec<Record>> {
+    let mut end = prefix.to_vec();
     if let Some(last) = end.last_mut() {
         *last += 1;
     }
-    let mut from = first.clone();
+    let mut from = prefix.clone();
     let mut records = Vec::new();
     loop {
         let page = view.scan(&from, &end, PAGE, Direction::Forward).await?;
         let found = page.items.iter();
-        records.extend(found.map(|(key, value)| (key[first.len()..].to_vec(), value.to_vec())));
+        records.extend(found.map(|(key, value)| (key[prefix.len()..].to_vec(), value.to_vec())));
         match page.items.last() {
             Some((key, _)) if page.more => from = successor(key),
             _ => return Ok(records),
@@ -241,7 +248,7 @@ async fn named(view: &View, first: &Bytes) -> Result<Vec<Record>> {
     }
 }
 
-/// One file of all that was copied.
+/// Writes the remaining buckets and finishes the file.
 fn finish(mut changes: Changes, others: Others) -> Result<File> {
     let out = &mut changes.out;
     for (name, records) in others {
@@ -255,12 +262,12 @@ fn finish(mut changes: Changes, others: Others) -> Result<File> {
     Ok(file.map_err(|error| unwritten(error.error()))?.0)
 }
 
-/// Of the file. The store has not failed: it may be on another disk.
+/// Wraps a file error. It is not a store failure, because the store may be on another disk.
 fn unwritten(error: &io::Error) -> Error {
     Error::SnapshotUnwritten(error.to_string().into())
 }
 
-/// A revision as etcd writes it.
+/// Encodes a revision as an etcd revision key.
 fn revision_key(main: i64, sub: u32, is_deletion: bool) -> Vec<u8> {
     let mut key = main.to_be_bytes().to_vec();
     key.push(b'_');

@@ -280,8 +280,8 @@ impl Cohort {
     ) -> Vec<usize> {
         let mut alike = BTreeMap::<(i64, StreamId), Vec<usize>>::new();
         for index in members {
-            let laggard = &self.laggards[*index];
-            let key = (laggard.cursor, laggard.stream);
+            let unsynced = &self.laggards[*index];
+            let key = (unsynced.cursor, unsynced.stream);
             alike.entry(key).or_default().push(*index);
         }
         let mut refused = Vec::new();

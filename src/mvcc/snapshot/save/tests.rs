@@ -11,14 +11,14 @@ use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::Mutex;
 
-/// What lives at a time, and what stays readable behind a compaction.
+/// The number of live keys, and of revisions retained by each compaction.
 const LIVE_KEYS: u64 = 300;
 const KEPT_REVISIONS: i64 = 1000;
 
-/// Puts each key once, and deletes it once, while it has the pen.
-async fn write(instance: Instance, pen: Arc<Mutex<()>>) {
+/// Puts and deletes each key once, and compacts regularly. Holding `lock` pauses it.
+async fn write(instance: Instance, lock: Arc<Mutex<()>>) {
     for number in LIVE_KEYS.. {
-        let _writing = pen.lock().await;
+        let _writing = lock.lock().await;
         let key = |number: u64| Bytes::copy_from_slice(&number.to_be_bytes());
         let put = PutRequest {
             key: key(number),
@@ -60,9 +60,9 @@ fn about() -> About {
     }
 }
 
-/// An etcd would give it no more than that at each renewal.
+/// etcd would use a saved remaining TTL for every renewal.
 #[tokio::test]
-async fn nothing_is_said_of_what_a_lease_has_left() {
+async fn remaining_lease_ttl_is_not_saved() {
     let store = Store::Memory(Memory::new());
     let layout = Layout::new(store.instance_prefix("saved").await.unwrap());
     let opened = Instance::open(store.clone(), "saved", Options::default()).await;
@@ -91,7 +91,7 @@ async fn nothing_is_said_of_what_a_lease_has_left() {
 }
 
 #[tokio::test]
-async fn a_file_that_cannot_be_written_is_no_failure_of_the_store() {
+async fn file_write_error_is_not_a_store_error() {
     let store = Store::Memory(Memory::new());
     let layout = Layout::new(store.instance_prefix("saved").await.unwrap());
     let opened = Instance::open(store.clone(), "saved", Options::default()).await;
@@ -100,9 +100,9 @@ async fn a_file_that_cannot_be_written_is_no_failure_of_the_store() {
     opened.unwrap().close().await;
 }
 
-/// A view of this store is read without waiting for anything.
+/// Reads from the memory store never suspend, so the copy must yield by itself.
 #[tokio::test]
-async fn other_work_goes_on_while_a_keyspace_is_copied() {
+async fn copy_yields_to_other_tasks() {
     let store = Store::Memory(Memory::new());
     let view = store.view(Consistency::Linearizable).await.unwrap();
     let layout = Layout::new(Bytes::from_static(b"i"));
@@ -112,9 +112,9 @@ async fn other_work_goes_on_while_a_keyspace_is_copied() {
     assert!(copied.is_none());
 }
 
-/// All that was copied before would have to be copied again.
+/// Otherwise everything copied so far would have to be copied again.
 #[tokio::test(start_paused = true)]
-async fn a_snapshot_goes_on_when_its_store_is_back() {
+async fn snapshot_resumes_after_store_outage() {
     const KEYS: u64 = 2 * PAGE.items as u64;
     let store = Store::Memory(Memory::new());
     let layout = Layout::new(store.instance_prefix("saved").await.unwrap());
@@ -129,7 +129,7 @@ async fn a_snapshot_goes_on_when_its_store_is_back() {
     }
     let faulty = Faulty::new(store, 1, Rates::default());
     faulty.slow_down(Duration::from_secs(1));
-    // It begins while the first page is read.
+    // The outage starts while the first page is being read.
     let outage = async {
         tokio::time::sleep(Duration::from_millis(500)).await;
         faulty.set_rates(Rates {
@@ -140,8 +140,8 @@ async fn a_snapshot_goes_on_when_its_store_is_back() {
         faulty.set_rates(Rates::default());
     };
     let (store, about) = (Store::Faulty(faulty.clone()), about());
-    let scratch = std::env::temp_dir();
-    let (file, ()) = tokio::join!(save(&store, &layout, &about, &scratch), outage);
+    let temp_dir = std::env::temp_dir();
+    let (file, ()) = tokio::join!(save(&store, &layout, &about, &temp_dir), outage);
     let file = file.unwrap();
     let bytes = file.metadata().unwrap().len();
     let database = Database::open(file, bytes).unwrap();
@@ -157,18 +157,18 @@ async fn a_snapshot_goes_on_when_its_store_is_back() {
     instance.close().await;
 }
 
-/// Such as a tmpfs without a bound.
+/// An unlimited tmpfs is one example.
 #[test]
-fn a_disk_that_reports_no_size_is_not_taken_for_a_full_one() {
-    // That of /proc reports none. The file is open to be read alone, which only a write notices.
+fn filesystem_without_a_size_is_not_treated_as_full() {
+    // /proc reports no size. The file is read-only, so `EBADF` shows that the write was attempted.
     let mut file = Modest(File::open("/proc/version").unwrap());
     let reason = file.write(b"page").unwrap_err();
     assert_eq!(reason.raw_os_error(), Some(Errno::BADF.raw_os_error()));
 }
 
-/// Views end all the time, and compactions delete what is being copied.
+/// Views expire constantly while compactions delete the history being copied.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn what_is_compacted_meanwhile_does_not_come_back() {
+async fn concurrent_compaction_does_not_resurrect_deleted_keys() {
     let store = Store::Memory(Memory::new());
     let layout = Layout::new(store.instance_prefix("saved").await.unwrap());
     let open = |store: &Store, name| Instance::open(store.clone(), name, Options::default());
@@ -178,14 +178,14 @@ async fn what_is_compacted_meanwhile_does_not_come_back() {
         ..Rates::default()
     };
     let brief = Store::Faulty(Faulty::new(store.clone(), 1, rates));
-    let pen = Arc::new(Mutex::new(()));
-    let writing = tokio::spawn(write(instance.clone(), pen.clone()));
+    let lock = Arc::new(Mutex::new(()));
+    let writing = tokio::spawn(write(instance.clone(), lock.clone()));
     while instance.state().revision < 3 * KEPT_REVISIONS {
         tokio::time::sleep(Duration::from_millis(100)).await;
     }
     for round in 0..20 {
         let file = save(&brief, &layout, &about(), &std::env::temp_dir()).await;
-        let _reading = pen.lock().await;
+        let _reading = lock.lock().await;
         let file = file.unwrap();
         let bytes = file.metadata().unwrap().len();
         let database = Arc::new(Database::open(file, bytes).unwrap());

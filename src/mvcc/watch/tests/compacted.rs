@@ -1,9 +1,9 @@
-//! Watchers, and revisions that are compacted before they have seen them.
+//! Tests watchers whose revisions are compacted before they are delivered.
 
 use super::*;
 
 #[tokio::test(start_paused = true)]
-async fn a_compacted_start_cancels_with_the_revision_and_blocks_progress_until_canceled() {
+async fn compacted_start_revision_ends_watcher_and_blocks_progress_until_canceled() {
     let mut world = World::new(Limits::default(), None);
     for number in 2..=8 {
         world.put("a", &number.to_string());
@@ -14,11 +14,11 @@ async fn a_compacted_start_cancels_with_the_revision_and_blocks_progress_until_c
     client.nothing().await;
     client.create(watch_from("a", 5));
     assert_eq!(client.response().await, created(0, 8));
-    let outlived = WatchResponse {
+    let compacted = WatchResponse {
         compact_revision: 6,
         ..canceled(0, 0)
     };
-    assert_eq!(client.response().await, outlived);
+    assert_eq!(client.response().await, compacted);
     client.create(WatchCreateRequest {
         prev_kv: true,
         ..watch_from("a", 6)
@@ -38,9 +38,9 @@ async fn a_compacted_start_cancels_with_the_revision_and_blocks_progress_until_c
 }
 
 #[tokio::test(start_paused = true)]
-async fn what_was_before_the_compacted_revision_is_not_shown_from_memory() {
+async fn compacted_prev_kv_is_not_served_from_memory() {
     let mut world = World::new(Limits::default(), None);
-    // The hub remembers commits only while somebody watches.
+    // The hub keeps recent commits only while a stream is open.
     let mut other = world.open();
     other.create(watch("z"));
     assert_eq!(other.response().await, created(0, 1));
@@ -58,9 +58,9 @@ async fn what_was_before_the_compacted_revision_is_not_shown_from_memory() {
     assert_eq!(response.events[0].prev_kv, None);
 }
 
-/// As in etcd, which reads the key as of the revision before.
+/// This matches etcd, which reads the key at the preceding revision.
 #[tokio::test(start_paused = true)]
-async fn what_was_before_a_transaction_is_shown_of_each_of_its_deletions() {
+async fn each_deletion_in_a_txn_has_the_pre_txn_prev_kv() {
     let mut world = World::new(Limits::default(), None);
     world.put("a", "2");
     world.write(&[("a", None), ("a", Some("3")), ("a", None)]);
@@ -77,9 +77,9 @@ async fn what_was_before_a_transaction_is_shown_of_each_of_its_deletions() {
     assert_eq!(before, [Some(2), None, Some(2)]);
 }
 
-/// Also beside one that begins there, and is not.
+/// A new watcher that starts at the same revision does not get `prev_kv`.
 #[tokio::test(start_paused = true)]
-async fn who_had_everything_is_shown_what_was_before_the_compacted_revision() {
+async fn synced_watcher_gets_prev_kv_at_the_compacted_revision() {
     let mut world = World::new(Limits::default(), None);
     world.put("a", "2");
     let request = |start_revision| WatchCreateRequest {
@@ -104,9 +104,9 @@ async fn who_had_everything_is_shown_what_was_before_the_compacted_revision() {
     }
 }
 
-/// Nobody is shown a change of a key as if there had been nothing before it.
+/// An update must never be delivered as if the key had no previous version.
 #[tokio::test(start_paused = true)]
-async fn who_had_everything_ends_when_what_was_before_is_deleted() {
+async fn synced_watcher_is_canceled_when_its_prev_kv_is_deleted() {
     let mut world = World::new(Limits::default(), None);
     world.put("a", "2");
     let (mut client, mut other) = (world.open(), world.open());
@@ -119,17 +119,17 @@ async fn who_had_everything_ends_when_what_was_before_is_deleted() {
     }
     world.write(&[("a", Some("3"))]);
     world.compact(3);
-    let outlived = WatchResponse {
+    let compacted = WatchResponse {
         compact_revision: 3,
         ..canceled(0, 0)
     };
-    assert_eq!(client.response().await, outlived);
+    assert_eq!(client.response().await, compacted);
     assert_eq!(revisions(&other.response().await), [3]);
 }
 
-/// Others that also want to see what was before go on.
+/// Other watchers with `prev_kv` continue.
 #[tokio::test(start_paused = true)]
-async fn a_compaction_ends_only_those_who_miss_what_was_before() {
+async fn compaction_cancels_only_watchers_that_lose_a_prev_kv() {
     let mut world = World::new(Limits::default(), None);
     world.commit(&[("a", Some("2")), ("b", Some("2"))]);
     let (mut client, mut other) = (world.open(), world.open());
@@ -143,11 +143,11 @@ async fn a_compaction_ends_only_those_who_miss_what_was_before() {
     world.write(&[("a", Some("3"))]);
     world.write(&[("b", Some("4"))]);
     world.compact(3);
-    let outlived = WatchResponse {
+    let compacted = WatchResponse {
         compact_revision: 3,
         ..canceled(0, 0)
     };
-    assert_eq!(client.response().await, outlived);
+    assert_eq!(client.response().await, compacted);
     let response = other.response().await;
     assert_eq!(revisions(&response), [4]);
     let prev_kv = response.events[0].prev_kv.as_ref();
@@ -155,7 +155,7 @@ async fn a_compaction_ends_only_those_who_miss_what_was_before() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_compaction_ends_only_those_whose_events_are_deleted() {
+async fn compaction_cancels_only_watchers_whose_events_are_deleted() {
     let mut world = World::new(Limits::default(), None);
     let mut client = world.open();
     for (watch_id, start_revision) in [(0, 0), (1, 4)] {
@@ -166,22 +166,23 @@ async fn a_compaction_ends_only_those_whose_events_are_deleted() {
         world.write(&[("a", Some(&number.to_string()))]);
     }
     world.compact(4);
-    // For this one nothing is deleted yet.
+    // This second compaction has not deleted anything yet.
     world.state.compacted = 5;
     world.apply(Vec::new());
     world.context.hub.publish(world.state, Vec::new());
-    let outlived = WatchResponse {
+    let compacted = WatchResponse {
         compact_revision: 5,
         ..canceled(0, 0)
     };
-    assert_eq!(client.response().await, outlived);
+    assert_eq!(client.response().await, compacted);
     let rest = client.response().await;
     assert_eq!((rest.watch_id, revisions(&rest)), (1, vec![4, 5]));
 }
 
-/// The store may be ahead of the hub, and one watcher's reading tells of its compaction.
+/// The store can be ahead of the hub, and another watcher's catch-up read can reveal its
+/// compaction.
 #[tokio::test(start_paused = true)]
-async fn who_has_caught_up_is_not_ended_by_a_compaction_to_come() {
+async fn caught_up_watcher_survives_an_unpublished_compaction() {
     let mut world = World::new(TINY, None);
     let (mut early, mut late) = (world.open(), world.open());
     for number in 2..=12 {

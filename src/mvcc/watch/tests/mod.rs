@@ -1,4 +1,4 @@
-//! Streams over a history that is written here, record by record.
+//! Tests watch streams against a history that the tests write directly, record by record.
 
 mod compacted;
 mod model;
@@ -32,7 +32,7 @@ const BATCH: BatchId = BatchId {
 };
 const PROGRESS_INTERVAL: Duration = Duration::from_secs(600);
 
-/// Everything small, so that every way to fall behind and back is taken.
+/// Small limits that exercise every path between synced and unsynced.
 const TINY: Limits = Limits {
     outbox_items: 3,
     outbox_bytes: 200,
@@ -44,14 +44,14 @@ const TINY: Limits = Limits {
     page_bytes: 1200,
 };
 
-/// An instance without a sequencer: history, hub, and what they are to say.
+/// An instance without a sequencer: a history, a hub and the expected events.
 struct World {
     store: Memory,
     layout: Layout,
     state: State,
     live: BTreeMap<Bytes, Current>,
     commits: Vec<Commit>,
-    /// Where the versions of each key are, oldest first, and whether they are puts.
+    /// The revisions of each key's versions, oldest first, and whether each is a put.
     versions: BTreeMap<Bytes, Vec<(Revision, bool)>>,
     context: WatchContext,
 }
@@ -102,7 +102,7 @@ impl World {
         self.store.apply(batch).unwrap();
     }
 
-    /// Writes a revision without telling the hub: puts, and deletions of keys that exist.
+    /// Writes a revision without publishing it. Only existing keys may be deleted.
     fn write(&mut self, changes: &[(&str, Option<&str>)]) -> Commit {
         let main = self.state.revision + 1;
         let (mut ops, mut events) = (Vec::new(), Vec::new());
@@ -166,7 +166,8 @@ impl World {
         self.commit(&[(key, Some(value))]);
     }
 
-    /// Forgets what etcd forgets: superseded versions, and tombstones below the revision.
+    /// Deletes what etcd's compaction deletes: superseded versions, and tombstones below the
+    /// revision.
     fn compact(&mut self, revision: i64) {
         let mut ops = Vec::new();
         for versions in self.versions.values_mut() {
@@ -194,7 +195,8 @@ impl World {
         }
     }
 
-    /// The first page of what the groups want of a revision and all behind it, and where the next one begins.
+    /// Returns the first page of events for `groups` from revision `from`, and the start of the
+    /// next page.
     async fn read_page(&self, from: i64, groups: &Groups<()>) -> (Vec<Commit>, i64) {
         let span = Span {
             from,
@@ -208,7 +210,7 @@ impl World {
         }
     }
 
-    /// The same, but of what is on the page only the revisions.
+    /// Like `read_page`, but returns only the revisions.
     async fn page(&self, from: i64, groups: &Groups<()>) -> (Vec<i64>, i64) {
         let (commits, next) = self.read_page(from, groups).await;
         (commits.iter().map(|commit| commit.revision).collect(), next)
@@ -229,7 +231,7 @@ impl Client {
         Self {
             requests: Some(requests),
             responses: serve(context, asked)
-                .map(|answer| answer.map(WatchResponse::from))
+                .map(|output| output.map(WatchResponse::from))
                 .boxed(),
         }
     }
@@ -253,7 +255,8 @@ impl Client {
         self.send(RequestUnion::ProgressRequest(WatchProgressRequest {}));
     }
 
-    /// The next response; `None` when nothing is under way: paused time passes only then.
+    /// Returns the next response, or `None` if all tasks are idle, which is the only time the
+    /// paused clock advances.
     async fn next(&mut self) -> Option<Result<WatchResponse, Error>> {
         let next = tokio::time::timeout(Duration::from_secs(1), self.responses.next());
         next.await.ok().flatten()
@@ -282,7 +285,7 @@ fn watch_from(key: &str, start_revision: i64) -> WatchCreateRequest {
     }
 }
 
-/// Somebody who wants to see all there is.
+/// Returns a group that watches all test keys with `prev_kv`.
 fn all_with_prev_kv() -> Groups<()> {
     let request = WatchCreateRequest {
         range_end: Bytes::from_static(b"\0"),
@@ -343,7 +346,7 @@ fn revisions(response: &WatchResponse) -> Vec<i64> {
     kvs.map(|kv| kv.mod_revision).collect()
 }
 
-// The shapes below were seen on the wire of etcd 3.7.1.
+// The expected responses below were observed from etcd 3.7.1.
 
 #[tokio::test(start_paused = true)]
 async fn ids_are_chosen_by_the_server_or_by_the_client() {
@@ -381,7 +384,7 @@ async fn ids_are_chosen_by_the_server_or_by_the_client() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_watcher_that_cannot_be_is_refused_and_the_stream_goes_on() {
+async fn invalid_watcher_is_rejected_without_ending_the_stream() {
     let world = World::new(Limits::default(), None);
     let mut client = world.open();
     let compacted = "etcdserver: mvcc: required revision has been compacted";
@@ -420,7 +423,7 @@ async fn a_watcher_starts_in_the_past_now_or_later() {
     for watch_id in 1..=3 {
         assert_eq!(client.response().await, created(watch_id, 5));
     }
-    // The watchers at 6 and at 7 have nothing to say about revision 5.
+    // The watchers that start at 6 and 7 suppress progress notifications for revision 5.
     client.ask_progress();
     client.nothing().await;
     world.put("a", "6");
@@ -446,23 +449,23 @@ async fn a_watcher_starts_in_the_past_now_or_later() {
     client.nothing().await;
 }
 
-/// The dispatcher would hold up all others while it looks through it for one watcher after the other.
+/// Filtering a large commit for each watcher in the dispatcher would delay all other watchers.
 #[tokio::test(start_paused = true)]
-async fn who_missed_a_large_commit_gets_it_beside_the_dispatcher() {
+async fn large_missed_commit_is_delivered_outside_the_dispatcher() {
     let mut world = World::new(TINY, None);
     let mut client = world.open();
     world.commit(&["a", "b", "c", "d", "e"].map(|key| (key, Some("1"))));
     client.create(watch_from("a", 2));
     let hub = world.context.hub.clone();
-    let (response, audience) = tokio::join!(client.response(), hub.audience());
+    let (response, counts) = tokio::join!(client.response(), hub.audience());
     assert_eq!(response, created(0, 2));
-    assert_eq!(audience.slow_watchers, 1);
+    assert_eq!(counts.slow_watchers, 1);
     assert_eq!(revisions(&client.response().await), [2]);
 }
 
-/// On FoundationDB a part of the history may be on a server that lags.
+/// On FoundationDB, part of the history may be on a lagging storage server.
 #[tokio::test(start_paused = true)]
-async fn who_waits_for_the_store_keeps_his_stream_and_holds_up_nobody() {
+async fn watcher_waiting_for_the_store_keeps_its_stream_and_blocks_no_others() {
     let limits = Limits {
         recent_commits: 8,
         attach_commits: 2,
@@ -472,13 +475,13 @@ async fn who_waits_for_the_store_keeps_his_stream_and_holds_up_nobody() {
     let mut world = World::new(limits, None);
     let faulty = Faulty::new(Store::Memory(world.store.clone()), 7, Rates::default());
     world.context.store = Store::Faulty(faulty.clone());
-    // The hub remembers commits while somebody watches.
+    // The hub keeps recent commits only while a stream is open.
     let _watching = world.open();
     for number in 2..=41 {
         world.put("a", &number.to_string());
     }
     faulty.expire_after(0);
-    // As many readings as there are at the same time.
+    // Occupy every concurrent catch-up read.
     let mut waiting = Vec::new();
     for from in [2, 10, 18, 26] {
         let mut client = world.open();
@@ -494,7 +497,7 @@ async fn who_waits_for_the_store_keeps_his_stream_and_holds_up_nobody() {
         for (_, client) in &mut waiting {
             client.nothing().await;
         }
-        // What it missed is in memory.
+        // This watcher's missed events are in memory.
         let mut client = world.open();
         client.create(watch_from("a", 38));
         assert_eq!(client.response().await, created(0, 41));
@@ -507,9 +510,9 @@ async fn who_waits_for_the_store_keeps_his_stream_and_holds_up_nobody() {
     }
 }
 
-/// The dispatcher would hold up all others meanwhile.
+/// Slow removal would block the dispatcher and delay all other watchers.
 #[tokio::test]
-async fn many_watchers_of_one_revision_to_come_are_soon_forgotten() {
+async fn many_watchers_of_one_future_revision_are_removed_quickly() {
     const COUNT: usize = 30_000;
     let world = World::new(Limits::default(), None);
     let hub = &world.context.hub;
@@ -531,7 +534,7 @@ async fn many_watchers_of_one_revision_to_come_are_soon_forgotten() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn quiet_watchers_are_told_of_progress_once_an_interval() {
+async fn idle_watchers_get_one_progress_notification_per_interval() {
     let mut world = World::new(Limits::default(), None);
     let mut client = world.open();
     client.create(WatchCreateRequest {
@@ -553,7 +556,7 @@ async fn quiet_watchers_are_told_of_progress_once_an_interval() {
     world.put("b", "unseen");
     let second = within(&mut client, longest + Duration::from_secs(1)).await;
     assert_eq!(second, Some(progress(0, 2)));
-    // An event takes the place of the next notice.
+    // An event replaces the next progress notification.
     world.put("a", "seen");
     for _ in 0..2 {
         let event = within(&mut client, Duration::from_secs(1)).await;
@@ -565,7 +568,7 @@ async fn quiet_watchers_are_told_of_progress_once_an_interval() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn all_quiet_watchers_are_told_of_progress_however_many_they_are() {
+async fn progress_notifications_reach_more_watchers_than_outbox_capacity() {
     const COUNT: i64 = 10;
     let world = World::new(TINY, None);
     let mut client = world.open();
@@ -576,18 +579,18 @@ async fn all_quiet_watchers_are_told_of_progress_however_many_they_are() {
         });
         assert_eq!(client.response().await, created(watch_id, 1));
     }
-    let mut told = Vec::new();
+    let mut notified = Vec::new();
     for _ in 0..COUNT {
-        let notice = client.responses.next().await.unwrap().unwrap();
-        assert_eq!(notice, progress(notice.watch_id, 1));
-        told.push(notice.watch_id);
+        let notification = client.responses.next().await.unwrap().unwrap();
+        assert_eq!(notification, progress(notification.watch_id, 1));
+        notified.push(notification.watch_id);
     }
-    told.sort_unstable();
-    assert_eq!(told, (0..COUNT).collect::<Vec<_>>());
+    notified.sort_unstable();
+    assert_eq!(notified, (0..COUNT).collect::<Vec<_>>());
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_half_closed_stream_keeps_its_watchers_and_a_dropped_one_is_forgotten() {
+async fn half_closed_stream_keeps_watchers_and_dropped_stream_is_removed() {
     let mut world = World::new(Limits::default(), None);
     let mut client = world.open();
     assert!(world.context.hub.is_watched());
@@ -609,7 +612,7 @@ async fn closing_ends_all_streams_with_its_reason() {
         early.create(watch("a"));
         assert_eq!(early.response().await, created(0, 1));
         world.context.hub.close(reason.clone());
-        // One that comes before the dispatcher has heard of it, and one that comes after.
+        // One stream opens before the dispatcher processes the close, and one after.
         let mut late = world.open();
         for client in [&mut early, &mut late, &mut world.open()] {
             assert_eq!(client.next().await, Some(Err(reason.clone())));
@@ -619,7 +622,7 @@ async fn closing_ends_all_streams_with_its_reason() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_large_revision_is_cut_only_for_those_who_take_fragments() {
+async fn large_revision_is_fragmented_only_on_request() {
     let mut world = World::new(Limits::default(), None);
     world.context.max_response_bytes = 1000;
     let mut client = world.open();
@@ -642,16 +645,16 @@ async fn a_large_revision_is_cut_only_for_those_who_take_fragments() {
     let mut seen = HashMap::<i64, Vec<(usize, bool)>>::new();
     for _ in 0..4 {
         let response = client.response().await;
-        let pieces = seen.entry(response.watch_id).or_default();
-        pieces.push((response.events.len(), response.fragment));
+        let fragments = seen.entry(response.watch_id).or_default();
+        fragments.push((response.events.len(), response.fragment));
     }
     assert_eq!(seen[&0], [(5, false)]);
     assert_eq!(seen[&1], [(2, true), (2, true), (1, false)]);
 }
 
-/// In one response that may be more than its client takes, if it took fragments.
+/// If the watcher used fragments, a single response could exceed its client's size limit.
 #[tokio::test(start_paused = true)]
-async fn what_waits_for_a_watcher_that_is_canceled_is_not_sent() {
+async fn queued_events_of_canceled_watcher_are_dropped() {
     let mut world = World::new(Limits::default(), None);
     let mut client = world.open();
     client.create(WatchCreateRequest {
@@ -665,7 +668,7 @@ async fn what_waits_for_a_watcher_that_is_canceled_is_not_sent() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_client_that_does_not_read_costs_a_bounded_queue_and_misses_nothing() {
+async fn slow_client_uses_a_bounded_queue_and_misses_nothing() {
     let mut world = World::new(Limits::default(), None);
     let (mut slow, mut fast) = (world.open(), world.open());
     for client in [&mut slow, &mut fast] {
@@ -683,19 +686,19 @@ async fn a_client_that_does_not_read_costs_a_bounded_queue_and_misses_nothing() 
         seen.extend(some);
     }
     assert_eq!(seen, (2..=5000).collect::<Vec<_>>());
-    // It came in pages.
+    // The missed events arrived in pages.
     assert_eq!(largest, 1000);
 }
 
-/// Clients refuse a response that is too large, and would get the same one again.
+/// A client rejects an oversized response and would get the same one again on retry.
 #[tokio::test(start_paused = true)]
-async fn what_was_missed_comes_in_responses_of_bounded_size() {
+async fn catch_up_responses_are_limited_in_size() {
     let limits = Limits {
         outbox_items: 1,
         page_bytes: 2000,
         ..Limits::default()
     };
-    // What the dispatcher hands over itself, and what is handed over beside it.
+    // Cover both delivery by the dispatcher and delivery by a catch-up task.
     for newest in [10, 200] {
         let mut world = World::new(limits, None);
         let mut client = world.open();
@@ -710,7 +713,7 @@ async fn what_was_missed_comes_in_responses_of_bounded_size() {
             let bytes: usize = response.events.iter().map(event_bytes).sum();
             assert!(bytes <= limits.page_bytes, "{bytes}");
             seen.extend(revisions(&response));
-            // Whoever goes on behind the header's revision misses nothing.
+            // A client that resumes after the header's revision misses nothing.
             assert_eq!(response.header, header(*seen.last().unwrap()));
         }
         assert_eq!(seen, (2..=newest).collect::<Vec<_>>());
@@ -718,7 +721,7 @@ async fn what_was_missed_comes_in_responses_of_bounded_size() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn of_two_publishers_the_later_state_counts() {
+async fn later_state_wins_between_two_publishers() {
     let mut world = World::new(Limits::default(), None);
     let mut client = world.open();
     client.create(watch("a"));
@@ -728,7 +731,7 @@ async fn of_two_publishers_the_later_state_counts() {
     let after_first = world.state;
     let second = world.write(&[("a", Some("2"))]);
     let newest = world.state;
-    // The one who read the store, or had no first commit to tell of, was faster.
+    // The newer state is published first, by a publisher that lacks the first commit.
     hub.publish(newest, vec![second]);
     hub.publish(after_first, vec![first]);
     assert_eq!(hub.state(), newest);

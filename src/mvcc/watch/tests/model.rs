@@ -1,21 +1,21 @@
-//! Random clients beside a model that knows what every watcher must see. What a client sees is checked as it
-//! arrives:
+//! Runs random clients against a model of what every watcher must receive. Each response is checked
+//! as it arrives:
 //!
-//! - a watcher gets exactly the matching events from its first revision on, whole revisions, in
-//!   order, none twice, however slow its client is;
-//! - after events or a progress notice nothing up to the revision of their header is missing;
-//! - a watcher ends only when it was canceled or when what it needs was compacted.
+//! - A watcher receives exactly the matching events from its start revision on, in whole revisions,
+//!   in order and without duplicates, however slow its client is.
+//! - After events or a progress notification, nothing up to the header's revision is missing.
+//! - A watcher ends only if it was canceled or the history it needs was compacted.
 
 use super::*;
 
-/// What the model knows of one watcher of one client.
+/// The model's state for one watcher.
 #[derive(Debug, Clone)]
 struct Watched {
     range: KeyRange,
     puts: bool,
     deletes: bool,
     prev_kv: bool,
-    /// The first revision of which nothing was seen.
+    /// The first revision not yet received.
     next: i64,
     start: i64,
 }
@@ -27,7 +27,7 @@ impl Watched {
         kind && self.range.contains(&event.kv.as_ref().unwrap().key)
     }
 
-    /// The events of revisions up to `last` that were not seen.
+    /// Returns the events through revision `last` that were not yet received.
     fn missing(&self, commits: &[Commit], last: i64) -> Vec<Event> {
         let unseen = self.next..=last;
         let commits = commits
@@ -43,7 +43,7 @@ struct Observer {
     asked: VecDeque<Watched>,
     cancels: Vec<i64>,
     watched: HashMap<i64, Watched>,
-    /// Ended by compaction, but not by the client.
+    /// Watchers ended by compaction that the client has not canceled.
     outlived: Vec<i64>,
 }
 
@@ -60,7 +60,7 @@ impl Observer {
             prop_assert!(self.watched.insert(id, watched).is_none());
         } else if response.canceled && response.compact_revision != 0 {
             let watched = self.watched.remove(&id).unwrap();
-            // Whoever is to see what was before a revision also misses something when that itself is compacted.
+            // A watcher with `prev_kv` is also affected at the compacted revision itself.
             let first_whole = response.compact_revision + i64::from(watched.prev_kv);
             prop_assert!(watched.next < first_whole);
             prop_assert!(response.compact_revision <= world.state.compacted);
@@ -74,7 +74,7 @@ impl Observer {
             prop_assert_eq!(id, -1);
             for (id, watched) in &mut self.watched {
                 if self.cancels.contains(id) {
-                    // What waited for it need not come any more.
+                    // A canceled watcher's queued events may be dropped.
                     continue;
                 }
                 prop_assert!(watched.start <= revision);
@@ -102,16 +102,17 @@ impl Observer {
 
 #[derive(Debug, Clone)]
 enum Action {
-    /// Keys and what becomes of them; told to the hub or left for it to find in the store.
+    /// Puts or deletes keys. The flag says whether the events are published to the hub or must be
+    /// read from the store.
     Commit(Vec<(u8, bool)>, bool),
     Create(usize, Box<WatchCreateRequest>),
     Cancel(usize, usize),
     Progress(usize),
     /// A client reads some responses.
     Read(usize, usize),
-    /// Compacts a share of what is left, in percent.
+    /// Compacts this percentage of the remaining history.
     Compact(i64),
-    /// Lets the tasks go on for some turns.
+    /// Yields to other tasks this many times.
     Run(usize),
 }
 
@@ -153,7 +154,7 @@ fn action() -> impl Strategy<Value = Action> {
     let changes = prop::collection::vec((0u8..5, prop::bool::weighted(0.7)), 1..4);
     prop_oneof![
         10 => (changes, prop::bool::weighted(0.95))
-            .prop_map(|(changes, told)| Action::Commit(changes, told)),
+            .prop_map(|(changes, published)| Action::Commit(changes, published)),
         3 => (0..CLIENTS, create()).prop_map(|(client, request)| Action::Create(client, request)),
         1 => (0..CLIENTS, 0usize..8).prop_map(|(client, which)| Action::Cancel(client, which)),
         1 => (0..CLIENTS).prop_map(Action::Progress),
@@ -180,7 +181,7 @@ async fn check(actions: Vec<Action>) -> Result<(), TestCaseError> {
         .collect();
     for action in actions {
         match action {
-            Action::Commit(changes, told) => {
+            Action::Commit(changes, published) => {
                 let mut wanted = BTreeMap::new();
                 for (number, put) in changes {
                     let key = key(number);
@@ -191,7 +192,7 @@ async fn check(actions: Vec<Action>) -> Result<(), TestCaseError> {
                 let changes: Vec<_> = wanted.iter().map(|(key, put)| (&**key, *put)).collect();
                 if !changes.is_empty() {
                     let commit = world.write(&changes);
-                    let commits = if told { vec![commit] } else { Vec::new() };
+                    let commits = if published { vec![commit] } else { Vec::new() };
                     world.context.hub.publish(world.state, commits);
                 }
             }
@@ -242,8 +243,8 @@ async fn check(actions: Vec<Action>) -> Result<(), TestCaseError> {
                     world.compact(revision);
                 }
             }
-            Action::Run(turns) => {
-                for _ in 0..turns {
+            Action::Run(yields) => {
+                for _ in 0..yields {
                     tokio::task::yield_now().await;
                 }
             }
@@ -275,7 +276,7 @@ async fn check(actions: Vec<Action>) -> Result<(), TestCaseError> {
 proptest! {
     #![proptest_config(ProptestConfig::with_cases(256))]
     #[test]
-    fn every_watcher_sees_what_the_model_says(
+    fn watchers_match_the_model(
         actions in prop::collection::vec(action(), 1..120),
     ) {
         tokio::runtime::Builder::new_current_thread()

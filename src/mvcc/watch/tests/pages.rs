@@ -1,4 +1,4 @@
-//! What is read from the store for those who missed it.
+//! Tests the history pages that are read from the store for unsynced watchers.
 
 use super::*;
 use crate::mvcc::keyspace::blob;
@@ -7,7 +7,7 @@ use crate::mvcc::watch::dispatch::CATCH_UPS_AT_ONCE;
 use crate::mvcc::watch::outbox::Outbox;
 
 #[tokio::test]
-async fn a_page_of_history_ends_also_where_nothing_is_wanted() {
+async fn page_is_limited_even_without_matching_events() {
     let mut world = World::new(Limits::default(), None);
     let value = "v".repeat(1 << 20);
     for _ in 0..20 {
@@ -19,9 +19,9 @@ async fn a_page_of_history_ends_also_where_nothing_is_wanted() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_page_of_history_ends_also_where_reading_takes_long() {
+async fn page_is_limited_by_read_time() {
     let mut world = World::new(Limits::default(), None);
-    // What is read at once ends with it, in the midst of a revision.
+    // This value ends the first store read in the middle of a revision.
     let value = "v".repeat(1 << 20);
     world.write(&[("a", Some("1"))]);
     world.write(&[("a", Some(&value)), ("b", Some("1"))]);
@@ -35,7 +35,7 @@ async fn a_page_of_history_ends_also_where_reading_takes_long() {
 }
 
 #[tokio::test]
-async fn a_page_of_history_ends_also_with_what_was_there_before() {
+async fn page_is_limited_by_prev_kv_size() {
     let mut world = World::new(Limits::default(), None);
     let value = "v".repeat(1 << 20);
     let keys = ["a", "b", "c"];
@@ -48,9 +48,9 @@ async fn a_page_of_history_ends_also_with_what_was_there_before() {
     assert_eq!(world.page(5, &groups).await, (vec![5], 6));
 }
 
-/// It may put many keys and then delete all of them.
+/// A transaction can put many keys and then delete all of them.
 #[tokio::test]
-async fn a_large_transaction_is_soon_read() {
+async fn large_transaction_is_read_quickly() {
     const KEYS: usize = 20_000;
     let mut world = World::new(Limits::default(), None);
     let keys: Vec<_> = (0..KEYS).map(|number| format!("a{number}")).collect();
@@ -74,7 +74,7 @@ async fn a_large_deletion_is_read_in_few_steps_and_several_views() {
         world.write(&changes);
     }
     let expiring = Faulty::new(Store::Memory(world.store.clone()), 7, Rates::default());
-    // The state, the deletion in two pages, and some of what was there before.
+    // The view lasts for the state, two pages of deletions and some previous versions.
     expiring.expire_after(4);
     world.context.store = Store::Faulty(expiring);
     let (commits, next) = world.read_page(3, &all_with_prev_kv()).await;
@@ -82,9 +82,9 @@ async fn a_large_deletion_is_read_in_few_steps_and_several_views() {
     assert_eq!(next, 4);
 }
 
-/// Else all streams that are read for together would end as if the store were damaged.
+/// Otherwise all watchers that share the read would be canceled as if the store were corrupt.
 #[tokio::test(start_paused = true)]
-async fn a_large_value_that_is_compacted_while_it_is_read_is_missing() {
+async fn blob_compacted_during_a_read_is_reported_as_incomplete() {
     let mut world = World::new(Limits::default(), None);
     world.put("a", "2");
     let value = Bytes::from_static(b"2");
@@ -98,15 +98,15 @@ async fn a_large_value_that_is_compacted_while_it_is_read_is_missing() {
         replaced: None,
     };
     let record = world.layout.history(Revision::first_of(2));
-    let pieces = blob::pieces(&world.layout, &blob, &value);
-    let ops = pieces.chain([Op::Set(record, change.encode())]).collect();
+    let chunks = blob::pieces(&world.layout, &blob, &value);
+    let ops = chunks.chain([Op::Set(record, change.encode())]).collect();
     world.apply(ops);
     world.write(&[("a", None)]);
     // Nothing is deleted yet.
     world.state.compacted = 3;
     world.apply(Vec::new());
     let expiring = Faulty::new(Store::Memory(world.store.clone()), 7, Rates::default());
-    // The state, the deletion, and the version before, but not its value.
+    // The view lasts for the state, the deletion and the previous version, but not its value.
     expiring.expire_after(3);
     expiring.slow_down(Duration::from_millis(1));
     world.context.store = Store::Faulty(expiring);
@@ -118,7 +118,7 @@ async fn a_large_value_that_is_compacted_while_it_is_read_is_missing() {
     };
     let (history, groups) = (world.history(), all_with_prev_kv());
     let mut page = std::pin::pin!(history.page(&span, &groups));
-    // It has its first view and scans.
+    // The read has opened its first view and is scanning.
     assert!(page.as_mut().now_or_never().is_none());
     world.apply(vec![blob::clear(&world.layout, &blob)]);
     world.compact(3);
@@ -128,9 +128,9 @@ async fn a_large_value_that_is_compacted_while_it_is_read_is_missing() {
     }
 }
 
-/// Else a client that does not read would keep much more in memory than it is to see.
+/// Otherwise a client that does not read would pin far more memory than its events need.
 #[tokio::test]
-async fn events_from_the_store_keep_nothing_else_of_it() {
+async fn events_do_not_retain_store_buffers() {
     let mut world = World::new(Limits::default(), None);
     world.put("a", "2");
     world.put("a", "3");
@@ -147,9 +147,10 @@ async fn events_from_the_store_keep_nothing_else_of_it() {
     }
 }
 
-/// Its client then lists anew. Neither its stream ends, nor who begins behind the damage.
+/// The client then lists again. Its stream stays open, and watchers that start after the corrupt
+/// record continue.
 #[tokio::test(start_paused = true)]
-async fn only_who_misses_what_is_damaged_ends_as_if_it_were_compacted() {
+async fn corrupt_history_cancels_only_affected_watchers_as_compacted() {
     let mut world = World::new(Limits::default(), None);
     world.put("a", "2");
     world.put("a", "3");
@@ -158,7 +159,7 @@ async fn only_who_misses_what_is_damaged_ends_as_if_it_were_compacted() {
     let (mut client, mut other) = (world.open(), world.open());
     client.create(watch("a"));
     assert_eq!(client.response().await, created(0, 3));
-    // These are read for together.
+    // These two watchers share a catch-up read.
     client.create(watch_from("a", 2));
     other.create(watch_from("a", 3));
     let both = tokio::join!(client.response(), other.response());
@@ -173,14 +174,14 @@ async fn only_who_misses_what_is_damaged_ends_as_if_it_were_compacted() {
     assert_eq!(revisions(&client.response().await), [4]);
 }
 
-/// After a restart each goes on behind its last event, however long ago that was.
+/// After a restart, each watcher resumes after its last event, however old that is.
 #[tokio::test]
-async fn quiet_watchers_that_are_far_apart_come_to_read_together() {
+async fn idle_watchers_with_distant_cursors_converge_on_shared_reads() {
     const WATCHERS: usize = 50;
     /// Revisions from one watcher to the next.
     const GAP: i64 = 72_000;
     const NEWEST: i64 = WATCHERS as i64 * GAP;
-    /// Revisions of a page on which nothing is wanted.
+    /// Revisions per page when no event matches.
     const PAGE: i64 = 16 * 1024;
     const PAGES_PER_GAP: usize = 5;
     let world = World::new(Limits::default(), None);
@@ -199,18 +200,18 @@ async fn quiet_watchers_that_are_far_apart_come_to_read_together() {
             history: history.clone(),
         });
     }
-    let mut readings = VecDeque::new();
+    let mut reads = VecDeque::new();
     let mut pages = 0;
-    // How many pages were begun when each watcher had arrived.
+    // The number of pages started by the time each watcher caught up.
     let mut arrivals = Vec::new();
     loop {
-        while readings.len() < CATCH_UPS_AT_ONCE
+        while reads.len() < CATCH_UPS_AT_ONCE
             && let Some(cohort) = behind.take_cohort(NEWEST, 1000)
         {
-            readings.push_back(cohort);
+            reads.push_back(cohort);
             pages += 1;
         }
-        let Some(cohort) = readings.pop_front() else {
+        let Some(cohort) = reads.pop_front() else {
             break;
         };
         behind.is_sweeping &= !cohort.is_sweep;
@@ -219,18 +220,19 @@ async fn quiet_watchers_that_are_far_apart_come_to_read_together() {
             events: Vec::new(),
         };
         let page = Source::Memory(vec![Arc::new(last)]);
-        for (laggard, _) in cohort.advance(page).await.0 {
-            match laggard.cursor > NEWEST {
+        for (watcher, _) in cohort.advance(page).await.0 {
+            match watcher.cursor > NEWEST {
                 true => arrivals.push(pages),
-                false => behind.push(laggard),
+                false => behind.push(watcher),
             }
         }
     }
     assert_eq!(arrivals.len(), WATCHERS);
-    // Each reading goes over the history once at most; alone, the watchers would read some 5,600 pages.
+    // Each concurrent read covers the history at most once. Separately, the watchers would read
+    // about 5,600 pages.
     let once = WATCHERS * PAGES_PER_GAP;
     assert!(pages <= CATCH_UPS_AT_ONCE * once, "{pages}");
-    // Who is nearest to the present waits for nobody.
+    // The watcher closest to the latest revision does not wait for the others.
     let nearest = CATCH_UPS_AT_ONCE * (PAGES_PER_GAP + 1);
     assert!(arrivals[0] <= nearest, "{}", arrivals[0]);
 }
