@@ -1,4 +1,4 @@
-//! Where the data is.
+//! Storage backend selection.
 
 use super::layers::{Layers, Source};
 use super::{FdbArgs, RawSettings, fdb::foundationdb, filled, parse};
@@ -7,12 +7,12 @@ use crate::store::fdb;
 use std::env;
 use std::path::{Path, PathBuf};
 
-/// The home of the data.
+/// The storage backend.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Home {
-    /// A directory of this machine, and those of the other members of its group.
+    /// A data directory replicated with Raft.
     Raft(PathBuf),
-    /// A directory of this machine alone.
+    /// A data directory without replication.
     Local(PathBuf),
     /// A FoundationDB cluster.
     Fdb(Box<fdb::Options>),
@@ -21,7 +21,7 @@ pub enum Home {
 }
 
 impl Home {
-    /// Its directory on this machine.
+    /// Returns the data directory, if the backend has one.
     pub fn directory(&self) -> Option<&Path> {
         match self {
             Home::Raft(path) | Home::Local(path) => Some(path),
@@ -29,12 +29,18 @@ impl Home {
         }
     }
 
-    /// Where large files lie for a while: not in memory, where a temporary directory may be.
+    /// Returns the directory for large temporary files. The data directory is preferred, because
+    /// the system's temporary directory may be in memory.
     pub fn scratch(&self) -> PathBuf {
         self.directory().map_or_else(env::temp_dir, Path::to_owned)
     }
 
-    /// Validates what flags and environment variables say of it, for a verb without other settings.
+    /// Validates the backend flags and their environment variables, for subcommands that take no
+    /// other server settings.
+    ///
+    /// # Errors
+    ///
+    /// Fails if a value is invalid or does not apply to the selected backend.
     pub fn given(
         store: Option<String>,
         data_dir: Option<String>,
@@ -45,7 +51,7 @@ impl Home {
     }
 }
 
-/// How settings begin that concern a group alone.
+/// Key prefixes of the settings that apply only to the Raft backend.
 pub const GROUP_FLAGS: [&str; 11] = [
     "corrupt-check-time",
     "compact-hash-check-",
@@ -64,14 +70,14 @@ pub(super) fn home(layers: &Layers) -> Result<Home, UsageError> {
     let directory = layers.get("data-dir");
     let store = layers.get("store");
     if !["raft", "local", "fdb", "memory"].contains(&store.text.as_str()) {
-        return Err(store.refuse("the store is raft, local, fdb or memory"));
+        return Err(store.refuse("the store must be raft, local, fdb or memory"));
     }
     if !["raft", "local"].contains(&store.text.as_str())
         && directory.source != Source::Default
         && !directory.is_default()
     {
         let problem = format!(
-            "the store {} has no directory, so leave this out",
+            "--store {} has no data directory: remove this setting",
             store.text
         );
         return Err(directory.refuse(problem));
@@ -79,14 +85,14 @@ pub(super) fn home(layers: &Layers) -> Result<Home, UsageError> {
     if store.text != "fdb"
         && let Some(setting) = layers.asked_for("fdb-")
     {
-        return Err(setting.refuse("this is for --store fdb: add that, or leave this out"));
+        return Err(setting.refuse("requires --store fdb: add that flag or remove this setting"));
     }
     if store.text != "raft"
         && let Some(setting) = GROUP_FLAGS
             .iter()
             .find_map(|prefix| layers.asked_for(prefix))
     {
-        return Err(setting.refuse("this is for --store raft: add that, or leave this out"));
+        return Err(setting.refuse("requires --store raft: add that flag or remove this setting"));
     }
     match store.text.as_str() {
         "raft" => parse(directory, filled).map(|path| Home::Raft(path.into())),

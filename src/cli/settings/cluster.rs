@@ -1,4 +1,4 @@
-//! The group that a member founds or joins.
+//! Settings of the Raft cluster that a member bootstraps or joins.
 
 use super::layers::{Layers, variable};
 use super::{
@@ -15,45 +15,46 @@ use std::net::IpAddr;
 use std::path::PathBuf;
 use std::time::Duration;
 
-/// An election that takes longer helps nobody; etcd's bound.
+/// The maximum election timeout in milliseconds, as in etcd.
 const ELECTION_TIMEOUT_MAX: u64 = 50_000;
-/// Heartbeats that may be late before others ask to be elected; etcd's bound.
+/// The minimum election timeout in heartbeats, as in etcd.
 const HEARTBEATS_MIN: u64 = 5;
-/// What a member that says nothing else is known under; etcd's.
+/// The default advertised peer URL, as in etcd.
 const PEER_URL: &str = "http://localhost:2380";
 
-/// What a member of a group is started with; everything in it fits together.
+/// The validated cluster settings of a Raft member.
 #[derive(Debug, Clone)]
 pub struct Group {
-    /// Where to listen for other members; empty: nowhere.
+    /// Peer listen URLs. May be empty.
     pub listen: Vec<HostUrl>,
-    /// Where others reach this member; never empty.
+    /// Advertised peer URLs. Never empty.
     pub advertised: Vec<HostUrl>,
-    /// The members of the beginning, this one too: names and peer URLs.
+    /// The names and peer URLs of the initial members, including this one.
     pub initial: BTreeMap<String, Vec<HostUrl>>,
-    /// Why this member is none of them, if so. One that has its data already knows the members from there.
+    /// The error to report if this member does not match `initial`. It is deferred because a member
+    /// with existing data reads the membership from its data directory.
     pub unlisted: Option<UsageError>,
-    /// Tells groups of the same members apart.
+    /// Distinguishes clusters that have the same initial members.
     pub token: String,
-    /// The group is there, and knows of this member.
+    /// Whether this member joins an existing cluster to which it has been added.
     pub joins: bool,
-    /// Time between two signs of life of a leader.
+    /// The Raft heartbeat interval.
     pub heartbeat: Duration,
-    /// So many of them are missed before others ask to be elected.
+    /// The election timeout, in heartbeats.
     pub election_heartbeats: usize,
-    /// Which changes of the members are refused.
+    /// The restrictions on membership changes.
     pub policy: Policy,
-    /// How members are compared.
+    /// When corruption checks run.
     pub audit: Audit,
-    /// The address that other members are called from, if it is to be a certain one.
+    /// The source address of outgoing peer connections, if one is required.
     pub calls_from: Option<IpAddr>,
-    /// The certificates, when members speak TLS.
+    /// TLS options, if peers use TLS.
     pub tls: Option<tls::Options>,
-    /// The certificate and the key that others are shown when they are called, if it is another one.
+    /// The certificate and key for outgoing peer connections, if they differ from those in `tls`.
     pub calls_as: Option<(PathBuf, PathBuf)>,
 }
 
-/// The files of the certificate that calls are made with.
+/// Returns the certificate and key files for outgoing peer connections.
 fn calls_as(layers: &Layers) -> Result<Option<(PathBuf, PathBuf)>, UsageError> {
     let certificate = layers.get("peer-client-cert-file");
     let key = layers.get("peer-client-key-file");
@@ -68,7 +69,7 @@ fn calls_as(layers: &Layers) -> Result<Option<(PathBuf, PathBuf)>, UsageError> {
     }
 }
 
-/// The address that calls are made from: of those that are advertised, one that others can call.
+/// Returns the source address for peer connections: the first routable advertised IP address.
 fn calls_from(layers: &Layers, advertised: &[HostUrl]) -> Result<Option<IpAddr>, UsageError> {
     if !parse(layers.get("set-member-localaddr"), str::parse::<bool>)? {
         return Ok(None);
@@ -80,19 +81,20 @@ fn calls_from(layers: &Layers, advertised: &[HostUrl]) -> Result<Option<IpAddr>,
     let mut addresses = advertised.iter().filter_map(address);
     let found = addresses.find(|it| !it.is_loopback() && !it.is_unspecified());
     if found.is_none() {
-        tracing::warn!("--initial-advertise-peer-urls has no address to call other members from");
+        tracing::warn!("--set-member-localaddr is ignored: --initial-advertise-peer-urls has no \
+             non-loopback IP address");
     }
     Ok(found)
 }
 
-/// When the keyspaces of the members are compared.
+/// The schedule of corruption checks, which compare the members' keyspaces.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Audit {
-    /// Again and again after so long.
+    /// The interval of periodic checks.
     pub every: Option<Duration>,
-    /// After so long if there was a compaction meanwhile.
+    /// The interval of checks that run only if there has been a compaction.
     pub after_compactions: Option<Duration>,
-    /// Before clients are served.
+    /// Whether to check before serving clients.
     pub at_start: bool,
 }
 
@@ -111,38 +113,43 @@ impl Audit {
     }
 }
 
-/// Those who found a group, as each of them is told.
+/// The bootstrap configuration of a cluster, as given to one member.
 #[derive(Debug, Clone)]
 pub struct Founders {
-    /// The name of the one who is told.
+    /// The name of this member.
     pub name: String,
-    /// Names and peer URLs of all.
+    /// The names and peer URLs of all initial members.
     pub initial: BTreeMap<String, Vec<HostUrl>>,
-    /// Tells groups of the same members apart.
+    /// Distinguishes clusters that have the same initial members.
     pub token: String,
 }
 
-/// Who founds a group out of a snapshot, for a verb without other settings.
+/// Flags for bootstrapping a cluster from a snapshot.
 #[derive(Debug, Clone, Args)]
-#[command(next_help_heading = "Group")]
+#[command(next_help_heading = "Cluster")]
 pub struct FoundersArgs {
-    /// Name of the member whose directory is made [default: default]
+    /// Name of the member to restore [default: default]
     #[arg(long, requires = "initial_cluster")]
     pub(super) name: Option<String>,
-    /// Members of the new group, this one too: NAME=URL,... [default: whoever starts with the
-    /// directory is a group of one]
+    /// Members of the new cluster, as NAME=URL,...
+    ///
+    /// The list includes this member. By default, the server that starts on the directory forms a
+    /// single-member cluster.
     #[arg(long, value_name = "MEMBERS", env = "KVTOOL_INITIAL_CLUSTER")]
     pub(super) initial_cluster: Option<String>,
-    /// URLs of this member in that list [default: http://localhost:2380]
+    /// Peer URLs of this member [default: http://localhost:2380]
     #[arg(long, value_name = "URLS", requires = "initial_cluster")]
     pub(super) initial_advertise_peer_urls: Option<String>,
-    /// Tells groups that begin with the same members apart [default: etcd-cluster]
+    /// Unique token for the new cluster [default: etcd-cluster]
+    ///
+    /// Distinguishes clusters that are bootstrapped with the same members.
     #[arg(long, value_name = "TOKEN", requires = "initial_cluster")]
     pub(super) initial_cluster_token: Option<String>,
 }
 
 impl FoundersArgs {
-    /// Whether flags ask for a group. What the environment says may be for a server of this machine.
+    /// Returns whether flags request a cluster. The environment does not count, because it may be
+    /// meant for a server on this machine.
     pub fn are_flags(&self) -> bool {
         let members = self.initial_cluster.as_ref();
         let variable = std::env::var(variable("initial-cluster")).ok();
@@ -156,7 +163,11 @@ impl FoundersArgs {
 }
 
 impl Founders {
-    /// Validates what flags and environment variables say; `None`: there is to be no group.
+    /// Validates the flags and environment variables. Returns `None` if no cluster is requested.
+    ///
+    /// # Errors
+    ///
+    /// Fails if a value is invalid or this member is not in the list.
     pub fn given(args: FoundersArgs) -> Result<Option<Self>, UsageError> {
         if args.initial_cluster.is_none() {
             return Ok(None);
@@ -167,11 +178,11 @@ impl Founders {
         if advertised.is_empty() {
             advertised = values::urls(PEER_URL).unwrap_or_default();
         }
-        let (founders, unlisted) = Self::validate(&layers, &name, &advertised)?;
-        unlisted.map_or(Ok(Some(founders)), Err)
+        let (members, unlisted) = Self::validate(&layers, &name, &advertised)?;
+        unlisted.map_or(Ok(Some(members)), Err)
     }
 
-    /// Also why the member `name` is none of them, if so.
+    /// Returns the initial members, and a deferred error if the member `name` does not match them.
     fn validate(
         layers: &Layers,
         name: &str,
@@ -183,20 +194,20 @@ impl Founders {
             initial.insert(name.to_owned(), advertised.to_vec());
         }
         let listed = check_own(&initial, name, advertised);
-        let founders = Self {
+        let members = Self {
             name: name.to_owned(),
             initial,
             token: parse(layers.get("initial-cluster-token"), filled)?,
         };
         Ok((
-            founders,
+            members,
             listed.err().map(|problem| cluster.refuse(problem)),
         ))
     }
 }
 
 impl Group {
-    /// Validates what was given, for the member `name`.
+    /// Validates the cluster settings of the member `name`.
     pub(super) fn validate(
         layers: &Layers,
         name: &str,
@@ -215,18 +226,19 @@ impl Group {
         let joins = parse(layers.get("initial-cluster-state"), |state| match state {
             "new" => Ok(false),
             "existing" => Ok(true),
-            _ => Err("the state of the cluster is new or existing"),
+            _ => Err("the cluster state must be new or existing"),
         })?;
-        let (founders, unlisted) = Founders::validate(layers, name, &advertised)?;
-        let Founders { initial, token, .. } = founders;
-        // As with etcd, who joins is where the others were told that it is, whatever else its flags say.
+        let (members, unlisted) = Founders::validate(layers, name, &advertised)?;
+        let Founders { initial, token, .. } = members;
+        // As in etcd, a joining member uses the URLs that it was added with, regardless of its
+        // flags.
         let unlisted = unlisted.filter(|_| !(joins && initial.contains_key(name)));
         if initial.len() > 1 && listen.is_empty() {
-            let problem = "members need a URL to listen on for each other: add --listen-peer-urls";
+            let problem = "a cluster of several members needs a peer listener: add --listen-peer-urls";
             return Err(layers.get("initial-cluster").refuse(problem));
         }
         let mut others = advertised.iter().chain(initial.values().flatten());
-        // Where something in front ends TLS, members call each other with their certificates all the same.
+        // Behind a proxy that terminates TLS, outgoing peer connections still need certificates.
         let is_encrypted = listen.iter().any(|url| url.tls)
             || !layers.get("peer-cert-file").text.is_empty() && others.any(|url| url.tls);
         let tls = tls_files(layers, Side::Peer, is_encrypted.then_some(listening))?;
@@ -251,14 +263,15 @@ impl Group {
         })
     }
 
-    /// The shortest lease, in seconds: as with etcd it outlasts an election, or its client could not keep it.
+    /// Returns the minimum lease TTL in seconds. As in etcd, it outlasts an election, so that
+    /// clients can keep leases alive across a leader change.
     pub fn min_ttl_seconds(&self) -> i64 {
         let heartbeats = 3 * self.election_heartbeats / 2;
         let time = self.heartbeat * heartbeats as u32;
         time.as_secs_f64().ceil() as i64
     }
 
-    /// The same group as the member `name` founds it alone, whomever its flags name beside it.
+    /// Returns this configuration with `name` as the only initial member.
     pub fn alone(&self, name: &str) -> Self {
         Self {
             initial: BTreeMap::from([(name.to_owned(), self.advertised.clone())]),
@@ -268,10 +281,14 @@ impl Group {
         }
     }
 
-    /// The same group of the member `name` with other founders, who are told apart from others by
-    /// `token`: those that a text like that of `--initial-cluster` names.
-    pub fn founded_by(&self, name: &str, founders: &str, token: &str) -> Result<Self, String> {
-        let initial = initial_cluster(founders)?;
+    /// Returns this configuration with other initial members, in `--initial-cluster` syntax, and
+    /// another token.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the list is malformed or does not match the member `name`.
+    pub fn founded_by(&self, name: &str, members: &str, token: &str) -> Result<Self, String> {
+        let initial = initial_cluster(members)?;
         check_own(&initial, name, &self.advertised)?;
         Ok(Self {
             initial,
@@ -282,13 +299,13 @@ impl Group {
     }
 }
 
-/// `name=url` with commas between; a member with several URLs is named with each of them.
+/// Parses comma-separated `name=url` pairs. A member with several URLs appears once for each.
 fn initial_cluster(text: &str) -> Result<BTreeMap<String, Vec<HostUrl>>, String> {
-    const FORM: &str = "write it as name=http://10.0.0.1:2380,other=http://10.0.0.2:2380";
+    const FORM: &str = "expected a list such as name=http://10.0.0.1:2380,other=http://10.0.0.2:2380";
     let mut members = BTreeMap::<_, Vec<HostUrl>>::new();
     let mut seen = BTreeSet::new();
     let parts = text.split(',').map(str::trim);
-    // As with etcd, there may be a comma at the end.
+    // As in etcd, a trailing comma is allowed.
     for part in parts.filter(|part| !part.is_empty()) {
         let (name, url) = part.split_once('=').ok_or(FORM)?;
         if name.is_empty() {
@@ -300,14 +317,15 @@ fn initial_cluster(text: &str) -> Result<BTreeMap<String, Vec<HostUrl>>, String>
         }
         members.entry(name.to_owned()).or_default().push(url);
     }
-    // Where variables in it are not set, each member would found a group of its own.
+    // Reject a list of only commas, as left by unset variables: each member would bootstrap its own
+    // cluster.
     if members.is_empty() && !text.is_empty() {
         return Err(FORM.to_owned());
     }
     Ok(members)
 }
 
-/// A member is in the list, as it says where it is.
+/// Checks that the member `name` is listed with its advertised URLs.
 fn check_own(
     initial: &BTreeMap<String, Vec<HostUrl>>,
     name: &str,
@@ -320,30 +338,30 @@ fn check_own(
     if texts(listed) != texts(advertised) {
         let said = Vec::from_iter(texts(advertised)).join(",");
         return Err(format!(
-            "the URLs of {name} are not those of --initial-advertise-peer-urls, {said}: no two \
-             members have one name, and both must say the same"
+            "the URLs of {name} differ from --initial-advertise-peer-urls, {said}: they must \
+             match, and member names must be unique"
         ));
     }
     Ok(())
 }
 
-/// The time between heartbeats, and how many of them an election waits for.
+/// Returns the heartbeat interval, and the election timeout in heartbeats.
 fn times(layers: &Layers) -> Result<(Duration, usize), UsageError> {
     let milliseconds = |text: &str| match text.parse::<u64>() {
         Ok(time) if time > 0 => Ok(time),
-        _ => Err("not a number of milliseconds of 1 or more"),
+        _ => Err("expected 1 or more milliseconds"),
     };
     let heartbeat = parse(layers.get("heartbeat-interval"), milliseconds)?;
     let election = layers.get("election-timeout");
     let timeout = parse(election, milliseconds)?;
     if timeout < heartbeat.saturating_mul(HEARTBEATS_MIN) {
         return Err(election.refuse(format!(
-            "an election must wait for {HEARTBEATS_MIN} heartbeats at least, which are \
-             {heartbeat} ms apart"
+            "must be at least {HEARTBEATS_MIN} heartbeats, and --heartbeat-interval is \
+             {heartbeat} ms"
         )));
     }
     if timeout > ELECTION_TIMEOUT_MAX {
-        return Err(election.refuse(format!("more than {ELECTION_TIMEOUT_MAX} ms is too long")));
+        return Err(election.refuse(format!("too long: the maximum is {ELECTION_TIMEOUT_MAX} ms")));
     }
     let heartbeats = timeout / heartbeat;
     Ok((

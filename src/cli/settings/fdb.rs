@@ -1,4 +1,4 @@
-//! How to reach a FoundationDB cluster, as flags that several verbs share.
+//! FoundationDB connection flags, shared by several subcommands.
 
 use super::{Layers, RawSettings, parse};
 use crate::{cli::exit::UsageError, store::fdb};
@@ -6,58 +6,81 @@ use clap::Args;
 use serde::Serialize;
 use std::path::PathBuf;
 
-/// The flags that concern FoundationDB, not validated yet.
+/// The FoundationDB flags before validation.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Args, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub struct FdbArgs {
-    /// Cluster file [default: FDB_CLUSTER_FILE, else fdb.cluster in the working directory, else
-    /// /etc/foundationdb/fdb.cluster]
+    /// Path to the FoundationDB cluster file
+    ///
+    /// Defaults to the FDB_CLUSTER_FILE variable, then fdb.cluster in the working directory, then
+    /// /etc/foundationdb/fdb.cluster.
     #[arg(long, value_name = "FILE", value_hint = clap::ValueHint::FilePath, help_heading = "FoundationDB")]
     fdb_cluster_file: Option<String>,
-    /// Connection string in place of a cluster file: DESCRIPTION:ID@HOST:PORT,...
+    /// Connection string to use instead of a cluster file
+    ///
+    /// The format is DESCRIPTION:ID@HOST:PORT,...
     #[arg(long, value_name = "STRING", help_heading = "FoundationDB")]
     fdb_connection_string: Option<String>,
-    /// Client library, 7.1 or later [default: libfdb_c.so, where the system finds it]
+    /// Client library, version 7.1 or later
+    ///
+    /// Defaults to libfdb_c.so on the system library path.
     #[arg(long, value_name = "FILE", value_hint = clap::ValueHint::FilePath, help_heading = "FoundationDB")]
     fdb_client_library: Option<String>,
-    /// Client libraries of other versions, used when the cluster is of theirs
+    /// Directory of client libraries for other versions
+    ///
+    /// The multi-version client uses the library that matches the cluster.
     #[arg(long, value_name = "DIR", value_hint = clap::ValueHint::DirPath, help_heading = "FoundationDB")]
     fdb_external_client_dir: Option<String>,
-    /// Certificate for the cluster, PEM [default: FDB_TLS_CERTIFICATE_FILE]
+    /// TLS certificate for FoundationDB (PEM)
+    ///
+    /// Defaults to the FDB_TLS_CERTIFICATE_FILE variable.
     #[arg(long, value_name = "FILE", value_hint = clap::ValueHint::FilePath, help_heading = "FoundationDB")]
     fdb_tls_certificate_file: Option<String>,
-    /// Private key of that certificate, PEM; its password is read from FDB_TLS_PASSWORD
-    /// [default: FDB_TLS_KEY_FILE]
+    /// Private key for --fdb-tls-certificate-file (PEM)
+    ///
+    /// Defaults to the FDB_TLS_KEY_FILE variable. The key's password is read from FDB_TLS_PASSWORD.
     #[arg(long, value_name = "FILE", value_hint = clap::ValueHint::FilePath, help_heading = "FoundationDB")]
     fdb_tls_key_file: Option<String>,
-    /// Authorities that sign the cluster's certificates, PEM [default: FDB_TLS_CA_FILE]
+    /// CA certificates for verifying FoundationDB (PEM)
+    ///
+    /// Defaults to the FDB_TLS_CA_FILE variable.
     #[arg(long, value_name = "FILE", value_hint = clap::ValueHint::FilePath, help_heading = "FoundationDB")]
     fdb_tls_ca_file: Option<String>,
-    /// What the cluster's certificates must say, as FoundationDB's tools take it
-    /// [default: FDB_TLS_VERIFY_PEERS]
+    /// Peer verification rule, in FoundationDB's syntax
+    ///
+    /// Defaults to the FDB_TLS_VERIFY_PEERS variable.
     #[arg(long, value_name = "RULE", help_heading = "FoundationDB")]
     fdb_tls_verify_peers: Option<String>,
-    /// Directory for the client library's traces [default: none are written]
+    /// Write client trace logs to this directory
     #[arg(long, value_name = "DIR", value_hint = clap::ValueHint::DirPath, help_heading = "FoundationDB")]
     fdb_trace_dir: Option<String>,
-    /// Tag of all transactions but the leader's beats, for the cluster's quotas
+    /// Transaction tag for throttling and quotas
+    ///
+    /// Applies to all transactions except leader heartbeats.
     #[arg(long, value_name = "TAG", help_heading = "FoundationDB")]
     fdb_transaction_tag: Option<String>,
-    /// Priority of all transactions but the leader's beats; batch gives way to other work, and may be cut off
-    /// entirely when a machine fails [default: default]
+    /// Transaction priority [default: default]
+    ///
+    /// Applies to all transactions except leader heartbeats. Batch transactions yield to other
+    /// work, and may stall completely when a machine fails.
     #[arg(long, value_parser = ["default", "batch"], help_heading = "FoundationDB")]
     fdb_priority: Option<String>,
 }
 
 impl FdbArgs {
-    /// Validates these flags and their environment variables, for a verb without other settings.
+    /// Validates these flags and their environment variables, for subcommands that take no other
+    /// server settings.
+    ///
+    /// # Errors
+    ///
+    /// Fails if a value is invalid or two settings conflict.
     pub fn options(&self) -> Result<fdb::Options, UsageError> {
         let flags = RawSettings::of_home(None, None, self.clone());
         foundationdb(&Layers::of_process(&flags, None)?)
     }
 }
 
-/// What the settings say of the cluster and of its client library.
+/// Returns the FoundationDB cluster and client library options.
 pub(super) fn foundationdb(layers: &Layers) -> Result<fdb::Options, UsageError> {
     let text = |key| Some(layers.get(key).text.clone()).filter(|text| !text.is_empty());
     let path = |key| text(key).map(PathBuf::from);
@@ -66,7 +89,7 @@ pub(super) fn foundationdb(layers: &Layers) -> Result<fdb::Options, UsageError> 
     if connection_string.is_some() && cluster_file.is_some() {
         return Err(layers
             .get("fdb-connection-string")
-            .refuse("a cluster file says the same: leave one of them out"));
+            .refuse("conflicts with --fdb-cluster-file: set only one of them"));
     }
     Ok(fdb::Options {
         library: path("fdb-client-library"),
@@ -84,7 +107,7 @@ pub(super) fn foundationdb(layers: &Layers) -> Result<fdb::Options, UsageError> 
         batch_priority: parse(layers.get("fdb-priority"), |priority| match priority {
             "default" => Ok(false),
             "batch" => Ok(true),
-            _ => Err("the priority is default or batch"),
+            _ => Err("the priority must be default or batch"),
         })?,
     })
 }

@@ -1,4 +1,4 @@
-//! The config file: YAML, with the flags as keys.
+//! The YAML config file, whose keys are the flag names.
 
 use super::raw::{ALIASES, DEFAULTS};
 use crate::cli::exit::UsageError;
@@ -9,15 +9,14 @@ use std::fs::File;
 use std::io::Read;
 use std::path::Path;
 
-/// Largest config file: far above any real one, far below what would hurt to parse.
+/// The maximum config file size: far above any real file, and still cheap to parse.
 const CONFIG_FILE_BYTES_MAX: u64 = 1024 * 1024;
-/// The sections in which etcd's config file keeps the TLS settings of the client and of the peer
-/// port, and what our keys for them begin with.
+/// The client and peer TLS sections of etcd's config file, with the prefix of their flags.
 const TLS_SECTIONS: [(&str, &str); 2] = [
     ("client-transport-security", ""),
     ("peer-transport-security", "peer-"),
 ];
-/// What these sections may hold, and what our keys for that end with.
+/// The keys of those sections, with the suffix of their flags.
 const TLS_KEYS: [(&str, &str); 10] = [
     ("cert-file", "cert-file"),
     ("key-file", "key-file"),
@@ -43,13 +42,13 @@ const DURATION_KEYS: [&str; 6] = [
     "watch-progress-notify-interval",
 ];
 
-/// The settings a config file gives, by key.
+/// Reads a config file and returns its settings by key.
 pub(super) fn read(path: &Path) -> Result<BTreeMap<&'static str, String>, UsageError> {
     let refused = |problem| UsageError::new(format!("{}: {problem}", path.display()));
     parse(&text(path)?).map_err(refused)
 }
 
-/// What a config file of etcd gives: all that has a value, by the names of etcd's flags.
+/// Reads an etcd config file and returns its non-null values, keyed by etcd flag name.
 pub(in crate::cli) fn read_etcd(path: &Path) -> Result<Vec<(String, String)>, UsageError> {
     let refused = |problem| UsageError::new(format!("{}: {problem}", path.display()));
     let mut given = Vec::new();
@@ -62,7 +61,7 @@ pub(in crate::cli) fn read_etcd(path: &Path) -> Result<Vec<(String, String)>, Us
                     .collect::<Result<Vec<_>, _>>()
                     .map(|texts| texts.join(","))
             }
-            // etcd has none below the first level but those that are flat by now.
+            // The TLS sections are already flattened, and no other nested setting is supported.
             Value::Mapping(_) => Ok("{...}".to_owned()),
             value => one(&key, &value),
         };
@@ -82,7 +81,7 @@ fn text(path: &Path) -> Result<String, UsageError> {
         .map_err(|error| usage(format!("cannot read the config file: {error}")))?;
     if text.len() as u64 > CONFIG_FILE_BYTES_MAX {
         return Err(usage(format!(
-            "the config file is larger than {CONFIG_FILE_BYTES_MAX} bytes: is it the right file?"
+            "the config file is larger than {CONFIG_FILE_BYTES_MAX} bytes: check the path"
         )));
     }
     Ok(text)
@@ -99,12 +98,12 @@ fn parse(text: &str) -> Result<BTreeMap<&'static str, String>, String> {
     Ok(settings)
 }
 
-/// All keys with their values, those of etcd's sections under the names of their flags.
+/// Returns all keys and values, with etcd's TLS sections flattened to flag names.
 fn flat(text: &str) -> Result<Vec<(String, Value)>, String> {
     let top = match serde_yaml::from_str(text) {
         Ok(Value::Null) => Mapping::new(),
         Ok(Value::Mapping(mapping)) => mapping,
-        Ok(_) => return Err("not a list of settings: write lines such as 'name: a'".to_owned()),
+        Ok(_) => return Err("not a mapping of settings: expected lines such as 'name: a'".to_owned()),
         Err(error) => return Err(format!("not valid YAML: {error}")),
     };
     let mut flat = Vec::new();
@@ -118,7 +117,7 @@ fn flat(text: &str) -> Result<Vec<(String, Value)>, String> {
         let held = match value {
             Value::Null => continue,
             Value::Mapping(held) => held,
-            _ => return Err(format!("{section} must hold settings, indented below it")),
+            _ => return Err(format!("{section} must contain indented settings")),
         };
         for (key, value) in held {
             let key = key.as_str().unwrap_or_default();
@@ -126,7 +125,7 @@ fn flat(text: &str) -> Result<Vec<(String, Value)>, String> {
                 flat.push((format!("{section}.{key}"), value));
                 continue;
             };
-            // Flags for these are called after the side they are about, on both ports.
+            // On both ports, these flags have the side as a prefix.
             let prefix = match prefix.is_empty() && *end != key {
                 true => "client-",
                 false => *prefix,
@@ -142,11 +141,11 @@ fn known(key: &str) -> Result<&'static str, String> {
     let key = alias.map_or(key, |(_, name)| name);
     let found = DEFAULTS.iter().find(|(name, _)| *name == key);
     found.map(|(name, _)| *name).ok_or_else(|| {
-        format!("unknown setting '{key}': the keys are the flags of 'kvtool serve --help'")
+        format!("unknown setting '{key}': valid keys are the flags in 'kvtool serve --help'")
     })
 }
 
-/// A value as the text of a flag, which may have its older name.
+/// Converts a YAML value to a flag value. `key` may be a deprecated name.
 fn one(key: &str, value: &Value) -> Result<String, String> {
     let is_duration = DURATION_KEYS.contains(&key.trim_start_matches("experimental-"));
     Ok(match value {
@@ -163,13 +162,13 @@ fn one(key: &str, value: &Value) -> Result<String, String> {
         }
         _ => {
             return Err(format!(
-                "{key} must be one value; URLs go into one, with commas"
+                "{key} must be one value: write a list as a comma-separated string"
             ));
         }
     })
 }
 
-/// A text as a YAML value on one line, quoted where it must be.
+/// Formats a string as a single-line YAML scalar, quoted if necessary.
 pub(super) fn scalar(text: &str) -> String {
     let number = text.parse::<u64>().is_ok_and(|n| n.to_string() == text);
     if number || text == "true" || text == "false" {
@@ -188,7 +187,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn keys_are_flags_and_values_are_read_as_etcd_reads_them() {
+    fn parses_keys_and_values_like_etcd() {
         let settings = parse(
             "name: a\n\
              max-txn-ops: 5\n\
@@ -220,17 +219,17 @@ mod tests {
     }
 
     #[test]
-    fn a_bad_file_is_refused_with_a_sentence() {
-        for (text, sentence) in [
+    fn invalid_files_get_specific_errors() {
+        for (text, message) in [
             ("data_dir: x", "unknown setting 'data_dir'"),
             ("wal-dir: x", "unknown setting 'wal-dir'"),
             ("1: x", "unknown setting ''"),
-            ("- name", "not a list of settings"),
+            ("- name", "not a mapping of settings"),
             ("name: [", "not valid YAML"),
             ("name: a\nname: b", "not valid YAML"),
             ("name:", "must be one value"),
             ("listen-client-urls: [a, b]", "must be one value"),
-            ("client-transport-security: x", "must hold settings"),
+            ("client-transport-security: x", "must contain indented settings"),
             (
                 "client-transport-security: {name: x}",
                 "unknown setting 'client-transport-security.name'",
@@ -241,12 +240,12 @@ mod tests {
             ),
         ] {
             let error = parse(text).unwrap_err();
-            assert!(error.contains(sentence), "{text}: {error}");
+            assert!(error.contains(message), "{text}: {error}");
         }
     }
 
     #[test]
-    fn a_file_over_the_bound_is_not_parsed() {
+    fn rejects_oversized_and_missing_files() {
         let directory = tempfile::tempdir().unwrap();
         let path = directory.path().join("large.yaml");
         std::fs::write(&path, vec![b'#'; CONFIG_FILE_BYTES_MAX as usize + 1]).unwrap();

@@ -1,5 +1,4 @@
-//! Who gives a setting: a flag wins over the environment, that over the config file, that over
-//! the default.
+//! Setting precedence: flags, then the environment, then the config file, then the defaults.
 
 use super::file;
 use super::raw::{DEFAULTS, RawSettings};
@@ -9,32 +8,32 @@ use std::collections::BTreeMap;
 use std::fmt::{self, Write};
 use std::path::{Path, PathBuf};
 
-/// Who gave a setting.
+/// The source of a setting's value.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Source {
-    /// Nobody.
+    /// The built-in default.
     Default,
     /// The config file.
     File(PathBuf),
-    /// The environment variable of this name.
+    /// The named environment variable.
     Environment(String),
     /// A flag.
     Flag,
 }
 
-/// One setting: its text and who gave it.
+/// A setting's value and its source.
 #[derive(Debug, Clone)]
 pub struct Setting {
-    /// Its flag.
+    /// The flag name.
     pub key: &'static str,
-    /// What was given; empty is unset.
+    /// The value. An empty string means unset.
     pub text: String,
-    /// Who gave it.
+    /// The source of the value.
     pub source: Source,
 }
 
 impl Setting {
-    /// An error about this setting that names the place where it was given.
+    /// Returns an error that names this setting, its value and its source.
     pub fn refuse(&self, problem: impl fmt::Display) -> UsageError {
         let Self { key, text, source } = self;
         UsageError::new(match source {
@@ -44,10 +43,10 @@ impl Setting {
         })
     }
 
-    /// Whether it says what holds without it, as most do in a config file that was printed.
+    /// Returns whether the value equals the default, as most values from `--print-config` do.
     pub(super) fn is_default(&self) -> bool {
         let Self { key, text, .. } = self;
-        // A time has many spellings.
+        // Durations are compared by value, because they have several spellings.
         let is_same_time = |default: &str| {
             let time = duration::parse(text);
             time.is_ok() && time == duration::parse(default)
@@ -57,18 +56,26 @@ impl Setting {
     }
 }
 
-/// All settings, each from the first place that gives it.
+/// All settings, each taken from the source with the highest precedence.
 #[derive(Debug)]
 pub struct Layers(Vec<Setting>);
 
 impl Layers {
-    /// Puts flags over this process's environment over the config file over defaults.
+    /// Merges flags, this process's environment, the config file and the defaults.
+    ///
+    /// # Errors
+    ///
+    /// Fails if a variable is not UTF-8, or the config file is unreadable or invalid.
     pub fn of_process(flags: &RawSettings, config_file: Option<&Path>) -> Result<Self, UsageError> {
         let variables = variables(&variable(""))?;
         Self::merge(flags, |name| variables.get(name).cloned(), config_file)
     }
 
-    /// Puts flags over environment over the config file over defaults.
+    /// Merges flags, `environment`, the config file and the defaults.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the config file is unreadable or invalid.
     pub fn merge(
         flags: &RawSettings,
         environment: impl Fn(&str) -> Option<String>,
@@ -91,7 +98,7 @@ impl Layers {
         }))
     }
 
-    /// Each setting as it is `given`, else its default.
+    /// Builds the settings from `given`, falling back to the defaults.
     pub fn of(given: impl Fn(&str) -> Option<(String, Source)>) -> Self {
         let setting = |&(key, default): &(&'static str, &str)| {
             let default = || (default.to_owned(), Source::Default);
@@ -101,16 +108,16 @@ impl Layers {
         Self(DEFAULTS.iter().map(setting).collect())
     }
 
-    /// The setting `key`, which must be one of [`DEFAULTS`].
+    /// Returns the setting `key`, which must be in [`DEFAULTS`].
     pub fn get(&self, key: &str) -> &Setting {
         match self.0.iter().find(|setting| setting.key == key) {
             Some(setting) => setting,
-            None => unreachable!("no setting is called {key}"),
+            None => unreachable!("unknown setting {key}"),
         }
     }
 
-    /// A setting whose key begins like this and that a flag or the config file asks for. The environment
-    /// may be that of several servers.
+    /// Returns a setting with this key prefix that a flag or the config file sets explicitly. The
+    /// environment does not count, because several servers may share it.
     pub(super) fn asked_for(&self, prefix: &str) -> Option<&Setting> {
         let is_asked_for = |setting: &Setting| match setting.source {
             Source::Flag => true,
@@ -121,7 +128,7 @@ impl Layers {
         settings.find(|setting| setting.key.starts_with(prefix) && is_asked_for(setting))
     }
 
-    /// All settings as a config file that says where each came from.
+    /// Returns all settings as a config file, with the source of each in a comment.
     pub fn to_yaml(&self) -> String {
         let mut yaml = String::new();
         for Setting { key, text, source } in &self.0 {
@@ -138,7 +145,7 @@ impl Layers {
     }
 }
 
-/// This process's variables whose names begin like this. One that is no text is not passed over.
+/// Returns the environment variables with this prefix. A value that is not UTF-8 is an error.
 pub fn variables(prefix: &str) -> Result<BTreeMap<String, String>, UsageError> {
     let mut variables = BTreeMap::new();
     for (name, text) in std::env::vars_os() {
@@ -146,13 +153,13 @@ pub fn variables(prefix: &str) -> Result<BTreeMap<String, String>, UsageError> {
             continue;
         };
         let text = text.into_string();
-        let text = text.map_err(|_| UsageError::new(format!("{name} is not written in UTF-8")))?;
+        let text = text.map_err(|_| UsageError::new(format!("{name} is not valid UTF-8")))?;
         variables.insert(name.to_owned(), text);
     }
     Ok(variables)
 }
 
-/// What a variable gives. As with etcd, an empty one is none.
+/// Returns a variable's value and source. As in etcd, an empty variable counts as unset.
 pub fn from_environment(
     environment: impl Fn(&str) -> Option<String>,
     variable: String,
@@ -161,7 +168,7 @@ pub fn from_environment(
     Some((text, Source::Environment(variable)))
 }
 
-/// The environment variable that gives a setting.
+/// Returns the name of a setting's environment variable.
 pub fn variable(key: &str) -> String {
     format!("KVTOOL_{}", key.replace('-', "_").to_uppercase())
 }
@@ -190,7 +197,7 @@ mod tests {
     }
 
     #[test]
-    fn the_default_in_a_help_text_is_the_default() {
+    fn help_shows_the_actual_defaults() {
         let command = RawSettings::augment_args(Command::new("serve"));
         let mut checked = 0;
         for (key, default) in DEFAULTS.iter().filter(|(_, default)| !default.is_empty()) {
@@ -203,7 +210,7 @@ mod tests {
     }
 
     #[test]
-    fn a_flag_wins_over_the_environment_over_the_file_over_the_default() {
+    fn precedence_is_flag_environment_file_default() {
         let directory = tempfile::tempdir().unwrap();
         let path = directory.path().join("kvtool.yaml");
         std::fs::write(&path, "name: file\ninstance: file\nmax-txn-ops: 7\n").unwrap();
@@ -225,7 +232,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_printed_is_a_config_file_that_means_the_same() {
+    fn printed_config_round_trips() {
         let given = [
             "--name",
             "a: b #c",

@@ -1,4 +1,4 @@
-//! What is logged, and where to.
+//! Logging settings.
 
 use super::layers::Layers;
 use super::parse;
@@ -6,37 +6,41 @@ use crate::cli::exit::UsageError;
 use std::collections::BTreeSet;
 use std::path::PathBuf;
 
-/// What is logged, and where to.
+/// The log level, format and destinations.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Log {
-    /// The level of the least important messages.
+    /// The minimum level to log.
     pub level: tracing::Level,
-    /// As JSON, one object per line.
+    /// Whether to write one JSON object per line.
     pub json: bool,
-    /// Where every line goes.
+    /// The destinations. Each receives every line.
     pub outputs: BTreeSet<Output>,
 }
 
-/// Where lines of the log go.
+/// A log destination.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Output {
     /// Standard error.
     Stderr,
     /// Standard output.
     Stdout,
-    /// The end of a file.
+    /// A file, opened for appending.
     File(PathBuf),
 }
 
 impl Log {
-    /// Validates what was given.
+    /// Validates the logging settings.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the level, the format or an output is invalid.
     pub fn validate(layers: &Layers) -> Result<Self, UsageError> {
         Ok(Self {
             level: parse(layers.get("log-level"), log_level)?,
             json: parse(layers.get("log-format"), |format| match format {
                 "json" => Ok(true),
                 "console" => Ok(false),
-                _ => Err("the log format is console or json"),
+                _ => Err("the log format must be console or json"),
             })?,
             outputs: parse(layers.get("log-outputs"), log_outputs)?,
         })
@@ -44,22 +48,22 @@ impl Log {
 }
 
 fn log_level(text: &str) -> Result<tracing::Level, &'static str> {
-    // As with etcd, in any case.
+    // As in etcd, the level is case-insensitive.
     match text.to_ascii_lowercase().as_str() {
         "warning" => Ok(tracing::Level::WARN),
         "debug" | "info" | "warn" | "error" => text.parse().map_err(|_| "not a log level"),
-        // etcd's levels above that are of messages that end it.
+        // etcd uses these levels for messages that terminate the process.
         "dpanic" | "panic" | "fatal" => Ok(tracing::Level::ERROR),
-        _ => Err("the log level is debug, info, warn or error"),
+        _ => Err("the log level must be debug, info, warn or error"),
     }
 }
 
 fn log_outputs(text: &str) -> Result<BTreeSet<Output>, &'static str> {
     let output = |name: &str| match name {
-        // What a service of systemd's writes there is put into its journal.
+        // systemd copies a service's standard error to the journal.
         "default" | "stderr" | "systemd/journal" => Ok(Output::Stderr),
         "stdout" => Ok(Output::Stdout),
-        "" => Err("name stderr, stdout or files, with commas between"),
+        "" => Err("expected a comma-separated list of stderr, stdout or file paths"),
         path => Ok(Output::File(path.into())),
     };
     text.split(',').map(|name| output(name.trim())).collect()

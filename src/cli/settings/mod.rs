@@ -1,4 +1,4 @@
-//! The settings of a server: given by flags, environment and config file, then validated.
+//! Server settings, merged from flags, the environment and the config file, and then validated.
 
 mod backend;
 mod cluster;
@@ -39,94 +39,99 @@ use std::str::FromStr;
 use std::time::Duration;
 use tls::tls_files;
 
-/// More often would cost more than it tells; etcd's bound.
+/// The shortest interval between watch progress notifications, as in etcd.
 pub(super) const WATCH_PROGRESS_INTERVAL_MIN: Duration = Duration::from_millis(100);
-/// What the length field of every gRPC implementation can say, with what etcd allows on top.
+/// The largest message that every gRPC implementation supports, minus etcd's request overhead.
 const REQUEST_BYTES_MAX: usize = i32::MAX as usize - REQUEST_OVERHEAD_BYTES;
-/// etcd's: five seconds, and two elections of one second.
+/// etcd's request timeout: five seconds plus two election timeouts of one second.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(7);
 
-/// The keyspaces of connections that have one each.
+/// Multi-tenancy settings, used when each connection selects its own instance.
 #[derive(Debug, Clone, Copy)]
 pub struct Tenants {
-    /// Which of them is whose.
+    /// How a client certificate maps to an instance.
     pub rule: Rule,
-    /// How many may be open at a time.
+    /// The maximum number of open instances.
     pub open_max: usize,
-    /// What each is allowed while nobody has said so of it alone.
+    /// The limits of instances that have none of their own.
     pub allowance: Allowance,
 }
 
-/// What a server is started with; everything in it fits together.
+/// The validated, mutually consistent settings of a server.
 #[derive(Debug, Clone)]
 pub struct Settings {
-    /// Where the data is.
+    /// The storage backend.
     pub home: Home,
-    /// What a local home keeps of its tables.
+    /// The block cache of a disk backend.
     pub blocks: BlockCache,
-    /// The group of a Raft home.
+    /// The cluster configuration, for the Raft backend.
     pub group: Option<Group>,
-    /// The keyspace to serve.
+    /// The instance to serve.
     pub instance: String,
-    /// Whether each connection works in a keyspace of its own, and which.
+    /// Multi-tenancy settings, if `--instance-from` is set.
     pub tenants: Option<Tenants>,
-    /// How the keyspace behaves.
+    /// Keyspace options.
     pub options: Options,
-    /// Where to listen for clients; never empty.
+    /// Client listen URLs. Never empty.
     pub listen: Vec<HostUrl>,
-    /// Where to listen for plain HTTP, which those for clients then do not speak.
+    /// HTTP listen URLs. If there are any, the client URLs serve only gRPC.
     pub listen_http: Vec<HostUrl>,
-    /// Where to listen for those who watch over the server.
+    /// Listen URLs for metrics and health checks.
     pub listen_metrics: Vec<HostUrl>,
-    /// Where to listen for those who say which keyspaces there are.
+    /// Listen URLs for instance administration.
     pub listen_control: Vec<HostUrl>,
-    /// How plain HTTP is served to clients.
+    /// Gateway and access settings for HTTP clients.
     pub web: Web,
-    /// Where clients are told to connect; empty: where the server listens.
+    /// Advertised client URLs. If empty, the listen URLs are advertised.
     pub client_urls: Vec<HostUrl>,
-    /// Where other members are told to connect.
+    /// Advertised peer URLs.
     pub peer_urls: Vec<HostUrl>,
-    /// Whether writes go to the server that leads.
+    /// Whether writes are forwarded to the leader.
     pub forward_writes: bool,
-    /// The certificates, when a listener speaks TLS.
+    /// TLS options, if any listener uses TLS.
     pub tls: Option<TlsOptions>,
-    /// Most calls a client has open on one connection.
+    /// The maximum number of concurrent streams per connection.
     pub max_concurrent_streams: u32,
-    /// Time between pings on a silent connection; `None` is never.
+    /// The ping interval on idle connections. `None` disables pings.
     pub keepalive_interval: Option<Duration>,
-    /// A ping without an answer after this long closes the connection.
+    /// How long to wait for a ping response before closing the connection.
     pub keepalive_timeout: Duration,
-    /// A unary call that takes longer is told of in the log.
+    /// Unary requests that take longer than this are logged.
     pub slow_after: Duration,
     /// The etcd version reported to clients.
     pub version: EtcdVersion,
 }
 
 impl Settings {
-    /// Validates what was given, but for [`Log`], where it tells of settings that are ignored. The error says
-    /// which setting is wrong, where it stands, and what to do.
+    /// Validates all settings except those of [`Log`]. Logs warnings about ignored settings, so
+    /// logging should be set up first.
+    ///
+    /// # Errors
+    ///
+    /// Fails if a setting is invalid. The error names the setting, its source and the fix.
     pub fn validate(layers: &Layers) -> Result<Self, UsageError> {
         let clients = layers.get("listen-client-urls");
         let mut seen = HashSet::new();
         let listen = client_urls(clients, &mut seen)?;
         if listen.is_empty() {
-            return Err(clients.refuse("a server needs at least one URL to listen on"));
+            return Err(clients.refuse("at least one URL is required"));
         }
         let https = layers.get("listen-client-http-urls");
         let listen_http = client_urls(https, &mut seen)?;
-        let watched = layers.get("listen-metrics-urls");
-        let listen_metrics = listen_urls(watched, &mut seen)?;
-        let controlled = layers.get("listen-control-urls");
-        let listen_control = listen_urls(controlled, &mut seen)?;
+        let metrics = layers.get("listen-metrics-urls");
+        let listen_metrics = listen_urls(metrics, &mut seen)?;
+        let control = layers.get("listen-control-urls");
+        let listen_control = listen_urls(control, &mut seen)?;
         if let Some(open) = listen_control.iter().find(|url| !url.is_private()) {
-            return Err(controlled.refuse(format!(
-                "whoever reaches {open} may delete keyspaces: write unix://PATH or http://127.0.0.1:PORT"
+            return Err(control.refuse(format!(
+                "any client that can reach {open} could delete instances: use unix://PATH or \
+                 http://127.0.0.1:PORT"
             )));
         }
         let listening = [
             (clients, &listen),
             (https, &listen_http),
-            (watched, &listen_metrics),
+            (metrics, &listen_metrics),
         ];
         let encrypted = listening
             .into_iter()
@@ -134,24 +139,24 @@ impl Settings {
             .map(|(setting, _)| setting);
         let keepalive_interval = parse(layers.get("grpc-keepalive-interval"), duration::parse)?;
         let keepalive_timeout = parse(layers.get("grpc-keepalive-timeout"), duration::parse)?;
-        // As with etcd, there are none if either is 0.
+        // As in etcd, pings are disabled if either value is 0.
         let has_pings = !keepalive_interval.is_zero() && !keepalive_timeout.is_zero();
         let mode = layers.get("auto-compaction-mode");
-        let home = home(layers)?;
+        let backend = home(layers)?;
         let name = parse(layers.get("name"), filled)?;
-        let group = match home {
+        let group = match backend {
             Home::Raft(_) => Some(Group::validate(layers, &name, &mut seen)?),
             _ => None,
         };
         let min_ttl_seconds = group.as_ref().map_or(0, Group::min_ttl_seconds);
         let tls = tls_files(layers, Side::Client, encrypted)?;
         let cache_bytes = parse(layers.get("cache-bytes"), values::cache_bytes)?;
-        let (blocks, cache_bytes) = match home {
+        let (blocks, cache_bytes) = match backend {
             Home::Raft(_) | Home::Local(_) => BlockCache::divide(cache_bytes),
             Home::Fdb(_) | Home::Memory => (BlockCache::default(), cache_bytes),
         };
         Ok(Self {
-            home,
+            home: backend,
             blocks,
             group,
             instance: parse(layers.get("instance"), filled)?,
@@ -205,7 +210,7 @@ impl Settings {
         })
     }
 
-    /// The bounds of the server, which may hold `max_connections` open.
+    /// Returns the server limits, with at most `max_connections` open connections.
     pub fn limits(&self, max_connections: usize) -> Limits {
         Limits {
             max_request_bytes: self.options.max_request_bytes,
@@ -226,7 +231,7 @@ fn parse<T, E: Display>(
 
 fn filled(text: &str) -> Result<String, &'static str> {
     match text {
-        "" => Err("the name is empty"),
+        "" => Err("must not be empty"),
         name => Ok(name.to_owned()),
     }
 }
@@ -235,14 +240,14 @@ fn at_least_one<T: FromStr + PartialOrd + From<u8>>(text: &str) -> Result<T, &'s
     let number: Option<T> = text.parse().ok();
     number
         .filter(|number| *number >= T::from(1))
-        .ok_or("not a number of 1 or more that fits")
+        .ok_or("not a number in range: expected an integer of 1 or more")
 }
 
-/// As with etcd, 0 is no bound.
+/// Parses a stream limit. As in etcd, 0 means unlimited.
 fn streams(text: &str) -> Result<u32, &'static str> {
     match text.parse::<u32>() {
         Ok(0) => Ok(u32::MAX),
-        number => number.map_err(|_| "not a number that fits"),
+        number => number.map_err(|_| "not a number from 0 to 4294967295"),
     }
 }
 
@@ -259,7 +264,7 @@ fn bcrypt_cost(text: &str) -> Result<u32, String> {
 
 fn positive(time: Duration) -> Result<Duration, String> {
     if time.is_zero() {
-        return Err("the time must be longer than 0".to_owned());
+        return Err("the duration must be greater than 0".to_owned());
     }
     Ok(time)
 }
@@ -267,7 +272,7 @@ fn positive(time: Duration) -> Result<Duration, String> {
 fn request_bytes(text: &str) -> Result<usize, String> {
     let bytes = at_least_one::<usize>(text)?;
     if bytes > REQUEST_BYTES_MAX {
-        return Err(format!("gRPC carries at most {REQUEST_BYTES_MAX} bytes"));
+        return Err(format!("exceeds the gRPC limit of {REQUEST_BYTES_MAX} bytes"));
     }
     Ok(bytes)
 }
@@ -285,14 +290,14 @@ fn watch_progress_interval(text: &str) -> Result<Duration, String> {
     Ok(interval)
 }
 
-/// URLs to listen on, none of whose places was `seen` before.
+/// Parses listen URLs, rejects addresses already in `seen`, and adds the new ones to it.
 fn listen_urls(setting: &Setting, seen: &mut HashSet<Place>) -> Result<Vec<HostUrl>, UsageError> {
     let urls = parse(setting, values::urls)?;
     check_listen_urls(setting, &urls, seen)?;
     Ok(urls)
 }
 
-/// The same for clients, where two URLs may share a port, one with TLS and one without.
+/// Like [`listen_urls`], but lets a TLS URL and a plaintext URL share a port.
 fn client_urls(setting: &Setting, seen: &mut HashSet<Place>) -> Result<Vec<HostUrl>, UsageError> {
     let urls = parse(setting, values::urls)?;
     let mut ports: Vec<HostUrl> = Vec::new();
@@ -313,10 +318,11 @@ fn check_listen_urls(
     for url in urls {
         if !url.is_local() {
             return Err(setting.refuse(format!(
-                "{url} is a name: listen on an address of this machine, or 0.0.0.0 for all"
+                "{url} has a host name: use an IP address of this machine, or 0.0.0.0 for \
+                 all interfaces"
             )));
         }
-        // Port 0 asks for any free port, so several do not collide.
+        // Port 0 selects a free port, so it may be repeated.
         let is_any = matches!(url.place, Place::Tcp { port: 0, .. });
         if !is_any && !seen.insert(url.place.clone()) {
             return Err(setting.refuse(format!("{url} is given twice")));
@@ -325,14 +331,14 @@ fn check_listen_urls(
     Ok(())
 }
 
-/// How connections find their keyspaces, if not all work in one.
+/// Returns the multi-tenancy settings, or `None` if all connections use one instance.
 fn tenants(layers: &Layers, tls: Option<&TlsOptions>) -> Result<Option<Tenants>, UsageError> {
     let setting = layers.get("instance-from");
     if setting.text.is_empty() {
         return Ok(None);
     }
     if tls.is_none_or(|tls| tls.authorities.is_none()) {
-        let problem = "nobody shows a certificate: listen on https, and add --trusted-ca-file";
+        let problem = "requires client certificates: listen on https and add --trusted-ca-file";
         return Err(setting.refuse(problem));
     }
     let bound = |key, parser: fn(&str) -> Result<u64, String>| {

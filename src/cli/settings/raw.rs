@@ -1,62 +1,90 @@
-//! The settings as they are given: one text per flag, and what each is when nobody gives it.
+//! Unvalidated server settings, one string per flag, and their defaults.
 
 use super::{FdbArgs, FoundersArgs};
 use clap::Args;
 use serde::Serialize;
 
-/// Every setting of a server, not validated yet.
+/// All server settings before validation.
 ///
-/// One field is a flag, an environment variable `KVTOOL_<FLAG>` and a key of the config file.
+/// Each field is a flag, an environment variable `KVTOOL_<FLAG>` and a config file key.
 #[derive(Debug, Default, Args, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub struct RawSettings {
-    /// Name of this member; each server of an instance on FoundationDB has its own [default: default]
+    /// Name of this member [default: default]
+    ///
+    /// On FoundationDB, every server of an instance needs a unique name.
     #[arg(long)]
     name: Option<String>,
-    /// Directory the data lives in [default: ./kvtool.data]
+    /// Path to the data directory [default: ./kvtool.data]
     #[arg(long, value_name = "DIR", value_hint = clap::ValueHint::DirPath)]
     data_dir: Option<String>,
-    /// Home of the data: the directories of a group of servers, of one until others are added; a
-    /// directory of this machine; a FoundationDB cluster; or this process's memory [default: raft]
+    /// Storage backend [default: raft]
+    ///
+    /// raft replicates the data directory across a cluster, which has one member until more are
+    /// added. local uses the data directory without replication. fdb uses a FoundationDB cluster.
+    /// memory keeps the data only until the process exits.
     #[arg(long, value_parser = ["raft", "local", "fdb", "memory"])]
     store: Option<String>,
-    /// Keyspace to serve: one store holds many that cannot see each other [default: default]
+    /// Instance (isolated keyspace) to serve [default: default]
+    ///
+    /// One store can hold many instances, which cannot see each other's data.
     #[arg(long, value_name = "NAME")]
     instance: Option<String>,
 
-    /// Each connection works in the keyspace that its certificate names: client-cert (by its common
-    /// name), client-cert:san-dns or client-cert:san-uri [default: all in that of --instance]
-    #[arg(long, value_name = "RULE")]
+    /// Select each connection's instance by client certificate
+    ///
+    /// RULE is the certificate field that names the instance: client-cert (the common name),
+    /// client-cert:san-dns or client-cert:san-uri. Requires an https client URL and
+    /// --trusted-ca-file. Without this flag, all connections use --instance.
+    #[arg(long, value_name = "RULE", help_heading = "Multi-tenancy")]
     instance_from: Option<String>,
-    /// Keyspaces open at a time with --instance-from [default: 64]
-    #[arg(long, value_name = "COUNT")]
+    /// Maximum number of open instances [default: 64]
+    ///
+    /// Applies only with --instance-from.
+    #[arg(long, value_name = "COUNT", help_heading = "Multi-tenancy")]
     instances_max: Option<String>,
-    /// Bytes that such a keyspace may take, such as 2GiB, unless `kvtool instance` says otherwise
-    /// [default: none]
-    #[arg(long, value_name = "BYTES")]
+    /// Size limit per instance, such as 2GiB [default: none]
+    ///
+    /// Applies only with --instance-from. Use `kvtool instance` to override it for one instance.
+    #[arg(long, value_name = "BYTES", help_heading = "Multi-tenancy")]
     instances_size: Option<String>,
-    /// Requests of each of them that are admitted in a second [default: none]
-    #[arg(long, value_name = "COUNT")]
+    /// Requests per second per instance [default: none]
+    ///
+    /// Applies only with --instance-from. Use `kvtool instance` to override it for one instance.
+    #[arg(long, value_name = "COUNT", help_heading = "Multi-tenancy")]
     instances_requests: Option<String>,
-    /// Bytes of writes of each of them that are admitted in a second, such as 4MiB [default: none]
-    #[arg(long, value_name = "BYTES")]
+    /// Bytes written per second per instance [default: none]
+    ///
+    /// Accepts units, such as 4MiB. Applies only with --instance-from. Use `kvtool instance` to
+    /// override it for one instance.
+    #[arg(long, value_name = "BYTES", help_heading = "Multi-tenancy")]
     instances_write_bytes: Option<String>,
 
-    /// URLs to listen on for clients, with commas between [default: http://127.0.0.1:2379]
+    /// URLs to listen on for clients [default: http://127.0.0.1:2379]
+    ///
+    /// A comma-separated list of http://, https://, unix:// or unixs:// URLs. Each host must be an
+    /// IP address or localhost.
     #[arg(long, value_name = "URLS", help_heading = "Network")]
     listen_client_urls: Option<String>,
-    /// URLs for plain HTTP; the client URLs then serve gRPC alone [default: none]
+    /// Separate URLs to listen on for HTTP clients
+    ///
+    /// A comma-separated list. When it is set, --listen-client-urls serves only gRPC.
     #[arg(long, value_name = "URLS", help_heading = "Network")]
     listen_client_http_urls: Option<String>,
-    /// URLs for /metrics, /health, /livez, /readyz and /debug/vars alone, with commas between [default:
-    /// none; the client URLs serve them, but for /metrics with --instance-from]
+    /// Extra URLs to listen on for metrics and health checks
+    ///
+    /// A comma-separated list. These URLs serve only /metrics, /health, /livez, /readyz and
+    /// /debug/vars. The client URLs serve these paths too, except for /metrics with
+    /// --instance-from.
     #[arg(long, value_name = "URLS", help_heading = "Network")]
     listen_metrics_urls: Option<String>,
-    /// URLs for `kvtool instance`: unix://PATH, or http:// on a loopback address; whoever reaches them
-    /// may delete keyspaces [default: none]
+    /// URLs to listen on for `kvtool instance` commands
+    ///
+    /// Each must be unix://PATH, or http:// on a loopback address, because any client that can
+    /// connect can delete instances.
     #[arg(long, value_name = "URLS", help_heading = "Network")]
     listen_control_urls: Option<String>,
-    /// Serve etcd's API as JSON, too, where plain HTTP is served [default: true]
+    /// Serve the etcd API as JSON over HTTP [default: true]
     #[arg(
         long,
         value_name = "BOOL",
@@ -67,18 +95,24 @@ pub struct RawSettings {
         help_heading = "Network"
     )]
     enable_grpc_gateway: Option<String>,
-    /// Origins of web pages that may use what is served over HTTP, with commas between; * is all. This
-    /// server's own may too, where its host is an IP address or localhost [default: none]
+    /// Origins allowed to make cross-origin HTTP requests
+    ///
+    /// A comma-separated list, or * for any origin. The server's own origin is always allowed if
+    /// its host is an IP address or localhost.
     #[arg(long, value_name = "ORIGINS", help_heading = "Network")]
     cors: Option<String>,
-    /// Hosts that HTTP requests without TLS may name, with commas between; * is all [default: *]
+    /// Host names accepted in HTTP requests without TLS [default: *]
+    ///
+    /// A comma-separated list, or * for any host.
     #[arg(long, value_name = "HOSTS", help_heading = "Network")]
     host_whitelist: Option<String>,
-    /// URLs clients are told to connect to [default: those listened on]
+    /// Client URLs to advertise [default: --listen-client-urls]
     #[arg(long, value_name = "URLS", help_heading = "Network")]
     advertise_client_urls: Option<String>,
-    /// Send writes to the server that leads, where several serve one keyspace; on FoundationDB not with
-    /// --instance-from [default: true]
+    /// Forward writes to the leader [default: true]
+    ///
+    /// Applies when several servers serve one instance. On FoundationDB, writes are not forwarded
+    /// with --instance-from.
     #[arg(
         long,
         value_name = "BOOL",
@@ -89,24 +123,30 @@ pub struct RawSettings {
         help_heading = "Network"
     )]
     forward_writes: Option<String>,
-    /// Time between pings on a silent connection; 0 is never [default: 2h]
+    /// Ping interval on idle connections; 0 disables [default: 2h]
     #[arg(long, value_name = "DURATION", help_heading = "Network")]
     grpc_keepalive_interval: Option<String>,
-    /// How long a ping may go unanswered before the connection is closed; 0 is no pings [default: 20s]
+    /// Time to wait for a ping response [default: 20s]
+    ///
+    /// The connection is closed if no response arrives in time. 0 disables pings.
     #[arg(long, value_name = "DURATION", help_heading = "Network")]
     grpc_keepalive_timeout: Option<String>,
 
-    /// Certificate of this server, PEM; needed for https
+    /// Server certificate (PEM), required for https
     #[arg(long, value_name = "FILE", value_hint = clap::ValueHint::FilePath, help_heading = "TLS")]
     cert_file: Option<String>,
-    /// Private key of the certificate, PEM
+    /// Private key for --cert-file (PEM)
     #[arg(long, value_name = "FILE", value_hint = clap::ValueHint::FilePath, help_heading = "TLS")]
     key_file: Option<String>,
-    /// Authorities whose client certificates are accepted, PEM; clients must then show one
+    /// CA certificates for verifying clients (PEM)
+    ///
+    /// When this is set, every client must present a certificate signed by one of these CAs.
     #[arg(long, value_name = "FILE", value_hint = clap::ValueHint::FilePath, help_heading = "TLS")]
     trusted_ca_file: Option<String>,
-    /// Take the common name of a client's certificate for its user; needs --trusted-ca-file, with which
-    /// clients must show one in any case [default: false]
+    /// Authenticate users by client certificate [default: false]
+    ///
+    /// The certificate's common name is the user name. Requires --trusted-ca-file, which makes
+    /// client certificates mandatory even without this flag.
     #[arg(
         long,
         value_name = "BOOL",
@@ -117,13 +157,18 @@ pub struct RawSettings {
         help_heading = "TLS"
     )]
     client_cert_auth: Option<String>,
-    /// Certificates that are no longer accepted of clients, PEM or DER
+    /// Revocation list for client certificates (PEM or DER)
     #[arg(long, value_name = "FILE", value_hint = clap::ValueHint::FilePath, help_heading = "TLS")]
     client_crl_file: Option<String>,
-    /// Hosts of which a client's certificate must name one, with commas between
+    /// Host names allowed in client certificates
+    ///
+    /// A comma-separated list. A client certificate must be valid for at least one of them. By
+    /// default, any host name is allowed.
     #[arg(long, value_name = "HOSTS", help_heading = "TLS")]
     client_cert_allowed_hostname: Option<String>,
-    /// Serve https with a certificate of our own making, kept in the data directory [default: false]
+    /// Use a self-signed certificate for clients [default: false]
+    ///
+    /// The certificate is generated and stored in the data directory.
     #[arg(
         long,
         value_name = "BOOL",
@@ -134,55 +179,68 @@ pub struct RawSettings {
         help_heading = "TLS"
     )]
     auto_tls: Option<String>,
-    /// Years such a certificate is good for [default: 1]
+    /// Validity of self-signed certificates in years [default: 1]
     #[arg(long, value_name = "YEARS", help_heading = "TLS")]
     self_signed_cert_validity: Option<String>,
-    /// Oldest TLS spoken: TLS1.2 or TLS1.3 [default: TLS1.2]
+    /// Minimum TLS version: TLS1.2 or TLS1.3 [default: TLS1.2]
     #[arg(long, value_name = "VERSION", help_heading = "TLS")]
     tls_min_version: Option<String>,
-    /// Newest TLS spoken [default: the newest]
+    /// Maximum TLS version [default: the newest supported]
     #[arg(long, value_name = "VERSION", help_heading = "TLS")]
     tls_max_version: Option<String>,
-    /// Ciphers of TLS 1.2, with commas between [default: all that are sound]
+    /// TLS 1.2 cipher suites, comma-separated [default: all supported]
     #[arg(long, value_name = "NAMES", help_heading = "TLS")]
     cipher_suites: Option<String>,
 
-    /// What users get when they log in: simple, or jwt,sign-method=METHOD,priv-key=FILE,pub-key=FILE,
-    /// ttl=DURATION [default: simple]
-    #[arg(long, value_name = "TOKEN", help_heading = "Users")]
+    /// Auth token type: simple or jwt [default: simple]
+    ///
+    /// For JSON Web Tokens, use jwt,sign-method=METHOD,priv-key=FILE,pub-key=FILE,ttl=DURATION.
+    #[arg(long, value_name = "TOKEN", help_heading = "Authentication")]
     auth_token: Option<String>,
-    /// Seconds a login with a simple token lives after its last use [default: 300]
-    #[arg(long, value_name = "SECONDS", help_heading = "Users")]
+    /// Idle lifetime of a simple token in seconds [default: 300]
+    #[arg(long, value_name = "SECONDS", help_heading = "Authentication")]
     auth_token_ttl: Option<String>,
-    /// Doublings of the work that a hash of a password takes, 4 to 31 [default: 10]
-    #[arg(long, value_name = "COST", help_heading = "Users")]
+    /// bcrypt cost factor for passwords (4 to 31) [default: 10]
+    #[arg(long, value_name = "COST", help_heading = "Authentication")]
     bcrypt_cost: Option<String>,
 
-    /// URLs to listen on for other members, with commas between; who is alone needs none
-    #[arg(long, value_name = "URLS", help_heading = "Group")]
+    /// URLs to listen on for peer traffic
+    ///
+    /// A comma-separated list. A single-member cluster does not need one.
+    #[arg(long, value_name = "URLS", help_heading = "Cluster")]
     listen_peer_urls: Option<String>,
-    /// URLs other members are told to connect to [default: those listened on, else
-    /// http://localhost:2380]
-    #[arg(long, value_name = "URLS", help_heading = "Group")]
+    /// Peer URLs to advertise [default: --listen-peer-urls]
+    ///
+    /// A comma-separated list. If --listen-peer-urls is not set either, the default is
+    /// http://localhost:2380.
+    #[arg(long, value_name = "URLS", help_heading = "Cluster")]
     initial_advertise_peer_urls: Option<String>,
-    /// Members of the group when it begins or is joined, this one too: NAME=URL,...
-    /// [default: this one alone]
-    #[arg(long, value_name = "MEMBERS", help_heading = "Group")]
+    /// Initial cluster members, as NAME=URL,...
+    ///
+    /// Lists every member, including this one, when a cluster is bootstrapped or joined. By
+    /// default, this is the only member.
+    #[arg(long, value_name = "MEMBERS", help_heading = "Cluster")]
     initial_cluster: Option<String>,
-    /// Whether the members found the group, or this one joins it [default: new]
-    #[arg(long, value_parser = ["new", "existing"], help_heading = "Group")]
+    /// Bootstrap a new cluster or join one [default: new]
+    #[arg(long, value_parser = ["new", "existing"], help_heading = "Cluster")]
     initial_cluster_state: Option<String>,
-    /// Tells groups that began with the same members apart [default: etcd-cluster]
-    #[arg(long, value_name = "TOKEN", help_heading = "Group")]
+    /// Unique token for a new cluster [default: etcd-cluster]
+    ///
+    /// Distinguishes clusters that are bootstrapped with the same members.
+    #[arg(long, value_name = "TOKEN", help_heading = "Cluster")]
     initial_cluster_token: Option<String>,
-    /// Milliseconds between two signs of life of a leader [default: 100]
-    #[arg(long, value_name = "MS", help_heading = "Group")]
+    /// Raft heartbeat interval in milliseconds [default: 100]
+    #[arg(long, value_name = "MS", help_heading = "Cluster")]
     heartbeat_interval: Option<String>,
-    /// Milliseconds without one until others ask to be elected [default: 1000]
-    #[arg(long, value_name = "MS", help_heading = "Group")]
+    /// Raft election timeout in milliseconds [default: 1000]
+    ///
+    /// A follower starts an election after this long without a heartbeat. Must be at least 5 times
+    /// --heartbeat-interval, and at most 50000.
+    #[arg(long, value_name = "MS", help_heading = "Cluster")]
     election_timeout: Option<String>,
-    /// Call other members from the first address of --initial-advertise-peer-urls that is no loopback
-    /// [default: false]
+    /// Connect to peers from the advertised address [default: false]
+    ///
+    /// The source address is the first non-loopback IP address in --initial-advertise-peer-urls.
     #[arg(
         long,
         value_name = "BOOL",
@@ -190,10 +248,10 @@ pub struct RawSettings {
         require_equals = true,
         default_missing_value = "true",
         value_parser = ["true", "false"],
-        help_heading = "Group"
+        help_heading = "Cluster"
     )]
     set_member_localaddr: Option<String>,
-    /// Refuse changes of the members that may cost the group its quorum [default: true]
+    /// Reject membership changes that risk quorum [default: true]
     #[arg(
         long,
         value_name = "BOOL",
@@ -201,18 +259,19 @@ pub struct RawSettings {
         require_equals = true,
         default_missing_value = "true",
         value_parser = ["true", "false"],
-        help_heading = "Group"
+        help_heading = "Cluster"
     )]
     strict_reconfig_check: Option<String>,
-    /// Most members without a vote [default: 1]
-    #[arg(long, value_name = "COUNT", help_heading = "Group")]
+    /// Maximum number of learners [default: 1]
+    #[arg(long, value_name = "COUNT", help_heading = "Cluster")]
     max_learners: Option<String>,
-    /// Time between two comparisons of all members' keyspaces, which raise the alarm CORRUPT for one
-    /// that differs; 0 is never. One server alone, and those of FoundationDB, have nothing to compare
-    /// [default: 0s]
-    #[arg(long, value_name = "DURATION", help_heading = "Group")]
+    /// Interval between corruption checks; 0 disables [default: 0s]
+    ///
+    /// A check compares the keyspaces of all members and raises the CORRUPT alarm for a member that
+    /// differs. It does not apply to a single server or to FoundationDB.
+    #[arg(long, value_name = "DURATION", help_heading = "Corruption checks")]
     corrupt_check_time: Option<String>,
-    /// Compare them after compactions, too [default: false]
+    /// Check for corruption after compactions [default: false]
     #[arg(
         long,
         value_name = "BOOL",
@@ -220,14 +279,15 @@ pub struct RawSettings {
         require_equals = true,
         default_missing_value = "true",
         value_parser = ["true", "false"],
-        help_heading = "Group"
+        help_heading = "Corruption checks"
     )]
     compact_hash_check_enabled: Option<String>,
-    /// Time after which a compaction is looked for [default: 1m]
-    #[arg(long, value_name = "DURATION", help_heading = "Group")]
+    /// How often to look for a compaction to check [default: 1m]
+    #[arg(long, value_name = "DURATION", help_heading = "Corruption checks")]
     compact_hash_check_time: Option<String>,
-    /// Do not serve with a keyspace that differs from those of the members that are there
-    /// [default: false]
+    /// Check for corruption before serving clients [default: false]
+    ///
+    /// The server refuses to start if its keyspace differs from that of a reachable member.
     #[arg(
         long,
         value_name = "BOOL",
@@ -235,26 +295,32 @@ pub struct RawSettings {
         require_equals = true,
         default_missing_value = "true",
         value_parser = ["true", "false"],
-        help_heading = "Group"
+        help_heading = "Corruption checks"
     )]
     initial_corrupt_check: Option<String>,
-    /// Certificate of this server for other members, PEM; shown to them when it calls, too
-    #[arg(long, value_name = "FILE", value_hint = clap::ValueHint::FilePath, help_heading = "Group")]
+    /// Certificate for peer connections (PEM)
+    ///
+    /// Used for both incoming and outgoing connections, unless --peer-client-cert-file is set.
+    #[arg(long, value_name = "FILE", value_hint = clap::ValueHint::FilePath, help_heading = "Peer TLS")]
     peer_cert_file: Option<String>,
-    /// Private key of that certificate, PEM
-    #[arg(long, value_name = "FILE", value_hint = clap::ValueHint::FilePath, help_heading = "Group")]
+    /// Private key for --peer-cert-file (PEM)
+    #[arg(long, value_name = "FILE", value_hint = clap::ValueHint::FilePath, help_heading = "Peer TLS")]
     peer_key_file: Option<String>,
-    /// Certificate to show when this server calls other members, PEM [default: that of --peer-cert-file]
-    #[arg(long, value_name = "FILE", value_hint = clap::ValueHint::FilePath, help_heading = "Group")]
+    /// Certificate for outgoing peer connections (PEM)
+    ///
+    /// Defaults to --peer-cert-file.
+    #[arg(long, value_name = "FILE", value_hint = clap::ValueHint::FilePath, help_heading = "Peer TLS")]
     peer_client_cert_file: Option<String>,
-    /// Private key of that certificate, PEM
-    #[arg(long, value_name = "FILE", value_hint = clap::ValueHint::FilePath, help_heading = "Group")]
+    /// Private key for --peer-client-cert-file (PEM)
+    #[arg(long, value_name = "FILE", value_hint = clap::ValueHint::FilePath, help_heading = "Peer TLS")]
     peer_client_key_file: Option<String>,
-    /// Authorities that sign the members' certificates, PEM
-    #[arg(long, value_name = "FILE", value_hint = clap::ValueHint::FilePath, help_heading = "Group")]
+    /// CA certificates for verifying peers (PEM)
+    #[arg(long, value_name = "FILE", value_hint = clap::ValueHint::FilePath, help_heading = "Peer TLS")]
     peer_trusted_ca_file: Option<String>,
-    /// Speak https to other members with a certificate of our own making, kept in the data directory,
-    /// and take any of theirs: hides what is said, but lets strangers in [default: false]
+    /// Use a self-signed certificate for peers [default: false]
+    ///
+    /// The certificate is generated and stored in the data directory. Traffic is encrypted, but
+    /// peers are not authenticated: any certificate is accepted.
     #[arg(
         long,
         value_name = "BOOL",
@@ -262,11 +328,13 @@ pub struct RawSettings {
         require_equals = true,
         default_missing_value = "true",
         value_parser = ["true", "false"],
-        help_heading = "Group"
+        help_heading = "Peer TLS"
     )]
     peer_auto_tls: Option<String>,
-    /// Changes nothing: with --peer-trusted-ca-file, which this needs, members must show a certificate in
-    /// any case [default: false]
+    /// Accepted for etcd compatibility [default: false]
+    ///
+    /// Has no effect. It requires --peer-trusted-ca-file, which already makes peer certificates
+    /// mandatory.
     #[arg(
         long,
         value_name = "BOOL",
@@ -274,19 +342,27 @@ pub struct RawSettings {
         require_equals = true,
         default_missing_value = "true",
         value_parser = ["true", "false"],
-        help_heading = "Group"
+        help_heading = "Peer TLS"
     )]
     peer_client_cert_auth: Option<String>,
-    /// Certificates that are no longer accepted of members, PEM or DER
-    #[arg(long, value_name = "FILE", value_hint = clap::ValueHint::FilePath, help_heading = "Group")]
+    /// Revocation list for peer certificates (PEM or DER)
+    #[arg(long, value_name = "FILE", value_hint = clap::ValueHint::FilePath, help_heading = "Peer TLS")]
     peer_crl_file: Option<String>,
-    /// Common names of members' certificates, with commas between [default: any]
-    #[arg(long, value_name = "NAMES", help_heading = "Group")]
+    /// Common names allowed in peer certificates
+    ///
+    /// A comma-separated list. By default, any common name is allowed.
+    #[arg(long, value_name = "NAMES", help_heading = "Peer TLS")]
     peer_cert_allowed_cn: Option<String>,
-    /// Hosts of which a member's certificate must name one, with commas between [default: any]
-    #[arg(long, value_name = "HOSTS", help_heading = "Group")]
+    /// Host names allowed in peer certificates
+    ///
+    /// A comma-separated list. A peer certificate must be valid for at least one of them. By
+    /// default, any host name is allowed.
+    #[arg(long, value_name = "HOSTS", help_heading = "Peer TLS")]
     peer_cert_allowed_hostname: Option<String>,
-    /// Take a member's certificate from any address, also where it names hosts [default: false]
+    /// Skip the peer certificate address check [default: false]
+    ///
+    /// Accepts a peer from any address, even if its certificate's subject alternative names do not
+    /// match that address.
     #[arg(
         long,
         value_name = "BOOL",
@@ -294,7 +370,7 @@ pub struct RawSettings {
         require_equals = true,
         default_missing_value = "true",
         value_parser = ["true", "false"],
-        help_heading = "Group"
+        help_heading = "Peer TLS"
     )]
     peer_skip_client_san_verification: Option<String>,
 
@@ -302,14 +378,18 @@ pub struct RawSettings {
     #[serde(flatten)]
     pub(super) fdb: FdbArgs,
 
-    /// Largest request, in bytes [default: 1572864]
+    /// Maximum request size in bytes [default: 1572864]
     #[arg(long, value_name = "BYTES", help_heading = "Limits")]
     max_request_bytes: Option<String>,
-    /// Most compares, or operations of one branch, of a transaction [default: 128]
+    /// Maximum operations in a transaction [default: 128]
+    ///
+    /// The limit applies separately to the comparisons and to each branch.
     #[arg(long, value_name = "COUNT", help_heading = "Limits")]
     max_txn_ops: Option<String>,
-    /// Most bytes that keys and their history may take, before writes that add to them are refused and
-    /// an alarm is raised; 0 or less is no bound [default: 0]
+    /// Storage quota in bytes; 0 or less is unlimited [default: 0]
+    ///
+    /// When keys and their history exceed the quota, the NOSPACE alarm is raised and writes that
+    /// add data are rejected.
     #[arg(
         long,
         value_name = "BYTES",
@@ -317,21 +397,33 @@ pub struct RawSettings {
         help_heading = "Limits"
     )]
     quota_backend_bytes: Option<String>,
-    /// What may be kept in memory for reads, such as 64MiB: keys, with --instance-from for each open
-    /// keyspace, and of a local disk also blocks, a quarter; 0 keeps no keys [default: 268435456]
+    /// Read cache size, such as 64MiB [default: 268435456]
+    ///
+    /// With --instance-from, each open instance has its own key cache. With --store raft or local,
+    /// a quarter of the size (at most 64MiB) caches disk blocks. 0 disables the key cache.
     #[arg(long, value_name = "BYTES", help_heading = "Limits")]
     cache_bytes: Option<String>,
-    /// Most calls open at a time on one connection; 0 is no bound [default: 4294967295]
+    /// Maximum streams per connection [default: 4294967295]
+    ///
+    /// 0 is unlimited.
     #[arg(long, value_name = "COUNT", help_heading = "Limits")]
     max_concurrent_streams: Option<String>,
 
-    /// What --auto-compaction-retention counts [default: periodic]
+    /// How history retention is measured [default: periodic]
+    ///
+    /// With periodic, --auto-compaction-retention is a duration. With revision, it is a number of
+    /// revisions.
     #[arg(long, value_parser = ["periodic", "revision"], help_heading = "History")]
     auto_compaction_mode: Option<String>,
-    /// History to keep: a duration (or hours), or a number of revisions; 0 keeps all [default: 0]
+    /// History to keep; 0 disables auto-compaction [default: 0]
+    ///
+    /// In periodic mode, a duration such as 30m, or a number of hours. In revision mode, a number
+    /// of revisions.
     #[arg(long, value_name = "RETENTION", help_heading = "History")]
     auto_compaction_retention: Option<String>,
-    /// Time between progress notices to idle watchers that want them [default: 10m]
+    /// Interval of watch progress notifications [default: 10m]
+    ///
+    /// Notifications go to idle watchers that requested them. The minimum is 100ms.
     #[arg(
         long,
         alias = "experimental-watch-progress-notify-interval",
@@ -340,26 +432,32 @@ pub struct RawSettings {
     )]
     watch_progress_notify_interval: Option<String>,
 
-    /// Least important messages to log [default: info]
+    /// Minimum log level [default: info]
     #[arg(long, value_parser = ["debug", "info", "warn", "error"], help_heading = "Logging")]
     log_level: Option<String>,
-    /// Tell of requests that take longer, a few in a second [default: 300ms]
+    /// Log requests slower than this [default: 300ms]
+    ///
+    /// At most a few such warnings are logged per second.
     #[arg(long, value_name = "DURATION", help_heading = "Logging")]
     warning_unary_request_duration: Option<String>,
-    /// Shape of the log [default: console]
+    /// Log format [default: console]
     #[arg(long, value_parser = ["console", "json"], help_heading = "Logging")]
     log_format: Option<String>,
-    /// Where the log goes: stderr, stdout or files, with commas between [default: stderr]
+    /// Log destinations [default: stderr]
+    ///
+    /// A comma-separated list of stderr, stdout and file paths.
     #[arg(long, value_name = "OUTPUTS", help_heading = "Logging")]
     log_outputs: Option<String>,
 
-    /// etcd version reported to clients, who choose by it what they use [default: 3.7.1]
+    /// etcd version to report to clients [default: 3.7.1]
+    ///
+    /// Clients use the version to decide which features are available.
     #[arg(long, value_name = "VERSION")]
     etcd_version: Option<String>,
 }
 
 impl RawSettings {
-    /// Those that say who founds a group, and no others.
+    /// Returns settings with only the cluster bootstrap flags set.
     pub(super) fn of_founders(args: FoundersArgs) -> Self {
         Self {
             name: args.name,
@@ -370,7 +468,7 @@ impl RawSettings {
         }
     }
 
-    /// Those that say where the data is, and no others.
+    /// Returns settings with only the backend flags set.
     pub(super) fn of_home(store: Option<String>, data_dir: Option<String>, fdb: FdbArgs) -> Self {
         Self {
             store,
@@ -381,7 +479,7 @@ impl RawSettings {
     }
 }
 
-/// What each setting is when nobody gives it; empty is unset. The order is that of `--print-config`.
+/// The default of each setting, in `--print-config` order. An empty string means unset.
 pub(in crate::cli) const DEFAULTS: &[(&str, &str)] = &[
     ("name", "default"),
     ("store", "raft"),
@@ -468,7 +566,7 @@ pub(in crate::cli) const DEFAULTS: &[(&str, &str)] = &[
     ("etcd-version", "3.7.1"),
 ];
 
-/// Older names that etcd still takes, and what they mean.
+/// Deprecated flag names that etcd still accepts, with their current names.
 pub(in crate::cli) const ALIASES: &[(&str, &str)] = &[(
     "experimental-watch-progress-notify-interval",
     "watch-progress-notify-interval",

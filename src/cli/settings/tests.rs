@@ -12,7 +12,7 @@ fn settings(args: &[&str]) -> Result<Settings, UsageError> {
 }
 
 #[test]
-fn the_defaults_are_etcds() {
+fn defaults_match_etcd() {
     let settings = settings(&[]).unwrap();
     assert_eq!(settings.options.name, "default");
     assert_eq!(settings.home, Home::Raft("./kvtool.data".into()));
@@ -34,7 +34,7 @@ fn the_defaults_are_etcds() {
     assert_eq!(settings.tls, None);
 }
 
-/// As with etcd, a client can keep its leases while a leader is elected.
+/// As in etcd, leases must survive a leader election.
 #[test]
 fn the_shortest_lease_outlasts_an_election() {
     for (timeout, seconds) in [("1000", 2), ("5000", 8)] {
@@ -43,9 +43,9 @@ fn the_shortest_lease_outlasts_an_election() {
     }
 }
 
-/// As with etcd.
+/// As in etcd.
 #[test]
-fn there_are_no_pings_without_time_for_an_answer_and_no_streams_are_no_bound() {
+fn zero_disables_pings_and_the_stream_limit() {
     for zero in ["--grpc-keepalive-timeout=0s", "--grpc-keepalive-interval=0"] {
         assert_eq!(settings(&[zero]).unwrap().keepalive_interval, None);
     }
@@ -53,36 +53,36 @@ fn there_are_no_pings_without_time_for_an_answer_and_no_streams_are_no_bound() {
     assert_eq!(settings.max_concurrent_streams, u32::MAX);
 }
 
-/// For it may have its data already, and then the list is not asked for.
+/// The member may already have data, in which case `--initial-cluster` is ignored.
 #[test]
-fn a_member_that_founders_do_not_name_is_no_mistake_yet() {
-    for (founders, expected) in [
+fn error_for_an_unlisted_member_is_deferred() {
+    for (members, expected) in [
         ("default=http://localhost:2380", None),
         ("default=http://localhost:2380,", None),
         ("a=http://a:1", Some("add default=URL")),
         (
             "default=http://a:1,default=http://b:1",
-            Some("no two members have one name"),
+            Some("member names must be unique"),
         ),
         (
             "default=http://a:1",
             Some("--initial-advertise-peer-urls, http://localhost:2380"),
         ),
     ] {
-        let settings = settings(&["--initial-cluster", founders]).unwrap();
+        let settings = settings(&["--initial-cluster", members]).unwrap();
         let unlisted = settings.group.unwrap().unlisted;
-        let sentence = unlisted.map(|unlisted| unlisted.to_string());
+        let message = unlisted.map(|unlisted| unlisted.to_string());
         match expected {
-            Some(expected) => assert!(sentence.unwrap().contains(expected)),
-            None => assert_eq!(sentence, None),
+            Some(expected) => assert!(message.unwrap().contains(expected)),
+            None => assert_eq!(message, None),
         }
     }
 }
 
 #[test]
-fn what_is_kept_in_memory_is_for_keys_and_for_blocks() {
-    let kept = |home: &[&str], bytes: &str| {
-        let settings = settings(&[home, &["--cache-bytes", bytes]].concat()).unwrap();
+fn cache_is_split_between_keys_and_blocks() {
+    let kept = |backend: &[&str], bytes: &str| {
+        let settings = settings(&[backend, &["--cache-bytes", bytes]].concat()).unwrap();
         (settings.blocks, settings.options.cache_bytes)
     };
     let of_blocks = |bytes| BlockCache::divide(bytes).0;
@@ -92,7 +92,7 @@ fn what_is_kept_in_memory_is_for_keys_and_for_blocks() {
     assert_eq!(kept(&few, "4KiB"), (of_blocks(0), 3 << 10));
     assert_eq!(kept(&few, "0"), (of_blocks(0), 0));
     assert_eq!(kept(&["--store", "memory"], "1GiB").1, 1 << 30);
-    // Beyond the most for blocks, all is for keys.
+    // Once the block cache reaches its maximum, the rest goes to keys.
     let (all, much) = kept(&[], "1GiB");
     assert_eq!((all, much), (BlockCache::default(), (1 << 30) - (64 << 20)));
 }
@@ -110,7 +110,7 @@ fn tls_takes_certificate_key_and_an_https_url() {
     assert_eq!(tls.authorities, None);
 }
 
-/// As with etcd.
+/// As in etcd.
 #[test]
 fn certificates_are_ignored_where_no_url_is_https() {
     for args in [
@@ -122,7 +122,7 @@ fn certificates_are_ignored_where_no_url_is_https() {
     }
     let peers = settings(&["--peer-cert-file=c", "--peer-client-cert-auth"]);
     assert_eq!(peers.unwrap().group.unwrap().tls, None);
-    // Something in front ends TLS, and the others are called by their https URLs.
+    // A proxy terminates TLS, and peers are dialed at their https URLs.
     let behind = settings(&[
         "--listen-peer-urls=http://127.0.0.1:1",
         "--initial-advertise-peer-urls=https://a:1",
@@ -134,13 +134,13 @@ fn certificates_are_ignored_where_no_url_is_https() {
 }
 
 #[test]
-fn every_bad_setting_gets_a_sentence_that_names_it() {
+fn invalid_settings_get_specific_errors() {
     const HTTPS: &str = "--listen-client-urls=https://127.0.0.1:1";
     const PEERS_HTTPS: &str = "--listen-peer-urls=https://127.0.0.1:1";
-    for (args, sentence) in [
-        (&["--name", ""][..], "--name : the name is empty"),
-        (&["--instance="], "the name is empty"),
-        (&["--data-dir="], "the name is empty"),
+    for (args, message) in [
+        (&["--name", ""][..], "--name : must not be empty"),
+        (&["--instance="], "must not be empty"),
+        (&["--data-dir="], "must not be empty"),
         (&["--max-txn-ops", "0"], "1 or more"),
         (
             &["--max-txn-ops", "many"],
@@ -153,7 +153,7 @@ fn every_bad_setting_gets_a_sentence_that_names_it() {
         (&["--max-request-bytes=-1"], "not a number"),
         (
             &["--max-request-bytes", "2147483647"],
-            "gRPC carries at most",
+            "exceeds the gRPC limit",
         ),
         (&["--max-concurrent-streams", "4294967296"], "not a number"),
         (
@@ -178,7 +178,7 @@ fn every_bad_setting_gets_a_sentence_that_names_it() {
         (&["--listen-client-urls="], "at least one URL"),
         (
             &["--listen-client-urls", "http://etcd.example:1"],
-            "is a name",
+            "has a host name",
         ),
         (
             &[
@@ -249,7 +249,7 @@ fn every_bad_setting_gets_a_sentence_that_names_it() {
                 "--trusted-ca-file=a",
                 "--listen-client-urls=https://127.0.0.1:1",
             ],
-            "--trusted-ca-file a: with --auto-tls the server makes its own certificate",
+            "--trusted-ca-file a: conflicts with --auto-tls, which generates a certificate",
         ),
         (
             &[
@@ -257,7 +257,7 @@ fn every_bad_setting_gets_a_sentence_that_names_it() {
                 "--peer-cert-allowed-cn=a",
                 "--listen-peer-urls=https://127.0.0.1:1",
             ],
-            "--peer-cert-allowed-cn a: with --peer-auto-tls",
+            "--peer-cert-allowed-cn a: conflicts with --peer-auto-tls",
         ),
         (&["--instance-from", "client-cert"], "--trusted-ca-file"),
         (
@@ -266,7 +266,7 @@ fn every_bad_setting_gets_a_sentence_that_names_it() {
         ),
         (&["--auth-token-ttl", "0"], "1 or more"),
         (&["--auth-token", "x"], "simple or jwt"),
-        (&["--auth-token", "jwt,x=y"], "x=y: write sign-method="),
+        (&["--auth-token", "jwt,x=y"], "x=y: expected sign-method="),
         (&["--auth-token", "jwt"], "sign-method=RS256"),
         (&["--auth-token", "jwt,sign-method=x"], "is one of HS256"),
         (
@@ -279,8 +279,8 @@ fn every_bad_setting_gets_a_sentence_that_names_it() {
             &["--initial-cluster", "default=http://a:1,b=http://a:1"],
             "given twice",
         ),
-        (&["--initial-cluster", "default"], "write it as"),
-        (&["--initial-cluster", ",,"], "write it as"),
+        (&["--initial-cluster", "default"], "expected a list such as"),
+        (&["--initial-cluster", ",,"], "expected a list such as"),
         (
             &[
                 "--initial-cluster",
@@ -309,31 +309,31 @@ fn every_bad_setting_gets_a_sentence_that_names_it() {
         (&["--heartbeat-interval", "0"], "1 or more"),
         (&["--max-learners", "0"], "1 or more"),
         (&["--quota-backend-bytes", "2G"], "not a number of bytes"),
-        (&["--initial-cluster-token="], "is empty"),
+        (&["--initial-cluster-token="], "must not be empty"),
         (
             &["--store=local", "--initial-cluster=default=http://a:1"],
-            "this is for --store raft",
+            "requires --store raft",
         ),
-        (&["--store", "memory", "--data-dir", "d"], "leave this out"),
-        (&["--store", "fdb", "--data-dir", "d"], "leave this out"),
-        (&["--fdb-cluster-file", "f"], "this is for --store fdb"),
+        (&["--store", "memory", "--data-dir", "d"], "remove this setting"),
+        (&["--store", "fdb", "--data-dir", "d"], "remove this setting"),
+        (&["--fdb-cluster-file", "f"], "requires --store fdb"),
         (
             &[
                 "--store=fdb",
                 "--fdb-cluster-file=f",
                 "--fdb-connection-string=a:b@c:1",
             ],
-            "leave one of them out",
+            "set only one of them",
         ),
     ] {
         let error = settings(args).unwrap_err().to_string();
-        assert!(error.contains(sentence), "{args:?}: {error}");
+        assert!(error.contains(message), "{args:?}: {error}");
     }
 }
 
-/// One that was printed has all settings, those of other stores too.
+/// A printed config file contains all settings, including those of other backends.
 #[test]
-fn a_config_file_asks_for_nothing_that_its_store_has_not() {
+fn config_file_may_set_only_defaults_for_other_backends() {
     let directory = tempfile::tempdir().unwrap();
     let path = directory.path().join("kvtool.yaml");
     let settings = |text: &str| {
@@ -345,23 +345,23 @@ fn a_config_file_asks_for_nothing_that_its_store_has_not() {
         let printed = settings(&format!("store: {store}")).unwrap();
         assert!(settings(&printed).is_ok(), "{store}");
     }
-    // As etcd's files have it, in nanoseconds.
+    // etcd's config files give durations in nanoseconds.
     let times = "store: local\ncorrupt-check-time: 0\ncompact-hash-check-time: 60000000000";
     assert!(settings(times).is_ok());
     let cluster = "store: local\ninitial-cluster: default=http://a:1,b=http://b:1";
     let error = settings(cluster).unwrap_err().to_string();
-    assert!(error.contains("this is for --store raft"), "{error}");
+    assert!(error.contains("requires --store raft"), "{error}");
 }
 
 #[test]
-fn a_bad_choice_in_the_environment_is_refused_like_a_flag() {
-    for (name, sentence) in [
+fn environment_variables_are_validated_like_flags() {
+    for (name, message) in [
         (
             "KVTOOL_STORE",
-            "KVTOOL_STORE=bad: the store is raft, local, fdb or memory",
+            "KVTOOL_STORE=bad: the store must be raft, local, fdb or memory",
         ),
-        ("KVTOOL_LOG_LEVEL", "the log level is"),
-        ("KVTOOL_LOG_FORMAT", "the log format is"),
+        ("KVTOOL_LOG_LEVEL", "the log level must be"),
+        ("KVTOOL_LOG_FORMAT", "the log format must be"),
         ("KVTOOL_CLIENT_CERT_AUTH", "KVTOOL_CLIENT_CERT_AUTH=bad"),
     ] {
         let environment = |asked: &str| match asked {
@@ -371,6 +371,6 @@ fn a_bad_choice_in_the_environment_is_refused_like_a_flag() {
         let layers = Layers::merge(&RawSettings::default(), environment, None).unwrap();
         let validated = Log::validate(&layers).and_then(|_| Settings::validate(&layers));
         let error = validated.unwrap_err().to_string();
-        assert!(error.contains(sentence), "{error}");
+        assert!(error.contains(message), "{error}");
     }
 }

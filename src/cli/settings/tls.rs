@@ -1,6 +1,6 @@
-//! The certificates of listeners, and what is asked of those who connect.
+//! TLS settings: server certificates and client verification.
 //!
-//! Settings of peers have the prefix `peer-`, those of clients have none.
+//! Peer settings have the prefix `peer-`. Client settings have no prefix.
 
 use super::layers::{Layers, Setting};
 use super::{at_least_one, parse, values};
@@ -10,12 +10,14 @@ use crate::cli::exit::UsageError;
 use crate::store::local::CERTIFICATES;
 use std::path::PathBuf;
 
-/// etcd's words.
+/// Copied from etcd.
 const NO_METRICS_CERTIFICATE: &str =
     "client TLS key/cert (--cert-file, --key-file) must be provided for metrics secure url";
 
-/// The certificates for the URLs of the setting `encrypted`. Where none has such URLs, what was given for them is
-/// told of and ignored, as by etcd: who puts something in front that ends TLS may leave the rest as it is.
+/// Returns the TLS options for one side. `encrypted` is the setting that has an https URL, if any.
+///
+/// Without one, TLS settings are ignored with a warning, as in etcd, so that they can stay in place
+/// behind a proxy that terminates TLS.
 pub(super) fn tls_files(
     layers: &Layers,
     side: Side,
@@ -46,14 +48,14 @@ pub(super) fn tls_files(
         for setting in issued.chain(certified).chain(own) {
             tracing::warn!(
                 setting = setting.key,
-                "no {side} URL is https, so nothing is encrypted there: this setting is ignored"
+                "ignoring TLS setting: no {side} URL uses https, so traffic is not encrypted"
             );
         }
         return Ok(None);
     };
     if let (Some(certified), None) = (certified, authorities) {
         return Err(certified.refuse(format!(
-            "name the authorities whose clients are accepted with --{prefix}trusted-ca-file"
+            "requires a CA to verify certificates: add --{prefix}trusted-ca-file"
         )));
     }
     if let Some(own) = own {
@@ -81,18 +83,18 @@ pub(super) fn tls_files(
     }
 }
 
-/// What is asked of callers beside a certificate, and what is spoken with them.
+/// Returns the options that restrict accepted certificates, TLS versions and ciphers.
 fn strictness(
     layers: &Layers,
     prefix: &str,
-    shows_certificate: bool,
+    requires_certificate: bool,
 ) -> Result<tls::Options, UsageError> {
     let side = if prefix.is_empty() { "client-" } else { prefix };
     let list = |key: &str| -> Result<Vec<String>, UsageError> {
         let setting = layers.get(key);
-        if !setting.text.is_empty() && !shows_certificate {
+        if !setting.text.is_empty() && !requires_certificate {
             return Err(setting.refuse(format!(
-                "nobody shows a certificate: add --{prefix}trusted-ca-file"
+                "requires client certificates: add --{prefix}trusted-ca-file"
             )));
         }
         let names = setting.text.split(',').filter(|name| !name.is_empty());
@@ -122,11 +124,11 @@ fn ciphers(layers: &Layers) -> Result<tls::Ciphers, UsageError> {
     parse(layers.get("cipher-suites"), |it| ciphers.only(it))
 }
 
-/// The certificate that a server makes for itself, as `setting` wants it.
+/// Returns the options for the self-signed certificate that `setting` requests.
 fn self_signed(layers: &Layers, side: Side, setting: &Setting) -> Result<tls::Options, UsageError> {
     if ["fdb", "memory"].contains(&layers.get("store").text.as_str()) {
         return Err(
-            setting.refuse("the certificate is kept in the data directory, and there is none")
+            setting.refuse("requires a data directory to store the certificate: use --store raft or local")
         );
     }
     let (urls, issued) = match side {
@@ -136,8 +138,8 @@ fn self_signed(layers: &Layers, side: Side, setting: &Setting) -> Result<tls::Op
     let mut issued = issued.iter().map(|key| layers.get(key));
     if let Some(given) = issued.find(|given| !given.text.is_empty()) {
         return Err(given.refuse(format!(
-            "with --{} the server makes its own certificate, and asks callers for none: leave one of \
-             them out",
+            "conflicts with --{}, which generates a certificate and does not verify clients: \
+             set only one of them",
             setting.key
         )));
     }
@@ -165,7 +167,7 @@ fn self_signed(layers: &Layers, side: Side, setting: &Setting) -> Result<tls::Op
     })
 }
 
-/// For whose hosts such a certificate is made: to clients, and to other members.
+/// The settings whose hosts a self-signed client certificate covers.
 const CLIENT_URLS: [&str; 3] = [
     "listen-client-urls",
     "listen-metrics-urls",
@@ -174,7 +176,7 @@ const CLIENT_URLS: [&str; 3] = [
 
 const PEER_URLS: [&str; 2] = ["listen-peer-urls", "initial-advertise-peer-urls"];
 
-/// What is about certificates that somebody has issued; beside one of our own making it means nothing.
+/// The settings for CA-issued certificates, which conflict with a self-signed certificate.
 const CLIENT_ISSUED: [&str; 5] = [
     "cert-file",
     "key-file",

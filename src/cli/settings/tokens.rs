@@ -1,13 +1,13 @@
-//! What users get when they log in, as etcd's flag has it.
+//! Parses `--auth-token`, which has the same syntax as in etcd.
 
 use super::{at_least_one, duration};
 use crate::mvcc::auth::{Jwt, TokenOptions};
 use std::time::Duration;
 
-/// How long a JSON web token lives if nobody says: etcd's default.
+/// The default lifetime of a JSON Web Token, as in etcd.
 const JWT_TTL: Duration = Duration::from_secs(300);
 
-/// Reads `simple`, whose time to live stands elsewhere, or `jwt,OPTION=VALUE,...`.
+/// Parses `simple` or `jwt,OPTION=VALUE,...`. `simple_ttl` is the value of `--auth-token-ttl`.
 pub(super) fn tokens(text: &str, simple_ttl: &str) -> Result<TokenOptions, String> {
     let mut parts = text.split(',');
     match parts.next() {
@@ -16,7 +16,7 @@ pub(super) fn tokens(text: &str, simple_ttl: &str) -> Result<TokenOptions, Strin
             Ok(TokenOptions::Simple(Duration::from_secs(seconds)))
         }
         Some("jwt") => jwt(parts),
-        _ => Err("tokens are simple or jwt".to_owned()),
+        _ => Err("the token type must be simple or jwt".to_owned()),
     }
 }
 
@@ -34,12 +34,12 @@ fn jwt<'a>(parts: impl Iterator<Item = &'a str>) -> Result<TokenOptions, String>
             Some(("ttl", text)) => ttl = duration::parse(text)?,
             _ => {
                 return Err(format!(
-                    "{part}: write sign-method=, priv-key=, pub-key= or ttl= with a value"
+                    "{part}: expected sign-method=, priv-key=, pub-key= or ttl= with a value"
                 ));
             }
         }
     }
-    let method = method.ok_or("say how tokens are signed: sign-method=RS256")?;
+    let method = method.ok_or("jwt requires a signing method, such as sign-method=RS256")?;
     let jwt = Jwt::new(method, private.as_deref(), public.as_deref(), ttl);
     let jwt = jwt.map_err(|error| error.to_string())?;
     Ok(TokenOptions::Jwt(jwt))

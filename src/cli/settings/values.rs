@@ -1,4 +1,4 @@
-//! Values with a syntax of their own.
+//! Parsers for setting values.
 
 use crate::api::gateway::Allowed;
 use crate::api::transport::listener::Place;
@@ -14,15 +14,15 @@ use std::time::Duration;
 /// `http://host:port`, or `unix://path`; with TLS `https://` or `unixs://`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct HostUrl {
-    /// TLS is spoken there.
+    /// Whether the URL uses TLS.
     pub tls: bool,
-    /// Where that is.
+    /// The host and port, or the socket path.
     pub place: Place,
 }
 
 impl HostUrl {
-    /// Whether it can be bound without asking a name server: an address, `localhost`, or a socket
-    /// of the file system.
+    /// Returns whether the URL can be bound without DNS: an IP address, `localhost` or a Unix
+    /// socket.
     pub fn is_local(&self) -> bool {
         match &self.place {
             Place::Tcp { host, .. } => host == "localhost" || host.parse::<IpAddr>().is_ok(),
@@ -30,7 +30,7 @@ impl HostUrl {
         }
     }
 
-    /// Whether only this machine reaches it, and without TLS.
+    /// Returns whether the URL is plaintext and reachable only from this machine.
     pub fn is_private(&self) -> bool {
         let is_here = match &self.place {
             Place::Tcp { host, .. } => {
@@ -44,8 +44,8 @@ impl HostUrl {
 }
 
 impl HostUrl {
-    /// Whether another URL is that of the same port of this machine, and one of them speaks TLS. As
-    /// with etcd, a client is then served in what it begins with.
+    /// Returns whether both URLs have the same address and exactly one uses TLS. As in etcd, the
+    /// protocol is then detected from each client's first bytes.
     pub fn shares_port(&self, other: &Self) -> bool {
         let is_one = matches!(self.place, Place::Tcp { port: 1.., .. });
         is_one && self.place == other.place && self.tls != other.tls
@@ -62,9 +62,9 @@ impl FromStr for HostUrl {
     type Err = &'static str;
 
     fn from_str(text: &str) -> Result<Self, Self::Err> {
-        const FORM: &str = "not a URL: write it as http://127.0.0.1:2379";
+        const FORM: &str = "not a URL: expected a form such as http://127.0.0.1:2379";
         for (scheme, tls) in [("unix:", false), ("unixs:", true)] {
-            // As with etcd, the slashes before a path may be missing.
+            // As in etcd, the slashes before the path are optional.
             let path = text.strip_prefix(scheme);
             match path.map(|path| path.strip_prefix("//").unwrap_or(path)) {
                 Some("") => return Err("the URL must name a socket, as in unix:///run/a.sock"),
@@ -93,7 +93,7 @@ impl FromStr for HostUrl {
         }
         let rest = uri.path_and_query().map_or("/", |rest| rest.as_str());
         if rest != "/" || authority.as_str().contains('@') {
-            return Err("the URL must end with its port");
+            return Err("the URL must not have a path, a query or credentials");
         }
         let host = authority.host().trim_matches(['[', ']']).to_owned();
         let place = Place::Tcp { host, port };
@@ -101,7 +101,7 @@ impl FromStr for HostUrl {
     }
 }
 
-/// URLs with commas between; an empty text is none.
+/// Parses comma-separated URLs. An empty string is an empty list.
 pub fn urls(text: &str) -> Result<Vec<HostUrl>, &'static str> {
     if text.is_empty() {
         return Ok(Vec::new());
@@ -109,23 +109,23 @@ pub fn urls(text: &str) -> Result<Vec<HostUrl>, &'static str> {
     text.split(',').map(|url| url.trim().parse()).collect()
 }
 
-/// Origins of pages with commas between, or `*`.
+/// Parses comma-separated CORS origins, or `*`.
 pub fn origins(text: &str) -> Result<Allowed, &'static str> {
     allowed(text, |origin| {
         let uri: Option<Uri> = origin.parse().ok();
-        // Pages of extensions and of programs have schemes of their own.
+        // Any scheme is allowed, because browser extensions and desktop apps have their own.
         uri.is_some_and(|uri| uri.scheme().is_some() && !origin.ends_with('/') && uri.path() == "/")
     })
-    .ok_or("not an origin: write it as a browser does, as in http://console.example:8080")
+    .ok_or("not an origin: expected a form such as http://console.example:8080")
 }
 
-/// Hosts with commas between, or `*`.
+/// Parses comma-separated hosts, or `*`.
 pub fn hosts(text: &str) -> Result<Allowed, &'static str> {
     let is_host = |host: &str| !host.is_empty() && !host.contains(['/', ' ']);
     match text {
-        // As etcd reads it.
+        // As in etcd, an empty list allows any host.
         "" => Ok(Allowed::Any),
-        text => allowed(text, is_host).ok_or("not a host: write it without scheme and port"),
+        text => allowed(text, is_host).ok_or("not a host: omit the scheme and the port"),
     }
 }
 
@@ -143,7 +143,7 @@ fn allowed(text: &str, is_good: impl Fn(&str) -> bool) -> Option<Allowed> {
     Some(Allowed::Only(names))
 }
 
-/// A number of bytes, with or without a unit; 0 is none.
+/// Parses a cache size in bytes, with an optional unit. 0 disables the cache.
 pub fn cache_bytes(text: &str) -> Result<usize, &'static str> {
     let bytes = match text {
         "0" => Some(0),
@@ -154,7 +154,7 @@ pub fn cache_bytes(text: &str) -> Result<usize, &'static str> {
     bytes.ok_or("not a number of bytes, such as 67108864 or 64MiB")
 }
 
-/// How much history to keep. As etcd reads it, a bare number is hours in the mode `periodic`.
+/// Parses the history retention. As in etcd, a number without a unit is hours in `periodic` mode.
 pub fn auto_compaction(mode: &str, retention: &str) -> Result<AutoCompaction, String> {
     let count = retention.parse::<u32>();
     match (mode, count) {
@@ -168,11 +168,12 @@ pub fn auto_compaction(mode: &str, retention: &str) -> Result<AutoCompaction, St
         },
         ("revision", Ok(revisions)) => Ok(AutoCompaction::Revisions(i64::from(revisions))),
         ("revision", Err(_)) => Err(
-            "with --auto-compaction-mode revision this is a number of revisions, such as 1000"
+            "with --auto-compaction-mode revision, expected a number of revisions, such as \
+             1000"
                 .to_owned(),
         ),
         (mode, _) => Err(format!(
-            "--auto-compaction-mode is periodic or revision, not {mode}"
+            "--auto-compaction-mode must be periodic or revision, not {mode}"
         )),
     }
 }
@@ -183,7 +184,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_url_is_scheme_host_and_port() {
+    fn parses_valid_urls() {
         for (text, tls, host, port) in [
             ("http://127.0.0.1:2379", false, "127.0.0.1", 2379),
             ("https://etcd.example:1", true, "etcd.example", 1),
@@ -197,7 +198,7 @@ mod tests {
         }
         for (text, tls, path) in [
             ("unix:///run/a.sock", false, "/run/a.sock"),
-            // As etcd reads it, this is a path too.
+            // As in etcd, this is a socket path too.
             ("unixs://localhost:2379", true, "localhost:2379"),
         ] {
             let url: HostUrl = text.parse().unwrap();
@@ -210,7 +211,7 @@ mod tests {
     }
 
     #[test]
-    fn anything_else_is_not_a_url() {
+    fn rejects_invalid_urls() {
         for text in [
             "",
             "127.0.0.1:2379",
@@ -230,7 +231,7 @@ mod tests {
     }
 
     #[test]
-    fn pages_and_hosts_are_named_as_browsers_name_them() {
+    fn parses_origins_and_hosts() {
         let only = |names: &[&str]| {
             let names = names.iter().map(|name| (*name).to_owned());
             Ok(Allowed::Only(names.collect()))
@@ -273,7 +274,7 @@ mod tests {
     }
 
     #[test]
-    fn retention_is_read_as_etcd_reads_it() {
+    fn parses_retention_like_etcd() {
         let hours = |hours: u64| AutoCompaction::Periodic(Duration::from_secs(hours * 3600));
         for (mode, retention, expected) in [
             ("periodic", "0", AutoCompaction::Off),
