@@ -1,4 +1,5 @@
-//! Users on several servers of one store: what one changes, all heed at once.
+//! Tests of authentication with several servers on one store. A change made through one server
+//! takes effect on all of them immediately.
 
 use super::servers::{FOLLOWS, LEADS, Server};
 use crate::error::Error;
@@ -15,9 +16,9 @@ use futures_util::FutureExt;
 use std::time::Duration;
 use tokio::sync::mpsc;
 
-/// Rounds of a race.
+/// The number of times each race is repeated.
 const ROUNDS: u32 = 30;
-/// Users whose loads race with a change.
+/// The number of writers that race with an auth change.
 const WRITERS: usize = 4;
 
 pub(crate) async fn open(memory: &Memory, name: &str, leads: bool) -> Server {
@@ -53,7 +54,7 @@ fn revoke_a() -> Change {
     })
 }
 
-/// root, and alice who may do what the role `r` may; authentication is on.
+/// Creates the users `root` and `alice`, grants `alice` the role `r`, and enables authentication.
 pub(crate) async fn set_up(instance: &Instance) {
     let user = |name: &str| {
         Change::UserAdd(AuthUserAddRequest {
@@ -102,25 +103,25 @@ pub(crate) async fn log_in(
     })
 }
 
-async fn put(instance: &Instance, who: &Credentials, key: &'static str) -> Result<i64, Error> {
+async fn put(instance: &Instance, credentials: &Credentials, key: &'static str) -> Result<i64, Error> {
     let request = PutRequest {
         key: key.into(),
         ..Default::default()
     };
-    let answer = instance.admit(who).await?.put(request).await?;
-    Ok(answer.header.unwrap().revision)
+    let response = instance.admit(credentials).await?.put(request).await?;
+    Ok(response.header.unwrap().revision)
 }
 
-async fn get(instance: &Instance, who: &Credentials, key: &'static str) -> Result<i64, Error> {
+async fn get(instance: &Instance, credentials: &Credentials, key: &'static str) -> Result<i64, Error> {
     let request = RangeRequest {
         key: key.into(),
         ..Default::default()
     };
-    Ok(instance.admit(who).await?.range(request).await?.count)
+    Ok(instance.admit(credentials).await?.range(request).await?.count)
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_change_by_one_server_binds_all_others_at_once() {
+async fn auth_change_takes_effect_on_all_servers_immediately() {
     let memory = Memory::shared();
     let (one, other) = (
         open(&memory, "one", true).await,
@@ -128,14 +129,14 @@ async fn a_change_by_one_server_binds_all_others_at_once() {
     );
     let (one, other) = (&one.instance, &other.instance);
     set_up(one).await;
-    let nobody = Credentials::default();
-    assert_eq!(put(other, &nobody, "a").await, Err(Error::UserEmpty));
-    assert_eq!(get(other, &nobody, "a").await, Err(Error::UserEmpty));
+    let anonymous = Credentials::default();
+    assert_eq!(put(other, &anonymous, "a").await, Err(Error::UserEmpty));
+    assert_eq!(get(other, &anonymous, "a").await, Err(Error::UserEmpty));
     assert_eq!(
         log_in(other, "alice", "x").await.err(),
         Some(Error::AuthFailed)
     );
-    // A token of one server is good on the other.
+    // A token issued by one server is valid on the other.
     let alice = log_in(one, "alice", "alice").await.unwrap();
     put(other, &alice, "a").await.unwrap();
     assert_eq!(get(other, &alice, "a").await, Ok(1));
@@ -143,19 +144,20 @@ async fn a_change_by_one_server_binds_all_others_at_once() {
     for _ in 0..ROUNDS {
         one.change_auth(revoke_a()).await.unwrap();
         let refused = [get(other, &alice, "a").await, put(other, &alice, "a").await];
-        for answer in refused {
-            // The second, when the token was read by rules that had changed a moment ago.
+        for response in refused {
+            // `AuthOldRevision` occurs if the token was checked against rules that had just
+            // changed.
             assert!(
                 matches!(
-                    answer,
+                    response,
                     Err(Error::PermissionDenied | Error::AuthOldRevision)
                 ),
-                "{answer:?}"
+                "{response:?}"
             );
         }
         one.change_auth(grant_a()).await.unwrap();
     }
-    // Another password, and the token is worth nothing anywhere.
+    // A password change invalidates the token on every server.
     let change = AuthUserChangePasswordRequest {
         name: "alice".to_owned(),
         password: "new".to_owned(),
@@ -177,11 +179,11 @@ async fn a_change_by_one_server_binds_all_others_at_once() {
             Some(Error::AuthFailed)
         );
     }
-    // Turned off and on again, all have to log in anew.
+    // After authentication is disabled and re-enabled, every user must log in again.
     one.change_auth(Change::Disable(AuthDisableRequest {}))
         .await
         .unwrap();
-    get(other, &nobody, "a").await.unwrap();
+    get(other, &anonymous, "a").await.unwrap();
     one.change_auth(Change::Enable(AuthEnableRequest {}))
         .await
         .unwrap();
@@ -193,7 +195,7 @@ async fn a_change_by_one_server_binds_all_others_at_once() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn what_was_forbidden_is_not_done_later() {
+async fn no_write_succeeds_after_permission_is_revoked() {
     let memory = Memory::shared();
     let (one, other) = (
         open(&memory, "one", true).await,
@@ -213,7 +215,7 @@ async fn what_was_forbidden_is_not_done_later() {
             let (alice, written) = (alice.clone(), written.clone());
             tokio::spawn(async move {
                 while put(&server, &alice, "a").await.is_ok() {
-                    // The first is waited for.
+                    // The test waits for the first write.
                     let _ = written.try_send(());
                 }
             })
@@ -238,9 +240,10 @@ async fn what_was_forbidden_is_not_done_later() {
     }
 }
 
-/// Each writes all keys of the lease, and to read these for each would take longer than a view lasts.
+/// Each put needs write permission on all keys of the lease. Reading them once per put would
+/// outlast the view.
 #[tokio::test]
-async fn puts_on_one_lease_are_judged_by_one_look_at_its_keys() {
+async fn puts_on_one_lease_read_its_keys_once_for_authorization() {
     const PUTS: usize = 100;
     let server = open(&Memory::new(), "one", true).await;
     set_up(&server.instance).await;
@@ -268,9 +271,9 @@ async fn puts_on_one_lease_are_judged_by_one_look_at_its_keys() {
     alice.txn(puts).await.unwrap();
 }
 
-/// Comparing a password takes a while, and a JSON web token by older rules is refused.
+/// Checking a password takes time, and a JWT issued at an older auth revision is rejected.
 #[tokio::test]
-async fn a_login_is_good_though_the_rules_change_meanwhile() {
+async fn login_handles_concurrent_auth_change() {
     let jwt = Jwt::new("HS256", Some(b"secret"), None, Duration::from_secs(600));
     let options = Options {
         auth: auth::Options {
@@ -292,11 +295,11 @@ async fn a_login_is_good_though_the_rules_change_meanwhile() {
         (grant_a(), Ok(0)),
         (change_password, Err(Error::AuthFailed)),
     ] {
-        // From then on the rules are at hand, and a login waits for nothing before its password is compared.
+        // This caches the auth rules, so the next login first suspends at the password check.
         log_in(instance, "alice", "alice").await.unwrap();
         let login = loop {
             let mut login = Box::pin(log_in(instance, "alice", "alice"));
-            // It may be compared at once.
+            // The check may finish immediately. Retry until it is pending.
             if (&mut login).now_or_never().is_none() {
                 break login;
             }
@@ -310,9 +313,9 @@ async fn a_login_is_good_though_the_rules_change_meanwhile() {
     }
 }
 
-/// As etcd takes both.
+/// etcd accepts both hashed passwords and unknown permission types.
 #[tokio::test]
-async fn hashes_are_taken_and_unknown_permissions_grant_nothing() {
+async fn hashed_passwords_are_accepted_and_unknown_permissions_grant_nothing() {
     let server = open(&Memory::shared(), "a", true).await;
     let instance = &server.instance;
     set_up(instance).await;
@@ -345,7 +348,7 @@ async fn hashes_are_taken_and_unknown_permissions_grant_nothing() {
 }
 
 #[tokio::test]
-async fn a_role_that_is_too_large_is_named() {
+async fn oversized_role_error_names_the_role() {
     let memory = Memory::shared();
     let server = open(&memory, "one", true).await;
     set_up(&server.instance).await;
@@ -363,7 +366,7 @@ async fn a_role_that_is_too_large_is_named() {
 }
 
 #[test]
-fn no_secret_is_shown() {
+fn debug_output_redacts_secrets() {
     let secret = "hidden-from-all-eyes";
     let shown = [
         format!(

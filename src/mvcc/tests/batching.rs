@@ -1,5 +1,5 @@
-//! Many clients at once, so that batches are evaluated while others are committed: taken together
-//! their answers are those of one keyspace that did all requests one after the other.
+//! Runs many concurrent clients, so that batches are evaluated while others commit. The responses
+//! must match a serial execution of the requests.
 
 use super::servers::{LEADS, Server, put};
 use crate::mvcc::{Instance, Options};
@@ -22,7 +22,7 @@ const REQUESTS_PER_CLIENT: usize = 60;
 const KEYS: [&str; 4] = ["k0", "k1", "k2", "k3"];
 const ALL: (&str, &str) = ("k", "l");
 
-/// A request with its answer, in one form for all kinds.
+/// A request and its response, both expressed as transactions.
 #[derive(Debug)]
 struct Done {
     asked: TxnRequest,
@@ -43,7 +43,7 @@ fn op(request: Op) -> RequestOp {
     }
 }
 
-/// A request that a client of these keys might make. `seen` is a modification it has seen.
+/// Generates a random request. `seen` is a mod revision that the client has observed.
 fn draw(random: &mut StdRng, seen: i64) -> TxnRequest {
     let key = KEYS[random.random_range(0..KEYS.len())];
     let value: u32 = random.random();
@@ -81,46 +81,46 @@ fn draw(random: &mut StdRng, seen: i64) -> TxnRequest {
     }
 }
 
-/// Sends a request as the call that is made for it.
-async fn send(instance: &Instance, asked: TxnRequest) -> Done {
-    let single = match (&asked.compare[..], &asked.success[..]) {
+/// Sends a request through the matching RPC: Put, DeleteRange or Txn.
+async fn send(instance: &Instance, txn: TxnRequest) -> Done {
+    let single = match (&txn.compare[..], &txn.success[..]) {
         ([], [RequestOp { request }]) => request.clone(),
         _ => None,
     };
-    let (header, answer) = match single {
+    let (header, response) = match single {
         Some(Op::RequestPut(put)) => {
-            let answer = instance.put(put).await.unwrap();
-            (answer.header, Answer::ResponsePut(answer))
+            let response = instance.put(put).await.unwrap();
+            (response.header, Answer::ResponsePut(response))
         }
         Some(Op::RequestDeleteRange(delete)) => {
-            let answer = instance.delete_range(delete).await.unwrap();
-            (answer.header, Answer::ResponseDeleteRange(answer))
+            let response = instance.delete_range(delete).await.unwrap();
+            (response.header, Answer::ResponseDeleteRange(response))
         }
         _ => {
-            let answered = instance.txn(asked.clone()).await.unwrap();
-            return Done { asked, answered };
+            let txn_response = instance.txn(txn.clone()).await.unwrap();
+            return Done { asked: txn, answered: txn_response };
         }
     };
-    let answered = TxnResponse {
+    let txn_response = TxnResponse {
         header,
         succeeded: true,
         responses: vec![ResponseOp {
-            response: Some(answer),
+            response: Some(response),
         }],
     };
-    Done { asked, answered }
+    Done { asked: txn, answered: txn_response }
 }
 
-/// What a client learns from an answer: how a key was modified last.
-fn seen(answered: &TxnResponse) -> Option<i64> {
-    match answered.responses.first()?.response.as_ref()? {
-        Answer::ResponsePut(_) => Some(answered.header.as_ref()?.revision),
+/// Returns the mod revision that a client learns from a response.
+fn seen(txn_response: &TxnResponse) -> Option<i64> {
+    match txn_response.responses.first()?.response.as_ref()? {
+        Answer::ResponsePut(_) => Some(txn_response.header.as_ref()?.revision),
         Answer::ResponseRange(range) => range.kvs.first().map(|kv| kv.mod_revision),
         _ => Some(0),
     }
 }
 
-/// What clients saw of the answers, without headers.
+/// The content of a response, without headers.
 #[derive(Debug, PartialEq)]
 struct Seen {
     succeeded: bool,
@@ -139,7 +139,7 @@ impl Done {
             Answer::ResponsePut(put) => (put.prev_kv.into_iter().collect(), 0),
             Answer::ResponseDeleteRange(deleted) => (deleted.prev_kvs, deleted.deleted),
             Answer::ResponseRange(range) => (range.kvs, range.count),
-            Answer::ResponseTxn(_) => unreachable!("none was asked for"),
+            Answer::ResponseTxn(_) => unreachable!("no nested transaction is generated"),
         };
         Seen {
             succeeded: self.answered.succeeded,
@@ -157,17 +157,17 @@ impl Done {
     }
 }
 
-/// Does a request as a keyspace that has one client does it.
-fn replay(model: &mut BTreeMap<Bytes, KeyValue>, asked: &TxnRequest, revision: i64) -> Seen {
+/// Applies a request to the serial model.
+fn replay(model: &mut BTreeMap<Bytes, KeyValue>, txn: &TxnRequest, revision: i64) -> Seen {
     let holds = |compare: &Compare| {
         let found = model.get(&compare.key).map_or(0, |kv| kv.mod_revision);
         compare.target_union == Some(TargetUnion::ModRevision(found))
     };
-    let succeeded = asked.compare.iter().all(holds);
+    let succeeded = txn.compare.iter().all(holds);
     let ops = if succeeded {
-        &asked.success
+        &txn.success
     } else {
-        &asked.failure
+        &txn.failure
     };
     let within = |key: &Bytes, start: &Bytes, end: &Bytes| match end.is_empty() {
         true => key == start,
@@ -199,7 +199,7 @@ fn replay(model: &mut BTreeMap<Bytes, KeyValue>, asked: &TxnRequest, revision: i
             let count = found.len() as i64;
             (found, count)
         }
-        Op::RequestTxn(_) => unreachable!("none is asked for"),
+        Op::RequestTxn(_) => unreachable!("no nested transaction is generated"),
     };
     Seen {
         succeeded,
@@ -208,7 +208,7 @@ fn replay(model: &mut BTreeMap<Bytes, KeyValue>, asked: &TxnRequest, revision: i
     }
 }
 
-/// Lets the clients loose on a server and holds their answers to a replay.
+/// Runs the clients against a server and compares their responses with a serial replay.
 async fn check(instance: &Instance) {
     let client = async |client: u64| {
         let mut random = StdRng::seed_from_u64(client);
@@ -223,7 +223,7 @@ async fn check(instance: &Instance) {
     let first = instance.header().revision + 1;
     let done = join_all((0..CLIENTS).map(client)).await;
     let mut done: Vec<_> = done.into_iter().flatten().collect();
-    // What reads at a revision comes behind what made it.
+    // A read at a revision sorts after the write that created the revision.
     done.sort_by_key(|done| (done.revision(), !done.has_written()));
     let mut model = BTreeMap::new();
     let mut newest = first - 1;
@@ -240,7 +240,7 @@ async fn check(instance: &Instance) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn clients_at_once_are_answered_as_one_after_the_other() {
+async fn concurrent_requests_match_serial_execution() {
     let conflicts = Rates {
         conflict: 0.2,
         ..Rates::default()

@@ -1,5 +1,5 @@
-//! Counts and pages while everything changes: each answer is held against a walk of the store at
-//! its revision.
+//! Tests of counts and pagination under concurrent writes. Each response is compared with a scan of
+//! the store at its revision.
 
 use super::servers::FOREVER;
 use crate::error::Error;
@@ -23,25 +23,25 @@ use tokio::time::timeout;
 
 const INSTANCE: &str = "counts";
 const KEYS: u32 = 3000;
-/// Room for a few hundred items: most of them are forgotten all the time.
+/// Enough for a few hundred items, so that the cache evicts constantly.
 const CACHE_BYTES: usize = 60_000;
-/// Requests of each reader.
+/// The number of requests that each reader sends.
 const READS: usize = 100;
-/// Revisions that compaction leaves.
+/// The number of revisions that compaction keeps.
 const KEPT: i64 = 2000;
 
 fn key(number: u32) -> Bytes {
     Bytes::from(format!("k{number:05}"))
 }
 
-/// One server, and what its tasks need.
+/// A server and the handles that its tasks need.
 #[derive(Clone)]
 struct Server {
-    /// As it is, without faults.
+    /// The underlying store, without fault injection.
     store: Store,
     layout: Layout,
     instance: Instance,
-    /// Whether its own way to the store fails at times.
+    /// Whether the server's own access to the store can be unavailable.
     is_faulty: bool,
 }
 
@@ -60,7 +60,7 @@ impl Server {
         }
     }
 
-    /// All keys of a range at a revision, as the store has them.
+    /// Returns all keys of a range at a revision, read directly from the store.
     async fn walk(&self, range: KeyRange, revision: i64) -> Result<Vec<Item>, Error> {
         let view = self.store.view(Consistency::Linearizable).await?;
         let state = read::state(&view, &self.layout).await?;
@@ -103,7 +103,7 @@ impl Server {
             7..9 => self.delete(key(number), Bytes::new()).await,
             _ => self.delete(key(number), key(number + 20)).await,
         };
-        // A store that fails may leave an outcome unknown.
+        // Injected faults may leave the outcome unknown.
         assert!(matches!(
             outcome,
             Ok(()) | Err(Error::Store(_) | Error::Timeout)
@@ -124,12 +124,12 @@ impl Server {
             revision: self.instance.header().revision - KEPT,
             physical: true,
         };
-        // Another server may have compacted further, or nothing is old enough.
+        // This fails if another server compacted further or no revision is old enough.
         let _ = self.instance.compact(request).await;
     }
 
-    /// Compares a page, or a count alone; `after` is a revision that was seen before. Answers the newest one, or
-    /// `None` if there was nothing to compare.
+    /// Checks one page or count against the store. `after` is a previously observed revision.
+    /// Returns the response's revision, or `None` if there was nothing to compare.
     async fn read(&self, random: &mut StdRng, after: i64) -> Option<i64> {
         let number = random.random_range(0..KEYS);
         let range_end = match random.random_range(0..3) {
@@ -148,43 +148,43 @@ impl Server {
             serializable: random.random_bool(0.2),
             ..Default::default()
         };
-        let answer = if random.random_bool(0.8) {
+        let response = if random.random_bool(0.8) {
             self.instance.range(request.clone()).await
         } else {
             self.stream(request.clone()).await
         };
-        let answer = match answer {
+        let response = match response {
             Err(Error::Store(_)) if self.is_faulty => return None,
             Err(Error::Compacted) => return None,
-            // A view that lags does not hold what was seen before.
+            // A stale view may not include a revision that was observed earlier.
             Err(Error::FutureRevision) if request.serializable => return None,
-            answer => answer.unwrap(),
+            response => response.unwrap(),
         };
-        let newest = answer.header.unwrap().revision;
+        let newest = response.header.unwrap().revision;
         let at = if revision > 0 { revision } else { newest };
         let range = KeyRange::new(key(number), range_end);
         let items = match self.walk(range, at).await {
             Err(Error::Compacted) => return None,
             items => items.unwrap(),
         };
-        assert_eq!(answer.count, items.len() as i64, "{request:?} at {at}");
+        assert_eq!(response.count, items.len() as i64, "{request:?} at {at}");
         let wanted = if is_count { 0 } else { request.limit as usize };
         let expected = items.iter().map(|(key, item)| (key, item.mod_revision));
-        let found = answer.kvs.iter().map(|kv| (&kv.key, kv.mod_revision));
+        let found = response.kvs.iter().map(|kv| (&kv.key, kv.mod_revision));
         assert!(found.eq(expected.take(wanted)), "{request:?} at {at}");
-        assert_eq!(answer.more, !is_count && items.len() > wanted);
+        assert_eq!(response.more, !is_count && items.len() > wanted);
         Some(newest)
     }
 
     async fn stream(&self, request: RangeRequest) -> Result<RangeResponse, Error> {
         let mut chunks = Box::pin(self.instance.range_stream(request).await?);
-        let mut answer = RangeResponse::default();
+        let mut response = RangeResponse::default();
         while let Some(chunk) = chunks.next().await {
             let chunk = chunk?;
-            answer.kvs.extend(chunk.kvs);
-            (answer.header, answer.count, answer.more) = (chunk.header, chunk.count, chunk.more);
+            response.kvs.extend(chunk.kvs);
+            (response.header, response.count, response.more) = (chunk.header, chunk.count, chunk.more);
         }
-        Ok(answer)
+        Ok(response)
     }
 
     async fn watch(&self, seen: watch::Sender<usize>) {
@@ -197,15 +197,15 @@ impl Server {
             request_union: Some(RequestUnion::CreateRequest(create)),
         };
         let requests = futures_util::stream::iter([request]).chain(futures_util::stream::pending());
-        let mut answers = Box::pin(self.instance.watch(None, requests));
-        while let Some(Ok(answer)) = answers.next().await {
+        let mut outputs = Box::pin(self.instance.watch(None, requests));
+        while let Some(Ok(answer)) = outputs.next().await {
             let response = WatchResponse::from(answer);
             seen.send_modify(|seen| *seen += response.events.len());
         }
     }
 }
 
-/// Writers, readers, a watcher and a compactor on every server at the same time.
+/// Runs writers, readers, a watcher and a compactor concurrently on every server.
 async fn stress(servers: &[Server]) {
     let mut watchers = Vec::new();
     let mut others = Vec::new();
@@ -259,7 +259,8 @@ async fn stress(servers: &[Server]) {
     }
 }
 
-/// A server for each of `stores`, twice: what the first ones leave the second ones find.
+/// Runs the stress test with one server per store. A second round reopens the data that the first
+/// one left.
 async fn check(stores: &[Store], cache_bytes: usize, rates: Rates) {
     for round in 0..2 {
         let mut faulty = Vec::new();
@@ -290,7 +291,7 @@ async fn check(stores: &[Store], cache_bytes: usize, rates: Rates) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn counts_are_exact_while_keys_come_and_go() {
+async fn counts_are_exact_under_concurrent_writes() {
     for cache_bytes in [0, CACHE_BYTES, 1 << 30] {
         let store = Store::Memory(Memory::new());
         check(&[store], cache_bytes, Rates::default()).await;
@@ -298,7 +299,7 @@ async fn counts_are_exact_while_keys_come_and_go() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn counts_are_exact_on_a_store_that_fails() {
+async fn counts_are_exact_with_store_faults() {
     let store = Store::Memory(Memory::new());
     check(&[store], CACHE_BYTES, Rates::ALL).await;
 }

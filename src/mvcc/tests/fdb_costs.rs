@@ -1,4 +1,5 @@
-//! What requests cost on FoundationDB: mutations and bytes of a put, whatever its size, reads of a list.
+//! Tests of request costs on FoundationDB: the mutations and bytes of a put of any size, and the
+//! reads of a range request.
 
 use super::servers::FOREVER;
 use crate::mvcc::keyspace::{INDEX_STRIDE, Layout};
@@ -16,18 +17,19 @@ use std::pin::pin;
 use std::time::Duration;
 use tokio::time::{sleep, timeout};
 
-/// So many changes with small values are one record of `h`, at least.
+/// The minimum number of small changes packed into one record of the `h` subspace.
 const CHANGES_PER_PACK: usize = 8;
-/// The state and the mark of the writer.
+/// The state record and the writer record.
 const RECORDS_PER_BATCH: usize = 2;
-/// Keys, and what stands beside the value in its two records.
+/// The keys and metadata of a put's two records.
 const OVERHEAD_BYTES_PER_PUT: usize = 250;
 const OVERHEAD_BYTES_PER_BATCH: usize = 150;
 const VALUE_BYTES: [usize; 2] = [256, 10 * 1024];
-/// More than the store takes in one batch.
+/// Larger than the store's batch limit.
 const LARGE_BYTES: usize = 12 << 20;
-/// FoundationDB answers a range read with no more, and counts so much for an item beside its bytes.
+/// The size limit of a FoundationDB range read response.
 const REPLY_BYTES: usize = 80_000;
+/// The overhead that FoundationDB counts per item toward that limit.
 const ITEM_BYTES: usize = 32;
 const ALL: PageLimit = PageLimit {
     items: usize::MAX,
@@ -42,7 +44,7 @@ struct Server {
 
 impl Server {
     async fn open(cluster: &Cluster, name: &str) -> Self {
-        // Without a cache, so that all reads are the store's.
+        // Disable the cache, so that every read goes to the store.
         let options = Options {
             cache_bytes: 0,
             ..Options::default()
@@ -71,7 +73,7 @@ impl Server {
         self.instance.put(request).await.unwrap();
     }
 
-    /// Puts keys `0..count` at once, so that several share a batch.
+    /// Puts keys `0..count` concurrently, so that several share a batch.
     async fn put_all(&self, count: usize, value: &Bytes) {
         join_all((0..count).map(|number| self.put(number, value.clone()))).await;
     }
@@ -86,7 +88,7 @@ impl Server {
         self.instance.range(request).await.unwrap()
     }
 
-    /// All events from now on.
+    /// Returns a stream of all future events.
     async fn watch(&self) -> BoxStream<'static, Event> {
         let create = RequestUnion::CreateRequest(WatchCreateRequest {
             key: Bytes::from_static(b"\0"),
@@ -97,26 +99,26 @@ impl Server {
             request_union: Some(create),
         };
         let requests = stream::iter([create]).chain(stream::pending());
-        let answers = self.instance.watch(None, requests);
-        let mut answers = answers
-            .map(|answer| WatchResponse::from(answer.unwrap()))
+        let responses = self.instance.watch(None, requests);
+        let mut responses = responses
+            .map(|response| WatchResponse::from(response.unwrap()))
             .boxed();
-        assert!(answers.next().await.unwrap().created);
-        answers
-            .flat_map(|answer| stream::iter(answer.events))
+        assert!(responses.next().await.unwrap().created);
+        responses
+            .flat_map(|response| stream::iter(response.events))
             .boxed()
     }
 
-    /// How many batches were written since the last look, and which changes of records they came to,
-    /// without the beats of the leader.
+    /// Returns the number of batches and the mutations written since the last call, excluding
+    /// leader heartbeats.
     fn written(&self) -> (usize, Vec<Op>) {
         let leader = self.layout.leader();
-        let is_beat = |ops: &[Op]| matches!(ops, [Op::Set(key, _)] if *key == leader);
+        let is_heartbeat = |ops: &[Op]| matches!(ops, [Op::Set(key, _)] if *key == leader);
         let (mut batches, mut records) = (0, Vec::new());
         for call in self.fdb.costs().take() {
             match call {
-                Call::Commit(ops) if !is_beat(&ops) => batches += 1,
-                Call::Write(ops) if !is_beat(&ops) => records.extend(ops),
+                Call::Commit(ops) if !is_heartbeat(&ops) => batches += 1,
+                Call::Write(ops) if !is_heartbeat(&ops) => records.extend(ops),
                 _ => {}
             }
         }
@@ -129,11 +131,11 @@ fn key(number: usize) -> Bytes {
 }
 
 fn value(length: usize) -> Bytes {
-    // No record holds such bytes by chance.
+    // This byte pattern does not occur in a record by chance.
     (0..length).map(|place| 128 + (place % 97) as u8).collect()
 }
 
-/// How often a value stands in what a change writes.
+/// Returns how many times a value occurs in a mutation.
 fn count(op: &Op, value: &Bytes) -> usize {
     match op {
         Op::Set(_, record) => record.windows(value.len()).filter(|it| it == value).count(),
@@ -142,7 +144,7 @@ fn count(op: &Op, value: &Bytes) -> usize {
 }
 
 #[tokio::test]
-async fn a_put_writes_two_records_at_most_and_its_value_twice() {
+async fn put_writes_at_most_two_records_and_its_value_twice() {
     let Some(cluster) = Cluster::get("costs of a put") else {
         return;
     };
@@ -163,7 +165,7 @@ async fn a_put_writes_two_records_at_most_and_its_value_twice() {
                 bytes / puts,
                 values as f64 / puts as f64,
             );
-            assert!(puts == 1 || batches < puts / 2, "they share batches");
+            assert!(puts == 1 || batches < puts / 2, "concurrent puts share batches");
             let of_history = match length {
                 0..1000 => puts.div_ceil(CHANGES_PER_PACK) + batches - 1,
                 _ => puts,
@@ -173,7 +175,7 @@ async fn a_put_writes_two_records_at_most_and_its_value_twice() {
             let overhead = bytes - 2 * length * puts;
             assert!(
                 overhead <= OVERHEAD_BYTES_PER_PUT * puts + OVERHEAD_BYTES_PER_BATCH * batches,
-                "{overhead} B beside the values"
+                "{overhead} B of overhead"
             );
         }
     }
@@ -188,9 +190,9 @@ async fn a_put_writes_two_records_at_most_and_its_value_twice() {
     server.instance.close().await;
 }
 
-/// Two servers write a value in turn, and the other one reads it and is told of it.
+/// Two servers take turns writing a value. The other server reads it and receives its event.
 #[tokio::test]
-async fn a_value_larger_than_a_batch_is_written_once() {
+async fn value_larger_than_a_batch_is_written_once() {
     let Some(cluster) = Cluster::get("costs of a large value") else {
         return;
     };
@@ -226,7 +228,7 @@ async fn a_value_larger_than_a_batch_is_written_once() {
 }
 
 #[tokio::test]
-async fn a_list_costs_one_range_read_per_page() {
+async fn list_costs_one_range_read_per_page() {
     let Some(cluster) = Cluster::get("costs of a list") else {
         return;
     };
@@ -239,14 +241,14 @@ async fn a_list_costs_one_range_read_per_page() {
         let records = view.scan(&start, &end, ALL, Direction::Forward).await;
         let records = records.unwrap().items;
         let bytes = |(key, value): &(Bytes, Bytes)| key.len() + value.len() + ITEM_BYTES;
-        // A page is what one answer holds; the record that reaches the limit is whole.
+        // A page is one response, which includes the whole record that crosses the limit.
         let page_keys = REPLY_BYTES.div_ceil(records.iter().map(bytes).max().unwrap());
         let pages = keys.div_ceil(page_keys);
         server.fdb.costs().take();
         let list = server.list(0).await;
         assert_eq!(list.kvs.len(), keys);
         let calls = server.fdb.costs().take();
-        // What the server reads beside, of its own records, is no read of a key.
+        // Do not count the server's reads of its own metadata.
         let of_keys = [b'c', b'h', b'k'].map(|subspace| server.layout.subspace(subspace));
         let is_of_keys = |key: &Bytes| of_keys.iter().any(|(from, end)| (from..end).contains(&key));
         let is_get = |call: &&Call| matches!(call, Call::Get(key) if is_of_keys(key));
@@ -262,10 +264,10 @@ async fn a_list_costs_one_range_read_per_page() {
     }
 }
 
-/// A transaction reads for five seconds at most.
+/// A FoundationDB transaction can read for at most five seconds.
 #[tokio::test]
-async fn a_list_that_outlives_its_transaction_is_one_answer() {
-    // More than is read ahead for a client that does not read.
+async fn list_that_outlives_its_transaction_is_consistent() {
+    // More than the server reads ahead for a stalled client.
     const KEYS: usize = 80;
     let Some(cluster) = Cluster::get("a list that takes long") else {
         return;
@@ -291,7 +293,7 @@ async fn a_list_that_outlives_its_transaction_is_one_answer() {
 }
 
 #[tokio::test]
-async fn of_several_servers_one_deletes_what_was_compacted() {
+async fn only_one_server_deletes_compacted_history() {
     const VERSIONS: i64 = 40;
     let Some(cluster) = Cluster::get("costs of a compaction") else {
         return;
@@ -313,7 +315,7 @@ async fn of_several_servers_one_deletes_what_was_compacted() {
             revision: VERSIONS,
             physical: true,
         };
-        // Whoever asks second is told that it was done.
+        // The second request fails because the revision is already compacted.
         let _ = timeout(FOREVER, server.instance.compact(request))
             .await
             .unwrap();
@@ -343,7 +345,7 @@ async fn of_several_servers_one_deletes_what_was_compacted() {
 }
 
 #[tokio::test]
-async fn a_list_of_what_was_overwritten_reads_changes_together() {
+async fn list_at_old_revision_batches_history_reads() {
     const KEYS: usize = 2500;
     let Some(cluster) = Cluster::get("costs of an old list") else {
         return;

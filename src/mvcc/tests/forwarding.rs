@@ -1,4 +1,4 @@
-//! Several servers on one store that hand their writes to the one that leads.
+//! Tests of servers that share a store and forward their writes to the leader.
 
 use super::servers::{FOLLOWS, FOREVER, LEADS, Server, at, keys, layout, put};
 use crate::error::Error;
@@ -27,30 +27,30 @@ use std::time::Duration;
 use tokio::sync::{oneshot, watch};
 use tokio::time::{sleep, timeout};
 
-/// What becomes of requests on their way.
+/// The simulated network condition for forwarded requests.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Way {
     Open,
     /// Requests are lost.
     LosesRequests,
-    /// What is done is not told.
+    /// Requests are executed, but their responses are lost.
     LosesAnswers,
-    /// One of the two, or neither.
+    /// Some requests and some responses are lost at random.
     LosesSome,
-    /// Nobody can be reached.
+    /// No server is reachable.
     Cut,
-    /// Whoever was asked is gone without a word: no answer comes, and no end.
+    /// The leader has disappeared: it neither responds nor closes the connection.
     Silent,
 }
 
-/// Servers that reach each other without a network: by their names, which are their URLs.
+/// An in-process network between servers. A server's name is its URL.
 #[derive(Clone)]
 struct Wire(Arc<Shared>);
 
 struct Shared {
     servers: Mutex<HashMap<String, Instance>>,
     way: Mutex<Way>,
-    /// Requests handed over.
+    /// The number of forwarded requests.
     calls: AtomicUsize,
 }
 
@@ -77,8 +77,8 @@ impl Wire {
         }))
     }
 
-    fn set(&self, way: Way) {
-        *self.0.way.lock() = way;
+    fn set(&self, link_state: Way) {
+        *self.0.way.lock() = link_state;
     }
 
     fn calls(&self) -> usize {
@@ -107,20 +107,20 @@ impl Peers for Wire {
     fn connect(
         &self,
         peer: PeerRecord,
-        follower: Arc<Follower>,
+        tailer: Arc<Follower>,
     ) -> BoxFuture<'_, Result<Arc<dyn Link>, String>> {
         async move {
             let to = self.0.servers.lock().get(&peer.client_urls[0]).cloned();
             let to = to.filter(|to| to.admits(peer.token) && *self.0.way.lock() != Way::Cut);
-            let to = to.ok_or("nobody is there")?;
+            let to = to.ok_or("the server is unreachable")?;
             let wire = self.clone();
             let mut relayed = to.relayed().unwrap();
             tokio::spawn(async move {
-                let is_read = follower.is_read();
+                let is_read = tailer.is_read();
                 while let Ok(batch) = relayed.recv().await {
                     if *wire.0.way.lock() == Way::Open {
                         let is_read = *is_read.borrow();
-                        follower.hear(batch.encoded(!is_read));
+                        tailer.hear(batch.encoded(!is_read));
                     }
                 }
             });
@@ -139,31 +139,31 @@ impl Peers for Wire {
 impl WireLink {
     async fn hand_over(self, call: Call) -> Handover {
         self.wire.0.calls.fetch_add(1, Ordering::Relaxed);
-        let mut way = *self.wire.0.way.lock();
-        if way == Way::LosesSome {
-            way = match rand::rng().random_range(0..20) {
+        let mut link_state = *self.wire.0.way.lock();
+        if link_state == Way::LosesSome {
+            link_state = match rand::rng().random_range(0..20) {
                 0 => Way::LosesRequests,
                 1 => Way::LosesAnswers,
                 _ => Way::Open,
             };
         }
-        if way == Way::Silent {
+        if link_state == Way::Silent {
             return std::future::pending().await;
         }
-        if matches!(way, Way::LosesRequests | Way::Cut) {
+        if matches!(link_state, Way::LosesRequests | Way::Cut) {
             return Handover::Lost;
         }
         let outcome = match self.to.take(call, &self.places) {
             Taken::Queued(queued) => queued.await,
             Taken::Later(later) => later.await,
         };
-        match (way, outcome) {
+        match (link_state, outcome) {
             (_, None) => {
                 self.closed.send_replace(true);
                 Handover::Refused
             }
             (Way::LosesAnswers, _) => Handover::Lost,
-            (_, Some(answer)) => Handover::Answered(answer, self.to.state()),
+            (_, Some(response)) => Handover::Answered(response, self.to.state()),
         }
     }
 }
@@ -171,8 +171,8 @@ impl WireLink {
 impl Link for WireLink {
     fn call(&self, call: Call) -> oneshot::Receiver<Handover> {
         let (reply, outcome) = oneshot::channel();
-        let handed_over = self.clone().hand_over(call);
-        tokio::spawn(async move { reply.send(handed_over.await) });
+        let forwarded = self.clone().hand_over(call);
+        tokio::spawn(async move { reply.send(forwarded.await) });
         outcome
     }
 
@@ -185,7 +185,7 @@ impl Link for WireLink {
     }
 }
 
-/// Makes one of `servers` the leader, in a new term; the others hear of it.
+/// Makes one of `servers` the leader in a new term and notifies all of them.
 async fn elect(servers: &[&Server], leader: usize, term: u64) {
     let id = servers[leader].instance.member_id();
     for (number, server) in servers.iter().enumerate() {
@@ -197,11 +197,11 @@ async fn elect(servers: &[&Server], leader: usize, term: u64) {
             until: None,
         });
     }
-    // They have connected when this is over.
+    // Give the servers time to connect.
     sleep(Duration::from_millis(1)).await;
 }
 
-/// A leader and a server that cannot commit anything by itself.
+/// Returns a leader and a second server that cannot commit anything itself.
 async fn pair(memory: &Memory) -> (Wire, Server, Server) {
     let wire = Wire::new();
     let leader = wire.open(memory, "leader").await;
@@ -219,13 +219,13 @@ fn revision(header: &Option<ResponseHeader>) -> i64 {
 }
 
 #[tokio::test(start_paused = true)]
-async fn every_kind_of_write_is_done_by_the_server_that_leads() {
+async fn every_kind_of_write_is_forwarded_to_the_leader() {
     let memory = Memory::shared();
     let (wire, leader, other) = pair(&memory).await;
     let writes = (0..100).map(|_| other.put("k", "v", 0));
     let mut revisions = Vec::new();
-    for answer in join_all(writes).await {
-        let header = answer.header.unwrap();
+    for response in join_all(writes).await {
+        let header = response.header.unwrap();
         assert_eq!(header.member_id, other.instance.member_id());
         revisions.push(header.revision);
     }
@@ -273,13 +273,13 @@ async fn every_kind_of_write_is_done_by_the_server_that_leads() {
     assert_eq!(wire.calls(), 110);
 }
 
-/// Or a tenant could exceed his bound through a server that does not lead.
+/// Otherwise a tenant could exceed its size limit through a server that is not the leader.
 #[tokio::test(start_paused = true)]
-async fn what_is_no_key_is_counted_where_it_is_asked_for() {
+async fn forwarding_server_counts_roles_and_leases_in_its_size_estimate() {
     const NAME_BYTES: usize = 4096;
     let memory = Memory::shared();
     let (_wire, _leader, other) = pair(&memory).await;
-    // Without a bound nobody measures the size.
+    // The size is measured only if there is a limit.
     let bounded = Overrides {
         size_bytes: Some(1 << 20),
         ..Overrides::default()
@@ -306,11 +306,11 @@ async fn what_is_no_key_is_counted_where_it_is_asked_for() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn what_a_client_was_told_it_sees_on_the_same_server() {
+async fn forwarded_write_is_visible_on_the_forwarding_server() {
     let memory = Memory::shared();
     let (_wire, _leader, other) = pair(&memory).await;
     for number in 0..100 {
-        let told = revision(&other.put("k", &number.to_string(), 0).await.header);
+        let acknowledged_revision = revision(&other.put("k", &number.to_string(), 0).await.header);
         let get = RangeRequest {
             key: "k".into(),
             serializable: true,
@@ -319,8 +319,8 @@ async fn what_a_client_was_told_it_sees_on_the_same_server() {
         match number % 4 {
             0 => {
                 let found = other.instance.range(get).await.unwrap();
-                assert_eq!(revision(&found.header), told);
-                assert_eq!(found.kvs[0].mod_revision, told);
+                assert_eq!(revision(&found.header), acknowledged_revision);
+                assert_eq!(found.kvs[0].mod_revision, acknowledged_revision);
             }
             1 => {
                 let txn = TxnRequest {
@@ -330,16 +330,16 @@ async fn what_a_client_was_told_it_sees_on_the_same_server() {
                     ..Default::default()
                 };
                 let found = other.instance.txn(txn).await.unwrap();
-                assert_eq!(revision(&found.header), told);
+                assert_eq!(revision(&found.header), acknowledged_revision);
             }
             2 => {
-                assert_eq!(other.instance.header().revision, told);
+                assert_eq!(other.instance.header().revision, acknowledged_revision);
                 let lease = LeaseGrantRequest { ttl: 100, id: 0 };
                 let granted = other.instance.lease_grant(lease).await.unwrap();
-                assert_eq!(revision(&granted.header), told);
+                assert_eq!(revision(&granted.header), acknowledged_revision);
             }
             _ => {
-                // It begins after what its client knows.
+                // A new watch starts after the revision that the client has seen.
                 let mut watch = other.watch().await;
                 watch.nothing_for(Duration::from_secs(1)).await;
                 let next = revision(&other.put("k", "next", 0).await.header);
@@ -351,7 +351,7 @@ async fn what_a_client_was_told_it_sees_on_the_same_server() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn where_nobody_reads_summaries_are_told_and_nothing_is_missed_later() {
+async fn idle_server_gets_summaries_and_misses_nothing_later() {
     let memory = Memory::shared();
     let (_wire, leader, other) = pair(&memory).await;
     let value = "v".repeat(5000);
@@ -359,12 +359,13 @@ async fn where_nobody_reads_summaries_are_told_and_nothing_is_missed_later() {
     let cached = async || other.instance.observe().await.coverage.items;
     other.get("k").await.unwrap();
     assert_eq!(cached().await, 1);
-    // It cannot look for itself.
+    // Prevent the server from reading the store itself.
     other.store.set_rates(Rates {
         unavailable: 1.0,
         ..Rates::default()
     });
-    // With the first is noticed that somebody has read, with the second that nobody has since.
+    // At the first batch the server notices the recent read. At the second it notices that there
+    // was none since.
     for expected in [1, 1, 0] {
         leader.put("k", &value, 0).await;
         sleep(Duration::from_secs(1)).await;
@@ -382,26 +383,27 @@ async fn where_nobody_reads_summaries_are_told_and_nothing_is_missed_later() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_request_without_an_answer_is_not_done_again() {
-    for (way, version) in [(Way::LosesAnswers, 1), (Way::LosesRequests, 0)] {
+async fn request_without_response_is_not_retried() {
+    for (link_state, version) in [(Way::LosesAnswers, 1), (Way::LosesRequests, 0)] {
         let memory = Memory::shared();
         let (wire, leader, other) = pair(&memory).await;
         let id = other.grant(100).await;
         other.store.set_rates(Rates::default());
-        wire.set(way);
+        wire.set(link_state);
         let lost = other.instance.put(put("k", "v".into())).await;
         assert_eq!(lost.err(), Some(Error::LeaderLost));
         let found = leader.get("k").await.unwrap();
         assert_eq!(found.map_or(0, |kv| kv.version), version);
-        // What may be done twice is, and does not count as lost.
+        // An idempotent request is retried and does not count as lost.
         assert_eq!(other.keep_alive(id).await, 100);
         assert_eq!(other.instance.stats().forwards_lost.get(), 1);
     }
 }
 
-/// Its machine loses power, and their time is over when another server leads.
+/// The leader's machine loses power, and the leases' TTLs have elapsed by the time another server
+/// is elected.
 #[tokio::test(start_paused = true)]
-async fn leases_outlive_the_leader_that_was_asked_to_keep_them_alive() {
+async fn leases_survive_leader_failure_during_keep_alive() {
     let memory = Memory::shared();
     let wire = Wire::new();
     let gone = wire.open(&memory, "gone").await;
@@ -420,18 +422,19 @@ async fn leases_outlive_the_leader_that_was_asked_to_keep_them_alive() {
     };
     let (ttl, ()) = tokio::join!(other.keep_alive(of_other), succession);
     assert_eq!(ttl, 2);
-    // Who was connected to the one that is gone needs a while to find another server.
+    // A client of the failed server needs time to find another one.
     sleep(Duration::from_secs(1)).await;
     assert_eq!(next.keep_alive(of_gone).await, 2);
     assert_eq!(keys(&memory, b'l').await.len(), 3);
-    // From then on they end in time.
+    // After that, leases expire on time.
     sleep(Duration::from_secs(3)).await;
     assert!(keys(&memory, b'l').await.is_empty());
 }
 
-/// That the one who led is gone is noticed at once, and on FoundationDB it takes seconds until another one leads.
+/// The loss of the leader is detected immediately, but electing another one takes seconds on
+/// FoundationDB.
 #[tokio::test(start_paused = true)]
-async fn leases_outlive_the_way_to_the_leader() {
+async fn leases_survive_loss_of_the_leader_connection() {
     let memory = Memory::shared();
     let wire = Wire::new();
     let gone = wire.open(&memory, "gone").await;
@@ -440,15 +443,15 @@ async fn leases_outlive_the_way_to_the_leader() {
     let id = other.grant(5).await;
     sleep(Duration::from_secs(4)).await;
     gone.store.elect(FOLLOWS);
-    // It is refused there, which ends the way.
+    // The old leader rejects the write, which closes the connection.
     other.put("k", "v", 0).await;
     sleep(Duration::from_secs(6)).await;
     assert_eq!(other.keep_alive(id).await, 5);
 }
 
-/// Nobody could keep them alive meanwhile, for longer than leases are spared once the leader is lost.
+/// Leases could not be renewed for longer than the grace period that follows the loss of a leader.
 #[tokio::test(start_paused = true)]
-async fn leases_outlive_a_time_without_a_leader() {
+async fn leases_survive_a_period_without_a_leader() {
     let memory = Memory::shared();
     let wire = Wire::new();
     let leader = wire.open(&memory, "leader").await;
@@ -465,13 +468,13 @@ async fn leases_outlive_a_time_without_a_leader() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_leader_that_is_unwilling_or_out_of_reach_stops_nobody() {
+async fn writes_succeed_when_leader_rejects_or_is_unreachable() {
     let memory = Memory::shared();
     let (wire, leader, other) = pair(&memory).await;
     other.store.set_rates(Rates::default());
     other.put("k", "v", 0).await;
     assert_eq!(wire.calls(), 1);
-    // Frozen and thawed, before anybody else has noticed.
+    // The leader was paused and resumed before any other server noticed.
     leader.store.elect(Leadership {
         until: Some(std::time::Instant::now()),
         ..LEADS
@@ -479,14 +482,14 @@ async fn a_leader_that_is_unwilling_or_out_of_reach_stops_nobody() {
     for _ in 0..10 {
         other.put("k", "v", 0).await;
     }
-    // It has refused one; it is not asked again at once.
+    // After one rejection, the server waits before forwarding again.
     assert_eq!(wire.calls(), 2);
     leader.store.elect(LEADS);
     sleep(Duration::from_secs(1)).await;
     other.put("k", "v", 0).await;
     assert_eq!(wire.calls(), 3);
 
-    // Gone without a word: nobody answers under the name any more.
+    // The leader disappears, and its address is unreachable.
     wire.set(Way::Cut);
     elect(&[&leader, &other], 0, 3).await;
     other.put("k", "v", 0).await;
@@ -502,14 +505,14 @@ async fn a_leader_that_is_unwilling_or_out_of_reach_stops_nobody() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn what_lost_to_others_goes_to_a_leader_that_is_found_later() {
+async fn conflicting_writes_are_forwarded_once_leader_is_reachable() {
     let memory = Memory::shared();
     let (wire, leader, other) = pair(&memory).await;
     wire.set(Way::Cut);
     elect(&[&leader, &other], 0, 3).await;
     let puts = join_all((0..10).map(|_| other.put("k", "v", 0)));
     tokio::pin!(puts);
-    // It is beaten all the time.
+    // Every local commit conflicts.
     let early = timeout(Duration::from_millis(500), &mut puts).await;
     assert!(early.is_err());
     wire.set(Way::Open);
@@ -519,7 +522,7 @@ async fn what_lost_to_others_goes_to_a_leader_that_is_found_later() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn an_earlier_opening_of_the_leader_is_not_taken_for_it() {
+async fn reopened_leader_is_distinguished_from_its_predecessor() {
     let memory = Memory::shared();
     let (wire, leader, other) = pair(&memory).await;
     other.store.set_rates(Rates::default());
@@ -539,7 +542,7 @@ async fn an_earlier_opening_of_the_leader_is_not_taken_for_it() {
     elect(&[&again, &other], 0, 3).await;
     assert!(!again.instance.admits(old.token));
     assert!(again.instance.admits(new.token));
-    // The end of the earlier one leaves the record of the later one alone.
+    // Closing the earlier server does not remove the later server's record.
     leader.instance.close().await;
     assert!(find().await.is_some());
     again.instance.close().await;
@@ -547,7 +550,7 @@ async fn an_earlier_opening_of_the_leader_is_not_taken_for_it() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn the_member_list_shows_all_servers_but_those_long_gone() {
+async fn member_list_omits_only_stale_servers() {
     let memory = Memory::shared();
     let (_wire, leader, other) = pair(&memory).await;
     let named = |members: Vec<Member>| {
@@ -577,18 +580,18 @@ async fn the_member_list_shows_all_servers_but_those_long_gone() {
     let collect = |now_ms| registry::collect_stale(&job, now_ms);
     for (now_ms, shown, collected) in [
         (now_ms + stale_ms - 60_000, 2, 0),
-        // They are not shown either while nobody has collected them.
+        // Stale records are hidden even before they are collected.
         (now_ms + stale_ms + 60_000, 0, 2),
     ] {
         let all = registry::all(&view, &job.layout, now_ms).await.unwrap();
         assert_eq!(all.len(), shown);
         assert_eq!(collect(now_ms).await.unwrap(), collected);
     }
-    // A server is never missing in what it says itself, and comes back to the others.
+    // A server always lists itself, and reappears for the others when it renews its record.
     let members = other.instance.members(true).await.unwrap();
     assert_eq!(named(members), ["other"]);
     sleep(Duration::from_secs(290)).await;
-    // Its store is out of reach when it is to renew its record.
+    // The leader's store is unavailable when its record is due for renewal.
     leader.store.set_rates(Rates {
         unavailable: 1.0,
         ..Rates::default()
@@ -605,12 +608,12 @@ async fn the_member_list_shows_all_servers_but_those_long_gone() {
     assert_eq!(named(members), ["other"]);
 }
 
-/// Leaders come and go, requests and answers are lost, stores fail.
+/// Runs writes while leaders change, requests and responses are lost, and stores fail.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn nothing_is_lost_or_done_twice_while_leaders_change() {
+async fn no_write_is_lost_or_duplicated_across_leader_changes() {
     const TASKS: usize = 4;
     const TERMS: u64 = 40;
-    /// So much is handed over at least: on a busy machine that takes more terms.
+    /// The minimum number of forwarded requests. A busy machine needs more terms to reach it.
     const CALLS: usize = 100;
     const TERMS_MAX: u64 = 2000;
     let memory = Memory::shared();
@@ -641,7 +644,7 @@ async fn nothing_is_lost_or_done_twice_while_leaders_change() {
                     ..Default::default()
                 };
                 let outcome = match server.instance.put(request).await {
-                    Ok(answer) => Some(revision(&answer.header)),
+                    Ok(response) => Some(revision(&response.header)),
                     Err(Error::LeaderLost | Error::Timeout) => None,
                     Err(error) => panic!("{error}"),
                 };
@@ -651,7 +654,7 @@ async fn nothing_is_lost_or_done_twice_while_leaders_change() {
             written
         })
     });
-    let reign = async {
+    let elections = async {
         let all = Vec::from_iter(&servers);
         for term in 2..TERMS_MAX {
             if term >= TERMS && wire.calls() > CALLS {
@@ -663,7 +666,7 @@ async fn nothing_is_lost_or_done_twice_while_leaders_change() {
         }
         ended.store(true, Ordering::Relaxed);
     };
-    let (written, ()) = tokio::join!(join_all(work), reign);
+    let (written, ()) = tokio::join!(join_all(work), elections);
     for server in &servers {
         server.store.set_rates(Rates::default());
     }
@@ -683,9 +686,9 @@ async fn nothing_is_lost_or_done_twice_while_leaders_change() {
         for (key, outcome) in written.iter().flatten() {
             let revision = found.get(key.as_bytes());
             match outcome {
-                Some(told) => {
+                Some(acknowledged_revision) => {
                     acknowledged += 1;
-                    assert_eq!(revision, Some(told), "{key}");
+                    assert_eq!(revision, Some(acknowledged_revision), "{key}");
                 }
                 None => unknown += 1,
             }

@@ -1,5 +1,5 @@
-//! Reads of old revisions of keys with long histories, several lives and gaps, before and after
-//! compactions, in keyspaces of both formats; all held against what was written.
+//! Tests of reads at old revisions, in both keyspace formats and before and after compaction. Keys
+//! have long histories and are deleted and recreated. Every read is compared with what was written.
 
 use crate::mvcc::keyspace::{
     Change, DENSE_FORMAT, FORMAT, INDEX_STRIDE, Layout, PACKED_FORMAT, successor,
@@ -26,12 +26,12 @@ const ALL: PageLimit = PageLimit {
     bytes: usize::MAX,
 };
 
-/// What a transaction does to keys: `None` deletes.
+/// The changes of one transaction. `None` deletes the key.
 type Changes = BTreeMap<u8, Option<u8>>;
 /// The live keys at a revision: value, create and mod revision, and version.
 type Live = BTreeMap<u8, (u8, i64, i64, i64)>;
 
-/// An instance, and what it was at each of its revisions.
+/// An instance and its expected content at each revision.
 struct Written {
     name: String,
     store: Store,
@@ -41,7 +41,7 @@ struct Written {
 }
 
 fn key(number: u8) -> Bytes {
-    // One begins another, and one has a zero byte.
+    // One key is a prefix of another, and one contains a zero byte.
     Bytes::from_static([&b"a"[..], b"a\0", b"aa", b"b"][usize::from(number)])
 }
 
@@ -54,7 +54,7 @@ impl Written {
         let name = format!("history-{}", rand::random::<u64>());
         let layout = Layout::new(store.instance_prefix(&name).await.unwrap());
         let instance = Self::instance(&store, &name).await;
-        // Revision 0, which is none, and 1.
+        // Placeholders for revision 0, which does not exist, and the empty revision 1.
         let at = vec![Live::new(); 2];
         Self {
             name,
@@ -111,8 +111,8 @@ impl Written {
         if is_changed {
             self.at.push(live);
         }
-        let answer = self.instance.txn(txn).await.unwrap();
-        assert_eq!(answer.header.unwrap().revision, self.newest());
+        let response = self.instance.txn(txn).await.unwrap();
+        assert_eq!(response.header.unwrap().revision, self.newest());
     }
 
     fn newest(&self) -> i64 {
@@ -127,7 +127,7 @@ impl Written {
         self.instance.compact(request).await.unwrap();
     }
 
-    /// Reads everything from `first` on, as ranges and key by key.
+    /// Checks every revision from `first` on, with range reads and single-key reads.
     async fn check(&self, first: i64) {
         for revision in first.max(1)..=self.newest() {
             let request = RangeRequest {
@@ -153,13 +153,13 @@ impl Written {
     }
 
     async fn read(&self, request: RangeRequest) -> Live {
-        let answer = self.instance.range(request).await.unwrap();
-        assert_eq!(answer.count as usize, answer.kvs.len());
+        let response = self.instance.range(request).await.unwrap();
+        assert_eq!(response.count as usize, response.kvs.len());
         let item = |kv: &KeyValue| {
             let revisions = (kv.value[0], kv.create_revision, kv.mod_revision, kv.version);
             (number(&kv.key), revisions)
         };
-        answer.kvs.iter().map(item).collect()
+        response.kvs.iter().map(item).collect()
     }
 
     async fn index_records(&self) -> usize {
@@ -169,7 +169,7 @@ impl Written {
         page.unwrap().items.len()
     }
 
-    /// Makes the keyspace what an older kvtool would have written, and opens it.
+    /// Rewrites the keyspace in the dense format of older kvtool versions and reopens it.
     async fn become_dense(&mut self) {
         let view = self.store.view(Consistency::Linearizable).await.unwrap();
         let layout = &self.layout;
@@ -207,20 +207,20 @@ impl Written {
     }
 }
 
-/// A life of a key, a compaction somewhere in what is there, and what follows.
+/// A test case: writes, a compaction at some revision, and more writes.
 #[derive(Debug, Clone)]
 struct Story {
     before: Vec<Changes>,
-    /// What was written before came from an older kvtool.
+    /// Whether the writes in `before` use the older dense format.
     is_dense: bool,
     between: Vec<Changes>,
-    /// In thousandths of the revisions.
+    /// The compaction revision, in thousandths of the history.
     compacted: i64,
     after: Vec<Changes>,
 }
 
 fn stories() -> impl Strategy<Value = Story> {
-    // Deletions are rare enough for lives of some dozen versions.
+    // Deletions are rare, so that a key reaches dozens of versions between them.
     let value = prop_oneof![24 => any::<u8>().prop_map(Some), 1 => Just(None)];
     let changes = prop::collection::btree_map(0..KEYS, value, 1..3);
     let some = || prop::collection::vec(changes.clone(), 0..40);
@@ -234,29 +234,29 @@ fn stories() -> impl Strategy<Value = Story> {
     })
 }
 
-async fn check(store: Store, story: &Story) {
+async fn check(store: Store, scenario: &Story) {
     let mut written = Written::open(store).await;
-    for changes in &story.before {
+    for changes in &scenario.before {
         written.write(changes).await;
     }
     let mut dense_until = 0;
-    if story.is_dense {
+    if scenario.is_dense {
         dense_until = written.newest();
         written.become_dense().await;
         written.check(1).await;
     }
-    for changes in &story.between {
+    for changes in &scenario.between {
         written.write(changes).await;
     }
     written.check(1).await;
-    let compacted = 1 + (written.newest() - 1) * story.compacted / 1000;
+    let compacted = 1 + (written.newest() - 1) * scenario.compacted / 1000;
     written.compact(compacted).await;
     written.check(compacted).await;
-    for changes in &story.after {
+    for changes in &scenario.after {
         written.write(changes).await;
     }
     written.check(compacted).await;
-    // A deletion at the compacted revision would stay.
+    // End with a put, because a deletion at the compaction revision would be kept.
     written.write(&[(0, Some(0))].into()).await;
     written.compact(written.newest()).await;
     let live = written.at.last().unwrap();
@@ -274,21 +274,21 @@ fn run(open: impl Fn() -> Store, cases: u32) {
         failure_persistence: None,
         ..ProptestConfig::default()
     };
-    let told = TestRunner::new(config).run(&stories(), |story| {
+    let result = TestRunner::new(config).run(&stories(), |scenario| {
         let runtime = tokio::runtime::Runtime::new().unwrap();
-        runtime.block_on(check(open(), &story));
+        runtime.block_on(check(open(), &scenario));
         Ok(())
     });
-    told.unwrap();
+    result.unwrap();
 }
 
 #[test]
-fn every_revision_is_found() {
+fn every_revision_is_readable() {
     run(|| Store::Memory(Memory::new()), 48);
 }
 
 #[test]
-fn every_revision_is_found_on_foundationdb() {
+fn every_revision_is_readable_on_foundationdb() {
     let Some(cluster) = Cluster::get("old revisions") else {
         return;
     };
@@ -324,9 +324,9 @@ async fn put(instance: &Instance, keys: impl Iterator<Item = Bytes>, value: usiz
     }
 }
 
-/// More records than a page has, of many keys and of one.
+/// The history exceeds one page, both across many keys and for a single key.
 #[tokio::test]
-async fn long_lists_of_old_revisions_are_as_they_were() {
+async fn long_lists_at_old_revisions_are_unchanged() {
     let options = Options::default();
     let opened = Instance::open(Store::Memory(Memory::new()), "lists", options);
     let instance = opened.await.unwrap();
@@ -371,9 +371,9 @@ async fn long_lists_of_old_revisions_are_as_they_were() {
     instance.close().await;
 }
 
-/// Those that were gone then, and those that came later.
+/// The skipped keys were deleted before the revision and recreated after it.
 #[tokio::test(start_paused = true)]
-async fn a_short_list_of_an_old_revision_passes_many_keys_at_once() {
+async fn short_list_at_old_revision_skips_absent_keys_in_bulk() {
     const PAGE_TIME: Duration = Duration::from_millis(10);
     let store = Faulty::new(Store::Memory(Memory::new()), 0, Rates::default());
     let opened = Instance::open(Store::Faulty(store.clone()), "gone", Options::default());

@@ -1,7 +1,8 @@
-//! Random requests to an instance and to a small model of etcd, on every store, with faults.
+//! Sends random requests to an instance and to a small model of etcd and compares the responses, on
+//! every store and with faults.
 //!
-//! The model keeps every version of every key in one list and answers by walking it. It shares
-//! no code with the instance but the messages.
+//! The model keeps every version of every key in one list and serves reads by scanning it. It
+//! shares only the message types with the instance.
 
 use crate::error::Error;
 use crate::mvcc::keyspace::{BLOB_CHUNK_BYTES, BLOB_THRESHOLD_BYTES, INDEX_STRIDE, Layout};
@@ -22,7 +23,7 @@ use proptest::prelude::*;
 use proptest::test_runner::TestRunner;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// One version: the revision that wrote it, the key, and what it became.
+/// One version of a key: its revision, the key, and its value (`None` for a deletion).
 type Version = (i64, Bytes, Option<KeyValue>);
 
 #[derive(Debug, Clone, Default)]
@@ -31,7 +32,7 @@ struct Model {
     compacted: i64,
     versions: Vec<Version>,
     leases: BTreeSet<i64>,
-    /// Writes of the transaction under way.
+    /// The number of writes in the current transaction.
     pending: usize,
 }
 
@@ -47,10 +48,10 @@ enum Step {
     TimeToLive(i64),
 }
 
-/// Keys written at once.
+/// The number of keys in the bulk write.
 const MANY: usize = 50;
 
-/// What a step came to, in a form both sides can produce.
+/// The result of a step, in a form that both the model and the instance can produce.
 #[derive(Debug, Clone, PartialEq)]
 enum Answer {
     Range(RangeResponse),
@@ -220,7 +221,7 @@ impl Model {
         })
     }
 
-    /// The operations a transaction will do, nested ones by their own compares.
+    /// Evaluates the compares, including nested ones, and returns the operations that will run.
     fn plan(&self, txn: &TxnRequest) -> (bool, Vec<Planned>) {
         let succeeded = txn.compare.iter().all(|compare| self.holds(compare));
         let ops = if succeeded {
@@ -285,9 +286,9 @@ impl Model {
     }
 
     fn apply(&mut self, step: &Step) -> Answer {
-        let answer = self.try_apply(step).unwrap_or_else(Answer::Failed);
+        let result = self.try_apply(step).unwrap_or_else(Answer::Failed);
         self.commit();
-        answer
+        result
     }
 
     fn try_apply(&mut self, step: &Step) -> Result<Answer, Error> {
@@ -350,15 +351,15 @@ enum Planned {
     Txn(bool, Vec<Planned>),
 }
 
-/// An operation on a way through the branches, and its place at each level of nesting.
+/// An operation on a path through the branches, with its position at each nesting level.
 type Placed = (Vec<usize>, Request);
 
-/// The model's own reading of which transactions write a key twice: along no way through the
-/// branches may a key be put twice, or put and deleted.
+/// The model's independent duplicate key check: no path through the branches may put a key twice,
+/// or both put and delete it.
 fn check_duplicates(txn: &TxnRequest) -> Result<(), Error> {
-    for way in ways(&txn.success).into_iter().chain(ways(&txn.failure)) {
-        for (first, (at, request)) in way.iter().enumerate() {
-            for (other_at, other) in &way[first + 1..] {
+    for path in ways(&txn.success).into_iter().chain(ways(&txn.failure)) {
+        for (first, (at, request)) in path.iter().enumerate() {
+            for (other_at, other) in &path[first + 1..] {
                 let writes_twice = match (request, other) {
                     (Request::RequestPut(a), Request::RequestPut(b)) => a.key == b.key,
                     (Request::RequestDeleteRange(delete), Request::RequestPut(put)) => {
@@ -386,49 +387,50 @@ fn deletes(delete: &DeleteRangeRequest, put: &PutRequest) -> bool {
     }
 }
 
-/// etcd does not see that a nested transaction deletes what one beside it, before it, has put.
+/// etcd does not detect that a nested transaction deletes a key that an earlier sibling transaction
+/// put.
 fn is_overlooked(put: &[usize], delete: &[usize]) -> bool {
     let shared = put.iter().zip(delete).take_while(|(a, b)| a == b).count();
     put.len() > shared + 1 && delete.len() > shared + 1
 }
 
-/// All ways through a branch.
+/// Returns all execution paths through a branch.
 fn ways(ops: &[RequestOp]) -> Vec<Vec<Placed>> {
     let mut all: Vec<Vec<Placed>> = vec![Vec::new()];
-    for (place, op) in ops.iter().enumerate() {
+    for (position, op) in ops.iter().enumerate() {
         let Some(request) = &op.request else { continue };
         let nested = match request {
             Request::RequestTxn(txn) => [ways(&txn.success), ways(&txn.failure)].concat(),
             one => vec![vec![(Vec::new(), one.clone())]],
         };
-        let placed = nested.into_iter().map(|way| {
-            let under = |(at, request)| ([vec![place], at].concat(), request);
-            way.into_iter().map(under).collect::<Vec<Placed>>()
+        let placed = nested.into_iter().map(|path| {
+            let under = |(at, request)| ([vec![position], at].concat(), request);
+            path.into_iter().map(under).collect::<Vec<Placed>>()
         });
         let placed: Vec<_> = placed.collect();
         all = all
             .iter()
-            .flat_map(|way| placed.iter().map(|end| [way.clone(), end.clone()].concat()))
+            .flat_map(|path| placed.iter().map(|end| [path.clone(), end.clone()].concat()))
             .collect();
     }
     all
 }
 
 async fn apply(instance: &Instance, step: &Step) -> Answer {
-    let answer = try_apply(instance, step).await;
-    let mut answer = answer.unwrap_or_else(Answer::Failed);
-    // The model has no ids.
-    let header = match &mut answer {
+    let result = try_apply(instance, step).await;
+    let mut result = result.unwrap_or_else(Answer::Failed);
+    // The model has no IDs.
+    let header = match &mut result {
         Answer::Range(response) => &mut response.header,
         Answer::Put(response) => &mut response.header,
         Answer::Delete(response) => &mut response.header,
         Answer::Txn(response) => &mut response.header,
-        _ => return answer,
+        _ => return result,
     };
     if let Some(header) = header {
         (header.cluster_id, header.member_id, header.raft_term) = (0, 0, 0);
     }
-    answer
+    result
 }
 
 async fn try_apply(instance: &Instance, step: &Step) -> Result<Answer, Error> {
@@ -475,12 +477,12 @@ fn key() -> impl Strategy<Value = Bytes> {
     ]
 }
 
-/// One of so many that they fill several buckets of the counts.
+/// Returns one of the numbered keys. There are enough of them to fill several count buckets.
 fn numbered(number: usize) -> Bytes {
     Bytes::from(format!("n{number:02}"))
 }
 
-/// All of them at once.
+/// Returns a transaction that puts all numbered keys.
 fn many() -> Step {
     let put = |number| RequestOp {
         request: Some(Request::RequestPut(PutRequest {
@@ -535,7 +537,7 @@ fn range() -> impl Strategy<Value = RangeRequest> {
 fn put() -> impl Strategy<Value = PutRequest> {
     let value = prop_oneof![
         8 => (0..4u8, 0..20usize).prop_map(|(byte, len)| vec![byte; len]),
-        // A blob, in several pieces.
+        // A blob with several chunks.
         1 => (0..4u8, 65_537..140_000usize).prop_map(|(byte, len)| vec![byte; len]),
     ];
     let lease = prop_oneof![3 => Just(0i64), 1 => 1..4i64];
@@ -563,7 +565,8 @@ fn put() -> impl Strategy<Value = PutRequest> {
 fn delete() -> impl Strategy<Value = DeleteRangeRequest> {
     (key(), range_end(), any::<bool>()).prop_map(|(key, range_end, prev_kv)| DeleteRangeRequest {
         key,
-        // An open end is exempt from the check for duplicates, which the model does not copy.
+        // etcd exempts open-ended ranges from the duplicate check. The model does not, so avoid
+        // them.
         range_end: if range_end.as_ref() == b"\0" {
             Bytes::new()
         } else {
@@ -640,15 +643,15 @@ fn steps() -> impl Strategy<Value = Vec<Step>> {
     prop::collection::vec(step, 1..60)
 }
 
-/// No cache, one that must forget all the time, one that knows everything.
+/// Generates a cache size: disabled, constantly evicting, or large enough for everything.
 fn cache_bytes() -> impl Strategy<Value = usize> {
     prop_oneof![Just(0), Just(2_000), Just(1 << 30)]
 }
 
-/// Opens the instance through each of `stores`, which hold the same data, and lets these servers
-/// take the steps in turn.
+/// Opens one server on each of `stores`, which hold the same data, and sends the steps to them in
+/// rotation.
 fn check(stores: &[Store], reopen: bool, cache_bytes: usize, steps: &[Step]) {
-    // Where nothing waits for other threads, pauses need not last.
+    // In-memory stores never wait for other threads, so the clock can be paused.
     let is_in_memory = match &stores[0] {
         Store::Faulty(store) => store.is_in_memory(),
         store => matches!(store, Store::Memory(_)),
@@ -660,7 +663,7 @@ fn check(stores: &[Store], reopen: bool, cache_bytes: usize, steps: &[Step]) {
         .expect("a runtime");
     runtime.block_on(async {
         let mut model = Model::new();
-        // A cluster outlives the test.
+        // Use a unique name, because a FoundationDB cluster outlives the test.
         let name = rand::random::<u64>().to_string();
         let mut instances = Vec::new();
         for store in stores {
@@ -680,14 +683,14 @@ fn check(stores: &[Store], reopen: bool, cache_bytes: usize, steps: &[Step]) {
                 instances[turn] = open(&stores[turn], &name, cache_bytes).await;
             }
             let expected = model.apply(step);
-            let answer = loop {
+            let result = loop {
                 match apply(&instances[turn], step).await {
-                    // Reads do not hide that a store is out of reach; here it is for a moment.
+                    // Reads report an unavailable store. The injected outage is brief, so retry.
                     Answer::Failed(Error::Store(_)) => {}
-                    answer => break answer,
+                    result => break result,
                 }
             };
-            assert_eq!(answer, expected, "step {number}: {step:?}");
+            assert_eq!(result, expected, "step {number}: {step:?}");
         }
         set_rates(stores, Rates::default());
         check_what_compaction_leaves(&stores[0], &name, &instances, &mut model).await;
@@ -715,13 +718,13 @@ fn set_rates(stores: &[Store], rates: Rates) {
     }
 }
 
-/// Another server of a cluster.
+/// Opens another connection to a FoundationDB cluster.
 fn fdb(cluster: &Cluster) -> Store {
     let runtime = tokio::runtime::Runtime::new().expect("a runtime");
     Store::Fdb(runtime.block_on(Fdb::of(cluster)))
 }
 
-/// After a compaction to the newest revision, the store holds the live keys and nothing else.
+/// Checks that after compacting to the latest revision, the store holds only the live keys.
 async fn check_what_compaction_leaves(
     store: &Store,
     name: &str,
@@ -729,7 +732,7 @@ async fn check_what_compaction_leaves(
     model: &mut Model,
 ) {
     let instance = &servers[0];
-    // A deletion at the compacted revision would stay.
+    // End with a put, because a deletion at the compaction revision would be kept.
     let last = Step::Put(PutRequest {
         key: Bytes::from_static(b"z"),
         ..Default::default()
@@ -741,13 +744,13 @@ async fn check_what_compaction_leaves(
     let layout = Layout::new(store.instance_prefix(name).await.expect("a prefix"));
     let live = model.at(i64::MAX);
     let is_blob = |kv: &&KeyValue| kv.value.len() > BLOB_THRESHOLD_BYTES;
-    let pieces = |kv: &KeyValue| kv.value.len().div_ceil(BLOB_CHUNK_BYTES);
+    let chunks = |kv: &KeyValue| kv.value.len().div_ceil(BLOB_CHUNK_BYTES);
     let is_indexed = |kv: &&KeyValue| kv.version % INDEX_STRIDE == 0;
     let expected = [
         (b'c', live.len()),
         (b'h', live.len()),
         (b'k', live.values().filter(is_indexed).count()),
-        (b'b', live.values().filter(is_blob).map(pieces).sum()),
+        (b'b', live.values().filter(is_blob).map(chunks).sum()),
         (b'a', live.values().filter(|kv| kv.lease != 0).count()),
         (b'l', model.leases.len()),
         (b'd', model.leases.len()),
@@ -771,31 +774,31 @@ proptest! {
     #![proptest_config(ProptestConfig { cases: 96, ..ProptestConfig::default() })]
 
     #[test]
-    fn memory_answers_as_the_model(steps in steps(), cache in cache_bytes()) {
+    fn memory_store_matches_model(steps in steps(), cache in cache_bytes()) {
         check(&[Store::Memory(Memory::new())], true, cache, &steps);
     }
 
     #[test]
-    fn a_store_of_small_batches_answers_as_the_model(steps in steps(), cache in cache_bytes()) {
-        // Values of several pieces must be staged.
+    fn store_with_small_batches_matches_model(steps in steps(), cache in cache_bytes()) {
+        // With these limits, multi-chunk values must be staged.
         let limits = Limits { batch_bytes: 280_000, key_bytes: 10_000, value_bytes: 100_000 };
         check(&[Store::Memory(Memory::with_limits(limits))], true, cache, &steps);
     }
 
     #[test]
-    fn a_store_that_fails_answers_as_the_model(steps in steps(), cache in cache_bytes(), seed in any::<u64>()) {
+    fn faulty_store_matches_model(steps in steps(), cache in cache_bytes(), seed in any::<u64>()) {
         let store = Faulty::new(Store::Memory(Memory::new()), seed, Rates::default());
         check(&[Store::Faulty(store)], false, cache, &steps);
     }
 
     #[test]
-    fn two_servers_in_turn_answer_as_the_model(steps in steps(), cache in cache_bytes()) {
+    fn two_servers_match_model(steps in steps(), cache in cache_bytes()) {
         let store = Store::Memory(Memory::shared());
         check(&[store.clone(), store], true, cache, &steps);
     }
 
     #[test]
-    fn two_servers_on_a_store_that_fails_answer_as_the_model(steps in steps(), cache in cache_bytes(), seed in any::<u64>()) {
+    fn two_servers_on_faulty_store_match_model(steps in steps(), cache in cache_bytes(), seed in any::<u64>()) {
         let memory = Store::Memory(Memory::shared());
         let store = |seed| Store::Faulty(Faulty::new(memory.clone(), seed, Rates::default()));
         check(&[store(seed), store(!seed)], false, cache, &steps);
@@ -803,25 +806,25 @@ proptest! {
 }
 
 proptest! {
-    // Every case opens a store and waits for its disk.
+    // Use fewer cases, because each one opens a store on disk.
     #![proptest_config(ProptestConfig { cases: 12, ..ProptestConfig::default() })]
 
     #[test]
-    fn local_answers_as_the_model(steps in steps(), cache in cache_bytes()) {
+    fn local_store_matches_model(steps in steps(), cache in cache_bytes()) {
         let directory = tempfile::tempdir().expect("a directory");
         let store = Local::open(directory.path(), BlockCache::default()).expect("the store opens");
         check(&[Store::Local(store)], true, cache, &steps);
     }
 
     #[test]
-    fn a_group_of_one_answers_as_the_model(steps in steps(), cache in cache_bytes()) {
+    fn single_member_cluster_matches_model(steps in steps(), cache in cache_bytes()) {
         let directory = tempfile::tempdir().expect("a directory");
         let store = Store::Raft(alone(directory.path()));
         check(&[store], true, cache, &steps);
     }
 
     #[test]
-    fn two_servers_on_foundationdb_answer_as_the_model(steps in steps(), cache in cache_bytes(), seed in any::<u64>()) {
+    fn two_servers_on_foundationdb_match_model(steps in steps(), cache in cache_bytes(), seed in any::<u64>()) {
         if let Some(cluster) = Cluster::get("fdb model") {
             let stores = [fdb(cluster), fdb(cluster)];
             check(&stores, true, cache, &steps);
@@ -832,9 +835,9 @@ proptest! {
     }
 }
 
-/// In turn, with and without faults.
+/// Sends the steps to the members in rotation, with and without faults.
 #[test]
-fn members_of_a_group_answer_as_the_model() {
+fn raft_cluster_matches_model() {
     let root = tempfile::tempdir().expect("a directory");
     let trio = Trio::new(root.path().to_owned());
     let runtime = tokio::runtime::Runtime::new().expect("a runtime");
@@ -855,5 +858,5 @@ fn members_of_a_group_answer_as_the_model() {
         check(&failing, false, cache, &steps);
         Ok(())
     });
-    ran.expect("the model is right");
+    ran.expect("the cluster matches the model");
 }

@@ -1,4 +1,5 @@
-//! Servers that count together, also on stores that have elections and notices of their own: FoundationDB, and groups.
+//! Tests of servers that increment a shared counter, including on stores with their own elections
+//! and change notifications: FoundationDB and Raft.
 
 use super::*;
 use crate::pb::mvccpb::event::EventType;
@@ -6,10 +7,10 @@ use crate::store::fdb::{Fdb, cluster::Cluster};
 use crate::store::raft::tests::{CLUSTER, Trio, alone};
 use std::collections::HashMap;
 
-/// Adds one to the number at a key, as a client does who knows that others do the same.
+/// Increments the number at a key with a compare-and-swap loop.
 async fn increment(server: &Server, key: &'static str) {
     loop {
-        // The store may be out of reach for a moment.
+        // The store may be briefly unavailable.
         let Ok(found) = server.get(key).await else {
             continue;
         };
@@ -26,12 +27,12 @@ fn number(kv: &KeyValue) -> i64 {
     std::str::from_utf8(&kv.value).unwrap().parse().unwrap()
 }
 
-/// Counts to a number with all servers at once, on stores that fail. All increments are there in
-/// the end, and a watcher of each server sees every one of them once.
+/// Increments a counter from all servers concurrently, with store faults. No increment may be lost,
+/// and a watcher on each server must see each one exactly once.
 async fn count_together(servers: &[Server]) {
     const TASKS: usize = 3;
     const INCREMENTS: usize = 20;
-    // Seldom enough that a page of history is read within a few attempts.
+    // Keep outages rare enough that a page of history can be read within a few attempts.
     let rates = Rates {
         unavailable: 0.002,
         ..Rates::ALL
@@ -69,7 +70,7 @@ async fn count_together(servers: &[Server]) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn servers_count_together() {
+async fn concurrent_increments_are_not_lost() {
     let memory = Memory::shared();
     let mut servers = Vec::new();
     for name in ["a", "b", "c"] {
@@ -79,7 +80,7 @@ async fn servers_count_together() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn servers_on_foundationdb_are_one_etcd() {
+async fn servers_on_foundationdb_behave_as_one_etcd() {
     let Some(cluster) = Cluster::get("fdb servers") else {
         return;
     };
@@ -92,7 +93,7 @@ async fn servers_on_foundationdb_are_one_etcd() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn members_of_a_group_are_one_etcd() {
+async fn raft_members_behave_as_one_etcd() {
     let root = tempfile::tempdir().unwrap();
     let trio = Trio::new(root.path().to_owned());
     trio.leader().await;
@@ -104,38 +105,38 @@ async fn members_of_a_group_are_one_etcd() {
         let header = server.instance.header();
         assert_eq!((header.cluster_id, header.member_id), (CLUSTER, id));
         let (leader, _) = trio.leader().await;
-        let mut told = server.instance.leadership();
-        let known = told.wait_for(|told| told.leader == Some(leader));
+        let mut leadership = server.instance.leadership();
+        let known = leadership.wait_for(|leadership| leadership.leader == Some(leader));
         timeout(FOREVER, known).await.unwrap().unwrap();
     }
     are_one_etcd(servers).await;
 }
 
-/// A tenant's keyspace is closed where nobody is connected to it, while the store stays open.
+/// A server closes a tenant's keyspace when it has no clients, while the store stays open.
 #[tokio::test]
-async fn who_has_closed_a_keyspace_does_not_lead_it() {
+async fn closing_a_keyspace_releases_its_leadership() {
     let Some(cluster) = Cluster::get("a closed keyspace on FoundationDB") else {
         return;
     };
     let store = Fdb::of(cluster).await;
     let first = Server::open_on(Store::Fdb(store.clone()), "a", None).await;
-    let leads = |told: &Leadership| told.leads();
-    let mut told = first.instance.leadership();
-    told.wait_for(leads).await.unwrap();
+    let leads = |leadership: &Leadership| leadership.leads();
+    let mut leadership = first.instance.leadership();
+    leadership.wait_for(leads).await.unwrap();
     let other = Store::Fdb(Fdb::of(cluster).await);
     let second = Server::open_on(other, "b", None).await;
     first.instance.close().await;
-    drop((first, told));
-    let mut told = second.instance.leadership();
-    timeout(FOREVER, told.wait_for(leads))
+    drop((first, leadership));
+    let mut leadership = second.instance.leadership();
+    timeout(FOREVER, leadership.wait_for(leads))
         .await
         .unwrap()
         .unwrap();
 }
 
-/// The member that leads may not have a tenant's keyspace open.
+/// The Raft leader may not have the tenant's keyspace open.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_tenants_leases_end_whichever_member_he_is_connected_to() {
+async fn tenant_leases_expire_on_a_follower() {
     let root = tempfile::tempdir().unwrap();
     let trio = Trio::new(root.path().to_owned());
     let (leader, _) = trio.leader().await;
@@ -145,16 +146,16 @@ async fn a_tenants_leases_end_whichever_member_he_is_connected_to() {
     };
     let store = Store::Raft(trio.get(leader % 3 + 1));
     let server = Server::open_with(store, None, options).await;
-    // On a busy machine the first write may take long.
+    // Use a generous TTL, because the first write may be slow on a busy machine.
     let id = server.grant(5).await;
     server.put("k", "v", id).await;
     server.watch_from(2).await.until(3).await;
     assert!(server.get("k").await.unwrap().is_none());
 }
 
-/// A server that takes itself to be alone, and is not, learns of it by what it cannot write.
+/// A server that wrongly assumes it is the only writer finds out from a write conflict.
 #[tokio::test]
-async fn who_is_not_alone_finds_out() {
+async fn server_detects_another_writer() {
     let root = tempfile::tempdir().unwrap();
     let store = Store::Raft(alone(root.path()));
     let mut servers = Vec::new();
@@ -174,10 +175,10 @@ async fn who_is_not_alone_finds_out() {
     }
 }
 
-/// Members leave, in good order and without a word, and come back: nothing is lost, and a watcher
-/// of whoever comes back sees all of it.
+/// Members stop, gracefully or not, and restart. No write is lost, and a watcher on the restarted
+/// member sees every event.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn members_of_a_group_come_and_go() {
+async fn member_restarts_lose_no_writes() {
     let root = tempfile::tempdir().unwrap();
     let trio = Trio::new(root.path().to_owned());
     trio.leader().await;
@@ -220,9 +221,9 @@ async fn members_of_a_group_come_and_go() {
     }
 }
 
-/// Without a quorum nothing can be written any more, so an end waits for nothing.
+/// Without a quorum no write can succeed, so shutdown does not wait for one.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_server_without_a_quorum_ends_in_time() {
+async fn server_without_quorum_shuts_down_in_time() {
     let root = tempfile::tempdir().unwrap();
     let trio = Trio::new(root.path().to_owned());
     let (leader, raft) = trio.leader().await;
@@ -237,19 +238,20 @@ async fn a_server_without_a_quorum_ends_in_time() {
         server.instance.close().await;
         raft.close().await.unwrap();
     };
-    // Its own limits add up to less than three seconds.
+    // The shutdown timeouts add up to less than three seconds.
     timeout(Duration::from_secs(8), end).await.unwrap();
 }
 
-/// Servers that have their own elections and notices, and take their own time.
+/// Checks that servers behave as one etcd, using the store's real elections and notifications and
+/// the real clock.
 async fn are_one_etcd(servers: Vec<Server>) {
     count_together(&servers).await;
     for server in &servers {
         let revision = server.put("k", "v", 0).await.header.unwrap().revision;
         timeout(FOREVER, server.compact(revision)).await.unwrap();
     }
-    // A watcher begins at what its server knows, and of what the others have compacted it is told
-    // no more.
+    // A watch starts at its server's latest known revision. Read first, so that it does not start
+    // at a revision that another server has compacted.
     servers[0].get("k").await.unwrap();
     let mut watch = servers[0].watch().await;
     let mut newest = 0;

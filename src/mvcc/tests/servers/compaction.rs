@@ -1,4 +1,4 @@
-//! What compactions delete, and who does it.
+//! Tests of what compaction deletes and which server deletes it.
 
 use super::*;
 use crate::mvcc::keyspace::{BlobRef, Change, Current, Replaced, Revision, Value};
@@ -7,14 +7,14 @@ use crate::mvcc::maintenance::compaction::{AutoCompaction, Holders};
 use crate::store::testing::faulty::ZOMBIE_CALLS_MAX;
 
 #[tokio::test(start_paused = true)]
-async fn a_physical_compaction_ends_on_every_server() {
+async fn physical_compaction_completes_on_every_server() {
     for leaderships in [[LEADS, FOLLOWS], [FOLLOWS, LEADS], [LEADS, LEADS]] {
         let memory = Memory::shared();
         let servers = [
             Server::open(&memory, "a", leaderships[0]).await,
             Server::open(&memory, "b", leaderships[1]).await,
         ];
-        // Several pages of it.
+        // Write several pages of history.
         for number in 0..2500 {
             servers[number % 2].put("k", "v", 0).await;
         }
@@ -27,15 +27,15 @@ async fn a_physical_compaction_ends_on_every_server() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_physical_compaction_of_damaged_history_fails_on_every_server() {
+async fn physical_compaction_of_corrupt_history_fails_on_every_server() {
     let memory = Memory::shared();
     let leader = Server::open(&memory, "a", LEADS).await;
     for _ in 0..3 {
         leader.put("k", "v", 0).await;
     }
     let other = Server::open(&memory, "b", FOLLOWS).await;
-    let damaged = layout(&memory).await.history(Revision::first_of(3));
-    apply(&memory, vec![Op::Set(damaged, Bytes::new())]);
+    let corrupt = layout(&memory).await.history(Revision::first_of(3));
+    apply(&memory, vec![Op::Set(corrupt, Bytes::new())]);
     let compact = async |server: &Server, revision| {
         let request = CompactionRequest {
             revision,
@@ -50,10 +50,10 @@ async fn a_physical_compaction_of_damaged_history_fails_on_every_server() {
     assert_eq!(compact(&other, 4).await, Error::NotDeleted);
 }
 
-/// Watchers that have everything are told of what a compaction takes, as by etcd, also where the
-/// store cannot be read for a while; for longer they are ended.
+/// As in etcd, a synced watcher receives the events that a compaction removes, even across a short
+/// store outage. After a longer outage it is cancelled.
 #[tokio::test(start_paused = true)]
-async fn a_compaction_ends_no_watcher_of_a_server_that_lags_a_little() {
+async fn compaction_does_not_cancel_watchers_of_a_slightly_lagging_server() {
     let memory = Memory::shared();
     let leader = Server::open(&memory, "a", LEADS).await;
     let lagging = Server::open(&memory, "b", FOLLOWS).await;
@@ -63,7 +63,7 @@ async fn a_compaction_ends_no_watcher_of_a_server_that_lags_a_little() {
         ..Rates::default()
     };
     let little = compaction::DELETION_DELAY / 2;
-    for (lag, is_told) in [(little, true), (2 * compaction::DELETION_DELAY, false)] {
+    for (lag, gets_events) in [(little, true), (2 * compaction::DELETION_DELAY, false)] {
         lagging.store.set_rates(out_of_reach);
         leader.put("k", "1", 0).await;
         leader.delete("k").await;
@@ -75,11 +75,11 @@ async fn a_compaction_ends_no_watcher_of_a_server_that_lags_a_little() {
         leader.instance.compact(request).await.unwrap();
         sleep(lag).await;
         lagging.store.set_rates(Rates::default());
-        match is_told {
+        match gets_events {
             true => {
-                let told = watch.until(newest).await;
+                let events = watch.until(newest).await;
                 assert_eq!(
-                    told.iter().map(at).collect::<Vec<_>>(),
+                    events.iter().map(at).collect::<Vec<_>>(),
                     [newest - 2, newest - 1, newest]
                 );
             }
@@ -89,7 +89,7 @@ async fn a_compaction_ends_no_watcher_of_a_server_that_lags_a_little() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn what_a_former_leader_writes_late_does_not_turn_a_compaction_back() {
+async fn delayed_write_of_former_leader_does_not_undo_compaction() {
     let memory = Memory::shared();
     let server = Server::open(&memory, "a", FOLLOWS).await;
     for _ in 0..2500 {
@@ -98,7 +98,7 @@ async fn what_a_former_leader_writes_late_does_not_turn_a_compaction_back() {
     let compaction = server.compact(2501);
     tokio::pin!(compaction);
     assert!(timeout(FOREVER, &mut compaction).await.is_err());
-    // The first page of the former leader, on its way for longer than all that follows takes.
+    // The former leader's first batch of deletions is delayed until the compaction has completed.
     let layout = layout(&memory).await;
     let late = Faulty::new(Store::Memory(memory.clone()), 0, Rates::default());
     late.script([Some(Fault::Zombie)]);
@@ -123,7 +123,7 @@ async fn what_a_former_leader_writes_late_does_not_turn_a_compaction_back() {
     }
 }
 
-/// Deletes in the place of a server that leads.
+/// Returns a background job that acts as the leader.
 async fn deleting(memory: &Memory) -> Job {
     Job {
         is_everybodys: false,
@@ -134,14 +134,14 @@ async fn deleting(memory: &Memory) -> Job {
     }
 }
 
-/// Where the next deletion begins.
+/// Returns the revision at which the next deletion starts.
 async fn next(job: &Job) -> Revision {
     let view = job.store.view(Consistency::Linearizable).await.unwrap();
     compaction::next(&view, &job.layout).await.unwrap()
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_server_that_knows_of_an_older_compaction_turns_nothing_back() {
+async fn older_compaction_revision_does_not_undo_progress() {
     let memory = Memory::shared();
     let server = Server::open(&memory, "a", FOLLOWS).await;
     for _ in 0..2500 {
@@ -156,10 +156,10 @@ async fn a_server_that_knows_of_an_older_compaction_turns_nothing_back() {
     assert_eq!((deleted.unwrap(), next(&job).await), (500, before));
 }
 
-/// A server ends in the midst of a large deletion, at the compacted revision or before it, and the next one knows of
-/// another compaction alone.
+/// A server stops partway through the tombstones of a large deletion, at or before the compaction
+/// revision. The next server knows only of a different compaction.
 #[tokio::test(start_paused = true)]
-async fn a_compaction_that_was_left_unfinished_leaves_no_deletions_behind() {
+async fn interrupted_compaction_leaves_no_tombstones() {
     for is_later_known in [true, false] {
         let memory = Memory::shared();
         let server = Server::open(&memory, "a", FOLLOWS).await;
@@ -200,7 +200,7 @@ async fn a_compaction_that_was_left_unfinished_leaves_no_deletions_behind() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_compaction_that_is_held_deletes_nothing_until_nobody_holds_it() {
+async fn held_compaction_deletes_nothing_until_released() {
     let memory = Memory::shared();
     let server = Server::open(&memory, "a", LEADS).await;
     for _ in 0..10 {
@@ -221,14 +221,14 @@ async fn a_compaction_that_is_held_deletes_nothing_until_nobody_holds_it() {
     let ended = timeout(Duration::from_secs(10), &mut compaction).await;
     ended.unwrap();
     let view = store.view(Consistency::Linearizable).await.unwrap();
-    // Who has died leaves nothing.
+    // The record of a holder that stopped renewing is removed.
     let left = layout.meta("compaction held/0000000000000001");
     assert_eq!(view.get(&left).await, Ok(None));
 }
 
-/// The clock of who holds it may be wrong, or that of who deletes.
+/// The clock of the holder or of the deleting server may be wrong.
 #[tokio::test(start_paused = true)]
-async fn a_compaction_is_held_whatever_the_time_is_elsewhere() {
+async fn compaction_hold_tolerates_clock_skew() {
     let memory = Memory::shared();
     let server = Server::open(&memory, "a", LEADS).await;
     for _ in 0..10 {
@@ -247,7 +247,8 @@ async fn a_compaction_is_held_whatever_the_time_is_elsewhere() {
     timeout(FOREVER, compaction).await.unwrap();
 }
 
-/// The change of a revision that gives the one key a value, in place of that of the revision before.
+/// Returns the history record of a put to `k` at revision `main` that replaces the previous
+/// revision's value.
 fn overwrite(layout: &Layout, main: i64, value: Value) -> Op {
     let replaced = (main > 2).then(|| Replaced {
         revision: Revision::first_of(main - 1),
@@ -269,13 +270,13 @@ fn overwrite(layout: &Layout, main: i64, value: Value) -> Op {
     Op::Set(layout.history(Revision::first_of(main)), change.encode())
 }
 
-/// No more, or a store might refuse it, and no less where reading takes long.
+/// A larger batch might exceed the store's limit. The batch must not shrink when reads are slow.
 #[tokio::test(start_paused = true)]
-async fn a_batch_of_deletions_is_for_what_is_read_at_once() {
+async fn deletion_batch_covers_one_page_of_history() {
     for delay in [Duration::ZERO, Duration::from_secs(2)] {
         let memory = Memory::new();
         let layout = layout(&memory).await;
-        // Four of them are read at once.
+        // One page holds four of these values.
         let value = Value::Inline(vec![b'v'; 300_000].into());
         let write = |main| overwrite(&layout, main, value.clone());
         apply(&memory, (2..=9).map(write).collect());
@@ -297,13 +298,13 @@ async fn a_batch_of_deletions_is_for_what_is_read_at_once() {
     }
 }
 
-/// A store may read them for that, whether it packs what is appended or not.
+/// A store may have to read the values to delete them, whether or not it packs appended records.
 #[tokio::test]
-async fn a_batch_of_deletions_has_few_large_values() {
+async fn deletion_batch_limits_large_values() {
     for packs in [false, true] {
         let memory = Memory::new();
         let layout = layout(&memory).await;
-        // Two of them are enough.
+        // Two of these values reach the limit.
         let write = |main: i64| {
             let blob = BlobRef {
                 id: main.unsigned_abs().into(),
@@ -332,9 +333,9 @@ async fn a_batch_of_deletions_has_few_large_values() {
     }
 }
 
-/// The other one would compact earlier, and more.
+/// The other server has a shorter retention, so it would compact earlier and further.
 #[tokio::test(start_paused = true)]
-async fn of_several_servers_only_the_one_that_leads_compacts_by_itself() {
+async fn only_the_leader_auto_compacts() {
     let memory = Memory::shared();
     let age = Duration::from_secs(100);
     let open = async |name: &str, leadership, age| {
@@ -360,9 +361,9 @@ async fn of_several_servers_only_the_one_that_leads_compacts_by_itself() {
     assert_eq!(history(&memory).await, [4, 5, 6]);
 }
 
-/// It heeds no samples from before its start, but the others do.
+/// A server ignores revision samples from before its start, but other servers still use them.
 #[tokio::test(start_paused = true)]
-async fn a_server_that_leads_for_a_moment_forgets_no_samples() {
+async fn brief_leadership_keeps_revision_samples() {
     let memory = Memory::shared();
     let age = Duration::from_secs(100);
     let open = async |name: &str| {
@@ -394,9 +395,9 @@ async fn open_with_age(memory: &Memory, age: Duration, is_tenant: bool) -> Serve
     Server::open_with(Store::Memory(memory.clone()), Some(LEADS), options).await
 }
 
-/// Such as that of a tenant who comes every ten minutes, where the history of an hour is kept.
+/// For example, a tenant connects every ten minutes and the retention is one hour.
 #[tokio::test(start_paused = true)]
-async fn a_keyspace_that_is_open_for_short_times_is_compacted_by_itself() {
+async fn briefly_opened_keyspace_is_auto_compacted() {
     let memory = Memory::new();
     let age = Duration::from_secs(100);
     for _ in 2..=7 {
@@ -408,7 +409,7 @@ async fn a_keyspace_that_is_open_for_short_times_is_compacted_by_itself() {
     let _server = open_with_age(&memory, age, true).await;
     sleep(age / 100).await;
     assert_eq!(history(&memory).await, [3, 4, 5, 6, 7]);
-    // Nobody writes, so there is nothing to note.
+    // Without writes, no new sample is recorded.
     let key = layout(&memory).await.meta("compaction samples");
     let samples = || memory.view().unwrap().get(&key);
     let before = samples();
@@ -417,9 +418,9 @@ async fn a_keyspace_that_is_open_for_short_times_is_compacted_by_itself() {
     assert_eq!(samples(), before);
 }
 
-/// They were noted by a wrong clock, or before the store was put back.
+/// Such samples come from a wrong clock or from before the store was restored.
 #[tokio::test(start_paused = true)]
-async fn samples_of_what_is_to_come_are_not_heeded() {
+async fn samples_from_the_future_are_ignored() {
     let memory = Memory::new();
     let age = Duration::from_secs(100);
     let server = open_with_age(&memory, age, true).await;
@@ -436,9 +437,9 @@ async fn samples_of_what_is_to_come_are_not_heeded() {
     assert_eq!(history(&memory).await, [3, 4]);
 }
 
-/// The clock may have been another one then, and what it says to be old may be new.
+/// The clock may have changed since then, so a revision that looks old may be recent.
 #[tokio::test(start_paused = true)]
-async fn samples_from_before_a_start_are_a_tenants_alone() {
+async fn only_tenants_use_samples_from_before_startup() {
     let age = Duration::from_secs(100);
     for (is_tenant, oldest) in [(false, 2), (true, 3)] {
         let memory = Memory::new();

@@ -1,4 +1,4 @@
-//! Leases that any server grants, keeps alive and ends.
+//! Tests of leases that are granted, renewed and revoked on different servers.
 
 use super::*;
 use crate::mvcc::keyspace::{Due, LeaseRecord};
@@ -7,7 +7,7 @@ use crate::pb::mvccpb::event::EventType;
 use std::collections::BTreeSet;
 use tokio::time::Instant;
 
-/// Puts so many keys with a lease.
+/// Puts `keys` keys attached to a lease.
 async fn put_many(server: &Server, keys: u8, lease: i64) {
     for number in 0..keys {
         let put = PutRequest {
@@ -20,7 +20,7 @@ async fn put_many(server: &Server, keys: u8, lease: i64) {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_lease_of_another_server_expires_once() {
+async fn lease_granted_by_another_server_expires_once() {
     for leaderships in [[FOLLOWS, LEADS], [LEADS, LEADS], [LEADS, FOLLOWS]] {
         let memory = Memory::shared();
         let a = Server::open(&memory, "a", leaderships[0]).await;
@@ -45,7 +45,7 @@ async fn a_lease_of_another_server_expires_once() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_lease_kept_alive_on_any_server_lives_on() {
+async fn lease_can_be_renewed_on_any_server() {
     let memory = Memory::shared();
     let a = Server::open(&memory, "a", FOLLOWS).await;
     let b = Server::open(&memory, "b", LEADS).await;
@@ -53,7 +53,7 @@ async fn a_lease_kept_alive_on_any_server_lives_on() {
     let granted = keys(&memory, b'd').await;
     sleep(Duration::from_millis(1900)).await;
     assert_eq!(b.keep_alive(id).await, 2);
-    // Only the time it is due moves it.
+    // The expiry index entry moves only when it becomes due.
     assert_eq!(keys(&memory, b'd').await, granted);
     sleep(Duration::from_millis(700)).await;
     let moved = keys(&memory, b'd').await;
@@ -62,7 +62,7 @@ async fn a_lease_kept_alive_on_any_server_lives_on() {
     assert_eq!(a.keep_alive(id).await, 2);
     sleep(Duration::from_millis(2600)).await;
     assert_eq!(b.keep_alive(id).await, 0);
-    // One that is ended by its owner takes its entry along, wherever that stands.
+    // Revoking a lease removes its expiry index entry, wherever it has moved.
     let id = a.grant(2).await;
     sleep(Duration::from_millis(1000)).await;
     b.keep_alive(id).await;
@@ -73,7 +73,7 @@ async fn a_lease_kept_alive_on_any_server_lives_on() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_lease_granted_by_a_clock_that_is_ahead_ends_by_the_clock_that_kept_it_alive() {
+async fn renewal_overrides_deadline_from_a_fast_clock() {
     let memory = Memory::shared();
     let server = Server::open(&memory, "a", LEADS).await;
     let layout = layout(&memory).await;
@@ -96,14 +96,14 @@ async fn a_lease_granted_by_a_clock_that_is_ahead_ends_by_the_clock_that_kept_it
     }
 }
 
-/// Its client may put the keys anew, on condition that there are none.
+/// The client may then recreate the keys on the condition that they do not exist.
 #[tokio::test(start_paused = true)]
-async fn a_lease_that_is_told_to_be_gone_has_left_no_keys() {
+async fn lease_reported_as_expired_has_no_keys_left() {
     let memory = Memory::shared();
-    // Nobody leads, who would end it.
+    // There is no leader to expire the lease.
     let server = Server::open(&memory, "a", FOLLOWS).await;
     let id = server.grant(2).await;
-    // More than end in one revision.
+    // More keys than one revision deletes.
     put_many(&server, 30, id).await;
     sleep(Duration::from_secs(2)).await;
     let renewal = LeaseKeepAliveRequest { id };
@@ -115,9 +115,10 @@ async fn a_lease_that_is_told_to_be_gone_has_left_no_keys() {
     }
 }
 
-/// What is gone costs most stores time to pass, so mostly nobody looks where all is gone.
+/// Most stores are slow to scan deleted records, so the expiry scan usually skips the range it has
+/// already cleared.
 #[tokio::test(start_paused = true)]
-async fn leases_that_should_be_over_for_long_are_looked_for_now_and_then() {
+async fn long_overdue_leases_are_found_by_periodic_full_scan() {
     let memory = Memory::shared();
     let server = Server::open(&memory, "a", LEADS).await;
     let layout = layout(&memory).await;
@@ -133,7 +134,7 @@ async fn leases_that_should_be_over_for_long_are_looked_for_now_and_then() {
         Op::Set(layout.due(due), Bytes::new()),
     ];
     apply(&memory, ops);
-    // Others end in time.
+    // Other leases expire on time.
     server.grant(2).await;
     sleep(Duration::from_secs(3)).await;
     assert_eq!(keys(&memory, b'd').await, [layout.due(due)]);
@@ -141,9 +142,9 @@ async fn leases_that_should_be_over_for_long_are_looked_for_now_and_then() {
     assert_eq!(keys(&memory, b'd').await, Vec::<Bytes>::new());
 }
 
-/// Leases whose keys are more than a batch takes end in several revisions.
+/// A lease with more keys than fit in one batch expires over several revisions.
 #[tokio::test(start_paused = true)]
-async fn a_lease_with_many_keys_ends_too() {
+async fn lease_with_many_keys_expires() {
     let memory = Memory::shared();
     let server = Server::open(&memory, "a", LEADS).await;
     let id = server.grant(2).await;
@@ -159,14 +160,14 @@ async fn a_lease_with_many_keys_ends_too() {
     assert!(keys(&memory, b'l').await.is_empty());
 }
 
-/// Another server may begin to end a lease before a keep-alive is evaluated that came in time.
+/// Another server may start expiring a lease before a timely keep-alive is evaluated.
 #[tokio::test(start_paused = true)]
-async fn a_lease_that_has_lost_keys_is_not_kept_alive() {
+async fn partly_expired_lease_cannot_be_renewed() {
     let memory = Memory::shared();
     let a = Server::open(&memory, "a", FOLLOWS).await;
     let b = Server::open(&memory, "b", FOLLOWS).await;
     let id = a.grant(2).await;
-    // More than end in one revision.
+    // More keys than one revision deletes.
     put_many(&a, 30, id).await;
     sleep(Duration::from_millis(1900)).await;
     a.store.set_rates(Rates {
@@ -187,9 +188,9 @@ async fn a_lease_that_has_lost_keys_is_not_kept_alive() {
     }
 }
 
-/// All writes wait meanwhile, and where the store is elsewhere every read takes a while.
+/// Expiry blocks all writes, and each read is slow on a remote store.
 #[tokio::test(start_paused = true)]
-async fn the_keys_of_leases_that_end_together_are_read_together() {
+async fn keys_of_leases_expiring_together_are_read_concurrently() {
     const LEASES: i64 = 100;
     let server = Server::open(&Memory::shared(), "a", LEADS).await;
     let mut watch = server.watch().await;
@@ -207,9 +208,9 @@ async fn the_keys_of_leases_that_end_together_are_read_together() {
     assert!(begin.elapsed() < Duration::from_secs(5));
 }
 
-/// Whoever led before, and is gone, may have been asked to keep them alive.
+/// Keep-alives may have been sent to the previous leader, which is gone.
 #[tokio::test(start_paused = true)]
-async fn who_has_just_opened_a_keyspace_ends_no_lease_of_a_living_client() {
+async fn newly_opened_keyspace_gives_leases_a_grace_period() {
     let memory = Memory::shared();
     let gone = Server::open(&memory, "gone", FOLLOWS).await;
     let id = gone.grant(2).await;
@@ -223,14 +224,14 @@ async fn who_has_just_opened_a_keyspace_ends_no_lease_of_a_living_client() {
     sleep(Duration::from_secs(2)).await;
     assert_eq!(next.keep_alive(id).await, 2);
     assert_eq!(keys(&memory, b'l').await.len(), 2);
-    // From then on they end in time.
+    // After that, leases expire on time.
     sleep(Duration::from_secs(3)).await;
     assert!(keys(&memory, b'l').await.is_empty());
 }
 
-/// Nobody could renew them meanwhile, and the same server leads as before.
+/// Leases cannot be renewed during the outage, and the leader does not change.
 #[tokio::test(start_paused = true)]
-async fn an_outage_of_the_store_ends_no_lease_of_a_living_client() {
+async fn store_outage_gives_leases_a_grace_period() {
     for memory in [Memory::shared(), Memory::new()] {
         let server = Server::open(&memory, "a", LEADS).await;
         let id = server.grant(2).await;
@@ -240,17 +241,17 @@ async fn an_outage_of_the_store_ends_no_lease_of_a_living_client() {
         });
         sleep(Duration::from_secs(30)).await;
         server.store.set_rates(Rates::default());
-        // The leader has looked when this is over.
+        // Wait for the leader's next expiry scan.
         sleep(Duration::from_secs(1)).await;
         assert_eq!(server.keep_alive(id).await, 2);
-        // Its client is gone.
+        // The client stops renewing.
         sleep(lease::LOST_LEADER_GRACE + Duration::from_secs(1)).await;
         assert!(keys(&memory, b'l').await.is_empty());
     }
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_store_that_fails_now_and_then_keeps_no_lease_alive() {
+async fn intermittent_store_failures_do_not_prevent_expiry() {
     let memory = Memory::shared();
     let server = Server::open(&memory, "a", LEADS).await;
     server.grant(2).await;
@@ -261,7 +262,7 @@ async fn a_store_that_fails_now_and_then_keeps_no_lease_alive() {
                     unavailable,
                     ..Rates::default()
                 });
-                // The leader looks once or twice.
+                // This is long enough for one or two expiry scans.
                 sleep(Duration::from_millis(600)).await;
             }
         }
@@ -269,19 +270,19 @@ async fn a_store_that_fails_now_and_then_keeps_no_lease_alive() {
     timeout(FOREVER, ended).await.unwrap();
 }
 
-/// A disk may take long to fail, and all writes wait meanwhile.
+/// A failing disk read can be slow, and it blocks all writes.
 #[tokio::test(start_paused = true)]
-async fn a_lease_whose_key_is_damaged_is_soon_tried_only_now_and_then() {
+async fn expiry_of_lease_with_corrupt_key_backs_off() {
     let memory = Memory::shared();
     let server = without_cache(&memory).await;
     let id = server.grant(2).await;
     server.put("k", "v", id).await;
     let key = layout(&memory).await.current(b"k");
-    let whole = memory.view().unwrap().get(&key).unwrap();
+    let intact = memory.view().unwrap().get(&key).unwrap();
     apply(&memory, vec![Op::Set(key.clone(), Bytes::new())]);
     sleep(Duration::from_secs(15)).await;
-    apply(&memory, vec![Op::Set(key, whole)]);
-    // Others end in time.
+    apply(&memory, vec![Op::Set(key, intact)]);
+    // Other leases expire on time.
     server.grant(2).await;
     sleep(Duration::from_secs(3)).await;
     assert_eq!(keys(&memory, b'l').await, [layout(&memory).await.lease(id)]);
@@ -289,9 +290,9 @@ async fn a_lease_whose_key_is_damaged_is_soon_tried_only_now_and_then() {
     assert_eq!(keys(&memory, b'l').await, Vec::<Bytes>::new());
 }
 
-/// Others may wait for the rest, such as for a lock.
+/// Other clients may be waiting for the intact keys to be deleted, for example to acquire a lock.
 #[tokio::test(start_paused = true)]
-async fn only_damaged_keys_outlive_their_lease() {
+async fn only_corrupt_keys_outlive_their_lease() {
     for is_revoked in [false, true] {
         let memory = Memory::shared();
         let server = without_cache(&memory).await;
@@ -299,8 +300,8 @@ async fn only_damaged_keys_outlive_their_lease() {
         for key in ["j", "k", "l"] {
             server.put(key, "v", id).await;
         }
-        let damaged = layout(&memory).await.current(b"k");
-        apply(&memory, vec![Op::Set(damaged.clone(), Bytes::new())]);
+        let corrupt = layout(&memory).await.current(b"k");
+        apply(&memory, vec![Op::Set(corrupt.clone(), Bytes::new())]);
         if is_revoked {
             let revoke = || server.instance.lease_revoke(LeaseRevokeRequest { id });
             assert_eq!(revoke().await.err(), Some(Error::Timeout));
@@ -309,36 +310,36 @@ async fn only_damaged_keys_outlive_their_lease() {
         } else {
             sleep(Duration::from_secs(3)).await;
         }
-        assert_eq!(keys(&memory, b'c').await, [damaged]);
+        assert_eq!(keys(&memory, b'c').await, [corrupt]);
     }
 }
 
-/// Each read of a bad sector may take as long as anybody waits for an answer.
+/// Each read of a bad sector can take as long as the request timeout.
 #[tokio::test(start_paused = true)]
-async fn a_key_that_takes_long_to_fail_holds_up_writes_only_now_and_then() {
+async fn slowly_failing_key_rarely_blocks_writes() {
     let memory = Memory::new();
     let server = without_cache(&memory).await;
     let id = server.grant(2).await;
     for key in ["j", "k", "l"] {
         server.put(key, "v", id).await;
     }
-    let damaged = layout(&memory).await.current(b"k");
-    server.store.damage(damaged.clone(), Duration::from_secs(7));
+    let corrupt = layout(&memory).await.current(b"k");
+    server.store.damage(corrupt.clone(), Duration::from_secs(7));
     sleep(Duration::from_secs(60)).await;
-    assert_eq!(keys(&memory, b'c').await, [damaged]);
+    assert_eq!(keys(&memory, b'c').await, [corrupt]);
     let begin = Instant::now();
     server.put("m", "v", 0).await;
     assert!(begin.elapsed() < Duration::from_secs(1));
 }
 
-/// They may be as many as are looked at together.
+/// Corrupt leases may fill an entire expiry batch.
 #[tokio::test(start_paused = true)]
-async fn damaged_leases_keep_none_alive_that_is_due_behind_them() {
+async fn corrupt_leases_do_not_block_expiry_of_later_ones() {
     let memory = Memory::shared();
     let _leader = Server::open(&memory, "a", LEADS).await;
     let layout = layout(&memory).await;
     let due_ms = clock::now_ms();
-    let whole = LeaseRecord {
+    let intact = LeaseRecord {
         ttl_seconds: 2,
         deadline_ms: due_ms,
         due_ms,
@@ -346,7 +347,7 @@ async fn damaged_leases_keep_none_alive_that_is_due_behind_them() {
     let last = lease::MAX_EXPIRING_LEASES as i64 + 1;
     let ops = (1..=last).flat_map(|lease| {
         let record = match lease == last {
-            true => whole.encode(),
+            true => intact.encode(),
             false => Bytes::new(),
         };
         let due = Due { due_ms, lease };

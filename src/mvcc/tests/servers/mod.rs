@@ -1,9 +1,9 @@
-//! Several servers on one store: each test opens the same instance several times, as servers of
-//! different names do, and holds them to what one etcd promises.
+//! Tests of several servers on one store. Each test opens the same instance under different server
+//! names and checks that together they keep the guarantees of one etcd.
 //!
-//! - `clusters`: servers that count together, also on FoundationDB and in a group.
-//! - `compaction`: what compactions delete, and who does it.
-//! - `leases`: leases that any server grants, keeps alive and ends.
+//! - `clusters`: concurrent writes, also on FoundationDB and Raft.
+//! - `compaction`: what compaction deletes and which server deletes it.
+//! - `leases`: leases that are granted, renewed and revoked on different servers.
 
 mod clusters;
 mod compaction;
@@ -35,7 +35,7 @@ use std::time::Duration;
 use tokio::time::{sleep, timeout};
 
 const INSTANCE: &str = "test";
-/// Longer than anything here takes that ends.
+/// A timeout longer than any operation in these tests that terminates.
 pub(crate) const FOREVER: Duration = Duration::from_secs(60);
 const ALL: PageLimit = PageLimit {
     items: usize::MAX,
@@ -57,7 +57,7 @@ pub(crate) const FOLLOWS: Leadership = Leadership {
     until: None,
 };
 
-/// One server: its own way to the store that all share.
+/// A server with its own fault-injecting handle to the shared store.
 pub(crate) struct Server {
     pub(crate) store: Faulty,
     pub(crate) instance: Instance,
@@ -68,7 +68,7 @@ impl Server {
         Self::open_on(Store::Memory(memory.clone()), name, Some(leadership)).await
     }
 
-    /// On any store, which says who leads if the test does not.
+    /// Opens a server on any store. If `leadership` is `None`, the store elects the leader.
     pub(super) async fn open_on(store: Store, name: &str, leadership: Option<Leadership>) -> Self {
         let options = Options {
             name: name.to_owned(),
@@ -89,7 +89,7 @@ impl Server {
         }
         let opened = Instance::open(Store::Faulty(store.clone()), INSTANCE, options);
         let instance = opened.await.unwrap();
-        // Its jobs have had their first look when this is over.
+        // Let the background jobs run once.
         sleep(Duration::from_millis(1)).await;
         Self { store, instance }
     }
@@ -140,7 +140,7 @@ impl Server {
         self.instance.status().await.unwrap().progress.applied
     }
 
-    /// A watcher of everything from now on.
+    /// Watches all keys from the current revision.
     pub(crate) async fn watch(&self) -> Watch {
         self.watch_from(0).await
     }
@@ -158,7 +158,7 @@ impl Server {
         let requests = futures_util::stream::iter([request]).chain(futures_util::stream::pending());
         let responses = self.instance.watch(None, requests);
         let mut responses = responses
-            .map(|answer| answer.map(WatchResponse::from))
+            .map(|output| output.map(WatchResponse::from))
             .boxed();
         assert!(responses.next().await.unwrap().unwrap().created);
         Watch { responses }
@@ -170,7 +170,7 @@ pub(super) struct Watch {
 }
 
 impl Watch {
-    /// The next events, up to that of a revision.
+    /// Returns the next events, up to and including the one at `revision`.
     pub(crate) async fn until(&mut self, revision: i64) -> Vec<Event> {
         let mut events = Vec::<Event>::new();
         while events.last().is_none_or(|last| at(last) < revision) {
@@ -180,7 +180,8 @@ impl Watch {
         events
     }
 
-    /// What it is canceled with, before any further event.
+    /// Asserts that the watch is cancelled before any further event, and returns the compaction
+    /// revision.
     async fn compacted(&mut self) -> i64 {
         let response = timeout(FOREVER, self.responses.next()).await.unwrap();
         let response = response.unwrap().unwrap();
@@ -205,7 +206,7 @@ pub(crate) fn put(key: &'static str, value: Bytes) -> PutRequest {
     }
 }
 
-/// Does all of this.
+/// Returns an unconditional transaction with these operations.
 pub(crate) fn txn(ops: impl IntoIterator<Item = Request>) -> TxnRequest {
     let op = |request| RequestOp {
         request: Some(request),
@@ -216,7 +217,8 @@ pub(crate) fn txn(ops: impl IntoIterator<Item = Request>) -> TxnRequest {
     }
 }
 
-/// Puts a key if it was last written at a revision; 0 is never.
+/// Returns a transaction that puts a key if its mod revision matches. 0 means that the key does not
+/// exist.
 fn put_if(key: &'static str, mod_revision: i64, value: Bytes) -> TxnRequest {
     TxnRequest {
         compare: vec![Compare {
@@ -233,7 +235,7 @@ fn put_if(key: &'static str, mod_revision: i64, value: Bytes) -> TxnRequest {
     }
 }
 
-/// A server that reads whatever it needs from the store.
+/// Opens a server whose reads all go to the store.
 pub(crate) async fn without_cache(memory: &Memory) -> Server {
     let options = Options {
         cache_bytes: 0,
@@ -248,7 +250,7 @@ pub(crate) async fn layout(memory: &Memory) -> Layout {
     Layout::new(store.instance_prefix(INSTANCE).await.unwrap())
 }
 
-/// The keys of a subspace.
+/// Returns the keys of a subspace.
 pub(crate) async fn keys(memory: &Memory, subspace: u8) -> Vec<Bytes> {
     let (start, end) = layout(memory).await.subspace(subspace);
     let view = memory.view().unwrap();
@@ -256,7 +258,7 @@ pub(crate) async fn keys(memory: &Memory, subspace: u8) -> Vec<Bytes> {
     page.items.into_iter().map(|(key, _)| key).collect()
 }
 
-/// The revisions of which something is left.
+/// Returns the revisions that remain in the history.
 async fn history(memory: &Memory) -> Vec<i64> {
     let layout = layout(memory).await;
     let keys = keys(memory, b'h').await;
@@ -277,9 +279,9 @@ pub(crate) fn apply(memory: &Memory, ops: Vec<Op>) {
     memory.apply(batch).unwrap();
 }
 
-/// Nobody writes to this server, and another one deletes its instance.
+/// The server receives no writes, and another server deletes its instance.
 #[tokio::test]
-async fn who_only_reads_notices_that_the_instance_was_deleted() {
+async fn idle_server_detects_instance_deletion() {
     let memory = Memory::shared();
     let server = Server::open(&memory, "a", LEADS).await;
     assert!(!server.instance.is_over());
@@ -291,9 +293,9 @@ async fn who_only_reads_notices_that_the_instance_was_deleted() {
     server.instance.close().await;
 }
 
-/// The disks of a cluster are put back to what they were, and all that its servers see is an outage.
+/// The store's disks are restored from a backup, which the servers observe only as an outage.
 #[tokio::test(start_paused = true)]
-async fn who_knows_more_than_the_store_ends_and_writes_nothing() {
+async fn server_ahead_of_restored_store_stops_without_writing() {
     let restored = Error::InstanceRestored;
     for cache_bytes in [0, Options::default().cache_bytes] {
         let memory = Memory::shared();
@@ -319,7 +321,7 @@ async fn who_knows_more_than_the_store_ends_and_writes_nothing() {
 }
 
 #[tokio::test]
-async fn who_is_asked_for_nothing_notices_that_the_store_was_put_back() {
+async fn idle_server_detects_store_restore() {
     let memory = Memory::shared();
     let server = Server::open(&memory, "a", LEADS).await;
     let key = layout(&memory).await.state();
@@ -331,7 +333,7 @@ async fn who_is_asked_for_nothing_notices_that_the_store_was_put_back() {
     server.instance.close().await;
 }
 
-/// What puts the instance back to what it is now.
+/// Returns the operations that restore the instance to its current state.
 async fn backup(memory: &Memory) -> Vec<Op> {
     let layout = layout(memory).await;
     let (start, end) = (layout.subspace(b'a').0, layout.subspace(b'z').1);
@@ -345,7 +347,8 @@ async fn backup(memory: &Memory) -> Vec<Op> {
         .collect()
 }
 
-/// Puts the store back while a server cannot reach it: that sees it again when another one has written so many batches.
+/// Restores the store while `late` cannot reach it. Access returns after another server has written
+/// `batches` batches.
 async fn put_back_under(late: &Server, memory: &Memory, backup: Vec<Op>, batches: usize) {
     late.store.set_rates(Rates {
         unavailable: 1.0,
@@ -360,8 +363,8 @@ async fn put_back_under(late: &Server, memory: &Memory, backup: Vec<Op>, batches
 }
 
 #[tokio::test(start_paused = true)]
-async fn who_looks_late_notices_that_the_store_was_put_back() {
-    // Its one write is undone: the other server comes to the same numbers, or beyond.
+async fn server_detects_restore_after_later_writes() {
+    // The restore undoes one write. The other server then reaches the same revision or a later one.
     for batches in [1, 2] {
         let memory = Memory::shared();
         let late = Server::open(&memory, "late", FOLLOWS).await;
@@ -373,9 +376,9 @@ async fn who_looks_late_notices_that_the_store_was_put_back() {
     }
 }
 
-/// Who watches is not to go on as if nothing had been undone.
+/// Watch clients must not resume as if no write had been undone.
 #[tokio::test(start_paused = true)]
-async fn who_learns_from_a_write_that_the_store_was_put_back_ends_watches_as_compacted() {
+async fn restore_detected_by_write_cancels_watches_as_compacted() {
     let server = Server::open(&Memory::shared(), "a", FOLLOWS).await;
     server.store.script([Some(Fault::Restored)]);
     let written = server.instance.put(put("k", Bytes::new())).await;
@@ -386,10 +389,11 @@ async fn who_learns_from_a_write_that_the_store_was_put_back_ends_watches_as_com
     server.instance.close().await;
 }
 
-/// Another server deletes the instance while this one opens it, before its first records are there.
+/// Another server deletes the instance while this one opens it, before its first records are
+/// written.
 #[tokio::test]
-async fn an_instance_that_is_deleted_while_it_is_opened_is_begun_anew() {
-    // The seed says at which moment.
+async fn instance_deleted_during_open_is_recreated() {
+    // The seed determines when the deletion takes effect.
     for seed in 0..16 {
         let faulty = Faulty::new(Store::Memory(Memory::shared()), seed, Rates::default());
         let store = Store::Faulty(faulty.clone());
@@ -401,7 +405,7 @@ async fn an_instance_that_is_deleted_while_it_is_opened_is_begun_anew() {
             ops: vec![Op::Clear(format!("\0d{INSTANCE}").into())],
         };
         store.apply(nameless).await.unwrap_err();
-        // What is written then is found again.
+        // A write to the recreated instance is visible after reopening.
         for revision in [1, 2] {
             let opened = Instance::open(store.clone(), INSTANCE, Options::default());
             let instance = opened.await.unwrap();
@@ -413,7 +417,7 @@ async fn an_instance_that_is_deleted_while_it_is_opened_is_begun_anew() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn servers_have_ids_of_their_own_and_the_cluster_one() {
+async fn servers_have_distinct_member_ids_and_one_cluster_id() {
     let memory = Memory::shared();
     let (a, b) = (
         Server::open(&memory, "a", LEADS).await,
@@ -433,9 +437,9 @@ async fn servers_have_ids_of_their_own_and_the_cluster_one() {
     assert!(matches!(refused.err(), Some(Error::Store(_))));
 }
 
-/// As in etcd, a transaction may delete all keys from one on and put one of them anew.
+/// As in etcd, a transaction may delete an open-ended range and put one of its keys again.
 #[tokio::test(start_paused = true)]
-async fn watchers_of_all_servers_see_the_same() {
+async fn watchers_on_all_servers_see_the_same_events() {
     let memory = Memory::shared();
     let (a, b) = (
         Server::open(&memory, "a", LEADS).await,
@@ -462,7 +466,7 @@ async fn watchers_of_all_servers_see_the_same() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn the_applied_index_rises_over_servers_and_restarts() {
+async fn applied_index_increases_across_servers_and_restarts() {
     let memory = Memory::shared();
     let mut last = 0;
     for name in ["a", "a", "b", "a"] {
@@ -475,13 +479,13 @@ async fn the_applied_index_rises_over_servers_and_restarts() {
             last = index;
         }
         server.instance.close().await;
-        // Those who went in good order leave nothing behind.
+        // A clean shutdown removes the server's writer record.
         assert_eq!(keys(&memory, b'w').await, Vec::<Bytes>::new());
     }
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_server_whose_leadership_has_run_out_does_nothing_for_the_others() {
+async fn expired_leader_runs_no_background_jobs() {
     let memory = Memory::shared();
     let frozen = Leadership {
         until: Some(std::time::Instant::now()),
@@ -503,12 +507,12 @@ async fn a_server_whose_leadership_has_run_out_does_nothing_for_the_others() {
     timeout(FOREVER, &mut compaction).await.unwrap();
     sleep(Duration::from_millis(10)).await;
     assert!(b.get("k").await.unwrap().is_none());
-    // The compaction has taken one, the end of the lease has added one.
+    // The compaction removed one revision, and the lease expiry added one.
     assert_eq!(history(&memory).await, [3, 4]);
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_leadership_that_ran_out_and_was_renewed_in_silence_is_noticed() {
+async fn leadership_renewed_without_notification_is_detected() {
     let memory = Memory::shared();
     let frozen = Leadership {
         until: Some(std::time::Instant::now()),
@@ -532,9 +536,9 @@ async fn a_leadership_that_ran_out_and_was_renewed_in_silence_is_noticed() {
     assert!(timeout(FOREVER, &mut waiting).await.unwrap());
 }
 
-/// On FoundationDB a storage server may lag behind the version that a view has.
+/// On FoundationDB, a storage server may lag behind the view's read version.
 #[tokio::test(start_paused = true)]
-async fn a_read_waits_for_what_lags_behind_its_view() {
+async fn read_waits_for_lagging_storage_server() {
     let memory = Memory::new();
     let server = without_cache(&memory).await;
     server.put("k", "v", 0).await;
@@ -548,10 +552,10 @@ async fn a_read_waits_for_what_lags_behind_its_view() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_view_that_lags_answers_nothing() {
+async fn writes_are_not_evaluated_on_stale_views() {
     let memory = Memory::shared();
     let server = Server::open(&memory, "a", LEADS).await;
-    // The first serializable view is the only one from here on.
+    // From here on, every serializable view is the same stale one.
     let stale = Rates {
         stale: 1.0,
         ..Rates::default()
@@ -568,14 +572,15 @@ async fn a_view_that_lags_answers_nothing() {
     assert_eq!(server.delete("k").await, 0);
 }
 
-/// What came before it is done all the same, and so is what comes while it is evaluated, for the first time or again.
+/// Earlier requests still complete, as do requests that arrive while the slow one is evaluated or
+/// retried.
 #[tokio::test(start_paused = true)]
-async fn a_request_that_reads_for_too_long_holds_nobody_up_for_long() {
+async fn slow_request_delays_others_only_briefly() {
     let memory = Memory::shared();
     let server = &without_cache(&memory).await;
     server.put("k", "old", 0).await;
     server.put("k", "new", 0).await;
-    // It says where the old value is.
+    // This history record points to the old value.
     let change = layout(&memory).await.history(Revision::first_of(3));
     server.store.outlast(change);
     let old = RangeRequest {
@@ -602,10 +607,10 @@ async fn a_request_that_reads_for_too_long_holds_nobody_up_for_long() {
     assert!(longest < Duration::from_secs(6), "{longest:?}");
 }
 
-/// Or what they hold would all be in memory at once. Here one of them cannot be read, which those before it do not
-/// notice.
+/// Otherwise all their values would be in memory at once. Here one key cannot be read, which must
+/// not affect the requests before it.
 #[tokio::test(start_paused = true)]
-async fn keys_are_read_shortly_before_they_are_needed() {
+async fn keys_are_prefetched_in_limited_groups() {
     const OPS: usize = 128;
     let memory = Memory::shared();
     let server = without_cache(&memory).await;
@@ -628,9 +633,9 @@ async fn keys_are_read_shortly_before_they_are_needed() {
     assert_eq!(last.unwrap_err(), Error::Timeout);
 }
 
-/// A deletion writes a longer key than a put.
+/// A deletion writes a longer store key than a put does.
 #[tokio::test(start_paused = true)]
-async fn what_can_be_put_can_be_deleted() {
+async fn any_key_that_can_be_put_can_be_deleted() {
     let limits = Limits {
         key_bytes: 200,
         batch_bytes: 1 << 20,
@@ -668,9 +673,9 @@ async fn what_can_be_put_can_be_deleted() {
     assert!(refused > 100 && refused < 200, "{refused}");
 }
 
-/// What the cache does not know is read from the store, which may be ahead of what this server was told.
+/// A cache miss reads from the store, which may be ahead of this server's known revision.
 #[tokio::test]
-async fn a_serializable_read_does_not_go_back_behind_the_one_before() {
+async fn serializable_reads_are_monotonic() {
     let memory = Memory::shared();
     let server = Server::open(&memory, "a", FOLLOWS).await;
     server.put("k", "old", 0).await;
@@ -686,7 +691,7 @@ async fn a_serializable_read_does_not_go_back_behind_the_one_before() {
         (found.header.unwrap().revision, found.kvs[0].value.clone())
     };
     assert_eq!(get(0).await, (3, "newer".into()));
-    // In a thread, so that nothing can tell this server meanwhile.
+    // Block this runtime on another thread, so that this server is not notified of the write.
     let other = std::thread::spawn(move || {
         let runtime = tokio::runtime::Builder::new_current_thread()
             .enable_all()
@@ -702,15 +707,15 @@ async fn a_serializable_read_does_not_go_back_behind_the_one_before() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn an_outcome_that_cannot_be_known_any_more_is_not_guessed() {
+async fn unresolvable_commit_outcome_returns_timeout() {
     for (fault, version) in [(Fault::UnknownApplied, 1), (Fault::UnknownLost, 0)] {
         let memory = Memory::shared();
         let server = Server::open(&memory, "a", FOLLOWS).await;
         let layout = layout(&memory).await;
         server.store.script([Some(fault)]);
         let forget = async {
-            // Time passes when all others wait: the sequencer before it looks what has become
-            // of its batch.
+            // The paused clock advances only when all tasks wait. At that point the sequencer is
+            // about to check its batch's outcome.
             sleep(Duration::from_millis(1)).await;
             let (start, end) = layout.subspace(b'w');
             apply(&memory, vec![Op::ClearRange(start, end)]);
@@ -720,16 +725,17 @@ async fn an_outcome_that_cannot_be_known_any_more_is_not_guessed() {
         assert_eq!(outcome.err(), Some(Error::Timeout));
         let found = server.get("k").await.unwrap();
         assert_eq!(found.map_or(0, |kv| kv.version), version);
-        // The next write is as any other.
+        // The next write succeeds normally.
         server.put("k", "w", 0).await;
         let found = server.get("k").await.unwrap().unwrap();
         assert_eq!(found.version, version + 1);
     }
 }
 
-/// It cannot write itself, for another server is always first; but whatever that wrote excludes what it had sent.
+/// The server's own commits always conflict, but any commit by another server fences off the batch
+/// that it sent.
 #[tokio::test(start_paused = true)]
-async fn an_outcome_is_known_as_soon_as_another_server_has_written() {
+async fn commit_by_another_server_resolves_unknown_outcome() {
     let memory = Memory::shared();
     let beaten = Server::open(&memory, "beaten", FOLLOWS).await;
     let other = Server::open(&memory, "other", FOLLOWS).await;
@@ -743,13 +749,13 @@ async fn an_outcome_is_known_as_soon_as_another_server_has_written() {
     };
     let (lost, ()) = tokio::join!(lost, written);
     assert_eq!(lost.err(), Some(Error::Timeout));
-    // What changes nothing needs no batch, unless an older one has to be fenced off.
+    // A no-op needs no batch, unless an older batch must still be fenced off.
     assert_eq!(beaten.delete("missing").await, 0);
 }
 
-/// A store on a disk reads without waiting, so a long list has to let others go on by itself.
+/// A local store reads without suspending, so a long range request must yield explicitly.
 #[tokio::test(start_paused = true)]
-async fn a_long_list_lets_others_go_first() {
+async fn long_list_yields_to_other_tasks() {
     let server = without_cache(&Memory::new()).await;
     for number in 0..2000 {
         let request = PutRequest {
@@ -771,9 +777,9 @@ async fn a_long_list_lets_others_go_first() {
     assert_eq!(short.unwrap().unwrap().kvs.len(), 111);
 }
 
-/// A large batch takes long to evaluate, and a neighbour with small ones is always first.
+/// A large batch is slow to evaluate, so another server with small batches always commits first.
 #[tokio::test(start_paused = true)]
-async fn a_large_batch_gets_its_turn_beside_a_busy_neighbour() {
+async fn large_batch_is_not_starved_by_a_busy_server() {
     let server = Server::open(&Memory::shared(), "a", FOLLOWS).await;
     server.store.hurry(20);
     let put = |number: usize| {
@@ -788,7 +794,7 @@ async fn a_large_batch_gets_its_turn_beside_a_busy_neighbour() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn records_of_writers_that_never_came_back_are_collected() {
+async fn stale_writer_records_are_collected() {
     let memory = Memory::shared();
     let layout = layout(&memory).await;
     let store = Store::Memory(memory.clone());
