@@ -326,7 +326,7 @@ async fn force_new_cluster_recovers_from_quorum_loss() {
     trio.stop(id).await;
     let in_the_way = break_flush(&path);
     let failed = force_new_cluster(&path, false).unwrap_err().to_string();
-    assert!(failed.contains("making a group of one"), "{failed}");
+    assert!(failed.contains("forcing a new cluster"), "{failed}");
     fs::remove_dir(in_the_way).unwrap();
     let half_made = Raft::open(&path, &options(id, 3), Arc::new(Nobody));
     let refused = half_made.err().unwrap().to_string();

@@ -372,7 +372,7 @@ async fn log_is_compacted_after_state_is_durable() {
     copy(&old, &path.join("data"));
     let refused = Raft::open(&path, &options(1, 1), Arc::new(Nobody));
     let message = refused.err().unwrap().to_string();
-    assert!(message.contains("does not reach back"), "{message}");
+    assert!(message.contains("starts after the applied index"), "{message}");
 }
 
 /// No single run fills a memtable, but together the runs write more than one log file.
@@ -457,7 +457,7 @@ async fn local_directory_becomes_single_member_cluster() {
     local.close().await.unwrap();
     let three = Raft::open(root.path(), &options(1, 3), Arc::new(Nobody));
     let message = three.err().unwrap().to_string();
-    assert!(message.contains("holds data"), "{message}");
+    assert!(message.contains("is not empty"), "{message}");
     let raft = alone(root.path());
     assert_eq!(
         read(&raft, "a", Consistency::Linearizable).await.unwrap(),
