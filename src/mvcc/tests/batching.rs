@@ -5,7 +5,7 @@ use super::servers::{LEADS, Server, put};
 use crate::mvcc::{Instance, Options};
 use crate::pb::etcdserverpb::compare::{CompareResult, CompareTarget, TargetUnion};
 use crate::pb::etcdserverpb::request_op::Request as Op;
-use crate::pb::etcdserverpb::response_op::Response as Answer;
+use crate::pb::etcdserverpb::response_op::Response as OpResponse;
 use crate::pb::etcdserverpb::*;
 use crate::pb::mvccpb::KeyValue;
 use crate::store::Store;
@@ -90,11 +90,11 @@ async fn send(instance: &Instance, txn: TxnRequest) -> Done {
     let (header, response) = match single {
         Some(Op::RequestPut(put)) => {
             let response = instance.put(put).await.unwrap();
-            (response.header, Answer::ResponsePut(response))
+            (response.header, OpResponse::ResponsePut(response))
         }
         Some(Op::RequestDeleteRange(delete)) => {
             let response = instance.delete_range(delete).await.unwrap();
-            (response.header, Answer::ResponseDeleteRange(response))
+            (response.header, OpResponse::ResponseDeleteRange(response))
         }
         _ => {
             let txn_response = instance.txn(txn.clone()).await.unwrap();
@@ -114,8 +114,8 @@ async fn send(instance: &Instance, txn: TxnRequest) -> Done {
 /// Returns the mod revision that a client learns from a response.
 fn seen(txn_response: &TxnResponse) -> Option<i64> {
     match txn_response.responses.first()?.response.as_ref()? {
-        Answer::ResponsePut(_) => Some(txn_response.header.as_ref()?.revision),
-        Answer::ResponseRange(range) => range.kvs.first().map(|kv| kv.mod_revision),
+        OpResponse::ResponsePut(_) => Some(txn_response.header.as_ref()?.revision),
+        OpResponse::ResponseRange(range) => range.kvs.first().map(|kv| kv.mod_revision),
         _ => Some(0),
     }
 }
@@ -136,10 +136,10 @@ impl Done {
     fn seen(&self) -> Seen {
         let response = self.answered.responses[0].response.clone().unwrap();
         let (kvs, count) = match response {
-            Answer::ResponsePut(put) => (put.prev_kv.into_iter().collect(), 0),
-            Answer::ResponseDeleteRange(deleted) => (deleted.prev_kvs, deleted.deleted),
-            Answer::ResponseRange(range) => (range.kvs, range.count),
-            Answer::ResponseTxn(_) => unreachable!("no nested transaction is generated"),
+            OpResponse::ResponsePut(put) => (put.prev_kv.into_iter().collect(), 0),
+            OpResponse::ResponseDeleteRange(deleted) => (deleted.prev_kvs, deleted.deleted),
+            OpResponse::ResponseRange(range) => (range.kvs, range.count),
+            OpResponse::ResponseTxn(_) => unreachable!("no nested transaction is generated"),
         };
         Seen {
             succeeded: self.answered.succeeded,
@@ -150,8 +150,8 @@ impl Done {
 
     fn has_written(&self) -> bool {
         match self.answered.responses[0].response.as_ref().unwrap() {
-            Answer::ResponsePut(_) => true,
-            Answer::ResponseDeleteRange(deleted) => deleted.deleted > 0,
+            OpResponse::ResponsePut(_) => true,
+            OpResponse::ResponseDeleteRange(deleted) => deleted.deleted > 0,
             _ => false,
         }
     }

@@ -58,7 +58,7 @@ const LEADERLESS_TIMEOUT: Duration = Duration::from_secs(5);
 const LOG_MEMTABLES: usize = if cfg!(test) { 1 } else { 3 };
 /// The most log kept for a lagging member, measured in memtables, so that a follower slower than
 /// the write rate cannot fill the disk. For a member that is receiving a snapshot, the log is kept
-/// while the disk has space for this many more memtables and [`Core::keeps_log`] allows it.
+/// while the disk has space for this many more memtables and [`Node::keeps_log`] allows it.
 const LOG_MEMTABLES_MAX: usize = if cfg!(test) { 8 } else { 64 };
 /// The log is kept for other members only while the disk has space for this many more memtables (1
 /// GiB). Table compactions need space too, and a full disk stops the member.

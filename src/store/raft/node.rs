@@ -2,7 +2,7 @@
 //!
 //! ```text
 //! tick, step, propose, read ...        inputs
-//! begin  -> Turn                       send `send`; make `write` durable
+//! begin  -> ReadyBatch                 send `send`; make `write` durable
 //! end    -> Effects                    send `send`; apply `committed`
 //! applied                              report the applied position
 //! lost                                 proposals whose outcome is unknown
@@ -11,7 +11,7 @@
 //!
 //! ### Requirements on the caller
 //!
-//! - Make the entire write durable before calling [`Core::end`], because the messages it returns
+//! - Make the entire write durable before calling [`Node::end`], because the messages it returns
 //!   acknowledge that write. If the write fails, stop the member and do not retry.
 //! - Make an installed snapshot durable before the log that follows it. See [`Write::install`].
 //! - Apply committed entries in order and exactly once, and store the applied index with them.
@@ -254,7 +254,7 @@ impl<L: Log> Core<L> {
         Ok(())
     }
 
-    /// Intercepts the response to a [keepalive](Self::show_life) from a peer that is being probed,
+    /// Intercepts the response to a [keepalive](Self::send_keepalives) from a peer that is being probed,
     /// and only marks the peer as active. Returns whether the message was such a response.
     ///
     /// The response carries the peer's commit index. raft-rs would mistake it for the end of the

@@ -1,4 +1,4 @@
-//! The work that a [`Core`](super::node::Core) gives its driver for one Raft `Ready`: what to do
+//! The work that a [`Node`](super::node::Node) gives its driver for one Raft `Ready`: what to do
 //! before, during and after the log write.
 
 use super::Token;
@@ -16,7 +16,7 @@ pub struct Write {
     pub entries: Vec<Entry>,
     /// The term, the vote and the commit index.
     pub hard_state: Option<HardState>,
-    /// Whether the write must be synced before [`Core::end`](super::node::Core::end). Otherwise it
+    /// Whether the write must be synced before [`Node::end`](super::node::Node::end). Otherwise it
     /// may become durable later.
     pub must_sync: bool,
 }

@@ -301,7 +301,7 @@ async fn log_replay_repairs_partly_flushed_state() {
     }
     fs::copy(path.join("data/reach"), crashed.join("data/reach")).unwrap();
     let error = Local::open_read_only(&crashed).err().unwrap().to_string();
-    assert!(error.contains("let `kvtool serve` open it once"), "{error}");
+    assert!(error.contains("open it once with `kvtool serve`"), "{error}");
     let raft = alone(&crashed);
     let view = raft.view(Consistency::Serializable).await.unwrap();
     assert_eq!(view.get(b"a").unwrap().unwrap(), "20");
@@ -473,7 +473,7 @@ async fn local_directory_becomes_single_member_cluster() {
         .err()
         .unwrap()
         .to_string();
-    assert!(refused.contains("a member of a group"), "{refused}");
+    assert!(refused.contains("belongs to a cluster member"), "{refused}");
     assert!(Local::open_read_only(root.path()).is_ok());
 }
 
