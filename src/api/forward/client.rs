@@ -1,4 +1,4 @@
-//! The side that hands over.
+//! The client side, which forwards writes to the leader.
 
 use super::framing::{Inbox, Outflow};
 use super::{PATH, PROTOCOL, SILENCE_MAX, TOKEN, wire};
@@ -24,26 +24,26 @@ use tokio::sync::{Notify, oneshot, watch};
 use tokio::time::timeout;
 use tonic::codegen::StdError;
 
-/// Connects to other servers.
+/// Opens forwarding connections to other servers.
 #[derive(Debug)]
 pub struct Links(Ways);
 
-/// Where other servers take what is handed over.
+/// The ports on which other servers accept forwarded writes.
 #[derive(Debug)]
 enum Ways {
-    /// At their client ports.
+    /// The client ports.
     Clients(Dialer),
-    /// At their peer ports.
+    /// The peer ports.
     Peers(Dialer),
 }
 
 impl Links {
-    /// To client ports.
+    /// Forwards to the client ports of other servers.
     pub fn to_client_ports(dialer: Dialer) -> Self {
         Self(Ways::Clients(dialer))
     }
 
-    /// To peer ports.
+    /// Forwards to the peer ports of other servers.
     pub fn to_peer_ports(dialer: Dialer) -> Self {
         Self(Ways::Peers(dialer))
     }
@@ -53,18 +53,18 @@ impl Peers for Links {
     fn connect(
         &self,
         peer: PeerRecord,
-        follower: Arc<Follower>,
+        tailer: Arc<Follower>,
     ) -> BoxFuture<'_, Result<Arc<dyn Link>, String>> {
         async move {
             let (dialer, urls) = match &self.0 {
                 Ways::Clients(dialer) => (dialer, peer.client_urls),
                 Ways::Peers(dialer) => (dialer, peer.peer_urls),
             };
-            let mut reason = "it has no URL".to_owned();
+            let mut reason = "server has no advertised URL".to_owned();
             for url in urls {
                 match dial(dialer, &url, peer.token).await {
                     Ok(stream) => {
-                        return Ok(Arc::new(Connected::over(stream, follower)) as Arc<dyn Link>);
+                        return Ok(Arc::new(Connected::over(stream, tailer)) as Arc<dyn Link>);
                     }
                     Err(why) => reason = format!("{url}: {why}"),
                 }
@@ -79,11 +79,11 @@ pub(super) async fn dial(dialer: &Dialer, url: &str, token: u128) -> Result<Upgr
     let stream = dialer.stream(url).await?;
     match timeout(CONNECT_TIMEOUT, change_over(stream, token)).await {
         Ok(changed_over) => changed_over.map_err(|error| said(&*error)),
-        Err(_) => Err("it does not answer".to_owned()),
+        Err(_) => Err("server did not respond in time".to_owned()),
     }
 }
 
-/// Asks a server to go on with what this module speaks.
+/// Upgrades an HTTP/1.1 connection to the forwarding protocol.
 async fn change_over(stream: Box<dyn Io>, token: u128) -> Result<Upgraded, StdError> {
     let (mut sender, connection) = http1::handshake(TokioIo::new(stream)).await?;
     tokio::spawn(connection.with_upgrades());
@@ -93,50 +93,52 @@ async fn change_over(stream: Box<dyn Io>, token: u128) -> Result<Upgraded, StdEr
         .header(UPGRADE, PROTOCOL)
         .header(TOKEN, format!("{token:032x}"))
         .body(String::new())?;
-    let answer = sender.send_request(request).await?;
-    match answer.status() {
-        StatusCode::SWITCHING_PROTOCOLS => Ok(hyper::upgrade::on(answer).await?),
-        refused => Err(format!("it refuses ({refused})").into()),
+    let response = sender.send_request(request).await?;
+    match response.status() {
+        StatusCode::SWITCHING_PROTOCOLS => Ok(hyper::upgrade::on(response).await?),
+        refused => Err(format!("server rejected the upgrade ({refused})").into()),
     }
 }
 
-/// A connection to the server that leads. Given up, it still brings the answers to what was sent.
+/// A connection to the leader. After it is dropped, responses to requests already sent are still
+/// delivered.
 struct Connected(Arc<Line>);
 
 struct Line {
     outbox: Mutex<Outbox>,
-    /// There is something to be sent.
+    /// Notified when there is data to send.
     called: Notify,
-    /// Nothing new is sent any more.
+    /// Set when no new requests are sent.
     closed: watch::Sender<bool>,
 }
 
-/// Bytes of requests that wait to be sent; who has given up is still among them.
+/// Maximum size of unsent requests, including cancelled ones.
 const UNSENT_BYTES_MAX: usize = 256 << 20;
 
-/// What is to be sent, and who waits for answers.
+/// The unsent requests and the callers waiting for responses.
 #[derive(Default)]
 struct Outbox {
     unsent: Vec<u8>,
-    /// Of the last request that was sent, or may have been.
+    /// Number of the last request that was or may have been sent.
     sent: u64,
-    /// Of those who have been answered.
+    /// Number of the last request up to which all have completed.
     answered: u64,
-    /// Who waits for the answers to the requests after these, in their order: [`UNDER_WAY_MAX`] at most.
+    /// Reply channels of the requests after `completed`, in order. There are at most
+    /// [`UNDER_WAY_MAX`].
     waiting: VecDeque<Option<oneshot::Sender<Handover>>>,
     is_closed: bool,
 }
 
 impl Connected {
-    fn over(stream: Upgraded, follower: Arc<Follower>) -> Self {
+    fn over(stream: Upgraded, tailer: Arc<Follower>) -> Self {
         let line = Arc::new(Line {
             outbox: Mutex::default(),
             called: Notify::new(),
             closed: watch::Sender::new(false),
         });
         let (incoming, outgoing) = split(TokioIo::new(stream));
-        tokio::spawn(send(line.clone(), outgoing, follower.is_read()));
-        tokio::spawn(receive(line.clone(), incoming, follower));
+        tokio::spawn(send(line.clone(), outgoing, tailer.is_read()));
+        tokio::spawn(receive(line.clone(), incoming, tailer));
         Self(line)
     }
 }
@@ -163,7 +165,7 @@ impl Link for Connected {
     fn closed(&self) -> BoxFuture<'_, ()> {
         let mut closed = self.0.closed.subscribe();
         async move {
-            // The sender is kept here.
+            // This cannot fail, since `self` holds the sender.
             let _ = closed.wait_for(|closed| *closed).await;
         }
         .boxed()
@@ -185,16 +187,16 @@ impl Outbox {
         request.encode_length_delimited(&mut self.unsent).is_ok()
     }
 
-    /// Changes what is to be sent for the room of what was.
+    /// Swaps the unsent bytes with an empty buffer and marks their requests as sent.
     fn take(&mut self, sent: &mut Vec<u8>) {
         std::mem::swap(&mut self.unsent, sent);
         self.sent = self.answered + self.waiting.len() as u64;
     }
 
-    /// Who waits for the answer to a request.
+    /// Removes and returns the reply channel of request `number`.
     fn answer(&mut self, number: u64) -> Option<oneshot::Sender<Handover>> {
-        let place = number.checked_sub(self.answered + 1)?;
-        let waits = self.waiting.get_mut(usize::try_from(place).ok()?)?.take();
+        let index = number.checked_sub(self.answered + 1)?;
+        let waits = self.waiting.get_mut(usize::try_from(index).ok()?)?.take();
         while let Some(None) = self.waiting.front() {
             self.waiting.pop_front();
             self.answered += 1;
@@ -202,7 +204,7 @@ impl Outbox {
         waits
     }
 
-    /// Takes nothing more, and gives back what has not been sent.
+    /// Stops accepting requests and refuses those that have not been sent.
     fn close(&mut self) {
         self.is_closed = true;
         self.unsent = Vec::new();
@@ -212,20 +214,20 @@ impl Outbox {
     }
 }
 
-/// It has not been sent, and never will be.
+/// Reports that a request was not sent and never will be.
 fn refuse(reply: oneshot::Sender<Handover>) {
-    // The client may have given up meanwhile.
+    // The client may have cancelled.
     let _ = reply.send(Handover::Refused);
 }
 
-/// Sends what there is, and whether anybody reads here, until the line is closed.
+/// Sends queued requests, and whether this server has readers, until the connection is closed.
 async fn send(
     line: Arc<Line>,
     stream: impl AsyncWrite + Unpin,
     mut is_read: watch::Receiver<bool>,
 ) {
     let mut closed = line.closed.subscribe();
-    let mut outflow = Outflow::new(stream);
+    let mut writer = Outflow::new(stream);
     is_read.mark_changed();
     loop {
         tokio::select! {
@@ -240,24 +242,25 @@ async fn send(
                 });
             }
         }
-        line.outbox.lock().take(&mut outflow.bytes);
-        if outflow.send().await.is_err() {
+        line.outbox.lock().take(&mut writer.bytes);
+        if writer.send().await.is_err() {
             break;
         }
     }
     line.outbox.lock().close();
-    // The other side answers what it has got, and then ends too.
-    let _ = outflow.end().await;
+    // The leader responds to what it has received and then closes its side.
+    let _ = writer.end().await;
 }
 
-/// Hands answers out until the other side ends; those who still wait then get none.
-async fn receive(line: Arc<Line>, stream: impl AsyncRead + Unpin, follower: Arc<Follower>) {
+/// Delivers responses until the leader closes the connection. Requests that are still waiting then
+/// have an unknown outcome.
+async fn receive(line: Arc<Line>, stream: impl AsyncRead + Unpin, tailer: Arc<Follower>) {
     let mut inbox = Inbox::new(stream);
     while let Ok(Ok(true)) = timeout(SILENCE_MAX, inbox.read()).await
-        && line.hear(&mut inbox, &follower).is_ok()
+        && line.hear(&mut inbox, &tailer).is_ok()
     {}
     line.closed.send_replace(true);
-    follower.end_relay();
+    tailer.end_relay();
     let mut outbox = line.outbox.lock();
     outbox.close();
     for reply in outbox.waiting.drain(..).flatten() {
@@ -266,26 +269,27 @@ async fn receive(line: Arc<Line>, stream: impl AsyncRead + Unpin, follower: Arc<
 }
 
 impl Line {
-    /// Does what the messages say that have come.
+    /// Processes all complete messages in `inbox`.
     fn hear(
         &self,
         inbox: &mut Inbox<impl AsyncRead + Unpin>,
-        follower: &Follower,
+        tailer: &Follower,
     ) -> Result<(), StdError> {
-        while let Some(answers) = inbox.next::<Answers>()? {
-            if answers.closing {
+        while let Some(responses) = inbox.next::<Answers>()? {
+            if responses.closing {
                 self.closed.send_replace(true);
             }
-            for batch in answers.batches {
-                follower.hear(batch);
+            for batch in responses.batches {
+                tailer.hear(batch);
             }
-            // No state, no answer: they would not be known to be as new as this server.
-            let state = State::decode(answers.state)?;
-            for answer in answers.answers {
-                let waits = self.outbox.lock().answer(answer.number);
+            // Responses are unusable without the leader's state, which shows that they are at least
+            // as recent as this server.
+            let state = State::decode(responses.state)?;
+            for response in responses.answers {
+                let waits = self.outbox.lock().answer(response.number);
                 if let Some(reply) = waits {
-                    // The client may have given up meanwhile.
-                    let _ = reply.send(wire::outcome(answer.answer, state));
+                    // The client may have cancelled.
+                    let _ = reply.send(wire::outcome(response.answer, state));
                 }
             }
         }

@@ -1,28 +1,28 @@
-//! Messages on a stream of bytes, each behind its length.
+//! Length-delimited messages on a byte stream.
 
 use bytes::{Buf, BytesMut};
 use prost::Message;
 use std::io;
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
 
-/// The largest message: it has room for one of any size that a client may send or be sent, which is half of this, and
-/// for what goes with it.
+/// Maximum message size. It is twice the largest client request or response, which leaves space for
+/// the envelope.
 const MESSAGE_BYTES_MAX: usize = u32::MAX as usize;
-/// Room for what is read, which is shared by the messages in it.
+/// Initial size of the read buffer, which decoded messages share.
 const ROOM_BYTES: usize = 64 << 10;
-/// What is read needs as much room at least, and is given as much at most.
+/// Minimum and maximum capacity reserved for one read.
 const READ_BYTES_MIN: usize = 4 << 10;
 const READ_BYTES_MAX: usize = 1 << 20;
-/// The longest that a length can be.
+/// Maximum size of a varint length prefix.
 const LENGTH_BYTES_MAX: usize = 10;
-/// Room that is kept for what is sent next.
+/// Maximum write buffer capacity retained between sends.
 const KEPT_BYTES_MAX: usize = 256 << 10;
 
-/// What comes.
+/// Reads messages from a stream.
 pub(super) struct Inbox<R> {
     stream: R,
     held: BytesMut,
-    /// Of the message that is only partly there.
+    /// Number of bytes still missing from the current message.
     missing_bytes: usize,
 }
 
@@ -35,14 +35,14 @@ impl<R: AsyncRead + Unpin> Inbox<R> {
         }
     }
 
-    /// Waits for more; false: there is none. Who does not wait to the end loses nothing.
+    /// Reads more data, and returns false at the end of the stream. This is cancel safe.
     pub(super) async fn read(&mut self) -> io::Result<bool> {
         let wanted = self.missing_bytes.clamp(READ_BYTES_MIN, READ_BYTES_MAX);
         self.held.reserve(wanted);
         Ok(self.stream.read_buf(&mut self.held).await? > 0)
     }
 
-    /// The next message, if it is there.
+    /// Returns the next message if it has been read completely.
     pub(super) fn next<M: Message + Default>(&mut self) -> io::Result<Option<M>> {
         let mut rest = &self.held[..];
         let length = match prost::decode_length_delimiter(&mut rest) {
@@ -61,10 +61,10 @@ impl<R: AsyncRead + Unpin> Inbox<R> {
     }
 }
 
-/// What goes.
+/// Writes messages to a stream.
 pub(super) struct Outflow<W> {
     stream: W,
-    /// Messages that are to be sent.
+    /// Encoded messages waiting to be sent.
     pub(super) bytes: Vec<u8>,
 }
 
@@ -76,7 +76,7 @@ impl<W: AsyncWrite + Unpin> Outflow<W> {
         }
     }
 
-    /// Sends what there is.
+    /// Writes and flushes the buffered messages.
     pub(super) async fn send(&mut self) -> io::Result<()> {
         self.stream.write_all(&self.bytes).await?;
         self.stream.flush().await?;
@@ -87,7 +87,7 @@ impl<W: AsyncWrite + Unpin> Outflow<W> {
         Ok(())
     }
 
-    /// Says that there is no more.
+    /// Closes the write side of the stream.
     pub(super) async fn end(mut self) -> io::Result<()> {
         self.stream.shutdown().await
     }
@@ -108,7 +108,7 @@ mod tests {
         }
     }
 
-    /// A stream that gives so many bytes at a time.
+    /// Writes `bytes` in chunks of `step` bytes.
     async fn trickle(mut stream: impl AsyncWrite + Unpin, bytes: &[u8], step: usize) {
         for some in bytes.chunks(step) {
             stream.write_all(some).await.unwrap();
@@ -120,7 +120,7 @@ mod tests {
         #![proptest_config(ProptestConfig::with_cases(100))]
 
         #[test]
-        fn messages_come_as_they_went_however_they_are_cut(
+        fn messages_round_trip_with_any_chunk_size(
             sizes in prop::collection::vec(prop_oneof![0..300_usize, 0..3 * ROOM_BYTES], 0..20),
             step in prop_oneof![1..20_usize, 1000..200_000_usize],
         ) {
@@ -148,7 +148,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_length_that_no_message_has_is_an_error() {
+    async fn invalid_length_prefix_is_an_error() {
         for (sent, is_error) in [
             (&[0xff; 9][..], false),
             (&[0xff; 10], true),

@@ -1,13 +1,13 @@
-//! What servers of one instance say to each other: writes, on their way to the one that leads.
+//! Forwards writes from the other servers of an instance to its leader.
 //!
-//! One connection carries all that one server hands to another: an HTTP request that both go on from with
-//! messages of their own. What waits goes together, so many requests cost little more than one. It is
-//! taken on the client ports, and in a group on the peer ports, from whoever shows the token of this
-//! server's record, which is kept with the data.
+//! Each server forwards all its writes over one connection, upgraded from HTTP to a custom
+//! protocol. Queued requests are sent together, so many cost little more than one. The connection
+//! is accepted on the client ports, or on the peer ports in a Raft cluster. It must present the
+//! token from the leader's server record, which is stored with the data.
 //!
-//! The side that serves says first that it takes no more; the other then ends its requests, gets
-//! the answers to all of them, and nothing is in doubt. Only a connection that breaks leaves
-//! requests without an outcome.
+//! To close a connection, the leader announces that it accepts no more requests. The other server
+//! then stops sending and receives all remaining responses. Only a broken connection leaves
+//! requests with an unknown outcome.
 
 mod client;
 mod framing;
@@ -23,13 +23,13 @@ pub(super) use server::routes;
 
 use std::time::Duration;
 
-/// Where servers ask each other.
+/// The HTTP path of the upgrade request.
 pub(super) const PATH: &str = "/kvtool/peer";
-/// What they go on with.
+/// The protocol name in the `Upgrade` header.
 const PROTOCOL: &str = "kvtool-peer-1";
 /// The header that holds the token, in hexadecimal.
 const TOKEN: &str = "kvtool-peer-token";
-/// The server that leads says something this often.
+/// Interval between the leader's heartbeats.
 const BEAT: Duration = Duration::from_secs(1);
-/// Who has said nothing for so long is frozen, or cut off.
+/// A leader that is silent for this long is considered frozen or unreachable.
 const SILENCE_MAX: Duration = Duration::from_secs(3);

@@ -1,4 +1,4 @@
-//! The side that leads: does what others hand over.
+//! The leader side, which executes forwarded writes.
 
 use super::framing::{Inbox, Outflow};
 use super::{BEAT, PATH, PROTOCOL, TOKEN, wire};
@@ -27,23 +27,24 @@ use tokio::sync::{broadcast, watch};
 use tokio::time::{MissedTickBehavior, interval};
 use tonic::codegen::StdError;
 
-/// Requests of one connection under way; more are read when there are fewer.
+/// Maximum number of in-flight requests per connection. Reading pauses at this limit.
 const RUNNING_REQUESTS: usize = 5000;
-/// After so many bytes of answers further ones go into a message of their own.
+/// No more responses are added to a message once it reaches this size.
 const ANSWERS_BYTES: usize = 64 << 10;
 
-/// The instances that do what is handed over, which may be opened later than their port.
+/// The instances that accept forwarded writes. They may be opened after the port.
 #[derive(Clone, Default)]
 pub struct Taking {
-    /// By their openings, which are the tokens of their records.
+    /// The instances by the ID of their open, which is also the token in their server record.
     instances: Arc<RwLock<HashMap<u128, Instance>>>,
     own: Arc<OnceLock<Instance>>,
-    /// Has a receiver for each connection.
+    /// Each connection holds a receiver, so that shutdown can wait for them.
     connections: watch::Sender<()>,
 }
 
 impl Taking {
-    /// For other instances, whose connections are waited for with these.
+    /// Returns a receiver for a separate set of instances that shares this one's connection
+    /// tracking.
     pub fn apart(&self) -> Self {
         Self {
             connections: self.connections.clone(),
@@ -51,41 +52,41 @@ impl Taking {
         }
     }
 
-    /// From now on it is this one too.
+    /// Starts accepting writes for `instance`.
     pub fn begin(&self, instance: &Instance) {
         let opening = instance.opening();
         self.instances.write().insert(opening, instance.clone());
     }
 
-    /// From now on it is this one too, which is the server's own.
+    /// Starts accepting writes for the server's own instance.
     pub fn begin_own(&self, instance: &Instance) {
-        // A server has one.
+        // A server has only one own instance.
         let _ = self.own.set(instance.clone());
         self.begin(instance);
     }
 
-    /// The server's own instance, once it is open.
+    /// Returns the server's own instance, once it is open.
     pub fn own(&self) -> Option<&Instance> {
         self.own.get()
     }
 
-    /// From now on it is this one no more.
+    /// Stops accepting connections for `instance`.
     pub fn end(&self, instance: &Instance) {
         self.instances.write().remove(&instance.opening());
     }
 
-    /// The one whose record has this token.
+    /// Returns the instance whose server record has this token.
     fn instance(&self, token: u128) -> Option<Instance> {
         self.instances.read().get(&token).cloned()
     }
 
-    /// Completes when nobody hands anything over.
+    /// Completes when all forwarding connections have closed.
     pub async fn drained(&self) {
         self.connections.closed().await;
     }
 }
 
-/// Takes what the other servers of an instance hand over.
+/// Returns the route that accepts forwarding connections.
 pub fn routes(taking: &Taking, stopping: &Stopping) -> Router {
     let (taking, stopping) = (taking.clone(), stopping.clone());
     let take = move |request| ready(taking.take(request, &stopping));
@@ -93,7 +94,7 @@ pub fn routes(taking: &Taking, stopping: &Stopping) -> Router {
 }
 
 impl Taking {
-    /// Goes on with what this module speaks, if whoever asks may.
+    /// Upgrades the connection to the forwarding protocol if its token is valid.
     fn take(&self, mut request: Request, stopping: &Stopping) -> Response {
         let Some(instance) = self.asked(request.headers()) else {
             let why = "this is not the server that leads, or not the one that was called\n";
@@ -114,14 +115,14 @@ impl Taking {
                 Ok::<_, StdError>(serving.run(stream).await?)
             };
             if let Err(error) = served.await {
-                tracing::debug!(error, "another server is gone");
+                tracing::debug!(error, "forwarding connection failed");
             }
         });
         let go_on = [(CONNECTION, "upgrade"), (UPGRADE, PROTOCOL)];
         (StatusCode::SWITCHING_PROTOCOLS, go_on).into_response()
     }
 
-    /// The instance that a request is for, if this server leads it.
+    /// Returns the instance that a request's token names, if this server is its leader.
     fn asked(&self, headers: &HeaderMap) -> Option<Instance> {
         let token = headers.get(TOKEN)?.to_str().ok()?;
         let token = u128::from_str_radix(token, 16).ok()?;
@@ -130,14 +131,15 @@ impl Taking {
     }
 }
 
-/// Requests of one connection under way.
+/// The in-flight requests of one connection.
 #[derive(Default)]
 struct Running {
-    /// Those that wait for the sequencer: mostly the first of them is answered first, so it alone is asked.
+    /// Requests waiting for the sequencer. They usually complete in order, so only the first is
+    /// polled.
     queued: VecDeque<(u64, Queued)>,
-    /// Those that wait for something else first.
+    /// Requests that must wait for something else first.
     later: FuturesUnordered<BoxFuture<'static, Option<Answer>>>,
-    /// In the sequencer's queue, for all of them.
+    /// The sequencer queue permits shared by these requests.
     places: Places,
 }
 
@@ -151,18 +153,19 @@ impl Running {
         match taken {
             Taken::Queued(queued) => self.queued.push_back((number, queued)),
             Taken::Later(later) => {
-                let answered = later.map(move |answer| wire::answer(number, answer));
-                self.later.push(answered.boxed());
+                let completed = later.map(move |response| wire::answer(number, response));
+                self.later.push(completed.boxed());
             }
         }
     }
 
-    /// Takes out whatever has overtaken the first one, which may take long.
+    /// Collects the requests that have completed while the first one, which may be slow, is still
+    /// pending.
     fn look_behind(&mut self) {
         let Self { queued, later, .. } = self;
         queued.retain_mut(|(number, queued)| match queued.now_or_never() {
-            Some(answer) => {
-                later.push(ready(wire::answer(*number, answer)).boxed());
+            Some(response) => {
+                later.push(ready(wire::answer(*number, response)).boxed());
                 false
             }
             None => true,
@@ -175,16 +178,16 @@ impl Running {
 }
 
 impl Stream for Running {
-    /// `None` where there is no answer to send.
+    /// `None` if the request has no response to send.
     type Item = Option<Answer>;
 
     fn poll_next(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Option<Self::Item>> {
         if let Some((number, queued)) = self.queued.front_mut()
-            && let Poll::Ready(answer) = queued.poll_unpin(context)
+            && let Poll::Ready(response) = queued.poll_unpin(context)
         {
-            let answer = wire::answer(*number, answer);
+            let response = wire::answer(*number, response);
             self.queued.pop_front();
-            return Poll::Ready(Some(answer));
+            return Poll::Ready(Some(response));
         }
         match self.later.poll_next_unpin(context) {
             Poll::Ready(None) if !self.queued.is_empty() => Poll::Pending,
@@ -193,31 +196,31 @@ impl Stream for Running {
     }
 }
 
-/// One connection.
+/// The leader's side of one forwarding connection.
 struct Serving {
     instance: Instance,
     stopping: Stopping,
-    /// The other side was told that nothing new is taken.
+    /// Whether the other server has been notified that no new requests are accepted.
     is_closing: bool,
-    /// What this server commits, for the other.
+    /// The batches committed by this server, which are relayed to the other.
     relayed: Option<broadcast::Receiver<Arc<Report>>>,
-    /// Nobody reads or watches there.
+    /// Whether the other server has no readers or watchers and so needs only batch summaries.
     is_summary_enough: bool,
     _connection: watch::Receiver<()>,
 }
 
 impl Serving {
-    /// Until the other side has ended its requests and all of them are answered.
+    /// Serves until the other server has closed its side and all its requests have completed.
     async fn run(mut self, stream: impl AsyncRead + AsyncWrite) -> io::Result<()> {
         let (incoming, outgoing) = split(stream);
-        let (mut inbox, mut outflow) = (Inbox::new(incoming), Outflow::new(outgoing));
-        let mut beats = interval(BEAT);
-        beats.set_missed_tick_behavior(MissedTickBehavior::Delay);
+        let (mut inbox, mut writer) = (Inbox::new(incoming), Outflow::new(outgoing));
+        let mut heartbeats = interval(BEAT);
+        heartbeats.set_missed_tick_behavior(MissedTickBehavior::Delay);
         let mut running = Running::default();
         let mut is_open = true;
         while is_open || running.len() > 0 {
             let (mut ready, mut batches, mut is_due) = (None, Vec::new(), false);
-            // Where nobody reads, word of a batch can wait for the answers that are due.
+            // If the other server has no readers, relay batches together with the next responses.
             let is_awaited = !self.is_summary_enough || running.len() == 0;
             tokio::select! {
                 read = inbox.read(), if is_open && running.len() < RUNNING_REQUESTS => {
@@ -230,74 +233,77 @@ impl Serving {
                     }
                     continue;
                 }
-                Some(answer) = running.next() => ready = Some(answer),
+                Some(response) = running.next() => ready = Some(response),
                 Some(batch) = next(&mut self.relayed), if is_awaited => batches.push(batch),
                 () = self.stopping.wait(), if !self.is_closing => {}
-                _ = beats.tick() => {
+                _ = heartbeats.tick() => {
                     is_due = true;
                     running.look_behind();
                 }
             }
             let rest = std::iter::from_fn(|| running.next().now_or_never().flatten());
-            let answers = fill(&mut ready.into_iter().chain(rest).flatten());
-            self.say(answers, batches, is_due, &mut outflow.bytes)?;
-            outflow.send().await?;
+            let responses = fill(&mut ready.into_iter().chain(rest).flatten());
+            self.say(responses, batches, is_due, &mut writer.bytes)?;
+            writer.send().await?;
         }
-        outflow.end().await
+        writer.end().await
     }
 
-    /// Adds answers, batches from these on, and word when this server takes no more.
+    /// Encodes a message with `responses`, `batches` and any later batches, and whether this server
+    /// is closing.
     fn say(
         &mut self,
-        answers: Vec<Answer>,
+        responses: Vec<Answer>,
         mut batches: Vec<Arc<Report>>,
         is_due: bool,
         bytes: &mut Vec<u8>,
     ) -> io::Result<()> {
         let is_refusal =
-            |answer: &Answer| matches!(answer.answer, Some(answer::Answer::Refusal(_)));
-        // A tenant's instance closes before the server does, and is in memory as long as this connection.
+            |response: &Answer| matches!(response.answer, Some(answer::Answer::Refusal(_)));
+        // A tenant's instance can close before the server does, and this connection would keep it
+        // in memory.
         let is_closing = self.stopping.is_stopping()
             || self.instance.is_closed()
-            || answers.iter().any(is_refusal);
-        let is_news = is_due || is_closing && !self.is_closing;
+            || responses.iter().any(is_refusal);
+        let must_send = is_due || is_closing && !self.is_closing;
         self.is_closing |= is_closing;
         while let Some(Some(batch)) = next(&mut self.relayed).now_or_never() {
             batches.push(batch);
         }
-        if answers.is_empty() && batches.is_empty() && !is_news {
+        if responses.is_empty() && batches.is_empty() && !must_send {
             return Ok(());
         }
         let encoded = |batch: &Arc<Report>| batch.encoded(self.is_summary_enough);
-        // Read after all else was made, so it is as new.
-        let answers = Answers {
-            answers,
+        // Read the state last, so that it is at least as recent as the responses and batches.
+        let responses = Answers {
+            answers: responses,
             state: self.instance.state().encode(),
             closing: self.is_closing,
             batches: batches.iter().map(encoded).collect(),
         };
-        Ok(answers.encode_length_delimited(bytes)?)
+        Ok(responses.encode_length_delimited(bytes)?)
     }
 }
 
-/// The first of these answers, as many as one message takes. One that no client may be sent becomes an error.
-fn fill(answers: &mut impl Iterator<Item = Answer>) -> Vec<Answer> {
+/// Takes as many responses as fit into one message. A response that is too large for a client
+/// becomes an error.
+fn fill(responses: &mut impl Iterator<Item = Answer>) -> Vec<Answer> {
     let mut taken = Vec::new();
     let mut bytes = 0;
     while bytes < ANSWERS_BYTES
-        && let Some(answer) = answers.next()
+        && let Some(response) = responses.next()
     {
-        let answer_bytes = answer.encoded_len();
+        let answer_bytes = response.encoded_len();
         bytes += answer_bytes;
         taken.push(match answer_bytes > ANSWER_BYTES_MAX {
-            true => wire::too_large(answer.number, answer_bytes),
-            false => answer,
+            true => wire::too_large(response.number, answer_bytes),
+            false => response,
         });
     }
     taken
 }
 
-/// The next batch that is relayed; the other side notices if one before it was missed.
+/// Returns the next batch to relay. The other server detects any skipped batches.
 async fn next(relayed: &mut Option<broadcast::Receiver<Arc<Report>>>) -> Option<Arc<Report>> {
     loop {
         match relayed.as_mut()?.recv().await {
@@ -325,7 +331,7 @@ mod tests {
     use tokio::time::timeout;
     use tonic::Code;
 
-    /// Serves an instance to who has the other end, while the sender is there.
+    /// Serves an instance on an in-memory stream. Returns the shutdown sender and the client end.
     fn serve(instance: &Instance) -> (watch::Sender<bool>, DuplexStream) {
         let (stop, stopping) = Stopping::new();
         let serving = Serving {
@@ -341,10 +347,11 @@ mod tests {
         (stop, near)
     }
 
-    /// The sequencer does first what came behind a request that reads for longer than a view lasts.
+    /// The sequencer runs later requests first when a request reads for longer than a read view
+    /// lasts.
     #[tokio::test(start_paused = true)]
-    async fn answers_do_not_wait_for_that_of_a_long_request_before_them() {
-        /// More than one task looks at in its turn.
+    async fn responses_overtake_slow_earlier_request() {
+        /// More than a task's cooperative budget for one poll.
         const SHORT: u64 = 1000;
         let faulty = Faulty::new(Store::Memory(Memory::new()), 0, Rates::default());
         let store = Store::Faulty(faulty.clone());
@@ -373,21 +380,21 @@ mod tests {
             let mut numbers = Vec::new();
             while numbers.len() < SHORT as usize {
                 assert!(inbox.read().await.unwrap());
-                while let Some(told) = inbox.next::<Answers>().unwrap() {
-                    numbers.extend(told.answers.iter().map(|answer| answer.number));
+                while let Some(message) = inbox.next::<Answers>().unwrap() {
+                    numbers.extend(message.answers.iter().map(|response| response.number));
                 }
             }
             numbers
         };
-        // Before clients give up.
+        // Less than the client timeout.
         let short = timeout(Duration::from_millis(6500), short).await;
         assert_eq!(short.unwrap(), Vec::from_iter(1..=SHORT));
         instance.close().await;
     }
 
     #[test]
-    fn an_answer_that_is_too_large_is_said_to_be() {
-        // They share their bytes.
+    fn oversized_response_becomes_an_error() {
+        // The clones share one buffer.
         let before = KeyValue {
             value: vec![7; 1 << 20].into(),
             ..KeyValue::default()
@@ -399,29 +406,29 @@ mod tests {
         let sent = fill(&mut wire::answer(1, Some(Ok(deleted))).into_iter());
         assert!(sent[0].encoded_len() < 200);
         let Some(answer::Answer::Failure(failure)) = &sent[0].answer else {
-            panic!("it is no failure");
+            panic!("expected a failure");
         };
         assert_eq!(failure.code, Code::ResourceExhausted as i32);
     }
 
     #[tokio::test(start_paused = true)]
-    async fn an_instance_that_closes_is_let_go() {
+    async fn closed_instance_announces_closing() {
         let store = Store::Memory(Memory::new());
         let opened = Instance::open(store, "test", Options::default()).await;
         let instance = opened.unwrap();
         let (_stop, near) = serve(&instance);
         instance.close().await;
         let mut inbox = Inbox::new(near);
-        let told = async {
+        let message = async {
             loop {
                 assert!(inbox.read().await.unwrap());
-                while let Some(told) = inbox.next::<Answers>().unwrap() {
-                    if told.closing {
+                while let Some(message) = inbox.next::<Answers>().unwrap() {
+                    if message.closing {
                         return;
                     }
                 }
             }
         };
-        timeout(10 * BEAT, told).await.unwrap();
+        timeout(10 * BEAT, message).await.unwrap();
     }
 }

@@ -1,4 +1,4 @@
-//! Two servers of one instance that speak over gRPC.
+//! Tests of write forwarding between two servers of one instance.
 
 use super::Links;
 use super::client::dial;
@@ -29,11 +29,12 @@ use tokio::sync::oneshot;
 use tokio::task::JoinHandle;
 use tokio::time::timeout;
 
-/// Longer than anything here takes.
+/// Upper bound for any operation in these tests.
 const FOREVER: Duration = Duration::from_secs(60);
-/// Larger than what one frame takes beside others.
+/// Larger than the message batching threshold.
 const LARGE_BYTES: usize = 3 << 20;
-/// Of a value that is stored with its key. A hundred are more than what one batch may tell.
+/// Size of a value that is stored inline. A hundred of them exceed what one relayed batch can
+/// carry.
 const INLINE_BYTES: usize = 16_000;
 
 struct Server {
@@ -77,7 +78,7 @@ impl Server {
             let shutdown = async {
                 stopped.await.ok();
             };
-            // Whatever browsers may do, servers are let in.
+            // The host allowlist applies to browsers, not to other servers.
             let access = Access {
                 hosts: Allowed::Only(BTreeSet::new()),
                 ..Access::default()
@@ -108,8 +109,8 @@ impl Server {
             value: vec![7; bytes].into(),
             ..Default::default()
         };
-        let answer = self.instance.put(request).await?;
-        Ok(answer.header.unwrap().revision)
+        let response = self.instance.put(request).await?;
+        Ok(response.header.unwrap().revision)
     }
 }
 
@@ -123,7 +124,7 @@ fn leadership(leader: Option<u64>, is_leader: bool) -> Leadership {
     }
 }
 
-/// A server that leads, and one that commits nothing by itself; they have found each other.
+/// Returns a leader and a connected server that cannot commit by itself.
 async fn pair(memory: &Memory) -> (Server, Server) {
     let leader = Server::open(
         memory,
@@ -141,7 +142,7 @@ async fn pair(memory: &Memory) -> (Server, Server) {
     (leader, other)
 }
 
-/// Elects the first, and waits until the second hands its writes over.
+/// Elects `leader` and waits until `other` forwards its writes.
 async fn introduce(leader: &Server, other: &Server) {
     let id = Some(leader.instance.member_id());
     leader.store.elect(leadership(id, true));
@@ -151,7 +152,8 @@ async fn introduce(leader: &Server, other: &Server) {
         ..Rates::default()
     };
     other.store.set_rates(unable);
-    // What comes before the connection stands waits for conflicts to end.
+    // A write sent before the connection is established keeps retrying on conflicts, so time it
+    // out.
     let connected = async {
         while timeout(Duration::from_millis(200), other.put("first".to_owned(), 1))
             .await
@@ -162,7 +164,7 @@ async fn introduce(leader: &Server, other: &Server) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn writes_go_over_the_wire_of_any_size_and_come_back_in_any_order() {
+async fn writes_of_any_size_are_forwarded_concurrently() {
     let memory = Memory::shared();
     let (_leader, other) = pair(&memory).await;
     let bytes = |number| if number % 50 == 7 { LARGE_BYTES } else { 100 };
@@ -183,10 +185,10 @@ async fn writes_go_over_the_wire_of_any_size_and_come_back_in_any_order() {
     assert_eq!(refused.err(), Some(Error::LeaseNotFound));
 }
 
-/// A hundred levels of messages are read from a client, and what is handed over is a level further down. So it is not
-/// handed over, also when others were first here.
+/// Protobuf decoding is limited to 100 levels and forwarding adds one. The deepest transaction is
+/// therefore executed locally, even after a conflict.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_connection_outlives_the_deepest_transaction() {
+async fn deepest_transaction_does_not_break_connection() {
     let memory = Memory::shared();
     let (leader, other) = pair(&memory).await;
     other.store.set_rates(Rates::default());
@@ -204,18 +206,18 @@ async fn a_connection_outlives_the_deepest_transaction() {
     let refused = || other.instance.stats().forwards_refused.get();
     let before = refused();
     other.store.script([Some(Fault::Conflict)]);
-    let answer = timeout(FOREVER, other.instance.txn(txn)).await.unwrap();
-    assert!(answer.unwrap().succeeded);
+    let response = timeout(FOREVER, other.instance.txn(txn)).await.unwrap();
+    assert!(response.unwrap().succeeded);
     assert_eq!(refused(), before);
     let taken = leader.instance.stats().taken.get();
     other.put("after".to_owned(), 1).await.unwrap();
     assert_eq!(leader.instance.stats().taken.get(), taken + 1);
 }
 
-/// Whoever hands writes over is told of all that is committed, and need not read the store for it, but
-/// for what is too much to be told.
+/// A forwarding server receives all commits from the leader, and reads the store only for batches
+/// that are too large to relay.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn what_the_leader_commits_is_relayed() {
+async fn leader_commits_are_relayed() {
     let memory = Memory::shared();
     let (leader, other) = pair(&memory).await;
     let requests = WatchRequest {
@@ -236,7 +238,7 @@ async fn what_the_leader_commits_is_relayed() {
     };
     other.store.set_rates(unable);
     for event in [(1, None), (2, Some(1)), (3, Some(2))] {
-        // However many batches they make, so many may wait for one that lags.
+        // Five batches fit in the relay buffer, however the writes are grouped.
         let writes = (0..5).map(|number| leader.put(format!("r{number}"), event.0));
         for outcome in join_all(writes).await {
             outcome.unwrap();
@@ -257,19 +259,19 @@ async fn what_the_leader_commits_is_relayed() {
         ..Default::default()
     };
     leader.instance.txn(too_much).await.unwrap();
-    let told = lengths(&mut watched, 100).await;
-    assert!(told.iter().all(|(value, _)| *value == INLINE_BYTES));
+    let received = lengths(&mut watched, 100).await;
+    assert!(received.iter().all(|(value, _)| *value == INLINE_BYTES));
 }
 
-/// Of so many events, how long the values are, and those before.
+/// Returns the current and previous value lengths of the next `events` events.
 async fn lengths(
     watched: &mut (impl Stream<Item = Result<WatchAnswer, Error>> + Unpin),
     events: usize,
 ) -> Vec<(usize, Option<usize>)> {
     let mut lengths = Vec::new();
     while lengths.len() < events {
-        let answer = timeout(FOREVER, watched.next()).await.unwrap().unwrap();
-        let events = answer.unwrap().into_response().unwrap().events;
+        let response = timeout(FOREVER, watched.next()).await.unwrap().unwrap();
+        let events = response.unwrap().into_response().unwrap().events;
         lengths.extend(events.into_iter().map(|event| {
             let before = event.prev_kv.map(|kv| kv.value.len());
             (event.kv.unwrap().value.len(), before)
@@ -279,7 +281,7 @@ async fn lengths(
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_leader_that_stops_in_good_order_leaves_nothing_in_doubt() {
+async fn graceful_leader_shutdown_leaves_no_unknown_outcomes() {
     let memory = Memory::shared();
     let (leader, other) = pair(&memory).await;
     other.store.set_rates(Rates::default());
@@ -300,24 +302,24 @@ async fn a_leader_that_stops_in_good_order_leaves_nothing_in_doubt() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_stranger_is_not_let_in() {
+async fn invalid_token_is_rejected() {
     let memory = Memory::shared();
     let (leader, other) = pair(&memory).await;
     let opening = |server: &Server| server.instance.opening();
     for (url, token) in [
         (&leader.url, 0),
         (&leader.url, opening(&other)),
-        // It does not lead.
+        // This server is not the leader.
         (&other.url, opening(&other)),
     ] {
         let refused = dial(&Dialer::default(), url, token).await.unwrap_err();
-        assert_eq!(refused, "it refuses (412 Precondition Failed)");
+        assert_eq!(refused, "server rejected the upgrade (412 Precondition Failed)");
     }
     let let_in = dial(&Dialer::default(), &leader.url, opening(&leader)).await;
     assert!(let_in.is_ok());
 }
 
-/// Reaches servers through a relay that can be cut.
+/// Connects to servers through a proxy that the test can stop.
 #[derive(Debug)]
 struct Through {
     url: String,
@@ -327,7 +329,7 @@ impl Peers for Through {
     fn connect(
         &self,
         peer: PeerRecord,
-        follower: Arc<Follower>,
+        tailer: Arc<Follower>,
     ) -> BoxFuture<'_, Result<Arc<dyn Link>, String>> {
         let relayed = PeerRecord {
             client_urls: vec!["http://127.0.0.1:1".to_owned(), self.url.clone()],
@@ -335,14 +337,14 @@ impl Peers for Through {
         };
         Box::pin(async move {
             Links::to_client_ports(Dialer::default())
-                .connect(relayed, follower)
+                .connect(relayed, tailer)
                 .await
         })
     }
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_connection_that_breaks_leaves_in_doubt_what_was_sent_and_no_more() {
+async fn broken_connection_affects_only_sent_requests() {
     let memory = Memory::shared();
     let leader = Server::open(
         &memory,
@@ -361,7 +363,7 @@ async fn a_connection_that_breaks_leaves_in_doubt_what_was_sent_and_no_more() {
     });
     introduce(&leader, &other).await;
     other.store.set_rates(Rates::default());
-    // The leader has the request and cannot do it.
+    // The leader receives the request but cannot commit it.
     leader.store.set_rates(Rates {
         conflict: 1.0,
         ..Rates::default()

@@ -1,4 +1,4 @@
-//! Requests and their outcomes, to and from the messages of `kvtool.peer.v1`.
+//! Converts requests and their outcomes to and from `kvtool.peer.v1` messages.
 
 use crate::error::{Error, Result};
 use crate::mvcc::ANSWER_BYTES_MAX;
@@ -9,7 +9,7 @@ use crate::pb::kvtool::peer::v1::caller::Who;
 use crate::pb::kvtool::peer::v1::{self, Answer, Failure, Refusal, User, answer, request};
 use tonic::{Code, Status};
 
-/// A request as it is sent; `None` for what is not handed over.
+/// Encodes a request, or returns `None` if it cannot be forwarded.
 pub fn request(number: u64, call: Call) -> Option<v1::Request> {
     let request = match call.request {
         Request::Put(put) => request::Request::Put(put),
@@ -29,7 +29,7 @@ pub fn request(number: u64, call: Call) -> Option<v1::Request> {
     let who = match call.caller {
         Caller::Server => Some(Who::Server(true)),
         Caller::Nobody => None,
-        // Not let in anywhere.
+        // This caller would be rejected by every server.
         Caller::Stranger => return None,
         Caller::User { name, revision } => Some(Who::User(User {
             name: name.to_string(),
@@ -43,7 +43,7 @@ pub fn request(number: u64, call: Call) -> Option<v1::Request> {
     })
 }
 
-/// A request as it is done; `None` for one of a newer server.
+/// Decodes a request, or returns `None` for a request type from a newer server.
 pub fn requested(message: v1::Request) -> Option<Call> {
     let caller = match message.caller.and_then(|caller| caller.who) {
         Some(Who::Server(true)) => Caller::Server,
@@ -69,7 +69,8 @@ pub fn requested(message: v1::Request) -> Option<Call> {
     Some(Call::new(caller, request))
 }
 
-/// An answer as it is sent, `None` being a refusal; `None` where there is none to send.
+/// Encodes a response, where an input of `None` is a refusal. Returns `None` if there is nothing to
+/// send.
 pub fn answer(number: u64, answer: Option<Result<Response>>) -> Option<Answer> {
     let answer = match answer {
         None => answer::Answer::Refusal(Refusal {}),
@@ -94,7 +95,7 @@ pub fn answer(number: u64, answer: Option<Result<Response>>) -> Option<Answer> {
     })
 }
 
-/// What is sent instead of an answer of so many bytes, which is more than a client may be sent.
+/// Returns the error sent in place of a response that exceeds the size limit for clients.
 pub fn too_large(number: u64, bytes: usize) -> Answer {
     let error = Error::AnswerTooLarge {
         bytes,
@@ -114,9 +115,9 @@ fn failure(error: Error) -> answer::Answer {
     })
 }
 
-/// What an answer says, in a frame with this state. One that cannot be understood says nothing.
+/// Decodes a response that arrived with `state`. An unrecognized response is an unknown outcome.
 pub fn outcome(answer: Option<answer::Answer>, state: State) -> Handover {
-    let answered: Result<Response> = match answer {
+    let result: Result<Response> = match answer {
         None => return Handover::Lost,
         Some(answer::Answer::Refusal(Refusal {})) => return Handover::Refused,
         Some(answer::Answer::Failure(failure)) => {
@@ -135,7 +136,7 @@ pub fn outcome(answer: Option<answer::Answer>, state: State) -> Handover {
         Some(answer::Answer::Downgrade(revision)) => Ok(Response::Downgrade(revision)),
         Some(answer::Answer::Auth(revision)) => Ok(Response::Auth(revision)),
     };
-    Handover::Answered(answered, state)
+    Handover::Answered(result, state)
 }
 
 #[cfg(test)]
@@ -149,9 +150,9 @@ mod tests {
     use crate::pb::kvtool::peer::v1::Answers;
     use prost::Message;
 
-    /// Older programs leave it to the server that leads.
+    /// Older versions leave it to the leader to assign the ID.
     #[test]
-    fn a_lease_that_is_handed_over_without_an_id_gets_one() {
+    fn forwarded_lease_grant_without_id_gets_one() {
         let grant = LeaseGrantRequest { ttl: 2, id: 0 };
         let message = v1::Request {
             request: Some(request::Request::LeaseGrant(grant)),
@@ -164,9 +165,9 @@ mod tests {
     }
 
     #[test]
-    fn a_transaction_that_is_handed_over_can_be_read_and_so_can_its_answer() {
+    fn forwardable_txn_and_its_response_decode_at_any_depth() {
         let mut asked = request_op::Request::RequestPut(PutRequest::default());
-        let mut answered = response_op::Response::ResponsePut(PutResponse {
+        let mut result = response_op::Response::ResponsePut(PutResponse {
             header: Some(ResponseHeader::default()),
             ..PutResponse::default()
         });
@@ -179,7 +180,7 @@ mod tests {
             };
             let response = TxnResponse {
                 responses: vec![ResponseOp {
-                    response: Some(answered),
+                    response: Some(result),
                 }],
                 ..TxnResponse::default()
             };
@@ -189,13 +190,13 @@ mod tests {
             }
             let sent = request(1, call).unwrap();
             assert!(v1::Request::decode(&*sent.encode_to_vec()).is_ok());
-            let answers = Answers {
+            let responses = Answers {
                 answers: Vec::from_iter(answer(1, Some(Ok(Response::Txn(response.clone()))))),
                 ..Answers::default()
             };
-            assert!(Answers::decode(&*answers.encode_to_vec()).is_ok());
+            assert!(Answers::decode(&*responses.encode_to_vec()).is_ok());
             asked = request_op::Request::RequestTxn(txn);
-            answered = response_op::Response::ResponseTxn(response);
+            result = response_op::Response::ResponseTxn(response);
         }
     }
 }

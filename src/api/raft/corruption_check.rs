@@ -1,4 +1,4 @@
-//! What the other members of a group say of their keyspaces.
+//! Fetches keyspace hashes from the other cluster members for the corruption check.
 
 use super::Route;
 use crate::api::transport::dialer::Dialer;
@@ -11,10 +11,10 @@ use std::time::Duration;
 use tokio::sync::watch;
 use tonic::Request;
 
-/// How long a member may take to read all that it holds.
+/// How long a member may take to hash its entire keyspace.
 const HASH_TIMEOUT: Duration = Duration::from_secs(300);
 
-/// The other members of a group.
+/// A client that requests hashes from the other cluster members.
 #[derive(Debug, Clone)]
 pub struct Others {
     dialer: Dialer,
@@ -24,7 +24,7 @@ pub struct Others {
 }
 
 impl Others {
-    /// Of a member.
+    /// Creates a client for the peers of `raft`.
     pub fn of(raft: &Raft, dialer: Dialer) -> Self {
         Self {
             dialer,
@@ -34,10 +34,10 @@ impl Others {
         }
     }
 
-    /// The same, none of whom is waited for longer than this.
-    pub fn within(&self, patience: Duration) -> Self {
+    /// Returns a copy with a different timeout per member.
+    pub fn within(&self, timeout: Duration) -> Self {
         Self {
-            patience,
+            patience: timeout,
             ..self.clone()
         }
     }
@@ -56,18 +56,18 @@ impl Others {
             route.write(request.metadata_mut());
             request.set_timeout(self.patience);
             match RaftClient::new(channel).hash(request).await {
-                Ok(answer) => {
-                    let answer = answer.into_inner();
+                Ok(response) => {
+                    let response = response.into_inner();
                     return Some(Told {
                         revision,
-                        compacted: answer.compacted,
-                        hash: answer.hash,
+                        compacted: response.compacted,
+                        hash: response.hash,
                     });
                 }
                 Err(status) => {
                     let member = format!("{:x}", member.id);
                     let reason = status.message();
-                    tracing::debug!(member, reason, "a member is not compared");
+                    tracing::debug!(member, reason, "skipping member in corruption check");
                 }
             }
         }
@@ -78,11 +78,11 @@ impl Others {
 impl corruption_check::Others for Others {
     fn ask(&self, revision: i64) -> BoxFuture<'_, Vec<(u64, Option<Told>)>> {
         Box::pin(async move {
-            let group = self.members.borrow().clone();
-            let others = group.members.values().filter(|other| other.id != self.id);
+            let cluster = self.members.borrow().clone();
+            let others = cluster.members.values().filter(|other| other.id != self.id);
             let asked = others.map(|other| async {
-                let told = self.ask_one(group.cluster_id, other, revision).await;
-                (other.id, told)
+                let hash = self.ask_one(cluster.cluster_id, other, revision).await;
+                (other.id, hash)
             });
             join_all(asked).await
         })

@@ -17,13 +17,13 @@ use tokio::sync::watch;
 use tokio::task::JoinHandle;
 use tonic::service::Routes;
 
-/// Open connections: each other member has a few.
+/// Connection limit of the peer ports. Each peer needs only a few.
 pub const PEER_CONNECTIONS_MAX: usize = 1024;
-/// Pings on a silent connection, by which a member that vanished is noticed.
+/// Interval between pings on an idle connection, which detect a dead peer.
 const PING_INTERVAL: Duration = Duration::from_secs(10);
 const PING_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// Serves the members of a group, from before its keyspace is open until after it is closed.
+/// Serves the other cluster members. It starts before the keyspace opens and stops after it closes.
 pub struct PeerPort {
     taking: Taking,
     traffic: Arc<Traffic>,
@@ -32,7 +32,7 @@ pub struct PeerPort {
 }
 
 impl PeerPort {
-    /// Begins to take messages for a member, which answers over a network.
+    /// Starts receiving Raft messages for `raft`, which replies through `network`.
     pub fn open(
         listeners: Vec<Listener>,
         raft: &Raft,
@@ -62,33 +62,33 @@ impl PeerPort {
         }
     }
 
-    /// Others may hand requests over to an instance.
+    /// Starts accepting forwarded requests for `instance`.
     pub fn begin_taking(&self, instance: &Instance) {
         self.taking.begin_own(instance);
     }
 
-    /// Where they hand requests over.
+    /// Returns the receiver of forwarded requests.
     pub fn taking(&self) -> Taking {
         self.taking.clone()
     }
 
-    /// What is exchanged with the others.
+    /// Returns the peer traffic statistics.
     pub fn traffic(&self) -> Arc<Traffic> {
         self.traffic.clone()
     }
 
-    /// Says to others that no further requests are taken.
+    /// Notifies peers that no more forwarded requests are accepted.
     pub fn stop_taking(&self) {
         self.stop_taking.send_replace(true);
     }
 
-    /// Waits until what was taken is answered.
+    /// Waits up to [`SHUTDOWN_GRACE`] for accepted forwarded requests to complete.
     pub async fn drained(&self) {
         if tokio::time::timeout(SHUTDOWN_GRACE, self.taking.drained())
             .await
             .is_err()
         {
-            tracing::warn!("requests of other members are cut off");
+            tracing::warn!("shutdown grace period expired; aborting forwarded requests");
         }
     }
 }

@@ -1,16 +1,18 @@
-//! What members of a group say to each other, on their peer ports.
+//! The Raft transport between cluster members, on their peer ports.
 //!
-//! - `network`: the way to the others, one link for each.
-//! - `link`: the streams to one member; what cannot be sent is lost, and the store is told.
-//! - `state`: whole states, to members that lag.
-//! - `service`: what the others send.
-//! - `traffic`: how much of it there was.
-//! - `audit`: what the others say of their keyspaces.
-//! - `port`: serves all of it, and what is handed over to a leader, on the peer ports.
+//! - `network`: one outgoing link per peer.
+//! - `stream`: the streams to one peer. Messages that cannot be sent are dropped and reported to
+//!   the store.
+//! - `snapshot`: sends Raft snapshots to lagging members.
+//! - `service`: receives messages from peers.
+//! - `peer_stats`: traffic statistics.
+//! - `corruption_check`: fetches keyspace hashes from peers.
+//! - `listener`: serves all of the above, and forwarded writes, on the peer ports.
 //!
-//! A stream names the group, its member and the member it is for. Who is not meant refuses it, and
-//! says why. It also says where its member is, for one that was away may not know, and whether the other
-//! is known there, for one that has lost its disk does not know that.
+//! Each stream names the cluster, the sender and the recipient, and any other recipient rejects it
+//! with the reason. It also carries the sender's URLs, which a member that was offline may not
+//! know, and whether the recipient has started before, which a member that lost its disk cannot
+//! know.
 
 mod corruption_check;
 mod listener;
@@ -32,29 +34,29 @@ pub use peer_stats::{Exchange, Traffic};
 use std::time::Duration;
 use tonic::metadata::MetadataMap;
 
-/// Headers of a stream: ids in hexadecimal.
+/// Stream headers. IDs are in hexadecimal.
 const CLUSTER: &str = "kvtool-cluster-id";
 const FROM: &str = "kvtool-from";
 const TO: &str = "kvtool-to";
-/// Where its sender is reached: URLs, with commas between them.
+/// The sender's peer URLs, separated by commas.
 const PEER_URLS: &str = "kvtool-peer-urls";
-/// Is there when its sender knows that the member it is for has started before.
+/// Present if the sender knows that the recipient has started before.
 const STARTED: &str = "kvtool-started";
 
-/// A frame takes no further message after these bytes.
+/// No more messages are added to a frame once it reaches this size.
 const FRAME_BYTES: usize = 1 << 20;
-/// The largest frame: one entry with the largest batch, and many small ops.
+/// Maximum frame size. It fits one entry with the largest batch of many small operations.
 const FRAME_BYTES_MAX: usize = 128 << 20;
 
-/// How long streams to and from a removed member stay; tests come to their end sooner.
+/// How long streams to and from a removed member stay open. It is shorter in tests.
 const GOODBYE: Duration = Duration::from_secs(if cfg!(test) { 1 } else { 5 });
 
-/// What a member is told that was removed, and nobody else: by these words it knows, and ends.
+/// Returns the error message for a removed member, which matches on this exact text and shuts down.
 fn removal(id: u64) -> String {
     format!("the member {id:x} was removed from the cluster")
 }
 
-/// Whose stream this is, and for whom.
+/// The cluster, sender and recipient of a stream.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 struct Route {
     cluster_id: u64,
@@ -67,11 +69,11 @@ impl Route {
         let ids = [(CLUSTER, self.cluster_id), (FROM, self.from), (TO, self.to)];
         for (name, id) in ids {
             let id = format!("{id:x}").parse();
-            headers.insert(name, id.expect("digits are text"));
+            headers.insert(name, id.expect("hexadecimal digits are a valid header value"));
         }
     }
 
-    /// `None` where a header is missing or no number.
+    /// Returns `None` if a header is missing or not a number.
     fn read(headers: &MetadataMap) -> Option<Self> {
         let id = |name: &str| u64::from_str_radix(headers.get(name)?.to_str().ok()?, 16).ok();
         Some(Self {

@@ -1,4 +1,4 @@
-//! The way to the other members of a group.
+//! Outgoing connections to the other cluster members.
 
 use super::stream::Link;
 use super::{GOODBYE, Route, Traffic, wire};
@@ -14,16 +14,17 @@ use tokio::runtime::Handle;
 use tokio::sync::{Notify, watch};
 use tonic::Request;
 
-/// Members that are elsewhere than the record here says, or not in it yet.
+/// Maximum number of tracked members whose announced URLs differ from, or are missing in, the local
+/// membership.
 const INTRODUCED_MAX: usize = 64;
 
-/// Links to all other members of a group.
+/// The links to all other cluster members.
 pub struct Network {
     dialer: Dialer,
-    /// Where states are sent, which the thread of the store must not wait for.
+    /// Runs snapshot transfers, which must not block the store's thread.
     runtime: Handle,
     links: Mutex<HashMap<u64, Link>>,
-    /// Where members say that they are, until the record says so.
+    /// The URLs that members have announced, kept until the membership contains them.
     introduced: Mutex<HashMap<u64, Vec<String>>>,
     has_introduced: Notify,
     traffic: Arc<Traffic>,
@@ -31,7 +32,7 @@ pub struct Network {
 }
 
 impl Network {
-    /// One that reaches nobody yet; made within the runtime that it uses.
+    /// Creates a network without links. Must be called within the tokio runtime that it will use.
     pub fn new(dialer: Dialer, traffic: Arc<Traffic>) -> Self {
         Self {
             dialer,
@@ -44,9 +45,10 @@ impl Network {
         }
     }
 
-    /// Keeps links from the member `id` to the others of its group, until the store is gone. As
-    /// long as it has no state, and so knows of nobody, they are those it has `heard` of. True when
-    /// one of them says that this member was removed while it could not hear of it.
+    /// Maintains links from member `id` to its peers until the store closes. While the member has
+    /// no state, and so no membership, it uses the members in `heard`.
+    ///
+    /// Returns true if a peer reports that this member was removed while it was unreachable.
     pub async fn follow(
         self: Arc<Self>,
         id: u64,
@@ -55,11 +57,11 @@ impl Network {
     ) -> bool {
         loop {
             let known = members.borrow_and_update().clone();
-            let group = match known.members.is_empty() {
+            let cluster = match known.members.is_empty() {
                 true => &heard,
                 false => &known,
             };
-            self.connect(id, group, &members);
+            self.connect(id, cluster, &members);
             tokio::select! {
                 changed = members.changed() => if changed.is_err() {
                     return false;
@@ -70,8 +72,8 @@ impl Network {
         }
     }
 
-    /// A member says where it is. Who was away may not know: it would hear its leader, and never
-    /// answer.
+    /// Records the URLs that a member announces. Without them, a member that was offline could
+    /// receive messages from its leader but never reply.
     pub(super) fn introduce(&self, member: u64, urls: Vec<String>) {
         let mut introduced = self.introduced.lock();
         if introduced.len() < INTRODUCED_MAX || introduced.contains_key(&member) {
@@ -80,13 +82,14 @@ impl Network {
         }
     }
 
-    /// The URLs of all other members: those of the record, then those that it does not know yet.
-    fn others(&self, id: u64, group: &Members) -> HashMap<u64, Vec<String>> {
-        let members = group.members.values();
+    /// Returns the URLs of all other members: those in the membership, followed by any announced
+    /// ones.
+    fn others(&self, id: u64, cluster: &Members) -> HashMap<u64, Vec<String>> {
+        let members = cluster.members.values();
         let known = members.map(|member| (member.id, member.peer_urls.clone()));
         let mut others: HashMap<_, _> = known.collect();
         let mut introduced = self.introduced.lock();
-        introduced.retain(|id, urls| !group.was_removed(*id) && others.get(id) != Some(&*urls));
+        introduced.retain(|id, urls| !cluster.was_removed(*id) && others.get(id) != Some(&*urls));
         for (id, urls) in &*introduced {
             others.entry(*id).or_default().extend_from_slice(urls);
         }
@@ -94,8 +97,8 @@ impl Network {
         others
     }
 
-    fn connect(&self, id: u64, group: &Members, members: &watch::Receiver<Members>) {
-        let others = self.others(id, group);
+    fn connect(&self, id: u64, cluster: &Members, members: &watch::Receiver<Members>) {
+        let others = self.others(id, cluster);
         let mut links = self.links.lock();
         let gone = links.extract_if(|id, _| !others.contains_key(id));
         let gone: Vec<_> = gone.collect();
@@ -103,7 +106,7 @@ impl Network {
             self.traffic.forget(*id);
         }
         if !gone.is_empty() {
-            // The last that a removed member is sent tells it so.
+            // Keep the link briefly, because the last messages inform the member of its removal.
             tokio::spawn(async move {
                 tokio::time::sleep(GOODBYE).await;
                 drop(gone);
@@ -111,16 +114,16 @@ impl Network {
         }
         for (to, urls) in others {
             let route = Route {
-                cluster_id: group.cluster_id,
+                cluster_id: cluster.cluster_id,
                 from: id,
                 to,
             };
             match links.get(&to) {
                 Some(link) => link.moved(urls),
                 None => {
-                    let (dialer, expelled) = (self.dialer.clone(), self.expelled.clone());
+                    let (dialer, removed) = (self.dialer.clone(), self.expelled.clone());
                     let (members, exchange) = (members.clone(), self.traffic.with(to));
-                    let link = Link::open(dialer, route, urls, members, exchange, expelled);
+                    let link = Link::open(dialer, route, urls, members, exchange, removed);
                     links.insert(to, link);
                 }
             }
@@ -152,12 +155,16 @@ impl Carrier for Network {
     }
 }
 
-/// Asks the member at a URL who belongs to its group; the error says why it does not answer.
+/// Fetches the cluster membership from the member at `url`.
+///
+/// # Errors
+///
+/// Returns the reason if the member cannot be reached or the call fails.
 pub async fn describe(dialer: &Dialer, url: &str) -> Result<Members, String> {
     let mut client = RaftClient::new(dialer.open(url).await?);
     let mut request = Request::new(DescribeRequest {});
     request.set_timeout(CONNECT_TIMEOUT);
-    let answer = client.describe(request).await;
-    let answer = answer.map_err(|status| failure(&status))?;
-    Ok(wire::group(answer.into_inner()))
+    let response = client.describe(request).await;
+    let response = response.map_err(|status| failure(&status))?;
+    Ok(wire::group(response.into_inner()))
 }

@@ -1,4 +1,4 @@
-//! What a member has said to each of the others, and they to it.
+//! Statistics on the traffic between this member and each peer.
 
 use crate::stats::{Counter, Histogram};
 use parking_lot::Mutex;
@@ -7,15 +7,15 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-/// The first bound and the number of bounds of the times of round trips, as etcd has them.
+/// The first bucket bound and the bucket count of the round-trip histogram, as in etcd.
 const TIMES: (Duration, usize) = (Duration::from_micros(100), 15);
 
-/// The other members by their ids; none where there is no group.
+/// Traffic statistics by member ID. Empty if the server is not part of a Raft cluster.
 #[derive(Debug, Default)]
 pub struct Traffic(Mutex<BTreeMap<u64, Arc<Exchange>>>);
 
 impl Traffic {
-    /// What is exchanged with a member.
+    /// Returns the statistics for a member, creating them if necessary.
     pub fn with(&self, member: u64) -> Arc<Exchange> {
         self.0.lock().entry(member).or_default().clone()
     }
@@ -25,7 +25,7 @@ impl Traffic {
         self.0.lock().remove(&member);
     }
 
-    /// All others.
+    /// Returns the statistics of all peers.
     pub fn get(&self) -> Vec<(u64, Arc<Exchange>)> {
         let others = self.0.lock();
         let others = others.iter().map(|(id, exchange)| (*id, exchange.clone()));
@@ -33,18 +33,18 @@ impl Traffic {
     }
 }
 
-/// What two members have said to each other.
+/// Traffic statistics for one peer.
 #[derive(Debug)]
 pub struct Exchange {
     /// Bytes of messages sent.
     pub sent_bytes: Counter,
-    /// Messages that were lost: nobody was there, or too many waited.
+    /// Number of messages dropped because the peer was disconnected or the queue was full.
     pub lost_messages: Counter,
     /// Bytes of messages received.
     pub received_bytes: Counter,
-    /// Streams to the other that have ended.
+    /// Number of disconnections from the peer.
     pub disconnections: Counter,
-    /// Times until the other has answered.
+    /// Round-trip times to the peer.
     pub round_trips: Histogram,
     is_connected: AtomicBool,
 }
@@ -63,12 +63,12 @@ impl Default for Exchange {
 }
 
 impl Exchange {
-    /// Whether there is a stream to the other.
+    /// Returns whether a stream to the peer is open.
     pub fn is_connected(&self) -> bool {
         self.is_connected.load(Ordering::Relaxed)
     }
 
-    /// Notes that a stream has begun, or ended.
+    /// Records that a stream opened or closed.
     pub fn set_connected(&self, is_connected: bool) {
         let was = self.is_connected.swap(is_connected, Ordering::Relaxed);
         if was && !is_connected {

@@ -1,4 +1,4 @@
-//! What other members send.
+//! The gRPC service that receives from other members.
 
 use super::stream::OTHER_CLUSTER;
 use super::{
@@ -19,7 +19,7 @@ use tokio_stream::wrappers::ReceiverStream;
 use tonic::codegen::BoxStream;
 use tonic::{Request, Response, Status, Streaming, async_trait};
 
-/// The service for the other members of a group.
+/// Returns the service for the other cluster members.
 pub(super) fn service(
     raft: &Raft,
     taking: &Taking,
@@ -39,13 +39,13 @@ pub(super) fn service(
 pub(super) struct Service {
     raft: Raft,
     taking: Taking,
-    /// Ends with the store, whoever still calls.
+    /// Weak, so that open peer streams do not keep the network alive after the store closes.
     network: Weak<Network>,
     traffic: Arc<Traffic>,
 }
 
 impl Service {
-    /// Whose messages these are, if they may come; what is refused here is refused for good.
+    /// Validates the route of a request and returns it. Rejections are permanent.
     fn admit<T>(&self, request: &Request<T>) -> Result<Route, Status> {
         let route = Route::read(request.metadata());
         let route = route.ok_or_else(|| Status::invalid_argument("the stream has no sender"))?;
@@ -82,7 +82,8 @@ impl raft_server::Raft for Service {
     ) -> Result<Response<Self::CarryStream>, Status> {
         let route = self.admit(&request)?;
         if request.metadata().get(STARTED).is_some() {
-            // Before the first message: a member that has forgotten its votes must give none.
+            // Check this before the first message, since a member that has lost its vote record
+            // must not vote.
             let remembered = self.raft.remember().await;
             remembered.map_err(Status::failed_precondition)?;
         }
@@ -103,7 +104,8 @@ impl raft_server::Raft for Service {
                 () = gone => Ok(End {}),
             }
         };
-        // The answer is the end alone, and taking ends with the connection.
+        // The response stream carries only the final status. Dropping it with the connection stops
+        // the receiver.
         Ok(Response::new(Box::pin(stream::once(end))))
     }
 
@@ -114,24 +116,24 @@ impl raft_server::Raft for Service {
         request: Request<Streaming<Chunk>>,
     ) -> Result<Response<Self::InstallStream>, Status> {
         let route = self.admit(&request)?;
-        let (wanted, answers) = mpsc::channel(1);
+        let (wanted, responses) = mpsc::channel(1);
         tokio::spawn(snapshot::take(
             self.raft.clone(),
             route,
             request.into_inner(),
             wanted,
         ));
-        Ok(Response::new(Box::pin(ReceiverStream::new(answers))))
+        Ok(Response::new(Box::pin(ReceiverStream::new(responses))))
     }
 
     async fn hash(&self, request: Request<HashRequest>) -> Result<Response<HashAnswer>, Status> {
         self.admit(&request)?;
         let instance = self.taking.own();
         let instance = instance.ok_or_else(|| Status::unavailable("the keyspace is not open"))?;
-        let told = instance.tell(request.into_inner().revision).await?;
+        let keyspace = instance.tell(request.into_inner().revision).await?;
         Ok(Response::new(HashAnswer {
-            hash: told.hash,
-            compacted: told.compacted,
+            hash: keyspace.hash,
+            compacted: keyspace.compacted,
         }))
     }
 
@@ -142,15 +144,15 @@ impl raft_server::Raft for Service {
     }
 }
 
-/// Completes some time after a member was removed. One that lags may never be sent the entry that says so: it is
-/// told when its stream has ended and it calls again.
+/// Completes shortly after member `id` is removed. A lagging member may never receive the entry
+/// that removes it, and instead finds out when it reconnects.
 async fn gone(mut members: watch::Receiver<Members>, id: u64) {
-    // An error is the end of the store, which takes nothing any more.
+    // An error means that the store has closed and accepts no more messages.
     let _ = members.wait_for(|members| members.was_removed(id)).await;
     tokio::time::sleep(GOODBYE).await;
 }
 
-/// Takes messages until the stream ends, by its sender or for what it sends.
+/// Receives messages until the sender ends the stream or sends a malformed message.
 async fn take(
     raft: Raft,
     route: Route,
@@ -178,13 +180,13 @@ async fn take(
         tracing::debug!(
             from,
             error = status.message(),
-            "the stream of a member ended"
+            "peer stream ended"
         );
     }
     ended
 }
 
-/// A message that its sender may send.
+/// Parses a message, and returns it only if its sender and recipient match the route.
 fn message_of(route: Route, bytes: &[u8]) -> Option<Message> {
     let message = Message::parse_from_bytes(bytes).ok()?;
     (message.from == route.from && message.to == route.to).then_some(message)
@@ -194,7 +196,7 @@ fn senseless(route: Route) -> Status {
     let from = format!("{:x}", route.from);
     tracing::warn!(
         from,
-        "a member sent what is no message, its stream is ended"
+        "closing peer stream: malformed Raft message"
     );
     Status::invalid_argument("what was sent is no message of the protocol")
 }

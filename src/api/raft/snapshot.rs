@@ -1,4 +1,4 @@
-//! Whole states, to members that lag.
+//! Sends Raft snapshots to lagging members, and receives them.
 
 use super::{FRAME_BYTES_MAX, Route};
 use crate::api::transport::dialer::{CONNECT_TIMEOUT, Dialer};
@@ -15,18 +15,19 @@ use tokio::sync::{mpsc, watch};
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::{Code, Request, Status, Streaming};
 
-/// Tries to take one view to a member; behind them it gets a newer one.
+/// Maximum number of attempts to send one snapshot before a newer one is taken.
 const ATTEMPTS_MAX: u32 = 30;
-/// Pause before the next.
+/// Delay between attempts.
 const ATTEMPT_PAUSE: Duration = Duration::from_secs(1);
-/// Pause after a member had no room: it may have filled much of its disk before that was known.
+/// Backoff after a member ran out of space, since each attempt may fill much of its disk before
+/// failing.
 const ROOM_PAUSE: Duration = Duration::from_secs(60);
-/// How long the member may take for one chunk, or to make all of them durable.
+/// How long a member may take to accept one chunk or to sync the snapshot.
 const PATIENCE: Duration = Duration::from_secs(60);
-/// Chunks that wait to be sent.
+/// Number of chunks buffered for sending.
 const CHUNKS_WAITING: usize = 2;
 
-/// Sends a state, with several tries; each goes on where the one before was cut off.
+/// Sends a snapshot with retries. Each attempt resumes where the previous one stopped.
 pub(super) async fn send(
     dialer: Dialer,
     route: Route,
@@ -36,22 +37,22 @@ pub(super) async fn send(
     let member = format!("{:x}", route.to);
     tracing::info!(
         member,
-        "a member lags behind the log and gets a whole state"
+        "sending snapshot to a member that is behind the Raft log"
     );
     for _ in 0..ATTEMPTS_MAX {
         let known = urls.borrow_and_update().clone();
         for url in known {
             match send_to(&dialer, route, &url, &state).await {
                 Ok(()) => {
-                    tracing::info!(member, "the member has the state");
+                    tracing::info!(member, "sent snapshot to member");
                     return state.arrived();
                 }
                 Err(status) => {
                     let reason = status.message();
-                    tracing::warn!(member, url, reason, "the state has not arrived");
+                    tracing::warn!(member, url, reason, "failed to send snapshot");
                     match status.code() {
                         Code::ResourceExhausted => {
-                            let _errand = state.put_off();
+                            let _request = state.put_off();
                             return tokio::time::sleep(ROOM_PAUSE).await;
                         }
                         Code::Aborted => return,
@@ -75,7 +76,7 @@ async fn send_to(dialer: &Dialer, route: Route, url: &str, state: &Outgoing) -> 
     let mut client = RaftClient::new(channel).max_encoding_message_size(FRAME_BYTES_MAX);
     let (chunks, outgoing) = mpsc::channel(CHUNKS_WAITING);
     let message = state.message().write_to_bytes();
-    let message = message.expect("a message without required fields can be written");
+    let message = message.expect("a message without required fields always serializes");
     let first = Chunk {
         message: message.into(),
         items: Vec::new(),
@@ -101,7 +102,7 @@ async fn send_to(dialer: &Dialer, route: Route, url: &str, state: &Outgoing) -> 
         };
         let sent = tokio::time::timeout(PATIENCE, chunks.send(chunk)).await;
         if sent.map_err(|_| silent())?.is_err() {
-            // It takes no more, and its answer says why.
+            // The receiver has stopped reading, and its response gives the reason.
             break;
         }
         match last {
@@ -111,12 +112,12 @@ async fn send_to(dialer: &Dialer, route: Route, url: &str, state: &Outgoing) -> 
     }
     match hear(&mut wanted).await?.is_done {
         true => Ok(()),
-        false => Err(Status::unavailable("it has not taken the state")),
+        false => Err(Status::unavailable("peer did not accept the snapshot")),
     }
 }
 
 fn check_room(state: &Outgoing) -> Result<(), Status> {
-    let reason = "the disk of this member has no room for what is written meanwhile";
+    let reason = "not enough local disk space for the writes made during the snapshot transfer";
     match state.has_room() {
         true => Ok(()),
         false => Err(Status::resource_exhausted(reason)),
@@ -124,16 +125,16 @@ fn check_room(state: &Outgoing) -> Result<(), Status> {
 }
 
 async fn hear(wanted: &mut Streaming<Wanted>) -> Result<Wanted, Status> {
-    let cut_short = || Status::unavailable("it has ended the stream");
+    let cut_short = || Status::unavailable("peer closed the stream");
     let heard = tokio::time::timeout(PATIENCE, wanted.message()).await;
     heard.map_err(|_| silent())??.ok_or_else(cut_short)
 }
 
 fn silent() -> Status {
-    Status::unavailable("it does not answer")
+    Status::unavailable("peer did not respond in time")
 }
 
-/// Takes a state that another member sends.
+/// Receives a snapshot from another member.
 pub(super) async fn take(
     raft: Raft,
     route: Route,
@@ -143,13 +144,13 @@ pub(super) async fn take(
     let taken = take_all(&raft, route, &mut chunks, &wanted).await;
     if let Err(status) = &taken {
         let from = format!("{:x}", route.from);
-        tracing::warn!(from, error = status.message(), "a state has not come whole");
+        tracing::warn!(from, error = status.message(), "failed to receive snapshot");
     }
     let done = taken.map(|()| Wanted {
         after: Bytes::new(),
         is_done: true,
     });
-    // Who has gone away asks again.
+    // A sender that has disconnected will retry.
     let _ = wanted.send(done).await;
 }
 
@@ -164,10 +165,10 @@ async fn take_all(
         StoreError::Unavailable(reason) => Status::resource_exhausted(&*reason),
         error => failed(error),
     };
-    let senseless = || Status::invalid_argument("what was sent is no state");
+    let malformed = || Status::invalid_argument("what was sent is no state");
     let first = next(chunks).await?;
-    let message = message_of(route, &first.message).ok_or_else(senseless)?;
-    // Its sender has not heard the answer to the try before.
+    let message = message_of(route, &first.message).ok_or_else(malformed)?;
+    // The sender missed the response to its previous attempt.
     if raft.has_state(&message) {
         return Ok(());
     }
@@ -188,13 +189,14 @@ async fn take_all(
     loop {
         let Chunk { items, .. } = tokio::select! {
             chunk = next(chunks) => chunk?,
-            // The next leader may have a state to send, and waits for this one to end.
+            // Stop when the term changes, because the new leader cannot send a snapshot until this
+            // transfer ends.
             _ = leadership.wait_for(is_over) => return Err(overtaken()),
         };
         let is_end = items.is_empty();
         let items = items.into_iter().map(|item| (item.key, item.value));
         let items = items.collect();
-        // Both wait for the disk.
+        // Both adding and syncing block on the disk.
         let added = tokio::task::spawn_blocking(move || {
             let Some(state) = stage.state() else {
                 return Ok((stage, false));
@@ -211,10 +213,10 @@ async fn take_all(
                 }
             }
         });
-        let added = added.await.map_err(|_| senseless())?;
+        let added = added.await.map_err(|_| malformed())?;
         let (kept, is_taken) = added.map_err(not_staged)?;
         if !is_taken {
-            return Err(senseless());
+            return Err(malformed());
         }
         stage = kept;
         if is_end {
@@ -234,7 +236,7 @@ async fn next(chunks: &mut Streaming<Chunk>) -> Result<Chunk, Status> {
     next.map_err(|_| cut_off())??.ok_or_else(cut_off)
 }
 
-/// The message of a state, which its sender may send.
+/// Parses a snapshot message, and returns it only if its sender and recipient match the route.
 fn message_of(route: Route, bytes: &[u8]) -> Option<Message> {
     let message = Message::parse_from_bytes(bytes).ok()?;
     let is_meant = message.from == route.from && message.to == route.to;

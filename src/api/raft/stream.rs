@@ -1,9 +1,10 @@
-//! Two streams to one member, on one connection, which takes turns with them. A large entry may travel for longer
-//! than others wait for a sign of life, so what need not follow entries goes beside them.
+//! Two streams to one member, multiplexed on one connection. A large entry can take longer to
+//! transfer than the election timeout, so messages that need not be ordered with entries use the
+//! second stream.
 //!
-//! What waits while a frame is on its way goes into the next one. The queues are bounded by messages
-//! and bytes; what does not fit, and what waits when a stream breaks, is lost: the protocol sends
-//! again what matters.
+//! Messages queued while a frame is in flight are batched into the next frame. The queues are
+//! limited by message count and size. Messages that do not fit, or are queued when a stream breaks,
+//! are dropped; Raft resends what it needs.
 
 use super::peer_stats::Exchange;
 use super::{FRAME_BYTES, FRAME_BYTES_MAX, PEER_URLS, Route, STARTED, removal, snapshot};
@@ -24,25 +25,26 @@ use tonic::metadata::MetadataValue;
 use tonic::transport::Channel;
 use tonic::{Code, Request, Streaming};
 
-/// Messages that wait for a stream.
+/// Maximum number of messages queued for a stream.
 const WAITING_MESSAGES_MAX: usize = 4096;
-/// Frames that wait to be sent; behind them messages gather in larger ones.
+/// Number of frames buffered for sending. Further messages are batched into larger frames.
 const FRAMES_WAITING: usize = 2;
-/// What a member of another cluster says.
+/// Start of the error returned by a member of a different cluster.
 pub(super) const OTHER_CLUSTER: &str = "this member is of the cluster";
-/// Pauses before a member is called again: the first, and the longest.
+/// Minimum and maximum reconnect backoff.
 const PAUSE_MIN: Duration = Duration::from_millis(50);
 const PAUSE_MAX: Duration = Duration::from_secs(1);
-/// Time between two looks at how long a member takes to answer.
+/// Interval between round-trip time probes.
 const ROUND_TRIP_INTERVAL: Duration = Duration::from_secs(5);
-/// Who has not said for so long whether its disk has room may be away for good. Restarts are shorter.
+/// How long a peer's disk space report stays valid. This outlasts a restart, so a peer that is
+/// silent for longer may be gone permanently.
 const ROOM_TIME: Duration = Duration::from_secs(60);
 
-/// The way to one member. Ends when it is dropped.
+/// The outgoing connection to one member. Dropping it closes the connection.
 pub(super) struct Link {
     dialer: Dialer,
     route: Route,
-    /// What goes with entries, and what beside them.
+    /// Queue of the messages that are ordered with entries. `others` holds the rest.
     entries: MessageSender,
     others: MessageSender,
     load: Arc<Load>,
@@ -50,17 +52,17 @@ pub(super) struct Link {
     task: AbortHandle,
 }
 
-/// What sender and task know of each other.
+/// State shared between a link and its task.
 struct Load {
     exchange: Arc<Exchange>,
-    /// Since when there are streams.
+    /// When the streams were opened.
     open_since: Mutex<Option<Instant>>,
-    /// When the other member last said whether its disk is nearly full, and what.
+    /// The time of the peer's last disk report, and whether its disk was nearly full.
     disk: Mutex<(Instant, bool)>,
 }
 
 impl Load {
-    /// Notes that the streams have begun, or ended.
+    /// Records that the streams opened or closed.
     fn set_open(&self, is_open: bool) {
         self.exchange.set_connected(is_open);
         *self.open_since.lock() = is_open.then(Instant::now);
@@ -68,14 +70,14 @@ impl Load {
 }
 
 impl Link {
-    /// To the member at these URLs; the record says where this one is.
+    /// Opens a link to the member at `urls`. `members` supplies this member's own URLs.
     pub(super) fn open(
         dialer: Dialer,
         route: Route,
         urls: Vec<String>,
         members: watch::Receiver<Members>,
         exchange: Arc<Exchange>,
-        expelled: Arc<Notify>,
+        removed: Arc<Notify>,
     ) -> Self {
         let (entries, waiting_entries) = message_queue(WAITING_MESSAGES_MAX);
         let (others, waiting_others) = message_queue(WAITING_MESSAGES_MAX);
@@ -93,7 +95,7 @@ impl Link {
             entries: waiting_entries,
             others: waiting_others,
             load: load.clone(),
-            expelled,
+            expelled: removed,
         };
         Self {
             dialer,
@@ -106,16 +108,16 @@ impl Link {
         }
     }
 
-    /// The member is elsewhere from now on: the next call goes there.
+    /// Updates the member's URLs for the next connection attempt.
     pub(super) fn moved(&self, urls: Vec<String>) {
         self.urls.send_if_modified(|known| {
-            let is_news = *known != urls;
+            let is_changed = *known != urls;
             *known = urls;
-            is_news
+            is_changed
         });
     }
 
-    /// Takes a message, unless it is lost.
+    /// Queues a message. Returns false if it was dropped.
     pub(super) fn send(&self, message: Message) -> bool {
         let exchange = &self.load.exchange;
         let messages = match follows_entries(&message) {
@@ -131,19 +133,19 @@ impl Link {
 }
 
 impl Link {
-    /// For how long the streams have been open.
+    /// Returns how long the streams have been open.
     pub(super) fn open_for(&self) -> Duration {
         let since = *self.load.open_since.lock();
         since.map_or(Duration::ZERO, |since| since.elapsed())
     }
 
-    /// Whether the member has room on its disk; `None` when it has not said so for long.
+    /// Returns whether the member has free disk space, or `None` if it has not reported recently.
     pub(super) fn has_room(&self) -> Option<bool> {
-        let (told_at, is_full) = *self.load.disk.lock();
-        (told_at.elapsed() < ROOM_TIME).then_some(!is_full)
+        let (reported_at, is_full) = *self.load.disk.lock();
+        (reported_at.elapsed() < ROOM_TIME).then_some(!is_full)
     }
 
-    /// Takes a whole state there, on a connection of its own.
+    /// Sends a snapshot to the member on a separate connection.
     pub(super) fn send_state(&self, state: Outgoing) -> impl Future<Output = ()> + use<> {
         let urls = self.urls.subscribe();
         snapshot::send(self.dialer.clone(), self.route, urls, state)
@@ -156,18 +158,19 @@ impl Drop for Link {
     }
 }
 
-/// Whether a message goes with entries. Heartbeats must not overtake those (`Core::show_life` says why), and a
-/// proposal that another one overtakes is lost.
+/// Returns whether a message must be ordered with entries. Heartbeats must not overtake entries
+/// (see the heartbeat handling in `store::raft`), and a proposal that is overtaken by a later one
+/// is lost.
 fn follows_entries(message: &Message) -> bool {
     match message.get_msg_type() {
-        // One that follows nothing is a sign of life, and is to overtake them.
+        // An append with index 0 is only a liveness signal and should overtake entries.
         MessageType::MsgAppend => message.index > 0,
         MessageType::MsgHeartbeat | MessageType::MsgPropose => true,
         _ => false,
     }
 }
 
-/// The task of a link.
+/// The task that connects a link and sends its messages.
 struct Calling {
     dialer: Dialer,
     route: Route,
@@ -176,7 +179,7 @@ struct Calling {
     entries: MessageReceiver,
     others: MessageReceiver,
     load: Arc<Load>,
-    /// Told when the other member says that this one was removed.
+    /// Notified when the peer reports that this member was removed.
     expelled: Arc<Notify>,
 }
 
@@ -188,7 +191,7 @@ impl Calling {
         loop {
             let reason = match self.call().await {
                 Ok(streams) => {
-                    // In etcd's words: scripts wait for them.
+                    // This is etcd's log message, which scripts wait for.
                     tracing::info!(
                         member,
                         "established TCP streaming connection with remote peer"
@@ -203,7 +206,7 @@ impl Calling {
                 Err(reason) => reason,
             };
             if reason != told && reason.contains(OTHER_CLUSTER) {
-                // In etcd's words, too: start scripts of images wait for them.
+                // This is also etcd's log message, which container start scripts wait for.
                 tracing::warn!(
                     member,
                     error = "cluster ID mismatch",
@@ -211,7 +214,7 @@ impl Calling {
                 );
             }
             if reason != told {
-                tracing::warn!(member, reason, "cannot reach a member, and go on trying");
+                tracing::warn!(member, reason, "peer is unreachable; retrying");
                 told = reason;
             }
             tokio::select! {
@@ -224,7 +227,7 @@ impl Calling {
         }
     }
 
-    /// Opens streams to the first URL that answers.
+    /// Opens streams to the first reachable URL.
     async fn call(&mut self) -> Result<Streams, String> {
         let urls = self.urls.borrow_and_update().clone();
         let mut reasons = Vec::new();
@@ -235,7 +238,7 @@ impl Calling {
             }
         }
         Err(match reasons.is_empty() {
-            true => "nobody knows its peer URLs".to_owned(),
+            true => "no peer URLs are known".to_owned(),
             false => reasons.join("; "),
         })
     }
@@ -250,7 +253,7 @@ impl Calling {
         })
     }
 
-    /// Begins a stream on a connection.
+    /// Opens one stream on a connection.
     async fn begin(&self, mut client: RaftClient<Channel>) -> Result<Stream, String> {
         let (frames, outgoing) = mpsc::channel(FRAMES_WAITING);
         let mut request = Request::new(ReceiverStream::new(outgoing));
@@ -268,32 +271,32 @@ impl Calling {
                 end: end.into_inner(),
             }),
             Ok(Err(status)) => {
-                // What is in between may deny calls, too.
+                // A proxy may also deny calls, so check the message too.
                 let is_denied = status.code() == Code::PermissionDenied;
                 if is_denied && status.message() == removal(self.route.from) {
                     self.expelled.notify_one();
                 }
                 Err(failure(&status))
             }
-            Err(_) => Err("it does not answer".to_owned()),
+            Err(_) => Err("peer did not respond in time".to_owned()),
         }
     }
 
-    /// Where the other member reaches this one.
+    /// Returns this member's peer URLs, separated by commas.
     fn own_urls(&self) -> String {
         let members = self.members.borrow();
         let own = members.members.get(&self.route.from);
         own.map_or_else(String::new, |own| own.peer_urls.join(","))
     }
 
-    /// Whether the other member has ever started.
+    /// Returns whether the peer has ever started.
     fn has_started(&self) -> bool {
         let members = self.members.borrow();
         let other = members.members.get(&self.route.to);
         other.is_some_and(|other| !other.client_urls.is_empty())
     }
 
-    /// Sends what waits until a stream ends; why it has.
+    /// Sends queued messages until either stream ends, and returns the reason.
     async fn carry(&mut self, streams: Streams) -> String {
         let Streams {
             client,
@@ -303,19 +306,19 @@ impl Calling {
         let exchange = &self.load.exchange;
         let mut entries = pin!(entries.carry(&mut self.entries, exchange));
         let mut others = pin!(others.carry(&mut self.others, exchange));
-        let mut looks = tokio::time::interval(ROUND_TRIP_INTERVAL);
+        let mut probes = tokio::time::interval(ROUND_TRIP_INTERVAL);
         loop {
             tokio::select! {
                 reason = &mut entries => return reason,
                 reason = &mut others => return reason,
-                _ = looks.tick() => {
+                _ = probes.tick() => {
                     tokio::spawn(ask(client.clone(), self.load.clone()));
                 }
             }
         }
     }
 
-    /// Loses what waits.
+    /// Drops all queued messages.
     fn forget(&mut self) {
         for waiting in [&mut self.entries, &mut self.others] {
             while waiting.try_recv().is_some() {
@@ -325,7 +328,7 @@ impl Calling {
     }
 }
 
-/// The streams to a member, and the connection that they are on.
+/// The two streams to a member and their connection.
 struct Streams {
     client: RaftClient<Channel>,
     entries: Stream,
@@ -338,38 +341,39 @@ struct Stream {
 }
 
 impl Stream {
-    /// Sends what waits until the stream ends; why it has.
+    /// Sends queued messages until the stream ends, and returns the reason.
     async fn carry(self, waiting: &mut MessageReceiver, exchange: &Exchange) -> String {
         let Self { frames, mut end } = self;
         loop {
             let sending = async {
-                // A place first: what comes until there is one goes into the same frame.
-                let place = frames.reserve().await.ok()?;
-                place.send(frame(waiting, exchange).await?);
+                // Reserve a slot first, so that messages arriving during the wait join the same
+                // frame.
+                let permit = frames.reserve().await.ok()?;
+                permit.send(frame(waiting, exchange).await?);
                 Some(())
             };
             tokio::select! {
                 biased;
                 ended = end.message() => return match ended {
                     Err(status) => failure(&status),
-                    Ok(_) => "it has ended the stream".to_owned(),
+                    Ok(_) => "peer closed the stream".to_owned(),
                 },
                 sent = sending => if sent.is_none() {
-                    return "the stream has broken".to_owned();
+                    return "stream is broken".to_owned();
                 },
             }
         }
     }
 }
 
-/// What waits, as much as one frame takes.
+/// Waits for a message and batches it with other queued messages into one frame.
 async fn frame(waiting: &mut MessageReceiver, exchange: &Exchange) -> Option<Frame> {
     let mut messages = Vec::new();
     let mut bytes = 0;
     let mut next = Some(waiting.recv().await?);
     while let Some(message) = next {
         let encoded = message.write_to_bytes();
-        let encoded = encoded.expect("a message without required fields can be written");
+        let encoded = encoded.expect("a message without required fields always serializes");
         bytes += encoded.len();
         exchange.sent_bytes.add(encoded.len() as u64);
         messages.push(Bytes::from(encoded));
@@ -381,12 +385,12 @@ async fn frame(waiting: &mut MessageReceiver, exchange: &Exchange) -> Option<Fra
     Some(Frame { messages })
 }
 
-/// Notes how long a member takes to answer, if it does, and whether its disk has room.
+/// Records a member's round-trip time and disk status, if it responds in time.
 async fn ask(mut client: RaftClient<Channel>, load: Arc<Load>) {
     let begin = Instant::now();
-    let answer = client.describe(DescribeRequest {});
-    if let Ok(Ok(told)) = tokio::time::timeout(ROUND_TRIP_INTERVAL, answer).await {
+    let request = client.describe(DescribeRequest {});
+    if let Ok(Ok(response)) = tokio::time::timeout(ROUND_TRIP_INTERVAL, request).await {
         load.exchange.round_trips.note_time(begin.elapsed());
-        *load.disk.lock() = (begin, told.into_inner().is_full);
+        *load.disk.lock() = (begin, response.into_inner().is_full);
     }
 }

@@ -1,4 +1,4 @@
-//! Members of a group that speak over gRPC.
+//! Tests of cluster members that communicate over gRPC.
 
 use super::{CLUSTER, FRAME_BYTES_MAX, Network, PeerPort, Route, Traffic, describe, removal};
 use crate::api::transport::dialer::Dialer;
@@ -30,11 +30,11 @@ use tonic::service::Routes;
 use tonic::transport::Server;
 use tonic::{Code, Request, Status, Streaming};
 
-/// Longer than anything here takes.
+/// Upper bound for any operation in these tests.
 const FOREVER: Duration = Duration::from_secs(60);
 const CLUSTER_ID: u64 = 0xc1;
 
-/// Three members.
+/// A cluster of three members.
 struct Trio {
     members: Vec<(Raft, PeerPort)>,
     urls: Vec<String>,
@@ -46,7 +46,7 @@ impl Trio {
         Self::knowing(|_, urls| urls.to_vec()).await
     }
 
-    /// Each knows other URLs of all.
+    /// Opens a cluster in which `known` selects the peer URLs that each member is configured with.
     async fn knowing(known: impl Fn(u64, &[String]) -> Vec<String>) -> Self {
         let root = tempfile::tempdir().unwrap();
         let mut listeners = Vec::new();
@@ -65,7 +65,7 @@ impl Trio {
         }
     }
 
-    /// The member that leads, once one does.
+    /// Waits for a leader and returns it.
     async fn leader(&self) -> Raft {
         let waits = self.members.iter().map(|(raft, _)| {
             Box::pin(async {
@@ -78,7 +78,7 @@ impl Trio {
         tokio::time::timeout(FOREVER, first).await.unwrap().0
     }
 
-    /// The leader, and another member.
+    /// Returns the leader and one follower.
     async fn pair(&self) -> (Raft, Raft) {
         let leader = self.leader().await;
         let mut all = self.members.iter().map(|(raft, _)| raft);
@@ -86,7 +86,7 @@ impl Trio {
         (leader, other.clone())
     }
 
-    /// All members have what the leader acknowledges.
+    /// Writes through the leader and asserts that every member reads the value.
     async fn works(&self, value: &str) {
         let leader = self.leader().await;
         let own = |text: &str| Bytes::copy_from_slice(text.as_bytes());
@@ -107,7 +107,7 @@ impl Trio {
 }
 
 fn open(root: &Path, id: u64, urls: &[String], listener: Listener) -> (Raft, PeerPort) {
-    let founder = |(id, url): (u64, &String)| Member {
+    let initial_member = |(id, url): (u64, &String)| Member {
         id,
         name: id.to_string(),
         peer_urls: vec![url.clone()],
@@ -116,10 +116,10 @@ fn open(root: &Path, id: u64, urls: &[String], listener: Listener) -> (Raft, Pee
     let options = Options {
         id,
         cluster_id: CLUSTER_ID,
-        founders: (1..).zip(urls).map(founder).collect(),
+        founders: (1..).zip(urls).map(initial_member).collect(),
         heartbeat: Duration::from_millis(30),
         election_heartbeats: 30,
-        // Changes do not wait until connections are old enough.
+        // Do not make membership changes wait for long-established connections.
         policy: Policy {
             is_strict: false,
             ..Policy::default()
@@ -136,7 +136,7 @@ fn open(root: &Path, id: u64, urls: &[String], listener: Listener) -> (Raft, Pee
     (raft, port)
 }
 
-/// What the first member answers to frames that come this way.
+/// Sends frames with the given headers and returns the final status of the stream.
 async fn send(
     url: &str,
     headers: impl FnOnce(&mut MetadataMap),
@@ -165,20 +165,20 @@ fn route(cluster_id: u64, from: u64, to: u64) -> impl FnOnce(&mut MetadataMap) {
     move |headers| route.write(headers)
 }
 
-/// A state that is sent by hand.
+/// A snapshot transfer driven by the test.
 struct Sending {
     chunks: mpsc::Sender<Chunk>,
     wanted: Streaming<Wanted>,
 }
 
 impl Sending {
-    /// Begins one that goes further than any, and answers behind which key.
+    /// Offers a snapshot far ahead of the log and returns the key after which to resume.
     async fn begin(url: &str, from: &Raft, to: &Raft) -> Result<(Self, Bytes), Status> {
         let (sending, wanted) = Self::offer(url, from, to, 1_000_000).await?;
         Ok((sending, wanted.after))
     }
 
-    /// Offers one that goes so far.
+    /// Offers a snapshot at `index`.
     async fn offer(
         url: &str,
         from: &Raft,
@@ -206,8 +206,8 @@ impl Sending {
         let channel = Dialer::default().open(url).await.unwrap();
         let wanted = RaftClient::new(channel).install(request).await?;
         let mut wanted = wanted.into_inner();
-        let answer = wanted.message().await?.unwrap();
-        Ok((Self { chunks, wanted }, answer))
+        let response = wanted.message().await?.unwrap();
+        Ok((Self { chunks, wanted }, response))
     }
 
     async fn add(&self, keys: &[&'static str]) {
@@ -222,24 +222,24 @@ impl Sending {
         self.chunks.send(chunk).await.unwrap();
     }
 
-    /// Why it was not taken.
+    /// Returns the status with which the snapshot was rejected.
     async fn refusal(&mut self) -> Status {
         let ended = tokio::time::timeout(FOREVER / 2, self.wanted.message());
         ended.await.unwrap().unwrap_err()
     }
 }
 
-/// Serves in a member's place.
-async fn serve(answers: Router) -> String {
+/// Runs a fake member and returns its URL.
+async fn serve(router: Router) -> String {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let url = format!("http://{}", listener.local_addr().unwrap());
-    let serving = Server::builder().add_routes(Routes::from(answers));
+    let serving = Server::builder().add_routes(Routes::from(router));
     tokio::spawn(serving.serve_with_incoming(TcpListenerStream::new(listener)));
     url
 }
 
-/// Takes streams and reads the beginning of each alone, as if the rest was on its way for long. Tells when one has
-/// begun.
+/// Runs a fake member that reads only the start of each stream, as if the rest were slow to arrive.
+/// The receiver is notified when a stream starts.
 async fn halting() -> (String, mpsc::Receiver<()>) {
     let (told, begun) = mpsc::channel(2);
     let take = move |request: axum::extract::Request| {
@@ -257,17 +257,17 @@ async fn halting() -> (String, mpsc::Receiver<()>) {
     (serve(carry).await, begun)
 }
 
-/// Denies all calls: the first ones with other words than those that a removed member is told. How
-/// many there were.
+/// Runs a fake member that denies every call, first with an unrelated message and then with the
+/// removal message. Also returns the call count.
 async fn denying(removed: u64) -> (String, Arc<AtomicUsize>) {
     let calls = Arc::new(AtomicUsize::new(0));
     let counted = calls.clone();
     let deny = move || {
-        let words = match counted.fetch_add(1, Ordering::Relaxed) {
+        let expected = match counted.fetch_add(1, Ordering::Relaxed) {
             0..3 => "not from here".to_owned(),
             _ => removal(removed),
         };
-        ready(Status::permission_denied(words).into_http::<Body>())
+        ready(Status::permission_denied(expected).into_http::<Body>())
     };
     (serve(Router::new().fallback(deny)).await, calls)
 }
@@ -287,21 +287,21 @@ fn frame(message: Bytes) -> Vec<Frame> {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn members_find_each_other_and_write() {
-    let trio = Trio::open().await;
+    let cluster = Trio::open().await;
     for round in 0..20 {
-        trio.works(&round.to_string()).await;
+        cluster.works(&round.to_string()).await;
     }
-    // Larger than what a frame takes beside others.
+    // Larger than the frame batching threshold.
     trio.works(&"x".repeat(3 << 20)).await;
-    let known = describe(&Dialer::default(), &trio.urls[1]).await.unwrap();
-    assert_eq!(known, *trio.members[0].0.members().borrow());
+    let known = describe(&Dialer::default(), &cluster.urls[1]).await.unwrap();
+    assert_eq!(known, *cluster.members[0].0.members().borrow());
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn who_is_not_meant_refuses_and_says_why() {
-    let trio = Trio::open().await;
-    let url = &trio.urls[0];
-    for (headers, words) in [
+async fn wrong_recipient_rejects_stream_with_reason() {
+    let cluster = Trio::open().await;
+    let url = &cluster.urls[0];
+    for (headers, expected) in [
         (
             route(0xbad, 2, 1),
             "is of the cluster c1, and bad was meant",
@@ -310,96 +310,96 @@ async fn who_is_not_meant_refuses_and_says_why() {
     ] {
         let status = send(url, headers, Vec::new()).await.unwrap_err();
         assert_eq!(status.code(), Code::FailedPrecondition);
-        assert!(status.message().contains(words), "{status}");
+        assert!(status.message().contains(expected), "{status}");
     }
     let nameless = |headers: &mut MetadataMap| {
         headers.insert(CLUSTER, "no number".parse().unwrap());
     };
     let status = send(url, nameless, Vec::new()).await.unwrap_err();
     assert_eq!(status.code(), Code::InvalidArgument);
-    trio.works("still").await;
+    cluster.works("still").await;
 }
 
-/// What is sent in the name of a member that is there does not disturb it.
+/// Invalid messages sent under a live member's ID do not affect that member.
 #[tokio::test(flavor = "multi_thread")]
-async fn what_is_no_message_ends_its_stream_alone() {
-    let trio = Trio::open().await;
-    trio.works("before").await;
-    let url = &trio.urls[0];
+async fn malformed_message_closes_only_its_stream() {
+    let cluster = Trio::open().await;
+    cluster.works("before").await;
+    let url = &cluster.urls[0];
     let own = || route(CLUSTER_ID, 2, 1);
     send(url, own(), frame(heartbeat(2, 1))).await.unwrap();
-    for senseless in [
+    for malformed in [
         Bytes::from_static(b"\xff\xff\xff garbage"),
         heartbeat(3, 1),
         heartbeat(2, 3),
     ] {
-        let status = send(url, own(), frame(senseless)).await.unwrap_err();
+        let status = send(url, own(), frame(malformed)).await.unwrap_err();
         assert_eq!(status.code(), Code::InvalidArgument, "{status}");
     }
     let oversized = Bytes::from(vec![0; FRAME_BYTES_MAX + 1]);
     let status = send(url, own(), frame(oversized)).await.unwrap_err();
     assert_eq!(status.code(), Code::OutOfRange, "{status}");
-    trio.works("after").await;
+    cluster.works("after").await;
 }
 
-/// What the disk did not take is gone, and does not fill it; the next try begins anew.
+/// After a disk error the partial snapshot is deleted, so the next attempt starts over.
 #[tokio::test(flavor = "multi_thread")]
-async fn a_state_that_could_not_be_written_is_begun_anew() {
-    let trio = Trio::open().await;
-    let (leader, other) = trio.pair().await;
-    let url = &trio.urls[other.id() as usize - 1];
+async fn snapshot_restarts_after_write_failure() {
+    let cluster = Trio::open().await;
+    let (leader, other) = cluster.pair().await;
+    let url = &cluster.urls[other.id() as usize - 1];
     let (sending, after) = Sending::begin(url, &leader, &other).await.unwrap();
     assert!(after.is_empty());
     sending.add(&["a", "b"]).await;
-    // Cut off, it goes on where it was.
+    // An interrupted transfer resumes where it stopped.
     let Sending { chunks, mut wanted } = sending;
     drop(chunks);
     wanted.message().await.unwrap_err();
     let (mut sending, after) = Sending::begin(url, &leader, &other).await.unwrap();
     assert_eq!(after, "b");
-    let home = trio.root.path().join(other.id().to_string());
-    std::fs::remove_dir_all(home.join("data.stage")).unwrap();
+    let data_dir = cluster.root.path().join(other.id().to_string());
+    std::fs::remove_dir_all(data_dir.join("data.stage")).unwrap();
     sending.add(&[]).await;
     sending.refusal().await;
     let (_, after) = Sending::begin(url, &leader, &other).await.unwrap();
     assert!(after.is_empty(), "{after:?}");
 }
 
-/// The answer to a state was lost, and it is offered again.
+/// The snapshot is offered again because its response was lost.
 #[tokio::test(flavor = "multi_thread")]
-async fn a_state_that_is_there_is_not_taken_again() {
-    let trio = Trio::open().await;
-    trio.works("there").await;
-    let (leader, other) = trio.pair().await;
-    let url = &trio.urls[other.id() as usize - 1];
+async fn installed_snapshot_is_not_received_again() {
+    let cluster = Trio::open().await;
+    cluster.works("there").await;
+    let (leader, other) = cluster.pair().await;
+    let url = &cluster.urls[other.id() as usize - 1];
     let (_, wanted) = Sending::offer(url, &leader, &other, 1).await.unwrap();
     assert!(wanted.is_done);
 }
 
-/// A leader that was replaced does not keep the next one from sending a state.
+/// A former leader's transfer does not block a snapshot from the new leader.
 #[tokio::test(flavor = "multi_thread")]
-async fn the_state_of_a_leader_of_before_makes_room() {
-    let trio = Trio::open().await;
-    let (leader, other) = trio.pair().await;
-    let url = &trio.urls[other.id() as usize - 1];
+async fn leader_change_aborts_snapshot_transfer() {
+    let cluster = Trio::open().await;
+    let (leader, other) = cluster.pair().await;
+    let url = &cluster.urls[other.id() as usize - 1];
     let (mut sending, _) = Sending::begin(url, &leader, &other).await.unwrap();
     let busy = Sending::begin(url, &leader, &other).await.err().unwrap();
     assert_eq!(busy.code(), Code::Unavailable);
     let ids = [leader.id(), other.id()];
-    let heir = trio.members.iter().map(|(raft, _)| raft);
-    let heir = { heir }.find(|raft| !ids.contains(&raft.id())).unwrap();
-    // On a busy machine the other one may be elected first.
-    while !trio.leader().await.transfer(heir.id()).await.unwrap() {}
+    let successor = cluster.members.iter().map(|(raft, _)| raft);
+    let successor = { successor }.find(|raft| !ids.contains(&raft.id())).unwrap();
+    // On a busy machine the other follower may be elected first.
+    while !cluster.leader().await.transfer(successor.id()).await.unwrap() {}
     sending.refusal().await;
-    Sending::begin(url, heir, &other).await.unwrap();
+    Sending::begin(url, successor, &other).await.unwrap();
 }
 
-/// It may lag so far that it is never sent the entry that removes it.
+/// A lagging member may never receive the entry that removes it.
 #[tokio::test(flavor = "multi_thread")]
 async fn the_stream_of_a_removed_member_ends_and_the_next_one_is_refused() {
-    let trio = Trio::open().await;
-    let (leader, other) = trio.pair().await;
-    let url = &trio.urls[leader.id() as usize - 1];
+    let cluster = Trio::open().await;
+    let (leader, other) = cluster.pair().await;
+    let url = &cluster.urls[leader.id() as usize - 1];
     let own = || route(CLUSTER_ID, other.id(), leader.id());
     let (_frames, outgoing) = mpsc::channel::<Frame>(1);
     let mut request = Request::new(ReceiverStream::new(outgoing));
@@ -408,14 +408,14 @@ async fn the_stream_of_a_removed_member_ends_and_the_next_one_is_refused() {
     let end = RaftClient::new(channel).carry(request).await.unwrap();
     leader.change(Change::Remove(other.id())).await.unwrap();
     let ended = tokio::time::timeout(FOREVER, end.into_inner().message()).await;
-    assert!(ended.is_ok(), "it goes on");
+    assert!(ended.is_ok(), "the stream should have ended");
     let told = send(url, own(), Vec::new()).await.unwrap_err();
     assert_eq!(told.message(), removal(other.id()));
 }
 
-/// What is in between may deny calls: that does not end a member.
+/// A denial from a proxy must not shut down a member.
 #[tokio::test]
-async fn a_member_knows_its_removal_from_other_refusals() {
+async fn removal_is_distinguished_from_other_denials() {
     let (url, calls) = denying(1).await;
     let other = Member {
         id: 2,
@@ -430,9 +430,9 @@ async fn a_member_knows_its_removal_from_other_refusals() {
     assert!(calls.load(Ordering::Relaxed) > 3);
 }
 
-/// One that is large may travel for longer than others wait for their leader.
+/// A large entry may take longer to transfer than the election timeout.
 #[tokio::test]
-async fn a_sign_of_life_does_not_wait_for_entries() {
+async fn liveness_message_is_not_queued_behind_entries() {
     let (url, mut begun) = halting().await;
     let other = Member {
         id: 2,
@@ -446,7 +446,7 @@ async fn a_sign_of_life_does_not_wait_for_entries() {
         let mut message = Message::default();
         message.set_msg_type(MessageType::MsgAppend);
         (message.from, message.to, message.index) = (1, 2, behind);
-        // Until it is connected.
+        // Retry until the link is connected.
         while !network.send(message.clone()) {
             tokio::time::sleep(Duration::from_millis(10)).await;
         }
@@ -455,33 +455,34 @@ async fn a_sign_of_life_does_not_wait_for_entries() {
     }
 }
 
-/// Who was away does not know where the others are by now. They say so when they call.
+/// A member that was offline may have outdated peer URLs. Peers announce their URLs when they
+/// connect.
 #[tokio::test(flavor = "multi_thread")]
-async fn a_member_answers_those_who_have_moved() {
+async fn member_replies_to_peers_with_changed_urls() {
     let nowhere = || "http://127.0.0.1:1".to_owned();
     let known = |id, urls: &[String]| match id {
         3 => vec![nowhere(), nowhere(), urls[2].clone()],
         _ => urls.to_vec(),
     };
-    let trio = Trio::knowing(known).await;
-    trio.works("there").await;
+    let cluster = Trio::knowing(known).await;
+    cluster.works("there").await;
 }
 
 #[tokio::test]
-async fn a_member_answers_those_it_does_not_know_yet() {
+async fn member_replies_to_unknown_peers() {
     let (url, _) = denying(1).await;
     let network = Arc::new(Network::new(Dialer::default(), Arc::default()));
     network.introduce(2, vec![url]);
     let (_store, told) = watch::channel(Members::default());
     let following = network.follow(1, Members::default(), told);
-    let is_told = tokio::time::timeout(FOREVER, following).await;
-    assert!(is_told.unwrap(), "of its removal, by the other one");
+    let is_removed = tokio::time::timeout(FOREVER, following).await;
+    assert!(is_removed.unwrap(), "the peer should have reported the removal");
 }
 
-/// It comes as one that founds the group, when nobody could be asked before. What it had acknowledged, the
-/// member that it votes for may lack.
+/// A wiped member starts as an initial member if it cannot reach a peer first. It must not vote,
+/// since the candidate may lack entries that it had acknowledged.
 #[tokio::test(flavor = "multi_thread")]
-async fn a_member_with_an_emptied_disk_hears_of_it_before_all_else() {
+async fn wiped_member_fails_before_handling_messages() {
     let root = tempfile::tempdir().unwrap();
     let bind = async || Listener::bind("127.0.0.1", 0, None).await.unwrap();
     let (one, two) = (bind().await, bind().await);
@@ -510,20 +511,20 @@ async fn a_member_with_an_emptied_disk_hears_of_it_before_all_else() {
     let three = bind().await;
     urls[2] = three.url();
     let (emptied, _port) = open(pair.root.path(), 3, &urls, three);
-    let sentence = tokio::time::timeout(FOREVER, emptied.failed()).await;
-    let sentence = sentence.unwrap();
-    assert!(sentence.contains("already been bootstrapped"), "{sentence}");
+    let error = tokio::time::timeout(FOREVER, emptied.failed()).await;
+    let error = error.unwrap();
+    assert!(error.contains("already been bootstrapped"), "{error}");
 }
 
-/// Who looks over plain HTTP whether a member is well is not to think so.
+/// An HTTP health probe sent to a peer port must not succeed.
 #[tokio::test(flavor = "multi_thread")]
-async fn a_peer_port_has_no_pages() {
-    let trio = Trio::open().await;
-    let address = trio.urls[0].strip_prefix("http://").unwrap();
+async fn peer_port_serves_no_http_endpoints() {
+    let cluster = Trio::open().await;
+    let address = cluster.urls[0].strip_prefix("http://").unwrap();
     let mut stream = TcpStream::connect(address).await.unwrap();
     let request = b"GET /health HTTP/1.1\r\nhost: a\r\nconnection: close\r\n\r\n";
     stream.write_all(request).await.unwrap();
-    let mut answer = String::new();
-    stream.read_to_string(&mut answer).await.unwrap();
-    assert!(answer.starts_with("HTTP/1.1 404 "), "{answer}");
+    let mut response = String::new();
+    stream.read_to_string(&mut response).await.unwrap();
+    assert!(response.starts_with("HTTP/1.1 404 "), "{response}");
 }

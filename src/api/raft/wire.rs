@@ -1,10 +1,10 @@
-//! Who belongs to a group, to and from the messages of `kvtool.raft.v1`.
+//! Converts the cluster membership to and from `kvtool.raft.v1` messages.
 
 use crate::pb::kvtool::raft::v1::{self, Description};
 use crate::store::raft::{Member, Members};
 
-/// As it is told by a member whose disk is nearly full, or not.
-pub fn description(group: &Members, is_full: bool) -> Description {
+/// Encodes the membership, together with whether this member's disk is nearly full.
+pub fn description(cluster: &Members, is_full: bool) -> Description {
     let member = |member: &Member| v1::Member {
         id: member.id,
         name: member.name.clone(),
@@ -13,14 +13,14 @@ pub fn description(group: &Members, is_full: bool) -> Description {
         client_urls: member.client_urls.clone(),
     };
     Description {
-        cluster_id: group.cluster_id,
-        members: group.members.values().map(member).collect(),
+        cluster_id: cluster.cluster_id,
+        members: cluster.members.values().map(member).collect(),
         is_full,
     }
 }
 
-/// As it was told.
-pub fn group(told: Description) -> Members {
+/// Decodes the membership.
+pub fn group(description: Description) -> Members {
     let member = |member: v1::Member| Member {
         id: member.id,
         name: member.name,
@@ -28,6 +28,6 @@ pub fn group(told: Description) -> Members {
         is_learner: member.is_learner,
         client_urls: member.client_urls,
     };
-    let members: Vec<_> = told.members.into_iter().map(member).collect();
-    Members::founded(told.cluster_id, &members)
+    let members: Vec<_> = description.members.into_iter().map(member).collect();
+    Members::founded(description.cluster_id, &members)
 }

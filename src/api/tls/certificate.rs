@@ -1,4 +1,4 @@
-//! What certificates say, which are revoked, and how one is made.
+//! Certificate parsing, revocation lists and self-signed certificates.
 
 use super::TlsError;
 use std::collections::HashSet;
@@ -16,10 +16,10 @@ use x509_parser::prelude::{
     ASN1Time, CertificateRevocationList, FromDer, GeneralName, X509Certificate, X509Name,
 };
 
-/// Whose a certificate is that was verified.
+/// The subject names of a verified certificate.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Shown {
-    /// The common names of its subject; none where one of them cannot be read.
+    /// The common names of the subject. Empty if any of them cannot be decoded.
     pub common_names: Vec<String>,
     /// The IP addresses of its subject.
     pub addresses: Vec<IpAddr>,
@@ -30,7 +30,7 @@ pub struct Shown {
 }
 
 impl Shown {
-    /// Reads one.
+    /// Parses a certificate, or returns `None` if it is malformed.
     pub fn read(certificate: &CertificateDer<'_>) -> Option<Self> {
         let (_, certificate) = X509Certificate::from_der(certificate).ok()?;
         let mut shown = Self {
@@ -49,7 +49,7 @@ impl Shown {
         Some(shown)
     }
 
-    /// The common name that counts: of several the last one, as in Go, and so in etcd.
+    /// Returns the common name. If there are several, the last one is used, as in Go and etcd.
     pub fn common_name(&self) -> Option<&str> {
         self.common_names.last().map(String::as_str)
     }
@@ -68,7 +68,7 @@ fn common_names(subject: &X509Name<'_>) -> Vec<String> {
     names.unwrap_or_default()
 }
 
-/// Whether a certificate is for a host.
+/// Returns whether a certificate is valid for `host`.
 pub fn is_for(certificate: &CertificateDer<'_>, host: &str) -> bool {
     let (Ok(parsed), Ok(host)) = (
         ParsedCertificate::try_from(certificate),
@@ -79,16 +79,16 @@ pub fn is_for(certificate: &CertificateDer<'_>, host: &str) -> bool {
     verify_server_name(&parsed, &host).is_ok()
 }
 
-/// Who shows a certificate.
+/// The side of the connection that presents a certificate.
 #[derive(Debug, Clone, Copy)]
 pub enum Role {
-    /// Who calls.
+    /// The TLS client.
     Client,
-    /// Who answers.
+    /// The TLS server.
     Server,
 }
 
-/// Whether a certificate is valid at a time, and may be shown by this one.
+/// Returns whether a certificate is valid at `now` and its extended key usage permits `role`.
 pub fn is_good_for(role: Role, certificate: &CertificateDer<'_>, now: UnixTime) -> bool {
     let Ok((_, certificate)) = X509Certificate::from_der(certificate) else {
         return false;
@@ -108,12 +108,12 @@ pub fn is_good_for(role: Role, certificate: &CertificateDer<'_>, now: UnixTime) 
     is_valid && use_is_right
 }
 
-/// Issuers, and the numbers of the certificates that they have revoked.
+/// The issuer and serial number of each revoked certificate.
 #[derive(Debug, Default)]
 pub struct Revoked(HashSet<(Vec<u8>, Vec<u8>)>);
 
 impl Revoked {
-    /// Reads a list, PEM or not.
+    /// Parses a CRL in PEM or DER format.
     pub fn read(text: &[u8]) -> Option<Self> {
         let der = match CertificateRevocationListDer::from_pem_slice(text) {
             Ok(der) => der.to_vec(),
@@ -126,12 +126,12 @@ impl Revoked {
         Some(Self(revoked.collect()))
     }
 
-    /// Whether a certificate is in it.
+    /// Returns whether a certificate is revoked.
     pub fn has(&self, certificate: &CertificateDer<'_>) -> bool {
         if self.0.is_empty() {
             return false;
         }
-        // One that cannot be read has not been verified either.
+        // A certificate that cannot be parsed has already failed verification.
         X509Certificate::from_der(certificate).is_ok_and(|(_, certificate)| {
             let issuer = certificate.issuer().as_raw().to_vec();
             self.0
@@ -140,17 +140,16 @@ impl Revoked {
     }
 }
 
-/// A certificate that its owner has signed himself: the connection is encrypted, but to whom is not
-/// known.
+/// The files of a self-signed certificate, which encrypts a connection without authenticating it.
 pub struct SelfSigned<'a> {
-    /// Its file.
+    /// Path of the certificate.
     pub certificate: &'a Path,
-    /// The file of its key.
+    /// Path of the private key.
     pub key: &'a Path,
 }
 
 impl SelfSigned<'_> {
-    /// Makes both, in the place of what is there.
+    /// Generates the certificate and key, overwriting any existing files.
     pub fn make(&self, hosts: &[String], years: u32) -> Result<(), TlsError> {
         let mut params = rcgen::CertificateParams::new(hosts)?;
         params.distinguished_name = rcgen::DistinguishedName::new();
@@ -169,9 +168,9 @@ impl SelfSigned<'_> {
     }
 }
 
-/// Long enough for any calendar.
+/// The length of a leap year, so that validity is never shorter than requested.
 const YEAR: std::time::Duration = std::time::Duration::from_secs(366 * 24 * 60 * 60);
-/// For nobody else's eyes.
+/// File mode that gives access only to the owner.
 const OWNER_ONLY: u32 = 0o600;
 
 fn write(path: &Path, text: &str) -> Result<(), TlsError> {
@@ -198,11 +197,11 @@ mod tests {
     use std::time::Duration;
 
     #[test]
-    fn of_several_common_names_the_last_one_counts() {
+    fn last_common_name_is_used() {
         let mut params = rcgen::CertificateParams::new(Vec::new()).unwrap();
         let subject = &mut params.distinguished_name;
         subject.push(rcgen::DnType::CommonName, "first");
-        // The same by its number, for of each kind there can be one.
+        // Use the OID of the common name, because rcgen allows only one entry per type.
         subject.push(rcgen::DnType::CustomDnType(vec![2, 5, 4, 3]), "last");
         let made = params.self_signed(&rcgen::KeyPair::generate().unwrap());
         let shown = Shown::read(made.unwrap().der()).unwrap();
@@ -211,7 +210,7 @@ mod tests {
     }
 
     #[test]
-    fn one_shows_what_is_valid_and_for_ones_role() {
+    fn certificate_must_be_unexpired_and_match_role() {
         let now = UnixTime::since_unix_epoch(Duration::from_secs(1_700_000_000));
         for (until, uses, for_client, for_server) in [
             (2100, vec![], true, true),

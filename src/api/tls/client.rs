@@ -1,4 +1,4 @@
-//! TLS to a server.
+//! The TLS client.
 
 use super::trust::{AnyCertificate, OrAuthority};
 use super::{TlsError, certificates};
@@ -14,7 +14,7 @@ use tokio_rustls::rustls::pki_types::pem::PemObject;
 use tokio_rustls::rustls::pki_types::{PrivateKeyDer, ServerName};
 use tokio_rustls::rustls::{ClientConfig, RootCertStore};
 
-/// Where systems keep the certificates they trust; the first that exists is used.
+/// The usual locations of the system CA bundle. The first that exists is used.
 const SYSTEM_BUNDLES: [&str; 4] = [
     "/etc/ssl/certs/ca-certificates.crt",
     "/etc/pki/tls/certs/ca-bundle.crt",
@@ -22,27 +22,26 @@ const SYSTEM_BUNDLES: [&str; 4] = [
     "/etc/ssl/cert.pem",
 ];
 
-/// The file of the authorities that the system trusts, if there is one.
+/// Returns the path of the system CA bundle, if there is one.
 pub fn system_authorities() -> Option<PathBuf> {
     let named = std::env::var_os("SSL_CERT_FILE").map(PathBuf::from);
     let known = SYSTEM_BUNDLES.iter().map(PathBuf::from);
     named.into_iter().chain(known).find(|file| file.exists())
 }
 
-/// Whose certificates a client takes.
+/// Which server certificates a client accepts.
 pub enum Trust {
-    /// Those that one of these authorities signed, PEM, for the server's name.
+    /// Accepts certificates for the server's name that are signed by one of these PEM-encoded CAs.
     Authorities(Vec<u8>),
-    /// Any: what is said is hidden from those who listen, but not from one who answers in another's
-    /// place.
+    /// Accepts any certificate. Traffic is encrypted, but the server is not authenticated.
     Anyone,
 }
 
-/// What a client shows.
+/// A client certificate and its key.
 pub struct Identity {
-    /// Its certificate chain, PEM.
+    /// The PEM-encoded certificate chain.
     pub certificate: Vec<u8>,
-    /// The private key of it, PEM.
+    /// The PEM-encoded private key.
     pub key: Vec<u8>,
 }
 
@@ -51,7 +50,11 @@ pub struct Identity {
 pub struct Encryption(TlsConnector);
 
 impl Encryption {
-    /// Fails where something is not PEM, or of no use.
+    /// Creates a TLS client that presents `identity`, if given.
+    ///
+    /// # Errors
+    ///
+    /// Fails if a certificate or key is not valid PEM or is not supported.
     pub fn new(trust: Trust, identity: Option<Identity>) -> Result<Self, TlsError> {
         let provider = Arc::new(ring::default_provider());
         let config = ClientConfig::builder_with_provider(provider.clone())
@@ -64,7 +67,7 @@ impl Encryption {
             Trust::Authorities(pem) => {
                 let authorities = certificates(&pem).map_err(TlsError::Authority)?;
                 let mut roots = RootCertStore::empty();
-                // A system's bundle may hold some that this library does not understand.
+                // A system bundle may contain certificates that rustls cannot parse.
                 roots.add_parsable_certificates(authorities.iter().cloned());
                 let signed =
                     WebPkiServerVerifier::builder_with_provider(roots.into(), provider.clone());
@@ -86,7 +89,11 @@ impl Encryption {
         Ok(Self(TlsConnector::from(Arc::new(config))))
     }
 
-    /// Shakes hands with the server that `host` names, to speak a protocol.
+    /// Performs the handshake with `host`, offering `protocol` through ALPN.
+    ///
+    /// # Errors
+    ///
+    /// Fails if `host` is not a valid server name or the handshake fails.
     pub async fn wrap<S: AsyncRead + AsyncWrite + Unpin>(
         &self,
         host: &str,

@@ -1,41 +1,41 @@
-//! What TLS was refused for, in words that say what to do.
+//! Actionable messages for TLS errors.
 
 use tokio_rustls::rustls::Error;
 
-/// What errors are called, where their text is no more than that.
+/// Replacement messages for rustls errors whose text is only a name.
 const WORDS: [(&str, &str); 5] = [
-    // As etcd says it of those whose names are not let in.
+    // This is etcd's message for a name that is not on the allowlist.
     (
         "NotValidForName",
         "client certificate authentication failed",
     ),
     (
         "UnsupportedCertVersion",
-        "the certificate is of X.509 version 1: issue one of version 3, as extensions such as \
-         subjectAltName make it",
+        "the certificate is X.509 version 1: issue one of version 3, for example by adding a \
+         subjectAltName extension",
     ),
     (
         "CaUsedAsEndEntity",
-        "the certificate is that of an authority (CA:TRUE): issue one with CA:FALSE",
+        "the certificate is a CA certificate (CA:TRUE): issue one with CA:FALSE",
     ),
     (
         "UnsupportedSignatureAlgorithm",
-        "the certificate is signed in a way that is not taken: sign it with SHA-256 and a key of P-256, \
-         P-384 or RSA",
+        "unsupported certificate signature algorithm: sign it with SHA-256 and a P-256, \
+         P-384 or RSA key",
     ),
     (
         "failed to parse private key",
-        "the key is of a kind that is not taken: make one of P-256, P-384 or Ed25519, or one of RSA \
-         with 2048, 3072 or 4096 bits, and a certificate for it",
+        "unsupported private key type: generate a P-256, P-384, Ed25519 or RSA (2048, 3072 \
+         or 4096 bits) key and a matching certificate",
     ),
 ];
 
-/// The words for an error.
+/// Returns the message for a rustls error.
 pub(super) fn of(error: &Error) -> String {
-    let said = error.to_string();
-    match WORDS.iter().find(|(name, _)| said.contains(name)) {
-        Some((_, words)) => (*words).to_owned(),
-        None => said,
+    let text = error.to_string();
+    match WORDS.iter().find(|(name, _)| text.contains(name)) {
+        Some((_, message)) => (*message).to_owned(),
+        None => text,
     }
 }
 
@@ -50,7 +50,7 @@ mod tests {
     use tokio_rustls::rustls::server::WebPkiClientVerifier;
 
     #[test]
-    fn a_caller_with_the_certificate_of_an_authority_is_told_so() {
+    fn ca_certificate_used_by_client_gets_actionable_error() {
         let mut params = rcgen::CertificateParams::new(Vec::new()).unwrap();
         params.is_ca = rcgen::IsCa::Ca(rcgen::BasicConstraints::Unconstrained);
         let key = rcgen::KeyPair::generate().unwrap();
@@ -61,7 +61,7 @@ mod tests {
         let verifier = WebPkiClientVerifier::builder_with_provider(Arc::new(roots), provider);
         let verifier = verifier.build().unwrap();
         let refused = verifier.verify_client_cert(authority.der(), &[], UnixTime::now());
-        let said = of(&refused.unwrap_err());
-        assert!(said.contains("CA:FALSE"), "{said}");
+        let text = of(&refused.unwrap_err());
+        assert!(text.contains("CA:FALSE"), "{text}");
     }
 }

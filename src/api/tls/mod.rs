@@ -1,7 +1,7 @@
-//! TLS of ports: certificates that may change while the server runs, and what callers must show.
+//! TLS for listeners, with certificate reloading and client authentication.
 //!
-//! Every handshake looks whether the files are still those that were read; if not, they are read
-//! again. What cannot be used then is not used: the server goes on with what it has, and says so.
+//! Every handshake checks whether the files have changed and reloads them if so. If the new files
+//! are invalid, the server logs a warning and keeps the previous certificates.
 
 mod certificate;
 mod client;
@@ -32,14 +32,14 @@ use tokio_rustls::rustls::server::{
 use tokio_rustls::rustls::{self, RootCertStore, ServerConfig};
 use tokio_rustls::server::TlsStream;
 
-/// What gRPC is spoken over, by its name in TLS.
+/// The ALPN name of HTTP/2, which gRPC uses.
 pub const HTTP2: &[u8] = b"h2";
-/// What plain HTTP is.
+/// The ALPN name of HTTP/1.1.
 pub const HTTP1: &[u8] = b"http/1.1";
-/// What a client may speak behind TLS, the best first.
+/// The supported ALPN protocols in order of preference.
 const PROTOCOLS: [&[u8]; 2] = [HTTP2, HTTP1];
 
-/// Whom a port is for.
+/// Whether a port serves clients or peers.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub enum Side {
     /// Clients.
@@ -58,71 +58,73 @@ impl fmt::Display for Side {
     }
 }
 
-/// Where certificates are, and what is asked of callers.
+/// Certificate paths and client authentication settings.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Options {
-    /// Whom the ports are for.
+    /// Whether the ports serve clients or peers.
     pub side: Side,
     /// The server's certificate chain.
     pub certificate: PathBuf,
-    /// Its private key.
+    /// The server's private key.
     pub key: PathBuf,
-    /// Both are made where there are none that can be used, for these hosts and so many years.
+    /// The hosts and validity in years of a self-signed certificate to generate if no usable one
+    /// exists.
     pub self_signed: Option<(Vec<String>, u32)>,
-    /// Who signs the callers' certificates; those without one are refused.
+    /// The CA file for client certificates. If it is set, clients without a certificate are
+    /// rejected.
     pub authorities: Option<PathBuf>,
-    /// Which of these are revoked.
+    /// The certificate revocation list.
     pub revoked: Option<PathBuf>,
-    /// The common names that are let in; none: all.
+    /// The allowed common names. If empty, all are allowed.
     pub allowed_names: Vec<String>,
-    /// The hosts of which a certificate must name one; none: any.
+    /// A certificate must be valid for one of these hosts. If empty, all are allowed.
     pub allowed_hosts: Vec<String>,
-    /// A certificate that names hosts or addresses must be shown from one of them.
+    /// Whether a certificate that names hosts or addresses must be presented from one of them.
     pub is_for_caller: bool,
-    /// The common name of a certificate is that of a user.
+    /// Whether the common name of a certificate identifies a user.
     pub names_users: bool,
-    /// What is spoken.
+    /// The allowed TLS versions and cipher suites.
     pub ciphers: Ciphers,
 }
 
 pub use suites::Ciphers;
 
-/// Why certificates cannot be used.
+/// An error in loading or generating certificates.
 #[derive(Debug, thiserror::Error)]
 pub enum TlsError {
     /// A file cannot be read.
     #[error("cannot read {}: {error}", path.display())]
     File {
-        /// Which.
+        /// The path of the file.
         path: PathBuf,
-        /// Why.
+        /// The I/O error.
         error: io::Error,
     },
-    /// The certificate file holds no certificate, or a damaged one.
+    /// The certificate file contains no certificate or a malformed one.
     #[error("the certificate file cannot be read as PEM: {0}")]
     Certificate(#[source] pem::Error),
-    /// The key file holds no private key, or a damaged one.
+    /// The key file contains no private key or a malformed one.
     #[error("the key file cannot be read as PEM: {0}")]
     Key(#[source] pem::Error),
-    /// The file of trusted authorities cannot be read.
+    /// The trusted CA file cannot be parsed.
     #[error("the trusted CA file cannot be read as PEM: {0}")]
     Authority(#[source] pem::Error),
-    /// The file of revoked certificates is none.
-    #[error("the CRL file holds no list of revoked certificates")]
+    /// The CRL file cannot be parsed.
+    #[error("the CRL file does not contain a valid certificate revocation list")]
     Revoked,
-    /// The trusted authorities are no use for checking anybody.
+    /// No verifier can be built from the trusted CAs.
     #[error("the trusted CA file cannot be used: {0}")]
     Verifier(#[from] VerifierBuilderError),
-    /// Certificate and key are damaged, do not fit each other, or are of a kind that is not taken.
+    /// The certificate and key are malformed, mismatched or of an unsupported type.
     #[error("certificate and key cannot be used: {}", errors::of(.0))]
     Pair(#[from] rustls::Error),
-    /// No certificate could be made.
-    #[error("no certificate can be made: {0}")]
+    /// A self-signed certificate could not be generated.
+    #[error("cannot generate a self-signed certificate: {0}")]
     SelfSigned(#[from] rcgen::Error),
 }
 
 impl TlsError {
-    /// Whether there is no certificate and key, or none that can be used.
+    /// Returns whether the certificate or key is missing or unusable.
     fn is_of_the_pair(&self, options: &Options) -> bool {
         matches!(self, Self::Certificate(_) | Self::Key(_) | Self::Pair(_))
             || !options.certificate.exists()
@@ -130,14 +132,15 @@ impl TlsError {
     }
 }
 
-/// A caller who was not let in.
+/// A rejected TLS connection.
 #[derive(Debug)]
 pub struct Rejected {
-    /// The host that he has called, if he said so.
+    /// The server name that the client sent (SNI), if any.
     pub server_name: Option<String>,
-    /// What his certificate says, if it was good but for where he calls from.
+    /// The names in the client certificate, if it was rejected only because of the client's
+    /// address.
     pub shown: Option<Shown>,
-    /// Why.
+    /// The reason for the rejection.
     pub error: io::Error,
 }
 
@@ -151,38 +154,43 @@ impl From<io::Error> for Rejected {
     }
 }
 
-/// The error of a handshake, in words that say what to do.
+/// Replaces the text of a handshake error with an actionable message.
 fn in_words(error: io::Error) -> io::Error {
     let found = error.get_ref().and_then(|it| it.downcast_ref());
     match found.map(errors::of) {
-        Some(words) => io::Error::new(error.kind(), words),
+        Some(message) => io::Error::new(error.kind(), message),
         None => error,
     }
 }
 
-/// The TLS of some ports.
+/// The TLS configuration of a set of ports.
 pub struct Tls {
     options: Options,
     current: Mutex<Current>,
 }
 
-/// What was read last, and out of which files.
+/// The loaded configuration and the versions of the files it came from.
 struct Current {
     files: Vec<Option<Written>>,
     config: Arc<ServerConfig>,
 }
 
-/// Tells a file from others that were in its place: its inode, when anything of it was changed, and its length, for that
-/// time is not exact. When it was written would not do, for a copy may have that of what it is a copy of.
+/// Identifies a version of a file by inode, ctime and length, since ctime alone is too coarse. The
+/// mtime is unsuitable because a copy may preserve it.
 type Written = (u64, i64, i64, u64);
 
 impl Tls {
-    /// Reads the files for the first time.
+    /// Loads the certificate files, generating a self-signed certificate first if configured and
+    /// needed.
+    ///
+    /// # Errors
+    ///
+    /// Fails if a file cannot be read or used, or if generation fails.
     pub fn open(options: Options) -> Result<Self, TlsError> {
         let current = match (read_all(&options), &options.self_signed) {
-            // An etcd whose place this server takes has made a key that is of no use here.
+            // This also covers a key left by etcd, whose type is not supported here.
             (Err(why), Some((hosts, years))) if why.is_of_the_pair(&options) => {
-                tracing::info!(%why, "a certificate is made");
+                tracing::info!(%why, "generating a self-signed certificate");
                 let made = SelfSigned {
                     certificate: &options.certificate,
                     key: &options.key,
@@ -196,8 +204,12 @@ impl Tls {
         Ok(Self { options, current })
     }
 
-    /// Shakes hands with a caller at this address, if he has one; answers what he has shown, if he had
-    /// to show something.
+    /// Performs the handshake with a client at `address`. Returns the stream and the names in the
+    /// client certificate, if one was required.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the handshake fails or the certificate does not match the client's address.
     pub async fn accept<S: AsyncRead + AsyncWrite + Unpin>(
         &self,
         stream: S,
@@ -222,7 +234,7 @@ impl Tls {
         };
         let shown = Shown::read(certificate);
         let why = match (&shown, address) {
-            (None, _) => "the certificate cannot be read".to_owned(),
+            (None, _) => "cannot parse the client certificate".to_owned(),
             (Some(shown), Some(address))
                 if self.options.is_for_caller && !peer_san::is_at_home(shown, address).await =>
             {
@@ -237,12 +249,12 @@ impl Tls {
         })
     }
 
-    /// Whom the ports are for.
+    /// Returns whether the ports serve clients or peers.
     pub fn side(&self) -> Side {
         self.options.side
     }
 
-    /// Whether the common name of a certificate is that of a user.
+    /// Returns whether the common name of a certificate identifies a user.
     pub fn names_users(&self) -> bool {
         self.options.names_users
     }
@@ -253,12 +265,12 @@ impl Tls {
         if files != current.files {
             match read_all(&self.options) {
                 Ok(read) => {
-                    tracing::info!("the certificates have changed, and are read again");
+                    tracing::info!("reloaded changed certificates");
                     *current = read;
                 }
                 Err(error) => {
-                    tracing::warn!(%error, "the certificates have changed, and the former stay");
-                    // Until they change once more.
+                    tracing::warn!(%error, "certificate reload failed; keeping the previous certificates");
+                    // Do not retry until the files change again.
                     current.files = files;
                 }
             }
@@ -288,7 +300,7 @@ fn read(path: &Path) -> Result<Vec<u8>, TlsError> {
 }
 
 fn read_all(options: &Options) -> Result<Current, TlsError> {
-    // Before the files themselves: should they change meanwhile, they are read once more.
+    // Record the versions first, so that a change during the read triggers another reload.
     let files = written(options);
     let revoked = match &options.revoked {
         None => Revoked::default(),
@@ -326,7 +338,8 @@ fn read_all(options: &Options) -> Result<Current, TlsError> {
     let mut config = builder.with_single_cert(chain, key)?;
     config.alpn_protocols = PROTOCOLS.iter().map(|name| name.to_vec()).collect();
     if options.authorities.is_some() {
-        // Nobody looks at the certificate of who resumes a session: it may have expired since.
+        // Disable session resumption, which would skip verifying a certificate that may have
+        // expired since.
         config.session_storage = Arc::new(NoServerSessionStorage {});
     }
     Ok(Current {

@@ -1,12 +1,12 @@
-//! Whether a certificate is shown from where it is for, as etcd looks at members'.
+//! Checks a peer's address against the subject alternative names in its certificate, as etcd does.
 
 use super::Shown;
 use std::net::IpAddr;
 use tokio::net::lookup_host;
 use tokio::task::spawn_blocking;
 
-/// Whether a caller at this address may show a certificate: if it names addresses or hosts, one
-/// of them must be his.
+/// Returns whether a certificate may be used from `address`. If it names addresses or hosts, one of
+/// them must match.
 pub(super) async fn is_at_home(shown: &Shown, address: IpAddr) -> bool {
     let Shown {
         addresses,
@@ -21,7 +21,7 @@ pub(super) async fn is_at_home(shown: &Shown, address: IpAddr) -> bool {
         || leads_to(dns_names, address).await
 }
 
-/// What is said of a caller who is not at home, in Go's words.
+/// Returns Go's error message for a certificate that does not match `address`.
 pub(super) fn refusal(shown: &Shown, address: IpAddr) -> String {
     let address = address.to_canonical();
     if shown.dns_names.is_empty() {
@@ -38,7 +38,7 @@ pub(super) fn refusal(shown: &Shown, address: IpAddr) -> String {
     )
 }
 
-/// Whether the name of an address is among these.
+/// Returns whether the reverse DNS name of `address` is among `names`.
 async fn is_called(address: IpAddr, names: &[String]) -> bool {
     if names.is_empty() {
         return false;
@@ -51,7 +51,7 @@ async fn is_called(address: IpAddr, names: &[String]) -> bool {
     names.iter().any(|name| covers(name, found))
 }
 
-/// Whether one of these names has the address.
+/// Returns whether one of `names` resolves to `address`.
 async fn leads_to(names: &[String], address: IpAddr) -> bool {
     for name in names.iter().filter(|name| !name.starts_with("*.")) {
         if let Ok(mut found) = lookup_host((name.as_str(), 0)).await
@@ -76,13 +76,13 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn who_names_a_home_must_be_there() {
+    async fn peer_address_must_match_certificate_sans() {
         let shown = |addresses: &[&str], names: &[&str]| Shown {
             addresses: addresses.iter().map(|it| it.parse().unwrap()).collect(),
             dns_names: names.iter().map(|&it| it.to_owned()).collect(),
             ..Shown::default()
         };
-        for (addresses, names, at, is_home) in [
+        for (addresses, names, at, expected) in [
             (&[][..], &[][..], "192.0.2.1", true),
             (&["192.0.2.1"], &[], "192.0.2.1", true),
             (&["192.0.2.1"], &[], "::ffff:192.0.2.1", true),
@@ -93,7 +93,7 @@ mod tests {
             (&[], &["*.invalid"], "127.0.0.1", false),
         ] {
             let found = is_at_home(&shown(addresses, names), at.parse().unwrap()).await;
-            assert_eq!(found, is_home, "{addresses:?} {names:?} {at}");
+            assert_eq!(found, expected, "{addresses:?} {names:?} {at}");
         }
     }
 
@@ -116,7 +116,7 @@ mod tests {
     }
 
     #[test]
-    fn a_star_covers_all_below_its_domain() {
+    fn wildcard_matches_all_subdomains() {
         assert!(covers("*.example.com", "a.b.example.com"));
         assert!(!covers("*.example.com", "example.com"));
         assert!(!covers("*.example.com", "badexample.com"));

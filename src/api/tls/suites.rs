@@ -1,20 +1,20 @@
-//! Which versions of TLS are spoken, and with which ciphers.
+//! TLS version and cipher suite settings.
 
 use std::fmt;
 use tokio_rustls::rustls::crypto::{CryptoProvider, ring};
 use tokio_rustls::rustls::version::{TLS12, TLS13};
 use tokio_rustls::rustls::{SupportedCipherSuite, SupportedProtocolVersion};
 
-/// Versions, and ciphers of the older one; by default all that are sound.
+/// The allowed TLS versions and TLS 1.2 cipher suites. The default allows all secure ones.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Ciphers {
     without_tls12: bool,
     without_tls13: bool,
-    /// Those of TLS 1.2 that are let in; none: all.
+    /// The allowed TLS 1.2 cipher suites. If empty, all are allowed.
     suites: Vec<String>,
 }
 
-/// Why no TLS can be spoken like that.
+/// An invalid TLS version or cipher suite setting.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct NoCipher(String);
 
@@ -25,27 +25,39 @@ impl fmt::Display for NoCipher {
 }
 
 impl Ciphers {
-    /// From a version, of TLS1.2 and TLS1.3, on.
+    /// Sets the minimum TLS version.
+    ///
+    /// # Errors
+    ///
+    /// Fails unless `version` is `TLS1.2` or `TLS1.3`.
     pub fn at_least(mut self, version: &str) -> Result<Self, NoCipher> {
         self.without_tls12 = is_tls13(version)?;
         Ok(self)
     }
 
-    /// Up to a version; empty: the newest.
+    /// Sets the maximum TLS version. An empty string means the newest.
+    ///
+    /// # Errors
+    ///
+    /// Fails if `version` is unknown or below the minimum.
     pub fn at_most(mut self, version: &str) -> Result<Self, NoCipher> {
         self.without_tls13 = !version.is_empty() && !is_tls13(version)?;
         if self.without_tls12 && self.without_tls13 {
-            return Err(NoCipher("no version is left".to_owned()));
+            return Err(NoCipher("the maximum TLS version is below the minimum".to_owned()));
         }
         Ok(self)
     }
 
-    /// These ciphers of TLS 1.2 alone, by etcd's names, with commas between; empty: all. Those of
-    /// TLS 1.3 are always there.
+    /// Restricts TLS 1.2 to a comma-separated list of cipher suites, named as in etcd. An empty
+    /// list allows all. TLS 1.3 suites are always enabled.
+    ///
+    /// # Errors
+    ///
+    /// Fails if a name is unknown, or if TLS 1.3 is disabled and the list has no TLS 1.2 suite.
     pub fn only(mut self, names: &str) -> Result<Self, NoCipher> {
         for name in names.split(',').filter(|_| !names.is_empty()) {
             let known: Vec<_> = all().map(|suite| name_of(&suite)).collect();
-            // As Go once named them, and etcd still takes them.
+            // etcd still accepts Go's former names for these suites.
             let name = match name.ends_with("_CHACHA20_POLY1305") {
                 true => format!("{name}_SHA256"),
                 false => name.to_owned(),
@@ -57,7 +69,7 @@ impl Ciphers {
         }
         let has_older = all().any(|suite| suite.tls13().is_none() && self.has(&suite));
         if self.without_tls13 && !has_older {
-            return Err(NoCipher("none of these is of TLS 1.2".to_owned()));
+            return Err(NoCipher("TLS 1.3 is disabled and none of the cipher suites is for TLS 1.2".to_owned()));
         }
         Ok(self)
     }
@@ -89,7 +101,7 @@ fn is_tls13(version: &str) -> Result<bool, NoCipher> {
     match version {
         "TLS1.2" => Ok(false),
         "TLS1.3" => Ok(true),
-        _ => Err(NoCipher("the version is TLS1.2 or TLS1.3".to_owned())),
+        _ => Err(NoCipher("the TLS version must be TLS1.2 or TLS1.3".to_owned())),
     }
 }
 
@@ -97,7 +109,7 @@ fn all() -> impl Iterator<Item = SupportedCipherSuite> {
     ring::default_provider().cipher_suites.into_iter()
 }
 
-/// etcd's name, which is that of the standard.
+/// Returns the IANA name of a suite, which etcd uses.
 fn name_of(suite: &SupportedCipherSuite) -> String {
     format!("{:?}", suite.suite()).replacen("TLS13_", "TLS_", 1)
 }
@@ -108,7 +120,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_let_in_is_what_is_named() {
+    fn only_configured_versions_and_suites_are_enabled() {
         let one = "TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256";
         let ciphers = Ciphers::default().only(one).unwrap();
         let named = ciphers.provider().cipher_suites;

@@ -4,7 +4,7 @@ use std::time::SystemTime;
 use tokio::io::{AsyncReadExt, AsyncWriteExt, duplex};
 use tokio_rustls::rustls::HandshakeKind;
 
-/// Of P-521, as an etcd makes it for itself.
+/// A P-521 key, like the one etcd generates for itself.
 const FOREIGN_KEY: &str = "\
 -----BEGIN EC PRIVATE KEY-----
 MIHcAgEBBEIAqQdo3CYOssgXkABQgUSj3sXjn+ai1hc9IiIrYj4OE1/LIOyl+qPG
@@ -14,7 +14,7 @@ pPuVdpXfBq1BHx4cTho2ZSOkau9oubx/Un8/liVrMMzzk3NieA6NnlPcipY8dAcV
 6am+jnVnw4ytqhR0On1Gpqm4L71Li6F0bYjYjUSuZg==
 -----END EC PRIVATE KEY-----
 ";
-/// Of X.509 version 1.
+/// An X.509 version 1 certificate.
 const OLD_CERTIFICATE: &str = "\
 -----BEGIN CERTIFICATE-----
 MIIBFDCBuwIUYt6ETY5Lvm1VJXFgDvWpuUDKQhwwCgYIKoZIzj0EAwIwDDEKMAgG
@@ -27,7 +27,7 @@ gyYwCgYIKoZIzj0EAwIDSAAwRQIhAMwuzn5RoirWtRjsjydADTNmKYGkP552iRK6
 ";
 
 #[test]
-fn a_pair_that_fits_is_taken_and_anything_else_is_named() {
+fn valid_key_pair_loads_and_invalid_files_get_specific_errors() {
     let directory = tempfile::tempdir().unwrap();
     let write = |name: &str, text: String| {
         let path = directory.path().join(name);
@@ -64,19 +64,19 @@ fn a_pair_that_fits_is_taken_and_anything_else_is_named() {
         error(&certificate, &other_key, None),
         TlsError::Pair(_)
     ));
-    for (certificate, key, words) in [
-        (&certificate, &foreign_key, "make one of P-256"),
+    for (certificate, key, expected) in [
+        (&certificate, &foreign_key, "generate a P-256"),
         (&old, &key, "issue one of version 3"),
     ] {
-        let said = error(certificate, key, None).to_string();
-        assert!(said.contains(words), "{said}");
+        let message = error(certificate, key, None).to_string();
+        assert!(message.contains(expected), "{message}");
     }
     let missing = directory.path().join("missing");
     assert!(matches!(error(&missing, &key, None), TlsError::File { .. }));
 }
 
 #[test]
-fn a_certificate_is_made_where_that_of_an_etcd_is_of_no_use() {
+fn unusable_etcd_certificate_is_replaced_by_self_signed() {
     let directory = tempfile::tempdir().unwrap();
     let path = |name: &str| directory.path().join(name);
     std::fs::write(path("certificate"), OLD_CERTIFICATE).unwrap();
@@ -97,7 +97,7 @@ fn a_certificate_is_made_where_that_of_an_etcd_is_of_no_use() {
 }
 
 #[tokio::test]
-async fn who_must_show_a_certificate_resumes_no_session() {
+async fn client_auth_disables_session_resumption() {
     let directory = tempfile::tempdir().unwrap();
     let path = |name: &str| directory.path().join(name);
     let made = rcgen::generate_simple_self_signed(["localhost".to_owned()]).unwrap();
@@ -125,7 +125,7 @@ async fn who_must_show_a_certificate_resumes_no_session() {
             let called = client.wrap("localhost", HTTP2, near);
             let (accepted, called) = tokio::join!(tls.accept(far, None), called);
             let ((mut accepted, _), mut called) = (accepted.unwrap(), called.unwrap());
-            // By what comes before this a client could resume the session.
+            // Reading this byte makes the client process any session tickets sent before it.
             accepted.write_u8(0).await.unwrap();
             accepted.flush().await.unwrap();
             called.read_u8().await.unwrap();
@@ -136,7 +136,7 @@ async fn who_must_show_a_certificate_resumes_no_session() {
 }
 
 #[test]
-fn other_files_are_read_though_they_are_as_old() {
+fn replaced_files_are_reloaded_despite_equal_mtime() {
     let directory = tempfile::tempdir().unwrap();
     let path = |name: &str| directory.path().join(name);
     let exchange = || {

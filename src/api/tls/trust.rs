@@ -1,4 +1,4 @@
-//! Trust in whoever answers, and in who is trusted himself.
+//! Custom certificate verifiers.
 
 use super::certificate::{Revoked, Role, Shown, is_for, is_good_for};
 use std::sync::Arc;
@@ -15,7 +15,7 @@ use tokio_rustls::rustls::{
     CertificateError, DigitallySignedStruct, DistinguishedName, Error, SignatureScheme,
 };
 
-/// The signatures of a handshake, as the provider of a verifier checks them.
+/// Implements the handshake signature checks using the verifier's crypto provider.
 macro_rules! signatures {
     () => {
         fn verify_tls12_signature(
@@ -46,7 +46,7 @@ macro_rules! signatures {
     };
 }
 
-/// Takes any certificate; that the server has its key is checked all the same.
+/// Accepts any certificate, but still checks that the server holds its key.
 #[derive(Debug)]
 pub(super) struct AnyCertificate {
     pub(super) provider: Arc<CryptoProvider>,
@@ -67,8 +67,8 @@ impl ServerCertVerifier for AnyCertificate {
     signatures!();
 }
 
-/// Takes whom the authorities have signed, and the certificates of the authorities themselves:
-/// one that signs itself is both, as `openssl req -x509` makes it, and Go takes it.
+/// Accepts certificates signed by the trusted CAs, and the CA certificates themselves. A
+/// self-signed certificate from `openssl req -x509` is its own CA, and Go accepts it.
 #[derive(Debug)]
 pub(super) struct OrAuthority<V: ?Sized> {
     pub(super) signed: Arc<V>,
@@ -100,7 +100,7 @@ impl ClientCertVerifier for OrAuthority<dyn ClientCertVerifier> {
             || self.is_authority(certificate) && is_good_for(Role::Client, certificate, now);
         match signed {
             Err(_) if is_trusted() => Ok(ClientCertVerified::assertion()),
-            answer => answer,
+            result => result,
         }
     }
 
@@ -126,22 +126,22 @@ impl ServerCertVerifier for OrAuthority<WebPkiServerVerifier> {
         };
         match signed {
             Err(_) if is_trusted() => Ok(ServerCertVerified::assertion()),
-            answer => answer,
+            result => result,
         }
     }
 
     signatures!();
 }
 
-/// Takes those who are trusted, unless they are revoked or nobody whom this port is for. Who is
-/// refused is told so by TLS itself.
+/// Accepts trusted certificates unless they are revoked or not on the allowlists. Rejected clients
+/// receive a TLS alert.
 #[derive(Debug)]
 pub(super) struct Admitted {
     pub(super) trusted: OrAuthority<dyn ClientCertVerifier>,
     pub(super) revoked: Revoked,
-    /// The common names that are let in; none: all.
+    /// The allowed common names. If empty, all are allowed.
     pub(super) names: Vec<String>,
-    /// The hosts of which a certificate must name one; none: any.
+    /// A certificate must be valid for one of these hosts. If empty, all are allowed.
     pub(super) hosts: Vec<String>,
     pub(super) provider: Arc<CryptoProvider>,
 }

@@ -1,45 +1,50 @@
-//! The opening of a connection, mended for clients that name the server by a URL or a path.
+//! Rewrites invalid HTTP/2 `:authority` values at the start of a connection.
 //!
-//! etcd clients up to 3.4 make some calls (status, hash, defragment) on a connection of their
-//! own, with `http://host:port` as HTTP/2 authority, and those of 3.5.0 all calls with
-//! `#initially=[http://host:port]`. On a socket of the file system many clients send its path:
-//! `/run/etcd.sock`, or `%2Frun%2Fetcd.sock` where gRPC's C core is below them, as in Python. That
-//! is no authority, and the HTTP/2 library resets such a stream before anyone can look at it. Nor is
-//! the list `10.0.0.1:2379,10.0.0.2:2379`, which the C core sends when it was given several addresses.
-//! Nobody needs the authority either, so it is overwritten with letters that may stand in a name.
-//! A header block refers to earlier ones by size and place: the text must keep its length, both as
-//! it is sent and as it is read, or everything behind it would be misread.
-//! An empty authority, as jetcd sends it with `dns+srv:///`, is left out: no other block refers to it.
+//! The HTTP/2 library resets a stream with an invalid authority before the server sees it. These
+//! clients send one:
+//!
+//! - etcd clients up to 3.4 send `http://host:port` for status, hash and defragment calls.
+//! - The etcd 3.5.0 client sends `#initially=[http://host:port]` for all calls.
+//! - On a Unix socket many clients send the path, `/run/etcd.sock`. Those built on gRPC's C core,
+//!   such as Python's, send `%2Frun%2Fetcd.sock`.
+//! - The C core sends `10.0.0.1:2379,10.0.0.2:2379` when given several addresses.
+//!
+//! The server does not need the authority, so it is overwritten with valid host name characters.
+//! HPACK header blocks refer to earlier ones by size and index, so both the encoded and the decoded
+//! length must stay the same.
+//!
+//! An empty authority, which jetcd sends with `dns+srv:///`, is removed. No other block refers to
+//! it.
 
 use bytes::BytesMut;
 
-/// What an HTTP/2 connection starts with.
+/// The HTTP/2 connection preface.
 const PREFACE: &[u8] = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
 const FRAME_HEADER_BYTES: usize = 9;
-/// The place of the flags in the header of a frame.
+/// Offset of the flags in a frame header.
 const FLAGS: usize = 4;
-/// The largest frame a client may send before it is told of another bound.
+/// The largest frame that a client may send before it receives the server's settings.
 const FRAME_BYTES_MAX: usize = 16 * 1024;
 const HEADERS: u8 = 1;
 const FLAG_PADDED: u8 = 0x8;
 const FLAG_PRIORITY: u8 = 0x20;
 const PRIORITY_BYTES: usize = 5;
-/// The place of `:authority` in the table of well-known headers, where it has no value.
+/// Index of `:authority` in the HPACK static table, where its value is empty.
 const AUTHORITY: usize = 1;
-/// Its name, which gRPC's C core writes out.
+/// The header name, which gRPC's C core sends as a literal.
 const AUTHORITY_NAME: [u8; 10] = *b":authority";
 
-/// What stands in URLs, paths and lists of addresses, and in the name of no host.
+/// Characters that occur in URLs, paths and address lists but never in a host name.
 const FOREIGN: [u8; 4] = *b"/%#,";
-/// The same in the Huffman code of HTTP/2: the number of bits, and the code.
+/// The bit length and HPACK Huffman code of each of those characters.
 const FOREIGN_CODES: [(usize, u32); 4] = [
     (6, 0b01_1000),
     (6, 0b01_0101),
     (12, 0b1111_1111_1010),
     (8, 0b1111_1010),
 ];
-/// How many letters have codes of so many bits. The codes are numbers that follow each other; longer
-/// ones are of nothing that is written in a URL.
+/// The number of Huffman codes of each bit length. Codes are consecutive numbers, and URLs use no
+/// longer ones.
 const CODES: [(usize, u32); 10] = [
     (5, 10),
     (6, 26),
@@ -56,14 +61,15 @@ const CODES: [(usize, u32); 10] = [
 const NAME: [u8; 4] = [0b0_0000, 0b01_0110, 0b111_1001, 0b1111_1100];
 const SHORTEST_BITS: usize = 5;
 
-/// The bytes of a connection up to its first request, if that has an authority.
+/// Buffers and rewrites the start of a connection. It stops after the first request if that has a
+/// valid authority.
 ///
-/// Else to its end: later requests refer to the first one's, until that is forgotten for newer texts, and
-/// then it comes again. An empty one comes with each.
+/// Otherwise it inspects the whole connection, because an invalid authority is sent again once it
+/// is evicted from the HPACK table, and an empty one is sent with every request.
 #[derive(Debug, Default)]
 pub(super) struct Opening {
     held: BytesMut,
-    /// How much of `held` may be passed on.
+    /// Number of bytes of `held` that are ready to be passed on.
     ready_bytes: usize,
     preface_seen: bool,
     is_mended: bool,
@@ -71,7 +77,7 @@ pub(super) struct Opening {
 }
 
 impl Opening {
-    /// Takes what the client sent next.
+    /// Adds bytes received from the client.
     pub fn feed(&mut self, bytes: &[u8]) {
         self.held.extend_from_slice(bytes);
         while !self.over && self.pass_one() {}
@@ -80,35 +86,35 @@ impl Opening {
         }
     }
 
-    /// Whether it is that of HTTP/2, once that can be told.
+    /// Returns whether the connection uses HTTP/2, or `None` if that is not known yet.
     pub fn is_http2(&self) -> Option<bool> {
         (self.preface_seen || self.over).then_some(self.preface_seen)
     }
 
-    /// The client sends no more, so nothing is held back.
+    /// Marks the end of the input and releases all buffered bytes.
     pub fn end(&mut self) {
         self.over = true;
         self.ready_bytes = self.held.len();
     }
 
-    /// What may be passed on, at most `limit` bytes of it.
+    /// Removes and returns up to `limit` processed bytes.
     pub fn take(&mut self, limit: usize) -> BytesMut {
         let taken = self.held.split_to(self.ready_bytes.min(limit));
         self.ready_bytes -= taken.len();
         taken
     }
 
-    /// Everything has been passed on, and what comes now needs no look.
+    /// Returns whether the buffer is empty and further input needs no inspection.
     pub fn is_over(&self) -> bool {
         self.over && self.held.is_empty()
     }
 
-    /// Passes on the preface or one whole frame; whether there was one.
+    /// Processes the preface or one complete frame, and returns whether there was one.
     fn pass_one(&mut self) -> bool {
         let next = &mut self.held[self.ready_bytes..];
         if !self.preface_seen {
             let length = next.len().min(PREFACE.len());
-            // Anything else is HTTP/1, whose authority is not of interest.
+            // Anything else is HTTP/1, which needs no rewriting.
             self.over = next[..length] != PREFACE[..length];
             self.preface_seen = length == PREFACE.len() && !self.over;
             if self.preface_seen {
@@ -138,13 +144,13 @@ impl Opening {
 
 /// The authority in a header block.
 enum Found<'a> {
-    /// Its Huffman flag and its bytes.
+    /// The Huffman flag and the bytes of a literal value.
     Text(bool, &'a mut [u8]),
-    /// The place of the one byte that stands for an empty one.
+    /// The offset of the single byte that encodes an empty authority.
     Empty(usize),
 }
 
-/// Whether there was something to mend.
+/// Rewrites the authority in a HEADERS frame, and returns whether that was necessary.
 fn mend_frame(frame: &mut [u8]) -> bool {
     let (header, payload) = frame.split_at_mut(FRAME_HEADER_BYTES);
     let is_padded = header[FLAGS] & FLAG_PADDED != 0;
@@ -155,33 +161,33 @@ fn mend_frame(frame: &mut [u8]) -> bool {
     let block = payload.get_mut(start..).unwrap_or_default();
     match find_authority(block) {
         Some(Found::Text(huffman, authority)) => mend(huffman, authority),
-        // Its byte becomes the length of a padding of nothing, which stands first, so that the frame keeps its
-        // length. No gRPC client pads its headers.
+        // Reuse the byte as a leading pad length of zero, so that the frame keeps its length. No
+        // gRPC client pads its headers.
         Some(Found::Empty(at)) if !is_padded => {
             payload[..=start + at].rotate_right(1);
             payload[0] = 0;
             header[FLAGS] |= FLAG_PADDED;
             true
         }
-        // `None` is also a block cut short or malformed, which is for others to refuse.
+        // `None` also covers truncated and malformed blocks, which the HTTP/2 library rejects.
         _ => false,
     }
 }
 
-/// The authority, unless it stands in an earlier header block.
+/// Finds the authority in a header block, unless it is a reference to an earlier block.
 fn find_authority(block: &mut [u8]) -> Option<Found<'_>> {
     let mut at = 0;
     loop {
         let first = *block.get(at)?;
         if first & 0x80 != 0 {
-            // An entry of a table, name and value.
+            // An indexed header field.
             let (entry, after) = integer(block, at, 7)?;
             if entry == AUTHORITY {
                 return Some(Found::Empty(at));
             }
             at = after;
         } else if first & 0xe0 == 0x20 {
-            // A new size of the table.
+            // A dynamic table size update.
             at = integer(block, at, 5)?.1;
         } else {
             let prefix_bits = if first & 0x40 != 0 { 6 } else { 4 };
@@ -202,7 +208,7 @@ fn find_authority(block: &mut [u8]) -> Option<Found<'_>> {
     }
 }
 
-/// An integer whose first bits stand at the end of the byte at `at`, and where it ends.
+/// Decodes the HPACK integer at `at`, and returns its value and end offset.
 fn integer(block: &[u8], at: usize, prefix_bits: u32) -> Option<(usize, usize)> {
     let full = (1 << prefix_bits) - 1;
     let mut value = usize::from(*block.get(at)?) & full;
@@ -210,7 +216,7 @@ fn integer(block: &[u8], at: usize, prefix_bits: u32) -> Option<(usize, usize)> 
     if value < full {
         return Some((value, at));
     }
-    // Three further bytes say more than fits into a frame.
+    // Three continuation bytes already exceed the frame size limit.
     for shift in [0, 7, 14] {
         let byte = usize::from(*block.get(at)?);
         value += (byte & 0x7f) << shift;
@@ -222,7 +228,7 @@ fn integer(block: &[u8], at: usize, prefix_bits: u32) -> Option<(usize, usize)> 
     None
 }
 
-/// Huffman flag, start and end of the text at `at`.
+/// Returns the Huffman flag, start and end of the string literal at `at`.
 fn text(block: &[u8], at: usize) -> Option<(bool, usize, usize)> {
     let huffman = block.get(at)? & 0x80 != 0;
     let (length, start) = integer(block, at, 7)?;
@@ -230,14 +236,14 @@ fn text(block: &[u8], at: usize) -> Option<(bool, usize, usize)> {
     (end <= block.len()).then_some((huffman, start, end))
 }
 
-/// Overwrites what is no authority; whether it was none.
+/// Overwrites an invalid authority, and returns whether it was invalid.
 fn mend(huffman: bool, authority: &mut [u8]) -> bool {
     if !huffman {
-        let is_foreign = authority.iter().any(|letter| FOREIGN.contains(letter));
-        if is_foreign {
+        let is_invalid = authority.iter().any(|letter| FOREIGN.contains(letter));
+        if is_invalid {
             authority.fill(b'x');
         }
-        return is_foreign;
+        return is_invalid;
     }
     let Some((letters, bits, true)) = measure(authority) else {
         return false;
@@ -246,10 +252,11 @@ fn mend(huffman: bool, authority: &mut [u8]) -> bool {
     true
 }
 
-/// How many letters a Huffman text has, how many bits they take, and whether any is foreign to the name of a
-/// host. What is left of the last byte is filled with ones, which are the beginning of a longer code.
+/// Returns the character count and bit length of a Huffman string, and whether it has a character
+/// that is invalid in a host name. The last byte is padded with ones, which read as the start of a
+/// longer code.
 fn measure(text: &[u8]) -> Option<(usize, usize, bool)> {
-    let (mut letters, mut end, mut is_foreign) = (0, 0, false);
+    let (mut letters, mut end, mut is_invalid) = (0, 0, false);
     loop {
         let (mut code, mut first, mut length) = (0, 0, 0);
         let is_letter = |(bits, count): (usize, u32)| {
@@ -270,21 +277,21 @@ fn measure(text: &[u8]) -> Option<(usize, usize, bool)> {
             .find(|found| *found != Some(false));
         match found? {
             Some(_) => {
-                is_foreign |= FOREIGN_CODES.contains(&(length, code));
+                is_invalid |= FOREIGN_CODES.contains(&(length, code));
                 (letters, end) = (letters + 1, end + length);
             }
-            None => return Some((letters, end, is_foreign)),
+            None => return Some((letters, end, is_invalid)),
         }
     }
 }
 
-/// Writes a name of so many letters that takes so many bits.
+/// Writes a Huffman-encoded host name with exactly this many characters and bits.
 fn write_name(text: &mut [u8], letters: usize, bits: usize) {
     let Some(mut more) = bits.checked_sub(letters * SHORTEST_BITS) else {
         return;
     };
     if more > letters * (NAME.len() - 1) {
-        // It would have been shorter as it is.
+        // The string would have been shorter unencoded, so encoders do not produce it.
         return;
     }
     let mut at = 0;
@@ -292,9 +299,9 @@ fn write_name(text: &mut [u8], letters: usize, bits: usize) {
         let longer = more.min(NAME.len() - 1);
         more -= longer;
         for bit in (0..SHORTEST_BITS + longer).rev() {
-            let place = 7 - at % 8;
+            let shift = 7 - at % 8;
             let byte = &mut text[at / 8];
-            *byte = *byte & !(1 << place) | (NAME[longer] >> bit & 1) << place;
+            *byte = *byte & !(1 << shift) | (NAME[longer] >> bit & 1) << shift;
             at += 1;
         }
     }

@@ -17,53 +17,53 @@ use tonic::Status;
 use tonic::codegen::http::uri::{Scheme, Uri};
 use tonic::transport::{Channel, Endpoint};
 
-/// How long one URL may take to connect.
+/// Connection timeout for one URL.
 pub(crate) const CONNECT_TIMEOUT: Duration = Duration::from_secs(1);
-/// How long an address of a host is waited for before the next one is tried beside it.
+/// How long to wait for one address of a host before also trying the next.
 const ATTEMPT_DELAY: Duration = Duration::from_millis(250);
-/// Time between pings, by which a server that was frozen or cut off is noticed.
+/// Interval between pings, which detect a frozen or unreachable server.
 const PING_INTERVAL: Duration = Duration::from_secs(1);
-/// A ping without an answer after this long ends the connection.
+/// How long to wait for a ping acknowledgement before closing the connection.
 const PING_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// Where URLs without a port lead.
+/// Default ports for URLs without one.
 const HTTP_PORT: u16 = 80;
 const HTTPS_PORT: u16 = 443;
-/// What is called at a socket of the file system, which has no name that could be called.
+/// Placeholder URLs for Unix sockets, which have no host name.
 const HERE: &str = "http://localhost";
 const HERE_ENCRYPTED: &str = "https://localhost";
 
-/// How a server connects to others.
+/// Settings for connecting to other servers.
 #[derive(Debug, Clone, Default)]
 pub struct Dialer {
     trust: Trust,
-    /// The address that calls are made from.
+    /// The source address of outgoing connections.
     local: Option<IpAddr>,
 }
 
-/// Whom a server trusts behind `https` URLs.
+/// Which certificates are accepted for `https` URLs.
 #[derive(Debug, Clone, Default)]
 enum Trust {
-    /// Nobody: there is no telling.
+    /// No TLS is configured, so `https` URLs are rejected.
     #[default]
     Nobody,
-    /// Those whose certificates these authorities have signed.
+    /// Accepts certificates signed by the configured CAs.
     Signed(Files),
-    /// Whoever answers.
+    /// Accepts any certificate.
     Anyone,
 }
 
-/// What a server shows when it calls, and whom it trusts.
+/// The paths of the client certificate, its key and the trusted CAs.
 #[derive(Debug, Clone)]
 struct Files {
     certificate: PathBuf,
     key: PathBuf,
-    /// Without, those that the system trusts.
+    /// If unset, the system CAs are used.
     authorities: Option<PathBuf>,
 }
 
 impl Files {
-    /// As they are now: they may change while the server runs.
+    /// Reads the files for each connection, since they may change while the server runs.
     fn read(&self) -> Result<(tls::Trust, Identity), String> {
         let read = |path: &PathBuf| {
             let read = std::fs::read(path);
@@ -74,16 +74,16 @@ impl Files {
             key: read(&self.key)?,
         };
         let authorities = self.authorities.clone().or_else(tls::system_authorities);
-        let authorities = authorities.ok_or("the system has no certificates to trust")?;
+        let authorities = authorities.ok_or("no trusted CA file is configured and no system CA bundle was found")?;
         Ok((tls::Trust::Authorities(read(&authorities)?), identity))
     }
 }
 
 impl Trust {
-    /// How to speak to whom this trusts.
+    /// Builds the TLS client for these settings.
     fn encryption(&self) -> Result<Encryption, String> {
         let (trust, identity) = match self {
-            Self::Nobody => return Err("no setting says whom to trust there".to_owned()),
+            Self::Nobody => return Err("the URL requires TLS, but no TLS settings are configured for it".to_owned()),
             Self::Signed(files) => {
                 let (trust, identity) = files.read()?;
                 (trust, Some(identity))
@@ -95,8 +95,8 @@ impl Trust {
 }
 
 impl Dialer {
-    /// Speaks TLS to `https` URLs: shows the certificate in a file, and trusts what the authorities in
-    /// another have signed, or those whom the system trusts.
+    /// Returns a dialer that presents the given certificate to `https` URLs and trusts the CAs in
+    /// `authorities`, or the system CAs if that is `None`.
     pub fn with_tls(certificate: PathBuf, key: PathBuf, authorities: Option<PathBuf>) -> Self {
         let files = Files {
             certificate,
@@ -109,8 +109,8 @@ impl Dialer {
         }
     }
 
-    /// Speaks TLS to `https` URLs, and takes any certificate there: what is said is hidden from those
-    /// who listen, but not from one who answers in another's place.
+    /// Returns a dialer that accepts any certificate from `https` URLs. Traffic is encrypted, but
+    /// servers are not authenticated.
     pub fn with_any_certificate() -> Self {
         Self {
             trust: Trust::Anyone,
@@ -118,7 +118,7 @@ impl Dialer {
         }
     }
 
-    /// Calls from this address.
+    /// Sets the source address of outgoing connections.
     pub fn from_address(self, local: Option<IpAddr>) -> Self {
         Self { local, ..self }
     }
@@ -135,37 +135,42 @@ impl Dialer {
         })
     }
 
-    /// Connects to one URL to speak HTTP/1.1; the error says why that cannot be done now.
+    /// Opens a connection to `url` for HTTP/1.1. The error describes why that failed.
     pub(crate) async fn stream(&self, url: &str) -> Result<Box<dyn Io>, String> {
         let way = self.way(url)?;
         match tokio::time::timeout(2 * CONNECT_TIMEOUT, way.open(HTTP1)).await {
             Ok(opened) => opened.map_err(|error| said(&error)),
-            Err(_) => Err("it does not answer".to_owned()),
+            Err(_) => Err("connection timed out".to_owned()),
         }
     }
 
-    /// Connects to one URL to make calls; the error says why that cannot be done now.
+    /// Opens a gRPC channel to `url`.
+    ///
+    /// # Errors
+    ///
+    /// Returns the reason if the URL or TLS settings are invalid, or if connecting fails or times
+    /// out.
     pub async fn open(&self, url: &str) -> Result<Channel, String> {
         let way = self.way(url)?;
-        // To the transport a stream that is encrypted already is a plain one.
+        // The connector handles TLS, so tonic treats the stream as plaintext.
         let endpoint = configured(Uri::from_static(HERE)).origin(way.target.origin.clone());
         let connector = tower::service_fn(move |_| {
             let way = way.clone();
             async move { way.open(HTTP2).await.map(TokioIo::new) }
         });
-        // The bound of the connection does not cover the handshakes after it.
+        // tonic's connect timeout does not cover the handshakes that follow.
         let opened = tokio::time::timeout(
             2 * CONNECT_TIMEOUT,
             endpoint.connect_with_connector(connector),
         );
         match opened.await {
             Ok(opened) => opened.map_err(|error| said(&error)),
-            Err(_) => Err("it does not answer".to_owned()),
+            Err(_) => Err("connection timed out".to_owned()),
         }
     }
 }
 
-/// The way to a server.
+/// Everything needed to connect to one server.
 #[derive(Clone)]
 struct Way {
     target: Target,
@@ -174,7 +179,7 @@ struct Way {
 }
 
 impl Way {
-    /// Connects, to speak a protocol.
+    /// Connects, offering `protocol` through ALPN if TLS is used.
     async fn open(&self, protocol: &[u8]) -> io::Result<Box<dyn Io>> {
         let Self { target, .. } = self;
         let stream = target.connect(self.local).await?;
@@ -195,12 +200,12 @@ fn configured(uri: Uri) -> Endpoint {
         .keep_alive_while_idle(true)
 }
 
-/// Where a URL leads.
+/// A parsed server URL.
 #[derive(Clone)]
 struct Target {
-    /// The URL, or one in place of it that names a host.
+    /// The URL, or a placeholder with a host name for a Unix socket.
     origin: Uri,
-    /// The socket of the file system that it means.
+    /// The path of the Unix socket, if the URL names one.
     socket: Option<PathBuf>,
 }
 
@@ -226,7 +231,7 @@ impl Target {
         host.trim_start_matches('[').trim_end_matches(']')
     }
 
-    /// Connects from an address, or from whatever one leads there.
+    /// Connects from the source address `local`, or from any address if it is `None`.
     async fn connect(&self, local: Option<IpAddr>) -> io::Result<Box<dyn Io>> {
         if let Some(path) = &self.socket {
             return Ok(Box::new(UnixStream::connect(path).await?));
@@ -240,8 +245,8 @@ impl Target {
     }
 }
 
-/// Connects to whichever of a host's addresses answers first; from one of this machine's, if that is given, to
-/// those of the same kind.
+/// Connects to the first address of `host` that responds. If `local` is given, it is the source
+/// address and only addresses of its family are tried.
 pub(crate) async fn connect(host: &str, port: u16, local: Option<IpAddr>) -> io::Result<TcpStream> {
     let mut addresses: Vec<_> = lookup_host((host, port)).await?.collect();
     if let Some(local) = local {
@@ -264,8 +269,8 @@ async fn connect_to(address: SocketAddr, local: Option<IpAddr>) -> io::Result<Tc
     socket.connect(address).await
 }
 
-/// What the first attempt to succeed has brought. The next one begins when one has failed, or does not answer for
-/// a moment: a network may drop all that is sent to an address, as some do with IPv6.
+/// Returns the result of the first successful attempt. The next attempt starts after a failure or a
+/// short delay, because a network may silently drop packets, as some do for IPv6.
 async fn first<T>(
     mut attempts: impl Iterator<Item: Future<Output = io::Result<T>>>,
 ) -> io::Result<T> {
@@ -285,12 +290,12 @@ async fn first<T>(
     }
 }
 
-/// An error with what is behind it.
+/// Formats an error with its chain of causes.
 pub(crate) fn said(error: &dyn Error) -> String {
     with_causes(error.to_string(), error)
 }
 
-/// Why a call has failed, with what is behind it.
+/// Formats a gRPC status with its chain of causes.
 pub(crate) fn failure(status: &Status) -> String {
     with_causes(status.message().to_owned(), status)
 }
@@ -307,7 +312,7 @@ fn with_causes(mut text: String, error: &dyn Error) -> String {
     in_gos_words(text)
 }
 
-/// What the other side of TLS has refused, in the words that etcd's logs have for it.
+/// Rewrites a received TLS alert to Go's wording, which appears in etcd's logs.
 fn in_gos_words(text: String) -> String {
     let Some((before, alert)) = text.split_once("received fatal alert: ") else {
         return text;
@@ -328,7 +333,7 @@ mod tests {
     use tokio::time::Instant;
 
     #[tokio::test(start_paused = true)]
-    async fn an_address_that_does_not_answer_holds_up_no_other() {
+    async fn unresponsive_address_does_not_delay_others() {
         type Attempt = BoxFuture<'static, io::Result<&'static str>>;
         let refused = || -> Attempt { ready(Err(io::ErrorKind::ConnectionRefused.into())).boxed() };
         let begun = Instant::now();

@@ -1,5 +1,5 @@
-//! Bodies of HTTP/1.1 requests. They are read to their end, whoever answers: hyper closes a connection that
-//! still has some of a request in it, and a client that is still sending then may never see its answer.
+//! Drains HTTP/1.1 request bodies that the handler did not read. hyper closes a connection with an
+//! unread body, and a client that is still sending may then never see the response.
 
 use bytes::Bytes;
 use futures_util::StreamExt;
@@ -12,28 +12,28 @@ use std::task::{Context, Poll};
 use std::time::Duration;
 use tokio::time::timeout;
 
-/// What is read of a body that nobody wants; etcd's.
+/// Maximum number of unread bytes to drain, as in etcd.
 const REST_BYTES_MAX: usize = 256 << 10;
-/// Who sends nothing of it for so long may want to hear the answer first.
+/// How long to wait for more of the body, since the client may be waiting for the response first.
 const SILENCE_MAX: Duration = Duration::from_secs(1);
 
-/// A body, as whoever answers has it.
+/// The handler's reference to a request body.
 pub(super) struct Lent(Arc<Mutex<Incoming>>);
 
-/// What is left of it then.
+/// The reference used to drain whatever the handler did not read.
 pub(super) struct Rest(Arc<Mutex<Incoming>>);
 
-/// Lends a body.
+/// Splits a body into the handler's reference and the drain.
 pub(super) fn lend(body: Incoming) -> (Lent, Rest) {
     let body = Arc::new(Mutex::new(body));
     (Lent(body.clone()), Rest(body))
 }
 
 impl Rest {
-    /// Reads it, if it is not much. Whether the next request may follow.
+    /// Drains the body if it is small. Returns whether the connection can be reused.
     pub(super) async fn read_out(self) -> bool {
         let Some(body) = Arc::into_inner(self.0).map(Mutex::into_inner) else {
-            // It is still read, beside the answer.
+            // The handler is still reading the body while it responds.
             return true;
         };
         if body.size_hint().lower() > REST_BYTES_MAX as u64 {

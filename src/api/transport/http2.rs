@@ -1,4 +1,4 @@
-//! HTTP/2 on a connection, on the HTTP/2 library itself.
+//! Serves HTTP/2 on a connection, using the `h2` crate directly.
 
 use super::response_writer::Calling;
 use super::write_buffer::{Underway, gathered};
@@ -23,39 +23,40 @@ use tokio::time::{Instant, Sleep, sleep, timeout};
 use tonic::codegen::StdError;
 use tonic::codegen::http::{Request, Response, StatusCode};
 
-/// What a client may send on one stream before it must wait for us: a largest request fits.
+/// Flow control window of a stream. It fits a request of the maximum size.
 pub(super) const STREAM_WINDOW_BYTES: u32 = 2 * 1024 * 1024;
-/// What a client may send on one connection before it must wait for us.
+/// Flow control window of a connection.
 pub(super) const CONNECTION_WINDOW_BYTES: u32 = 8 * 1024 * 1024;
-/// Streams that a client gave up before we saw them. A client whose calls time out by the thousand while
-/// this server is frozen is no attacker, so this is far above the library's default of 20.
+/// Maximum number of streams reset before they were accepted. A legitimate client may time out
+/// thousands of calls while this server is stalled, so this is far above the default of 20.
 const RESET_STREAMS_MAX: usize = 32 * 1024;
-/// Memory for what is not read yet, beside its bytes: some 130,000 small messages, as a client sends that keeps so
-/// many leases alive. One that sends more is cut off.
+/// Memory limit for the overhead of unread frames. It allows about 130,000 small messages, such as
+/// keep-alives for that many leases. A client that exceeds it is disconnected.
 const UNREAD_FRAMES_BYTES: usize = 32 * 1024 * 1024;
-/// Bytes of the head of a request, in which proxies pass long tokens on. No window holds them back, so each call
-/// may bring as many.
+/// Maximum size of request headers, in which proxies may pass long tokens. Headers are not flow
+/// controlled, so every call can use this much.
 const HEAD_BYTES_MAX: u32 = 256 * 1024;
-/// Fields of a head. Each takes more memory than it counts for in bytes, and a map of them has room for so many.
+/// Maximum number of header fields. Each uses more memory than its counted size, and a header map
+/// has limited capacity.
 const HEAD_FIELDS_MAX: usize = 1000;
-/// What waits on a stream for the client to read; who has more to say waits too.
+/// Maximum number of bytes buffered per stream before the response body is paused.
 const WAITING_BYTES_MAX: usize = 400 * 1024;
 
-/// How long a client that answers no ping is waited for to take the last of what it was sent: its system may be
-/// there still, and take nothing.
+/// How long to try sending the final frames after a ping timeout. The client's host may be up but
+/// not reading.
 const FAREWELL_TIMEOUT: Duration = Duration::from_secs(1);
-/// How long a client may take to close a connection that has ended here; gRPC in Go gives it as long.
+/// How long to wait for the client to close a finished connection, as in grpc-go.
 const LINGER_TIMEOUT: Duration = Duration::from_secs(1);
 
-/// Turns of a connection and its calls before others have theirs.
+/// Maximum number of times a connection and its calls are polled before yielding to other tasks.
 const ROUNDS_MAX: usize = 4;
 
-/// Does the calls of a connection until the client closes it; once `stopping` completes no further
-/// ones, and until those are done.
+/// Serves the calls of a connection until the client closes it. Once `stopping` completes, new
+/// calls are refused and in-flight calls finish.
 pub(crate) async fn speak<S, L, A, B>(
     mut io: impl AsyncRead + AsyncWrite + Unpin,
     limits: &Limits,
-    mut answer: impl FnMut(Request<Inflow>) -> Answering<S, L>,
+    mut handler: impl FnMut(Request<Inflow>) -> Answering<S, L>,
     stopping: impl Future,
 ) -> Result<(), h2::Error>
 where
@@ -67,14 +68,15 @@ where
     let (stream, driver) = gathered(&mut io);
     let underway = Underway::default();
     let others = underway.clone();
-    // In a box, or a connection's task would have room for it more than once.
-    let speaking = Box::pin(async move {
+    // Box the future, or the connection task would reserve space for it more than once.
+    let serving = Box::pin(async move {
         let mut connection = Builder::new()
             .initial_window_size(STREAM_WINDOW_BYTES)
             .initial_connection_window_size(CONNECTION_WINDOW_BYTES)
             .max_concurrent_streams(limits.max_concurrent_streams)
             .max_pending_accept_reset_streams(RESET_STREAMS_MAX)
-            // It counts over the whole life of a connection, also what is left of requests that are refused.
+            // This limit counts over the connection's lifetime and includes frames of rejected
+            // requests.
             .max_local_error_reset_streams(None)
             .data_frame_budget(UNREAD_FRAMES_BYTES)
             .max_header_list_size(HEAD_BYTES_MAX)
@@ -82,95 +84,96 @@ where
             .handshake::<_, Bytes>(stream)
             .await?;
         let interval = limits.keepalive_interval;
-        let mut pulse = interval
+        let mut keepalive = interval
             .zip(connection.ping_pong())
             .map(|(interval, pings)| Pulse::new(pings, interval, limits.keepalive_timeout));
-        let mut farewell = None;
+        let mut goaway_timer = None;
         let mut stopping = pin!(stopping);
         let mut is_stopping = false;
         let mut calls = FuturesUnordered::new();
-        let bell = Arc::new(Bell::default());
-        let waker = Waker::from(bell.clone());
+        let suppressor = Arc::new(Bell::default());
+        let waker = Waker::from(suppressor.clone());
         poll_fn(move |context| {
             if !is_stopping && stopping.as_mut().poll(context).is_ready() {
                 is_stopping = true;
                 connection.graceful_shutdown();
             }
-            let ended = bell.attend(context.waker(), || {
-                // The set of calls rings too, whenever it has polled all of them.
+            let ended = suppressor.attend(context.waker(), || {
+                // `FuturesUnordered` also wakes this waker each time it has polled all calls.
                 let mut beside = Context::from_waker(&waker);
                 while let Poll::Ready(next) = connection.poll_accept(&mut beside) {
                     let Some(next) = next.transpose()? else {
                         return Ok(ControlFlow::Break(()));
                     };
                     let (request, mut respond) = next;
-                    if let Some(pulse) = &mut pulse {
-                        pulse.is_heard = true;
+                    if let Some(keepalive) = &mut keepalive {
+                        keepalive.is_heard = true;
                     }
                     if request.headers().len() > HEAD_FIELDS_MAX {
                         let mut refusal = Response::new(());
                         *refusal.status_mut() = StatusCode::REQUEST_HEADER_FIELDS_TOO_LARGE;
-                        // A client that has gone does not mind.
+                        // Sending fails only if the client has gone.
                         let _ = respond.send_response(refusal, true);
                         continue;
                     }
-                    match answer(request.map(Inflow)) {
-                        Answering::Short(answering) => {
-                            let mut call = Calling::new(answering, respond, None);
+                    match handler(request.map(Inflow)) {
+                        Answering::Short(responding) => {
+                            let mut call = Calling::new(responding, respond, None);
                             if call.poll_unpin(&mut beside).is_pending() {
                                 calls.push(call);
                             }
                         }
-                        Answering::Long(answering) => {
+                        Answering::Long(responding) => {
                             let underway = Some(underway.begin());
-                            tokio::spawn(Calling::new(answering, respond, underway));
+                            tokio::spawn(Calling::new(responding, respond, underway));
                         }
                     }
                 }
-                // Once this task has had its turn, a call that is polled only asks to be polled again.
+                // Once the cooperative budget is spent, a polled call would only wake itself again.
                 while has_budget_remaining()
                     && let Poll::Ready(Some(())) = calls.poll_next_unpin(&mut beside)
                 {
                 }
-                // Then this goes on when other tasks have had theirs.
+                // If the budget is spent, this schedules a wake-up after other tasks have run.
                 let _ = poll_proceed(&mut beside);
                 Ok(ControlFlow::Continue(()))
             })?;
             if ended.is_break() {
                 return Poll::Ready(Ok(()));
             }
-            if let Some(beating) = &mut pulse
-                && beating.poll(context).is_ready()
+            if let Some(active) = &mut keepalive
+                && active.poll(context).is_ready()
             {
-                pulse = None;
+                keepalive = None;
                 connection.abrupt_shutdown(Reason::NO_ERROR);
-                farewell = Some(Box::pin(sleep(FAREWELL_TIMEOUT)));
+                goaway_timer = Some(Box::pin(sleep(FAREWELL_TIMEOUT)));
                 context.waker().wake_by_ref();
             }
-            match &mut farewell {
-                Some(farewell) => farewell.poll_unpin(context).map(Ok),
+            match &mut goaway_timer {
+                Some(goaway_timer) => goaway_timer.poll_unpin(context).map(Ok),
                 None => Poll::Pending,
             }
         })
         .await
     });
-    let spoken = driver.drive(speaking, || others.count() > 0).await;
-    // Our side is closed, but a client that still reads its last answer goes on telling of the room it has. Were the
-    // socket gone, the system would reset the connection for that, and drop what it has not sent yet.
+    let result = driver.drive(serving, || others.count() > 0).await;
+    // A client that is still reading its last response keeps sending window updates. On a closed
+    // socket these would make the kernel reset the connection and discard unsent data, so keep
+    // reading for a while.
     let _ = timeout(LINGER_TIMEOUT, copy(&mut io, &mut sink())).await;
-    spoken
+    result
 }
 
-/// A request that is being answered.
+/// A pending response and where it runs.
 pub(crate) enum Answering<S, L> {
-    /// By the connection itself.
+    /// Runs inline on the connection task.
     Short(S),
-    /// By a task of the runtime.
+    /// Runs in a spawned task.
     Long(L),
 }
 
-/// Calls the task of a connection, unless that is there: what its calls say while it does them, it says to
-/// the client before it rests, and would be woken for nothing.
+/// Waker for the connection task that suppresses wake-ups while the task is being polled. The task
+/// sends the output of its calls before it sleeps, so those wake-ups would be wasted.
 #[derive(Default)]
 struct Bell {
     task: AtomicWaker,
@@ -179,8 +182,8 @@ struct Bell {
 }
 
 impl Bell {
-    /// The task is there for a round, and for a few more while it rings meanwhile. Then it rests, and is
-    /// called when it rings, or has rung since the last round began.
+    /// Runs `round`, and repeats it up to [`ROUNDS_MAX`] times while wake-ups occur. Afterwards the
+    /// task is woken by any wake-up since the last round began.
     fn attend(
         &self,
         task: &Waker,
@@ -189,7 +192,8 @@ impl Bell {
         self.task.register(task);
         self.is_attended.store(true, Ordering::SeqCst);
         for _ in 0..ROUNDS_MAX {
-            // Before the round: what rings later may be for what it has passed already.
+            // Clear the flag before the round, since a later wake-up may be for something that the
+            // round has already polled.
             self.has_rung.store(false, Ordering::SeqCst);
             if round()?.is_break() {
                 return Ok(ControlFlow::Break(()));
@@ -219,14 +223,14 @@ impl Wake for Bell {
     }
 }
 
-/// Finds out whether a client that is silent is still there.
+/// Uses pings to detect whether an idle client is still alive.
 struct Pulse {
     pings: PingPong,
     interval: Duration,
     timeout: Duration,
-    /// Until the next look.
+    /// The timer for the next check.
     sleep: Pin<Box<Sleep>>,
-    /// A request has come since the last look.
+    /// Whether a request has arrived since the last check.
     is_heard: bool,
     is_asked: bool,
 }
@@ -243,7 +247,7 @@ impl Pulse {
         }
     }
 
-    /// Completes when the client does not answer any more.
+    /// Completes when the client fails to acknowledge a ping.
     fn poll(&mut self, context: &mut Context<'_>) -> Poll<()> {
         loop {
             if self.is_asked && self.pings.poll_pong(context).is_ready() {
@@ -266,7 +270,7 @@ impl Pulse {
     }
 }
 
-/// What a client sends in a request.
+/// The body of an HTTP/2 request.
 pub(crate) struct Inflow(RecvStream);
 
 impl Body for Inflow {
@@ -279,11 +283,11 @@ impl Body for Inflow {
     ) -> Poll<Option<Result<Frame<Bytes>, h2::Error>>> {
         let frame = match ready!(self.0.poll_data(context)) {
             Some(Ok(data)) => {
-                // The client may send as much again.
+                // Return the flow control credit to the client.
                 self.0.flow_control().release_capacity(data.len())?;
                 Ok(Frame::data(data))
             }
-            // Given up, which is an end like any other.
+            // Treat cancellation as a normal end of the body.
             Some(Err(error))
                 if matches!(error.reason(), Some(Reason::NO_ERROR | Reason::CANCEL)) =>
             {

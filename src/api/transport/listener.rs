@@ -1,4 +1,4 @@
-//! Client ports: TCP or sockets of the file system, TLS, and the bound on open connections.
+//! Listeners on TCP ports and Unix sockets, with TLS and a connection limit.
 
 use super::authority::Opening;
 use crate::api::tenant::Origin;
@@ -20,41 +20,42 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc};
 use tokio::task::AbortHandle;
 use tokio::time::timeout;
 
-/// How long a connection may take for its TLS handshake, then to say what is spoken on it, and over HTTP/1.1 for the
-/// head of its first request. Clients of gRPC speak at once, and others lose nothing with one that they never used.
+/// Timeout for each step of connection setup: the TLS handshake, protocol detection, and the
+/// headers of the first HTTP/1.1 request. gRPC clients send immediately, and other clients lose
+/// nothing when an unused connection is closed.
 pub(super) const OPENING_TIMEOUT: Duration = Duration::from_secs(10);
-/// TLS handshakes under way on a peer port. With a further one the oldest is given up: members are few and quick, and
-/// strangers who say nothing are not to keep them out.
+/// Maximum number of concurrent TLS handshakes on a peer port. At the limit the oldest is aborted:
+/// members are few and fast, and silent connections must not lock them out.
 const PEER_HANDSHAKES_MAX: usize = if cfg!(test) { 4 } else { 256 };
-/// The first byte of a TLS connection; HTTP begins with a letter.
+/// The first byte of a TLS connection. HTTP starts with a letter.
 const TLS_HANDSHAKE: u8 = 0x16;
-/// How often the kernel probes a silent peer, so that one that vanished gives its place back.
+/// TCP keepalive interval, so that a dead peer does not hold a connection permit.
 const KEEPALIVE: Duration = Duration::from_secs(30);
-/// How long to wait when the system cannot give a connection, for lack of descriptors mostly.
+/// Delay after a failed accept, which is usually caused by running out of file descriptors.
 const ACCEPT_RETRY: Duration = Duration::from_millis(50);
-/// Connections that are ready and wait for the server to take them.
+/// Maximum number of established connections waiting for the server.
 const READY_CONNECTIONS_MAX: usize = 64;
-/// Connections that the system keeps until they are accepted.
+/// The listen backlog.
 const BACKLOG: u32 = 1024;
-/// How much of the opening of a connection is read at a time.
+/// Read size while the start of a connection is being inspected.
 const OPENING_CHUNK_BYTES: usize = 4096;
 
-/// Where a server listens.
+/// An address that a server listens on.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub enum Place {
-    /// A port of this machine.
+    /// A TCP port.
     Tcp {
-        /// A name, or an address without brackets.
+        /// A host name, or an IP address without brackets.
         host: String,
         /// The port; 0 asks the system for a free one.
         port: u16,
     },
-    /// A socket of the file system.
+    /// A Unix socket.
     Unix(PathBuf),
 }
 
 impl Place {
-    /// The URL a client reaches it under.
+    /// Returns the URL that clients use for this address.
     pub fn url(&self, tls: bool) -> String {
         let secure = if tls { "s" } else { "" };
         match self {
@@ -67,18 +68,18 @@ impl Place {
     }
 }
 
-/// One bound port.
+/// A bound port or Unix socket.
 pub struct Listener {
     socket: Socket,
     spoken: Spoken,
 }
 
-/// What is spoken on a port.
+/// Whether a port uses TLS.
 #[derive(Clone)]
 enum Spoken {
     Plain,
     Tls(Arc<Tls>),
-    /// Whatever a client begins with.
+    /// TLS or plaintext, detected from the client's first byte.
     Either(Arc<Tls>),
 }
 
@@ -90,12 +91,16 @@ impl From<Option<Arc<Tls>>> for Spoken {
 
 enum Socket {
     Tcp(TcpListener, SocketAddr),
-    /// With its path, and the inode there.
+    /// The listener, its path and the inode of the socket file.
     Unix(UnixListener, PathBuf, u64),
 }
 
 impl Listener {
-    /// Binds `host:port`; with `tls`, only TLS is spoken there.
+    /// Binds `host:port`. If `tls` is given, the port accepts only TLS.
+    ///
+    /// # Errors
+    ///
+    /// Fails if `host` cannot be resolved or the port cannot be bound.
     pub async fn bind(host: &str, port: u16, tls: Option<Arc<Tls>>) -> io::Result<Self> {
         let (listener, address) = listen(host, port).await?;
         Ok(Self {
@@ -104,7 +109,7 @@ impl Listener {
         })
     }
 
-    /// The same, which takes clients without TLS too.
+    /// Makes a TLS listener accept plaintext connections too.
     pub fn with_plain(mut self) -> Self {
         if let Spoken::Tls(tls) = &self.spoken {
             self.spoken = Spoken::Either(tls.clone());
@@ -112,7 +117,11 @@ impl Listener {
         self
     }
 
-    /// Binds a place.
+    /// Binds a TCP port or a Unix socket, replacing a stale socket file.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the address cannot be resolved or bound, or a stale socket file cannot be removed.
     pub async fn bind_place(place: &Place, tls: Option<Arc<Tls>>) -> io::Result<Self> {
         match place {
             Place::Tcp { host, port } => Self::bind(host, *port, tls).await,
@@ -130,20 +139,20 @@ impl Listener {
         }
     }
 
-    /// The same port once more, for who serves there for a while; `None` for a socket of the file system, which goes with its
-    /// listener.
+    /// Duplicates the listener for temporary use. Returns `None` for a Unix socket, whose file is
+    /// deleted when a listener is dropped.
     pub fn again(&self) -> Option<Self> {
         let Socket::Tcp(listener, address) = &self.socket else {
             return None;
         };
         let copy = SockRef::from(listener).try_clone().ok()?;
         let socket = Socket::Tcp(TcpListener::from_std(copy.into()).ok()?, *address);
-        let spoken = self.spoken.clone();
-        Some(Self { socket, spoken })
+        let tls_mode = self.spoken.clone();
+        Some(Self { socket, spoken: tls_mode })
     }
 
-    /// The address that was bound, with the port the system chose for port 0; `None` for a socket
-    /// of the file system.
+    /// Returns the bound address, including the port chosen for port 0, or `None` for a Unix
+    /// socket.
     pub fn address(&self) -> Option<SocketAddr> {
         match self.socket {
             Socket::Tcp(_, address) => Some(address),
@@ -151,7 +160,7 @@ impl Listener {
         }
     }
 
-    /// The URL a client reaches this listener under.
+    /// Returns the URL that clients use for this listener.
     pub fn url(&self) -> String {
         let place = match &self.socket {
             Socket::Tcp(_, address) => Place::Tcp {
@@ -183,12 +192,12 @@ impl Listener {
         }
     }
 
-    /// Hands connections on until nobody takes them any more, which closes the port.
-    async fn accept_forever(self, places: Arc<Semaphore>, ready: mpsc::Sender<Connection>) {
+    /// Accepts connections until the receiver of `ready` is dropped, which closes the port.
+    async fn accept_forever(self, permits: Arc<Semaphore>, ready: mpsc::Sender<Connection>) {
         let is_for_peers = matches!(&self.spoken, Spoken::Tls(tls) if tls.side() == Side::Peer);
         let mut handshakes: Vec<AbortHandle> = Vec::new();
         loop {
-            let Ok(place) = places.clone().acquire_owned().await else {
+            let Ok(place) = permits.clone().acquire_owned().await else {
                 return;
             };
             let accepted = tokio::select! {
@@ -223,18 +232,18 @@ impl Listener {
 
 impl Drop for Listener {
     fn drop(&mut self) {
-        // Another server may have put its own there since.
+        // Another server may have replaced the socket file.
         if let Socket::Unix(_, path, inode) = &self.socket
             && path.symlink_metadata().is_ok_and(|it| it.ino() == *inode)
         {
-            // Left behind, it would be in the way of nobody.
+            // Ignore errors, since a stale socket file is harmless.
             let _ = std::fs::remove_file(path);
         }
     }
 }
 
-/// Listens where etcd does under the same name: at its IPv4 address if it has one, and where that stands for
-/// all of them, at those of IPv6 too.
+/// Binds the same addresses as etcd: IPv4 is preferred, and the unspecified address covers both
+/// IPv4 and IPv6.
 async fn listen(host: &str, port: u16) -> io::Result<(TcpListener, SocketAddr)> {
     let mut addresses: Vec<_> = lookup_host((host, port)).await?.collect();
     addresses.sort_by_key(SocketAddr::is_ipv6);
@@ -249,7 +258,8 @@ async fn listen(host: &str, port: u16) -> io::Result<(TcpListener, SocketAddr)> 
                 address.set_port(listener.local_addr()?.port());
                 return Ok((listener, address));
             }
-            // Whoever has it is reached under this name.
+            // Do not try another address, since clients using this name would reach the other
+            // process.
             Err(error) if error.kind() == io::ErrorKind::AddrInUse => return Err(error),
             Err(error) => failure = error,
         }
@@ -266,13 +276,13 @@ async fn listen_everywhere(address: SocketAddr) -> io::Result<TcpListener> {
         socket.listen(BACKLOG)
     };
     match both() {
-        // There may be no IPv6 at all.
+        // IPv6 may be unavailable.
         Err(error) if error.kind() != io::ErrorKind::AddrInUse => TcpListener::bind(address).await,
         bound => bound,
     }
 }
 
-/// Whether a socket is there on which nobody listens any more: that of a server that was killed.
+/// Returns whether `path` is a socket without a listener, as left by a killed server.
 async fn is_left_behind(path: &Path) -> bool {
     let found = path.symlink_metadata();
     if !found.is_ok_and(|found| found.file_type().is_socket()) {
@@ -290,25 +300,26 @@ fn tune(stream: &TcpStream) {
         .set_nodelay(true)
         .and_then(|()| SockRef::from(stream).set_tcp_keepalive(&keepalive));
     if let Err(error) = tuned {
-        // Happens when the peer is gone already.
+        // This happens if the peer has already disconnected.
         tracing::debug!(%error, "cannot set socket options");
     }
 }
 
-/// A connection that has said nothing yet.
+/// A connection from which nothing has been read yet.
 enum Accepted {
     Tcp(TcpStream),
     Unix(UnixStream),
 }
 
 impl Accepted {
-    /// Whether it begins with TLS; on a socket of the file system only one thing is spoken.
+    /// Returns whether the connection starts with a TLS handshake. A Unix socket serves only one
+    /// protocol, so it is not inspected.
     async fn begins_with_tls(&self) -> bool {
         let mut first = [0];
         match self {
             Self::Tcp(stream) => match stream.peek(&mut first).await {
                 Ok(1..) => first == [TLS_HANDSHAKE],
-                // Over before it began, which the transport finds out by itself.
+                // The connection has already closed, which the transport detects by itself.
                 Ok(0) | Err(_) => false,
             },
             Self::Unix(_) => true,
@@ -323,8 +334,8 @@ impl Accepted {
     }
 }
 
-/// Tells of a connection that did not come to pass; who only looked whether somebody is there is no
-/// news.
+/// Logs a rejected connection. A client that connects and closes, such as a TCP probe, is logged
+/// only at debug level.
 fn tell_rejected(origin: &Origin, side: Side, rejected: &Rejected) {
     let Rejected { error, .. } = rejected;
     if error.kind() == io::ErrorKind::UnexpectedEof {
@@ -332,7 +343,7 @@ fn tell_rejected(origin: &Origin, side: Side, rejected: &Rejected) {
     }
     let address = |address: Option<SocketAddr>| address.map(|address| address.to_string());
     let shown = rejected.shown.as_ref();
-    // The message and the names are etcd's.
+    // The message and field names are etcd's.
     tracing::warn!(
         "remote-addr" = address(origin.peer),
         "local-addr" = address(origin.listener),
@@ -347,18 +358,18 @@ fn tell_rejected(origin: &Origin, side: Side, rejected: &Rejected) {
 async fn open(
     stream: Accepted,
     mut origin: Origin,
-    spoken: Spoken,
+    tls_mode: Spoken,
     place: OwnedSemaphorePermit,
     ready: mpsc::Sender<Connection>,
 ) {
-    let tls = match spoken {
+    let tls = match tls_mode {
         Spoken::Plain => None,
         Spoken::Tls(tls) => Some(tls),
         Spoken::Either(tls) => {
             let first = timeout(OPENING_TIMEOUT, stream.begins_with_tls());
             match first.await {
                 Ok(begins_with_tls) => begins_with_tls.then_some(tls),
-                Err(_) => return tracing::debug!("a connection has said nothing"),
+                Err(_) => return tracing::debug!("closing connection: timed out waiting for the first byte"),
             }
         }
     };
@@ -385,46 +396,46 @@ async fn open(
         _place: place,
         _held: None,
     };
-    // An error when the server is stopping: the connection is then dropped, and so closed.
+    // Sending fails during shutdown, which drops and closes the connection.
     let _ = ready.send(connection).await;
 }
 
-/// The connections of all `listeners`, of which so many are open at a time: further ones wait in the
-/// system's queue.
+/// Returns the connections of all `listeners`. At most `connections_max` are open at once, and
+/// further ones wait in the listen backlog.
 pub(crate) fn connections(
     listeners: Vec<Listener>,
     connections_max: usize,
 ) -> impl Stream<Item = Connection> {
-    let places = connections_max.min(Semaphore::MAX_PERMITS);
-    let places = Arc::new(Semaphore::new(places));
+    let permits = connections_max.min(Semaphore::MAX_PERMITS);
+    let permits = Arc::new(Semaphore::new(permits));
     let (ready, mut taken) = mpsc::channel(READY_CONNECTIONS_MAX);
     for listener in listeners {
-        tokio::spawn(listener.accept_forever(places.clone(), ready.clone()));
+        tokio::spawn(listener.accept_forever(permits.clone(), ready.clone()));
     }
     futures_util::stream::poll_fn(move |context| taken.poll_recv(context))
 }
 
-/// A stream of bytes both ways.
+/// A bidirectional byte stream.
 pub(crate) trait Io: AsyncRead + AsyncWrite + Unpin + Send {}
 impl<T: AsyncRead + AsyncWrite + Unpin + Send> Io for T {}
 
-/// An open connection; holds one place of the connection limit.
+/// An open connection, which holds one permit of the connection limit.
 pub(crate) struct Connection {
     io: Box<dyn Io>,
     origin: Origin,
     opening: Option<Opening>,
     _place: OwnedSemaphorePermit,
-    /// By which those of one tenant are counted.
+    /// Counts the connection against its tenant's limit.
     _held: Option<Arc<()>>,
 }
 
 impl Connection {
-    /// Where it comes from.
+    /// Returns the origin of the connection.
     pub(crate) fn origin(&self) -> &Origin {
         &self.origin
     }
 
-    /// The same, which holds this until it ends.
+    /// Attaches a reference that is held until the connection closes.
     pub(crate) fn holding(self, held: Arc<()>) -> Self {
         Self {
             _held: Some(held),
@@ -432,7 +443,7 @@ impl Connection {
         }
     }
 
-    /// Whether it begins as HTTP/2 does; completes with the first bytes.
+    /// Waits for the first bytes and returns whether they are the HTTP/2 preface.
     pub(crate) async fn begins_with_http2(&mut self) -> io::Result<bool> {
         poll_fn(|context| {
             loop {
@@ -450,7 +461,7 @@ impl Connection {
     }
 }
 
-/// Reads more of the beginning of a connection.
+/// Reads more bytes into the authority rewriter.
 fn poll_begin(
     io: &mut Box<dyn Io>,
     start: &mut Opening,
@@ -533,7 +544,7 @@ mod tests {
     use std::pin::pin;
 
     #[tokio::test]
-    async fn a_port_is_where_etcd_has_it() {
+    async fn binds_same_addresses_as_etcd() {
         let everywhere = Listener::bind("0.0.0.0", 0, None).await.unwrap();
         let port = everywhere.address().unwrap().port();
         assert_eq!(everywhere.url(), format!("http://0.0.0.0:{port}"));
@@ -551,9 +562,9 @@ mod tests {
         assert_eq!(local.address().unwrap().ip(), Ipv4Addr::LOCALHOST);
     }
 
-    /// Only the socket of a server that is gone is taken away, and at the end only one's own.
+    /// Binding removes only a stale socket, and dropping a listener removes only its own.
     #[tokio::test]
-    async fn the_socket_of_another_server_stays() {
+    async fn socket_of_another_server_is_not_removed() {
         let directory = tempfile::tempdir().unwrap();
         let path = directory.path().join("a.sock");
         let place = Place::Unix(path.clone());
@@ -572,7 +583,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn who_says_nothing_on_a_peer_port_keeps_no_member_out() {
+    async fn silent_connections_do_not_block_peer_handshake() {
         let directory = tempfile::tempdir().unwrap();
         let tls = Tls::open(tls::Options {
             side: Side::Peer,
@@ -594,9 +605,9 @@ mod tests {
         let encryption = Encryption::new(Trust::Anyone, None).unwrap();
         let calling = encryption.wrap("localhost", HTTP2, member);
         let opening = async { tokio::join!(calling, connections.next()) };
-        // Before the silent ones are let go anyway.
+        // The handshake must finish before the silent connections time out.
         let opened = timeout(OPENING_TIMEOUT / 2, opening).await;
-        let (called, taken) = opened.expect("a member is let in");
+        let (called, taken) = opened.expect("the member should be accepted");
         called.unwrap();
         assert!(taken.is_some());
     }

@@ -1,7 +1,7 @@
-//! HTTP/2 and HTTP/1.1 on a connection, below all services.
+//! Serves HTTP/2 and HTTP/1.1 connections for all services.
 //!
-//! Tonic's own server would do but for two things: it gives no connection up to a WebSocket, and
-//! it boxes every call and copies the service for it twice.
+//! This replaces tonic's server, which cannot upgrade a connection to a WebSocket, boxes every
+//! call, and clones the service twice per call.
 
 mod authority;
 pub mod dialer;
@@ -36,15 +36,15 @@ use tonic::codegen::http::{HeaderMap, Request, Response};
 use tonic::codegen::{Service, StdError};
 use tonic::service::Routes;
 
-/// How long a connection of HTTP/1.1 may be silent between two requests, and in the head of a later one: longer than
-/// clients keep those that they use again.
+/// Idle timeout of an HTTP/1.1 connection between requests and while reading later headers. It is
+/// longer than clients keep pooled connections.
 const IDLE_MAX: Duration = Duration::from_secs(300);
-/// How long a call is given by its client.
+/// Header that carries the client's timeout for a call.
 static TIMEOUT: HeaderName = HeaderName::from_static("grpc-timeout");
-/// Most digits of that, by the rules of gRPC.
+/// Maximum number of digits in that header, according to the gRPC specification.
 const TIMEOUT_DIGITS_MAX: usize = 8;
 
-/// What answers the requests of connections; it is always ready.
+/// A service that handles the requests of connections. It must always be ready.
 pub(crate) trait Answers:
     Service<
         Request<Body>,
@@ -55,14 +55,15 @@ pub(crate) trait Answers:
     + Send
     + 'static
 {
-    /// What it answers.
+    /// The response body type.
     type Body: http_body::Body<Data = Bytes, Error: Into<StdError>>
         + Default
         + Send
         + Unpin
         + 'static;
 
-    /// Answers a short call of a connection, which that does itself; gives back what is none.
+    /// Starts a call that can run inline on the connection task, or returns the request if it
+    /// cannot.
     fn short(
         &mut self,
         request: Request<Inflow>,
@@ -83,17 +84,17 @@ impl Answers for Routes {
     }
 }
 
-/// How connections are spoken on.
+/// Serves connections with the given limits.
 pub struct Transport(Limits);
 
 impl Transport {
-    /// Within these bounds.
+    /// Creates a transport with `limits`.
     pub fn new(limits: &Limits) -> Self {
         Self(*limits)
     }
 
-    /// Serves connections until there are no more, or `stopped` completes; then those that are open
-    /// take no further calls, and are waited for.
+    /// Serves connections until the stream ends or `stopped` completes. Open connections then
+    /// refuse new calls, and this waits for them to finish.
     pub(crate) async fn serve(
         self,
         service: impl Answers,
@@ -102,14 +103,15 @@ impl Transport {
     ) {
         let (stop, stopping) = watch::channel(false);
         {
-            // Gone before the last calls are waited for: meanwhile nobody is to connect in vain.
+            // Drop the listeners before waiting for in-flight calls, so that new connections are
+            // refused immediately.
             let mut connections = pin!(connections.take_until(stopped));
             while let Some(connection) = connections.next().await {
                 let (service, limits) = (service.clone(), self.0);
                 let mut stopping = stopping.clone();
                 tokio::spawn(async move {
                     if let Err(error) = speak(connection, service, &limits, &mut stopping).await {
-                        tracing::debug!(error, "a connection has failed");
+                        tracing::debug!(error, "connection failed");
                     }
                 });
             }
@@ -120,7 +122,7 @@ impl Transport {
     }
 }
 
-/// Speaks on one connection what its client begins with.
+/// Detects the HTTP version of a connection and serves it.
 async fn speak(
     mut connection: Connection,
     mut service: impl Answers,
@@ -137,8 +139,8 @@ async fn speak(
         let calls = move |request: Request<Inflow>| {
             let timeout = timeout(request.headers());
             match service.short(request, &origin) {
-                Either::Left(answering) => {
-                    Answering::Short(within(timeout, answering, Status::into_http))
+                Either::Left(responding) => {
+                    Answering::Short(within(timeout, responding, Status::into_http))
                 }
                 Either::Right(request) => Answering::Long(answer(&mut service, &origin, request)),
             }
@@ -153,14 +155,14 @@ async fn speak(
         let (head, body) = request.into_parts();
         let (body, rest) = drain::lend(body);
         let request = Request::from_parts(head, body);
-        let answering = answer(&mut service.clone(), &origin, request);
+        let responding = answer(&mut service.clone(), &origin, request);
         async move {
-            let mut answer = answering.await;
+            let mut response = responding.await;
             if !rest.read_out().await {
                 let close = HeaderValue::from_static("close");
-                answer.headers_mut().insert(CONNECTION, close);
+                response.headers_mut().insert(CONNECTION, close);
             }
-            Ok::<_, Infallible>(answer)
+            Ok::<_, Infallible>(response)
         }
     });
     let mut builder = http1::Builder::new();
@@ -184,7 +186,7 @@ async fn speak(
     Ok(serving.await?)
 }
 
-/// What a service answers, if it begins to in time.
+/// Calls the service, applying the gRPC timeout to the start of the response.
 fn answer<S: Answers, B>(
     service: &mut S,
     origin: &Arc<Origin>,
@@ -194,35 +196,35 @@ where
     B: http_body::Body<Data = Bytes> + Send + 'static,
     B::Error: Into<StdError>,
 {
-    // The gateway keeps the time of its calls, and says in its own way that it is over.
+    // The gateway applies the timeout itself and reports it in its own format.
     let timeout = timeout(request.headers()).filter(|_| is_grpc(request.headers()));
     let mut request = request.map(Body::new);
     request.extensions_mut().insert(origin.clone());
-    let answering = service.call(request).map(|Ok(answer)| answer);
-    within(timeout, answering, Status::into_http)
+    let responding = service.call(request).map(|Ok(response)| response);
+    within(timeout, responding, Status::into_http)
 }
 
-/// An answer, if it begins in time, or else what is made of the reason.
+/// Returns the response if it starts within `timeout`, or else the result of `refuse`.
 pub(super) fn within<A, B>(
     timeout: Option<Duration>,
-    answering: A,
+    responding: A,
     refuse: impl FnOnce(Status) -> Response<B>,
 ) -> impl Future<Output = Response<B>>
 where
     A: Future<Output = Response<B>>,
 {
     let Some(timeout) = timeout else {
-        return Either::Left(answering);
+        return Either::Left(responding);
     };
     let late = |_| refuse(Status::deadline_exceeded("context deadline exceeded"));
-    let answering = tokio::time::timeout(timeout, answering);
-    // In a box, or every call would be as large.
+    let responding = tokio::time::timeout(timeout, responding);
+    // Box the future, or calls without a timeout would be just as large.
     Either::Right(Box::pin(
-        answering.map(move |answer| answer.unwrap_or_else(late)),
+        responding.map(move |response| response.unwrap_or_else(late)),
     ))
 }
 
-/// How long the caller waits for the beginning of an answer; what is no time is none.
+/// Parses the `grpc-timeout` header. Returns `None` if it is missing or invalid.
 pub(super) fn timeout(headers: &HeaderMap) -> Option<Duration> {
     let text = headers.get(&TIMEOUT)?.to_str().ok()?;
     let (count, unit) = text.split_at(text.len().checked_sub(1)?);
@@ -249,9 +251,9 @@ mod tests {
     use tokio::io::AsyncWriteExt;
     use tokio::net::TcpStream;
 
-    /// It would keep its place, and many of them all that there are.
+    /// Silent connections would otherwise use up all connection permits.
     #[tokio::test(start_paused = true)]
-    async fn a_connection_that_asks_nothing_is_let_go() {
+    async fn connection_without_request_is_closed() {
         let limits = Limits {
             max_request_bytes: 0,
             max_concurrent_streams: 1,

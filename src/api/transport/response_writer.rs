@@ -1,4 +1,4 @@
-//! A call over HTTP/2, from its answer to the last byte of that.
+//! Waits for the response of an HTTP/2 call and writes it to the stream.
 
 use super::write_buffer::Call;
 use bytes::Bytes;
@@ -10,12 +10,13 @@ use std::task::{Context, Poll, ready};
 use tonic::codegen::StdError;
 use tonic::codegen::http::Response;
 
-/// A call: it is answered, unless the client gives it up, and the answer is sent.
+/// A future that waits for a response and sends it, unless the client resets the stream.
 pub(crate) struct Calling<F, B> {
-    /// In a box that is let go with the answer: most of what a call takes while it waits is in it.
+    /// The handler future. It holds most of a waiting call's memory, so it is boxed and freed once
+    /// it completes.
     answering: Option<Pin<Box<F>>>,
     respond: SendResponse<Bytes>,
-    /// Until its answer begins.
+    /// Counts the call as pending until its response starts.
     underway: Option<Call>,
     sending: Option<Sending<B>>,
 }
@@ -25,9 +26,9 @@ where
     F: Future<Output = Response<B>>,
     B: Body<Data = Bytes, Error: Into<StdError>> + Unpin,
 {
-    pub(crate) fn new(answering: F, respond: SendResponse<Bytes>, underway: Option<Call>) -> Self {
+    pub(crate) fn new(responding: F, respond: SendResponse<Bytes>, underway: Option<Call>) -> Self {
         Self {
-            answering: Some(Box::pin(answering)),
+            answering: Some(Box::pin(responding)),
             respond,
             underway,
             sending: None,
@@ -35,13 +36,13 @@ where
     }
 
     fn advance(&mut self, context: &mut Context<'_>) -> Poll<Result<(), h2::Error>> {
-        if let Some(answering) = &mut self.answering {
-            let Poll::Ready(answer) = answering.as_mut().poll(context) else {
+        if let Some(responding) = &mut self.answering {
+            let Poll::Ready(response) = responding.as_mut().poll(context) else {
                 let reason = ready!(self.respond.poll_reset(context))?;
                 return Poll::Ready(Err(reason.into()));
             };
             (self.answering, self.underway) = (None, None);
-            let (head, body) = answer.into_parts();
+            let (head, body) = response.into_parts();
             let is_all = body.is_end_stream();
             let head = Response::from_parts(head, ());
             let stream = self.respond.send_response(head, is_all)?;
@@ -63,17 +64,17 @@ where
 
     fn poll(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<()> {
         if let Err(error) = ready!(self.advance(context)) {
-            tracing::debug!(%error, "a call has failed");
+            tracing::debug!(%error, "call failed");
         }
         Poll::Ready(())
     }
 }
 
-/// The body of an answer, on its way.
+/// Writes a response body to its stream.
 struct Sending<B> {
     stream: SendStream<Bytes>,
     body: B,
-    /// What is to be sent next.
+    /// The next chunk to send.
     data: Option<Bytes>,
     is_first: bool,
 }
@@ -91,7 +92,7 @@ impl<B: Body<Data = Bytes, Error: Into<StdError>> + Unpin> Sending<B> {
     fn advance(&mut self, context: &mut Context<'_>) -> Poll<Result<(), h2::Error>> {
         loop {
             if let Some(data) = &self.data {
-                // What is there already takes no less memory when it waits.
+                // Send the first chunk without waiting for capacity, since it is already in memory.
                 if !self.is_first && !data.is_empty() {
                     ready!(self.poll_room(context))?;
                 }
@@ -112,7 +113,7 @@ impl<B: Body<Data = Bytes, Error: Into<StdError>> + Unpin> Sending<B> {
                 Some(Ok(frame)) => frame,
                 Some(Err(error)) => {
                     let error: StdError = error.into();
-                    tracing::debug!(error, "an answer has failed");
+                    tracing::debug!(error, "response body failed");
                     self.stream.send_reset(Reason::INTERNAL_ERROR);
                     return Poll::Ready(Ok(()));
                 }
@@ -127,7 +128,7 @@ impl<B: Body<Data = Bytes, Error: Into<StdError>> + Unpin> Sending<B> {
         }
     }
 
-    /// Waits until a client has read what it was sent, but for what may wait on a stream.
+    /// Waits until the stream has send capacity.
     fn poll_room(&mut self, context: &mut Context<'_>) -> Poll<Result<(), h2::Error>> {
         self.stream.reserve_capacity(1);
         while self.stream.capacity() == 0 {

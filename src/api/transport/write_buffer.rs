@@ -1,8 +1,8 @@
-//! Connections whose writes are gathered.
+//! Write coalescing for connections.
 //!
-//! HTTP/2 writes each piece of data by itself, and whenever it is polled: with many calls on a
-//! connection that is a call of the system for nearly every answer. Here bytes wait until that poll is
-//! over; and while more answers are on their way, until the tasks that are ready have had their turn.
+//! The HTTP/2 library writes each piece of data separately on every poll, which costs nearly one
+//! system call per response. This module buffers writes until the poll ends and, if more responses
+//! are pending, until the other ready tasks have run.
 
 use parking_lot::Mutex;
 use std::future::poll_fn;
@@ -14,12 +14,12 @@ use std::task::{Context, Poll, ready};
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::task::coop::unconstrained;
 
-/// Bytes that wait; who has more to write waits for the system.
+/// Maximum number of buffered bytes. Further writes wait for the socket.
 const WAITING_BYTES_MAX: usize = 64 * 1024;
-/// Room for them that a connection keeps.
+/// Buffer capacity that a connection retains between flushes.
 const KEPT_BYTES_MAX: usize = 16 * 1024;
 
-/// A connection for whoever speaks on it, and what drives that.
+/// Wraps a connection in a write buffer, and returns it with the driver that flushes it.
 pub(crate) fn gathered<T>(io: T) -> (Gathered<T>, Driver<T>) {
     let state = Arc::new(Mutex::new(State {
         io,
@@ -32,22 +32,22 @@ pub(crate) fn gathered<T>(io: T) -> (Gathered<T>, Driver<T>) {
     (Gathered(state.clone()), Driver(state))
 }
 
-/// A connection. What is flushed is on its way once its [`Driver`] was polled.
+/// A connection with buffered writes. Flushed data is sent when its [`Driver`] is next polled.
 pub(crate) struct Gathered<T>(Arc<Mutex<State<T>>>);
 
-/// Passes on what a connection has gathered.
+/// Writes a connection's buffered data to the socket.
 pub(crate) struct Driver<T>(Arc<Mutex<State<T>>>);
 
 struct State<T> {
     io: T,
     waiting: Vec<u8>,
-    /// How many of them the system has.
+    /// Number of buffered bytes already written.
     passed: usize,
-    /// The connection has taken bytes that the system had no room for yet, as TLS does.
+    /// Whether the inner stream still holds bytes that the socket has not accepted, as TLS can.
     is_flushing: bool,
-    /// Somebody passes on what waits; otherwise flushing does.
+    /// Whether a driver writes the buffer. If not, flushing does.
     is_driven: bool,
-    /// Why it could not be passed on, until somebody was told.
+    /// A write error that has not been reported yet.
     failure: Option<io::Error>,
 }
 
@@ -56,7 +56,7 @@ impl<T: AsyncWrite + Unpin> State<T> {
         self.failure.take().map_or(Ok(()), Err)
     }
 
-    /// Gives what waits to the system.
+    /// Writes the buffer to the inner stream and flushes it.
     fn poll_pass(&mut self, context: &mut Context<'_>) -> Poll<io::Result<()>> {
         while self.passed < self.waiting.len() {
             let io = Pin::new(&mut self.io);
@@ -76,32 +76,32 @@ impl<T: AsyncWrite + Unpin> State<T> {
 }
 
 impl<T: AsyncWrite + Unpin> Driver<T> {
-    /// Does what `speaking` does, which speaks on the connection, and passes on what that writes; a
-    /// little later when there is `more` to come. Who has the connection afterwards, must flush.
-    pub(crate) async fn drive<F: Future>(self, speaking: F, more: impl Fn() -> bool) -> F::Output {
-        let mut speaking = pin!(speaking);
+    /// Runs `serving` and writes its buffered output after each poll, or one poll later if `more`
+    /// returns true. After this returns, users of the connection must flush it themselves.
+    pub(crate) async fn drive<F: Future>(self, serving: F, more: impl Fn() -> bool) -> F::Output {
+        let mut serving = pin!(serving);
         let mut has_waited = false;
         poll_fn(|context| {
-            let spoken = speaking.as_mut().poll(context);
+            let polled = serving.as_mut().poll(context);
             let state = &mut *self.0.lock();
-            if spoken.is_ready() {
+            if polled.is_ready() {
                 state.is_driven = false;
             } else if state.waiting.is_empty() && !state.is_flushing {
-                return spoken;
+                return polled;
             } else if !has_waited && more() {
-                // A task that wakes itself comes behind those that are ready.
+                // A task that wakes itself is scheduled after the tasks that are already ready.
                 has_waited = true;
                 context.waker().wake_by_ref();
-                return spoken;
+                return polled;
             }
             has_waited = false;
-            // What was said does not wait because this task has had its turn.
+            // Write even if this task's cooperative budget is spent.
             let passing = pin!(unconstrained(poll_fn(|context| state.poll_pass(context))));
             if let Poll::Ready(Err(error)) = passing.poll(context) {
                 state.failure = Some(error);
                 context.waker().wake_by_ref();
             }
-            spoken
+            polled
         })
         .await
     }
@@ -168,12 +168,12 @@ impl<T: AsyncWrite + Unpin> AsyncWrite for Gathered<T> {
     }
 }
 
-/// How many calls of a connection wait for the beginning of their answer.
+/// Counts the calls on a connection whose responses have not started.
 #[derive(Clone, Default)]
 pub(crate) struct Underway(Arc<AtomicUsize>);
 
 impl Underway {
-    /// One more, for as long as what this returns is there.
+    /// Counts one call until the returned guard is dropped.
     pub(crate) fn begin(&self) -> Call {
         self.0.fetch_add(1, Ordering::Relaxed);
         Call(self.clone())
@@ -184,7 +184,7 @@ impl Underway {
     }
 }
 
-/// One call.
+/// Guard for one pending call.
 pub(crate) struct Call(Underway);
 
 impl Drop for Call {
@@ -204,7 +204,7 @@ mod tests {
     use tokio::task::yield_now;
     use tokio::time::timeout;
 
-    /// Takes what has arrived.
+    /// Reads the available bytes without waiting.
     async fn arrived(other: &mut DuplexStream) -> Vec<u8> {
         let mut bytes = vec![0; 2 * WAITING_BYTES_MAX];
         let length = match poll!(pin!(other.read(&mut bytes))) {
@@ -215,12 +215,12 @@ mod tests {
         bytes
     }
 
-    /// What is flushed goes when the poll is over, all of it at once.
+    /// Flushed data is written in one piece when the poll ends.
     #[tokio::test]
-    async fn pieces_go_together() {
+    async fn writes_in_one_poll_are_coalesced() {
         let (io, mut other) = duplex(1024);
         let (mut io, driver) = gathered(io);
-        let speaking = async {
+        let serving = async {
             for piece in ["a", "b", "c"] {
                 io.write_all(piece.as_bytes()).await.unwrap();
                 io.flush().await.unwrap();
@@ -229,23 +229,23 @@ mod tests {
             yield_now().await;
             arrived(&mut other).await
         };
-        assert_eq!(driver.drive(speaking, || false).await, b"abc");
+        assert_eq!(driver.drive(serving, || false).await, b"abc");
     }
 
-    /// When there is more to come, what is said in the next poll goes with what was said before.
+    /// If more responses are pending, the writes of two consecutive polls are combined.
     #[tokio::test]
-    async fn what_is_ready_is_waited_for() {
+    async fn write_is_deferred_while_calls_are_pending() {
         let (io, mut other) = duplex(1024);
         let (mut io, driver) = gathered(io);
         let underway = Underway::default();
         let call = underway.begin();
-        let speaking = async {
+        let serving = async {
             io.write_all(b"first ").await.unwrap();
             yield_now().await;
             io.write_all(b"second").await.unwrap();
             pending::<()>().await
         };
-        let mut driving = pin!(driver.drive(speaking, || underway.count() > 0));
+        let mut driving = pin!(driver.drive(serving, || underway.count() > 0));
         assert!(poll!(&mut driving).is_pending());
         assert_eq!(arrived(&mut other).await, b"");
         assert!(poll!(&mut driving).is_pending());
@@ -254,33 +254,33 @@ mod tests {
         assert_eq!(underway.count(), 0);
     }
 
-    /// Nothing waits for a call that takes long.
+    /// A slow call does not hold back buffered data.
     #[tokio::test]
-    async fn a_wait_ends_by_itself() {
+    async fn deferred_write_is_sent_without_further_output() {
         let (io, mut other) = duplex(1024);
         let (mut io, driver) = gathered(io);
-        let speaking = async move {
+        let serving = async move {
             io.write_all(b"a").await.unwrap();
             pending::<()>().await
         };
-        let driven = tokio::spawn(driver.drive(speaking, || true));
+        let driven = tokio::spawn(driver.drive(serving, || true));
         assert_eq!(other.read_u8().await.unwrap(), b'a');
         driven.abort();
     }
 
-    /// Who writes more than there is room for waits until somebody reads, and nothing is lost.
+    /// A writer that fills the buffer waits for the reader, and no data is lost.
     #[tokio::test]
-    async fn room_is_bounded() {
+    async fn full_buffer_applies_backpressure() {
         const BYTES: usize = 5 * WAITING_BYTES_MAX + 1;
         let (io, mut other) = duplex(1000);
         let (mut io, driver) = gathered(io);
-        let bytes: Vec<u8> = (0..BYTES).map(|place| place as u8).collect();
+        let bytes: Vec<u8> = (0..BYTES).map(|index| index as u8).collect();
         let expected = bytes.clone();
-        let speaking = async move {
+        let serving = async move {
             io.write_all(&bytes).await.unwrap();
             io.shutdown().await.unwrap();
         };
-        let mut driving = pin!(driver.drive(speaking, || true));
+        let mut driving = pin!(driver.drive(serving, || true));
         assert!(poll!(&mut driving).is_pending());
         let mut read = Vec::new();
         tokio::join!(driving, async {
@@ -289,19 +289,18 @@ mod tests {
         assert!(read == expected);
     }
 
-    /// What the connection has taken and could not send goes when there is room, though nobody says
-    /// more.
+    /// Data held by the inner stream is sent when capacity frees up, even without further writes.
     #[tokio::test(start_paused = true)]
-    async fn what_was_taken_is_flushed() {
+    async fn inner_stream_is_flushed_completely() {
         const BYTES: usize = 10_000;
         let (io, mut other) = duplex(1000);
-        // Takes them all at once, as TLS does.
+        // `BufWriter` accepts all the bytes at once, as TLS does.
         let (mut io, driver) = gathered(BufWriter::with_capacity(2 * BYTES, io));
-        let speaking = async move {
+        let serving = async move {
             io.write_all(&[7; BYTES]).await.unwrap();
             pending::<()>().await
         };
-        let driven = tokio::spawn(driver.drive(speaking, || false));
+        let driven = tokio::spawn(driver.drive(serving, || false));
         let mut read = [0; BYTES];
         let reading = timeout(Duration::from_secs(1), other.read_exact(&mut read));
         reading.await.unwrap().unwrap();
@@ -309,37 +308,37 @@ mod tests {
         driven.abort();
     }
 
-    /// Whoever has the connection when nobody drives it any more sees to it alone.
+    /// After the driver has finished, a flush writes directly.
     #[tokio::test]
-    async fn afterwards_flushing_is_flushing() {
+    async fn flush_writes_directly_after_driver_ends() {
         let (io, mut other) = duplex(1024);
         let (mut io, driver) = gathered(io);
-        let speaking = async {
+        let serving = async {
             io.write_all(b"switching").await.unwrap();
             io
         };
-        let mut io = driver.drive(speaking, || true).await;
+        let mut io = driver.drive(serving, || true).await;
         assert_eq!(arrived(&mut other).await, b"switching");
         io.write_all(b"frame").await.unwrap();
         io.flush().await.unwrap();
         assert_eq!(arrived(&mut other).await, b"frame");
     }
 
-    /// A reader hears that nothing can be written any more.
+    /// A write error is reported to the reader.
     #[tokio::test]
-    async fn a_broken_connection_ends() {
+    async fn write_error_is_reported_on_read() {
         let (io, other) = duplex(1024);
         drop(other);
         let (mut io, driver) = gathered(tokio::io::join(Silent, io));
-        let speaking = async {
+        let serving = async {
             io.write_all(b"lost").await.unwrap();
             io.read_u8().await
         };
-        let error = driver.drive(speaking, || false).await.unwrap_err();
+        let error = driver.drive(serving, || false).await.unwrap_err();
         assert_eq!(error.kind(), io::ErrorKind::BrokenPipe);
     }
 
-    /// Never says anything.
+    /// A reader that never returns data.
     struct Silent;
 
     impl AsyncRead for Silent {

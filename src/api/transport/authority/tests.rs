@@ -26,7 +26,8 @@ fn request(authority: &[u8], huffman: bool) -> Vec<u8> {
     .concat()
 }
 
-/// Preface, settings and one request in `kind`; what comes out when `step` bytes come in at a time.
+/// Feeds the preface, settings and one request in chunks of `step` bytes. Returns the input and the
+/// output.
 fn pass(request: &[u8], flags: u8, step: usize) -> (Vec<u8>, Vec<u8>) {
     let sent = [
         PREFACE,
@@ -34,17 +35,17 @@ fn pass(request: &[u8], flags: u8, step: usize) -> (Vec<u8>, Vec<u8>) {
         &frame(HEADERS, flags, request),
     ]
     .concat();
-    let mut opening = Opening::default();
+    let mut rewriter = Opening::default();
     let mut passed = Vec::new();
     for bytes in sent.chunks(step) {
-        opening.feed(bytes);
-        passed.extend(opening.take(usize::MAX));
+        rewriter.feed(bytes);
+        passed.extend(rewriter.take(usize::MAX));
     }
     assert_eq!(sent.len(), passed.len());
     (sent, passed)
 }
 
-/// What a Huffman text says that has no other letters than those of a name.
+/// Decodes a Huffman string that contains only the replacement characters.
 fn read_name(text: &[u8]) -> String {
     let bits: String = text.iter().map(|byte| format!("{byte:08b}")).collect();
     let (mut rest, mut name) = (&bits[..], String::new());
@@ -60,7 +61,7 @@ fn read_name(text: &[u8]) -> String {
     name
 }
 
-/// What comes out in the place of an authority.
+/// Returns the rewritten form of an authority.
 fn mended(authority: &[u8], huffman: bool) -> Vec<u8> {
     let block = request(authority, huffman);
     for step in [1, 7] {
@@ -78,7 +79,7 @@ fn mended(authority: &[u8], huffman: bool) -> Vec<u8> {
 }
 
 #[test]
-fn what_is_no_authority_becomes_a_name_of_the_same_length() {
+fn invalid_authority_is_replaced_with_same_length() {
     for url in [
         "http://127.0.0.1:2",
         "https://[::1]:2",
@@ -93,18 +94,18 @@ fn what_is_no_authority_becomes_a_name_of_the_same_length() {
     }
 }
 
-/// The same in the Huffman code, as the etcd clients send it.
+/// etcd clients send the authority Huffman-encoded.
 #[test]
-fn a_name_is_as_long_in_the_huffman_code() {
+fn huffman_authority_keeps_encoded_and_decoded_length() {
     for (url, text) in [
-        // etcdctl 3.4, for its status.
+        // The status call of etcdctl 3.4.
         (
             "http://127.0.0.1:2399",
             &b"\x9d\x29\xae\xe3\x0c\x04\x4e\xae\x05\xc0\xb8\x6e\x09\x97\xdf"[..],
         ),
         // The client of 3.5.0.
         ("#initially=[http://127.0.0.1:12000]", INITIALLY),
-        // Clients on a socket of the file system.
+        // Clients on a Unix socket.
         (
             "/run/etcd.sock",
             &b"\x62\xcb\x6a\x60\xa9\x24\x8b\xa0\xe4\xeb"[..],
@@ -129,21 +130,21 @@ fn a_name_is_as_long_in_the_huffman_code() {
 }
 
 #[test]
-fn the_name_of_the_field_may_be_written_out() {
+fn literal_header_name_is_recognized() {
     let request = |text: &[u8]| [BEFORE, &[0x40, 10], b":authority", &[2], text].concat();
     let (_, passed) = pass(&request(b"%a"), 0x4, 1000);
     assert!(passed.ends_with(&request(b"xx")));
 }
 
 #[test]
-fn an_authority_that_comes_again_is_mended_again() {
+fn repeated_authority_is_rewritten_again() {
     let block = |authority| frame(HEADERS, 0x4, &request(authority, false));
-    let mut opening = Opening::default();
-    opening.feed(&[PREFACE, &block(b"#a")].concat());
-    assert!(opening.take(usize::MAX).ends_with(&block(b"xx")));
+    let mut rewriter = Opening::default();
+    rewriter.feed(&[PREFACE, &block(b"#a")].concat());
+    assert!(rewriter.take(usize::MAX).ends_with(&block(b"xx")));
     let data = frame(0, 0, b"#a");
-    opening.feed(&[&data[..], &block(b"#a")].concat());
-    assert_eq!(opening.take(usize::MAX), [data, block(b"xx")].concat());
+    rewriter.feed(&[&data[..], &block(b"#a")].concat());
+    assert_eq!(rewriter.take(usize::MAX), [data, block(b"xx")].concat());
 }
 
 #[test]
@@ -159,12 +160,12 @@ fn an_empty_authority_is_left_out_of_every_request() {
         let sent = frame(HEADERS, flags, &[before, &[0x81], behind].concat());
         let mended = [&[0], before, behind].concat();
         let mended = frame(HEADERS, flags | FLAG_PADDED, &mended);
-        let mut opening = Opening::default();
-        opening.feed(PREFACE);
-        assert_eq!(opening.take(usize::MAX), PREFACE);
+        let mut rewriter = Opening::default();
+        rewriter.feed(PREFACE);
+        assert_eq!(rewriter.take(usize::MAX), PREFACE);
         for _ in 0..2 {
-            opening.feed(&sent);
-            assert_eq!(opening.take(usize::MAX), mended);
+            rewriter.feed(&sent);
+            assert_eq!(rewriter.take(usize::MAX), mended);
         }
     }
     let (sent, passed) = pass(&[1, 0x81, 0], 0x4 | FLAG_PADDED, 1000);
@@ -172,7 +173,7 @@ fn an_empty_authority_is_left_out_of_every_request() {
 }
 
 #[test]
-fn padding_and_priority_stand_before_the_block() {
+fn padding_and_priority_fields_are_skipped() {
     let framed = |text: &[u8]| [&[2, 0, 0, 0, 0, 9], &request(text, false)[..], &[0, 0]].concat();
     let flags = 0x4 | FLAG_PADDED | FLAG_PRIORITY;
     let (_, passed) = pass(&framed(b"http://a"), flags, 1000);
@@ -180,7 +181,7 @@ fn padding_and_priority_stand_before_the_block() {
 }
 
 #[test]
-fn everything_else_passes_as_it_came() {
+fn other_header_blocks_are_unchanged() {
     let value = [BEFORE, &[0x40, 1, b'x', 7], b"http://"].concat();
     for block in [
         request(b"127.0.0.1:2379", false),
@@ -198,38 +199,38 @@ fn everything_else_passes_as_it_came() {
 }
 
 #[test]
-fn nothing_waits_but_a_frame_that_is_not_complete() {
-    let mut opening = Opening::default();
-    assert_eq!(opening.is_http2(), None);
-    opening.feed(b"GET");
-    assert_eq!(opening.is_http2(), Some(false));
-    assert_eq!(opening.take(2), &b"GE"[..]);
-    assert!(!opening.is_over());
-    assert_eq!(opening.take(2), &b"T"[..]);
-    assert!(opening.is_over());
+fn only_incomplete_frames_are_buffered() {
+    let mut rewriter = Opening::default();
+    assert_eq!(rewriter.is_http2(), None);
+    rewriter.feed(b"GET");
+    assert_eq!(rewriter.is_http2(), Some(false));
+    assert_eq!(rewriter.take(2), &b"GE"[..]);
+    assert!(!rewriter.is_over());
+    assert_eq!(rewriter.take(2), &b"T"[..]);
+    assert!(rewriter.is_over());
 
-    let mut opening = Opening::default();
-    opening.feed(b"GET / HTTP/1.1\r\nhost: longer than a preface\r\n");
-    assert_eq!(opening.is_http2(), Some(false));
+    let mut rewriter = Opening::default();
+    rewriter.feed(b"GET / HTTP/1.1\r\nhost: longer than a preface\r\n");
+    assert_eq!(rewriter.is_http2(), Some(false));
 
-    let mut opening = Opening::default();
-    opening.feed(&PREFACE[..8]);
-    assert_eq!(opening.is_http2(), None);
-    opening.end();
-    assert_eq!(opening.is_http2(), Some(false));
+    let mut rewriter = Opening::default();
+    rewriter.feed(&PREFACE[..8]);
+    assert_eq!(rewriter.is_http2(), None);
+    rewriter.end();
+    assert_eq!(rewriter.is_http2(), Some(false));
 
-    let mut opening = Opening::default();
+    let mut rewriter = Opening::default();
     let settings = frame(4, 0, &[]);
-    opening.feed(&[PREFACE, &settings, &settings[..4]].concat());
-    assert_eq!(opening.is_http2(), Some(true));
-    assert_eq!(opening.take(usize::MAX), [PREFACE, &settings].concat());
-    opening.end();
-    assert_eq!(opening.take(usize::MAX), settings[..4]);
-    assert!(opening.is_over());
+    rewriter.feed(&[PREFACE, &settings, &settings[..4]].concat());
+    assert_eq!(rewriter.is_http2(), Some(true));
+    assert_eq!(rewriter.take(usize::MAX), [PREFACE, &settings].concat());
+    rewriter.end();
+    assert_eq!(rewriter.take(usize::MAX), settings[..4]);
+    assert!(rewriter.is_over());
 
-    let mut opening = Opening::default();
+    let mut rewriter = Opening::default();
     let huge = [PREFACE, &[0xff, 0, 0, HEADERS, 0, 0]].concat();
-    opening.feed(&huge);
-    assert_eq!(opening.take(usize::MAX), huge);
-    assert!(opening.is_over());
+    rewriter.feed(&huge);
+    assert_eq!(rewriter.take(usize::MAX), huge);
+    assert!(rewriter.is_over());
 }

@@ -17,7 +17,7 @@ const LIMITS: Limits = Limits {
     keepalive_timeout: SECOND,
 };
 
-/// The beginning of a connection, with settings that say nothing.
+/// The connection preface followed by an empty SETTINGS frame.
 const BEGIN: &[u8] = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\0\x04\0\0\0\0\0";
 
 /// Counts how often it is woken.
@@ -30,31 +30,31 @@ impl Wake for Woken {
     }
 }
 
-/// A ring in the last round was once forgotten, and its connection slept for ever.
+/// Regression test: a wake-up in the last round was lost, and the connection hung forever.
 #[test]
-fn a_ring_is_heard_in_the_next_round_or_calls_the_task() {
-    for rings in 0..ROUNDS_MAX + 3 {
-        let (bell, woken) = (Arc::new(Bell::default()), Arc::new(Woken::default()));
-        let ring = Waker::from(bell.clone());
+fn wake_up_triggers_another_round_or_wakes_task() {
+    for wake_ups in 0..ROUNDS_MAX + 3 {
+        let (suppressor, woken) = (Arc::new(Bell::default()), Arc::new(Woken::default()));
+        let waker = Waker::from(suppressor.clone());
         let mut rounds = 0;
-        let attended = bell.attend(&woken.clone().into(), || {
+        let attended = suppressor.attend(&woken.clone().into(), || {
             rounds += 1;
-            if rounds <= rings {
-                ring.wake_by_ref();
+            if rounds <= wake_ups {
+                waker.wake_by_ref();
             }
             Ok(ControlFlow::Continue(()))
         });
         assert!(attended.unwrap().is_continue());
-        assert_eq!(rounds, ROUNDS_MAX.min(rings + 1));
-        let is_late = rings >= ROUNDS_MAX;
+        assert_eq!(rounds, ROUNDS_MAX.min(wake_ups + 1));
+        let is_late = wake_ups >= ROUNDS_MAX;
         assert_eq!(woken.0.load(Ordering::Relaxed), usize::from(is_late));
-        // Whether it rang before, or rings while it rests: the task is called.
+        // The task is woken once, whether the wake-up came in the last round or afterwards.
         ring.wake_by_ref();
         assert_eq!(woken.0.load(Ordering::Relaxed), 1);
     }
 }
 
-/// So many pieces of so many bytes, which are counted as they are taken.
+/// A body of `left` chunks of `bytes` bytes each that counts the chunks read.
 #[derive(Default)]
 struct Pieces {
     left: usize,
@@ -85,7 +85,7 @@ impl Body for Pieces {
 
 type Answer = BoxFuture<'static, Response<Pieces>>;
 
-/// A client on a connection whose calls `answer` answers, `short` ones those with that path.
+/// Connects a client to a server that runs `handler`. Calls to `/short` run inline.
 async fn connect(
     limits: Limits,
     mut answer: impl FnMut(Request<Inflow>) -> Answer + Send + 'static,
@@ -109,7 +109,7 @@ fn request(path: &str) -> Request<()> {
     Request::post(uri).body(()).unwrap()
 }
 
-/// The bytes of a whole answer.
+/// Reads an entire response body and returns its length.
 async fn read(mut body: RecvStream) -> Result<usize, h2::Error> {
     let mut bytes = 0;
     while let Some(data) = body.data().await {
@@ -120,9 +120,9 @@ async fn read(mut body: RecvStream) -> Result<usize, h2::Error> {
     Ok(bytes)
 }
 
-/// A call that waits holds up no other, whoever does it.
+/// A waiting call blocks no other call, whether it runs inline or in a task.
 #[tokio::test]
-async fn calls_are_done_beside_each_other() {
+async fn calls_run_concurrently() {
     for path in ["/short", "/long"] {
         let (go, gone) = oneshot::channel::<()>();
         let mut gone = Some(gone);
@@ -132,12 +132,12 @@ async fn calls_are_done_beside_each_other() {
                 if let Some(gone) = gone {
                     gone.await.unwrap();
                 }
-                let pieces = Pieces {
+                let chunks = Pieces {
                     left: 3,
                     bytes: 10,
                     ..Pieces::default()
                 };
-                Response::new(pieces)
+                Response::new(chunks)
             }
             .boxed()
         };
@@ -151,7 +151,7 @@ async fn calls_are_done_beside_each_other() {
     }
 }
 
-/// A connection's task that is polled, and how often it is woken meanwhile.
+/// Counts how often a connection task is woken while it is being polled.
 #[derive(Default)]
 struct Polled {
     task: AtomicWaker,
@@ -167,7 +167,7 @@ impl Wake for Polled {
     }
 }
 
-/// The set of calls wakes who polls it when it has polled all of them, in case they want more.
+/// `FuturesUnordered` wakes its poller after it has polled every call.
 #[tokio::test]
 async fn a_call_that_waits_does_not_wake_its_connection() {
     let polled = Arc::new(Polled::default());
@@ -204,16 +204,16 @@ async fn a_call_that_waits_does_not_wake_its_connection() {
         go.send(()).unwrap();
         answer.await.unwrap();
         if round == 0 {
-            // The connection has been made by now.
+            // Ignore the wake-ups from connection setup.
             polled.woken.store(0, Ordering::Relaxed);
         }
     }
     assert_eq!(polled.woken.load(Ordering::Relaxed), 0);
 }
 
-/// Who gives a call up, or goes away, is waited for by nobody.
+/// A call is dropped when the client resets its stream or disconnects.
 #[tokio::test(start_paused = true)]
-async fn a_call_ends_with_whoever_makes_it() {
+async fn call_is_dropped_on_reset_or_disconnect() {
     for path in ["/short", "/long"] {
         let (begun, mut calls) = mpsc::unbounded_channel();
         let answer = move |_| {
@@ -242,20 +242,20 @@ async fn a_call_ends_with_whoever_makes_it() {
     }
 }
 
-/// What a client does not read is not made ready for it.
+/// The response body is not polled far ahead of the client.
 #[tokio::test]
-async fn an_answer_waits_for_who_reads_it() {
+async fn response_body_respects_backpressure() {
     const PIECE_BYTES: usize = 64 * 1024;
     const PIECES: usize = 100;
     let taken = Arc::new(AtomicUsize::new(0));
     let counted = taken.clone();
     let answer = move |_| {
-        let pieces = Pieces {
+        let chunks = Pieces {
             left: PIECES,
             bytes: PIECE_BYTES,
             taken: counted.clone(),
         };
-        ready(Response::new(pieces)).boxed()
+        ready(Response::new(chunks)).boxed()
     };
     let stopping = std::future::pending::<()>();
     let (mut client, _serving) = connect(LIMITS, answer, stopping).await;
@@ -269,20 +269,20 @@ async fn an_answer_waits_for_who_reads_it() {
     assert_eq!(read(body).await.unwrap(), PIECES * PIECE_BYTES);
 }
 
-/// A request may be longer than what a client may send before it must wait.
+/// A request may be larger than the flow control window.
 #[tokio::test]
-async fn what_was_read_makes_room_for_more() {
+async fn reading_releases_flow_control_capacity() {
     const BYTES: usize = 3 * STREAM_WINDOW_BYTES as usize;
-    let (told, mut heard) = mpsc::unbounded_channel();
+    let (sender, mut receiver) = mpsc::unbounded_channel();
     let answer = move |request: Request<Inflow>| {
-        let told = told.clone();
+        let sender = sender.clone();
         async move {
             let mut body = request.into_body();
             let mut bytes = 0;
             while let Some(frame) = poll_fn(|cx| Pin::new(&mut body).poll_frame(cx)).await {
                 bytes += frame.unwrap().into_data().unwrap().len();
             }
-            told.send(bytes).unwrap();
+            sender.send(bytes).unwrap();
             Response::default()
         }
         .boxed()
@@ -292,12 +292,12 @@ async fn what_was_read_makes_room_for_more() {
     let (answer, mut stream) = client.send_request(request("/short"), false).unwrap();
     stream.send_data(vec![0; BYTES].into(), true).unwrap();
     answer.await.unwrap();
-    assert_eq!(heard.recv().await, Some(BYTES));
+    assert_eq!(receiver.recv().await, Some(BYTES));
 }
 
-/// Proxies pass on tokens that are longer than a frame of HTTP/2.
+/// Proxies pass on tokens that are larger than an HTTP/2 frame.
 #[tokio::test]
-async fn a_long_head_is_read_up_to_its_bound() {
+async fn large_headers_are_accepted_up_to_limit() {
     let answer = |_| ready(Response::default()).boxed();
     let stopping = std::future::pending::<()>();
     let (mut client, _serving) = connect(LIMITS, answer, stopping).await;
@@ -330,9 +330,9 @@ async fn a_long_head_is_read_up_to_its_bound() {
     }
 }
 
-/// Once it stops, what was begun is finished and nothing else is.
+/// On shutdown, in-flight calls finish and new calls are refused.
 #[tokio::test(start_paused = true)]
-async fn the_last_calls_are_waited_for() {
+async fn shutdown_waits_for_in_flight_calls() {
     let (stop, stopping) = oneshot::channel::<()>();
     let (begun, mut calls) = mpsc::unbounded_channel();
     let answer = move |_| {
@@ -356,9 +356,9 @@ async fn the_last_calls_are_waited_for() {
     timeout(SECOND, serving).await.unwrap().unwrap().unwrap();
 }
 
-/// A client that answers no ping is let go; one that does may be silent.
+/// A client that ignores pings is disconnected. One that acknowledges them may stay idle.
 #[tokio::test(start_paused = true)]
-async fn who_is_not_there_any_more_is_let_go() {
+async fn unresponsive_client_is_disconnected() {
     let limits = Limits {
         keepalive_interval: Some(10 * SECOND),
         ..LIMITS
@@ -368,12 +368,12 @@ async fn who_is_not_there_any_more_is_let_go() {
     let (client, mut serving) = connect(limits, answer, stopping).await;
     assert!(timeout(100 * SECOND, &mut serving).await.is_err());
     drop(client);
-    // What it would have been told last may be lost.
+    // Sending the final frames may fail.
     let _ = serving.await.unwrap();
 
-    // With room for what it is sent, and without.
-    for room in [1 << 20, BEGIN.len()] {
-        let (mut here, there) = duplex(room);
+    // Test with and without buffer space for the server's output.
+    for capacity in [1 << 20, BEGIN.len()] {
+        let (mut here, there) = duplex(capacity);
         let answer =
             |_| Answering::<_, Answer>::Short(ready(Response::<Pieces>::default()).boxed());
         let serving = speak(there, &limits, answer, std::future::pending::<()>());
@@ -384,11 +384,11 @@ async fn who_is_not_there_any_more_is_let_go() {
     }
 }
 
-/// A client that still reads is heard until it closes the connection, or for a while.
+/// The server keeps reading until the client closes the connection or the linger timeout expires.
 #[tokio::test(start_paused = true)]
-async fn who_still_reads_may_still_write() {
+async fn finished_connection_lingers_for_client() {
     const ROOM: usize = 1024;
-    // The client has no more to ask, and there was no error.
+    // A GOAWAY frame with no error.
     const GO_AWAY: [u8; 17] = [0, 0, 8, 7, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0];
     for closes in [true, false] {
         let (mut here, there) = duplex(ROOM);
@@ -440,14 +440,14 @@ async fn many_small_messages_wait_to_be_read() {
             .send_data(Bytes::from_static(b"m"), is_last)
             .unwrap();
     }
-    // It is answered behind all of them.
+    // The server processes this after all the messages.
     client.clone().ready().await.unwrap();
     go.send(()).unwrap();
     let bytes = read(answer.await.unwrap().into_body()).await.unwrap();
     assert_eq!(bytes, MESSAGES);
 }
 
-/// What is left of a request that was refused comes when nobody takes it any more.
+/// The rest of a rejected request arrives after its stream has closed.
 #[tokio::test]
 async fn a_connection_outlives_many_refusals() {
     const REFUSALS: usize = 1_100;
@@ -457,7 +457,7 @@ async fn a_connection_outlives_many_refusals() {
     for _ in 0..REFUSALS {
         client = client.ready().await.unwrap();
         let (answer, mut sending) = client.send_request(request("/short"), false).unwrap();
-        // The answer may come first, and nobody need send the rest then.
+        // The response may arrive first, in which case these sends fail.
         let _ = sending.send_data(vec![7; 1_000].into(), false);
         let _ = sending.send_data(vec![7; 1_000].into(), true);
         answer.await.unwrap();
