@@ -1,4 +1,4 @@
-//! `kvtool-bench`, the verb `bench` as a program of its own.
+//! `kvtool bench` as a standalone binary.
 
 fn main() -> std::process::ExitCode {
     kvtool::cli::main_for("kvtool-bench")

@@ -1,4 +1,4 @@
-//! `kvtool-compact`: `kvtool compact` as a program of its own.
+//! `kvtool compact` as a standalone binary.
 
 fn main() -> std::process::ExitCode {
     kvtool::cli::main_for("kvtool-compact")

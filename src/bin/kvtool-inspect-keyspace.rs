@@ -1,4 +1,4 @@
-//! `kvtool-inspect-keyspace`: `kvtool inspect-keyspace` as a program of its own.
+//! `kvtool inspect-keyspace` as a standalone binary.
 
 fn main() -> std::process::ExitCode {
     kvtool::cli::main_for("kvtool-inspect-keyspace")

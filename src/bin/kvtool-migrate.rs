@@ -1,4 +1,4 @@
-//! `kvtool-migrate`: `kvtool migrate` as a program of its own.
+//! `kvtool migrate` as a standalone binary.
 
 fn main() -> std::process::ExitCode {
     kvtool::cli::main_for("kvtool-migrate")

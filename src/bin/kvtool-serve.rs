@@ -1,4 +1,4 @@
-//! `kvtool serve` as a program of its own.
+//! `kvtool serve` as a standalone binary.
 
 fn main() -> std::process::ExitCode {
     kvtool::cli::main_for("kvtool-serve")

@@ -1,4 +1,4 @@
-//! `kvtool`, with every verb.
+//! The `kvtool` binary, with all subcommands.
 
 fn main() -> std::process::ExitCode {
     kvtool::cli::main()

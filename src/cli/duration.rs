@@ -1,14 +1,18 @@
-//! Durations in the spelling etcd's flags use: `300ms`, `5s`, `1m30s`, `1.5h`.
+//! Durations in the syntax of etcd's flags: `300ms`, `5s`, `1m30s`, `1.5h`.
 
 use std::time::Duration;
 
-/// Reads a duration such as `1m30s`; `0` needs no unit. The error is a sentence for a usage error.
+/// Parses a duration such as `1m30s`. `0` needs no unit.
+///
+/// # Errors
+///
+/// Returns a message for a usage error if the text is malformed or the duration overflows.
 pub fn parse(text: &str) -> Result<Duration, String> {
     if text == "0" {
         return Ok(Duration::ZERO);
     }
     if text.is_empty() {
-        return Err(expected("an empty text"));
+        return Err(expected("an empty string"));
     }
     let mut rest = text;
     let mut seconds = 0.0;
@@ -42,7 +46,8 @@ fn seconds_per(unit: &str) -> Option<f64> {
 }
 
 fn expected(text: &str) -> String {
-    format!("{text} is not a duration: write a number and a unit, such as 300ms, 5s, 1m30s or 2h")
+    format!("{text} is not a duration: expected a number and a unit, such as 300ms, 5s, 1m30s or \
+         2h")
 }
 
 #[cfg(test)]
@@ -51,7 +56,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn reads_what_etcd_flags_take() {
+    fn parses_etcd_durations() {
         for (text, millis) in [
             ("0", 0),
             ("0s", 0),
@@ -67,7 +72,7 @@ mod tests {
     }
 
     #[test]
-    fn refuses_everything_else_with_a_sentence() {
+    fn rejects_invalid_durations() {
         for text in ["", "5", "s", "5x", "-1s", "1..2s", "5s3", "1e400h"] {
             let error = parse(text).unwrap_err();
             assert!(error.contains("duration"), "{text}: {error}");

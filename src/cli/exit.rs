@@ -1,4 +1,4 @@
-//! How a command ends: its sentence on stderr and its exit code.
+//! Error reporting for commands: the message on stderr and the exit code.
 
 use crate::client::endpoint::chain;
 use crate::client::{ConnectError, is_too_many};
@@ -10,59 +10,59 @@ use std::{
 };
 use tonic::{Code, Status, TimeoutExpired};
 
-/// The exit codes, for the help of every verb.
+/// The exit code section of the help.
 pub const EXIT_CODES_HELP: &str = "\
 Exit codes:
-  0    done
-  1    failed for another reason
-  2    wrong flags, arguments or request
-  3    no server could be reached, or it cannot serve now
-  4    the server refused: compacted, missing, forbidden or not supported
-  5    the data is damaged, or of a newer format
+  0    success
+  1    other failure
+  2    invalid flags, arguments or request
+  3    no server is reachable, or the server is unavailable
+  4    request rejected: compacted, not found, permission denied or unsupported
+  5    the data is corrupt or has a newer format
   130  interrupted";
 
-/// What was asked for makes no sense; nothing was sent.
+/// Invalid flags or arguments. No request was sent.
 #[derive(Debug, Clone, thiserror::Error)]
 #[error("{0}")]
 pub struct UsageError(String);
 
 impl UsageError {
-    /// A usage error with its sentence.
-    pub fn new(sentence: impl Into<String>) -> Self {
-        Self(sentence.into())
+    /// Creates a usage error with this message.
+    pub fn new(message: impl Into<String>) -> Self {
+        Self(message.into())
     }
 }
 
-/// Ctrl-C or SIGTERM came, or the terminal is lost.
+/// The command received SIGINT or SIGTERM, or lost its terminal.
 #[derive(Debug, thiserror::Error)]
 #[error("interrupted")]
 pub struct Interrupted;
 
-/// Ends a command: prints what failed and answers with its exit code.
+/// Prints the error, if any, and returns the exit code.
 pub(crate) fn report(result: anyhow::Result<()>) -> ExitCode {
     let Err(error) = result else {
         return ExitCode::SUCCESS;
     };
     let code = exit_code(&error);
     if code != 0 {
-        // Nobody reads it where the terminal is lost.
+        // The write fails if the terminal is gone, and there is nowhere to report that.
         let _ = writeln!(io::stderr(), "kvtool: {}", sentence(&error));
     }
     ExitCode::from(code)
 }
 
-/// The first cause with a meaning decides.
+/// Returns the exit code of the first cause in the chain that has one.
 fn exit_code(error: &anyhow::Error) -> u8 {
     error.chain().find_map(code_of).unwrap_or(EXIT_FAILURE)
 }
 
 fn code_of(cause: &(dyn StdError + 'static)) -> Option<u8> {
     if let Some(error) = cause.downcast_ref::<io::Error>() {
-        // Whoever read our output has seen enough: that is no failure.
+        // The reader closed the pipe, as `head` does. That is not a failure.
         return (error.kind() == io::ErrorKind::BrokenPipe).then_some(0);
     }
     if let Some(status) = cause.downcast_ref::<Status>() {
-        // Some of etcd's refusals have no code.
+        // etcd returns some rejections with the code Unknown.
         let is_refusal = status.message().starts_with("etcdserver: ");
         return Some(match status.code() {
             _ if broken_connection(status) || timed_out(status) => EXIT_UNAVAILABLE,
@@ -83,7 +83,7 @@ fn code_of(cause: &(dyn StdError + 'static)) -> Option<u8> {
     cause.is::<Interrupted>().then_some(EXIT_INTERRUPTED)
 }
 
-/// All causes in one line; a gRPC status shows its message and not its wrapping.
+/// Returns all causes on one line. A gRPC status contributes only its message.
 pub(crate) fn sentence(error: &anyhow::Error) -> String {
     let mut parts: Vec<String> = Vec::new();
     for cause in error.chain() {
@@ -96,45 +96,46 @@ pub(crate) fn sentence(error: &anyhow::Error) -> String {
     parts.join(": ")
 }
 
-/// What a gRPC status says to a person.
+/// Returns a human-readable message for a gRPC status.
 pub fn status_sentence(status: &Status) -> String {
     if broken_connection(status) {
         let cause = status
             .source()
             .map_or_else(|| status.message().to_owned(), chain);
         return format!(
-            "the connection broke ({cause}): check that the server runs, and whether it expects https"
+            "the connection broke ({cause}): check that the server is running and whether it \
+             expects https"
         );
     }
     if timed_out(status) {
-        return "no answer in time: the server is busy or stuck, see --command-timeout".to_owned();
+        return "request timed out: the server is busy or unresponsive; see --command-timeout".to_owned();
     }
     match status.code() {
-        Code::Unimplemented => format!("the server does not offer this: {}", status.message()),
+        Code::Unimplemented => format!("the server does not support this request: {}", status.message()),
         _ if status.message().ends_with("user name is empty") => {
             format!(
-                "the server wants a login, see --user ({})",
+                "the server requires authentication: use --user ({})",
                 status.message()
             )
         }
-        code if status.message().is_empty() => format!("the server answered {code}"),
+        code if status.message().is_empty() => format!("the server returned {code}"),
         _ => status.message().to_owned(),
     }
 }
 
-/// Whether another server, or the same one a little later, may answer.
+/// Returns whether a retry, later or on another server, may succeed.
 pub fn is_passing(status: &Status) -> bool {
     status.code() == Code::Unavailable || broken_connection(status) || timed_out(status)
 }
 
-/// Whether the transport failed, and not the server's work.
+/// Returns whether the status is a transport failure rather than a server response.
 fn broken_connection(status: &Status) -> bool {
-    // What a server answers comes without a cause.
+    // A status sent by the server has no source error.
     status.source().is_some() && !timed_out(status)
 }
 
-/// Whether nobody answered in time. A deadline that passes on this side is reported as Cancelled; where it
-/// passes on the other side first, etcd cancels the call.
+/// Returns whether the request timed out. tonic reports a local deadline as Cancelled. If the
+/// deadline expires on the server first, etcd resets the stream with CANCEL.
 fn timed_out(status: &Status) -> bool {
     let mut cause = status.source();
     while let Some(error) = cause {
@@ -159,7 +160,7 @@ mod tests {
     }
 
     #[test]
-    fn the_cause_decides_the_code_however_deep_it_is() {
+    fn nested_causes_determine_the_exit_code() {
         let status = Err::<(), _>(Status::out_of_range("etcdserver: mvcc: compacted"));
         let error = status.context("reading").context("dump").unwrap_err();
         assert_eq!(exit_code(&error), error::EXIT_REFUSED);
@@ -174,7 +175,7 @@ mod tests {
     }
 
     #[test]
-    fn a_reader_that_left_is_no_failure_but_other_io_errors_are() {
+    fn broken_pipe_is_success_but_other_io_errors_fail() {
         assert_eq!(code(io::Error::from(io::ErrorKind::BrokenPipe)), 0);
         assert_eq!(
             code(io::Error::from(io::ErrorKind::StorageFull)),
@@ -183,17 +184,17 @@ mod tests {
     }
 
     #[test]
-    fn a_call_that_the_server_gives_up_has_taken_too_long() {
+    fn server_cancellation_is_reported_as_a_timeout() {
         let status = |reason: h2::Reason| Status::from(h2::Error::from(reason));
         let given_up = status(h2::Reason::CANCEL);
-        assert!(status_sentence(&given_up).starts_with("no answer in time"));
+        assert!(status_sentence(&given_up).starts_with("request timed out"));
         assert_eq!(code(given_up), EXIT_UNAVAILABLE);
         let broken = status_sentence(&status(h2::Reason::PROTOCOL_ERROR));
         assert!(broken.starts_with("the connection broke"), "{broken}");
     }
 
     #[test]
-    fn an_empty_status_still_says_something() {
+    fn status_without_a_message_shows_its_code() {
         assert!(status_sentence(&Status::new(Code::Internal, "")).contains("nternal"));
     }
 }

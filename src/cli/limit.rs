@@ -1,6 +1,6 @@
-//! Bounds as people write them.
+//! Parsers for limits given on the command line.
 
-/// What stands behind a number of bytes, and how many it then means.
+/// Size suffixes and their multipliers.
 const UNITS: [(&str, u64); 4] = [
     ("KiB", 1 << 10),
     ("MiB", 1 << 20),
@@ -8,18 +8,26 @@ const UNITS: [(&str, u64); 4] = [
     ("TiB", 1 << 40),
 ];
 
-/// A number above 0; 0 stands for `none`.
+/// Parses a positive number, or `none`, which is returned as 0.
+///
+/// # Errors
+///
+/// Fails on any other input, including a literal 0.
 pub fn count(text: &str) -> Result<u64, String> {
     match text {
         "none" => Ok(0),
         text => match text.parse() {
             Ok(number @ 1..) => Ok(number),
-            _ => Err("a number of 1 or more, or none".to_owned()),
+            _ => Err("expected a number of 1 or more, or none".to_owned()),
         },
     }
 }
 
-/// A number of bytes above 0, with or without a unit; 0 stands for `none`.
+/// Parses a positive size with an optional unit, or `none`, which is returned as 0.
+///
+/// # Errors
+///
+/// Fails on any other input, including a literal 0, and on overflow.
 pub fn size(text: &str) -> Result<u64, String> {
     let units = UNITS.iter();
     let mut scaled = units.filter_map(|(unit, scale)| Some((text.strip_suffix(unit)?, scale)));
@@ -29,7 +37,7 @@ pub fn size(text: &str) -> Result<u64, String> {
         .and_then(|number| number.checked_mul(*scale));
     found
         .filter(|bytes| *bytes > 0 || text == "none")
-        .ok_or_else(|| "a number of bytes, such as 4096 or 2GiB, or none".to_owned())
+        .ok_or_else(|| "expected a number of bytes, such as 4096 or 2GiB, or none".to_owned())
 }
 
 #[cfg(test)]
@@ -37,7 +45,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn bounds_are_numbers_with_a_unit_or_none() {
+    fn parses_numbers_units_and_none() {
         assert_eq!(size("4096"), Ok(4096));
         assert_eq!(size("2GiB"), Ok(2 << 30));
         assert_eq!((size("none"), count("none")), (Ok(0), Ok(0)));

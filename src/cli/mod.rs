@@ -1,4 +1,4 @@
-//! The command line: one clap tree, one file per verb.
+//! The command line: the clap command tree and the program entry points.
 
 pub mod commands;
 pub mod duration;
@@ -32,20 +32,20 @@ use std::{fs, future::Future, path::Path, process::ExitCode, time::Duration};
 use tokio::runtime::Runtime;
 use tokio::signal::unix::{Signal, SignalKind, signal};
 
-/// Of every program: with the system's, writes of many clients cost a quarter more of the
-/// processor's time, see docs/BENCHMARKS-EARLIER.md.
+/// The allocator of all binaries. With the system allocator, writes from many clients take a
+/// quarter more CPU time (ADR 8).
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
-/// How long a verb that was interrupted may still take to end by itself.
+/// How long an interrupted subcommand may take to exit before the process is terminated.
 const INTERRUPTED_GRACE: Duration = Duration::from_secs(1);
 
-/// An etcd v3 server and operator toolkit.
+/// An etcd v3 server and operator toolkit
 #[derive(Debug, Parser)]
 #[command(name = "kvtool", version, propagate_version = true, after_help = exit::EXIT_CODES_HELP)]
 pub struct Cli {
     #[command(subcommand)]
-    verb: Verb,
+    subcommand: Verb,
 }
 
 #[derive(Debug, Subcommand)]
@@ -66,7 +66,8 @@ enum Verb {
     Completions(completions::CompletionsArgs),
 }
 
-/// Runs the command line and answers with its exit code. Under the name `etcd` it is etcd's.
+/// Runs the command line and returns the exit code. When the program is named `etcd`, it accepts
+/// etcd's command line instead.
 pub fn main() -> ExitCode {
     let mut args = std::env::args_os();
     let program = args.next().unwrap_or_default();
@@ -81,7 +82,7 @@ fn parse(args: impl IntoIterator<Item = OsString>) -> Cli {
     Cli::from_arg_matches(&matches).unwrap_or_else(|error| error.exit())
 }
 
-/// As with etcd, an empty variable is none.
+/// Treats empty environment variables as unset, as etcd does.
 fn without_empty_variables(command: Command) -> Command {
     let is_empty = |arg: &Arg| {
         let value = arg.get_env().and_then(std::env::var_os);
@@ -95,35 +96,36 @@ fn without_empty_variables(command: Command) -> Command {
         .mut_subcommands(without_empty_variables)
 }
 
-/// Runs one verb as a program of its own: `kvtool-compact ARGS` is `kvtool compact ARGS`.
+/// Runs one subcommand as a standalone binary: `kvtool-compact ARGS` is `kvtool compact ARGS`.
 ///
-/// The verb's own command goes first, so that help and usage errors carry the program's name.
+/// The arguments are first parsed by the subcommand alone, so that help and usage errors show the
+/// binary's name.
 pub fn main_for(program: &'static str) -> ExitCode {
-    let verb = program.trim_start_matches("kvtool-");
+    let subcommand = program.trim_start_matches("kvtool-");
     let args = || std::env::args_os().skip(1);
-    if let Some(command) = without_empty_variables(Cli::command()).find_subcommand(verb) {
+    if let Some(command) = without_empty_variables(Cli::command()).find_subcommand(subcommand) {
         let command = command.clone().name(program).bin_name(program);
         command
             .version(env!("CARGO_PKG_VERSION"))
             .get_matches_from(std::iter::once(program.into()).chain(args()));
     }
-    let prefix: [OsString; 2] = ["kvtool".into(), verb.into()];
+    let prefix: [OsString; 2] = ["kvtool".into(), subcommand.into()];
     exit::report(run(parse(prefix.into_iter().chain(args()))))
 }
 
-/// What every program runs on.
+/// Creates the tokio runtime.
 fn runtime() -> Result<Runtime> {
-    // The allocator asks for huge pages, which took 19 of the 34 MiB of a server that has nothing to do,
-    // and made no row faster beyond its spread, see docs/BENCHMARKS-EARLIER.md. A kernel that has none is as well.
+    // The allocator requests huge pages, which took 19 of an idle server's 34 MiB and made no
+    // benchmark measurably faster (ADR 8). The error from a kernel without huge pages is harmless.
     let _ = rustix::thread::disable_transparent_huge_pages(true);
     Runtime::new().context("cannot start the runtime")
 }
 
-fn run(Cli { verb }: Cli) -> Result<()> {
+fn run(Cli { subcommand }: Cli) -> Result<()> {
     let runtime = runtime()?;
-    let is_server = matches!(verb, Verb::Serve(_));
+    let is_server = matches!(subcommand, Verb::Serve(_));
     let outcome = runtime.block_on(async {
-        match verb {
+        match subcommand {
             Verb::Serve(args) => server::run(*args).await,
             Verb::Status(args) => interruptible(status::run(args)).await,
             Verb::Dump(args) => interruptible(dump::run(args)).await,
@@ -141,25 +143,26 @@ fn run(Cli { verb }: Cli) -> Result<()> {
         }
     });
     if !is_server {
-        // What was given up on a thread of its own, such as the look-up of a name, may take long to end.
+        // Do not wait for abandoned blocking tasks, such as DNS lookups, which may take a long
+        // time.
         runtime.shutdown_background();
     }
     outcome
 }
 
-/// Ends a verb at once on Ctrl-C and SIGTERM, and when its terminal is lost. A verb with something to finish
-/// first handles them itself.
-async fn interruptible(verb: impl Future<Output = Result<()>>) -> Result<()> {
+/// Runs a subcommand until it finishes or SIGINT, SIGTERM or SIGHUP arrives. Subcommands that need
+/// to clean up handle signals themselves.
+async fn interruptible(subcommand: impl Future<Output = Result<()>>) -> Result<()> {
     tokio::select! {
-        // The verb is first, for it may ask for a password: until it has one, a signal ends the process in the
-        // system's way, and the shell makes its terminal show again what is typed.
+        // Poll the subcommand first, because it may prompt for a password. Until then no handler is
+        // installed, so a signal kills the process and the shell restores terminal echo.
         biased;
-        result = verb => result,
+        result = subcommand => result,
         result = interrupted(INTERRUPTED_GRACE) => result,
     }
 }
 
-/// Fails with the next signal. What is left to do then may take as long as `grace`, until the process ends.
+/// Fails when the next signal arrives. The process then exits after at most `grace`.
 async fn interrupted<T>(grace: Duration) -> Result<T> {
     let mut hangup = hangup()?;
     let mut signals = Signals::listen()?;
@@ -168,7 +171,7 @@ async fn interrupted<T>(grace: Duration) -> Result<T> {
             () = signals.next() => {}
             Some(_) = OptionFuture::from(hangup.as_mut().map(Signal::recv)) => {}
         }
-        // A verb may hold the thread that is to end it, such as one that writes to who does not read.
+        // Force the exit, because the subcommand may block its thread, for example on a full pipe.
         tokio::spawn(async move {
             tokio::time::sleep(grace).await;
             std::process::exit(i32::from(EXIT_INTERRUPTED));
@@ -178,17 +181,17 @@ async fn interrupted<T>(grace: Duration) -> Result<T> {
     Err(Interrupted.into())
 }
 
-/// The signal that comes when the terminal is lost; `None` where that is ignored, as under `nohup`.
+/// Listens for SIGHUP. Returns `None` if the signal is ignored, as under `nohup`.
 pub(crate) fn hangup() -> Result<Option<Signal>> {
     let status = fs::read_to_string("/proc/self/status").unwrap_or_default();
     let ignored = status
         .lines()
         .find_map(|line| line.strip_prefix("SigIgn:"))
         .and_then(|signals| u64::from_str_radix(signals.trim(), 16).ok());
-    // It is the first of all signals, and has the lowest bit.
-    let is_heard = ignored.is_some_and(|signals| signals & 1 == 0);
-    let heard = is_heard.then(|| signal(SignalKind::hangup()));
-    heard.transpose().context("cannot listen for signals")
+    // SIGHUP is signal 1, so it has the lowest bit.
+    let is_handled = ignored.is_some_and(|signals| signals & 1 == 0);
+    let listener = is_handled.then(|| signal(SignalKind::hangup()));
+    listener.transpose().context("cannot listen for signals")
 }
 
 #[cfg(test)]
@@ -196,7 +199,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_clap_tree_is_sound() {
+    fn clap_command_tree_is_valid() {
         Cli::command().debug_assert();
     }
 }

@@ -1,8 +1,8 @@
-//! Where members that do not know each other yet find each other: keys of another etcd, as etcd's
-//! own members have them.
+//! etcd's v3 discovery protocol, in which new members find each other through keys in another etcd
+//! cluster.
 //!
-//! Somebody has written how many members there are to be. Each writes its name and peer URLs, and
-//! waits until so many have done so; those who came first found the group.
+//! The operator writes the expected cluster size. Each member registers its name and peer URLs, and
+//! waits until that many have registered. The first to register bootstrap the cluster.
 
 use super::texts;
 use crate::cli::exit::{UsageError, sentence};
@@ -19,56 +19,57 @@ use std::path::Path;
 use std::time::Duration;
 use tonic::{Code, Status};
 
-/// What begins the keys of all registries.
+/// The key prefix of all registries.
 const ROOT: &str = "/_etcd/registry";
-/// The pause before a registry is asked again doubles so many times, from a second on; as with etcd.
+/// How many times the retry delay doubles, starting from one second, as in etcd.
 const DOUBLINGS_MAX: u32 = 8;
 
-/// One of them.
+/// A discovery registry.
 #[derive(Debug)]
 pub(crate) struct Registry {
-    /// Tells it apart from others, and the groups too.
+    /// Identifies the registry, and also serves as the cluster token.
     pub(crate) token: String,
-    /// Where it is kept.
+    /// How to connect to the discovery cluster.
     pub(crate) servers: ClientArgs,
 }
 
 impl Registry {
-    /// The group of the member `name` with those it is founded by, who are waited for.
-    pub(super) async fn complete(&self, path: &Path, name: &str, group: &Group) -> Result<Group> {
-        // Whatever the flags name may be long gone.
+    /// Waits for the initial members to register, and returns the cluster configuration with them.
+    pub(super) async fn complete(&self, path: &Path, name: &str, config: &Group) -> Result<Group> {
+        // An existing member skips discovery, because the registry may no longer exist.
         if Raft::is_member(path) {
-            tracing::warn!("discovery is not needed: the data directory is that of a member");
+            tracing::warn!("skipping discovery: the data directory already belongs to a member");
             return Ok(Group {
                 joins: true,
-                ..group.clone()
+                ..config.clone()
             });
         }
-        if group.joins {
-            let problem = "discovery finds those who found a group: for one that is there, name \
-                           its members with --initial-cluster, and leave out --discovery-endpoints";
+        if config.joins {
+            let problem = "discovery only bootstraps new clusters: to join an existing one, list its \
+                 members with --initial-cluster and remove --discovery-endpoints";
             return Err(UsageError::new(problem).into());
         }
-        if group.listen.is_empty() {
+        if config.listen.is_empty() {
             let problem =
-                "members that find each other listen for each other: add --listen-peer-urls";
+                "discovery requires a peer listener: add --listen-peer-urls";
             return Err(UsageError::new(problem).into());
         }
-        let urls = texts(&group.advertised);
+        let urls = texts(&config.advertised);
         let id = member_id(&urls, &self.token, None);
         let entries: Vec<_> = urls.iter().map(|url| format!("{name}={url}")).collect();
         let (size, founders) = self.find(&format!("{id:x}"), &entries.join(",")).await?;
-        tracing::info!(founders, "found the members of the group");
-        let found = group
+        tracing::info!(founders, "discovered the cluster members");
+        let found = config
             .founded_by(name, &founders, &self.token)
-            .map_err(|problem| anyhow!("the registry has {founders}: {problem}"))?;
+            .map_err(|problem| anyhow!("the discovery registry lists {founders}: {problem}"))?;
         if found.initial.len() != size {
-            bail!("the registry has {founders}: two of them have one name");
+            bail!("the discovery registry lists {founders}: two members have the same name");
         }
         Ok(found)
     }
 
-    /// Registers a member, and waits for the others: how many, and what they have written.
+    /// Registers a member and waits for the others. Returns the cluster size and the members'
+    /// entries.
     async fn find(&self, id: &str, entry: &str) -> Result<(usize, String)> {
         let dialer = Dialer::new(&self.servers).context("discovery")?;
         let mut failures = 0;
@@ -78,7 +79,7 @@ impl Registry {
                     failures = DOUBLINGS_MAX.min(failures + 1);
                     let pause = Duration::from_secs(1 << failures);
                     let error = sentence(&error);
-                    tracing::warn!(error, ?pause, "the registry of members is asked again");
+                    tracing::warn!(error, ?pause, "discovery request failed; retrying");
                     tokio::time::sleep(pause).await;
                 }
                 Err(error) => bail!("discovery: {}", sentence(&error)),
@@ -112,7 +113,7 @@ impl Registry {
             tracing::info!(
                 found = found.members.len(),
                 size = found.size,
-                "waiting for other members in the registry"
+                "waiting for other members to register"
             );
             self.changed(&client, found.revision).await?;
             client = dialer.connect_again(&client).await?;
@@ -130,43 +131,43 @@ impl Registry {
             range_end: end,
             ..RangeRequest::default()
         };
-        let answer = client.kv.clone().range(client.request(range)).await?;
-        let answer = answer.into_inner();
-        let revision = answer.header.map_or(0, |header| header.revision);
-        Registered::of(&self.key(""), &answer.kvs, revision)
+        let response = client.kv.clone().range(client.request(range)).await?;
+        let response = response.into_inner();
+        let revision = response.header.map_or(0, |header| header.revision);
+        Registered::of(&self.key(""), &response.kvs, revision)
     }
 
-    /// Waits until something may be other than at this revision.
+    /// Waits until the registered members may have changed since `revision`.
     async fn changed(&self, client: &Client, revision: i64) -> Result<()> {
         let range = KeyRange::prefix(self.key("members/").as_bytes());
         let mut watch = client.watch.clone();
-        let (_asks, mut answers) = watch::stream(&mut watch, &range, revision + 1, false).await?;
+        let (_requests, mut responses) = watch::stream(&mut watch, &range, revision + 1, false).await?;
         loop {
-            match answers.message().await? {
-                None => return Err(Status::unavailable("the watch was ended").into()),
-                Some(answer) if answer.canceled && answer.compact_revision == 0 => {
-                    bail!("the watch was refused: {}", answer.cancel_reason)
+            match responses.message().await? {
+                None => return Err(Status::unavailable("the watch stream closed").into()),
+                Some(response) if response.canceled && response.compact_revision == 0 => {
+                    bail!("the watch was rejected: {}", response.cancel_reason)
                 }
-                Some(answer) if answer.canceled || !answer.events.is_empty() => return Ok(()),
+                Some(response) if response.canceled || !response.events.is_empty() => return Ok(()),
                 Some(_) => {}
             }
         }
     }
 }
 
-/// What a registry says at a revision.
+/// The contents of a registry at one revision.
 #[derive(Debug, PartialEq)]
 struct Registered {
     revision: i64,
     size: usize,
-    /// The ids of members and what they have written, in the order in which they came.
+    /// The IDs and entries of the members, in registration order.
     members: Vec<(String, String)>,
 }
 
 impl Registered {
     fn of(root: &str, keys: &[KeyValue], revision: i64) -> Result<Self> {
         const SIZE: &str = "_config/size";
-        let advice = || format!("write how many members there are to be to its key {root}{SIZE}");
+        let advice = || format!("write the expected number of members to the key {root}{SIZE}");
         let text = |bytes: &[u8]| String::from_utf8_lossy(bytes).trim().to_owned();
         let mut size = None;
         let mut members = Vec::new();
@@ -179,7 +180,7 @@ impl Registered {
                 if value.contains('=') {
                     members.push((found.create_revision, id.to_owned(), value));
                 } else {
-                    tracing::warn!(key, value, "this entry of the registry is no member");
+                    tracing::warn!(key, value, "ignoring malformed discovery registry entry");
                 }
             }
         }
@@ -195,20 +196,20 @@ impl Registered {
         })
     }
 
-    /// Refuses a member for whom there is no place.
+    /// Fails if the cluster is already full without this member.
     fn check(&self, id: &str) -> Result<()> {
         let mut first = self.members.iter().take(self.size);
         if self.members.len() < self.size || first.any(|(member, _)| member == id) {
             return Ok(());
         }
         bail!(
-            "cluster is full: {} others have registered with this token; found another cluster with \
-             a token of its own, or add a member to this one with `kvtool member add`",
+            "cluster is full: {} other members have registered with this token; use a new \
+             token for a new cluster, or add a member to this one with `kvtool member add`",
             self.size
         )
     }
 
-    /// What those have written who came first, when there are enough of them.
+    /// Returns the entries of the initial members, once enough have registered.
     fn founders(&self) -> Option<String> {
         let first = self.members.get(..self.size)?;
         let entries: Vec<_> = first.iter().map(|(_, entry)| entry.as_str()).collect();
@@ -216,7 +217,7 @@ impl Registered {
     }
 }
 
-/// Whether it helps to ask again: a server may come back, and a login that is forgotten is made anew.
+/// Returns whether a retry may succeed: a server may come back, and an expired login is renewed.
 fn is_passing(error: &anyhow::Error) -> bool {
     let is_final = |status: &Status| {
         matches!(
@@ -248,7 +249,7 @@ mod tests {
     }
 
     #[test]
-    fn those_who_came_first_found_the_group() {
+    fn first_registered_members_bootstrap_the_cluster() {
         let mut keys = vec![
             ("_config/size", "2", 3),
             ("members/1", "b=http://b:1\n", 6),
@@ -258,11 +259,11 @@ mod tests {
         ];
         let found = registered(&keys).unwrap();
         assert_eq!((found.size, found.revision), (2, 9));
-        let founders = "a=http://a:1,a=http://a:2,b=http://b:1";
-        assert_eq!(found.founders().as_deref(), Some(founders));
+        let expected = "a=http://a:1,a=http://a:2,b=http://b:1";
+        assert_eq!(found.founders().as_deref(), Some(expected));
         keys.push(("members/4", "d=http://d:1", 7));
         let found = registered(&keys).unwrap();
-        assert_eq!(found.founders().as_deref(), Some(founders));
+        assert_eq!(found.founders().as_deref(), Some(expected));
         for (id, has_place) in [("1", true), ("3", true), ("2", false), ("4", false)] {
             let checked = found.check(id).map_err(|error| error.to_string());
             let is_full = checked.is_err_and(|error| error.starts_with("cluster is full: 2 "));
@@ -271,7 +272,7 @@ mod tests {
     }
 
     #[test]
-    fn a_member_waits_for_others_and_has_a_place_as_long_as_there_is_one() {
+    fn members_are_admitted_until_the_cluster_is_full() {
         let found = registered(&[("_config/size", "2", 3), ("members/1", "b=http://b:1", 6)]);
         let found = found.unwrap();
         assert_eq!(found.founders(), None);
@@ -279,7 +280,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn who_waits_for_others_outlives_his_login() {
+    async fn discovery_survives_an_expired_login() {
         let server = Guarded::open(web_tokens()).await;
         let registry = Registry {
             token: "t".to_owned(),
@@ -301,15 +302,15 @@ mod tests {
     }
 
     #[test]
-    fn a_registry_without_a_size_says_what_to_do() {
-        for (keys, words) in [
-            (&[][..], "size key not found: write how many"),
+    fn missing_or_invalid_size_gets_an_actionable_error() {
+        for (keys, expected) in [
+            (&[][..], "size key not found: write the expected number"),
             (&[("_config/size", "0", 1)], "size key is bad: 0: write"),
             (&[("_config/size", "-1", 1)], "/r/_config/size"),
             (&[("_config/size", "three", 1)], "size key is bad"),
         ] {
             let error = registered(keys).unwrap_err().to_string();
-            assert!(error.contains(words), "{error}");
+            assert!(error.contains(expected), "{error}");
         }
     }
 }

@@ -1,4 +1,4 @@
-//! The log of a server: which lines, in which shape, and where to.
+//! Server logging: filtering, formatting and destinations.
 
 use crate::cli::settings::{Log, Output};
 use anyhow::{Context, Result};
@@ -16,19 +16,20 @@ use tracing_subscriber::fmt::format::{FormatEvent, FormatFields, Writer};
 use tracing_subscriber::fmt::{FmtContext, MakeWriter};
 use tracing_subscriber::registry::LookupSpan;
 
-/// The name of an event that ends the process, and etcd's level for it, which `tracing` has not.
+/// The name of events that terminate the process. They get etcd's `fatal` level, which `tracing`
+/// lacks.
 pub const FATAL: &str = "fatal";
 
-/// Everything logged from now on goes where the settings say.
+/// Installs the global log subscriber.
 pub fn start(log: &Log) -> Result<()> {
-    // What libraries have to say below a warning is about themselves.
+    // Below the warning level, dependencies log only their own internals.
     let filter = EnvFilter::new(format!("warn,kvtool={}", log.level));
     let opened = log.outputs.iter().map(Sink::open);
     let sinks = Sinks(opened.collect::<Result<_>>()?);
     let lines = tracing_subscriber::fmt()
         .with_ansi(sinks.0.iter().all(Sink::is_terminal))
         .with_env_filter(filter)
-        // Told on stderr, where nobody may listen any more: that would end the process.
+        // Internal errors are printed to stderr, which would end the process if stderr is closed.
         .log_internal_errors(false)
         .with_writer(sinks);
     if log.json {
@@ -39,7 +40,7 @@ pub fn start(log: &Log) -> Result<()> {
     Ok(())
 }
 
-/// One object per line, with etcd's fields.
+/// Formats each event as one line of JSON with etcd's fields.
 struct Json;
 
 impl<S, N> FormatEvent<S, N> for Json
@@ -73,7 +74,7 @@ where
     }
 }
 
-/// Directory, file and line of the code that speaks.
+/// Returns the directory, file and line of the log statement.
 fn caller(metadata: &Metadata<'_>) -> String {
     let path = Path::new(metadata.file().unwrap_or_default());
     let mut names = path.iter().rev().map(|name| name.to_string_lossy());
@@ -131,7 +132,7 @@ impl Visit for Fields {
     }
 }
 
-/// Where lines go.
+/// The log destinations.
 struct Sinks(Arc<[Sink]>);
 
 enum Sink {
@@ -184,7 +185,7 @@ impl Write for Lines<'_> {
     fn write(&mut self, line: &[u8]) -> io::Result<usize> {
         let mut outcome = Ok(line.len());
         for sink in self.0 {
-            // One that fails must not keep the line from the others.
+            // A failing sink must not keep the line from the others.
             if let Err(error) = sink.write_all(line) {
                 outcome = Err(error);
             }

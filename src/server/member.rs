@@ -1,4 +1,4 @@
-//! A server as a member of a group.
+//! Starts a Raft member by bootstrapping, joining or restarting.
 
 use super::texts;
 use crate::api::raft::{Network, PeerPort, Traffic, describe};
@@ -16,64 +16,65 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-/// Opens a member's directory, and its peer ports for the others.
+/// Opens the member's data directory and starts serving its peer ports.
 pub(super) async fn open(
     path: PathBuf,
     name: &str,
-    group: &Group,
+    config: &Group,
     dialer: Dialer,
     listeners: Vec<Listener>,
     blocks: BlockCache,
 ) -> Result<(Raft, PeerPort)> {
-    if let Some(unlisted) = &group.unlisted
+    if let Some(unlisted) = &config.unlisted
         && !Raft::is_member(&path)
     {
         return Err(unlisted.clone().into());
     }
-    let (own, heard) = match group.joins {
+    let (own, peer_view) = match config.joins {
         true if Raft::is_member(&path) => (0, Members::default()),
-        true => join(group, own_urls(name, group), &dialer).await?,
-        false => found(name, &group.initial, &group.token),
+        true => join(config, own_urls(name, config), &dialer).await?,
+        false => found(name, &config.initial, &config.token),
     };
-    if !group.joins && !Raft::is_member(&path) {
-        check_new(own, &heard, &dialer).await?;
+    if !config.joins && !Raft::is_member(&path) {
+        check_new(own, &peer_view, &dialer).await?;
     }
-    let founders = match group.joins {
+    let initial_members = match config.joins {
         true => Vec::new(),
-        false => heard.members.values().cloned().collect(),
+        false => peer_view.members.values().cloned().collect(),
     };
     let options = Options {
         id: own,
-        cluster_id: heard.cluster_id,
-        founders,
-        heartbeat: group.heartbeat,
-        election_heartbeats: group.election_heartbeats,
-        policy: group.policy,
+        cluster_id: peer_view.cluster_id,
+        founders: initial_members,
+        heartbeat: config.heartbeat,
+        election_heartbeats: config.election_heartbeats,
+        policy: config.policy,
         blocks,
     };
     let traffic = Arc::new(Traffic::default());
     let network = Arc::new(Network::new(dialer.clone(), traffic.clone()));
-    let carrier = network.clone();
-    // Opening reads the disk, which may take a while after a crash, so it gets a thread of its own.
+    let transport = network.clone();
+    // Opening reads the disk and can be slow after a crash, so it runs on a blocking thread.
     let opened = tokio::task::spawn_blocking(move || {
-        let opened = Raft::open(&path, &options, carrier).map_err(Error::from);
+        let opened = Raft::open(&path, &options, transport).map_err(Error::from);
         opened.with_context(|| format!("cannot open the data directory {}", path.display()))
     });
-    let raft = opened.await.context("opening was cut off")??;
+    let raft = opened.await.context("the task opening the data directory failed")??;
     tracing::debug!(
         member = format!("{:x}", raft.id()),
         cluster = format!("{:x}", raft.members().borrow().cluster_id),
-        "opened the directory of a member"
+        "opened the member's data directory"
     );
-    // Founders know each other from the start. Whoever knows nobody joins, whatever its flags say, and when it was
-    // stopped before its first state came it has to hear of the others again.
+    // Initial members know each other from the start. A member with an empty membership is joining,
+    // whatever its flags say. If it stopped before receiving its first snapshot, it must fetch the
+    // membership again.
     let known = raft.members().borrow().clone();
-    let has_heard = group.joins && !heard.members.is_empty();
-    let heard = match known.members.is_empty() && !has_heard {
-        true => hear_again(group, &dialer, known).await,
-        false => heard,
+    let has_peer_view = config.joins && !peer_view.members.is_empty();
+    let peer_view = match known.members.is_empty() && !has_peer_view {
+        true => hear_again(config, &dialer, known).await,
+        false => peer_view,
     };
-    let following = network.clone().follow(raft.id(), heard, raft.members());
+    let following = network.clone().follow(raft.id(), peer_view, raft.members());
     let member = raft.clone();
     tokio::spawn(async move {
         if following.await {
@@ -84,24 +85,25 @@ pub(super) async fn open(
     Ok((raft, port))
 }
 
-/// How a member calls others.
-pub(super) fn dialer(group: &Group) -> Dialer {
+/// Returns the dialer for peer connections.
+pub(super) fn dialer(config: &Group) -> Dialer {
     if let Some(tls::Options {
         self_signed: None,
         authorities: None,
         ..
-    }) = &group.tls
+    }) = &config.tls
     {
         tracing::warn!(
-            "without --peer-trusted-ca-file whoever reaches the peer port is taken for a member"
+            "peers are not authenticated: without --peer-trusted-ca-file, any client of the \
+             peer port is accepted as a member"
         );
     }
-    let dialer = speaking(group.tls.as_ref(), group.calls_as.clone());
-    dialer.from_address(group.calls_from)
+    let dialer = speaking(config.tls.as_ref(), config.calls_as.clone());
+    dialer.from_address(config.calls_from)
 }
 
-/// How to call others whose ports are like one's own: with the same certificate, or with another, and
-/// trusting whom one asks for a certificate of.
+/// Returns a dialer for servers with the same TLS settings as this one. It presents `calls_as` or
+/// this server's certificate, and trusts the CAs that this server uses to verify clients.
 pub(super) fn speaking(tls: Option<&tls::Options>, calls_as: Option<(PathBuf, PathBuf)>) -> Dialer {
     let Some(tls) = tls else {
         return Dialer::default();
@@ -114,10 +116,10 @@ pub(super) fn speaking(tls: Option<&tls::Options>, calls_as: Option<(PathBuf, Pa
     Dialer::with_tls(certificate, key, tls.authorities.clone())
 }
 
-/// The group that its first members found, and the id of one of them: all come to the same without
-/// talking.
+/// Returns the ID of the member `own` and the initial membership. The result is deterministic, so
+/// all members agree without communicating.
 fn found(own: &str, initial: &BTreeMap<String, Vec<HostUrl>>, token: &str) -> (u64, Members) {
-    let founder = |(name, urls): (&String, &Vec<HostUrl>)| {
+    let initial_member = |(name, urls): (&String, &Vec<HostUrl>)| {
         let peer_urls = texts(urls);
         Member {
             id: member_id(&peer_urls, token, None),
@@ -126,45 +128,48 @@ fn found(own: &str, initial: &BTreeMap<String, Vec<HostUrl>>, token: &str) -> (u
             ..Member::default()
         }
     };
-    let founders: Vec<_> = initial.iter().map(founder).collect();
-    let id = founders.iter().find(|founder| founder.name == own);
-    let id = id.map_or(0, |founder| founder.id);
-    let cluster = cluster_id(founders.iter().map(|founder| founder.id));
-    (id, Members::founded(cluster, &founders))
+    let initial_members: Vec<_> = initial.iter().map(initial_member).collect();
+    let id = initial_members.iter().find(|member| member.name == own);
+    let id = id.map_or(0, |member| member.id);
+    let cluster = cluster_id(initial_members.iter().map(|member| member.id));
+    (id, Members::founded(cluster, &initial_members))
 }
 
-/// The group that the member `name` founds alone, whomever its flags name beside it.
-pub(crate) fn found_alone(name: &str, group: &Group) -> (u64, Members) {
-    found(name, &group.alone(name).initial, &group.token)
+/// Bootstraps a cluster with `name` as its only member, ignoring any others in the flags.
+pub(crate) fn found_alone(name: &str, config: &Group) -> (u64, Members) {
+    found(name, &config.alone(name).initial, &config.token)
 }
 
-/// The group that is founded out of a snapshot. Its id tells what it begins with: members that were
-/// given something else keep away from it.
-pub(crate) fn found_with_state(founders: &Founders, state: u64) -> (u64, Members) {
-    let (id, mut group) = found(&founders.name, &founders.initial, &founders.token);
-    group.cluster_id = cluster_id(group.members.keys().copied().chain([state]));
-    (id, group)
+/// Bootstraps a cluster from a snapshot. The cluster ID depends on the snapshot digest `state`, so
+/// members restored from different data cannot join each other.
+pub(crate) fn found_with_state(initial_members: &Founders, state: u64) -> (u64, Members) {
+    let (id, mut cluster) = found(&initial_members.name, &initial_members.initial, &initial_members.token);
+    cluster.cluster_id = cluster_id(cluster.members.keys().copied().chain([state]));
+    (id, cluster)
 }
 
-/// The group that the member `name` founds alone with what was restored to its directory, whomever its flags name:
-/// nobody else has that. The id of the restore tells it apart from the group whose place it takes, whose members may
-/// still call. Refuses if one of those that the flags name waits for this member: without it they may have no quorum.
+/// Returns the single-member configuration for a restored data directory. Other members in the
+/// flags are ignored, because they do not have the data.
+///
+/// The restore ID makes the cluster ID differ from that of the replaced cluster, whose members may
+/// still connect. Fails if a listed member is waiting for this one, because its cluster may need
+/// this member for quorum.
 pub(super) async fn restored(
     path: &Path,
     name: &str,
-    group: &Group,
+    config: &Group,
     restore_id: u64,
     dialer: &Dialer,
 ) -> Result<Group> {
     let alone = Group {
-        token: format!("{}{restore_id:x}", group.token),
-        ..group.alone(name)
+        token: format!("{}{restore_id:x}", config.token),
+        ..config.alone(name)
     };
-    let own_urls = own_urls(name, group);
+    let own_urls = own_urls(name, config);
     let own = texts(own_urls);
-    let named = group.initial.values().flatten().map(HostUrl::to_string);
+    let named = config.initial.values().flatten().map(HostUrl::to_string);
     let others: Vec<_> = named.filter(|url| !own.contains(url)).collect();
-    // Once it is a member, its data knows better than any of this.
+    // An existing member takes the membership from its data.
     if others.is_empty() || Raft::is_member(path) {
         return Ok(alone);
     }
@@ -172,8 +177,9 @@ pub(super) async fn restored(
     let is_awaited = |known: &&Members| !has_started(id_at(own_urls, known), known);
     if let Some(waiting) = known.iter().flatten().find(is_awaited) {
         return Err(UsageError::new(format!(
-            "the cluster {:x} waits for this member, and {} holds what was restored from a snapshot: empty it to join \
-             that cluster; or, to found another one with what it holds, name no other member in --initial-cluster",
+            "cluster {:x} waits for this member, but {} contains a restored snapshot: empty \
+             the directory to join that cluster, or remove the other members from \
+             --initial-cluster to start a new cluster from the snapshot",
             waiting.cluster_id,
             path.display(),
         ))
@@ -181,32 +187,34 @@ pub(super) async fn restored(
     }
     tracing::warn!(
         ignored = others.join(","),
-        "what was restored here is served as a cluster of one, without the others that --initial-cluster names: \
-         restore none of them like this, but add them to this one with empty data directories"
+        "serving the restored data as a single-member cluster and ignoring the other members \
+         in --initial-cluster: do not restore them the same way, but add them to this cluster \
+         with empty data directories"
     );
     Ok(alone)
 }
 
-/// Where the others were told that the member `name` is which joins them.
-fn own_urls<'a>(name: &str, group: &'a Group) -> &'a [HostUrl] {
-    group.initial.get(name).unwrap_or(&group.advertised)
+/// Returns the peer URLs under which the joining member `name` was added.
+fn own_urls<'a>(name: &str, config: &'a Group) -> &'a [HostUrl] {
+    config.initial.get(name).unwrap_or(&config.advertised)
 }
 
-/// The group as its members know it, and the id that the one at its `own` URLs has there.
-async fn join(group: &Group, own: &[HostUrl], dialer: &Dialer) -> Result<(u64, Members)> {
+/// Fetches the membership from an existing member. Returns it with the ID of the member at the
+/// `own` URLs.
+async fn join(config: &Group, own: &[HostUrl], dialer: &Dialer) -> Result<(u64, Members)> {
     let own_texts = texts(own);
     let mut reasons = Vec::new();
-    for url in group.initial.values().flatten().map(HostUrl::to_string) {
+    for url in config.initial.values().flatten().map(HostUrl::to_string) {
         if own_texts.contains(&url) {
             continue;
         }
         match ask(dialer, &url).await {
-            Ok(known) => return check(group, own, known),
+            Ok(known) => return check(config, own, known),
             Err(reason) => reasons.push(format!("{url}: {reason}")),
         }
     }
     let reasons = match reasons.is_empty() {
-        true => "--initial-cluster names no other member".to_owned(),
+        true => "--initial-cluster lists no other member".to_owned(),
         false => reasons.join("; "),
     };
     bail!(
@@ -215,37 +223,40 @@ async fn join(group: &Group, own: &[HostUrl], dialer: &Dialer) -> Result<(u64, M
     );
 }
 
-/// The group as the first of its members knows it that answers: others may belong to it by now than the flags say. Where
-/// none does, they call this one, which knows the id of the group.
-async fn hear_again(group: &Group, dialer: &Dialer, known: Members) -> Members {
-    for url in group.initial.values().flatten().map(HostUrl::to_string) {
-        if let Ok(told) = ask(dialer, &url).await
-            && told.cluster_id == known.cluster_id
+/// Fetches the current membership, which may differ from the flags, from the first member that
+/// responds. If none does, returns `known`: it has the cluster ID, so the others can still connect
+/// to this member.
+async fn hear_again(config: &Group, dialer: &Dialer, known: Members) -> Members {
+    for url in config.initial.values().flatten().map(HostUrl::to_string) {
+        if let Ok(reported) = ask(dialer, &url).await
+            && reported.cluster_id == known.cluster_id
         {
-            return told;
+            return reported;
         }
     }
     known
 }
 
-/// Asks the member at a URL who belongs to its group; the error says why it cannot tell.
+/// Fetches the membership from the member at `url`.
 async fn ask(dialer: &Dialer, url: &str) -> Result<Members, String> {
     let known = describe(dialer, url).await?;
     match known.members.is_empty() {
-        true => Err("it joins the cluster itself, and has no state yet".to_owned()),
+        true => Err("that member is still joining and has no state yet".to_owned()),
         false => Ok(known),
     }
 }
 
-/// Refuses to found a group anew that has this member already, when another member can say so:
-/// this one would vote, and has forgotten for whom it did before. Who does not answer yet says so when it
-/// calls (`Raft::remember`). Refuses, too, if one of the others has a cluster without this member, such as what was
-/// restored there: those that are left may be a quorum, and would serve an empty keyspace beside it.
-async fn check_new(own: u64, group: &Members, dialer: &Dialer) -> Result<()> {
-    let others = group.members.values().filter(|member| member.id != own);
+/// Checks with the reachable peers that it is safe to bootstrap.
+///
+/// Fails if this member has started before: it has lost its vote record and could vote twice. An
+/// unreachable peer reports that later, when it connects (`Raft::remember`). Also fails if a peer
+/// belongs to another cluster, for example after a restore: the remaining members could form a
+/// quorum and serve an empty keyspace next to it.
+async fn check_new(own: u64, cluster: &Members, dialer: &Dialer) -> Result<()> {
+    let others = cluster.members.values().filter(|member| member.id != own);
     let urls: Vec<_> = others.flat_map(|member| &member.peer_urls).collect();
     let known = join_all(urls.iter().map(|url| ask(dialer, url))).await;
-    let is_same = |known: &Members| known.cluster_id == group.cluster_id;
+    let is_same = |known: &Members| known.cluster_id == cluster.cluster_id;
     let mut same = known.iter().flatten().filter(|known| is_same(known));
     if same.any(|known| has_started(own, known)) {
         bail!(already_started(own));
@@ -255,8 +266,9 @@ async fn check_new(own: u64, group: &Members, dialer: &Dialer) -> Result<()> {
             && !is_same(other)
         {
             return Err(UsageError::new(format!(
-                "{url} is of the cluster {:x} already: to join that, add this member there, and start it with \
-                 --initial-cluster-state existing; to found another one, stop its members first",
+                "{url} already belongs to cluster {:x}: to join it, add this member there \
+                 and start with --initial-cluster-state existing; to bootstrap a new cluster, \
+                 stop its members first",
                 other.cluster_id,
             ))
             .into());
@@ -265,16 +277,16 @@ async fn check_new(own: u64, group: &Members, dialer: &Dialer) -> Result<()> {
     Ok(())
 }
 
-/// Whether the others know a member from an earlier start, or have removed it.
-fn has_started(id: u64, group: &Members) -> bool {
-    let member = group.members.get(&id);
+/// Returns whether the cluster has seen this member start before, or has removed it.
+fn has_started(id: u64, cluster: &Members) -> bool {
+    let member = cluster.members.get(&id);
     member.is_none_or(|member| !member.client_urls.is_empty())
 }
 
-/// The id of the member that a group knows at these URLs; 0: it knows none there.
-fn id_at(urls: &[HostUrl], group: &Members) -> u64 {
+/// Returns the ID of the member with these peer URLs, or 0 if there is none.
+fn id_at(urls: &[HostUrl], cluster: &Members) -> u64 {
     let urls = set(texts(urls));
-    let mut members = group.members.values();
+    let mut members = cluster.members.values();
     let member = members.find(|member| set(member.peer_urls.clone()) == urls);
     member.map_or(0, |member| member.id)
 }
@@ -283,27 +295,29 @@ fn set(urls: Vec<String>) -> BTreeSet<String> {
     urls.into_iter().collect()
 }
 
-/// Refuses a group that is not the one that was meant.
-fn check(group: &Group, own: &[HostUrl], known: Members) -> Result<(u64, Members)> {
-    let meant = group.initial.values().map(|urls| set(texts(urls)));
-    let meant: BTreeSet<_> = meant.collect();
+/// Checks that the fetched membership matches `--initial-cluster` and that this member has not
+/// started before.
+fn check(config: &Group, own: &[HostUrl], known: Members) -> Result<(u64, Members)> {
+    let configured = config.initial.values().map(|urls| set(texts(urls)));
+    let configured: BTreeSet<_> = configured.collect();
     let members = known.members.values();
-    let there = members.map(|member| set(member.peer_urls.clone()));
-    let there: BTreeSet<_> = there.collect();
-    if meant != there {
-        let said = |all: &BTreeSet<BTreeSet<String>>| {
+    let actual = members.map(|member| set(member.peer_urls.clone()));
+    let actual: BTreeSet<_> = actual.collect();
+    if configured != actual {
+        let describe_urls = |all: &BTreeSet<BTreeSet<String>>| {
             let all = all
                 .iter()
                 .map(|urls| Vec::from_iter(urls.clone()).join("+"));
             all.collect::<Vec<_>>().join(", ")
         };
         return Err(UsageError::new(format!(
-            "--initial-cluster is not the cluster {:x}, which has {} at {}, and {} was given: \
-             add this member there first, and name all of them",
+            "--initial-cluster does not match cluster {:x}, which has {} members at {}, \
+             while the flag lists {}: add this member to the cluster first, and list all \
+             members",
             known.cluster_id,
             known.members.len(),
-            said(&there),
-            said(&meant),
+            describe_urls(&actual),
+            describe_urls(&configured),
         ))
         .into());
     }

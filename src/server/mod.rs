@@ -1,4 +1,4 @@
-//! `kvtool serve`: an etcd server.
+//! `kvtool serve`: server startup and shutdown.
 
 pub(crate) mod discovery;
 pub(crate) mod logging;
@@ -38,21 +38,21 @@ use std::time::Duration;
 use tokio::signal::unix::{Signal, SignalKind, signal};
 use tokio::sync::oneshot;
 
-/// Pause before a keyspace that could not be opened is tried again.
+/// The delay between attempts to open the keyspace.
 const OPEN_PAUSE: Duration = Duration::from_millis(500);
 
-/// Descriptors kept from clients beside those of a store's tables and of other members, for other files and for
-/// ourselves; as etcd does it.
+/// File descriptors reserved for internal use, as in etcd, in addition to those for store tables
+/// and peers.
 const RESERVED_DESCRIPTORS: usize = 150;
 
-/// What systemd is asked for at a time while a start takes long, and the pause before it is asked again.
+/// How far each notification extends systemd's start timeout during a slow start.
 const START_EXTENSION: Duration = Duration::from_secs(60);
 const START_EXTENSION_PAUSE: Duration = Duration::from_secs(20);
 
-/// Serve a keyspace to etcd clients
+/// Run an etcd v3 server
 ///
-/// Every setting is a flag, an environment variable (--data-dir is KVTOOL_DATA_DIR) and a key of
-/// the config file (data-dir). A flag wins over the environment, and that over the file.
+/// Every setting can be given as a flag (--data-dir), an environment variable (KVTOOL_DATA_DIR) or
+/// a config file key (data-dir). Flags override the environment, which overrides the config file.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
@@ -63,21 +63,23 @@ Examples:
   kvtool serve --name a --listen-peer-urls http://10.0.0.5:2380 \\
       --initial-cluster a=http://10.0.0.5:2380,b=http://10.0.0.6:2380,c=http://10.0.0.7:2380
 
-SIGTERM or SIGINT stops the server: it takes no new requests, gives those under way five
-seconds, and closes the data directory. A second signal ends it at once; no acknowledged
-write is lost either way.")]
+On SIGTERM or SIGINT, the server stops accepting requests, gives requests in progress five seconds
+to finish, and closes the data directory. A second signal exits immediately. No acknowledged write
+is lost in either case.")]
 pub struct ServeArgs {
     #[command(flatten)]
     settings: RawSettings,
-    /// YAML file with settings; its keys are the flags
+    /// YAML config file whose keys are the flag names
     #[arg(long, env = "KVTOOL_CONFIG_FILE", value_name = "FILE", value_hint = clap::ValueHint::FilePath)]
     config_file: Option<PathBuf>,
-    /// Print the settings in effect, and where each comes from, as YAML; do not serve
+    /// Print the effective settings as YAML and exit
+    ///
+    /// A comment after each setting shows where its value came from.
     #[arg(long)]
     print_config: bool,
 }
 
-/// Reads the settings, and serves with them.
+/// Runs `kvtool serve`.
 pub async fn run(args: ServeArgs) -> Result<()> {
     let layers = Layers::of_process(&args.settings, args.config_file.as_deref())?;
     let log = Log::validate(&layers)?;
@@ -90,12 +92,12 @@ pub async fn run(args: ServeArgs) -> Result<()> {
     serve(&Settings::validate(&layers)?, None).await
 }
 
-/// Serves until SIGTERM or SIGINT, or until the store fails. A member may have to find those first
-/// that it founds a group with.
+/// Serves until SIGTERM or SIGINT arrives or the store fails. With a `registry`, a new member first
+/// discovers the other initial members.
 pub(crate) async fn serve(settings: &Settings, registry: Option<&Registry>) -> Result<()> {
     abort_on_panic();
     let signals = Signals::listen()?;
-    // Everything that can be refused comes before the data is touched.
+    // Bind first, so that configuration errors surface before the data is touched.
     let ports = bind(settings).await?;
     let outcome = open_and_serve(settings, registry, ports, signals).await;
     fdb::shut_down();
@@ -112,18 +114,18 @@ async fn open_and_serve(
     let name = &settings.options.name;
     let mut others = None;
     let (store, peer_port, links) = match (settings.home.clone(), &settings.group) {
-        (Home::Raft(path), Some(group)) => {
-            let dialer = member::dialer(group);
+        (Home::Raft(path), Some(cluster)) => {
+            let dialer = member::dialer(cluster);
             let opening = async {
-                let group = match (restore_id(&path)?, registry) {
-                    (Some(id), _) => &member::restored(&path, name, group, id, &dialer).await?,
-                    (None, Some(registry)) => &registry.complete(&path, name, group).await?,
-                    (None, None) => group,
+                let cluster = match (restore_id(&path)?, registry) {
+                    (Some(id), _) => &member::restored(&path, name, cluster, id, &dialer).await?,
+                    (None, Some(registry)) => &registry.complete(&path, name, cluster).await?,
+                    (None, None) => cluster,
                 };
                 member::open(
                     path,
                     name,
-                    group,
+                    cluster,
                     dialer.clone(),
                     ports.peers,
                     settings.blocks,
@@ -138,9 +140,9 @@ async fn open_and_serve(
             let links = Links::to_peer_ports(dialer);
             (Store::Raft(raft), Some(port), links)
         }
-        (home, _) => {
+        (backend, _) => {
             let links = Links::to_client_ports(member::speaking(settings.tls.as_ref(), None));
-            (open_store(home, settings.blocks).await?, None, links)
+            (open_store(backend, settings.blocks).await?, None, links)
         }
     };
     let options = Options {
@@ -150,10 +152,10 @@ async fn open_and_serve(
             .group
             .as_ref()
             .zip(others.clone())
-            .map(|(group, others)| Audit {
+            .map(|(cluster, others)| Audit {
                 others,
-                every: group.audit.every,
-                after_compactions: group.audit.after_compactions,
+                every: cluster.audit.every,
+                after_compactions: cluster.audit.after_compactions,
             }),
         scratch: settings.home.scratch(),
         ..settings.options.clone()
@@ -167,13 +169,13 @@ async fn open_and_serve(
     let outcome = serving.run(options, ports.served, stop).await;
     let closed = store.close().await.map_err(Error::from);
     match store.member() {
-        // It does as it was told, and its log says so: an etcd ends like that, too.
+        // A removed member has already logged the reason, and exits successfully, as in etcd.
         Some(member) if member.was_removed() => Ok(()),
         _ => outcome.and(closed.context("cannot close the store")),
     }
 }
 
-/// A server on its store.
+/// A server with an open store.
 struct Serving<'a> {
     settings: &'a Settings,
     store: Store,
@@ -192,15 +194,15 @@ impl Serving<'_> {
         let limits = settings.limits(raise_connection_limit(settings));
         let leadership = self.store.member().map(|raft| raft.leadership());
         let instance = tokio::select! {
-            // A member may have to get the whole state first.
+            // A member may first have to receive a Raft snapshot.
             opened = extend_start(self.open(options.clone())) => opened.context("cannot open the keyspace")?,
             never = server::attend(&ports.watched, &limits, leadership.clone()) => match never {},
             () = &mut stop => return Ok(()),
         };
-        if let (Some(group), Some(others)) = (&settings.group, &self.others)
-            && group.audit.at_start
+        if let (Some(cluster), Some(others)) = (&settings.group, &self.others)
+            && cluster.audit.at_start
         {
-            // A member with a slow disk is not to keep this one from serving.
+            // Limit the wait, so that a peer with a slow disk cannot delay serving.
             let others = others.within(options.request_timeout);
             tokio::select! {
                 checked = extend_start(check_keyspace(&instance, &others)) => checked?,
@@ -219,11 +221,11 @@ impl Serving<'_> {
             "ready to serve client requests"
         );
         for (listeners, what) in [
-            (&ports.http, "plain HTTP has URLs of its own"),
-            (&ports.watched, "metrics and health have URLs of their own"),
+            (&ports.http, "serving HTTP client requests"),
+            (&ports.watched, "serving metrics and health checks"),
             (
                 &ports.control,
-                "keyspaces are made and deleted at URLs of their own",
+                "serving instance administration requests",
             ),
         ] {
             if !listeners.is_empty() {
@@ -250,14 +252,15 @@ impl Serving<'_> {
             Some(Tenants {
                 rule,
                 open_max,
-                allowance,
+                allowance: tenant_limits,
             }) => {
                 let store = self.store.clone();
                 let taking = self.peer_port.as_ref().map(PeerPort::taking);
                 let options = Options {
-                    // A client port that chooses the keyspace by certificate is no way between servers.
+                    // Writes cannot be forwarded over client ports that select the instance by
+                    // certificate.
                     peers: options.peers.filter(|_| taking.is_some()),
-                    allowance,
+                    allowance: tenant_limits,
                     ..options
                 };
                 let taking = taking.unwrap_or_default();
@@ -267,7 +270,7 @@ impl Serving<'_> {
                 let closing = tokio::spawn(tenants.clone().close_idle(stopped));
                 server::run(ports, tenants, metrics, limits, shutdown).await;
                 drop(stop);
-                closing.await.context("tenants could not be closed")?;
+                closing.await.context("cannot close the tenant instances")?;
             }
         }
         if let Some(port) = &self.peer_port {
@@ -281,17 +284,17 @@ impl Serving<'_> {
         failure.map_or(Ok(()), |reason| Err(anyhow!("{reason}")))
     }
 
-    /// Opens the keyspace. A member of a group waits until enough of the others are there.
+    /// Opens the keyspace. A Raft member retries until the cluster has a quorum.
     async fn open(&self, options: Options) -> Result<Instance, Error> {
-        let mut is_told = false;
+        let mut has_warned = false;
         loop {
             let store = self.store.clone();
             match Instance::open(store, &self.settings.instance, options.clone()).await {
                 Err(error) if self.peer_port.is_some() && is_passing(&error) => {
-                    if !is_told {
-                        tracing::warn!(%error, "waiting until enough members of the group are there");
+                    if !has_warned {
+                        tracing::warn!(%error, "waiting for a quorum of cluster members");
                     }
-                    is_told = true;
+                    has_warned = true;
                     tokio::time::sleep(OPEN_PAUSE).await;
                 }
                 opened => return opened,
@@ -300,24 +303,24 @@ impl Serving<'_> {
     }
 }
 
-/// Refuses a keyspace that differs from that of another member. Who does not answer is not waited for.
+/// Fails if the keyspace differs from that of another member. Unreachable members are skipped.
 async fn check_keyspace(instance: &Instance, others: &Others) -> Result<()> {
     let compared = instance.compare(others).await;
     let compared =
-        compared.context("the members cannot be compared, as --initial-corrupt-check says")?;
+        compared.context("--initial-corrupt-check cannot compare the members")?;
     match compared.is_alike() {
         true => Ok(()),
         false => Err(Error::Store(StoreError::Unreadable(
-            "found data inconsistency with peers: one of the members is damaged, which most often \
-             is the one that no other agrees with; remove that, and add it again with an empty \
-             data directory"
+            "found data inconsistency with peers: one member is corrupt, usually the one \
+             that no other agrees with; remove it and add it again with an empty data \
+             directory"
                 .into(),
         ))
         .into()),
     }
 }
 
-/// Does what may take long before the server is ready, and has systemd wait for it.
+/// Awaits a slow startup step while extending systemd's start timeout.
 pub(crate) async fn extend_start<T>(work: impl Future<Output = T>) -> T {
     let mut work = pin!(work);
     let extension = format!("EXTEND_TIMEOUT_USEC={}", START_EXTENSION.as_micros());
@@ -329,7 +332,7 @@ pub(crate) async fn extend_start<T>(work: impl Future<Output = T>) -> T {
     }
 }
 
-/// Tells systemd how far this server is, where it started it as a service of the type `notify`.
+/// Sends a state notification to systemd, if it started this server as a `Type=notify` service.
 fn notify_init(state: &str) {
     let Some(path) = env::var_os("NOTIFY_SOCKET") else {
         return;
@@ -339,14 +342,14 @@ fn notify_init(state: &str) {
         Some(name) => SocketAddr::from_abstract_name(name),
         None => SocketAddr::from_pathname(OsStr::from_bytes(path)),
     };
-    let told = address
+    let sent = address
         .and_then(|address| UnixDatagram::unbound()?.send_to_addr(state.as_bytes(), &address));
-    if let Err(error) = told {
-        tracing::warn!(%error, state, "cannot tell the init system how far the server is");
+    if let Err(error) = sent {
+        tracing::warn!(%error, state, "failed to notify the init system");
     }
 }
 
-/// Whether an error may be over soon.
+/// Returns whether a retry may succeed.
 fn is_passing(error: &Error) -> bool {
     matches!(
         error,
@@ -372,7 +375,8 @@ fn advertised(settings: &Settings, listeners: &[Listener]) -> Advertised {
             .any(|address| address.ip().is_unspecified())
         {
             tracing::warn!(
-                "clients elsewhere cannot reach the URL they are told: give --advertise-client-urls"
+                "advertising a wildcard address that remote clients cannot reach: set \
+                 --advertise-client-urls"
             );
         }
         client_urls = listeners.iter().map(Listener::url).collect();
@@ -380,14 +384,14 @@ fn advertised(settings: &Settings, listeners: &[Listener]) -> Advertised {
     Advertised {
         client_urls,
         peer_urls: match &settings.group {
-            Some(group) if group.listen.is_empty() => Vec::new(),
-            Some(group) => texts(&group.advertised),
+            Some(cluster) if cluster.listen.is_empty() => Vec::new(),
+            Some(cluster) => texts(&cluster.advertised),
             None => texts(&settings.peer_urls),
         },
     }
 }
 
-/// The ports that a server has bound.
+/// The server's bound listeners.
 struct Bound {
     served: Ports,
     peers: Vec<Listener>,
@@ -395,19 +399,19 @@ struct Bound {
 
 async fn bind(settings: &Settings) -> Result<Bound> {
     let tls = settings.tls.as_ref();
-    let group = settings.group.as_ref();
-    let of_peers = group.and_then(|group| group.tls.as_ref());
+    let cluster = settings.group.as_ref();
+    let of_peers = cluster.and_then(|cluster| cluster.tls.as_ref());
     let mut certificates = tls.into_iter().chain(of_peers);
     if let Some(path) = settings.home.directory()
         && certificates.any(|options| options.self_signed.is_some())
     {
-        // The certificates that a server makes itself are in it, and come before the store.
+        // Self-signed certificates are written to the data directory before the store is opened.
         make_directory(path).map_err(Error::from)?;
     }
-    // Clients' ports come last: whoever finds one of them open finds the others, too.
+    // Bind the client ports last, so that all ports are open once a client port is.
     Ok(Bound {
-        peers: match group {
-            Some(group) => bind_all(&group.listen, of_peers).await?,
+        peers: match cluster {
+            Some(cluster) => bind_all(&cluster.listen, of_peers).await?,
             None => Vec::new(),
         },
         served: Ports {
@@ -439,9 +443,9 @@ async fn bind_all(urls: &[HostUrl], tls: Option<&tls::Options>) -> Result<Vec<Li
     Ok(listeners)
 }
 
-/// Opening reads the disk, which may take a while after a crash, so it gets a thread of its own.
-pub(crate) async fn open_store(home: Home, blocks: BlockCache) -> Result<Store> {
-    let path = match home {
+/// Opens the store. A disk store is opened on a blocking thread, because recovery can be slow.
+pub(crate) async fn open_store(backend: Home, blocks: BlockCache) -> Result<Store> {
+    let path = match backend {
         Home::Memory => return Ok(Store::Memory(Memory::new())),
         Home::Fdb(options) => {
             let opened = Fdb::open(&options).await.map_err(Error::from);
@@ -455,17 +459,17 @@ pub(crate) async fn open_store(home: Home, blocks: BlockCache) -> Result<Store> 
         let opened = Local::open(&path, blocks).map_err(Error::from);
         opened.with_context(|| format!("cannot open the data directory {}", path.display()))
     });
-    Ok(Store::Local(opened.await.context("opening was cut off")??))
+    Ok(Store::Local(opened.await.context("the task opening the data directory failed")??))
 }
 
-/// The signals that end a program.
+/// Listeners for SIGTERM and SIGINT.
 pub(crate) struct Signals {
     terminate: Signal,
     interrupt: Signal,
 }
 
 impl Signals {
-    /// Takes them from now on.
+    /// Installs the signal handlers.
     pub(crate) fn listen() -> Result<Self> {
         let listen = |kind| signal(kind).context("cannot listen for signals");
         Ok(Self {
@@ -474,7 +478,7 @@ impl Signals {
         })
     }
 
-    /// Completes with the next one.
+    /// Waits for the next signal.
     pub(crate) async fn next(&mut self) {
         tokio::select! {
             _ = self.terminate.recv() => {}
@@ -482,10 +486,10 @@ impl Signals {
         }
     }
 
-    /// Completes with the first signal; the second ends the process without waiting for anything.
+    /// Waits for the first signal. A second signal exits the process immediately.
     pub(crate) async fn first(mut self) {
         self.next().await;
-        tracing::info!("stopping; a second signal stops at once");
+        tracing::info!("shutting down; send a second signal to exit immediately");
         tokio::spawn(async move {
             self.next().await;
             std::process::exit(i32::from(EXIT_INTERRUPTED));
@@ -493,8 +497,8 @@ impl Signals {
     }
 }
 
-/// A task that panicked leaves its part of the server in a state nobody thought of; tokio would
-/// serve on with the rest.
+/// Aborts the process on any panic. Otherwise tokio would keep serving with part of the server in
+/// an unknown state.
 fn abort_on_panic() {
     let print = std::panic::take_hook();
     std::panic::set_hook(Box::new(move |panic| {
@@ -503,7 +507,7 @@ fn abort_on_panic() {
     }));
 }
 
-/// Raises the bound on open files as far as it goes, and answers with it; `None`: there is none.
+/// Raises the open file limit to the hard limit and returns it. `None` means unlimited.
 pub(crate) fn raise_file_limit() -> Option<u64> {
     let limit = getrlimit(Resource::Nofile);
     let raised = Rlimit {
@@ -516,7 +520,7 @@ pub(crate) fn raise_file_limit() -> Option<u64> {
     }
 }
 
-/// Raises the bound on open files, and answers how many of them clients may use.
+/// Raises the open file limit and returns the maximum number of client connections.
 fn raise_connection_limit(settings: &Settings) -> usize {
     let current = raise_file_limit();
     let tables = match settings.home {
@@ -524,17 +528,17 @@ fn raise_connection_limit(settings: &Settings) -> usize {
         Home::Fdb(_) | Home::Memory => 0,
     };
     let members = match &settings.group {
-        Some(group) if !group.listen.is_empty() => PEER_CONNECTIONS_MAX,
+        Some(cluster) if !cluster.listen.is_empty() => PEER_CONNECTIONS_MAX,
         _ => 0,
     };
     let files = current.and_then(|files| usize::try_from(files).ok());
     files.map_or(usize::MAX, |files| left_for_clients(files, tables, members))
 }
 
-/// How many of the open files clients may use, beside a store's tables and the connections of other members.
+/// Returns how many descriptors remain for clients after reserving some for store tables and peers.
 fn left_for_clients(files: usize, tables: usize, members: usize) -> usize {
     let left = files.saturating_sub(RESERVED_DESCRIPTORS + tables.min(files / 4));
-    // Where there are few, clients get half of them: members seldom need all of theirs.
+    // With a low limit, clients still get half, because peers rarely use their whole share.
     (left - members.min(left / 2)).max(1)
 }
 
@@ -542,7 +546,7 @@ fn left_for_clients(files: usize, tables: usize, members: usize) -> usize {
 mod tests {
     use super::*;
 
-    /// A store that gets none for its files ends.
+    /// A store fails if it runs out of file descriptors.
     #[test]
     fn clients_leave_descriptors_for_tables_and_members() {
         let left = |files| left_for_clients(files, OPEN_FILES_MAX, PEER_CONNECTIONS_MAX);

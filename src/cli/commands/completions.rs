@@ -1,4 +1,5 @@
-//! Completions and man pages, rendered from the clap tree so that they cannot disagree with it.
+//! Shell completions and man pages, generated from the clap command tree so that they always match
+//! it.
 
 use crate::cli::Cli;
 use anyhow::Result;
@@ -10,7 +11,7 @@ use clap_mangen::{
 };
 use std::io::{self, Write};
 
-/// Print the completions of a shell
+/// Print a shell completion script
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
@@ -18,7 +19,7 @@ Examples:
   kvtool completions zsh >~/.zfunc/_kvtool
   kvtool completions fish >~/.config/fish/completions/kvtool.fish")]
 pub struct CompletionsArgs {
-    /// The shell
+    /// Shell to generate completions for
     shell: Shell,
 }
 
@@ -29,7 +30,11 @@ pub(crate) fn run(args: &CompletionsArgs) -> Result<()> {
     Ok(())
 }
 
-/// Every generated file of the repository: its path and content.
+/// Returns the path and content of every generated file in the repository.
+///
+/// # Errors
+///
+/// Fails if a man page cannot be rendered.
 pub fn files() -> io::Result<Vec<(String, Vec<u8>)>> {
     let mut files = Vec::new();
     for shell in Shell::value_variants() {
@@ -45,8 +50,8 @@ pub fn files() -> io::Result<Vec<(String, Vec<u8>)>> {
 fn man_pages(command: &Command, files: &mut Vec<(String, Vec<u8>)>) -> io::Result<()> {
     let (name, page) = man_page(command.clone())?;
     files.push((format!("man/{name}"), page));
-    let mut verbs = command.get_subcommands().filter(|verb| !verb.is_hide_set());
-    verbs.try_for_each(|verb| man_pages(verb, files))
+    let mut subcommands = command.get_subcommands().filter(|subcommand| !subcommand.is_hide_set());
+    subcommands.try_for_each(|subcommand| man_pages(subcommand, files))
 }
 
 fn completions(shell: Shell) -> Vec<u8> {
@@ -61,7 +66,7 @@ fn man_page(command: Command) -> io::Result<(String, Vec<u8>)> {
         .map(ToString::to_string)
         .unwrap_or_default();
     let with_options = command.get_arguments().next().is_some();
-    let with_verbs = command.has_subcommands();
+    let with_subcommands = command.has_subcommands();
     let environment = render_environment(&command);
     let man = Man::new(command)
         .source(concat!("kvtool ", env!("CARGO_PKG_VERSION")))
@@ -74,7 +79,7 @@ fn man_page(command: Command) -> io::Result<(String, Vec<u8>)> {
     if with_options {
         man.render_options_section(&mut page)?;
     }
-    if with_verbs {
+    if with_subcommands {
         man.render_subcommands_section(&mut page)?;
     }
     environment.to_writer(&mut page)?;
@@ -82,7 +87,7 @@ fn man_page(command: Command) -> io::Result<(String, Vec<u8>)> {
     Ok((man.get_filename(), page))
 }
 
-/// The variables that stand in for flags.
+/// Renders the ENVIRONMENT section.
 fn render_environment(command: &Command) -> Roff {
     let mut page = Roff::new();
     let variables: Vec<_> = command
@@ -91,17 +96,17 @@ fn render_environment(command: &Command) -> Roff {
         .collect();
     if !variables.is_empty() {
         page.control("SH", ["ENVIRONMENT"]);
-        page.text([roman("A flag wins over its variable.")]);
+        page.text([roman("A flag overrides its environment variable.")]);
     }
     for (variable, flag) in variables {
         page.control("TP", []);
         page.text([bold(variable)]);
-        page.text([roman(format!("stands in for --{flag}"))]);
+        page.text([roman(format!("equivalent to --{flag}"))]);
     }
     page
 }
 
-/// The end of a help text: paragraphs, and titled blocks whose lines must stay as they are.
+/// Renders `after_help` text: paragraphs are filled, and titled blocks keep their line breaks.
 fn render_notes(notes: &str) -> Roff {
     let mut page = Roff::new();
     for paragraph in notes.split("\n\n") {

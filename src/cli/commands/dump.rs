@@ -1,4 +1,4 @@
-//! `kvtool dump`: the keys of a range at one revision, streamed.
+//! `kvtool dump`: streams a key range at one revision.
 
 use crate::cli::exit::UsageError;
 use crate::cli::output::encoding::Encoding;
@@ -11,11 +11,11 @@ use anyhow::{Context, Result};
 use clap::Args;
 use std::io::{self, BufWriter};
 
-/// Print the keys and values under a prefix, all as of one revision
+/// Print keys and values at a single revision
 ///
-/// The revision is pinned once, so writes and other dumps do not disturb the answer. Memory
-/// stays flat however large the range is. If the revision is compacted meanwhile, the
-/// dump ends with exit code 4; what was printed so far is incomplete.
+/// The revision is fixed at the start, so concurrent writes do not affect the output. Memory use
+/// does not depend on the size of the range. If the revision is compacted during the dump, the exit
+/// code is 4 and the output is incomplete.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
@@ -24,38 +24,38 @@ Examples:
   kvtool dump --rev 4711 --from a --to m -o json >dump.json
   kvtool dump | jq -r 'select(.version > 100) | .key'
 
-Fields of a record:
-  key or key_base64 or key_hex, value or value_base64 or value_hex (not with --keys-only),
-  create_revision, mod_revision, version, lease (hexadecimal text, absent without one)
+Record fields:
+  key, key_base64 or key_hex; value, value_base64 or value_hex (omitted with --keys-only);
+  create_revision, mod_revision, version, lease (hexadecimal string, omitted without a lease)
 
--o jsonl prints one record per line; json and yaml print one document: revision, and records,
-a list of these.")]
+-o jsonl prints one record per line. -o json and -o yaml print one document with the fields
+revision and records.")]
 pub struct DumpArgs {
-    /// Keys that begin with this text (default: all keys)
+    /// Dump only keys with this prefix [default: all keys]
     #[arg(long, value_name = "TEXT", conflicts_with_all = ["from", "to"])]
     prefix: Option<String>,
-    /// First key
+    /// Start of the range (inclusive)
     #[arg(long, value_name = "KEY")]
     from: Option<String>,
-    /// First key that is not part of the dump any more
+    /// End of the range (exclusive)
     #[arg(long, value_name = "KEY")]
     to: Option<String>,
-    /// Read as of this revision (default: the current one)
+    /// Revision to read [default: the current revision]
     #[arg(long, value_name = "REVISION", value_parser = clap::value_parser!(i64).range(1..))]
     rev: Option<i64>,
-    /// Leave the values out
+    /// Omit values
     #[arg(long)]
     keys_only: bool,
-    /// Stop after so many keys
+    /// Maximum number of keys to print
     #[arg(long, value_name = "KEYS", value_parser = clap::value_parser!(u64).range(1..=i64::MAX as u64))]
     limit: Option<u64>,
-    /// Most keys in one request, for servers that cannot stream a range
+    /// Maximum keys per request if the server cannot stream
     #[arg(long, value_name = "KEYS", default_value_t = PAGE_KEYS_MAX, value_parser = clap::value_parser!(u32).range(1..))]
     page_size: u32,
-    /// Format of the records
+    /// Output format
     #[arg(short = 'o', long = "output", visible_alias = "format", value_name = "FORMAT", value_enum, default_value_t = RecordFormat::Jsonl)]
     format: RecordFormat,
-    /// How keys and values are written in jsonl, json and yaml
+    /// Encoding of keys and values in jsonl, json and yaml
     #[arg(long, value_enum, default_value_t = Encoding::Auto)]
     encoding: Encoding,
     #[command(flatten)]
@@ -71,7 +71,7 @@ impl DumpArgs {
         let to = self.to.as_deref().unwrap_or_default();
         if !to.is_empty() && from >= to {
             return Err(UsageError::new(format!(
-                "no key can be between --from {from} and --to {to}"
+                "the range is empty: --from {from} must sort before --to {to}"
             ))
             .into());
         }
@@ -90,7 +90,7 @@ pub(crate) async fn run(args: DumpArgs) -> Result<()> {
     };
     let mut scan = Scan::open(&dialer, request).await?;
     let bar = progress::keys();
-    // Nobody but the bar needs it.
+    // Only the progress bar needs the count.
     if !bar.is_hidden()
         && let Ok(count) = scan.count().await
     {

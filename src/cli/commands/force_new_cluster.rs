@@ -1,4 +1,4 @@
-//! `kvtool force-new-cluster`: a cluster of one, from what one member has.
+//! `kvtool force-new-cluster`: turns a surviving member into a single-member cluster.
 
 use crate::cli::output::OutputArgs;
 use crate::error::Error;
@@ -8,33 +8,34 @@ use clap::Args;
 use serde::Serialize;
 use std::path::PathBuf;
 
-/// Make the only member that is left a cluster of one
+/// Turn a surviving member into a single-member cluster
 ///
-/// For a cluster that has lost more than half of its members for good. Their disks are not needed.
-/// The server must not run; start it as before afterwards, and add other members.
+/// Use this when a cluster has permanently lost its quorum. The other members' disks are not
+/// needed. Stop the server first. Afterwards, start it as before and add new members.
 ///
-/// What may be lost: writes that the other members have acknowledged and this one has never heard
-/// of. If several members are left, run this with --dry-run on each of them, and then without it on
-/// the one with the largest last_term; if several have that, the one of them with the largest
-/// last_index. What this member has and did not know to be committed is kept, whether or not it was
-/// ever acknowledged.
+/// Writes that the other members acknowledged but this member never received are lost. Entries that
+/// this member has but did not know to be committed are kept, whether or not they were
+/// acknowledged.
+///
+/// If several members survive, run with --dry-run on each, and choose the one with the highest
+/// last_term. Break ties by the highest last_index.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
   kvtool force-new-cluster --data-dir /var/lib/kvtool --dry-run
   kvtool force-new-cluster --data-dir /var/lib/kvtool
 
-Never start the others again with their old data directories: enough of them would go on as the
-cluster that they were. Empty the directories, and add them anew with `kvtool member add`.
+Never restart the other members with their old data directories: a quorum of them would continue as
+the old cluster. Empty their directories and add them again with `kvtool member add`.
 
-Fields of JSON and YAML:
-  dry_run, cluster_id, member_id, name, removed (ids), last_term, last_index, uncertain (entries that
-  are kept and were not known to be committed); ids are hexadecimal text")]
+JSON and YAML fields:
+  dry_run, cluster_id, member_id, name, removed (IDs), last_term, last_index, uncertain (kept
+  entries that were not known to be committed); IDs are hexadecimal strings")]
 pub struct ForceArgs {
-    /// The directory of the member
+    /// Data directory of the surviving member
     #[arg(long, value_name = "DIR", env = "KVTOOL_DATA_DIR")]
     data_dir: PathBuf,
-    /// Say what would become of it, and change nothing
+    /// Show the result without changing anything
     #[arg(long)]
     dry_run: bool,
     #[command(flatten)]
@@ -54,24 +55,24 @@ struct Report {
 }
 
 pub(crate) fn run(args: &ForceArgs) -> Result<()> {
-    let survivor = force_new_cluster(&args.data_dir, args.dry_run).map_err(Error::from);
-    let survivor = survivor.context("no new cluster was made")?;
-    let survivor = survivor.context("this member knows of no others: nothing was changed")?;
-    args.output.print(&Report::of(survivor, args.dry_run), draw)
+    let forced = force_new_cluster(&args.data_dir, args.dry_run).map_err(Error::from);
+    let forced = forced.context("no new cluster was created")?;
+    let forced = forced.context("this member has no other members to remove: nothing was changed")?;
+    args.output.print(&Report::of(forced, args.dry_run), draw)
 }
 
 impl Report {
-    fn of(survivor: Survivor, dry_run: bool) -> Self {
-        let removed = survivor.removed.iter();
+    fn of(forced: Survivor, dry_run: bool) -> Self {
+        let removed = forced.removed.iter();
         Self {
             dry_run,
-            cluster_id: format!("{:x}", survivor.cluster_id),
-            member_id: format!("{:x}", survivor.member.id),
+            cluster_id: format!("{:x}", forced.cluster_id),
+            member_id: format!("{:x}", forced.member.id),
             removed: removed.map(|member| format!("{:x}", member.id)).collect(),
-            name: survivor.member.name,
-            last_term: survivor.last_term,
-            last_index: survivor.last_index,
-            uncertain: survivor.uncertain,
+            name: forced.member.name,
+            last_term: forced.last_term,
+            last_index: forced.last_index,
+            uncertain: forced.uncertain,
         }
     }
 }
@@ -83,9 +84,9 @@ fn draw(report: &Report) -> String {
     };
     format!(
         "{} ({}) {is} the only member of the cluster {}.\n\
-         Removed: {}. Never start them again with their data.\n\
-         Kept: all up to entry {} of term {}; it was not known of the last {} whether they were committed.\n\
-         Lost: whatever the others have acknowledged behind that.",
+        Removed: {}. Never restart them with their old data.\n\
+        Kept: all entries up to index {} of term {}; the last {} were not known to be committed.\n\
+        Lost: any later writes that the other members acknowledged.",
         report.member_id,
         report.name,
         report.cluster_id,

@@ -1,4 +1,4 @@
-//! `kvtool instance`: the keyspaces that one server keeps for many.
+//! `kvtool instance`: manages the instances of a multi-tenant server.
 
 use crate::cli::exit::{UsageError, is_passing};
 use crate::cli::output::encoding::{NAME_CHARS_MAX, printable};
@@ -20,16 +20,16 @@ use std::time::Duration;
 use tonic::transport::{Channel, Endpoint};
 use tonic::{Request, Response, Status};
 
-/// Show, make, delete and bound the keyspaces that a server keeps for others
+/// List, create, limit and delete instances
 ///
-/// Each keyspace is one instance: with --instance-from a server opens that which a client's
-/// certificate names. These verbs ask a running server at its --listen-control-urls; on stores that
-/// servers share, any of them will do. What is allowed is kept with the instance, and every server
-/// that has it open obeys within a second.
+/// An instance is an isolated keyspace. With --instance-from, a server selects the instance from
+/// each client's certificate. These subcommands connect to a running server's
+/// --listen-control-urls. If several servers share a store, any of them will do. Limits are stored
+/// with the instance, and every server that has it open applies them within a second.
 ///
-/// A keyspace that has reached its size refuses writes as a full etcd does, and stays so after it
-/// was given more until its owner has cleared the alarm (`etcdctl alarm disarm`). What is asked
-/// beyond its rates is refused as etcd refuses too many requests; each server counts by itself.
+/// An instance that reaches its size limit rejects writes, like a full etcd. After the limit is
+/// raised, its owner must clear the alarm (`etcdctl alarm disarm`). Requests above a rate limit
+/// fail with etcd's "too many requests" error. Each server counts rates separately.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
@@ -42,9 +42,10 @@ Examples:
   kvtool instance list -o json | jq -r '.instances[] | select(.open).name'
   kvtool instance delete team-a --yes
 
-Fields of JSON and YAML:
+JSON and YAML fields:
   instances (each with name, open, revision, keys, size_bytes, quota_bytes, requests_per_second,
-  write_bytes_per_second; null: not known, or not bounded); deleted (the name) for delete")]
+  write_bytes_per_second; null means unknown or unlimited)
+  delete prints only deleted (the instance name)")]
 pub struct InstanceArgs {
     #[command(subcommand)]
     action: Action,
@@ -52,14 +53,18 @@ pub struct InstanceArgs {
 
 #[derive(Debug, Subcommand)]
 enum Action {
-    /// Show all of them
+    /// List all instances
+    #[command(after_help = "Examples:\n  kvtool instance list -o json")]
     List {
         #[command(flatten)]
         common: Common,
     },
-    /// Make one before its owner first calls
+    /// Create an instance before its first client connects
+    #[command(after_help = "\
+Examples:
+  kvtool instance create team-a --size 2GiB --requests 500")]
     Create {
-        /// Its name, as certificates name it
+        /// Instance name, as it appears in client certificates
         #[arg(value_name = "NAME")]
         name: String,
         #[command(flatten)]
@@ -67,9 +72,13 @@ enum Action {
         #[command(flatten)]
         common: Common,
     },
-    /// Show what one is allowed, and change it
+    /// Show or change the limits of an instance
+    #[command(after_help = "\
+Examples:
+  kvtool instance quota team-a
+  kvtool instance quota team-a --size 4GiB --requests none")]
     Quota {
-        /// Its name
+        /// Instance name
         #[arg(value_name = "NAME")]
         name: String,
         #[command(flatten)]
@@ -77,12 +86,15 @@ enum Action {
         #[command(flatten)]
         common: Common,
     },
-    /// Delete one with all that it holds; whoever works there begins anew with an empty one
+    /// Delete an instance and all its data
+    ///
+    /// Clients that keep using it get a new, empty instance.
+    #[command(after_help = "Examples:\n  kvtool instance delete team-a --yes")]
     Delete {
-        /// Its name
+        /// Instance name
         #[arg(value_name = "NAME")]
         name: String,
-        /// Do not ask
+        /// Do not ask for confirmation
         #[arg(long)]
         yes: bool,
         #[command(flatten)]
@@ -92,26 +104,30 @@ enum Action {
 
 #[derive(Debug, Args)]
 struct Bounds {
-    /// Bytes that its keys, values and their history may take, such as 2GiB; none is no bound, and
-    /// default what the server has in --instances-size
+    /// Size limit, such as 2GiB
+    ///
+    /// Covers keys, values and history. "none" removes the limit, and "default" uses the server's
+    /// --instances-size.
     #[arg(long, value_name = "BYTES", value_parser = or_default(limit::size))]
     size: Option<Said>,
-    /// Requests that one server admits in a second; none is no bound, and default what the server has
-    /// in --instances-requests
+    /// Requests per second, per server
+    ///
+    /// "none" removes the limit, and "default" uses the server's --instances-requests.
     #[arg(long, value_name = "COUNT", value_parser = or_default(limit::count))]
     requests: Option<Said>,
-    /// Bytes of writes that one server admits in a second, such as 4MiB; none is no bound, and default
-    /// what the server has in --instances-write-bytes
+    /// Bytes written per second, per server, such as 4MiB
+    ///
+    /// "none" removes the limit, and "default" uses the server's --instances-write-bytes.
     #[arg(long, value_name = "BYTES", value_parser = or_default(limit::size))]
     write_bytes: Option<Said>,
 }
 
-/// What is said of one bound.
+/// The value of a limit flag.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Said {
-    /// So much; 0 is no bound.
+    /// An explicit limit. 0 means unlimited.
     Bound(u64),
-    /// What the server's flags say.
+    /// The default from the server's flags.
     Default,
 }
 
@@ -119,7 +135,7 @@ enum Said {
 struct Common {
     #[command(flatten)]
     output: OutputArgs,
-    /// Where the server listens for this: unix://PATH or http://127.0.0.1:PORT
+    /// Control URL: unix://PATH or http://127.0.0.1:PORT
     #[arg(
         long,
         env = "KVTOOL_CONTROL_URL",
@@ -127,7 +143,7 @@ struct Common {
         value_name = "URL"
     )]
     control_url: HostUrl,
-    /// Longest wait for the answer
+    /// Timeout for the request
     #[arg(long, value_name = "DURATION", default_value = "60s", value_parser = duration::parse)]
     command_timeout: Duration,
 }
@@ -158,8 +174,8 @@ pub(crate) async fn run(args: InstanceArgs) -> Result<()> {
     match args.action {
         Action::List { common } => {
             let mut client = common.connect().await?;
-            let answer = client.list(common.request(ListRequest {})).await?;
-            let instances = answer.into_inner().instances;
+            let response = client.list(common.request(ListRequest {})).await?;
+            let instances = response.into_inner().instances;
             let instances = instances.into_iter().map(row).collect();
             common.output.print(&Report { instances }, draw)
         }
@@ -174,7 +190,7 @@ pub(crate) async fn run(args: InstanceArgs) -> Result<()> {
                 name,
             };
             let made = client.create(common.request(request)).await;
-            common.print(settled(made, "nothing was made")?)
+            common.print(settled(made, "no instance was created")?)
         }
         Action::Quota {
             name,
@@ -190,7 +206,7 @@ pub(crate) async fn run(args: InstanceArgs) -> Result<()> {
                 default_write_bytes_per_second: bounds.write_bytes == Some(Said::Default),
             };
             let changed = client.allow(common.request(request)).await;
-            common.print(settled(changed, &format!("nothing was changed of {name}"))?)
+            common.print(settled(changed, &format!("{name} was not changed"))?)
         }
         Action::Delete { name, yes, common } => {
             if !yes {
@@ -203,43 +219,44 @@ pub(crate) async fn run(args: InstanceArgs) -> Result<()> {
             let deleted = Deleted { deleted: name };
             common
                 .output
-                .print(&deleted, |it| format!("{} is deleted", it.deleted))
+                .print(&deleted, |it| format!("deleted {}", it.deleted))
         }
     }
 }
 
-/// What a server answers to a change, or that this is `undone`: who has no answer cannot tell.
-fn settled<T>(answer: Result<Response<T>, Status>, undone: &str) -> Result<T> {
-    let said = match &answer {
+/// Unwraps the response to a change. A definite failure gets the context `undone`. After a
+/// transient failure, the outcome is unknown.
+fn settled<T>(response: Result<Response<T>, Status>, undone: &str) -> Result<T> {
+    let message = match &response {
         Err(status) if is_passing(status) => "the outcome is unknown, see `kvtool instance list`",
         _ => undone,
     };
-    Ok(answer.context(said.to_owned())?.into_inner())
+    Ok(response.context(message.to_owned())?.into_inner())
 }
 
-/// Lets somebody at a terminal type the name of what is to be deleted.
+/// Asks the user to confirm a deletion by typing the instance name.
 fn confirm(name: &str) -> Result<()> {
     if !io::stdin().is_terminal() || !io::stderr().is_terminal() {
         return Err(UsageError::new(format!(
-            "{name} would be deleted with all that it holds: confirm that with --yes"
+            "this would delete {name} and all its data: confirm with --yes"
         ))
         .into());
     }
     let mut errors = io::stderr().lock();
     write!(
         errors,
-        "{name} will be deleted with all that it holds. Type its name to go on: "
+        "This will delete {name} and all its data. Type its name to confirm: "
     )?;
     errors.flush()?;
     let mut typed = String::new();
     io::stdin().lock().read_line(&mut typed)?;
     match typed.trim() == name {
         true => Ok(()),
-        false => Err(UsageError::new("that is not its name: nothing was deleted").into()),
+        false => Err(UsageError::new("the name does not match: nothing was deleted").into()),
     }
 }
 
-/// Takes what `parse` does, and `default`.
+/// Extends `parse` to accept `default`.
 fn or_default(
     parse: fn(&str) -> Result<u64, String>,
 ) -> impl Fn(&str) -> Result<Said, String> + Clone {
@@ -253,7 +270,7 @@ fn or_default(
 
 impl Bounds {
     fn allowance(&self) -> Allowance {
-        let bound = |said: Option<Said>| match said {
+        let bound = |value: Option<Said>| match value {
             Some(Said::Bound(bound)) => Some(bound),
             Some(Said::Default) | None => None,
         };
@@ -269,8 +286,8 @@ impl Common {
     async fn connect(&self) -> Result<InstancesClient<Channel>> {
         let url = &self.control_url;
         if !url.is_private() {
-            let sentence = format!("{url}: write unix://PATH or http://127.0.0.1:PORT");
-            return Err(UsageError::new(sentence).into());
+            let message = format!("{url} is not a control URL: use unix://PATH or http://127.0.0.1:PORT");
+            return Err(UsageError::new(message).into());
         }
         let connected = match Endpoint::from_shared(url.to_string()) {
             Ok(endpoint) => {
@@ -284,7 +301,8 @@ impl Common {
         let channel = connected.map_err(|error| {
             let cause = error.source().map_or_else(|| chain(&error), chain);
             ConnectError::new(format!(
-                "cannot reach {url} ({cause}): check that a server has it in --listen-control-urls"
+                "cannot reach {url} ({cause}): check that it is in a server's \
+                 --listen-control-urls"
             ))
         })?;
         Ok(InstancesClient::new(channel).max_decoding_message_size(usize::MAX))
@@ -303,16 +321,16 @@ impl Common {
 }
 
 fn row(instance: v1::Instance) -> Row {
-    let allowance = instance.allowance.unwrap_or_default();
+    let limits = instance.allowance.unwrap_or_default();
     Row {
         name: instance.name,
         open: instance.open,
         revision: instance.revision,
         keys: instance.keys,
         size_bytes: instance.size_bytes,
-        quota_bytes: allowance.size_bytes,
-        requests_per_second: allowance.requests_per_second,
-        write_bytes_per_second: allowance.write_bytes_per_second,
+        quota_bytes: limits.size_bytes,
+        requests_per_second: limits.requests_per_second,
+        write_bytes_per_second: limits.write_bytes_per_second,
     }
 }
 
@@ -350,23 +368,23 @@ mod tests {
     use super::*;
     use crate::cli::exit::sentence;
 
-    /// Whoever deletes a keyspace again may delete the new one of that name.
+    /// A user who wrongly retried a deletion could delete a new instance with the same name.
     #[test]
-    fn a_change_without_an_answer_is_not_said_to_be_undone() {
-        let said = |status| {
+    fn transient_failure_reports_an_unknown_outcome() {
+        let message = |status| {
             let failed = settled::<()>(Err(status), "a was not deleted");
             sentence(&failed.unwrap_err())
         };
         for status in [Status::deadline_exceeded(""), Status::unavailable("")] {
-            let said = said(status);
-            assert!(said.starts_with("the outcome is unknown"), "{said}");
+            let message = message(status);
+            assert!(message.starts_with("the outcome is unknown"), "{message}");
         }
-        let said = said(Status::not_found("there is none"));
-        assert_eq!(said, "a was not deleted: there is none");
+        let message = message(Status::not_found("there is none"));
+        assert_eq!(message, "a was not deleted: there is none");
     }
 
     #[test]
-    fn a_name_cannot_break_the_table() {
+    fn control_characters_in_names_are_escaped() {
         let instance = v1::Instance {
             name: "a\nb\u{1b}[0m".to_owned(),
             ..v1::Instance::default()

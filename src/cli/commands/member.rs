@@ -1,4 +1,4 @@
-//! `kvtool member` and `kvtool move-leader`: who belongs to the cluster, and who leads it.
+//! `kvtool member` and `kvtool move-leader`: membership changes and leadership transfer.
 
 use crate::cli::exit::UsageError;
 use crate::cli::output::encoding::{NAME_CHARS_MAX, printable};
@@ -14,10 +14,10 @@ use anyhow::Result;
 use clap::{Args, Subcommand};
 use serde::Serialize;
 
-/// Show and change the members of the cluster
+/// List and change the members of the cluster
 ///
-/// Changes are checked as etcd checks them: one that could cost the cluster its quorum is refused,
-/// and the exit code is 3 or 4. An id that was removed does not come back.
+/// As in etcd, a change that could cost the cluster its quorum is rejected, with exit code 3 or 4.
+/// The ID of a removed member cannot be reused.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
@@ -27,13 +27,13 @@ Examples:
   kvtool member remove 8211f1d0f64f3269
   kvtool member list -o json | jq -r '.members[].client_urls[]'
 
-To replace a member whose disk is lost: remove it, add it with the same peer URLs, and start it with
-an empty data directory and --initial-cluster-state existing. Remove first: a member that is down
-and one that is new are two that are missing.
+To replace a member that has lost its disk, remove it, add it with the same peer URLs, and start it
+with an empty data directory and --initial-cluster-state existing. Always remove it first: otherwise
+both the failed member and the new one count as unavailable for quorum.
 
-Fields of JSON and YAML:
-  cluster_id, member_id (whom the command was about; null for list), members (each with id, name,
-  started, learner, peer_urls, client_urls); ids are hexadecimal text")]
+JSON and YAML fields:
+  cluster_id, member_id (the affected member; null for list), members (each with id, name,
+  started, learner, peer_urls, client_urls); IDs are hexadecimal strings")]
 pub struct MemberArgs {
     #[command(subcommand)]
     action: Action,
@@ -41,44 +41,53 @@ pub struct MemberArgs {
 
 #[derive(Debug, Subcommand)]
 enum Action {
-    /// Show the members
+    /// List the members
+    #[command(after_help = "Examples:\n  kvtool member list -o json")]
     List {
         #[command(flatten)]
         common: Common,
     },
-    /// Let one more server join; it is started afterwards
+    /// Add a member; start its server afterwards
+    #[command(after_help = "\
+Examples:
+  kvtool member add --peer-urls http://10.0.0.4:2380 --learner")]
     Add {
-        /// Where the others will reach it
+        /// Peer URLs of the new member
         #[arg(long, value_name = "URL,...", value_delimiter = ',', required = true)]
         peer_urls: Vec<String>,
-        /// Without a vote, until it is promoted
+        /// Add it as a learner, which cannot vote until promoted
         #[arg(long)]
         learner: bool,
         #[command(flatten)]
         common: Common,
     },
-    /// Remove a member for good; its server ends
+    /// Remove a member permanently; its server exits
+    #[command(after_help = "Examples:\n  kvtool member remove 8211f1d0f64f3269")]
     Remove {
-        /// The member
+        /// Member ID in hexadecimal
         #[arg(value_name = "ID", value_parser = id)]
         id: u64,
         #[command(flatten)]
         common: Common,
     },
-    /// Tell the others where to reach a member from now on
+    /// Change the peer URLs of a member
+    #[command(after_help = "\
+Examples:
+  kvtool member update 8211f1d0f64f3269 --peer-urls http://10.0.0.9:2380")]
     Update {
-        /// The member
+        /// Member ID in hexadecimal
         #[arg(value_name = "ID", value_parser = id)]
         id: u64,
-        /// Its URLs, in the place of all it had
+        /// New peer URLs, which replace the old ones
         #[arg(long, value_name = "URL,...", value_delimiter = ',', required = true)]
         peer_urls: Vec<String>,
         #[command(flatten)]
         common: Common,
     },
-    /// Give a learner that has caught up a vote
+    /// Promote a caught-up learner to a voting member
+    #[command(after_help = "Examples:\n  kvtool member promote 8211f1d0f64f3269")]
     Promote {
-        /// The learner
+        /// Learner ID in hexadecimal
         #[arg(value_name = "ID", value_parser = id)]
         id: u64,
         #[command(flatten)]
@@ -86,7 +95,7 @@ enum Action {
     },
 }
 
-/// How to ask, and how to answer.
+/// Connection and output flags.
 #[derive(Debug, Args)]
 pub(crate) struct Common {
     #[command(flatten)]
@@ -95,19 +104,19 @@ pub(crate) struct Common {
     pub(crate) client: ClientArgs,
 }
 
-/// Let another member lead
+/// Transfer leadership to another member
 ///
-/// The member that leads now is looked for among the endpoints, and asked.
+/// The request goes to the current leader, which must be one of the endpoints.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
   kvtool move-leader 8211f1d0f64f3269
   kvtool move-leader 8211f1d0f64f3269 --endpoints http://10.0.0.1:2379,http://10.0.0.2:2379
 
-Fields of JSON and YAML:
-  from and to: ids as hexadecimal text")]
+JSON and YAML fields:
+  from, to (member IDs as hexadecimal strings)")]
 pub struct MoveLeaderArgs {
-    /// The member that is to lead
+    /// ID of the new leader, in hexadecimal
     #[arg(value_name = "ID", value_parser = id)]
     to: u64,
     #[command(flatten)]
@@ -137,10 +146,10 @@ struct Moved {
     to: String,
 }
 
-/// Ids are hexadecimal wherever people see them.
+/// Parses a hexadecimal member ID.
 fn id(text: &str) -> Result<u64, String> {
     let digits = text.trim_start_matches("0x");
-    u64::from_str_radix(digits, 16).map_err(|_| "a member id is a hexadecimal number".to_owned())
+    u64::from_str_radix(digits, 16).map_err(|_| "a member ID must be a hexadecimal number".to_owned())
 }
 
 fn hexadecimal(id: u64) -> String {
@@ -152,8 +161,8 @@ pub(crate) async fn run(args: MemberArgs) -> Result<()> {
         Action::List { common } => {
             let mut client = Client::connect(&common.client).await?;
             let request = client.request(MemberListRequest { linearizable: true });
-            let answer = client.cluster.member_list(request).await?.into_inner();
-            (common, answer.header, None, answer.members)
+            let response = client.cluster.member_list(request).await?.into_inner();
+            (common, response.header, None, response.members)
         }
         Action::Add {
             peer_urls,
@@ -165,15 +174,15 @@ pub(crate) async fn run(args: MemberArgs) -> Result<()> {
                 peer_ur_ls: peer_urls,
                 is_learner: learner,
             });
-            let answer = client.cluster.member_add(request).await?.into_inner();
-            let added = answer.member.map(|member| member.id);
-            (common, answer.header, added, answer.members)
+            let response = client.cluster.member_add(request).await?.into_inner();
+            let added = response.member.map(|member| member.id);
+            (common, response.header, added, response.members)
         }
         Action::Remove { id, common } => {
             let mut client = Client::connect(&common.client).await?;
             let request = client.request(MemberRemoveRequest { id });
-            let answer = client.cluster.member_remove(request).await?.into_inner();
-            (common, answer.header, Some(id), answer.members)
+            let response = client.cluster.member_remove(request).await?.into_inner();
+            (common, response.header, Some(id), response.members)
         }
         Action::Update {
             id,
@@ -185,14 +194,14 @@ pub(crate) async fn run(args: MemberArgs) -> Result<()> {
                 id,
                 peer_ur_ls: peer_urls,
             });
-            let answer = client.cluster.member_update(request).await?.into_inner();
-            (common, answer.header, Some(id), answer.members)
+            let response = client.cluster.member_update(request).await?.into_inner();
+            (common, response.header, Some(id), response.members)
         }
         Action::Promote { id, common } => {
             let mut client = Client::connect(&common.client).await?;
             let request = client.request(MemberPromoteRequest { id });
-            let answer = client.cluster.member_promote(request).await?.into_inner();
-            (common, answer.header, Some(id), answer.members)
+            let response = client.cluster.member_promote(request).await?.into_inner();
+            (common, response.header, Some(id), response.members)
         }
     };
     let report = Report {
@@ -203,11 +212,11 @@ pub(crate) async fn run(args: MemberArgs) -> Result<()> {
     common.output.print(&report, draw)
 }
 
-/// How a member is started that has not been yet.
+/// Returns instructions for starting the affected member, if it has not started yet.
 fn start(report: &Report) -> Option<String> {
     let is_new = |member: &&Row| Some(&member.id) == report.member_id.as_ref() && !member.started;
     let new = report.members.iter().find(is_new)?;
-    let places = report.members.iter().flat_map(|member| {
+    let entries = report.members.iter().flat_map(|member| {
         let name = match (member.id == new.id, member.started) {
             (true, _) => "NAME",
             (false, true) => &member.name,
@@ -219,8 +228,9 @@ fn start(report: &Report) -> Option<String> {
             .map(move |url| format!("{name}={url}"))
     });
     Some(format!(
-        "\n\nStart it with an empty directory, its own URLs, and\n  --name NAME --initial-cluster-state existing --initial-cluster {}",
-        places.collect::<Vec<_>>().join(","),
+        "\n\nStart it with an empty data directory, its own URLs, and\n  --name NAME \
+         --initial-cluster-state existing --initial-cluster {}",
+        entries.collect::<Vec<_>>().join(","),
     ))
 }
 
@@ -263,34 +273,34 @@ fn draw(report: &Report) -> String {
 pub(crate) async fn move_leader(args: MoveLeaderArgs) -> Result<()> {
     let MoveLeaderArgs { to, common } = args;
     let dialer = Dialer::new(&common.client)?;
-    let mut obstacle = None;
+    let mut last_error = None;
     for endpoint in dialer.endpoints() {
         let (mut client, status) = match ask(&dialer, endpoint).await {
-            Ok(answer) => answer,
+            Ok(response) => response,
             Err(error) => {
-                obstacle = Some(error);
+                last_error = Some(error);
                 continue;
             }
         };
-        let asked = status.header.unwrap_or_default().member_id;
+        let member_id = status.header.unwrap_or_default().member_id;
         if status.leader == 0 {
-            obstacle = Some(Error::NoLeader.into());
+            last_error = Some(Error::NoLeader.into());
             continue;
         }
-        if status.leader != asked {
+        if status.leader != member_id {
             continue;
         }
         let request = client.request(MoveLeaderRequest { target_id: to });
         client.maintenance.move_leader(request).await?;
         let moved = Moved {
-            from: hexadecimal(asked),
+            from: hexadecimal(member_id),
             to: hexadecimal(to),
         };
-        let said = |moved: &Moved| format!("leadership moved from {} to {}", moved.from, moved.to);
-        return common.output.print(&moved, said);
+        let render = |moved: &Moved| format!("leadership moved from {} to {}", moved.from, moved.to);
+        return common.output.print(&moved, render);
     }
-    Err(obstacle.unwrap_or_else(|| {
-        UsageError::new("none of the endpoints leads: name those of all members with --endpoints")
+    Err(last_error.unwrap_or_else(|| {
+        UsageError::new("none of the endpoints is the leader: list all members in --endpoints")
             .into()
     }))
 }
@@ -307,7 +317,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_name_cannot_break_the_table() {
+    fn control_characters_in_names_are_escaped() {
         let member = Member {
             name: "a\nb\u{1b}[0m".to_owned(),
             ..Member::default()

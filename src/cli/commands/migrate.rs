@@ -1,4 +1,4 @@
-//! `kvtool migrate`: the keyspace of a server that goes on serving, copied into another home.
+//! `kvtool migrate`: copies the keyspace of a running server to another backend.
 
 use super::restore_target::{Target, TargetArgs};
 use super::snapshot::{REMOVAL_GRACE, damaged, database, download};
@@ -31,39 +31,45 @@ use std::time::{Duration, Instant};
 use tokio::time::sleep;
 use tonic::Code;
 
-/// Leases asked for at a time.
+/// The number of concurrent lease requests.
 const LEASES_AT_ONCE: usize = 64;
-/// Pause after a server says that it is asked too much.
+/// The delay after a "too many requests" error.
 const BUSY_PAUSE: Duration = Duration::from_secs(1);
-/// How long a server may say that it has sent all changes, and send none, while the last ones are missing: etcds before
-/// 3.5.8 say so too early, and may have much to read first.
+/// How long the source may report that it is caught up without sending the missing events. etcd
+/// before 3.5.8 reports progress too early, and may still have a lot to read.
 const SILENCE_MAX: Duration = Duration::from_secs(300);
 
-/// Copy the keyspace of a running etcd or kvtool into another home
+/// Copy a running etcd or kvtool to another backend
 ///
-/// The server goes on serving meanwhile. What arrives has its revisions, history, leases, users and
-/// roles; members it has not. Run again, this brings what was written since. So to move, run it while
-/// everybody works, stop what writes there, run it once more, and start a server on the new home.
-/// Once that has a server of its own, nothing more is copied into it.
+/// The source keeps serving. The copy includes revisions, history, leases, users and roles, but not
+/// cluster members. Running the command again copies only the new writes.
+///
+/// To migrate, run it once under normal load, stop all writers, run it again, and start a server on
+/// the target. Once a server has opened the target, nothing more can be copied to it.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
   kvtool migrate --endpoints http://10.0.0.5:2379 --data-dir /var/lib/kvtool
   kvtool migrate --endpoints http://10.0.0.5:2379 --store fdb --instance prod
 
-The copy begins with a snapshot of the server, so no new home may have a keyspace of that name. What
-was written meanwhile is read from the server's history, so let the server keep that until the last run:
-a kube-apiserver compacts it every five minutes (--etcd-compaction-interval). At the end etcd's hash of
-both is compared. For FoundationDB the snapshot is kept below TMPDIR meanwhile.
+The first run starts from a snapshot, so the target must not already have an instance of that name.
+Later writes are read from the source's history, so keep that history until the last run:
+kube-apiserver compacts it every five minutes (--etcd-compaction-interval). Each run finishes by
+comparing the hashes of both sides. For FoundationDB, the snapshot is stored temporarily in TMPDIR.
 
-Fields of JSON and YAML:
-  revision (the newest one here), source_revision (the newest one there), changes (that this run has
-  brought), leases, compared (false: the server has no hash that can be compared until it is written to)")]
+JSON and YAML fields:
+  revision (of the copy), source_revision, changes (copied by this run), leases, compared (false
+  if the check was skipped, or if the source has no comparable hash until its next write)")]
 pub struct MigrateArgs {
-    /// Do not compare hashes: for these both sides read all that they have, and an etcd takes no writes meanwhile
+    /// Do not compare hashes after copying
+    ///
+    /// Hashing reads all data on both sides, and etcd accepts no writes during that time.
     #[arg(long)]
     skip_hash_check: bool,
-    /// Begin with another snapshot if the server has compacted what the copy of an earlier run lacks
+    /// Start over if the needed history was compacted
+    ///
+    /// Replaces an earlier run's copy with a new snapshot if the source has compacted revisions
+    /// that the copy lacks.
     #[arg(long)]
     anew: bool,
     #[command(flatten)]
@@ -74,12 +80,12 @@ pub struct MigrateArgs {
     client: ClientArgs,
 }
 
-/// What the copy lacks cannot be had any more.
+/// The source has compacted revisions that the copy lacks.
 #[derive(Debug, thiserror::Error)]
 #[error(
-    "the server has compacted its history up to revision {compacted}, and the copy ends at {has}: run this with --anew, \
-     and let the server keep more until the next run (--auto-compaction-retention, or --etcd-compaction-interval of a \
-     kube-apiserver)"
+    "the server has compacted its history up to revision {compacted}, but the copy is at \
+     revision {has}: rerun with --anew, and keep more history until the next run \
+     (--auto-compaction-retention, or kube-apiserver's --etcd-compaction-interval)"
 )]
 struct HistoryGone {
     compacted: i64,
@@ -97,17 +103,17 @@ struct Report {
 
 pub(crate) async fn run(args: MigrateArgs) -> Result<()> {
     let dialer = Dialer::new(&args.client)?;
-    let (home, instance) = args.target.home()?;
+    let (backend, instance) = args.target.home()?;
     let mut source = dialer.connect().await?;
-    // A learner gives a snapshot, and nothing else.
+    // Fail early on a learner, which serves snapshots but nothing else.
     newest(&mut source).await?;
-    let target = Target::open(home, instance).await?;
-    // Whether there is a whole copy, which is kept whatever happens next.
-    let is_whole = Cell::new(false);
+    let target = Target::open(backend, instance).await?;
+    // A complete copy is kept even if a later step fails.
+    let is_complete = Cell::new(false);
     let copying = async {
         let begun = begin(&source, &target).await;
         let begun = begun.context("nothing was copied")?;
-        is_whole.set(true);
+        is_complete.set(true);
         let compare = !args.skip_hash_check;
         match go_on(&dialer, &source, &target, begun, compare).await {
             Err(error) if args.anew && error.is::<HistoryGone>() => {
@@ -123,7 +129,7 @@ pub(crate) async fn run(args: MigrateArgs) -> Result<()> {
         result = interrupted(REMOVAL_GRACE) => result,
         copied = progress::waiting(what, &source, copying) => copied,
     };
-    let closed = target.close(is_whole.get()).await;
+    let closed = target.close(is_complete.get()).await;
     let report = copied?;
     closed?;
     args.output.print(&report, draw)
@@ -138,19 +144,21 @@ fn draw(report: &Report) -> String {
         compared,
     } = report;
     let compared = match compared {
-        true => ", and the hashes agree",
+        true => ", and the hashes match",
         false => "; hashes were not compared",
     };
     let left = match source_revision - revision {
         0 => String::new(),
-        left => format!("\n{left} revisions were written meanwhile: run this again to bring them"),
+        left => format!("\n{left} revisions were written during the copy: run the command again to copy \
+             them"),
     };
     format!(
         "copied {changes} changes and {leases} leases, up to revision {revision}{compared}{left}"
     )
 }
 
-/// Begins with a snapshot of the server, unless there is a keyspace already. Answers with the changes in it.
+/// Restores a snapshot of the source unless a copy already exists. Returns the number of changes
+/// restored.
 async fn begin(source: &Client, target: &Target) -> Result<Option<usize>> {
     let (store, name) = (&target.store, &target.instance);
     if has_copy(store, name).await? {
@@ -160,10 +168,10 @@ async fn begin(source: &Client, target: &Target) -> Result<Option<usize>> {
     fill(target, snapshot).await.map(Some)
 }
 
-/// Gives up a copy that nobody has opened, and begins with another snapshot.
+/// Replaces a copy that no server has opened with a new snapshot.
 async fn begin_anew(dialer: &Dialer, source: &Client, target: &Target) -> Result<usize> {
     let mut source = dialer.connect_again(source).await?;
-    // First: until it is here, the former copy is better than none.
+    // Download first, so that the old copy survives if the download fails.
     let snapshot = snapshot(&source, target).await?;
     let (store, name) = (&target.store, &target.instance);
     let prefix = store.instance_prefix(name).await.map_err(Error::from)?;
@@ -175,7 +183,7 @@ async fn begin_anew(dialer: &Dialer, source: &Client, target: &Target) -> Result
     fill(target, snapshot).await
 }
 
-/// Restores a snapshot; answers with the changes in it.
+/// Restores a snapshot and returns the number of changes in it.
 async fn fill(target: &Target, (database, bytes): (Arc<Database>, u64)) -> Result<usize> {
     if let Some(path) = &target.directory {
         check_room_in(path, &database, bytes).await?;
@@ -185,18 +193,18 @@ async fn fill(target: &Target, (database, bytes): (Arc<Database>, u64)) -> Resul
     Ok(restored.changes)
 }
 
-/// A snapshot of the server, in a file without a name, and its length.
+/// Downloads a snapshot to an unnamed temporary file, and returns it with its size.
 async fn snapshot(source: &Client, target: &Target) -> Result<(Arc<Database>, u64)> {
     let directory = &target.scratch;
     let file = tempfile::tempfile_in(directory)
         .with_context(|| format!("cannot write in {}", directory.display()))?;
     let saved = download(source, file.try_clone()?).await;
-    saved.with_context(|| format!("no snapshot could be kept in {}", directory.display()))?;
+    saved.with_context(|| format!("cannot save a snapshot in {}", directory.display()))?;
     let (database, bytes) = database(&file)?;
     Ok((Arc::new(database), bytes))
 }
 
-/// Brings all that was written since the copy began.
+/// Copies everything written since the snapshot or the previous run.
 async fn go_on(
     dialer: &Dialer,
     source: &Client,
@@ -204,7 +212,7 @@ async fn go_on(
     begun: Option<usize>,
     compare: bool,
 ) -> Result<Report> {
-    // A login may have ended whenever something has taken long.
+    // Reconnect after every slow step, because the login may have expired.
     let mut source = dialer.connect_again(source).await?;
     let prefix = target.store.instance_prefix(&target.instance).await;
     let layout = Layout::new(prefix.map_err(Error::from)?);
@@ -213,7 +221,7 @@ async fn go_on(
     catch_up(&mut source, target, &mut mirror).await?;
     source = dialer.connect_again(&source).await?;
     if !has_rules(&mut source, &mirror, begun.is_some()).await? {
-        // Only a snapshot has passwords.
+        // Password hashes are available only from a snapshot.
         let (database, _) = snapshot(&source, target).await?;
         mirror.set_rules(&database).await?;
         source = dialer.connect_again(&source).await?;
@@ -222,7 +230,7 @@ async fn go_on(
     let alarms = source.request(AlarmRequest::default());
     let alarms = source.maintenance.alarm(alarms).await?.into_inner().alarms;
     mirror.set_present(&leases, &alarms).await?;
-    // Leases that have ended before have left deletions.
+    // Copy the deletions caused by leases that have expired in the meantime.
     catch_up(&mut source, target, &mut mirror).await?;
     source = dialer.connect_again(&source).await?;
     Ok(Report {
@@ -234,29 +242,31 @@ async fn go_on(
     })
 }
 
-/// The newest revision of the server, and whose it is.
+/// Returns a header with the source's current revision and cluster ID.
 async fn newest(source: &mut Client) -> Result<ResponseHeader> {
     Ok(header(source, KeyRange::prefix(b"").start).await?)
 }
 
-/// Takes in all that was written until now.
+/// Copies all changes up to the source's current revision.
 async fn catch_up(source: &mut Client, target: &Target, mirror: &mut Mirror<'_>) -> Result<()> {
     let (has, wanted) = (mirror.revision(), newest(source).await?.revision);
     match has.cmp(&wanted) {
         Ordering::Less => {}
         Ordering::Equal => return Ok(()),
         Ordering::Greater => bail!(
-            "the copy is at revision {has} and its server at {wanted}: is it another server, or was it put back?"
+            "the copy is at revision {has} but the server is at {wanted}: is it a different \
+             server, or was it restored from a backup?"
         ),
     }
-    // From what is there already: where that is compacted, a deletion right behind it may be gone.
+    // Watch from the copy's last revision, not the next one: a compaction at the next one may have
+    // dropped its deletions.
     let mut follow = Follow::open(source, KeyRange::prefix(b""), has, false).await?;
     let revision = |event: &Event| event.kv.as_ref().map_or(0, |kv| kv.mod_revision);
-    // Of the last revision there may be more to come.
+    // Events of the last revision are held back, because more may follow.
     let mut events: Vec<Event> = Vec::new();
-    // What the copy's own last revision made of each key, as the server has it.
+    // The source's events for the copy's last revision, used to verify the copy.
     let mut known = HashMap::new();
-    let mut heard = Instant::now();
+    let mut last_event_at = Instant::now();
     while mirror.revision() < wanted {
         let whole = match follow.next().await? {
             Step::StartsAt(compacted) => {
@@ -264,7 +274,7 @@ async fn catch_up(source: &mut Client, target: &Target, mirror: &mut Mirror<'_>)
                 return Err(HistoryGone { compacted, has }.into());
             }
             Step::Events(more) => {
-                heard = Instant::now();
+                last_event_at = Instant::now();
                 let has = mirror.revision();
                 for event in more {
                     match revision(&event).cmp(&has) {
@@ -279,9 +289,10 @@ async fn catch_up(source: &mut Client, target: &Target, mirror: &mut Mirror<'_>)
                 let last = events.last().map_or(0, revision);
                 events.partition_point(|event| revision(event) < last)
             }
-            Step::Reached(reached) if heard.elapsed() > SILENCE_MAX => {
+            Step::Reached(reached) if last_event_at.elapsed() > SILENCE_MAX => {
                 bail!(
-                    "the server says that it has sent all up to revision {reached}, and sent less"
+                    "the server reported progress up to revision {reached} but did not send \
+                     all events"
                 )
             }
             Step::Reached(reached) => events.partition_point(|event| revision(event) <= reached),
@@ -298,8 +309,8 @@ async fn catch_up(source: &mut Client, target: &Target, mirror: &mut Mirror<'_>)
     Ok(())
 }
 
-/// Whether users and roles are as they were. An etcd before 3.5 cannot say, and may have others unless the copy was just
-/// `begun`.
+/// Returns whether the copy's users and roles are current. etcd before 3.5 cannot report that, so
+/// they are assumed stale unless this run took the snapshot (`begun`).
 async fn has_rules(source: &mut Client, mirror: &Mirror<'_>, begun: bool) -> Result<bool> {
     let request = source.request(AuthStatusRequest {});
     match source.auth.auth_status(request).await {
@@ -312,7 +323,7 @@ async fn has_rules(source: &mut Client, mirror: &Mirror<'_>, begun: bool) -> Res
     }
 }
 
-/// What the server says of its leases. One that ends meanwhile has no time left.
+/// Returns the source's leases. A lease that expires during the call has no time left.
 async fn leases(source: &mut Client) -> Result<Vec<Lease>> {
     let request = source.request(LeaseLeasesRequest {});
     let listed = source.lease.lease_leases(request).await?.into_inner();
@@ -321,7 +332,7 @@ async fn leases(source: &mut Client) -> Result<Vec<Lease>> {
         let lease = loop {
             let request = source.request(LeaseTimeToLiveRequest { id, keys: false });
             match client.lease_time_to_live(request).await {
-                // A tenant may have more leases than he may ask for in a second.
+                // A tenant may have more leases than its rate limit allows requests per second.
                 Err(status) if is_too_many(&status) => sleep(BUSY_PAUSE).await,
                 lease => break lease?.into_inner(),
             }
@@ -335,24 +346,25 @@ async fn leases(source: &mut Client) -> Result<Vec<Lease>> {
     asked.buffer_unordered(LEASES_AT_ONCE).try_collect().await
 }
 
-/// Fails if the server has another hash of what is here; `false` if it has none of that, for it has compacted all of it
-/// and remembers at most one from before.
+/// Compares the hashes of the copy and the source, and fails if they differ. Returns `false` if the
+/// source has no comparable hash, because it has compacted that revision and caches at most one
+/// older hash.
 async fn compare_hashes(source: &mut Client, mirror: &Mirror<'_>) -> Result<bool> {
     let revision = mirror.revision();
-    // It reads all that it has, however long that takes.
-    let told = source.maintenance.hash_kv(HashKvRequest { revision });
-    let told = match told.await {
-        Ok(told) => told.into_inner(),
+    // Set no timeout, because the server reads all its data.
+    let response = source.maintenance.hash_kv(HashKvRequest { revision });
+    let response = match response.await {
+        Ok(response) => response.into_inner(),
         Err(status) if is_compacted(&status) => return Ok(false),
         Err(status) => return Err(status.into()),
     };
-    if told.compact_revision < mirror.compacted() || !mirror.has_sources_hash().await? {
+    if response.compact_revision < mirror.compacted() || !mirror.has_sources_hash().await? {
         return Ok(false);
     }
-    match mirror.hash(told.compact_revision).await? == told.hash {
+    match mirror.hash(response.compact_revision).await? == response.hash {
         true => Ok(true),
         false => {
-            Err(damaged("the copy differs from its server: begin again with a new home").into())
+            Err(damaged("the copy differs from its server: start again with an empty target").into())
         }
     }
 }

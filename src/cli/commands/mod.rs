@@ -1,4 +1,4 @@
-//! One module for each subcommand.
+//! One module per subcommand.
 
 pub(crate) mod compact;
 pub mod completions;

@@ -1,4 +1,4 @@
-//! Where a keyspace is brought to that no server has opened yet.
+//! The target of a restore or migration: a store that no server has opened yet.
 
 use crate::cli::exit::UsageError;
 use crate::cli::settings::{FdbArgs, Home};
@@ -15,16 +15,16 @@ use ring::digest::Digest;
 use rustix::fs::statvfs;
 use std::path::{Path, PathBuf};
 
-/// The flags that name one.
+/// The flags that select the target.
 #[derive(Debug, Args)]
 pub struct TargetArgs {
-    /// Home of the keyspace [default: raft]
+    /// Storage backend of the target [default: raft]
     #[arg(long, value_parser = ["raft", "local", "fdb"])]
     store: Option<String>,
-    /// Directory the data will live in [default: ./kvtool.data]
+    /// Data directory of the target [default: ./kvtool.data]
     #[arg(long, value_name = "DIR", value_hint = clap::ValueHint::DirPath)]
     data_dir: Option<String>,
-    /// Name of the keyspace in its store
+    /// Instance (keyspace) to create in the target
     #[arg(
         long,
         value_name = "NAME",
@@ -36,52 +36,53 @@ pub struct TargetArgs {
     fdb: FdbArgs,
 }
 
-/// A home that is open, and what is to be there.
+/// An open target store and the instance to write.
 pub struct Target {
     /// The open store.
     pub store: Store,
-    /// The name of the keyspace in it.
+    /// The instance name.
     pub instance: String,
-    /// Where it is on this machine.
+    /// The data directory, if the backend has one.
     pub directory: Option<PathBuf>,
-    /// Where large files lie for a while.
+    /// The directory for large temporary files.
     pub scratch: PathBuf,
-    /// Nothing was in the directory.
+    /// Whether the data directory was empty.
     pub is_new: bool,
     etcd: Option<Digest>,
 }
 
 impl TargetArgs {
-    /// The home, unless that is a server's, and the name of the keyspace.
+    /// Returns the backend and the instance name. Fails if the directory belongs to a Raft member.
     pub fn home(self) -> Result<(Home, String), UsageError> {
         match Home::given(self.store, self.data_dir, self.fdb)? {
             Home::Memory => Err(UsageError::new(
-                "what is brought into memory is gone at once",
+                "the memory store cannot be a target: its data is lost when the command exits",
             )),
             Home::Raft(path) if Raft::is_member(&path) => Err(UsageError::new(format!(
-                "{} is not empty, and nothing is written over the data of a server: take a new directory",
+                "{} is not empty, and a server's data is never overwritten: use a new \
+                 directory",
                 path.display()
             ))),
-            home => Ok((home, self.instance)),
+            backend => Ok((backend, self.instance)),
         }
     }
 }
 
 impl Target {
-    /// Opens a home, which is made if it is not there.
-    pub async fn open(home: Home, instance: String) -> Result<Self> {
-        let (directory, scratch) = (home.directory().map(Path::to_owned), home.scratch());
+    /// Opens the store, creating it if necessary.
+    pub async fn open(backend: Home, instance: String) -> Result<Self> {
+        let (directory, temp_dir) = (backend.directory().map(Path::to_owned), backend.scratch());
         let etcd = match &directory {
-            Some(path) => etcd_digest(path).context("cannot look at the etcd beside it")?,
+            Some(path) => etcd_digest(path).context("cannot inspect the etcd database next to the data directory")?,
             None => None,
         };
-        let store = server::open_store(home, BlockCache::default()).await?;
-        // Only who has the directory open can tell.
+        let store = server::open_store(backend, BlockCache::default()).await?;
+        // This check is reliable only while the directory is open and locked.
         let is_new =
             directory.is_some() && store.is_new_for(&instance).await.map_err(Error::from)?;
         Ok(Self {
             is_new,
-            scratch,
+            scratch: temp_dir,
             store,
             instance,
             directory,
@@ -89,30 +90,31 @@ impl Target {
         })
     }
 
-    /// Fails when the disk is nearly full: a server on it would end.
+    /// Fails if the disk is nearly full, because a server on the same disk would stop.
     pub fn check_room(&self) -> Result<()> {
         if let Some(path) = &self.directory {
-            check_room(&statvfs(path)?, 0).context("nothing more is written")?;
+            check_room(&statvfs(path)?, 0).context("stopped writing")?;
         }
         Ok(())
     }
 
-    /// Notes that the keyspace was brought here, and is whole.
+    /// Marks the data directory as completely restored.
     pub fn note(&self) -> Result<()> {
         if let Some(path) = &self.directory {
             let noted = note_restored(path, self.etcd.as_ref());
-            noted.context("the keyspace is there, and that could not be noted beside it")?;
+            noted.context("the keyspace was written, but writing its restore marker failed")?;
         }
         Ok(())
     }
 
-    /// Closes the store, and removes a new one unless it `is_whole`.
-    pub async fn close(&self, is_whole: bool) -> Result<()> {
+    /// Closes the store. A newly created store is removed unless `is_complete` is set.
+    pub async fn close(&self, is_complete: bool) -> Result<()> {
         let closed = self.store.close().await.map_err(Error::from);
         if let Some(path) = self.directory.as_deref().filter(|_| self.is_new)
-            && !(is_whole && closed.is_ok())
+            && !(is_complete && closed.is_ok())
         {
-            // It may have filled the disk. Should this fail, too, the first error says more.
+            // The partial copy may have filled the disk. If removal fails too, the first error is
+            // more useful.
             let _ = remove_store(path);
         }
         closed.context("cannot close the store")

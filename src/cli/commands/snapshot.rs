@@ -1,4 +1,4 @@
-//! `kvtool snapshot`: a keyspace as a file of etcd's, and back.
+//! `kvtool snapshot`: saves, inspects and restores snapshots in etcd's file format.
 
 use super::restore_target::{Target, TargetArgs};
 use crate::bolt::{BoltError, Database};
@@ -29,22 +29,23 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
-/// What a file is larger by than whole sectors when its hash stands at its end.
+/// The size of the SHA-256 trailer. A file has one if it exceeds a whole number of sectors by this
+/// much.
 const HASH_BYTES: u64 = 32;
 const SECTOR_BYTES: u64 = 512;
-/// How much of a file is read at a time.
+/// The read buffer size.
 const CHUNK_BYTES: usize = 1 << 20;
-/// The most that a revision is raised by: a thousand years of a million writes a second, and a small part
-/// of all revisions that there can be.
+/// The maximum revision bump: a thousand years at a million writes per second, and still a small
+/// part of the revision range.
 const BUMP_MAX: i64 = i64::MAX >> 8;
-/// How long it may take to remove what an interrupted restore has written.
+/// How long an interrupted restore may take to remove its partial output.
 pub(super) const REMOVAL_GRACE: Duration = Duration::from_secs(60);
 
-/// Save a keyspace to a file, look at one, or restore it
+/// Save, inspect and restore snapshots
 ///
-/// The file is etcd's own: what kvtool saves, etcdutl restores, and what etcdctl has saved from an
-/// etcd, kvtool restores. It has the keys with their history, leases, alarms, users and roles; members
-/// it has not.
+/// Snapshots use etcd's file format: etcdutl can restore kvtool's snapshots, and kvtool can restore
+/// etcd's. A snapshot contains keys and their history, leases, alarms, users and roles, but not
+/// cluster members.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
@@ -53,7 +54,7 @@ Examples:
   kvtool snapshot restore backup.db --data-dir /var/lib/kvtool")]
 pub struct SnapshotArgs {
     #[command(subcommand)]
-    verb: Verb,
+    action: Verb,
 }
 
 #[derive(Debug, Subcommand)]
@@ -63,41 +64,41 @@ enum Verb {
     Restore(Box<RestoreArgs>),
 }
 
-/// Save the keyspace of a server to a file
+/// Save a snapshot of a running server
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
   kvtool snapshot save backup.db
   kvtool snapshot save backup.db --endpoints http://10.0.0.5:2379")]
 struct SaveArgs {
-    /// The file; it is there once it is complete
+    /// Output file, created only when the snapshot is complete
     file: PathBuf,
     #[command(flatten)]
     client: ClientArgs,
 }
 
-/// Say what is in a file
+/// Show the hash, revision and size of a snapshot
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
   kvtool snapshot status backup.db -o json
 
-Fields of JSON and YAML:
-  hash (of all records, as etcdutl computes it), revision, total_keys (live ones), total_size (bytes),
-  version (of the storage)")]
+JSON and YAML fields:
+  hash (of all records, as etcdutl computes it), revision, total_keys (live keys),
+  total_size (bytes), version (storage version)")]
 struct StatusArgs {
-    /// The file
+    /// Snapshot file
     file: PathBuf,
     #[command(flatten)]
     output: OutputArgs,
 }
 
-/// Make a keyspace out of a file
+/// Restore a snapshot to a new keyspace
 ///
-/// The keyspace must have nothing in it: a new directory, or a new instance of a FoundationDB cluster.
-/// A directory is that of a group of one then; start it with `kvtool serve`, and add other members.
-/// Or it is that of one member of a group that begins with what is in the file: give all members with
-/// --initial-cluster, and do the same, with the same file, for each of them.
+/// The target must be empty: a new data directory, or a new instance on FoundationDB. By default,
+/// the directory becomes a single-member cluster: start it with `kvtool serve` and add other
+/// members. To restore a whole cluster instead, list all members in --initial-cluster and restore
+/// the same file for each of them.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
@@ -109,18 +110,25 @@ Examples:
       --initial-cluster a=http://10.0.0.5:2380,b=http://10.0.0.6:2380,c=http://10.0.0.7:2380
   kvtool snapshot restore backup.db --data-dir d --bump-revision 1000000000 --mark-compacted
 
-Fields of JSON and YAML:
-  revision, compacted (-1: none), keys (live ones), changes, leases")]
+JSON and YAML fields:
+  revision, compacted (-1 if never), keys (live keys), changes, leases")]
 struct RestoreArgs {
-    /// The file
+    /// Snapshot file
     file: PathBuf,
-    /// Take a file without a hash at its end, such as the database of an etcd that is not running
+    /// Accept a file that has no integrity hash
+    ///
+    /// Use this to restore the database file of a stopped etcd.
     #[arg(long)]
     skip_hash_check: bool,
-    /// Add so much to the newest revision, so that no client remembers a newer one
+    /// Increase the latest revision by this amount
+    ///
+    /// Choose an amount large enough that no client has seen a newer revision. Requires
+    /// --mark-compacted.
     #[arg(long, value_name = "REVISIONS", default_value_t = 0, value_parser = clap::value_parser!(i64).range(0..=BUMP_MAX), requires = "mark_compacted")]
     bump_revision: i64,
-    /// Compact all that was, so that clients read anew
+    /// Mark all earlier revisions as compacted
+    ///
+    /// This forces clients to reload their caches. Requires --bump-revision.
     #[arg(long, requires = "bump_revision")]
     mark_compacted: bool,
     #[command(flatten)]
@@ -128,11 +136,11 @@ struct RestoreArgs {
     #[command(flatten)]
     target: TargetArgs,
     #[command(flatten)]
-    founders: FoundersArgs,
+    initial_members: FoundersArgs,
 }
 
 pub(crate) async fn run(args: SnapshotArgs) -> Result<()> {
-    match args.verb {
+    match args.action {
         Verb::Save(args) => interruptible(save(&args)).await,
         Verb::Status(args) => {
             let reading = tokio::task::spawn_blocking(move || status(&args));
@@ -144,10 +152,10 @@ pub(crate) async fn run(args: SnapshotArgs) -> Result<()> {
 
 async fn save(args: &SaveArgs) -> Result<()> {
     let shown = args.file.display();
-    // The snapshot takes the place of what is there: of a file that a link leads to, but of no device.
+    // The snapshot replaces the existing file, following symlinks, but must not replace a device.
     let path = args.file.canonicalize().unwrap_or(args.file.clone());
     if path.exists() && !path.is_file() {
-        return Err(UsageError::new(format!("{shown} is no regular file")).into());
+        return Err(UsageError::new(format!("{shown} is not a regular file")).into());
     }
     let client = Client::connect(&args.client).await?;
     let directory = match path.parent() {
@@ -155,7 +163,7 @@ async fn save(args: &SaveArgs) -> Result<()> {
         _ => Path::new("."),
     };
     let made = tempfile::NamedTempFile::new_in(directory);
-    let file = made.with_context(|| format!("cannot write beside {shown}"))?;
+    let file = made.with_context(|| format!("cannot create a temporary file next to {shown}"))?;
     let saved = download(&client, file.reopen()?).await;
     saved.with_context(|| format!("{shown} was not saved"))?;
     file.persist(&path)
@@ -163,36 +171,36 @@ async fn save(args: &SaveArgs) -> Result<()> {
     writeln!(io::stdout(), "saved {shown}").context("cannot write")
 }
 
-/// Writes a snapshot of a server to a file, and looks whether it is whole.
+/// Downloads a snapshot to `file` and verifies its hash.
 pub(super) async fn download(client: &Client, file: File) -> Result<()> {
     let mut maintenance = client
         .maintenance
         .clone()
         .max_decoding_message_size(MESSAGE_LIMIT_BYTES);
-    let answer = maintenance.snapshot(SnapshotRequest {}).await;
-    let blobs = answer.context("the server gives no snapshot")?.into_inner();
+    let response = maintenance.snapshot(SnapshotRequest {}).await;
+    let blobs = response.context("the snapshot request failed")?.into_inner();
     let mut written = file.try_clone()?;
-    // The server may be on the same disk.
+    // Leave free space, because the server may use the same disk.
     receive(blobs, Modest(file)).await?;
-    // This takes long. Who is interrupted meanwhile removes the file all the same.
+    // This is slow, so it runs on a blocking thread. An interrupt can then still remove the file.
     let check = tokio::task::spawn_blocking(move || {
         written.sync_all()?;
         is_hash_right(&mut written)
     });
-    match check.await?.context("cannot write it")? {
+    match check.await?.context("cannot write the snapshot")? {
         Some(true) => Ok(()),
-        _ => Err(damaged("what arrived is not what was sent").into()),
+        _ => Err(damaged("the downloaded snapshot does not match its hash").into()),
     }
 }
 
-/// Writes the messages of a snapshot to a file.
+/// Writes a snapshot stream to a file.
 async fn receive(
     mut blobs: impl Stream<Item = Result<SnapshotResponse, tonic::Status>> + Unpin,
     mut file: impl Write,
 ) -> Result<()> {
-    while let Some(message) = blobs.try_next().await.context("it was cut off")? {
-        file.write_all(&message.blob).context("cannot write it")?;
-        // Where the next one is always there, nobody else would hear of an interruption.
+    while let Some(message) = blobs.try_next().await.context("the snapshot stream was cut off")? {
+        file.write_all(&message.blob).context("cannot write the snapshot")?;
+        // Yield, or a stream that is always ready would keep interrupts from being noticed.
         tokio::task::yield_now().await;
     }
     Ok(())
@@ -260,8 +268,8 @@ struct Report {
     leases: usize,
 }
 
-/// Restores a file, unless `interruption` ends that with an error. Until there is something to remove, nobody listens
-/// for signals, and they end the process in the system's way.
+/// Restores a file, unless `interruption` fails first. No signal handler is installed until there
+/// is something to clean up, so earlier signals kill the process.
 async fn restore_file(
     args: RestoreArgs,
     interruption: impl Future<Output = Result<(Restored, Option<u64>)>>,
@@ -272,30 +280,31 @@ async fn restore_file(
     };
     let (database, bytes, file) = open(&args.file, args.skip_hash_check)?;
     let database = Arc::new(database);
-    let (home, instance) = args.target.home()?;
-    let group = match &home {
+    let (backend, instance) = args.target.home()?;
+    let cluster = match &backend {
         Home::Raft(path) => {
-            let founders = Founders::given(args.founders)?;
-            founders.map(|founders| (founders, path.clone()))
+            let members = Founders::given(args.initial_members)?;
+            members.map(|members| (members, path.clone()))
         }
-        _ if args.founders.are_flags() => {
-            return Err(UsageError::new("--initial-cluster is for --store raft alone").into());
+        _ if args.initial_members.are_flags() => {
+            return Err(UsageError::new("--initial-cluster requires --store raft").into());
         }
         _ => None,
     };
-    // A server on the same disk ends when that is full.
+    // Check for space first, because a server on the same disk would stop if it filled up.
     let check_room = async |path: &Path| check_room_in(path, &database, bytes).await;
-    let new = home.directory().filter(|path| !path.exists());
+    let new = backend.directory().filter(|path| !path.exists());
     if let Some(path) = new {
         let room = check_room(path).await;
         room.context("nothing was restored")?;
     }
-    let target = Target::open(home, instance.clone()).await?;
-    if let Some((_, path)) = &group
+    let target = Target::open(backend, instance.clone()).await?;
+    if let Some((_, path)) = &cluster
         && !target.is_new
     {
         return Err(UsageError::new(format!(
-            "{} is not empty, and all members of a group begin with the same: take a new directory",
+            "{} is not empty, but all members of a cluster must start with the same data: \
+             use a new directory",
             path.display()
         ))
         .into());
@@ -305,13 +314,13 @@ async fn restore_file(
         mark_compacted: args.mark_compacted,
     };
     let restoring = async {
-        // One that was cut off has left a part, which is of no use.
+        // Discard any partial copy left by an interrupted restore.
         has_copy(&target.store, &instance).await?;
         if let Some(path) = &target.directory {
             check_room(path).await?;
         }
         let restored = restore(&target.store, &instance, database.clone(), bump).await?;
-        let digest = match group.is_some() {
+        let digest = match cluster.is_some() {
             true => Some(digest_of(file, bump, instance).await?),
             false => None,
         };
@@ -325,11 +334,11 @@ async fn restore_file(
     let closed = target.close(restored.is_ok()).await;
     let (restored, digest) = restored?;
     closed?;
-    if let Some(((founders, path), digest)) = group.zip(digest) {
-        let (id, group) = member::found_with_state(&founders, digest);
-        let found = move || found_with_state(&path, id, group).map_err(Error::from);
-        let founded = tokio::task::spawn_blocking(found).await?;
-        founded.context("the state was restored, and no group was founded with it")?;
+    if let Some(((members, path), digest)) = cluster.zip(digest) {
+        let (id, cluster) = member::found_with_state(&members, digest);
+        let found = move || found_with_state(&path, id, cluster).map_err(Error::from);
+        let bootstrapped = tokio::task::spawn_blocking(found).await?;
+        bootstrapped.context("the data was restored, but the cluster could not be bootstrapped")?;
     }
     target.note()?;
     let report = Report {
@@ -347,8 +356,8 @@ async fn restore_file(
     })
 }
 
-/// Tells apart what different files, or the same with different flags, are restored to. The whole file is read for
-/// that, on a thread of its own: who is interrupted does not wait for it.
+/// Returns a digest of the file and the flags that affect the restored data. The file is read on a
+/// blocking thread, so that an interrupt does not wait for it.
 async fn digest_of(mut file: File, bump: Bump, instance: String) -> Result<u64> {
     let reading = tokio::task::spawn_blocking(move || -> Result<u64> {
         file.rewind()?;
@@ -370,20 +379,20 @@ async fn digest_of(mut file: File, bump: Bump, instance: String) -> Result<u64> 
     reading.await?
 }
 
-/// Opens a file whose hash is right, or, where that is `optional`, that has none. Answers with the bytes that count,
-/// and with the file itself, too: another one may take its place at the path.
+/// Opens a snapshot and verifies its hash, which may be missing if `optional` is set. Returns the
+/// database, its size and the open file, because the path may be replaced later.
 fn open(path: &Path, optional: bool) -> Result<(Database, u64, File)> {
     let shown = path.display();
     let mut file = File::open(path)
         .map_err(|error| UsageError::new(format!("cannot read {shown}: {error}")))?;
     match is_hash_right(&mut file).with_context(|| format!("cannot read {shown}"))? {
         Some(true) => {}
-        Some(false) => bail!(damaged("the hash at its end is that of another file")),
+        Some(false) => bail!(damaged("the snapshot does not match its hash")),
         None if optional => {}
         None => {
             return Err(UsageError::new(format!(
-                "{shown} has no hash at its end: is it a snapshot? If it is the database of an etcd \
-                 that is not running, add --skip-hash-check"
+                "{shown} has no hash at its end, so it may not be a snapshot. If it is the \
+                 database of a stopped etcd, add --skip-hash-check"
             ))
             .into());
         }
@@ -392,7 +401,7 @@ fn open(path: &Path, optional: bool) -> Result<(Database, u64, File)> {
     Ok((database, bytes, file))
 }
 
-/// What is in a file, and the bytes that count.
+/// Opens the database in a snapshot file, and returns it with its size excluding the hash.
 pub(crate) fn database(file: &File) -> Result<(Database, u64)> {
     let bytes = file.metadata()?.len();
     let bytes = bytes - bytes % SECTOR_BYTES;
@@ -400,7 +409,7 @@ pub(crate) fn database(file: &File) -> Result<(Database, u64)> {
     Ok((database, bytes))
 }
 
-/// Whether the hash at the end of a file is right; `None`: there is none.
+/// Returns whether the file's trailing hash is correct, or `None` if it has no hash.
 fn is_hash_right(file: &mut File) -> Result<Option<bool>> {
     let length = file.seek(SeekFrom::End(0))?;
     if length % SECTOR_BYTES != HASH_BYTES {
@@ -448,17 +457,17 @@ mod tests {
         assert!(restore(i64::MAX).is_err());
     }
 
-    /// Else the process ends without removing what it has written.
+    /// Otherwise the process would exit without removing its partial file.
     #[test]
-    fn a_snapshot_that_arrives_at_once_can_be_interrupted() {
+    fn always_ready_snapshot_stream_can_be_interrupted() {
         let blobs = stream::iter([Ok(SnapshotResponse::default())]);
         let received = receive(blobs, io::sink());
         assert!(received.now_or_never().is_none());
     }
 
-    /// It may have filled the disk of a server. So may one that is interrupted.
+    /// A failed or interrupted restore may have filled a server's disk.
     #[tokio::test]
-    async fn a_restore_that_fails_leaves_its_directory_as_a_new_one() {
+    async fn failed_restore_removes_its_partial_data() {
         let directory = tempfile::tempdir().unwrap();
         let [file, data] = ["db", "data"].map(|name| directory.path().join(name));
         let mut writer = Writer::new(File::create(&file).unwrap()).unwrap();
@@ -477,20 +486,20 @@ mod tests {
             let matches = command.try_get_matches_from(args).unwrap();
             let args = RestoreArgs::from_arg_matches(&matches).unwrap();
             let restored = restore_file(args, interruption).await;
-            let said = format!("{:#}", restored.unwrap_err());
-            assert!(said.contains(expected), "{said}");
+            let message = format!("{:#}", restored.unwrap_err());
+            assert!(message.contains(expected), "{message}");
             assert!(!data.join("data").exists());
         }
     }
 
-    /// Else nobody hears of an interruption until the whole file is read.
+    /// Otherwise an interrupt would go unnoticed until the whole file is read.
     #[test]
-    fn a_restore_can_be_interrupted_while_its_file_is_read_again() {
+    fn restore_can_be_interrupted_while_computing_the_digest() {
         let mut runtime = tokio::runtime::Builder::new_current_thread();
         let runtime = runtime.max_blocking_threads(1).build().unwrap();
         let (done, waits) = mpsc::channel::<()>();
         runtime.block_on(async move {
-            // The only thread that could read is taken until `done` is dropped.
+            // Occupy the only blocking thread until `done` is dropped.
             tokio::task::spawn_blocking(move || waits.recv());
             let file = tempfile::tempfile().unwrap();
             let digest = digest_of(file, Bump::default(), "a".to_owned());
@@ -506,7 +515,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn keyspaces_of_different_names_begin_different_groups() {
+    async fn digest_depends_on_the_instance_name() {
         let file = tempfile::tempfile().unwrap();
         let first = digest(&file, "a").await;
         assert_eq!(digest(&file, "a").await, first);
@@ -514,7 +523,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_file_that_takes_the_place_of_the_one_that_is_restored_begins_another_group() {
+    async fn digest_uses_the_opened_file_even_if_the_path_is_replaced() {
         let directory = tempfile::tempdir().unwrap();
         let (path, new) = (directory.path().join("db"), directory.path().join("new"));
         let save = |bucket| {

@@ -1,4 +1,4 @@
-//! `kvtool status`: what each endpoint says about itself.
+//! `kvtool status`: reports the status of each endpoint.
 
 use crate::cli::exit::status_sentence;
 use crate::cli::output::{OutputArgs, bytes, or_dash, round, table};
@@ -12,11 +12,10 @@ use serde::Serialize;
 use std::time::Instant;
 use tonic::Status;
 
-/// Show version, size, leader, revision and alarms of each endpoint
+/// Show the status of each endpoint
 ///
-/// All endpoints are asked at the same time. One that does not answer gets a row with its
-/// error, and the exit code is 3. With --check it is also where one has an error to tell, such as an
-/// alarm or that nobody leads.
+/// Queries all endpoints concurrently for their version, size, leader, revision and alarms. If an
+/// endpoint does not respond, its row shows the error and the exit code is 3.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
@@ -25,13 +24,15 @@ Examples:
   kvtool status --endpoints http://10.0.0.1:2379,http://10.0.0.2:2379 -o json
   kvtool status -o json | jq -r '.[] | select(.leader) | .endpoint'
 
-Fields of JSON and YAML:
+JSON and YAML fields:
   One record per endpoint:
-  endpoint, error (null when it answered), and, only with an answer: member_id and
-  cluster_id (hexadecimal text), version, db_size_bytes, db_size_in_use_bytes, leader,
+  endpoint, error (null on success), and on success: member_id and
+  cluster_id (hexadecimal strings), version, db_size_bytes, db_size_in_use_bytes, leader,
   learner, raft_term, raft_index, raft_applied_index, revision, alarms, errors, latency_ms")]
 pub struct StatusArgs {
-    /// Fail where a server cannot do all that it is there for
+    /// Exit with code 3 if an endpoint is unhealthy
+    ///
+    /// An endpoint is unhealthy if it reports an error, such as an alarm or a missing leader.
     #[arg(long)]
     check: bool,
     #[command(flatten)]
@@ -45,7 +46,7 @@ struct Row {
     endpoint: String,
     error: Option<String>,
     #[serde(flatten)]
-    answer: Option<Answer>,
+    status: Option<Answer>,
 }
 
 #[derive(Debug, Serialize)]
@@ -76,55 +77,55 @@ pub(crate) async fn run(args: StatusArgs) -> Result<()> {
     )
     .await;
     args.output.print(&rows, |rows| draw(rows))?;
-    let silent = rows.iter().filter(|row| row.answer.is_none()).count();
-    if silent > 0 {
+    let unreachable = rows.iter().filter(|row| row.status.is_none()).count();
+    if unreachable > 0 {
         let all = rows.len();
         return Err(
-            ConnectError::new(format!("{silent} of {all} endpoints gave no status")).into(),
+            ConnectError::new(format!("{unreachable} of {all} endpoints returned no status")).into(),
         );
     }
-    let is_well = |row: &&Row| row.answer.as_ref().is_some_and(|it| it.errors.is_empty());
-    let ill = rows.len() - rows.iter().filter(is_well).count();
-    if args.check && ill > 0 {
+    let is_healthy = |row: &&Row| row.status.as_ref().is_some_and(|it| it.errors.is_empty());
+    let unhealthy = rows.len() - rows.iter().filter(is_healthy).count();
+    if args.check && unhealthy > 0 {
         let all = rows.len();
-        return Err(ConnectError::new(format!("{ill} of {all} endpoints are not well")).into());
+        return Err(ConnectError::new(format!("{unhealthy} of {all} endpoints are unhealthy")).into());
     }
     Ok(())
 }
 
 async fn ask(dialer: &Dialer, endpoint: &Endpoint) -> Row {
-    let (answer, error) = match answer(dialer, endpoint).await {
-        Ok(answer) => (Some(answer), None),
+    let (response, error) = match answer(dialer, endpoint).await {
+        Ok(response) => (Some(response), None),
         Err(error) => {
-            let sentence = match error.downcast_ref::<Status>() {
+            let message = match error.downcast_ref::<Status>() {
                 Some(status) => status_sentence(status),
                 None => error.to_string(),
             };
-            (None, Some(sentence))
+            (None, Some(message))
         }
     };
     Row {
         endpoint: endpoint.url().to_owned(),
         error,
-        answer,
+        status: response,
     }
 }
 
 async fn answer(dialer: &Dialer, endpoint: &Endpoint) -> Result<Answer> {
     let mut client = dialer.connect_to(endpoint).await?;
     let request = client.request(StatusRequest {});
-    let asked = Instant::now();
+    let started = Instant::now();
     let mut status = client.maintenance.status(request).await?.into_inner();
-    let latency = asked.elapsed();
+    let latency = started.elapsed();
     let header = status.header.unwrap_or_default();
     let alarms = match status.is_learner || status.leader == 0 {
-        // Neither can say, and without a leader it would take a while to answer that.
+        // A learner cannot list alarms, and without a leader the request would be slow to fail.
         true => Vec::new(),
         false => {
             let request = client.request(AlarmRequest::default());
             match client.maintenance.alarm(request).await {
-                Ok(answer) => answer.into_inner().alarms,
-                // What it has said holds all the same.
+                Ok(response) => response.into_inner().alarms,
+                // The status itself is still valid.
                 Err(error) => {
                     let error = format!("cannot list alarms: {}", status_sentence(&error));
                     status.errors.push(error);
@@ -147,7 +148,7 @@ async fn answer(dialer: &Dialer, endpoint: &Endpoint) -> Result<Answer> {
         revision: header.revision,
         alarms: alarms
             .iter()
-            // That of member 0 may be about any.
+            // An alarm for member 0 may apply to any member.
             .filter(|alarm| [0, header.member_id].contains(&alarm.member_id))
             .map(|alarm| alarm_name(alarm.alarm))
             .collect(),
@@ -173,7 +174,7 @@ fn draw(rows: &[Row]) -> String {
     );
     let mut errors = String::new();
     for row in rows {
-        let of = |cell: fn(&Answer) -> String| or_dash(row.answer.as_ref().map(cell));
+        let of = |cell: fn(&Answer) -> String| or_dash(row.status.as_ref().map(cell));
         table.add_row([
             row.endpoint.clone(),
             of(|a| a.member_id.clone()),
@@ -187,8 +188,8 @@ fn draw(rows: &[Row]) -> String {
             of(|a| words(&a.alarms)),
             of(|a| format!("{:.1} ms", a.latency_ms)),
         ]);
-        // Sentences do not fit into a column.
-        let own = row.answer.iter().flat_map(|answer| &answer.errors);
+        // Error messages are too long for a column, so they follow the table.
+        let own = row.status.iter().flat_map(|response| &response.errors);
         for error in row.error.iter().chain(own) {
             errors += &match error.contains(&row.endpoint) {
                 true => format!("\n{error}"),
@@ -199,8 +200,8 @@ fn draw(rows: &[Row]) -> String {
     format!("{}\n{errors}", table.draw().trim_end())
 }
 
-fn role(answer: &Answer) -> &'static str {
-    match (answer.leader, answer.learner) {
+fn role(response: &Answer) -> &'static str {
+    match (response.leader, response.learner) {
         (true, _) => "yes",
         (false, true) => "learner",
         (false, false) => "no",

@@ -1,4 +1,4 @@
-//! The flags that say where members find each other.
+//! etcd's `--discovery-*` flags.
 
 use super::flags::{DISCOVERY, DISCOVERY_ENDPOINTS, DISCOVERY_TOKEN};
 use crate::cli::duration;
@@ -9,27 +9,28 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::time::Duration;
 
-/// Pings that come more often end a connection with etcd; its own clients have this bound, too.
+/// The minimum keepalive interval, as in etcd's client. etcd closes connections that ping more
+/// often.
 const KEEPALIVE_MIN: Duration = Duration::from_secs(10);
 
-/// What was given of these flags.
+/// The discovery flags that were set.
 #[derive(Debug, Default, PartialEq)]
 pub(super) struct Discovery(pub(crate) BTreeMap<&'static str, String>);
 
 impl Discovery {
-    /// Whether members are to find each other.
+    /// Returns whether discovery is requested.
     pub(super) fn is_wanted(&self) -> bool {
         self.0.contains_key(DISCOVERY_TOKEN) || self.0.contains_key(DISCOVERY_ENDPOINTS)
     }
 
-    /// The registry where they do; `None`: they are named.
+    /// Returns the discovery registry, or `None` if the members are listed statically.
     pub(super) fn registry(&self, initial_cluster: &str) -> Result<Option<Registry>> {
         if !self.is_wanted() {
             return Ok(None);
         }
         if !initial_cluster.is_empty() {
             bail!(
-                "multiple discovery or bootstrap flags are set: leave out --initial-cluster or \
+                "multiple discovery or bootstrap flags are set: remove --initial-cluster or \
                  --discovery-endpoints"
             );
         }
@@ -46,11 +47,11 @@ impl Discovery {
         let file = |name| word(name).map(PathBuf::from);
         let (cert, key) = (file("discovery-cert"), file("discovery-key"));
         if cert.is_some() != key.is_some() {
-            bail!("--discovery-cert and --discovery-key need each other");
+            bail!("--discovery-cert and --discovery-key must be set together");
         }
         let skips = self.text("discovery-insecure-skip-tls-verify") == "true";
         let is_encrypted = skips || self.text("discovery-insecure-transport") == "false";
-        // A scheme says more than these flags.
+        // An explicit scheme overrides these flags.
         let url = |endpoint: &str| match is_encrypted && !endpoint.contains("://") {
             true => format!("https://{endpoint}"),
             false => endpoint.to_owned(),
@@ -98,8 +99,8 @@ mod tests {
     const ENDPOINTS: (&str, &str) = (DISCOVERY_ENDPOINTS, "a:1, http://b:2");
 
     #[test]
-    fn flags_that_do_not_fit_together_are_refused() {
-        for (given, initial_cluster, words) in [
+    fn rejects_inconsistent_flags() {
+        for (given, initial_cluster, expected) in [
             (&[TOKEN][..], "", "both --discovery-token and"),
             (&[ENDPOINTS], "", "both --discovery-token and"),
             (&[TOKEN, ENDPOINTS], "a=http://a:1", "multiple discovery"),
@@ -119,14 +120,14 @@ mod tests {
                 "--discovery-dial-timeout -1s",
             ),
         ] {
-            let said = registry(given, initial_cluster).unwrap_err().to_string();
-            assert!(said.contains(words), "{said}");
+            let message = registry(given, initial_cluster).unwrap_err().to_string();
+            assert!(message.contains(expected), "{message}");
         }
         assert!(registry(&[], "a=http://a:1").unwrap().is_none());
     }
 
     #[test]
-    fn the_defaults_are_etcds_and_an_address_alone_is_encrypted_if_that_is_wanted() {
+    fn uses_etcd_defaults_and_adds_https_when_requested() {
         let found = registry(&[TOKEN, ENDPOINTS], "").unwrap().unwrap();
         assert_eq!(found.token, "t");
         assert_eq!(found.servers.endpoints, ["a:1", "http://b:2"]);

@@ -1,4 +1,4 @@
-//! What etcd asks of the value of a flag; the words of a refusal are Go's.
+//! Validates flag values as etcd does, with the error messages of Go's `flag` package.
 
 use crate::cli::duration;
 use std::num::IntErrorKind;
@@ -9,34 +9,34 @@ const SIGNED: RangeInclusive<i128> = i64::MIN as i128..=i64::MAX as i128;
 const PARSE: &str = "parse error";
 const RANGE: &str = "value out of range";
 
-/// A kind of values.
+/// The type of a flag's value.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Kind {
-    /// Any text.
+    /// Any string.
     Text,
-    /// Any text, or none at all: etcd does not look at it.
+    /// Any string, or no value. etcd ignores it.
     Ignored,
-    /// A truth value; none is true.
+    /// A boolean. A flag without a value is true.
     Switch,
-    /// A whole number of 0 or more.
+    /// An unsigned integer.
     Unsigned,
-    /// A whole number.
+    /// A signed integer.
     Signed,
-    /// A time span.
+    /// A duration.
     Duration,
-    /// One of these.
+    /// One of these strings.
     OneOf(&'static [&'static str]),
-    /// Some of these, with commas between.
+    /// A comma-separated list of these strings.
     SomeOf(&'static [&'static str]),
 }
 
 impl Kind {
-    /// Whether such a flag has its value behind `=` or none.
+    /// Returns whether the flag takes a value only after `=`, never from the next argument.
     pub(super) fn stands_alone(self) -> bool {
         matches!(self, Self::Switch | Self::Ignored)
     }
 
-    /// Says what is wrong with a value.
+    /// Validates a value from a flag or an environment variable.
     pub(crate) fn check(self, text: &str) -> Result<(), String> {
         let parsed = |is_good: bool| {
             if is_good {
@@ -60,7 +60,8 @@ impl Kind {
         }
     }
 
-    /// The same for a config file, where etcd gives a time span in nanoseconds and takes any word.
+    /// Validates a value from a config file, where etcd accepts durations in nanoseconds and does
+    /// not check choices.
     pub(super) fn check_in_file(self, text: &str) -> Result<(), String> {
         match self {
             Self::OneOf(_) | Self::SomeOf(_) => Ok(()),
@@ -71,7 +72,7 @@ impl Kind {
     }
 }
 
-/// A truth value in one of the forms that Go reads.
+/// Parses a boolean as Go does.
 pub(super) fn truth(text: &str) -> Option<bool> {
     match text {
         "1" | "t" | "T" | "true" | "TRUE" | "True" => Some(true),
@@ -80,7 +81,7 @@ pub(super) fn truth(text: &str) -> Option<bool> {
     }
 }
 
-/// The same in a config file, where YAML has more forms.
+/// Parses a boolean from a config file, where YAML allows more forms.
 pub(super) fn truth_in_file(text: &str) -> Option<bool> {
     match text.to_lowercase().as_str() {
         "yes" | "on" => Some(true),
@@ -89,8 +90,8 @@ pub(super) fn truth_in_file(text: &str) -> Option<bool> {
     }
 }
 
-/// A whole number in one of the forms that Go reads: `0x10`, `0b11`, `0o17` and `017` too, and
-/// with single `_` between digits.
+/// Validates an integer in Go syntax, which includes `0x10`, `0b11`, `0o17`, `017` and single
+/// underscores between digits.
 fn whole(text: &str, range: RangeInclusive<i128>) -> Result<(), &'static str> {
     let has_sign = range.contains(&-1) && text.starts_with(['+', '-']);
     let digits = if has_sign { &text[1..] } else { text };
@@ -104,7 +105,7 @@ fn whole(text: &str, range: RangeInclusive<i128>) -> Result<(), &'static str> {
         },
         _ => (10, lower.as_str()),
     };
-    // What Rust reads, and Go does not.
+    // Reject the forms that Rust would accept and Go does not.
     let has_sign_again = digits.starts_with(['+', '-']);
     let separates = !digits.ends_with('_') && !digits.contains("__") && !lower.starts_with('_');
     if has_sign_again || !separates {
@@ -119,7 +120,8 @@ fn whole(text: &str, range: RangeInclusive<i128>) -> Result<(), &'static str> {
     }
 }
 
-/// Whether Go reads it: with a sign, without days, and up to 292 years.
+/// Returns whether Go accepts the duration: it may be signed, has no days, and is at most 292
+/// years.
 fn is_duration(text: &str) -> bool {
     let span = duration::parse(text.strip_prefix(['+', '-']).unwrap_or(text));
     let fits = span.is_ok_and(|span| i64::try_from(span.as_nanos()).is_ok());
@@ -130,9 +132,9 @@ fn is_duration(text: &str) -> bool {
 mod tests {
     use super::*;
 
-    /// What etcd 3.7.1 said to each.
+    /// The expected results were recorded from etcd 3.7.1.
     #[test]
-    fn values_are_taken_and_refused_as_by_etcd() {
+    fn validates_values_like_etcd() {
         let levels = Kind::SomeOf(&["write-only", "gone"]);
         for (kind, taken, refused) in [
             (Kind::Text, &["", "a b"][..], &[][..]),
@@ -198,7 +200,7 @@ mod tests {
     }
 
     #[test]
-    fn a_file_has_numbers_for_time_spans_and_any_words() {
+    fn config_file_accepts_nanoseconds_and_any_choice() {
         for (kind, text, is_taken) in [
             (Kind::Duration, "5000", true),
             (Kind::Duration, "5s", true),

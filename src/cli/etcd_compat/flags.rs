@@ -1,10 +1,9 @@
-//! etcd's flags: which are settings here, which change nothing here, and which must not be
-//! ignored; and how etcd reads them.
+//! etcd's flags, classified as supported, ignored or rejected, and a parser that matches etcd's.
 
 use super::flag_type::{Kind, truth_in_file};
 use crate::cli::settings::raw::{ALIASES, DEFAULTS};
 
-/// Settings that etcd does not know; the environment gives them, as to `kvtool serve`.
+/// Prefixes of the settings that have no etcd flag. They are read from `KVTOOL_` variables.
 const OWN: [&str; 10] = [
     "compact-hash-check-enabled",
     "initial-corrupt-check",
@@ -18,23 +17,23 @@ const OWN: [&str; 10] = [
     "etcd-version",
 ];
 
-/// What this program does with a flag of etcd's.
+/// How kvtool handles an etcd flag.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Meaning {
-    /// It is this setting.
+    /// The flag maps to this setting.
     Setting(&'static str),
-    /// It is not a setting, but the start itself heeds it; `etcd --help` says this of it.
+    /// The flag is not a setting, but affects startup. Holds its name and help text.
     Heeded(&'static str, &'static str),
-    /// It says where members find each other; its default is this.
+    /// A discovery flag. Holds its name and default.
     Registry(&'static str, &'static str),
-    /// It changes nothing, for this reason.
+    /// The flag is ignored for this reason.
     Moot(&'static str),
-    /// Ignoring it would do harm: given, it is refused for this reason.
+    /// The flag is rejected for this reason, because ignoring it would be harmful.
     Refused(&'static str),
 }
 
-/// What a name means that stands on the command line, in the environment or in a config file;
-/// `None`: it is no flag of any etcd.
+/// Classifies a flag, variable or config key by its flag name. Returns `None` if no etcd version
+/// has it.
 pub(super) fn meaning(name: &str) -> Option<Meaning> {
     let name = current(name);
     if let Some((key, _)) = taken().find(|(key, _)| *key == name) {
@@ -43,72 +42,72 @@ pub(super) fn meaning(name: &str) -> Option<Meaning> {
     if let Some(key) = GATES.iter().find(|(_, key)| *key == name) {
         return Some(Meaning::Setting(key.1));
     }
-    if let Some((name, says)) = HEEDED.iter().find(|(heeded, _)| *heeded == name) {
-        return Some(Meaning::Heeded(name, says));
+    if let Some((name, description)) = HEEDED.iter().find(|(startup, _)| *startup == name) {
+        return Some(Meaning::Heeded(name, description));
     }
     if let Some((name, _, default)) = DISCOVERY.iter().find(|(flag, ..)| *flag == name) {
         return Some(Meaning::Registry(name, default));
     }
     if OLD.contains(&name) {
-        return Some(Meaning::Moot("no etcd heeds it any more"));
+        return Some(Meaning::Moot("etcd ignores it too"));
     }
-    if let Some((_, _, reason)) = MOOT.iter().find(|(moot, ..)| *moot == name) {
+    if let Some((_, _, reason)) = MOOT.iter().find(|(ignored, ..)| *ignored == name) {
         return Some(Meaning::Moot(reason));
     }
     let refused = REFUSED.iter().find(|(refused, _)| *refused == name);
     refused.map(|(_, reason)| Meaning::Refused(reason))
 }
 
-/// The name that a flag has in the current etcd.
+/// Returns a flag's name in the current etcd version.
 fn current(name: &str) -> &str {
     let alias = ALIASES.iter().find(|(old, _)| *old == name);
     let name = alias.map_or(name, |(_, name)| name);
-    // etcd 3.6 and older have flags of this name that later got one without it.
+    // etcd 3.6 and older have flags with this prefix that later lost it.
     name.strip_prefix("experimental-").unwrap_or(name)
 }
 
-/// The settings that are flags of etcd's, and their defaults.
+/// Returns the settings that are also etcd flags, with their defaults.
 pub(crate) fn taken() -> impl Iterator<Item = &'static (&'static str, &'static str)> {
     DEFAULTS
         .iter()
         .filter(|(key, _)| !OWN.iter().any(|own| key.starts_with(own)))
 }
 
-/// Every flag of etcd's but the old ones.
+/// Returns all etcd flags except the obsolete ones.
 pub(crate) fn all() -> impl Iterator<Item = &'static str> {
     let tables = DISCOVERY.iter().chain(MOOT).map(|(name, ..)| *name);
     let refused = REFUSED.iter().map(|(name, _)| *name);
     let taken = taken().map(|(key, _)| *key);
-    let heeded = HEEDED.map(|(name, _)| name);
-    taken.chain(heeded).chain(tables).chain(refused)
+    let startup = HEEDED.map(|(name, _)| name);
+    taken.chain(startup).chain(tables).chain(refused)
 }
 
-/// What the start itself heeds.
+/// A flag that affects startup but is not a setting.
 pub(super) const FORCE_NEW_CLUSTER: &str = "force-new-cluster";
 pub(super) const LOGGER: &str = "logger";
 pub(super) const FEATURE_GATES: &str = "feature-gates";
 
-/// The same, and what `etcd --help` says of each.
+/// The startup flags, with their help texts.
 const HEEDED: [(&str, &str); 3] = [
     (
         FORCE_NEW_CLUSTER,
-        "'false': makes this member a cluster of one",
+        "'false': make this member a single-member cluster",
     ),
-    (LOGGER, "'zap': there is no other"),
+    (LOGGER, "'zap': the only supported logger"),
     (
         FEATURE_GATES,
-        "'': only InitialCorruptCheck, SetMemberLocalAddr and CompactHashCheck change something",
+        "'': only InitialCorruptCheck, SetMemberLocalAddr and CompactHashCheck have an effect",
     ),
 ];
 
-/// Gates that are settings here, under the names of the flags that older etcds have for them.
+/// The feature gates that map to settings, which are named after the flags of older etcd versions.
 pub(super) const GATES: [(&str, &str); 3] = [
     ("InitialCorruptCheck", "initial-corrupt-check"),
     ("SetMemberLocalAddr", "set-member-localaddr"),
     ("CompactHashCheck", "compact-hash-check-enabled"),
 ];
 
-/// Ciphers that etcd's `--cipher-suites` may name, and that the TLS library here does not have.
+/// Cipher suites that etcd accepts and kvtool's TLS library does not support.
 pub(super) const CIPHERS_OF_GO: [&str; 16] = [
     "TLS_ECDHE_ECDSA_WITH_AES_128_CBC_SHA",
     "TLS_ECDHE_ECDSA_WITH_AES_256_CBC_SHA",
@@ -128,41 +127,42 @@ pub(super) const CIPHERS_OF_GO: [&str; 16] = [
     "TLS_ECDHE_RSA_WITH_AES_128_CBC_SHA256",
 ];
 
-/// Where the log of an etcd is, if not in its directory.
+/// The flag that places etcd's WAL outside its data directory.
 pub(super) const WAL_DIR: &str = "wal-dir";
 
-const DISK: &str = "the data is not kept in etcd's files";
-const EVERY_WRITE: &str = "every acknowledged write is on disk";
-const TRACING: &str = "no traces are made";
-const SLOW: &str = "/metrics tells how long requests take";
+const DISK: &str = "kvtool does not use etcd's file formats";
+const EVERY_WRITE: &str = "every acknowledged write is synced to disk";
+const TRACING: &str = "distributed tracing is not supported";
+const SLOW: &str = "request latencies are available at /metrics";
 
-/// Flags that change nothing here, what etcd asks of their values all the same, and why.
+/// Ignored flags, with the value type that is still validated and the reason.
 const MOOT: &[(&str, Kind, &str)] = &[
     (
         WAL_DIR,
         Kind::Text,
-        "the log is kept in the data directory; only an etcd that is taken over may have one elsewhere",
+        "the log is stored in the data directory; this flag only locates the WAL of an etcd \
+         that is taken over",
     ),
     (
         "snapshot-count",
         Kind::Unsigned,
-        "when the log is cut is not counted in entries",
+        "log truncation does not depend on the number of entries",
     ),
     (
         "snapshot-catchup-entries",
         Kind::Unsigned,
-        "how much of the log is kept is decided by its size",
+        "log retention depends on size",
     ),
     (
         "initial-election-tick-advance",
         Kind::Switch,
-        "a member that is alone does not wait for an election",
+        "a single member does not wait for an election",
     ),
     (
         "max-snapshots",
         Kind::Unsigned,
-        "--max-snapshots is deprecated in 3.6 and will be decommissioned in 3.8: the data is not \
-         kept in etcd's files",
+        "--max-snapshots is deprecated in 3.6 and will be decommissioned in 3.8: kvtool does \
+         not use etcd's file formats",
     ),
     ("max-wals", Kind::Unsigned, DISK),
     ("memory-mlock", Kind::Switch, DISK),
@@ -174,43 +174,43 @@ const MOOT: &[(&str, Kind, &str)] = &[
     (
         "pre-vote",
         Kind::Switch,
-        "members always ask before they vote",
+        "pre-vote is always enabled",
     ),
     (
         "raft-read-timeout",
         Kind::Duration,
-        "members ping each other on silent connections",
+        "peers detect dead connections with pings",
     ),
     (
         "raft-write-timeout",
         Kind::Duration,
-        "members ping each other on silent connections",
+        "peers detect dead connections with pings",
     ),
     (
         "grpc-keepalive-min-time",
         Kind::Duration,
-        "clients may ping as often as they like",
+        "client pings are not rate-limited",
     ),
-    ("socket-reuse-port", Kind::Switch, "a port has one owner"),
+    ("socket-reuse-port", Kind::Switch, "sharing a port is not supported"),
     (
         "socket-reuse-address",
         Kind::Switch,
-        "ports can be bound again at once in any case",
+        "addresses can always be reused immediately",
     ),
     (
         "compaction-batch-limit",
         Kind::Signed,
-        "deleting after a compaction makes room for requests by itself",
+        "compaction yields to requests automatically",
     ),
     (
         "compaction-sleep-interval",
         Kind::Duration,
-        "deleting after a compaction makes room for requests by itself",
+        "compaction yields to requests automatically",
     ),
     (
         "downgrade-check-time",
         Kind::Duration,
-        "there is nothing to check for a downgrade",
+        "downgrades need no checks",
     ),
     (
         "v2-deprecation",
@@ -223,18 +223,18 @@ const MOOT: &[(&str, Kind, &str)] = &[
     (
         "enable-pprof",
         Kind::Switch,
-        "this is no Go program: see /metrics",
+        "pprof is specific to Go: see /metrics",
     ),
-    ("metrics", Kind::Text, "/metrics has all there is"),
+    ("metrics", Kind::Text, "all metrics are always exported"),
     (
         "enable-log-rotation",
         Kind::Switch,
-        "files of the log are never closed: rotate them by copy",
+        "log files are never reopened: rotate them with copytruncate",
     ),
     (
         "log-rotation-config-json",
         Kind::Text,
-        "files of the log are never closed: rotate them by copy",
+        "log files are never reopened: rotate them with copytruncate",
     ),
     ("warning-apply-duration", Kind::Duration, SLOW),
     ("enable-distributed-tracing", Kind::Switch, TRACING),
@@ -245,32 +245,32 @@ const MOOT: &[(&str, Kind, &str)] = &[
     (
         "enable-lease-checkpoint",
         Kind::Switch,
-        "the time that leases have left is kept in any case",
+        "remaining lease TTLs are always persisted",
     ),
     (
         "enable-lease-checkpoint-persist",
         Kind::Switch,
-        "the time that leases have left is kept in any case",
+        "remaining lease TTLs are always persisted",
     ),
     (
         "stop-grpc-service-on-defrag",
         Kind::Switch,
-        "nothing is stopped by defragmentation",
+        "defragmentation does not block requests",
     ),
     ("txn-mode-write-with-shared-buffer", Kind::Switch, DISK),
     (
         "wait-cluster-ready-timeout",
         Kind::Duration,
-        "a server listens for clients once it is ready",
+        "the server accepts clients as soon as it is ready",
     ),
     (
         "discovery-fallback",
         Kind::OneOf(&["exit"]),
-        "there is nothing to fall back to",
+        "there is no discovery fallback",
     ),
 ];
 
-/// As etcd names them.
+/// The values that etcd accepts for `--v2-deprecation`.
 const V2_STAGES: Kind = Kind::SomeOf(&[
     "write-only",
     "write-only-skip-check",
@@ -281,8 +281,7 @@ const V2_STAGES: Kind = Kind::SomeOf(&[
 pub(super) const DISCOVERY_TOKEN: &str = "discovery-token";
 pub(super) const DISCOVERY_ENDPOINTS: &str = "discovery-endpoints";
 
-/// Flags that say where members find each other, with what etcd asks of their values and its
-/// defaults.
+/// The discovery flags, with their value types and etcd's defaults.
 pub(super) const DISCOVERY: &[(&str, Kind, &str)] = &[
     (DISCOVERY_TOKEN, Kind::Text, ""),
     (DISCOVERY_ENDPOINTS, Kind::Text, ""),
@@ -299,35 +298,35 @@ pub(super) const DISCOVERY: &[(&str, Kind, &str)] = &[
     ("discovery-password", Kind::Text, ""),
 ];
 
-const OTHER_DISCOVERY: &str = "name the members with --initial-cluster, or have them find each \
-                               other with --discovery-endpoints and --discovery-token";
+const OTHER_DISCOVERY: &str = "list the members with --initial-cluster, or use --discovery-endpoints and \
+     --discovery-token";
 const NOT_YET: &str = "it is not supported";
 
-/// Flags that would make something else of the server than was meant, were they ignored.
+/// Flags that are rejected, because ignoring them would give a different server than intended.
 const REFUSED: &[(&str, &str)] = &[
     ("discovery", OTHER_DISCOVERY),
     (
         "discovery-config",
-        "write what is in it as the flags are called, such as discovery-token",
+        "use top-level keys named after the flags, such as discovery-token",
     ),
     ("discovery-proxy", OTHER_DISCOVERY),
     ("discovery-srv", OTHER_DISCOVERY),
     ("discovery-srv-name", OTHER_DISCOVERY),
     ("client-cert-file", NOT_YET),
     ("client-key-file", NOT_YET),
-    ("client-cert-allowed-cn", "etcd has it for members alone"),
+    ("client-cert-allowed-cn", "etcd supports it only for peers"),
     (
         "client-skip-client-san-verification",
-        "etcd has it for members alone",
+        "etcd supports it only for peers",
     ),
 ];
 
-/// Whether a value asks for no more than happens without.
+/// Returns whether a value is equivalent to omitting the flag.
 pub(super) fn is_harmless(value: &str) -> bool {
     value.is_empty() || value == "false"
 }
 
-/// Flags that etcd itself takes without heeding them.
+/// Obsolete flags that etcd accepts and ignores.
 const OLD: [&str; 13] = [
     "cluster-active-size",
     "cluster-remove-delay",
@@ -344,7 +343,7 @@ const OLD: [&str; 13] = [
     "vv",
 ];
 
-/// Settings that stand alone or have `=` and a truth value behind them.
+/// Boolean flags, which take either no value or `=BOOL`.
 const SWITCHES: [&str; 14] = [
     "version",
     "help",
@@ -362,7 +361,7 @@ const SWITCHES: [&str; 14] = [
     "strict-reconfig-check",
 ];
 
-/// What etcd asks of the value of a flag; what settings want is said by them.
+/// Returns the type of a flag's value. Most settings are plain text here and are validated later.
 pub(crate) fn kind(name: &str) -> Kind {
     let name = current(name);
     if OLD.contains(&name) {
@@ -376,7 +375,7 @@ pub(crate) fn kind(name: &str) -> Kind {
     found.map_or(Kind::Text, |(_, kind, _)| *kind)
 }
 
-/// Why a command line is not one of etcd's; the words are Go's.
+/// A command line error, worded as in Go.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub(super) enum Invalid {
     #[error("flag provided but not defined: -{0}")]
@@ -393,8 +392,8 @@ pub(super) enum Invalid {
     NoFlag(String),
 }
 
-/// The flags of a command line with their values, in order; of a flag that is given twice the
-/// last counts.
+/// Parses a command line into flags and values, in order. If a flag is repeated, its last value
+/// applies.
 pub(crate) fn parse(
     args: impl IntoIterator<Item = String>,
 ) -> Result<Vec<(String, String)>, Invalid> {
@@ -406,7 +405,7 @@ pub(crate) fn parse(
         };
         let flag = flag.strip_prefix('-').unwrap_or(flag);
         if flag.is_empty() {
-            // `--` ends the flags, and etcd takes nothing else.
+            // `--` ends the flags, and etcd accepts no positional arguments.
             return args
                 .next()
                 .map_or(Ok(given), |arg| Err(Invalid::NoFlag(arg)));
@@ -440,13 +439,12 @@ pub(crate) fn parse(
     Ok(given)
 }
 
-/// The environment variable of a flag.
+/// Returns the name of a flag's environment variable.
 pub(super) fn variable(name: &str) -> String {
     format!("ETCD_{}", name.replace('-', "_").to_uppercase())
 }
 
-/// The text of a variable or a file as that of a flag: only flags are read as they stand there. It was
-/// checked where it stood.
+/// Normalizes an already validated value, so that booleans are `true` or `false`.
 pub(super) fn as_flag(name: &str, text: String) -> String {
     match truth_in_file(&text) {
         Some(value) if kind(name) == Kind::Switch => value.to_string(),
@@ -460,7 +458,7 @@ mod tests {
     use super::*;
     use std::collections::BTreeSet;
 
-    /// Of etcd 3.7.1, `etcd --help`.
+    /// The flags in `etcd --help` of etcd 3.7.1.
     const ETCD: &str = "\
         name data-dir wal-dir snapshot-count heartbeat-interval election-timeout \
         initial-election-tick-advance listen-peer-urls listen-client-urls listen-client-http-urls \
@@ -491,7 +489,7 @@ mod tests {
         force-new-cluster unsafe-no-fsync";
 
     #[test]
-    fn every_flag_of_etcds_has_one_meaning_and_no_setting_is_forgotten() {
+    fn every_etcd_flag_is_classified_once() {
         let etcd: BTreeSet<_> = ETCD.split_whitespace().collect();
         for name in &etcd {
             assert!(meaning(name).is_some(), "{name}");
@@ -500,7 +498,7 @@ mod tests {
         let distinct: BTreeSet<_> = listed.iter().collect();
         assert_eq!(listed.len(), distinct.len(), "a flag has two meanings");
         for (key, _) in taken() {
-            assert!(etcd.contains(key), "{key} is no flag of etcd's");
+            assert!(etcd.contains(key), "{key} is not an etcd flag");
         }
         for (_, key) in GATES {
             let older = meaning(&format!("experimental-{key}"));
@@ -516,7 +514,7 @@ mod tests {
     }
 
     #[test]
-    fn a_command_line_is_read_as_go_reads_it() {
+    fn parses_command_lines_like_go() {
         let given = parsed(&[
             "-name",
             "a",
@@ -542,8 +540,8 @@ mod tests {
     }
 
     #[test]
-    fn what_etcd_does_not_take_is_refused_in_its_words() {
-        for (args, words) in [
+    fn invalid_command_lines_get_etcd_error_messages() {
+        for (args, expected) in [
             (
                 &["--store=fdb"][..],
                 "flag provided but not defined: -store",
@@ -575,7 +573,7 @@ mod tests {
             (&["--", "x"], "\"x\" is not a valid flag"),
             (&["-"], "\"-\" is not a valid flag"),
         ] {
-            assert_eq!(parsed(args).unwrap_err().to_string(), words);
+            assert_eq!(parsed(args).unwrap_err().to_string(), expected);
         }
     }
 }

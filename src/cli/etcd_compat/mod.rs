@@ -1,7 +1,8 @@
-//! This program under the name `etcd`: a server that is started, set and heard as etcd is.
+//! etcd compatibility mode. When the program is named `etcd`, it uses etcd's flags, log format and
+//! exit codes.
 //!
-//! Flags win over `ETCD_` variables, and a config file over all of them. What etcd has no flag
-//! for, such as the store, is given by `KVTOOL_` variables.
+//! Settings come from flags and `ETCD_` variables, unless a config file is given, which replaces
+//! both. Settings that etcd lacks, such as the store, come from `KVTOOL_` variables.
 
 mod discovery;
 mod flag_type;
@@ -28,10 +29,10 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 use std::time::Duration;
 
-/// The name that asks for all this.
+/// The program name that selects this mode.
 pub(crate) const NAME: &str = "etcd";
 
-/// What etcd does without being told, where it is something else.
+/// etcd's defaults, where they differ from those of `kvtool serve`.
 const DEFAULTS: [(&str, &str); 6] = [
     ("listen-peer-urls", "http://localhost:2380"),
     ("initial-advertise-peer-urls", "http://localhost:2380"),
@@ -41,7 +42,7 @@ const DEFAULTS: [(&str, &str); 6] = [
     ("log-format", "json"),
 ];
 
-/// Settings for which no text means the default.
+/// Settings for which an empty value means the default.
 const DEFAULT_IF_EMPTY: [&str; 7] = [
     "data-dir",
     "auto-compaction-retention",
@@ -52,7 +53,7 @@ const DEFAULT_IF_EMPTY: [&str; 7] = [
     "log-format",
 ];
 
-/// Settings that ask for a certificate of our own making, and that name one which was issued.
+/// Each self-signed certificate setting, with the certificate setting that overrides it.
 const OWN_CERTIFICATES: [(&str, &str); 2] = [
     ("auto-tls", "cert-file"),
     ("peer-auto-tls", "peer-cert-file"),
@@ -62,10 +63,10 @@ const USAGE: &str = "\
 Usage:
 
   etcd [flags]
-    Start a server that speaks etcd's API.
+    Start an etcd-compatible server.
 
   etcd --version
-    Show the version of etcd whose API that is.
+    Show the etcd version that this server implements.
 
   etcd -h | --help
     Show the flags.
@@ -74,22 +75,22 @@ Usage:
     Path to a configuration file; other flags and ETCD_ variables are then ignored.
 ";
 
-/// Programs that etcd has inside of itself.
+/// etcd's proxy subcommands, which kvtool does not provide.
 const PROXIES: [&str; 2] = ["gateway", "grpc-proxy"];
 
-/// Runs as etcd does, and answers with its exit codes.
+/// Runs etcd's command line and returns the exit code that etcd would.
 pub(crate) fn main(args: impl IntoIterator<Item = String>) -> ExitCode {
     let args: Vec<_> = args.into_iter().collect();
     if let Some(proxy) = args.first().filter(|name| PROXIES.contains(&name.as_str())) {
-        eprintln!("kvtool is a server and has no {proxy}");
+        eprintln!("kvtool does not provide etcd's {proxy} subcommand");
         return ExitCode::from(EXIT_USAGE);
     }
     let given = match flags::parse(args) {
         Ok(given) => given,
         Err(error) => {
             eprintln!("{error}\n{USAGE}");
-            let is_a_word = matches!(error, Invalid::NoFlag(_));
-            return ExitCode::from(if is_a_word { EXIT_FAILURE } else { EXIT_USAGE });
+            let is_positional = matches!(error, Invalid::NoFlag(_));
+            return ExitCode::from(if is_positional { EXIT_FAILURE } else { EXIT_USAGE });
         }
     };
     let is_given = |name| {
@@ -118,14 +119,14 @@ pub(crate) fn main(args: impl IntoIterator<Item = String>) -> ExitCode {
             tracing::error!(
                 name: logging::FATAL,
                 error = format!("{error:#}"),
-                "the server has failed"
+                "server failed"
             );
             ExitCode::from(EXIT_FAILURE)
         }
     }
 }
 
-/// Puts all settings together, and starts the log.
+/// Merges all settings and starts logging.
 fn prepare(flags: Vec<(String, String)>) -> Result<(Given, Layers)> {
     let mut given = Given::gather(flags, variables(&flags::variable(""))?)?;
     let own = variables(&variable(""))?;
@@ -134,7 +135,7 @@ fn prepare(flags: Vec<(String, String)>) -> Result<(Given, Layers)> {
     Ok((given, layers))
 }
 
-/// The lines of `etcd --version`.
+/// Returns the output of `etcd --version`.
 fn version() -> String {
     let layers = Layers::of(|_| None);
     format!(
@@ -150,39 +151,41 @@ fn version() -> String {
     )
 }
 
-/// A line for each flag.
+/// Returns the flag list of `etcd --help`, one line per flag.
 fn help() -> String {
     let mut lines = String::from("\nFlags:\n");
     for name in flags::all() {
-        let says = match flags::meaning(name) {
+        let description = match flags::meaning(name) {
             Some(Meaning::Setting(key)) => format!("'{}'", Given::default().default_of(key)),
             Some(Meaning::Registry(_, default)) => format!("'{default}'"),
-            Some(Meaning::Moot(reason)) => format!("changes nothing: {reason}"),
-            Some(Meaning::Refused(reason)) => format!("is refused: {reason}"),
-            Some(Meaning::Heeded(_, says)) => says.to_owned(),
+            Some(Meaning::Moot(reason)) => format!("ignored: {reason}"),
+            Some(Meaning::Refused(reason)) => format!("rejected: {reason}"),
+            Some(Meaning::Heeded(_, description)) => description.to_owned(),
             None => String::new(),
         };
-        lines += &format!("  --{name} {says}\n");
+        lines += &format!("  --{name} {description}\n");
     }
-    lines + "\nWhat has no flag of etcd's is given by the variables of `kvtool serve --help`.\n"
+    lines + "\nFor settings that etcd lacks, use the KVTOOL_ variables described in `kvtool \
+         serve --help`.\n"
 }
 
-/// What was given, by whom ever.
+/// The settings collected from flags, the environment or a config file.
 #[derive(Debug, Default, PartialEq)]
 struct Given {
     settings: BTreeMap<&'static str, (String, Source)>,
     forces_new_cluster: bool,
-    /// Where the log of an etcd is whose directory is taken over, if not there.
+    /// The `--wal-dir` of an etcd whose data directory is taken over.
     log: Option<PathBuf>,
     discovery: Discovery,
-    /// What changes nothing: name, value and reason.
+    /// The name, value and reason of each ignored setting.
     moot: Vec<(String, String, &'static str)>,
-    /// Variables and keys that no etcd has.
+    /// Variables and config keys that no etcd version recognizes.
     unknown: Vec<String>,
 }
 
 impl Given {
-    /// Puts together what flags, or the environment, or a config file alone, give.
+    /// Collects the settings from the config file if there is one, and otherwise from flags and the
+    /// environment.
     fn gather(
         flags: Vec<(String, String)>,
         mut environment: BTreeMap<String, String>,
@@ -207,7 +210,8 @@ impl Given {
             let name = variable[prefix.len()..].replace('_', "-").to_lowercase();
             if flags.contains_key(&name) {
                 return Err(anyhow!(
-                    "{variable} and --{name} are both given: leave one of them out, as etcd wants it"
+                    "{variable} and --{name} are both set: remove one of them, as etcd \
+                     requires"
                 ));
             }
             let source = Source::Environment(variable.clone());
@@ -226,26 +230,27 @@ impl Given {
         Ok(given)
     }
 
-    /// Takes one that was given in `place`.
-    fn take(&mut self, name: &str, text: String, source: Source, place: &str) -> Result<()> {
+    /// Applies one setting. `origin` names the flag, variable or key in messages.
+    fn take(&mut self, name: &str, text: String, source: Source, origin: &str) -> Result<()> {
         let kind = flags::kind(name);
         let meaning = flags::meaning(name);
         let checked = match source {
-            // The ETCD_VERSION of an image is no setting, so that its value cannot be wrong.
+            // Variables such as the ETCD_VERSION of container images are not settings, so any value
+            // is valid.
             _ if meaning.is_none() => Ok(()),
-            // Where it stood on the command line, it is good.
+            // Flags were already checked when the command line was parsed.
             Source::Flag | Source::Default => Ok(()),
             Source::Environment(_) => kind.check(&text),
             Source::File(_) => kind.check_in_file(&text),
         };
-        checked.map_err(|wrong| anyhow!("invalid value \"{text}\" for {place}: {wrong}"))?;
+        checked.map_err(|wrong| anyhow!("invalid value \"{text}\" for {origin}: {wrong}"))?;
         let text = flags::as_flag(name, text);
         let is_in_file = matches!(source, Source::File(_));
         match meaning {
             Some(Meaning::Setting(key))
                 if text.is_empty() && (is_in_file || DEFAULT_IF_EMPTY.contains(&key)) => {}
             Some(Meaning::Setting(key)) => {
-                let text = self.as_heeded(key, text, place);
+                let text = self.as_heeded(key, text, origin);
                 self.settings.insert(key, (text, source));
             }
             Some(Meaning::Heeded(flags::FORCE_NEW_CLUSTER, _)) => {
@@ -253,14 +258,14 @@ impl Given {
             }
             Some(Meaning::Heeded(flags::FEATURE_GATES, _)) => {
                 for gate in text.split(',').filter(|gate| !gate.is_empty()) {
-                    self.open_gate(gate, source.clone(), place)?;
+                    self.open_gate(gate, source.clone(), origin)?;
                 }
             }
-            // There is one logger: etcd's, too.
+            // zap is the only logger that etcd accepts.
             Some(Meaning::Heeded(..)) if text == "zap" => {}
             Some(Meaning::Heeded(..)) => {
                 return Err(anyhow!(
-                    "{place}: unknown logger option \"{text}\": the logger is zap"
+                    "{origin}: unknown logger option \"{text}\": the logger is zap"
                 ));
             }
             Some(Meaning::Registry(..)) if text.is_empty() => {}
@@ -271,21 +276,21 @@ impl Given {
                 if name == flags::WAL_DIR && !text.is_empty() {
                     self.log = Some(PathBuf::from(&text));
                 }
-                self.moot.push((place.to_owned(), text, reason));
+                self.moot.push((origin.to_owned(), text, reason));
             }
             Some(Meaning::Refused(_)) if flags::is_harmless(&text) => {}
             Some(Meaning::Refused(reason)) => {
-                return Err(anyhow!("{place} must not be ignored: {reason}"));
+                return Err(anyhow!("{origin} cannot be used: {reason}"));
             }
-            None => self.unknown.push(place.to_owned()),
+            None => self.unknown.push(origin.to_owned()),
         }
         Ok(())
     }
 
-    /// What etcd makes of the text of a setting, where that is something else.
-    fn as_heeded(&mut self, key: &str, text: String, place: &str) -> String {
+    /// Adjusts a value the way etcd does, for example by replacing 0 with the default.
+    fn as_heeded(&mut self, key: &str, text: String, origin: &str) -> String {
         match key {
-            "cipher-suites" => self.spoken_ciphers(&text, place),
+            "cipher-suites" => self.spoken_ciphers(&text, origin),
             "watch-progress-notify-interval" | "warning-unary-request-duration"
                 if duration::parse(&text) == Ok(Duration::ZERO) =>
             {
@@ -301,8 +306,8 @@ impl Given {
                 if text.parse::<u64>().is_ok()
                     && !text.parse().is_ok_and(|cost: u32| COSTS.contains(&cost)) =>
             {
-                let reason = "there is no such cost, and the default is taken";
-                self.moot.push((place.to_owned(), text, reason));
+                let reason = "the cost is out of range, so the default is used";
+                self.moot.push((origin.to_owned(), text, reason));
                 self.default_of(key)
             }
             _ if key.ends_with("-urls") => each_once(&text),
@@ -310,29 +315,29 @@ impl Given {
         }
     }
 
-    /// The names of ciphers without those that only Go has, if others are left.
-    fn spoken_ciphers(&mut self, names: &str, place: &str) -> String {
-        let is_gos = |name: &&str| flags::CIPHERS_OF_GO.contains(name);
-        let (unspoken, spoken): (Vec<_>, Vec<_>) = names.split(',').partition(is_gos);
-        let spoken = spoken.join(",");
-        // No names would let in all ciphers.
-        if spoken.is_empty() {
+    /// Removes the cipher suites that only Go supports, unless none would remain.
+    fn spoken_ciphers(&mut self, names: &str, origin: &str) -> String {
+        let is_go_only = |name: &&str| flags::CIPHERS_OF_GO.contains(name);
+        let (unsupported, supported): (Vec<_>, Vec<_>) = names.split(',').partition(is_go_only);
+        let supported = supported.join(",");
+        // An empty list would allow all cipher suites.
+        if supported.is_empty() {
             return names.to_owned();
         }
-        let reason = "the TLS library does not have this cipher";
-        let unspoken = unspoken.into_iter();
+        let reason = "the TLS library does not support this cipher suite";
+        let unsupported = unsupported.into_iter();
         self.moot
-            .extend(unspoken.map(|name| (place.to_owned(), name.to_owned(), reason)));
-        spoken
+            .extend(unsupported.map(|name| (origin.to_owned(), name.to_owned(), reason)));
+        supported
     }
 
-    /// Takes one gate of a feature, which has a truth value behind its name.
-    fn open_gate(&mut self, gate: &str, source: Source, place: &str) -> Result<()> {
+    /// Applies one `NAME=BOOL` feature gate.
+    fn open_gate(&mut self, gate: &str, source: Source, origin: &str) -> Result<()> {
         let Some((name, value)) = gate.split_once('=') else {
-            return Err(anyhow!("{place}: missing bool value for {gate}"));
+            return Err(anyhow!("{origin}: missing bool value for {gate}"));
         };
         let Some(value) = flag_type::truth(value.trim()) else {
-            return Err(anyhow!("{place}: invalid value of {gate}"));
+            return Err(anyhow!("{origin}: invalid value of {gate}"));
         };
         let (name, value) = (name.trim(), value.to_string());
         match flags::GATES.iter().find(|(gate, _)| *gate == name) {
@@ -340,23 +345,23 @@ impl Given {
                 self.settings.insert(key, (value, source));
             }
             None => {
-                let reason = "the feature behind this gate is not etcd's here";
-                self.moot.push((format!("{place} {name}"), value, reason));
+                let reason = "this feature gate does not apply to kvtool";
+                self.moot.push((format!("{origin} {name}"), value, reason));
             }
         }
         Ok(())
     }
 
-    /// All settings; those that etcd has not are the environment's.
+    /// Returns all settings. Those that etcd lacks are read from `environment`.
     fn layers(&mut self, environment: impl Fn(&str) -> Option<String>) -> Layers {
         let own = |key: &str| from_environment(&environment, variable(key));
         let store = own("store").map(|(store, _)| store);
         self.fit(store.as_deref().unwrap_or("raft"));
         self.pass_over_own_certificates();
         self.advertise_own_address();
-        let is_etcds = |key: &str| flags::taken().any(|(taken, _)| *taken == key);
+        let is_etcd_flag = |key: &str| flags::taken().any(|(taken, _)| *taken == key);
         Layers::of(|key| {
-            if !is_etcds(key) {
+            if !is_etcd_flag(key) {
                 return self.settings.get(key).cloned().or_else(|| own(key));
             }
             let default = || (self.default_of(key), Source::Default);
@@ -364,11 +369,11 @@ impl Given {
         })
     }
 
-    /// What a store has no use for changes nothing: who puts it below an etcd leaves its flags as
-    /// they are.
+    /// Ignores the settings that do not apply to this store, so that an existing etcd command line
+    /// works with any backend.
     fn fit(&mut self, store: &str) {
-        const NO_USE: &str = "this store has no use for it";
-        let is_moot = |key: &str| match store {
+        const NO_USE: &str = "it does not apply to this store";
+        let is_ignored = |key: &str| match store {
             "raft" => false,
             "local" => GROUP_FLAGS.iter().any(|prefix| key.starts_with(prefix)),
             _ => key == "data-dir" || GROUP_FLAGS.iter().any(|prefix| key.starts_with(prefix)),
@@ -381,23 +386,23 @@ impl Given {
         } = self;
         let unused = match (store, discovery.is_wanted()) {
             ("raft", true) => None,
-            ("raft", false) => Some("there is no --discovery-endpoints that it is for"),
+            ("raft", false) => Some("--discovery-endpoints is not set"),
             _ => Some(NO_USE),
         };
         if let Some(reason) = unused {
             let given = std::mem::take(&mut discovery.0).into_keys();
-            // Their values are left out: one is a password.
+            // Do not log the values, because one is a password.
             moot.extend(given.map(|name| (name.to_owned(), "...".to_owned(), reason)));
         }
         settings.retain(|key, (text, _)| {
-            if is_moot(key) {
+            if is_ignored(key) {
                 moot.push(((*key).to_owned(), text.clone(), NO_USE));
             }
-            !is_moot(key)
+            !is_ignored(key)
         });
     }
 
-    /// As with etcd, a certificate of our own making gives way to one that was issued.
+    /// Ignores auto-TLS if a certificate file is set, as etcd does.
     fn pass_over_own_certificates(&mut self) {
         for (key, issued) in OWN_CERTIFICATES {
             let text = |key: &str| {
@@ -407,13 +412,13 @@ impl Given {
             if text(key) == "true" && !text(issued).is_empty() {
                 self.settings.remove(key);
                 let (key, value) = (key.to_owned(), "true".to_owned());
-                self.moot.push((key, value, "a certificate is given"));
+                self.moot.push((key, value, "a certificate file is set"));
             }
         }
     }
 
-    /// As with etcd, a server that listens on all addresses and is to tell clients of `localhost`, which is its default, tells
-    /// them of an address of this machine that others reach.
+    /// Advertises a routable address of this machine if the server listens on all interfaces and
+    /// the advertised URL is the default `localhost`, as etcd does.
     fn advertise_own_address(&mut self) {
         const KEY: &str = "advertise-client-urls";
         let text = |key: &str| match self.settings.get(key) {
@@ -431,7 +436,7 @@ impl Given {
         }
     }
 
-    /// etcd's default of a setting.
+    /// Returns etcd's default for a setting.
     fn default_of(&self, key: &str) -> String {
         let name = || {
             self.settings
@@ -446,25 +451,25 @@ impl Given {
         }
     }
 
-    /// The directory that an etcd would have, also where the store has no use for it.
+    /// Returns the data directory that etcd would use, even if this store has none.
     fn data_dir(&self) -> PathBuf {
         const KEY: &str = "data-dir";
-        let unused = self.moot.iter().find(|(place, ..)| place == KEY);
+        let unused = self.moot.iter().find(|(origin, ..)| origin == KEY);
         let path = unused.map(|(_, path, _)| path.clone());
         path.unwrap_or_else(|| self.default_of(KEY)).into()
     }
 
     fn run(&self, layers: &Layers) -> Result<()> {
-        for (place, value, reason) in &self.moot {
+        for (origin, value, reason) in &self.moot {
             tracing::warn!(
-                flag = place,
+                flag = origin,
                 value,
                 reason,
-                "this setting of etcd's changes nothing here"
+                "ignoring etcd setting that has no effect in kvtool"
             );
         }
-        for place in &self.unknown {
-            tracing::warn!(setting = place, "no etcd has this setting");
+        for origin in &self.unknown {
+            tracing::warn!(setting = origin, "ignoring unknown etcd setting");
         }
         let mut settings = Settings::validate(layers)?;
         let registry = self
@@ -472,8 +477,8 @@ impl Given {
             .registry(&layers.get("initial-cluster").text)?;
         let runtime = super::runtime()?;
         let name = &settings.options.name;
-        let group = settings.group.as_ref();
-        let alone = group.map(|group| server::member::found_alone(name, group));
+        let cluster = settings.group.as_ref();
+        let alone = cluster.map(|cluster| server::member::found_alone(name, cluster));
         if let Home::Raft(path) | Home::Local(path) = &mut settings.home {
             *path = runtime.block_on(takeover::home(
                 path,
@@ -489,22 +494,23 @@ impl Given {
             let brought = takeover::check_brought(&given, &settings.home, &settings.instance);
             runtime.block_on(brought)?;
         }
-        // As with etcd, the flag may stay when it has done its work, and means nothing to a new member.
+        // As in etcd, the flag may stay set after it has taken effect, and a new member ignores it.
         if let Home::Raft(path) = &settings.home
             && self.forces_new_cluster
             && Raft::is_member(path)
-            && let Some(survivor) = force_new_cluster(path, false).map_err(Error::from)?
+            && let Some(forced) = force_new_cluster(path, false).map_err(Error::from)?
         {
             tracing::warn!(
-                removed = survivor.removed.len(),
-                "made a cluster of one, as --force-new-cluster says; never start the others again"
+                removed = forced.removed.len(),
+                "--force-new-cluster created a single-member cluster; never restart the \
+                 removed members"
             );
         }
         runtime.block_on(server::serve(&settings, registry.as_ref()))
     }
 }
 
-/// URLs without those that are named again.
+/// Removes duplicates from a comma-separated list of URLs.
 fn each_once(urls: &str) -> String {
     let mut found = Vec::new();
     for url in urls.split(',').map(str::trim) {
@@ -515,10 +521,10 @@ fn each_once(urls: &str) -> String {
     found.join(",")
 }
 
-/// The address by which this machine reaches others, if it does. Nothing is sent.
+/// Returns the local address of the default route, if there is one. No packet is sent.
 fn own_address() -> Option<Ipv4Addr> {
     let socket = UdpSocket::bind((Ipv4Addr::UNSPECIFIED, 0)).ok()?;
-    // Any address behind the default route.
+    // Any address that uses the default route will do.
     socket.connect((Ipv4Addr::new(192, 0, 2, 1), 9)).ok()?;
     match socket.local_addr().ok()? {
         SocketAddr::V4(own) if !own.ip().is_unspecified() => Some(*own.ip()),

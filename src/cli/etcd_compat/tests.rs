@@ -1,12 +1,12 @@
 use super::*;
 
 #[test]
-fn the_help_says_of_every_flag_what_it_is_here() {
+fn help_describes_every_flag() {
     let help = help();
     for name in flags::all() {
         let start = format!("  --{name} ");
-        let says = help.lines().find_map(|line| line.strip_prefix(&start));
-        assert!(says.is_some_and(|says| !says.is_empty()), "{name}");
+        let description = help.lines().find_map(|line| line.strip_prefix(&start));
+        assert!(description.is_some_and(|description| !description.is_empty()), "{name}");
     }
     for (gate, _) in flags::GATES {
         assert!(help.contains(gate), "{gate}");
@@ -14,7 +14,7 @@ fn the_help_says_of_every_flag_what_it_is_here() {
 }
 
 #[test]
-fn no_text_and_the_same_url_again_are_passed_over() {
+fn ignores_empty_values_and_duplicate_urls() {
     let url = "http://127.0.0.1:1";
     let mut args = vec![
         format!("--listen-client-urls={url},{url}"),
@@ -28,7 +28,7 @@ fn no_text_and_the_same_url_again_are_passed_over() {
 }
 
 #[test]
-fn variables_have_any_case_and_those_of_images_are_passed_over() {
+fn accepts_uppercase_log_level_and_ignores_image_variables() {
     let environment = [("ETCD_VERSION", "3.7.1"), ("ETCD_LOG_LEVEL", "WARN")];
     let environment = environment.map(|(name, text)| (name.to_owned(), text.to_owned()));
     let mut given = Given::gather(Vec::new(), BTreeMap::from(environment)).unwrap();
@@ -38,7 +38,7 @@ fn variables_have_any_case_and_those_of_images_are_passed_over() {
 }
 
 #[test]
-fn progress_is_told_of_as_often_as_etcd_does() {
+fn progress_interval_is_normalized_like_etcd() {
     for (interval, milliseconds) in [("0s", 600_000), ("1ns", 100), ("1s", 1000)] {
         let args = [format!("--watch-progress-notify-interval={interval}")];
         let mut given = Given::gather(flags::parse(args).unwrap(), BTreeMap::new()).unwrap();
@@ -49,7 +49,7 @@ fn progress_is_told_of_as_often_as_etcd_does() {
 }
 
 #[test]
-fn numbers_that_make_no_sense_are_the_default() {
+fn out_of_range_numbers_use_the_default() {
     for (name, text, taken) in [
         ("warning-unary-request-duration", "0s", "300ms"),
         ("auth-token-ttl", "0", "300"),
@@ -60,15 +60,15 @@ fn numbers_that_make_no_sense_are_the_default() {
         let args = [format!("--{name}={text}")];
         let given = Given::gather(flags::parse(args).unwrap(), BTreeMap::new()).unwrap();
         assert_eq!(given.settings[name].0, taken);
-        let is_told = name == "bcrypt-cost" && text != taken;
-        assert_eq!(given.moot.len(), usize::from(is_told), "{text}");
+        let is_logged = name == "bcrypt-cost" && text != taken;
+        assert_eq!(given.moot.len(), usize::from(is_logged), "{text}");
     }
 }
 
 #[test]
-fn ciphers_of_go_alone_are_passed_over_beside_others() {
+fn go_only_ciphers_are_dropped_if_others_remain() {
     const OF_GO: &str = "TLS_RSA_WITH_AES_128_CBC_SHA";
-    for (names, left, moot) in [
+    for (names, left, ignored) in [
         (format!("a,{OF_GO},b"), "a,b", &[OF_GO][..]),
         (OF_GO.to_owned(), OF_GO, &[]),
         (String::new(), "", &[]),
@@ -77,12 +77,12 @@ fn ciphers_of_go_alone_are_passed_over_beside_others() {
         let given = Given::gather(flags::parse(args).unwrap(), BTreeMap::new()).unwrap();
         assert_eq!(given.settings["cipher-suites"].0, left);
         let found: Vec<_> = given.moot.iter().map(|(_, name, _)| &**name).collect();
-        assert_eq!(found, moot);
+        assert_eq!(found, ignored);
     }
 }
 
 #[test]
-fn a_config_file_has_yamls_truths_nanoseconds_and_what_no_etcd_heeds() {
+fn config_file_accepts_yaml_booleans_nanoseconds_and_unknown_keys() {
     let directory = tempfile::tempdir().unwrap();
     let path = directory.path().join("etcd.yaml");
     let file = "warning-unary-request-duration: 300000000\n\
@@ -108,18 +108,18 @@ fn a_config_file_has_yamls_truths_nanoseconds_and_what_no_etcd_heeds() {
 }
 
 #[test]
-fn no_path_is_no_config_file() {
+fn empty_config_file_path_is_ignored() {
     let args = ["--config-file=", "--name=a"].map(str::to_owned);
     let given = Given::gather(flags::parse(args).unwrap(), BTreeMap::new()).unwrap();
     assert_eq!(given.settings["name"].0, "a");
 }
 
 #[test]
-fn clients_elsewhere_are_told_where_this_machine_is() {
+fn advertises_a_routable_address_when_listening_on_all_interfaces() {
     let Some(own) = own_address() else {
         return;
     };
-    let told = |args: &[&str]| {
+    let advertised_url = |args: &[&str]| {
         let flags = flags::parse(args.iter().map(|arg| (*arg).to_owned())).unwrap();
         let mut given = Given::gather(flags, BTreeMap::new()).unwrap();
         let settings = Settings::validate(&given.layers(|_| None)).unwrap();
@@ -127,14 +127,14 @@ fn clients_elsewhere_are_told_where_this_machine_is() {
     };
     let default = "--advertise-client-urls=http://localhost:2379";
     let everywhere = "--listen-client-urls=http://0.0.0.0:1";
-    assert_eq!(told(&[everywhere, default]), format!("http://{own}:1"));
-    assert_eq!(told(&[default]), "http://localhost:2379");
-    let given = told(&[everywhere, "--advertise-client-urls=http://a:1"]);
+    assert_eq!(advertised_url(&[everywhere, default]), format!("http://{own}:1"));
+    assert_eq!(advertised_url(&[default]), "http://localhost:2379");
+    let given = advertised_url(&[everywhere, "--advertise-client-urls=http://a:1"]);
     assert_eq!(given, "http://a:1");
 }
 
 #[test]
-fn a_certificate_is_made_where_etcd_makes_one() {
+fn auto_tls_applies_when_it_does_in_etcd() {
     let https = "--listen-client-urls=https://127.0.0.1:1";
     let advertised = "--advertise-client-urls=https://127.0.0.1:1";
     let issued = ["--cert-file=c", "--key-file=k"];
@@ -148,13 +148,13 @@ fn a_certificate_is_made_where_etcd_makes_one() {
             Some(false),
         ),
     ];
-    for (args, moot, is_own) in cases {
+    for (args, ignored, is_own) in cases {
         let args = asked.iter().chain(args);
         let flags = flags::parse(args.map(|arg| (*arg).to_owned())).unwrap();
         let mut given = Given::gather(flags, BTreeMap::new()).unwrap();
         let settings = Settings::validate(&given.layers(|_| None)).unwrap();
         let found: Vec<_> = given.moot.iter().map(|(place, ..)| &**place).collect();
-        assert_eq!(found, moot);
+        assert_eq!(found, ignored);
         let made = settings.tls.map(|options| options.self_signed.is_some());
         assert_eq!(made, is_own);
     }

@@ -1,4 +1,4 @@
-//! How bytes are shown in text formats.
+//! Encodings for bytes in text output.
 
 use anyhow::Result;
 use base64::{Engine, engine::general_purpose::STANDARD};
@@ -9,40 +9,44 @@ use serde::{
 };
 use std::{borrow::Cow, fmt::Write};
 
-/// A table shows so much of a name; no instance has a longer one.
+/// The maximum length of a name in a table. No instance name is longer.
 pub const NAME_CHARS_MAX: usize = 255;
 
-/// How keys and values are written.
+/// The encoding of keys and values.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub enum Encoding {
-    /// Text where it is UTF-8, else base64
+    /// Text if valid UTF-8, otherwise base64
     Auto,
-    /// Text only: the first key or value that is no UTF-8 ends the command
+    /// Text; fail on a key or value that is not UTF-8
     Text,
-    /// Base64 always
+    /// Always base64
     Base64,
-    /// Hexadecimal always
+    /// Always hexadecimal
     Hex,
 }
 
-/// Bytes as text, with the suffix that tells a reader how to get the bytes back.
+/// Encoded bytes, with a field name suffix that identifies the encoding.
 #[derive(Debug, PartialEq, Eq)]
 pub struct Encoded<'a> {
-    /// Goes behind the field name: empty, `_base64` or `_hex`.
+    /// The field name suffix: empty, `_base64` or `_hex`.
     pub suffix: &'static str,
-    /// The text.
+    /// The encoded bytes.
     pub text: Cow<'a, str>,
 }
 
 impl Encoding {
-    /// Encodes `bytes`; fails only under [`Encoding::Text`].
+    /// Encodes `bytes`.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the encoding is [`Encoding::Text`] and the bytes are not UTF-8.
     pub fn encode<'a>(self, bytes: &'a [u8]) -> Result<Encoded<'a>> {
         let (suffix, text) = match (self, std::str::from_utf8(bytes)) {
             (Self::Auto | Self::Text, Ok(text)) => ("", text.into()),
             (Self::Auto, Err(_)) | (Self::Base64, _) => ("_base64", STANDARD.encode(bytes).into()),
             (Self::Hex, _) => ("_hex", hex(bytes).into()),
             (Self::Text, Err(_)) => anyhow::bail!(
-                "{} is no UTF-8: use --encoding auto, base64 or hex",
+                "{} is not valid UTF-8: use --encoding auto, base64 or hex",
                 bytes.escape_ascii()
             ),
         };
@@ -50,7 +54,8 @@ impl Encoding {
     }
 }
 
-/// Bytes under a field name that tells how they are written: `key`, or `key_base64`.
+/// Bytes that serialize under a field name that shows their encoding, such as `key` or
+/// `key_base64`.
 #[derive(Debug, PartialEq, Eq)]
 pub struct Name {
     field: &'static str,
@@ -58,12 +63,12 @@ pub struct Name {
 }
 
 impl Name {
-    /// `bytes` as a record with the one field `field`, to be flattened into a larger one.
+    /// Creates a single-field record, to be flattened into a larger one.
     pub fn new(field: &'static str, bytes: Vec<u8>) -> Self {
         Self { field, bytes }
     }
 
-    /// The bytes themselves.
+    /// Returns the raw bytes.
     pub fn bytes(&self) -> &[u8] {
         &self.bytes
     }
@@ -88,8 +93,8 @@ fn hex(bytes: &[u8]) -> String {
     })
 }
 
-/// Bytes on one line for a person: control characters and what is no UTF-8 are escaped, and
-/// what is longer than `max_chars` is cut.
+/// Formats bytes for display on one line. Control characters and invalid UTF-8 are escaped, and the
+/// result is truncated to `max_chars`.
 pub fn printable(bytes: &[u8], max_chars: usize) -> String {
     let mut line = String::new();
     for chunk in bytes.utf8_chunks() {
@@ -122,7 +127,7 @@ mod tests {
     }
 
     #[test]
-    fn the_suffix_says_how_to_read_the_text() {
+    fn suffix_identifies_the_encoding() {
         assert_eq!(encoded(Encoding::Auto, b"a"), ("", "a".into()));
         assert_eq!(encoded(Encoding::Auto, b"\xff"), ("_base64", "/w==".into()));
         assert_eq!(encoded(Encoding::Base64, b"a"), ("_base64", "YQ==".into()));
@@ -130,13 +135,13 @@ mod tests {
     }
 
     #[test]
-    fn text_refuses_other_bytes_and_names_them() {
+    fn text_encoding_rejects_invalid_utf8() {
         let error = Encoding::Text.encode(b"k\xff").unwrap_err();
         assert!(error.to_string().contains(r"k\xff"), "{error}");
     }
 
     #[test]
-    fn printable_stays_on_one_line_and_cannot_touch_the_terminal() {
+    fn printable_escapes_and_truncates() {
         assert_eq!(printable(b"a\nb\x1b[0m\xff\\", 99), r"a\nb\u{1b}[0m\xff\\");
         assert_eq!(printable("h\u{e9}llo".as_bytes(), 3), "h\u{e9}l...");
         assert_eq!(printable(&[b'x'; 3], 3), "xxx");

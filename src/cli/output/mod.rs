@@ -1,4 +1,4 @@
-//! How answers are printed: as a table for people, as JSON or YAML for programs.
+//! Command output: tables for people, and JSON or YAML for scripts.
 
 pub mod encoding;
 pub mod progress;
@@ -11,10 +11,10 @@ use serde::Serialize;
 use serde_yaml::Value;
 use std::io::{self, Write};
 
-/// The shape of an answer.
+/// An output format.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub enum Format {
-    /// Aligned columns, for people
+    /// Aligned columns
     Table,
     /// One JSON document
     Json,
@@ -22,25 +22,29 @@ pub enum Format {
     Yaml,
 }
 
-/// The flag that picks the format.
+/// The output format flag.
 #[derive(Debug, Clone, Args)]
 pub struct OutputArgs {
-    /// Format of the answer
+    /// Output format
     #[arg(short = 'o', long = "output", value_name = "FORMAT", value_enum, default_value_t = Format::Table)]
     pub format: Format,
 }
 
 impl OutputArgs {
-    /// Prints `answer` on stdout; `table` draws it when a table is asked for.
+    /// Prints `output` to stdout. `table` renders it in the table format.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the value cannot be serialized or stdout cannot be written.
     pub fn print<T: Serialize>(
         &self,
-        answer: &T,
+        output: &T,
         table: impl FnOnce(&T) -> String,
     ) -> anyhow::Result<()> {
         let text = match self.format {
-            Format::Table => format!("{}\n", table(answer).trim_end()),
-            Format::Json => format!("{}\n", serde_json::to_string_pretty(answer)?),
-            Format::Yaml => yaml(answer)?,
+            Format::Table => format!("{}\n", table(output).trim_end()),
+            Format::Json => format!("{}\n", serde_json::to_string_pretty(output)?),
+            Format::Yaml => yaml(output)?,
         };
         let mut out = io::stdout().lock();
         let written = out.write_all(text.as_bytes()).and_then(|()| out.flush());
@@ -48,14 +52,18 @@ impl OutputArgs {
     }
 }
 
-/// An answer as YAML. Each text is quoted: readers of YAML 1.1 take some plain ones for something else, such
-/// as `no`, `12:30` and `2001-01-01`.
-pub fn yaml(answer: &impl Serialize) -> anyhow::Result<String> {
-    let document = serde_yaml::to_value(answer)?;
+/// Serializes a value as YAML. All strings are quoted, because YAML 1.1 parsers read plain scalars
+/// such as `no`, `12:30` and `2001-01-01` as other types.
+///
+/// # Errors
+///
+/// Fails if the value cannot be serialized.
+pub fn yaml(output: &impl Serialize) -> anyhow::Result<String> {
+    let document = serde_yaml::to_value(output)?;
     Ok(format!("{}\n", behind_name(&document).trim_start()))
 }
 
-/// A value as it stands behind the name of its field: on the same line, or below it.
+/// Renders the text that follows a field name: a scalar on the same line, or a block below it.
 fn behind_name(value: &Value) -> String {
     let inner = |value: &Value| behind_name(value).replace('\n', "\n  ");
     match value {
@@ -74,10 +82,10 @@ fn behind_name(value: &Value) -> String {
     }
 }
 
-/// A value as YAML on one line. That is its JSON, but for characters that are no text in YAML as they stand,
-/// or end a line there.
+/// Renders a value as single-line YAML. This is its JSON form, with extra escapes for characters
+/// that YAML forbids or treats as line breaks.
 pub fn one_line(value: impl Serialize) -> String {
-    // Neither texts nor numbers can fail.
+    // Serializing strings and numbers cannot fail.
     let json = serde_json::to_string(&value).unwrap_or_default();
     let mut line = String::with_capacity(json.len());
     for c in json.chars() {
@@ -96,10 +104,10 @@ pub fn one_line(value: impl Serialize) -> String {
     line
 }
 
-/// Rows of cells under columns.
+/// A text table.
 ///
-/// Drawn without borders, so that `awk` and `cut` can read it too. On a terminal that is too
-/// narrow, each row becomes a block with one line per cell.
+/// It has no borders, so that `awk` and `cut` can parse it. If the terminal is too narrow, each row
+/// is printed as a block with one line per cell.
 #[derive(Debug)]
 pub struct Table {
     columns: Vec<Column>,
@@ -112,7 +120,7 @@ struct Column {
     number: bool,
 }
 
-/// An empty table; the columns that are also in `numbers` are aligned right.
+/// Returns an empty table. Columns listed in `numbers` are right-aligned.
 pub fn table(columns: &[&str], numbers: &[&str]) -> Table {
     let column = |name: &&str| Column {
         name: (*name).to_owned(),
@@ -131,7 +139,7 @@ impl Table {
         self
     }
 
-    /// Draws it for the terminal, or for a file.
+    /// Renders the table, fitted to the terminal if stdout is one.
     pub fn draw(&self) -> String {
         let terminal = console::Term::stdout();
         let width = terminal.size_checked().map(|(_, columns)| columns.into());
@@ -176,7 +184,7 @@ impl Table {
     }
 }
 
-/// A number of bytes with a binary unit: `1.5 MiB`.
+/// Formats a size with a binary unit, such as `1.5 MiB`.
 pub fn bytes(count: u64) -> String {
     const UNITS: [&str; 5] = ["KiB", "MiB", "GiB", "TiB", "PiB"];
     if count < 1024 {
@@ -192,14 +200,14 @@ pub fn bytes(count: u64) -> String {
     format!("{scaled:.1} {}", UNITS[unit])
 }
 
-/// Rounds to `digits` after the point, so that answers do not show digits nobody measured. Up to five of them,
-/// JSON and YAML have the number without an exponent.
+/// Rounds to `digits` decimal places, to avoid false precision. With up to five places, JSON and
+/// YAML print no exponent.
 pub fn round(value: f64, digits: i32) -> f64 {
     let scale = 10f64.powi(digits);
     (value * scale).round() / scale
 }
 
-/// The text, or the dash that stands for nothing in a table.
+/// Returns the text, or a dash for an empty table cell.
 pub fn or_dash(text: Option<String>) -> String {
     text.unwrap_or_else(|| "-".to_owned())
 }
@@ -211,8 +219,8 @@ mod tests {
     use serde_json::json;
 
     #[test]
-    fn yaml_has_no_text_that_older_readers_take_for_something_else() {
-        let answer = json!({"a": [{"b": "no", "c": 1}, ["x"]], "d": {"e": null, "f": []}});
+    fn yaml_quotes_all_strings() {
+        let output = json!({"a": [{"b": "no", "c": 1}, ["x"]], "d": {"e": null, "f": []}});
         let lines = [
             "a:",
             "  - b: \"no\"",
@@ -223,7 +231,7 @@ mod tests {
             "  f: []",
             "",
         ];
-        assert_eq!(yaml(&answer).unwrap(), lines.join("\n"));
+        assert_eq!(yaml(&output).unwrap(), lines.join("\n"));
         let texts = [
             "2001-01-01",
             "12345678901e9999",
@@ -237,7 +245,7 @@ mod tests {
     }
 
     #[test]
-    fn bytes_pick_the_unit_that_reads_well() {
+    fn sizes_use_the_largest_fitting_unit() {
         for (count, text) in [
             (0, "0 B"),
             (1023, "1023 B"),
@@ -252,7 +260,7 @@ mod tests {
     }
 
     #[test]
-    fn rounding_keeps_the_digits_asked_for() {
+    fn rounds_to_the_given_decimal_places() {
         assert_eq!(round(1.2345, 2), 1.23);
         assert_eq!(round(1234.5, 0), 1235.0);
         let small = [4e-8, 1.2e-5].map(|value| round(value, 5));

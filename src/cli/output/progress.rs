@@ -1,4 +1,4 @@
-//! Progress on stderr, drawn only where a person looks on.
+//! Progress indicators on stderr, shown only on a terminal.
 
 use super::bytes;
 use crate::client::Client;
@@ -9,7 +9,8 @@ use std::{future::Future, io::IsTerminal, time::Duration};
 const REDRAW: Duration = Duration::from_millis(200);
 const POLL: Duration = Duration::from_secs(1);
 
-/// A bar that counts keys. Hidden without a terminal, and when the keys themselves go there.
+/// Returns a progress bar that counts keys. It is hidden if stderr is not a terminal, or if the
+/// keys themselves are printed to one.
 pub fn keys() -> ProgressBar {
     if std::io::stdout().is_terminal() {
         return ProgressBar::hidden();
@@ -17,7 +18,7 @@ pub fn keys() -> ProgressBar {
     bar("{bar:30} {human_pos}/{human_len} keys  {eta} left")
 }
 
-/// Waits for `work`; meanwhile a line says what is waited for and how much the database holds.
+/// Awaits `work` while showing a spinner with `what` and the database size in use.
 pub async fn waiting<T>(what: String, client: &Client, work: impl Future<Output = T>) -> T {
     let line = bar("{spinner} {msg}  {elapsed}").with_message(what.clone());
     let watch = async {
@@ -48,7 +49,7 @@ fn bar(template: &str) -> ProgressBar {
     if let Ok(style) = ProgressStyle::with_template(template) {
         bar.set_style(style);
     }
-    // Without a terminal it draws nothing, so it needs no clock either.
+    // A hidden bar draws nothing, so it needs no timer.
     if !bar.is_hidden() {
         bar.enable_steady_tick(REDRAW);
     }

@@ -1,4 +1,4 @@
-//! Key-value records, written one by one as they arrive.
+//! Streaming output of key-value records.
 
 use super::encoding::{Encoded, Encoding, printable};
 use super::yaml;
@@ -11,7 +11,7 @@ use std::io::{self, Write};
 const KEY_COLUMN_CHARS_MAX: usize = 60;
 const VALUE_COLUMN_CHARS_MAX: usize = 60;
 
-/// The shape of a list of records.
+/// An output format for records.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub enum RecordFormat {
     /// One JSON record per line
@@ -20,12 +20,12 @@ pub enum RecordFormat {
     Json,
     /// One YAML document
     Yaml,
-    /// Columns, for people; long keys and values are cut
+    /// Aligned columns; long keys and values are truncated
     Table,
 }
 
-/// Writes records, and the document around them. Without [`Printer::finish`] the document
-/// stays open, so a reader can tell a beginning from the whole.
+/// Writes records and the enclosing document. Until [`Printer::finish`] is called the document is
+/// unterminated, so a reader can detect truncated output.
 pub struct Printer<W> {
     out: W,
     format: RecordFormat,
@@ -38,7 +38,7 @@ pub struct Printer<W> {
 }
 
 impl<W: Write> Printer<W> {
-    /// Writes nothing yet. `revision` goes into the head of the document.
+    /// Creates a printer without writing anything. `revision` goes into the document header.
     pub fn new(out: W, format: RecordFormat, encoding: Encoding, revision: i64) -> Self {
         Self {
             out,
@@ -52,13 +52,17 @@ impl<W: Write> Printer<W> {
         }
     }
 
-    /// Leaves the value out of every record.
+    /// Omits values from all records.
     pub fn without_values(mut self) -> Self {
         self.values = false;
         self
     }
 
     /// Writes a batch of records.
+    ///
+    /// # Errors
+    ///
+    /// Fails if a record cannot be encoded or written.
     pub fn print(&mut self, batch: &[KeyValue]) -> Result<()> {
         self.open(batch)?;
         for kv in batch {
@@ -87,6 +91,10 @@ impl<W: Write> Printer<W> {
     }
 
     /// Closes the document and flushes it.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the output cannot be written.
     pub fn finish(mut self) -> Result<()> {
         self.open(&[])?;
         match self.format {
@@ -115,7 +123,7 @@ impl<W: Write> Printer<W> {
 
     fn json(&mut self, kv: &KeyValue) -> Result<()> {
         let record = self.record(kv)?;
-        // As an io::Error, a closed pipe is still recognised for what it is.
+        // Convert to io::Error so that a broken pipe is still recognized.
         serde_json::to_writer(&mut self.out, &record).map_err(io::Error::from)?;
         Ok(())
     }
@@ -131,7 +139,8 @@ impl<W: Write> Printer<W> {
         })
     }
 
-    /// The rows are not known yet, so the first batch decides how wide the keys are.
+    /// Writes the table header. Later rows are not known yet, so the first batch sets the key
+    /// column's width.
     fn head(&mut self, first: &[KeyValue]) -> Result<()> {
         let widths = first.iter().map(|kv| key_cell(kv).chars().count());
         self.key_width = widths.chain(["KEY".len()]).max().unwrap_or_default();
@@ -194,7 +203,7 @@ impl Serialize for Record<'_> {
     }
 }
 
-/// The lease in the spelling of etcdctl. As a JSON number many readers would round it.
+/// Returns the lease ID in hexadecimal, like etcdctl. Many parsers would round a JSON number.
 fn lease(kv: &KeyValue) -> Option<String> {
     (kv.lease != 0).then(|| format!("{:x}", kv.lease))
 }
@@ -246,7 +255,7 @@ mod tests {
     }
 
     #[test]
-    fn every_format_for_programs_holds_the_same_records() {
+    fn machine_readable_formats_contain_the_same_records() {
         let [first, second] = batches();
         let batches: &[&[KeyValue]] = &[&first, &second];
         let lines = printed(RecordFormat::Jsonl, batches);
@@ -263,7 +272,7 @@ mod tests {
     }
 
     #[test]
-    fn no_records_still_make_a_document() {
+    fn empty_output_is_a_valid_document() {
         let empty = json!({"revision": 9, "records": []});
         assert_eq!(printed(RecordFormat::Jsonl, &[]), "");
         let json = printed(RecordFormat::Json, &[]);
@@ -297,7 +306,7 @@ mod tests {
     }
 
     #[test]
-    fn values_can_stay_away() {
+    fn values_can_be_omitted() {
         let mut out = Vec::new();
         let mut printer =
             Printer::new(&mut out, RecordFormat::Jsonl, Encoding::Hex, 9).without_values();

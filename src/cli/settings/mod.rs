@@ -144,11 +144,11 @@ impl Settings {
         let mode = layers.get("auto-compaction-mode");
         let backend = home(layers)?;
         let name = parse(layers.get("name"), filled)?;
-        let group = match backend {
+        let cluster = match backend {
             Home::Raft(_) => Some(Group::validate(layers, &name, &mut seen)?),
             _ => None,
         };
-        let min_ttl_seconds = group.as_ref().map_or(0, Group::min_ttl_seconds);
+        let min_ttl_seconds = cluster.as_ref().map_or(0, Group::min_ttl_seconds);
         let tls = tls_files(layers, Side::Client, encrypted)?;
         let cache_bytes = parse(layers.get("cache-bytes"), values::cache_bytes)?;
         let (blocks, cache_bytes) = match backend {
@@ -158,7 +158,7 @@ impl Settings {
         Ok(Self {
             home: backend,
             blocks,
-            group,
+            group: cluster,
             instance: parse(layers.get("instance"), filled)?,
             tenants: tenants(layers, tls.as_ref())?,
             options: Options {

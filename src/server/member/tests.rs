@@ -29,7 +29,7 @@ fn all_at(all: &[(&str, &str)]) -> BTreeMap<String, Vec<HostUrl>> {
 }
 
 #[test]
-fn founders_agree_and_a_token_tells_groups_apart() {
+fn initial_members_agree_and_the_token_changes_the_cluster_id() {
     let all = [("a", "http://a:1"), ("b", "http://b:1")];
     let (a, group_a) = found("a", &all_at(&all), "t");
     let (b, group_b) = found("b", &all_at(&all), "t");
@@ -41,24 +41,24 @@ fn founders_agree_and_a_token_tells_groups_apart() {
 }
 
 #[test]
-fn founders_with_one_state_agree_and_those_with_another_keep_away() {
+fn cluster_id_depends_on_the_restored_snapshot() {
     let all = [("a", "http://a:1"), ("b", "http://b:1")];
-    let founders = |name: &str| Founders {
+    let initial_members = |name: &str| Founders {
         name: name.to_owned(),
         initial: all_at(&all),
         token: "t".to_owned(),
     };
-    let (a, group) = found_with_state(&founders("a"), 5);
-    let (b, same) = found_with_state(&founders("b"), 5);
+    let (a, group) = found_with_state(&initial_members("a"), 5);
+    let (b, same) = found_with_state(&initial_members("b"), 5);
     assert_ne!(a, b);
     assert_eq!(group, same);
-    let (_, other) = found_with_state(&founders("a"), 6);
+    let (_, other) = found_with_state(&initial_members("a"), 6);
     let (_, without) = found("a", &all_at(&all), "t");
     assert_ne!(group.cluster_id, other.cluster_id);
     assert_ne!(group.cluster_id, without.cluster_id);
 }
 
-/// Opens a member of the group that its flags name; one that joins has no state yet.
+/// Opens a member of the configured cluster. A joining member has no state yet.
 fn open_port(root: &Path, name: &str, group: &Group, listener: Listener) -> PeerPort {
     let (id, known) = found(name, &group.initial, &group.token);
     let options = Options {
@@ -80,7 +80,7 @@ fn open_port(root: &Path, name: &str, group: &Group, listener: Listener) -> Peer
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn who_joins_passes_over_members_that_have_no_state_yet() {
+async fn join_skips_members_without_state() {
     let root = tempfile::tempdir().unwrap();
     let bind = async || Listener::bind("127.0.0.1", 0, None).await.unwrap();
     let (a, b) = (bind().await, bind().await);
@@ -88,13 +88,13 @@ async fn who_joins_passes_over_members_that_have_no_state_yet() {
     let own = "http://127.0.0.1:1";
     let all = [("a", url_a.as_str()), ("b", url_b.as_str()), ("c", own)];
     let joining = group(&all, own);
-    let founding = Group {
+    let bootstrapping = Group {
         joins: false,
         ..joining.clone()
     };
     let _ports = [
         open_port(root.path(), "a", &joining, a),
-        open_port(root.path(), "b", &founding, b),
+        open_port(root.path(), "b", &bootstrapping, b),
     ];
     let (id, known) = found("c", &joining.initial, &joining.token);
     let dialer = Dialer::default();
@@ -104,28 +104,28 @@ async fn who_joins_passes_over_members_that_have_no_state_yet() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn what_was_restored_is_served_alone_unless_others_wait_for_its_member() {
+async fn restored_member_serves_alone_unless_a_cluster_waits_for_it() {
     let root = tempfile::tempdir().unwrap();
     let listener = Listener::bind("127.0.0.1", 0, None).await.unwrap();
     let url = listener.url();
     let named = |own| group(&[("a", url.as_str()), ("b", own)], own);
     let awaited = named("http://127.0.0.1:1");
-    let founding = Group {
+    let bootstrapping = Group {
         joins: false,
         ..awaited.clone()
     };
-    let _port = open_port(root.path(), "a", &founding, listener);
+    let _port = open_port(root.path(), "a", &bootstrapping, listener);
     let (path, dialer) = (root.path().join("b"), Dialer::default());
     let refused = restored(&path, "b", &awaited, 1, &dialer).await;
-    let sentence = refused.unwrap_err().to_string();
-    assert!(sentence.contains("waits for this member"), "{sentence}");
+    let message = refused.unwrap_err().to_string();
+    assert!(message.contains("waits for this member"), "{message}");
     let unknown = named("http://127.0.0.1:2");
     let alone = restored(&path, "b", &unknown, 1, &dialer).await.unwrap();
     assert!(!alone.joins && alone.initial.keys().eq(["b"]));
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn nobody_founds_a_group_with_a_member_of_another_cluster() {
+async fn bootstrap_fails_if_a_peer_belongs_to_another_cluster() {
     let root = tempfile::tempdir().unwrap();
     let listener = Listener::bind("127.0.0.1", 0, None).await.unwrap();
     let url = listener.url();
@@ -134,28 +134,28 @@ async fn nobody_founds_a_group_with_a_member_of_another_cluster() {
     let all = [("a", url.as_str()), ("b", "http://127.0.0.1:1")];
     let (id, known) = found("b", &all_at(&all), "t");
     let refused = check_new(id, &known, &Dialer::default()).await;
-    let sentence = refused.unwrap_err().to_string();
-    assert!(sentence.contains("is of the cluster"), "{sentence}");
+    let message = refused.unwrap_err().to_string();
+    assert!(message.contains("already belongs to cluster"), "{message}");
 }
 
 #[test]
-fn who_joins_names_all_members() {
+fn join_requires_the_full_member_list() {
     let all = [("a", "http://a:1"), ("b", "http://b:1")];
     let urls_b = group(&all, "http://b:1").advertised;
     let (_, known) = found("a", &all_at(&all), "t");
     let (b, _) = check(&group(&all, "http://b:1"), &urls_b, known.clone()).unwrap();
     assert_eq!(known.members[&b].name, "b");
-    // One that has been there before has lost its log.
+    // A member that has started before and joins again has lost its log.
     let mut started = known.clone();
     let before = started.members.get_mut(&b).unwrap();
     before.client_urls.push("http://b:2".to_owned());
     let refused = check(&group(&all, "http://b:1"), &urls_b, started);
-    let sentence = refused.unwrap_err().to_string();
-    assert!(sentence.contains("already been bootstrapped"), "{sentence}");
+    let message = refused.unwrap_err().to_string();
+    assert!(message.contains("already been bootstrapped"), "{message}");
     for wrong in [&all[1..], &[all[1], ("c", "http://c:1")]] {
         let refused = check(&group(wrong, "http://b:1"), &urls_b, known.clone());
-        let sentence = refused.unwrap_err().to_string();
-        assert!(sentence.contains("is not the cluster"), "{sentence}");
-        assert!(sentence.contains("http://a:1"), "{sentence}");
+        let message = refused.unwrap_err().to_string();
+        assert!(message.contains("does not match cluster"), "{message}");
+        assert!(message.contains("http://a:1"), "{message}");
     }
 }

@@ -1,7 +1,7 @@
-//! The directory of an etcd, taken over by who is started in its place.
+//! Takes over an etcd data directory when kvtool is started in place of etcd.
 //!
-//! What etcd has written stays as it is, so that it can be gone back to. The keyspace is read from its
-//! database, and kept in a directory beside it from then on.
+//! etcd's files are left unchanged, so that a rollback is possible. The keyspace is copied from
+//! etcd's database to a subdirectory, which is used from then on.
 
 mod wal;
 
@@ -34,32 +34,36 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use wal::Log;
 
-/// Where in its directory an etcd keeps all that it has, and its log.
+/// The subdirectory that holds all of etcd's data.
 const MEMBER: &str = "member";
 const LOG: &str = "member/wal";
-/// What is kept there instead, while it is not complete.
+/// The temporary directory of an incomplete takeover.
 const OWN_NEW: &str = "kvtool.new";
-/// Beside what is kept there: how far that etcd had got.
+/// The file in kvtool's directory that records etcd's position at the takeover.
 const PROGRESS: &str = "ETCD";
-/// Beside a keyspace that was restored: the [id](restore_id) of the restore, and the digest, when that was begun, of
-/// the database of the etcd whose place it takes, if there is one.
+/// The file that marks a restored keyspace. It contains the [restore ID](restore_id) and, if the
+/// keyspace replaces an etcd, the digest of that etcd's database when the restore began.
 const RESTORED: &str = "RESTORED";
-/// The first two pages of etcd's database: every transaction that writes changes one of them. They are as large as the
-/// machine's, at most 64 KiB.
+/// Covers the two meta pages of etcd's database, one of which changes with every write transaction.
+/// Pages have the machine's page size, at most 64 KiB.
 const HEAD_BYTES: u64 = 128 << 10;
-/// In etcd's database: all versions of its keys, who belongs to the cluster, and what was applied of the log.
+/// The bucket of etcd's database that holds all key versions.
 const KEYS: &str = "key";
 const MEMBERS: &str = "members";
 const META: &str = "meta";
 const APPLIED: &[u8] = b"consistent_index";
-/// Beside that since etcd 3.5: the term of that entry.
+/// The key that holds the term of the last applied entry, since etcd 3.5.
 const TERM: &[u8] = b"term";
 
-/// Where the data is kept for which the directory `given` was named; an etcd's is taken over first,
-/// if it was alone, or is to be from now on. Its log may be elsewhere. Where the store has members, `alone`
-/// is the only one and its group: from then on the data says who belongs to it, and flags do not, as with etcd.
-/// What would fill the server's quota, in bytes, is not taken over. A new store is made below a directory that holds
-/// files of others.
+/// Returns the directory to use for the data directory `given`, after taking over any etcd data in
+/// it.
+///
+/// The etcd must be a single member, unless `is_to_be_alone` (`--force-new-cluster`) is set, and
+/// its data must fit in `quota` bytes. `log` is its WAL directory, if that is elsewhere. For a Raft
+/// store, `alone` is the ID and membership of the new single-member cluster; as in etcd, the stored
+/// membership overrides the flags from then on.
+///
+/// If `given` contains unrelated files, a new store goes in a subdirectory.
 pub(crate) async fn home(
     given: &Path,
     log: Option<&Path>,
@@ -74,7 +78,7 @@ pub(crate) async fn home(
         return Ok(own);
     }
     if !given.join(ETCD_DATABASE).is_file() {
-        // Nothing new is begun beside what may be left of a keyspace, or a link to one whose disk is not mounted.
+        // Never start a new store next to the remains of a keyspace, or a link to an unmounted one.
         let mut left = [FORMAT, LOCK, MEMBER].into_iter();
         let is_used = left.any(|name| given.join(name).symlink_metadata().is_ok());
         if given.is_dir()
@@ -84,7 +88,7 @@ pub(crate) async fn home(
             tracing::warn!(
                 file = %given.join(file).display(),
                 kept = %own.display(),
-                "the data directory holds other files, so the data is kept below it"
+                "the data directory contains unrelated files; using a subdirectory"
             );
             return Ok(own);
         }
@@ -92,8 +96,8 @@ pub(crate) async fn home(
     }
     if given.join(FORMAT).is_file() {
         bail!(
-            "{0} has a keyspace of kvtool's and one of an etcd's: move {1} elsewhere to go on with kvtool's, or \
-             everything else in {0} to take over the etcd's",
+            "{0} contains both kvtool data and etcd data: move {1} away to keep kvtool's \
+             data, or move everything else in {0} away to take over etcd's data",
             given.display(),
             given.join(MEMBER).display()
         );
@@ -104,23 +108,25 @@ pub(crate) async fn home(
     Ok(own)
 }
 
-/// Refuses to begin an empty keyspace in a store that is elsewhere, where the directory `given` has that of an
-/// etcd or a kvtool: nothing is taken over from there.
-pub(crate) async fn check_brought(given: &Path, home: &Home, instance: &str) -> Result<()> {
+/// Fails if the directory `given` contains etcd or kvtool data but the remote store lacks the
+/// instance. Data is not taken over into a remote store, so the server would start with an empty
+/// keyspace.
+pub(crate) async fn check_brought(given: &Path, backend: &Home, instance: &str) -> Result<()> {
     let own = given.join(TAKEN_OVER);
     let is_own = given.join(FORMAT).is_file() || own.join(FORMAT).is_file();
     if !is_own && !given.join(ETCD_DATABASE).is_file() {
         return Ok(());
     }
-    let store = server::open_store(home.clone(), BlockCache::default()).await?;
+    let store = server::open_store(backend.clone(), BlockCache::default()).await?;
     let found = catalog::find(&store, instance).await;
     store.close().await.map_err(Error::from)?;
     match found {
         Ok(entry) if entry.revision.is_some() => Ok(()),
         Ok(_) | Err(Error::InstanceNotFound) => bail!(
-            "{0} has a keyspace, and the store has none by the name {instance}: start what served it before, \
-             take a snapshot (`kvtool snapshot save FILE`), and bring that there with `kvtool snapshot restore \
-             FILE --store fdb --instance {instance}`; or move {0} elsewhere to begin with an empty keyspace",
+            "{0} contains a keyspace, but the store has no instance {instance}: start the \
+             previous server, run `kvtool snapshot save FILE`, then `kvtool snapshot restore \
+             FILE --store fdb --instance {instance}`; or move {0} away to start with an empty \
+             keyspace",
             given.display()
         ),
         Err(error) => Err(error.into()),
@@ -136,11 +142,13 @@ async fn take_over(
     quota: Option<u64>,
 ) -> Result<()> {
     let own = given.join(TAKEN_OVER);
-    // It was emptied, or its disk is not mounted: what was there may be newer than what that etcd has.
+    // The directory was emptied or its disk is not mounted. Its data may have been newer than
+    // etcd's.
     if own.symlink_metadata().is_ok() {
         bail!(
-            "{} is there and has no data. If its disk is not mounted, mount it; else remove it to take over what that \
-             etcd has, or move {} elsewhere to begin, or to join other members, without that",
+            "{} exists but has no data. If its disk is not mounted, mount it. Otherwise \
+             remove it to take over etcd's data, or move {} away to start or join a cluster \
+             without that data",
             own.display(),
             given.join(MEMBER).display()
         );
@@ -153,8 +161,8 @@ async fn take_over(
     let directory = log.unwrap_or(&beside);
     if directory.symlink_metadata().is_err() && has_never_started(&database)? {
         bail!(
-            "it has no log and an empty database, as one that has never founded or joined a cluster: delete {} to \
-             begin without it; or, if its log is elsewhere, name that with --wal-dir",
+            "it has no WAL and an empty database, so it has never bootstrapped or joined a \
+             cluster: delete {} to start without it, or set --wal-dir if its WAL is elsewhere",
             given.join(MEMBER).display()
         );
     }
@@ -164,30 +172,32 @@ async fn take_over(
     }
     let mut progress = progress(&database, written)?;
     if let Some(log) = log {
-        // It is looked at again at each start, whatever is said of it then.
+        // Record an absolute path, because every start checks this file, whatever --wal-dir is
+        // then.
         let newest = std::path::absolute(log.join(&progress.log))?;
         progress.log = newest.to_string_lossy().into_owned();
     }
     let new = given.join(OWN_NEW);
     match fs::remove_dir_all(&new) {
         Err(error) if error.kind() != ErrorKind::NotFound => return Err(error.into()),
-        // One that was cut off begins anew.
+        // An interrupted takeover starts again from the beginning.
         _ => {}
     }
-    tracing::info!(bytes, "reading the database of an etcd");
-    // Held to the end: until then that etcd does not start.
+    tracing::info!(bytes, "reading the etcd database");
+    // Keep the database open until the end, because its lock prevents etcd from starting.
     let database = Arc::new(database);
     check_room_in(given, &database, bytes).await?;
     let copied = copy(given, instance, &database, alone, &progress, quota).await;
     if copied.is_err() {
-        // It may have filled the disk. Should this fail, too, the first error says more.
+        // The partial copy may have filled the disk. If removal fails too, the first error is more
+        // useful.
         let _ = fs::remove_dir_all(&new);
     }
     copied
 }
 
-/// Fails unless the disk of a directory, which need not be there yet, has room for a copy of what is in a database,
-/// whose file has so many bytes.
+/// Fails unless the disk of `directory`, which need not exist yet, has space for a copy of
+/// `database`. `file_bytes` is the size of the database file.
 pub(crate) async fn check_room_in(
     directory: &Path,
     database: &Arc<Database>,
@@ -196,19 +206,19 @@ pub(crate) async fn check_room_in(
     let directory = std::path::absolute(directory)?;
     let found = directory.ancestors().find(|above| above.exists());
     let (disk, read) = (statvfs(found.unwrap_or(&directory))?, database.clone());
-    // On a thread of its own, as reading waits for the disk.
+    // The check may read the whole database, so it runs on a blocking thread.
     tokio::task::spawn_blocking(move || check_room_for(&read, file_bytes, &disk)).await?
 }
 
-/// Fails unless a disk has room for a copy of what is in a database, whose file has so many bytes.
+/// Fails unless `disk` has space for a copy of `database`, whose file size is `file_bytes`.
 fn check_room_for(database: &Database, file_bytes: u64, disk: &StatVfs) -> Result<()> {
-    // Until the copy is complete, what was written last is in journals, too.
+    // Until the copy is complete, the latest writes are also in the journals.
     let check = |bytes: u64| check_room(disk, bytes + bytes.min(JOURNALS_BYTES));
-    // Beside those nothing is there more than twice.
+    // Outside the journals, nothing is stored more than twice.
     if check(2 * file_bytes).is_ok() {
         return Ok(());
     }
-    // Much of the file may be free, but only who reads all the rest can tell.
+    // Much of the file may be free pages, so measure the actual data.
     let mut bytes = 0;
     let mut current = HashMap::new();
     if let Some(keys) = database.bucket(KEYS).map_err(Error::from)? {
@@ -216,18 +226,19 @@ fn check_room_for(database: &Database, file_bytes: u64, disk: &StatVfs) -> Resul
             bytes += at.len() + version.len();
             let KeyValue { key, value, .. } =
                 KeyValue::decode(version).map_err(|_| BoltError::Damaged("a key and its value"))?;
-            // The newest version is there as the current one, too, but a large value once for both.
-            let is_apart = value.len() > BLOB_THRESHOLD_BYTES;
-            current.insert(key, if is_apart { 0 } else { version.len() });
+            // The newest version is stored again as the current one, except that both share a large
+            // value.
+            let is_blob = value.len() > BLOB_THRESHOLD_BYTES;
+            current.insert(key, if is_blob { 0 } else { version.len() });
             Ok(())
         })?;
     }
     bytes += current.values().sum::<usize>();
     check(bytes as u64)
-        .context("its keys are copied with their history, which `etcdctl compaction` shortens")
+        .context("the keys are copied with their history; `etcdctl compaction` reduces its size")
 }
 
-/// Keeps what is in a database of an etcd in a directory beside it, which is there once it is complete.
+/// Copies etcd's database to a temporary directory, and renames that when the copy is complete.
 async fn copy(
     given: &Path,
     instance: &str,
@@ -264,12 +275,12 @@ async fn copy(
         revision = restored.revision,
         leases = restored.leases,
         kept = %given.join(MEMBER).display(),
-        "took over the keyspace of an etcd; its own files stay as they are"
+        "took over the etcd keyspace; etcd's files are unchanged"
     );
     Ok(())
 }
 
-/// Refuses what a server with this quota would find full at its first write.
+/// Fails if the data already fills the quota, so that the first write would be rejected.
 async fn check_quota(store: &Store, quota: u64) -> Result<()> {
     let measure = async || {
         let usage = store.usage(&Bytes::new()).await.map_err(Error::from);
@@ -277,44 +288,46 @@ async fn check_quota(store: &Store, quota: u64) -> Result<()> {
     };
     let mut used = measure().await?;
     if used >= quota {
-        // A part of it may be dead. Where the disk has no room to clear that away, it counts.
+        // Some of the data may be garbage. If there is no space to reclaim it, it counts as used.
         let _ = store.reclaim().await;
         used = measure().await?;
     }
     if used >= quota {
         bail!(
-            "its keys take {used} bytes here, where values of up to {BLOB_THRESHOLD_BYTES} bytes are kept twice, and \
-             the quota is {quota}: start it with --quota-backend-bytes={}",
+            "its keys take {used} bytes in kvtool, which stores values of up to \
+             {BLOB_THRESHOLD_BYTES} bytes twice, and the quota is {quota}: start with \
+             --quota-backend-bytes={}",
             used + quota
         );
     }
     Ok(())
 }
 
-/// Refuses an etcd that is one of several members, or that was removed by the others: what they have changed
-/// since is not in its database.
+/// Fails if the etcd is one of several members or was removed, because its database may lack the
+/// other members' writes.
 fn check_alone(database: &Database, log: &Log) -> Result<()> {
     let members = match log.founders.is_empty() {
         true => members(database)?,
-        // `etcdctl snapshot restore` before 3.5 leaves those in the database that the snapshot had.
+        // Before 3.5, `etcdctl snapshot restore` leaves the snapshot's old members in the database.
         false => log.founders.clone(),
     };
-    // Else it may have become a member in its log alone, and is refused for that log.
+    // If the WAL is ahead of the database, the member may have been added only there. `progress`
+    // rejects that case.
     let is_whole = log.last <= number(database, APPLIED)?;
     if let Some(id) = log.member
         && is_whole
         && !members.contains(&id)
     {
         bail!(
-            "{}; or, to serve what it has as a cluster of its own, start it with --force-new-cluster",
+            "{}; or start with --force-new-cluster to serve its data as a new cluster",
             removed(id)
         );
     }
     if members.len() > 1 {
         bail!(
-            "it is one of {} members: stop all of them, and make the directory of each anew, \
-             out of the database of the one with the highest revision (`kvtool snapshot status` says \
-             it), with `kvtool snapshot restore --initial-cluster`; or, if the others are lost, start \
+            "it is one of {} members: stop all of them, find the database with the highest \
+             revision (`kvtool snapshot status`), and restore every member from it with \
+             `kvtool snapshot restore --initial-cluster`; or, if the others are lost, start \
              this one with --force-new-cluster",
             members.len()
         );
@@ -322,7 +335,7 @@ fn check_alone(database: &Database, log: &Log) -> Result<()> {
     Ok(())
 }
 
-/// Keeps an etcd from starting until its database is closed.
+/// Locks etcd's database, which prevents etcd from starting until the file is closed.
 fn lock(database: &File, how: FlockOperation) -> Result<()> {
     match flock(database, how) {
         Err(Errno::WOULDBLOCK) => bail!("it is running"),
@@ -330,8 +343,10 @@ fn lock(database: &File, how: FlockOperation) -> Result<()> {
     }
 }
 
-/// Refuses the database of an etcd that is running, was taken over, or has more in the log beside it. That
-/// etcd does not start until the answer is dropped. `None`: it is another file.
+/// Locks the database of a stopped etcd until the returned file is dropped. Returns `None` if the
+/// file is not in an etcd data directory.
+///
+/// Fails if the etcd is running, was taken over, or has a WAL that is ahead of its database.
 pub(crate) fn hold_stopped(database: &Path) -> Result<Option<File>> {
     let log = database.with_file_name("../wal");
     let is_etcds = log.is_dir() || database.ends_with(ETCD_DATABASE);
@@ -339,20 +354,22 @@ pub(crate) fn hold_stopped(database: &Path) -> Result<Option<File>> {
         return Ok(None);
     }
     let taken = database.with_file_name("../..").join(TAKEN_OVER);
-    // Beside a copy, a directory of that name may be anything.
+    // Next to a copied database, a directory with this name may be unrelated, so check the marker
+    // file.
     if taken.join(PROGRESS).is_file() {
         bail!(
-            "the etcd of {} was taken over, and what was written since is in {}: take a snapshot of that \
-             (`kvtool snapshot save`); or, for what that etcd has itself, copy its directory `member` \
-             elsewhere, and restore from there",
+            "the etcd of {} was taken over, and newer writes are in {}: take a snapshot of \
+             that (`kvtool snapshot save`); or, to restore etcd's own data, copy its `member` \
+             directory elsewhere and restore from the copy",
             database.display(),
             taken.display()
         );
     }
     if !log.is_dir() {
         bail!(
-            "{} is of an etcd whose log is elsewhere, and may have more: take a snapshot of it \
-             (`kvtool snapshot save`), or put a link to its log beside it ({})",
+            "{} belongs to an etcd whose WAL is elsewhere and may contain newer writes: take \
+             a snapshot of that etcd (`kvtool snapshot save`), or link its WAL directory at \
+             {}",
             database.display(),
             log.display()
         );
@@ -369,31 +386,32 @@ pub(crate) fn hold_stopped(database: &Path) -> Result<Option<File>> {
     check().with_context(|| format!("cannot restore the etcd of {}", database.display()))
 }
 
-/// Refuses to go on with what is kept here where an etcd has run beside it since that was begun.
+/// Fails if etcd has run in `given` since kvtool's directory `own` was created.
 fn check_left_alone(given: &Path, own: &Path) -> Result<()> {
     let (etcd, ours) = (given.display(), own.display());
-    let has_gone_on = match fs::read(own.join(PROGRESS)) {
-        // Nothing was taken over: there was no etcd, or a snapshot was to be restored beside it.
+    let has_advanced = match fs::read(own.join(PROGRESS)) {
+        // There was no takeover: either there was no etcd, or a snapshot was restored next to it.
         Err(error) if error.kind() == ErrorKind::NotFound => has_written_since(own),
         note => {
             let note = note.with_context(|| format!("cannot read {PROGRESS} in {ours}"))?;
             let then: Progress = serde_json::from_slice(&note)
-                .with_context(|| format!("{PROGRESS} in {ours} is damaged"))?;
+                .with_context(|| format!("{PROGRESS} in {ours} is corrupt"))?;
             then.has_gone_on(given)
         }
     };
-    if has_gone_on.with_context(|| format!("cannot look at the etcd in {etcd}"))? {
+    if has_advanced.with_context(|| format!("cannot inspect the etcd in {etcd}"))? {
         bail!(
-            "the etcd in {etcd} has run since {ours} was begun, or was never taken over: what it has is not there. \
-             Stop it, and move {ours} elsewhere to take it over as it is now, or {etcd}/member to go on \
-             without that"
+            "the etcd in {etcd} has run since {ours} was created, or was never taken over, \
+             so its data is missing there. Stop it, then move {ours} away to take over its \
+             current data, or move {etcd}/member away to continue without that data"
         );
     }
     Ok(())
 }
 
-/// A digest of the database of the etcd beside `own`, which is another one after each write there; `None`: there is no
-/// etcd. Nothing is parsed, for a snapshot may be restored because that database is damaged.
+/// Returns a digest of the etcd database next to `own` that changes with every write, or `None` if
+/// there is no database. The file is not parsed, because its corruption may be the reason for a
+/// restore.
 pub(crate) fn etcd_digest(own: &Path) -> io::Result<Option<Digest>> {
     let database = match File::open(own.with_file_name(ETCD_DATABASE)) {
         Err(error) if matches!(error.kind(), ErrorKind::NotFound | ErrorKind::NotADirectory) => {
@@ -406,8 +424,9 @@ pub(crate) fn etcd_digest(own: &Path) -> io::Result<Option<Digest>> {
     Ok(Some(digest(&SHA256, &head)))
 }
 
-/// Notes in `own` that a snapshot was restored there; if beside an etcd, then one that had this [digest](etcd_digest)
-/// when that was begun. Without the note it is not served in the place of that etcd.
+/// Marks `own` as restored from a snapshot. `etcd` is the [digest](etcd_digest) of the adjacent
+/// etcd database when the restore began, if there is one. Without this marker, the data is not
+/// served in place of that etcd.
 pub(crate) fn note_restored(own: &Path, etcd: Option<&Digest>) -> io::Result<()> {
     let mut note = File::create(own.join(RESTORED))?;
     note.write_all(&rand::random::<u64>().to_be_bytes())?;
@@ -418,8 +437,8 @@ pub(crate) fn note_restored(own: &Path, etcd: Option<&Digest>) -> io::Result<()>
     File::open(own)?.sync_all()
 }
 
-/// Tells apart what was restored to a directory from what was restored at another time, even of the same snapshot;
-/// `None`: nothing was. An earlier version has noted the digest alone, or nothing.
+/// Returns an ID that is unique to each restore, even of the same snapshot, or `None` if the
+/// directory was not restored. Markers from older versions contain only the digest, or nothing.
 pub(crate) fn restore_id(own: &Path) -> Result<Option<u64>> {
     match fs::read(own.join(RESTORED)) {
         Err(error) if matches!(error.kind(), ErrorKind::NotFound | ErrorKind::NotADirectory) => {
@@ -434,8 +453,8 @@ pub(crate) fn restore_id(own: &Path) -> Result<Option<u64>> {
     }
 }
 
-/// Whether the etcd beside `own` has written to its database, as it does whenever it starts, since a snapshot was
-/// restored there; also if none was.
+/// Returns whether the etcd next to `own` has written to its database, as it does on every start,
+/// since the restore. Also returns true if there is an etcd but no restore.
 fn has_written_since(own: &Path) -> Result<bool> {
     let Some(etcd) = etcd_digest(own)? else {
         return Ok(false);
@@ -446,7 +465,8 @@ fn has_written_since(own: &Path) -> Result<bool> {
     }
 }
 
-/// Whether a database has nothing but what an etcd makes before it founds or joins a cluster.
+/// Returns whether the database contains only what etcd creates before it bootstraps or joins a
+/// cluster.
 fn has_never_started(database: &Database) -> Result<bool, Error> {
     if number(database, APPLIED)? != 0 || !members(database)?.is_empty() {
         return Ok(false);
@@ -461,7 +481,7 @@ fn has_never_started(database: &Database) -> Result<bool, Error> {
     Ok(is_empty)
 }
 
-/// The ids of the members that a database names.
+/// Returns the member IDs in the database.
 fn members(database: &Database) -> Result<Vec<u64>, Error> {
     let mut members = Vec::new();
     if let Some(bucket) = database.bucket(MEMBERS)? {
@@ -475,7 +495,7 @@ fn members(database: &Database) -> Result<Vec<u64>, Error> {
     Ok(members)
 }
 
-/// A number that an etcd keeps beside its keys; 0: it has none by that name.
+/// Returns a number from etcd's `meta` bucket, or 0 if it is missing.
 fn number(database: &Database, name: &[u8]) -> Result<u64, Error> {
     let mut found = 0;
     if let Some(meta) = database.bucket(META)? {
@@ -491,22 +511,23 @@ fn number(database: &Database, name: &[u8]) -> Result<u64, Error> {
     Ok(found)
 }
 
-/// How far an etcd has got.
+/// The position of an etcd in its database and WAL.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 struct Progress {
-    /// The last entry of its log that its database has.
+    /// The index of the last entry applied to the database.
     applied: u64,
-    /// The newest file of its log, with its directory if that is elsewhere, and how much is written of it.
+    /// The newest WAL file, as an absolute path if it is elsewhere. `log_bytes` is its written
+    /// length.
     log: String,
     log_bytes: u64,
 }
 
 impl Progress {
-    /// Whether the etcd in `given` has written anything since. Whoever starts it has it write to its log,
-    /// behind what is there, before it serves; its database may follow later.
+    /// Returns whether the etcd in `given` has written anything since this position. On every
+    /// start, etcd appends to its WAL before serving, while the database may be updated later.
     fn has_gone_on(&self, given: &Path) -> Result<bool> {
         let file = match File::open(given.join(ETCD_DATABASE)) {
-            // It was deleted, for the room, or moved, to go on without it.
+            // The database was deleted to free space, or moved to continue without it.
             Err(error) if error.kind() == ErrorKind::NotFound => return Ok(false),
             file => file?,
         };
@@ -525,20 +546,21 @@ impl Progress {
     }
 }
 
-/// How far an etcd has got that was stopped; an error if its log has more than its database.
+/// Returns the position of a stopped etcd. Fails if its WAL is ahead of its database.
 fn progress(database: &Database, log: Log) -> Result<Progress> {
     let applied = number(database, APPLIED)?;
-    // One who is alone has committed all that is in its log, or will.
+    // A single member has committed, or will commit, every entry in its WAL.
     if log.last > applied {
-        // Before 3.5 an etcd notes how far it has got when it writes keys, and not when it stops.
+        // Before 3.5, etcd saves its applied index when it writes keys, but not when it stops.
         let last_write = match number(database, TERM)? {
-            0 => " put any key as the last thing (`etcdctl put`),",
+            0 => " write any key last (`etcdctl put`),",
             _ => "",
         };
         bail!(
-            "its database may lack writes: it goes to entry {applied}, and its log to {}. Start that etcd once \
-             more (if it is one of several, with the others, or with --force-new-cluster if those are \
-             lost),{last_write} and stop it with SIGTERM while nobody writes",
+            "its database may lack writes: it has applied entry {applied}, but its WAL \
+             reaches entry {}. Start that etcd again (with the other members, if any, or with \
+             --force-new-cluster if they are lost),{last_write} and stop it with SIGTERM \
+             while no client is writing",
             log.last
         );
     }

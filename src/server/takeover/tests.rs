@@ -1,4 +1,4 @@
-//! Which directories of an etcd are taken over, and what is left there.
+//! Tests of which etcd data directories are taken over, and what remains on disk.
 
 use super::wal::{CONF_CHANGE, ConfChange, ENTRY, Entry, METADATA, Metadata, Record};
 use super::*;
@@ -38,7 +38,7 @@ fn entry(index: u64) -> Record {
     record(ENTRY, &entry)
 }
 
-/// An entry that adds a member.
+/// Returns an entry that adds a member.
 fn addition(index: u64, member: u64) -> Record {
     let entry = Entry {
         kind: CONF_CHANGE,
@@ -55,7 +55,7 @@ fn read(log: &[u8]) -> Log {
 }
 
 #[test]
-fn the_last_entry_counts_and_what_was_cut_off_does_not() {
+fn last_index_ignores_a_torn_record() {
     let state = Record {
         kind: 3,
         data: Some(vec![8, 1].into()),
@@ -71,12 +71,12 @@ fn the_last_entry_counts_and_what_was_cut_off_does_not() {
     log.extend([0; 512]);
     let read = read(&log);
     assert_eq!((read.last, read.bytes), (5, bytes));
-    // Entries that were written again, in another term, count from there.
+    // Entries rewritten in a later term replace the earlier ones.
     assert_eq!(of(&[framed(&entry(9)), framed(&entry(7))].concat()), 7);
 }
 
 #[test]
-fn only_an_etcd_that_is_alone_is_taken_over() {
+fn only_a_single_member_etcd_is_taken_over() {
     const ID: u64 = 0xa1;
     const OTHER: u64 = 0xb2;
     let led = || vec![addition(1, ID), entry(2)];
@@ -84,7 +84,7 @@ fn only_an_etcd_that_is_alone_is_taken_over() {
         (vec![ID], led(), ""),
         (vec![ID, OTHER], led(), "it is one of 2 members"),
         (vec![OTHER], led(), "permanently removed from the cluster"),
-        // Those in the database are of the snapshot that these were restored from.
+        // The members in the database are left over from the restored snapshot.
         (vec![OTHER, OTHER + 1], vec![addition(1, ID)], ""),
         (
             vec![ID],
@@ -109,14 +109,14 @@ fn only_an_etcd_that_is_alone_is_taken_over() {
         let mut log = framed(&record(METADATA, &Metadata { member: ID }));
         log.extend(entries.iter().flat_map(framed));
         let checked = check_alone(&database, &read(&log));
-        let said = checked.err().map(|error| error.to_string());
-        let said = said.unwrap_or_default();
-        assert!(said.contains(refusal), "{said}");
-        assert_eq!(said.is_empty(), refusal.is_empty(), "{said}");
+        let message = checked.err().map(|error| error.to_string());
+        let message = message.unwrap_or_default();
+        assert!(message.contains(refusal), "{message}");
+        assert_eq!(message.is_empty(), refusal.is_empty(), "{message}");
     }
 }
 
-/// The directory of an etcd that has applied nothing, without a log.
+/// Creates the data directory of an etcd that has no WAL and has applied nothing.
 fn etcd() -> tempfile::TempDir {
     let directory = tempfile::tempdir().unwrap();
     let database = directory.path().join(ETCD_DATABASE);
@@ -128,7 +128,7 @@ fn etcd() -> tempfile::TempDir {
 }
 
 #[test]
-fn a_directory_that_has_only_the_name_was_not_taken_over() {
+fn directory_without_a_marker_is_not_a_takeover() {
     let directory = etcd();
     let database = directory.path().join(ETCD_DATABASE);
     let own = directory.path().join(TAKEN_OVER);
@@ -141,7 +141,7 @@ fn a_directory_that_has_only_the_name_was_not_taken_over() {
 }
 
 #[tokio::test]
-async fn no_empty_keyspace_is_served_in_the_place_of_one_that_is_here() {
+async fn empty_remote_store_does_not_replace_local_data() {
     let own = tempfile::tempdir().unwrap();
     Local::open(own.path(), BlockCache::default()).unwrap();
     let nothing = tempfile::tempdir().unwrap();
@@ -153,28 +153,28 @@ async fn no_empty_keyspace_is_served_in_the_place_of_one_that_is_here() {
 }
 
 #[tokio::test]
-async fn a_takeover_that_fails_leaves_the_disk_as_it_was() {
+async fn failed_takeover_leaves_the_disk_unchanged() {
     let directory = etcd();
     let path = directory.path();
     fs::create_dir(path.join(LOG)).unwrap();
     let refusal = async || {
-        let home = home(path, None, "default", None, false, None).await;
-        format!("{:#}", home.unwrap_err())
+        let result = home(path, None, "default", None, false, None).await;
+        format!("{:#}", result.unwrap_err())
     };
-    let said = refusal().await;
-    assert!(said.contains("there is no keyspace in it"), "{said}");
+    let message = refusal().await;
+    assert!(message.contains("there is no keyspace in it"), "{message}");
     assert!(!path.join(OWN_NEW).exists());
-    // What was there is lost, or on a disk that is not mounted.
+    // The data was lost, or its disk is not mounted.
     fs::create_dir(path.join(TAKEN_OVER)).unwrap();
-    let said = refusal().await;
-    assert!(said.contains("has no data"), "{said}");
+    let message = refusal().await;
+    assert!(message.contains("has no data"), "{message}");
     assert!(path.join(TAKEN_OVER).exists());
 }
 
 #[tokio::test]
-async fn an_etcd_without_a_log_may_go_only_if_it_never_had_a_cluster() {
+async fn deletion_is_suggested_only_for_an_etcd_that_never_started() {
     let number = |number: u64| number.to_be_bytes().to_vec();
-    for (bucket, key, value, may_go) in [
+    for (bucket, key, value, is_deletable) in [
         (META, APPLIED, number(0), true),
         (META, APPLIED, number(1), false),
         (MEMBERS, &b"a1"[..], Vec::new(), false),
@@ -186,19 +186,19 @@ async fn an_etcd_without_a_log_may_go_only_if_it_never_had_a_cluster() {
         writer.bucket(bucket).unwrap();
         writer.put(key.to_vec(), value).unwrap();
         writer.finish().unwrap();
-        let home = home(directory.path(), None, "default", None, false, None).await;
-        let said = format!("{:#}", home.unwrap_err());
+        let result = home(directory.path(), None, "default", None, false, None).await;
+        let message = format!("{:#}", result.unwrap_err());
         assert_eq!(
-            said.contains("has never founded or joined"),
-            may_go,
-            "{said}"
+            message.contains("has never bootstrapped or joined"),
+            is_deletable,
+            "{message}"
         );
-        assert_eq!(said.contains("cannot read"), !may_go, "{said}");
+        assert_eq!(message.contains("cannot read"), !is_deletable, "{message}");
     }
 }
 
 #[test]
-fn a_copy_needs_room_for_current_values_twice_and_not_for_free_pages() {
+fn space_check_counts_current_values_twice_and_skips_free_pages() {
     let mut writer = Writer::new(tempfile::tempfile().unwrap()).unwrap();
     writer.bucket(KEYS).unwrap();
     let versions = [("a", 10_000), ("a", 10_000), ("large", 100_000)];
@@ -214,21 +214,21 @@ fn a_copy_needs_room_for_current_values_twice_and_not_for_free_pages() {
     let bytes = file.metadata().unwrap().len();
     let database = Database::open(file, bytes).unwrap();
     let mut disk = statvfs("/").unwrap();
-    // Of single bytes, and so small that it has no reserve to speak of.
+    // Use one-byte blocks, and a disk so small that its reserve is negligible.
     (disk.f_frsize, disk.f_blocks) = (1, 1);
-    // 130,000 bytes, and the same in journals.
-    for (free, has_room) in [(255_000, false), (265_000, true), (5 * bytes, true)] {
+    // The copy needs 130,000 bytes, and as much again for the journals.
+    for (free, has_space) in [(255_000, false), (265_000, true), (5 * bytes, true)] {
         disk.f_bavail = free;
         let checked = check_room_for(&database, bytes, &disk);
-        assert_eq!(checked.is_ok(), has_room, "{checked:?}");
+        assert_eq!(checked.is_ok(), has_space, "{checked:?}");
     }
 }
 
 #[tokio::test]
-async fn an_etcd_that_would_fill_its_quota_here_is_not_taken_over() {
+async fn takeover_fails_if_the_data_exceeds_the_quota() {
     let incompressible = |part: u32| digest(&SHA256, &part.to_be_bytes()).as_ref().to_vec();
     let value: Vec<u8> = (0..1000).flat_map(incompressible).collect();
-    // The value once, and half of it.
+    // The quota is 1.5 times the size of the value.
     let quota = value.len() as u64 / 2 * 3;
     let version = KeyValue {
         key: "a".into(),
@@ -259,20 +259,20 @@ async fn an_etcd_that_would_fill_its_quota_here_is_not_taken_over() {
 }
 
 #[tokio::test]
-async fn what_was_restored_is_served_beside_an_etcd_unless_that_has_run_since() {
+async fn restored_data_is_served_unless_etcd_has_run_since() {
     let directory = etcd();
     let own = directory.path().join(TAKEN_OVER);
     let begin = || home(directory.path(), None, "default", None, false, None);
-    // All that there is when restoring fails.
+    // A failed restore leaves only an empty store.
     Local::open(&own, BlockCache::default()).unwrap();
     let refusal = begin().await.unwrap_err().to_string();
     assert!(refusal.contains("never taken over"), "{refusal}");
-    // A backup is restored beside one that is damaged, too.
+    // A backup can be restored next to a corrupt database.
     let database = directory.path().join(ETCD_DATABASE);
     fs::write(&database, "damaged").unwrap();
     let etcd = etcd_digest(&own).unwrap().unwrap();
     note_restored(&own, Some(&etcd)).unwrap();
-    // Who copies the directory may give all files new times, in any order.
+    // Copying the directory may change modification times in any order.
     let note = File::open(own.join(RESTORED)).unwrap();
     note.set_modified(SystemTime::UNIX_EPOCH).unwrap();
     assert_eq!(begin().await.unwrap(), own);
@@ -285,7 +285,7 @@ async fn what_was_restored_is_served_beside_an_etcd_unless_that_has_run_since() 
 }
 
 #[test]
-fn each_restore_has_an_id_of_its_own_and_that_of_an_earlier_version_has_one() {
+fn restore_ids_are_unique_and_old_markers_have_one() {
     let directory = tempfile::tempdir().unwrap();
     let own = directory.path();
     let id = || restore_id(own).unwrap();
@@ -301,21 +301,21 @@ fn each_restore_has_an_id_of_its_own_and_that_of_an_earlier_version_has_one() {
 }
 
 #[tokio::test]
-async fn an_etcd_that_was_started_in_the_directory_of_a_store_is_not_taken_over() {
+async fn directory_with_both_kvtool_and_etcd_data_is_rejected() {
     let directory = etcd();
     let path = directory.path();
     fs::write(path.join(FORMAT), "").unwrap();
     let begin = |is_to_be_alone| home(path, None, "default", None, is_to_be_alone, None);
     for is_to_be_alone in [false, true] {
         let refusal = begin(is_to_be_alone).await.unwrap_err().to_string();
-        assert!(refusal.contains("to go on with kvtool's"), "{refusal}");
+        assert!(refusal.contains("to keep kvtool's data"), "{refusal}");
     }
     fs::remove_dir_all(path.join(MEMBER)).unwrap();
     assert_eq!(begin(false).await.unwrap(), path);
 }
 
 #[tokio::test]
-async fn a_new_store_is_below_files_of_others_and_never_beside_an_old_one() {
+async fn new_store_uses_a_subdirectory_only_next_to_unrelated_files() {
     let cases: [(&[&str], bool); 5] = [
         (&["lost+found"], false),
         (&["lost+found", "config"], true),
@@ -326,31 +326,31 @@ async fn a_new_store_is_below_files_of_others_and_never_beside_an_old_one() {
     for (names, is_below) in cases {
         let directory = tempfile::tempdir().unwrap();
         for name in names {
-            // As when the disk is not mounted that it is on.
+            // A dangling link simulates an unmounted disk.
             symlink("nowhere", directory.path().join(name)).unwrap();
         }
-        let home = home(directory.path(), None, "default", None, false, None).await;
-        assert_eq!(home.unwrap() != directory.path(), is_below, "{names:?}");
+        let result = home(directory.path(), None, "default", None, false, None).await;
+        assert_eq!(result.unwrap() != directory.path(), is_below, "{names:?}");
     }
 }
 
 #[test]
-fn a_log_that_is_elsewhere_tells_of_a_start_too() {
+fn restart_is_detected_in_an_external_wal() {
     let (directory, elsewhere) = (etcd(), tempfile::tempdir().unwrap());
     let log = elsewhere.path().join("0.wal");
     let progress = Progress {
         log: log.display().to_string(),
         ..Progress::default()
     };
-    for (written, has_gone_on) in [([0u8; 8], false), ([1; 8], true)] {
+    for (written, has_advanced) in [([0u8; 8], false), ([1; 8], true)] {
         fs::write(&log, written).unwrap();
         let found = progress.has_gone_on(directory.path()).unwrap();
-        assert_eq!(found, has_gone_on);
+        assert_eq!(found, has_advanced);
     }
 }
 
 #[test]
-fn an_etcd_that_notes_only_writes_is_to_be_stopped_behind_one() {
+fn etcd_before_3_5_needs_a_final_write() {
     let log = tempfile::tempdir().unwrap();
     fs::write(log.path().join("0.wal"), framed(&entry(5))).unwrap();
     for (names, notes_only_writes) in [(&[APPLIED][..], true), (&[APPLIED, TERM], false)] {
@@ -372,7 +372,7 @@ fn an_etcd_that_notes_only_writes_is_to_be_stopped_behind_one() {
 
 proptest! {
     #[test]
-    fn no_bytes_are_more_than_an_error(log: Vec<u8>) {
+    fn arbitrary_wal_bytes_do_not_panic(log: Vec<u8>) {
         let _ = Log::default().read_next(&*log);
     }
 }

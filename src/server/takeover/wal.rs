@@ -1,4 +1,4 @@
-//! The log of an etcd: whose it is, and how far it goes.
+//! Reads the member ID and the last index from an etcd write-ahead log (WAL).
 
 use anyhow::{Context, Result};
 use bytes::Bytes;
@@ -7,15 +7,15 @@ use std::fs::{self, File};
 use std::io::{self, BufReader, ErrorKind, Read};
 use std::path::Path;
 
-/// The kinds of the records of its log that say whose it is, and that are entries.
+/// The WAL record type of metadata. `ENTRY` is that of Raft entries.
 pub(super) const METADATA: i64 = 1;
 pub(super) const ENTRY: i64 = 2;
-/// The kind of the entries that change who belongs to the cluster.
+/// The entry type of membership changes.
 pub(super) const CONF_CHANGE: i32 = 1;
-/// A record that is larger is none.
+/// The maximum record size. A larger length indicates corruption.
 const RECORD_BYTES_MAX: u64 = 1 << 30;
 
-/// A record of etcd's log.
+/// A WAL record.
 #[derive(Clone, PartialEq, Message)]
 pub(super) struct Record {
     #[prost(int64, tag = "1")]
@@ -24,14 +24,14 @@ pub(super) struct Record {
     pub(super) data: Option<Bytes>,
 }
 
-/// The member whose log it is.
+/// The WAL metadata, which identifies the member.
 #[derive(Clone, PartialEq, Message)]
 pub(super) struct Metadata {
     #[prost(uint64, tag = "1")]
     pub(super) member: u64,
 }
 
-/// What is looked for in an entry.
+/// The fields of a Raft entry that are needed here.
 #[derive(Clone, PartialEq, Message)]
 pub(super) struct Entry {
     #[prost(int32, tag = "1")]
@@ -42,30 +42,30 @@ pub(super) struct Entry {
     pub(super) data: Bytes,
 }
 
-/// The member that an entry adds, changes or removes.
+/// A membership change, reduced to the affected member.
 #[derive(Clone, PartialEq, Message)]
 pub(super) struct ConfChange {
     #[prost(uint64, tag = "3")]
     pub(super) member: u64,
 }
 
-/// What the log of an etcd tells of it.
+/// A summary of an etcd WAL.
 #[derive(Debug, Default)]
 pub(super) struct Log {
-    /// Whose it is.
+    /// The ID of the member that wrote the WAL.
     pub(super) member: Option<u64>,
-    /// The members that it adds, if it has nothing else: they were founded, or restored, and nobody has led
-    /// them yet.
+    /// The members that the WAL adds, if it contains nothing else. That is the case after a
+    /// bootstrap or restore, before the first election.
     pub(super) founders: Vec<u64>,
-    /// The last entry.
+    /// The index of the last entry.
     pub(super) last: u64,
-    /// The newest file, and the bytes there before what is not written yet.
+    /// The name of the newest file. `bytes` is the length of its written part.
     pub(super) file: String,
     pub(super) bytes: u64,
 }
 
 impl Log {
-    /// Reads all files of a directory.
+    /// Reads all WAL files in a directory.
     pub(super) fn read(directory: &Path) -> Result<Self> {
         let listed = fs::read_dir(directory);
         let listed = listed.with_context(|| format!("cannot read {}", directory.display()))?;
@@ -74,7 +74,7 @@ impl Log {
             files.push(file?.path());
         }
         files.retain(|path| path.extension().is_some_and(|it| it == "wal"));
-        // Their names begin with their numbers.
+        // File names start with their sequence number.
         files.sort_unstable();
         let mut log = Self::default();
         for path in files {
@@ -86,7 +86,7 @@ impl Log {
         Ok(log)
     }
 
-    /// Reads the next file: records behind their lengths, up to the zeros that the file was made with.
+    /// Reads the length-prefixed records of the next file, up to its preallocated zeros.
     pub(super) fn read_next(&mut self, mut file: impl Read) -> io::Result<()> {
         self.bytes = 0;
         loop {
@@ -96,19 +96,19 @@ impl Log {
                 read => read?,
             }
             let head = u64::from_le_bytes(head);
-            // The highest byte says how much was put behind the record, if anything was.
+            // The highest byte encodes the padding after the record, if any.
             let (bytes, flags) = (head & !(0xff << 56), head >> 56);
             let padding = if flags & 0x80 == 0 { 0 } else { flags & 7 };
             if bytes == 0 {
                 return Ok(());
             }
             if bytes > RECORD_BYTES_MAX {
-                return Err(io::Error::new(ErrorKind::InvalidData, "it is damaged"));
+                return Err(io::Error::new(ErrorKind::InvalidData, "the WAL is corrupt"));
             }
             let mut record = Vec::new();
             let wanted = bytes + padding;
             if file.by_ref().take(wanted).read_to_end(&mut record)? as u64 != wanted {
-                // It was being written, and nobody was told of it.
+                // A torn write. The record was never acknowledged.
                 return Ok(());
             }
             record.truncate(usize::try_from(bytes).unwrap_or(usize::MAX));

@@ -1,4 +1,4 @@
-//! `kvtool compact`: give up old revisions, and show what that freed.
+//! `kvtool compact`: discards old revisions and reports the space freed.
 
 mod samples;
 
@@ -21,14 +21,14 @@ use std::{
 };
 use tonic::{Code, Request, Status};
 
-/// The mark of a run lasts so long: a run a month finds that of the last one.
+/// The TTL of a run's marker lease, long enough for monthly runs.
 const MARK_TTL_SECONDS: i64 = 40 * 24 * 60 * 60;
 
-/// Give up revisions that nobody needs any more
+/// Discard old revisions
 ///
-/// Every key keeps its newest version at the revision compacted to, and everything after it.
-/// The command waits until the old versions are deleted, and fails if they cannot be. A revision
-/// that is compacted already is a success, so the command can be repeated.
+/// Each key keeps its version at the compaction revision and all later versions. The command waits
+/// until the old versions are deleted, and fails if they cannot be. Compacting to an already
+/// compacted revision succeeds, so the command is safe to repeat.
 #[derive(Debug, Args)]
 #[command(
     group = clap::ArgGroup::new("target").required(true),
@@ -36,47 +36,51 @@ const MARK_TTL_SECONDS: i64 = 40 * 24 * 60 * 60;
 Examples:
   kvtool compact --revision 4711
   kvtool compact --keep-last 10000 --defrag
-  kvtool compact --older-than 1h        (from cron, say every 10 minutes)
+  kvtool compact --older-than 1h        # run periodically, such as every 10 minutes
   kvtool compact --keep-last 10000 --dry-run -o json
 
---older-than: a server does not know which revision was current an hour ago. So each run notes
-the time and the revision in the --state file, and compacts to the newest note that is old
-enough. The first run only takes a note. Nothing younger than the duration is ever lost.
-Each run also leaves a lease without keys in the keyspace, and takes away that of the last run:
-by it the notes are known to be of this keyspace. It lasts 40 days. Where it is missing, a run is
-like the first.
+A server does not record when each revision was written. With --older-than, each run therefore saves
+the current time and revision in the --state file, and compacts to the newest saved revision that is
+old enough. The first run only saves a sample. Nothing newer than the duration is ever discarded.
 
-Fields of JSON and YAML:
-  endpoint, outcome (compacted, already-compacted, nothing-to-do or dry-run), revision (the
-  current one), compact_revision (null: none), waited, seconds, before and after (each with
-  db_size_bytes and db_size_in_use_bytes; after is null if the server did not tell it),
-  defragmented (list of endpoint, seconds, before, after)
+Each such run also replaces a marker lease, which has no keys and lasts 40 days. It shows that the
+samples belong to this keyspace. If the lease is missing, the run behaves like a first run.
 
-The exit code is 0 also when there was nothing to do, or it was compacted already; it is 4 for a
-revision that does not exist yet. See kvtool --help for the others."
+JSON and YAML fields:
+  endpoint, outcome (compacted, already-compacted, nothing-to-do or dry-run), revision (current),
+  compact_revision (null if none), waited, seconds, before and after (each with db_size_bytes and
+  db_size_in_use_bytes; after is null if the server did not report it),
+  defragmented (a list of endpoint, seconds, before, after)
+
+The exit code is 0 if there was nothing to do or the revision was already compacted, and 4 if the
+revision does not exist yet. See kvtool --help for the other exit codes."
 )]
 pub struct CompactArgs {
     /// Compact to this revision
     #[arg(long, group = "target", value_name = "REVISION", value_parser = clap::value_parser!(i64).range(1..))]
     revision: Option<i64>,
-    /// Keep so many of the newest revisions
+    /// Keep this many of the latest revisions
     #[arg(long, group = "target", value_name = "REVISIONS", value_parser = clap::value_parser!(i64).range(0..))]
     keep_last: Option<i64>,
-    /// Keep what is younger than this
+    /// Keep revisions newer than this duration
     #[arg(long, group = "target", value_name = "DURATION", value_parser = crate::cli::duration::parse)]
     older_than: Option<Duration>,
-    /// Notes of --older-than (default: one file per cluster, --endpoints and --cert in kvtool below
-    /// XDG_STATE_HOME, or ~/.local/state)
+    /// State file for --older-than
+    ///
+    /// By default, each combination of cluster, --endpoints and --cert has its own file in
+    /// $XDG_STATE_HOME/kvtool or ~/.local/state/kvtool.
     #[arg(long, value_name = "FILE", requires = "older_than")]
     state: Option<PathBuf>,
-    /// Return when the compaction is accepted, before the old versions are deleted
+    /// Do not wait for the old versions to be deleted
     #[arg(long)]
     no_wait: bool,
-    /// Defragment every endpoint afterwards, one by one, up to the first that fails, and the leader last; a real etcd serves
-    /// nothing meanwhile
+    /// Defragment every endpoint afterwards
+    ///
+    /// Endpoints are defragmented one at a time, with the leader last, and the first failure stops
+    /// the process. An etcd server serves no requests while it defragments.
     #[arg(long, conflicts_with = "no_wait")]
     defrag: bool,
-    /// Say what would be compacted and change nothing
+    /// Show the target revision without compacting
     #[arg(long)]
     dry_run: bool,
     #[command(flatten)]
@@ -121,7 +125,7 @@ struct Defragmented {
     after: Option<Size>,
 }
 
-/// The server compacted to, as it is before anything changes.
+/// The server's state before the compaction.
 struct Now {
     revision: i64,
     cluster_id: String,
@@ -146,17 +150,17 @@ pub(crate) async fn run(args: CompactArgs) -> Result<()> {
     let seconds = round(started.elapsed().as_secs_f64(), 3);
     let mut defragmented = Vec::new();
     let mut failure = None;
-    let mut told = Ok(());
+    let mut size_result = Ok(());
     if args.defrag && !args.dry_run {
         let endpoints = leader_last(&dialer).await;
         let all = endpoints.len();
         for endpoint in endpoints {
-            match defragment(&dialer, endpoint, &mut told).await {
+            match defragment(&dialer, endpoint, &mut size_result).await {
                 Ok(done) => defragmented.push(done),
                 Err(error) => {
                     let left = all - defragmented.len();
-                    let sentence = format!("{left} of {all} endpoints were not defragmented");
-                    failure = Some(error.context(sentence));
+                    let message = format!("{left} of {all} endpoints were not defragmented");
+                    failure = Some(error.context(message));
                     break;
                 }
             }
@@ -170,13 +174,13 @@ pub(crate) async fn run(args: CompactArgs) -> Result<()> {
         waited: outcome == Outcome::Compacted && !args.no_wait,
         seconds,
         before: now.size,
-        after: size_after(&dialer, &client, &mut told).await,
+        after: size_after(&dialer, &client, &mut size_result).await,
         defragmented,
     };
     args.output.print(&report, draw)?;
     match failure {
         Some(error) => Err(error),
-        None => told,
+        None => size_result,
     }
 }
 
@@ -191,7 +195,8 @@ impl CompactArgs {
         Ok(target.filter(|revision| *revision > 0))
     }
 
-    /// Adds today's note, and finds the newest one that is old enough.
+    /// Records a sample of the current revision, and returns the newest sampled revision that is
+    /// old enough.
     async fn aged(
         &self,
         dialer: &Dialer,
@@ -207,24 +212,26 @@ impl CompactArgs {
             }
         };
         let seconds = SystemTime::now().duration_since(UNIX_EPOCH)?.as_secs();
-        let mut notes = Samples::load(&file, &now.cluster_id)?;
-        let last = notes.mark;
+        let mut samples = Samples::load(&file, &now.cluster_id)?;
+        let last = samples.mark;
         let has_last = has_mark(client, last).await?;
         if !has_last {
-            // All of them are of another keyspace, or of a lost time of this one.
+            // The samples belong to another keyspace, or to history that a restore has discarded.
             notes.forget_below(i64::MAX);
         }
-        notes.record(seconds, now.revision);
-        let target = notes.older_than(seconds, age);
+        samples.record(seconds, now.revision);
+        let target = samples.older_than(seconds, age);
         if !self.dry_run {
             let mark = leave_mark(client, has_last).await?;
-            notes.mark = mark.unwrap_or(last);
-            notes.forget_below(target.unwrap_or_default());
-            notes.save(&file)?;
+            samples.mark = mark.unwrap_or(last);
+            samples.forget_below(target.unwrap_or_default());
+            samples.save(&file)?;
             if mark.is_some() {
-                // Only now: whoever is interrupted before finds his notes and their mark.
+                // Revoke the old marker only after saving, so that an interrupted run leaves
+                // samples with a valid marker.
                 let request = client.request(LeaseRevokeRequest { id: last });
-                // The first run has none to take away, and one that is left over ends by itself.
+                // Errors are harmless: the first run has no marker to revoke, and a leftover one
+                // expires.
                 let _ = client.lease.lease_revoke(request).await;
             }
         }
@@ -232,19 +239,20 @@ impl CompactArgs {
     }
 }
 
-/// Whether the keyspace has the mark that a run has left.
+/// Returns whether the marker lease of an earlier run still exists.
 async fn has_mark(client: &mut Client, mark: i64) -> Result<bool> {
     let request = client.request(LeaseTimeToLiveRequest {
         id: mark,
         keys: false,
     });
-    let answer = client.lease.lease_time_to_live(request).await;
-    let answer = answer.context("cannot look for the mark of the last run")?;
-    Ok(answer.into_inner().ttl > 0)
+    let response = client.lease.lease_time_to_live(request).await;
+    let response = response.context("cannot check the marker lease of the previous run")?;
+    Ok(response.into_inner().ttl > 0)
 }
 
-/// Leaves a mark in the keyspace. `None`: it is full and takes none, and needs the compaction all the more, so
-/// that of the last run stays. Without that one it is an error: the next run would forget all notes.
+/// Grants a new marker lease. Returns `None` if the keyspace is full: compaction must still
+/// proceed, so the previous marker is kept. Without a previous marker that is an error, because the
+/// next run would discard all samples.
 async fn leave_mark(client: &mut Client, has_last: bool) -> Result<Option<i64>> {
     let request = client.request(LeaseGrantRequest {
         id: 0,
@@ -254,7 +262,7 @@ async fn leave_mark(client: &mut Client, has_last: bool) -> Result<Option<i64>> 
         Ok(granted) => Ok(Some(granted.into_inner().id)),
         Err(status) if has_last && status.code() == Code::ResourceExhausted => Ok(None),
         Err(status) => {
-            Err(status).context("cannot leave a mark for the next run (--keep-last needs none)")
+            Err(status).context("cannot create a marker lease for the next run (--keep-last does not need one)")
         }
     }
 }
@@ -273,17 +281,17 @@ async fn now(client: &mut Client) -> Result<Now> {
     })
 }
 
-/// The size after work that may have taken long. The work is done also if the server does not tell it: `told` has
-/// the reason then.
-async fn size_after(dialer: &Dialer, client: &Client, told: &mut Result<()>) -> Option<Size> {
-    let asked = async {
+/// Returns the database size after a possibly slow operation. A failure does not undo that
+/// operation, so the error is stored in `size_result` and reported later.
+async fn size_after(dialer: &Dialer, client: &Client, size_result: &mut Result<()>) -> Option<Size> {
+    let queries = async {
         let mut client = dialer.connect_again(client).await?;
         now(&mut client).await
     };
-    match asked.await {
+    match queries.await {
         Ok(now) => Some(now.size),
         Err(error) => {
-            *told = Err(error.context("the size afterwards is not known"));
+            *size_result = Err(error.context("cannot read the size afterwards"));
             None
         }
     }
@@ -291,7 +299,7 @@ async fn size_after(dialer: &Dialer, client: &Client, told: &mut Result<()>) -> 
 
 async fn compact(client: &mut Client, revision: i64, physical: bool) -> Result<Outcome> {
     let message = CompactionRequest { revision, physical };
-    // The deletion takes as long as there is to delete, so only its start has a deadline.
+    // Deletion time grows with the amount of history, so a physical compaction has no deadline.
     let request = match physical {
         true => Request::new(message),
         false => client.request(message),
@@ -305,24 +313,24 @@ async fn compact(client: &mut Client, revision: i64, physical: bool) -> Result<O
     }
 }
 
-/// The endpoints in the order in which they are defragmented, without learners, which refuse it. One that does not answer
-/// comes first, and ends it: the others may be needed.
+/// Returns the endpoints in defragmentation order, without learners, which reject the request. An
+/// unreachable endpoint comes first and stops the run, because the others may be needed for quorum.
 async fn leader_last(dialer: &Dialer) -> Vec<&Endpoint> {
-    let asked = dialer.endpoints().iter().map(async |endpoint| {
+    let queries = dialer.endpoints().iter().map(async |endpoint| {
         let mut client = dialer.connect_to(endpoint).await?;
         let request = client.request(StatusRequest {});
         let status = client.maintenance.status(request).await?.into_inner();
         let leads = status.header.unwrap_or_default().member_id == status.leader;
         anyhow::Ok((leads, status.is_learner))
     });
-    let told = join_all(asked).await;
-    let mut endpoints: Vec<_> = told.iter().zip(dialer.endpoints()).collect();
-    endpoints.retain(|(told, _)| match told {
+    let roles = join_all(queries).await;
+    let mut endpoints: Vec<_> = roles.iter().zip(dialer.endpoints()).collect();
+    endpoints.retain(|(role, _)| match role {
         Ok((_, is_learner)) => !is_learner,
-        // It lets nobody log in either.
+        // A learner also rejects logins.
         Err(error) => !error.downcast_ref::<Status>().is_some_and(is_learner),
     });
-    endpoints.sort_by_key(|(told, _)| told.as_ref().ok().map(|(leads, _)| *leads));
+    endpoints.sort_by_key(|(role, _)| role.as_ref().ok().map(|(leads, _)| *leads));
     endpoints
         .into_iter()
         .map(|(_, endpoint)| endpoint)
@@ -332,7 +340,7 @@ async fn leader_last(dialer: &Dialer) -> Vec<&Endpoint> {
 async fn defragment(
     dialer: &Dialer,
     endpoint: &Endpoint,
-    told: &mut Result<()>,
+    size_result: &mut Result<()>,
 ) -> Result<Defragmented> {
     let mut client = dialer.connect_to(endpoint).await?;
     let before = now(&mut client).await?.size;
@@ -346,7 +354,7 @@ async fn defragment(
         endpoint: client.url().to_owned(),
         seconds: round(started.elapsed().as_secs_f64(), 3),
         before,
-        after: size_after(dialer, &client, told).await,
+        after: size_after(dialer, &client, size_result).await,
     })
 }
 
@@ -360,11 +368,12 @@ fn draw(report: &Report) -> String {
             format!("compacted to revision {target} of {revision} in {seconds:.1} s")
         }
         Outcome::Compacted => {
-            format!("compaction to revision {target} of {revision} accepted, deletion goes on")
+            format!("compaction to revision {target} of {revision} accepted; deletion continues \
+                 in the background")
         }
         Outcome::AlreadyCompacted => format!("already compacted to revision {target} or later"),
         Outcome::NothingToDo => {
-            format!("nothing to compact yet: at revision {revision}, nothing is that old")
+            format!("nothing to compact yet: at revision {revision}, no revision is old enough")
         }
         Outcome::DryRun => {
             format!("would compact to revision {target} of {revision}; nothing was changed")

@@ -1,12 +1,12 @@
-//! When the keyspace was at which revision: the memory of `compact --older-than`.
+//! The state file of `compact --older-than`, which maps times to revisions.
 //!
-//! An etcd server cannot say which revision was current at a given time, so each run notes
-//! one sample in a small file, and compacts to the newest sample that is old enough.
+//! etcd cannot report which revision was current at a given time, so each run records one sample
+//! and compacts to the newest sample that is old enough.
 //!
-//! Nor can it say which keyspace it has: those that were founded alike have the same cluster id. So
-//! each run leaves a mark there, a lease without keys, in place of the one that the last run has left.
-//! Where the last one is missing, the samples are of another keyspace, or of times that a restored
-//! one has not seen.
+//! The cluster ID does not identify a keyspace either, because clusters bootstrapped with the same
+//! flags share it. Each run therefore replaces a marker, a lease without keys. If the previous
+//! marker is missing, the samples belong to another keyspace, or to history that a restore has
+//! discarded.
 
 use crate::cli::exit::UsageError;
 use crate::client::endpoint::Endpoint;
@@ -19,14 +19,14 @@ use std::{
     time::Duration,
 };
 
-/// One sample a minute for more than two days; beyond it every second one is dropped.
+/// Enough for one sample per minute for over two days. Above this, every other sample is dropped.
 const SAMPLES_MAX: usize = 4096;
 
 /// The samples of one cluster.
 #[derive(Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Samples {
     cluster_id: String,
-    /// The lease that the last run has left in the keyspace; 0: none.
+    /// The ID of the previous run's marker lease, or 0 if there is none.
     #[serde(default)]
     pub mark: i64,
     samples: Vec<Sample>,
@@ -34,19 +34,21 @@ pub struct Samples {
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 struct Sample {
-    /// Seconds since 1970.
+    /// Seconds since the Unix epoch.
     time: u64,
     revision: i64,
 }
 
 impl Samples {
-    /// Reads the file; none, or an empty one, is no samples. Fails when it belongs to another cluster.
+    /// Reads the state file. A missing or empty file has no samples. Fails if the file belongs to
+    /// another cluster.
     pub fn load(file: &Path, cluster_id: &str) -> Result<Self> {
         let text = match fs::read(file) {
             Err(error) if error.kind() != ErrorKind::NotFound => {
                 return Err(error).context(format!("cannot read {}", file.display()));
             }
-            // A device, such as /dev/null, is empty too, and stays what it is.
+            // A device such as /dev/null also reads as empty, but must not be replaced, so let
+            // parsing fail.
             Ok(text) if !text.is_empty() || !file.is_file() => text,
             _ => {
                 return Ok(Self {
@@ -57,13 +59,14 @@ impl Samples {
         };
         let samples: Self = serde_json::from_slice(&text).with_context(|| {
             format!(
-                "{} holds no samples of kvtool compact: name another file, or remove it",
+                "{} is not a state file of kvtool compact: use another file, or remove it",
                 file.display()
             )
         })?;
         if samples.cluster_id != cluster_id {
             return Err(UsageError::new(format!(
-                "{} belongs to cluster {}, this is cluster {cluster_id}: name another --state file",
+                "{} belongs to cluster {}, but this is cluster {cluster_id}: use another \
+                 --state file",
                 file.display(),
                 samples.cluster_id
             ))
@@ -72,9 +75,9 @@ impl Samples {
         Ok(samples)
     }
 
-    /// Notes that `revision` is the current one at `now`, seconds since 1970.
+    /// Records that `revision` is current at `now`, in seconds since the Unix epoch.
     pub fn record(&mut self, now: u64, revision: i64) {
-        // A keyspace restored from a backup is behind its old samples, a corrected clock too.
+        // Drop samples from the future, which appear after a restore or a clock correction.
         self.samples
             .retain(|sample| sample.revision <= revision && sample.time <= now);
         self.samples.push(Sample {
@@ -90,21 +93,21 @@ impl Samples {
         }
     }
 
-    /// The revision that was current `age` before `now`, or some time earlier; exact from below,
-    /// so nothing younger than `age` is lost.
+    /// Returns a revision that was current at least `age` before `now`, so that compacting to it
+    /// discards nothing newer.
     pub fn older_than(&self, now: u64, age: Duration) -> Option<i64> {
-        // A sample may be of any moment of its second, so that second must be over.
+        // Times are truncated to seconds, so the sample's whole second must be old enough.
         let latest = Duration::from_secs(now).checked_sub(age)?.as_secs();
         let mut old = self.samples.iter().filter(|sample| sample.time < latest);
         old.next_back().map(|sample| sample.revision)
     }
 
-    /// Drops the samples below `revision`, which is compacted.
+    /// Drops the samples below the compacted `revision`.
     pub fn forget_below(&mut self, revision: i64) {
         self.samples.retain(|sample| sample.revision >= revision);
     }
 
-    /// Writes the file, whole or not at all.
+    /// Writes the file atomically.
     pub fn save(&self, file: &Path) -> Result<()> {
         let what = || format!("cannot write {}", file.display());
         if let Some(directory) = file.parent() {
@@ -117,7 +120,7 @@ impl Samples {
         let write = || {
             let mut written = File::create(&new)?;
             written.write_all(&text)?;
-            // Else the file may be empty after a power loss.
+            // Without the sync, the file could be empty after a power loss.
             written.sync_all()?;
             fs::rename(&new, file)
         };
@@ -125,8 +128,8 @@ impl Samples {
     }
 }
 
-/// Where the samples of a cluster are kept unless `--state` says otherwise: apart from those of others
-/// with the same id, and from those of other tenants, whom `cert` tells apart.
+/// Returns the default state file. Its name includes a hash of the endpoints and `cert`, to
+/// separate clusters that share an ID and tenants that share a cluster.
 pub fn default_file(
     cluster_id: &str,
     endpoints: &[Endpoint],
@@ -184,7 +187,7 @@ mod tests {
     }
 
     #[test]
-    fn a_restored_keyspace_and_a_corrected_clock_drop_what_no_longer_holds() {
+    fn restore_and_clock_correction_drop_invalid_samples() {
         assert_eq!(
             samples(&[(1000, 50), (1060, 7)]).older_than(1061, Duration::ZERO),
             Some(7)
@@ -205,7 +208,7 @@ mod tests {
     }
 
     #[test]
-    fn a_file_comes_back_as_it_was_and_only_for_its_cluster() {
+    fn state_file_round_trips_for_its_own_cluster_only() {
         let directory = tempfile::tempdir().unwrap();
         let file = directory.path().join("deep/state.json");
         let mut written = Samples::load(&file, "c1").unwrap();
@@ -219,9 +222,9 @@ mod tests {
         assert!(Samples::load(&file, "c1").is_err());
     }
 
-    /// It would fail every later run.
+    /// Rejecting an empty file would make every later run fail.
     #[test]
-    fn an_empty_file_is_no_samples_and_a_device_is_no_file() {
+    fn accepts_an_empty_file_and_rejects_a_device() {
         let empty = tempfile::NamedTempFile::new().unwrap();
         let none = Samples::load(Path::new("/nowhere"), "c1").unwrap();
         assert_eq!(Samples::load(empty.path(), "c1").unwrap(), none);

@@ -1,4 +1,4 @@
-//! `kvtool inspect-keyspace`: what fills the keyspace, and what makes it grow.
+//! `kvtool inspect-keyspace`: reports the size and growth of key prefixes.
 
 mod prefixes;
 mod raw;
@@ -17,9 +17,9 @@ use std::{cmp::Reverse, time::Duration};
 
 const PREFIX_CHARS_MAX: usize = 60;
 
-/// Show which prefixes hold how many keys and bytes, and which keys are the largest
+/// Show key counts and sizes by prefix, and the largest keys
 ///
-/// Reads every key under --prefix once, all as of one revision, in flat memory.
+/// Reads every key under --prefix once, at a single revision, in constant memory.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
@@ -30,28 +30,27 @@ Examples:
   kvtool inspect-keyspace --raw --store fdb --fdb-cluster-file fdb.cluster
   kvtool inspect-keyspace --raw --data-dir /var/lib/kvtool --instance default
 
-A group is named by the first --depth parts behind --prefix. KEYS, BYTES (keys and values),
-WRITES (how often its living keys were written) and LEASED (keys on a lease) cost one read of
-the range. --versions also reads the whole history that is not compacted yet. --growth watches
-the range for a while and adds what was written meanwhile, per second.
+Keys are grouped by the first --depth path segments after --prefix. One scan of the range gives KEYS,
+BYTES (keys and values), WRITES (writes to live keys) and LEASED (keys with a lease). --versions also
+reads all uncompacted history. --growth watches the range and adds write rates per second.
 
---raw asks no server: it reads the store, and changes no data there. It shows what each
-subspace of an instance takes, history and index and blobs too, before the store compresses
-or replicates it. A data directory must not be open elsewhere. Read it as the user who runs
-its server, for what a crash has left there is cleared away.
+--raw reads the store directly, without a server, and changes no data. It shows the size of each
+subspace of an instance, including history, index and blobs, before compression and replication.
+A data directory must not be open in another process. Run the command as the server's user, because
+it cleans up files left by a crash.
 
-Fields of JSON and YAML:
+JSON and YAML fields:
   endpoint, revision, seconds_watched (with --growth), history_from (with --versions: the oldest
-  kept revision), total, groups, other_groups (how many beyond --groups; those without living keys
-  may be left out) and other, largest
-  groups: prefix (or prefix_base64) with keys, key_bytes, value_bytes, writes, leased_keys,
-  versions, growth (puts, deletes, written_bytes, keys, bytes: the last two as a difference)
+  retained revision), total, groups, other_groups (the number beyond --groups; groups without live
+  keys may be omitted), other, largest
+  groups: prefix (or prefix_base64), keys, key_bytes, value_bytes, writes, leased_keys,
+    versions, growth (puts, deletes, written_bytes, and the net change in keys and bytes)
   largest: key (or key_base64), bytes
-With --raw:
-  instances (instance, total_bytes, subspaces with name, letter, bytes, keys, which is null
-  where bytes is an estimate, and estimated)")]
+  With --raw:
+    instances (instance, total_bytes, subspaces)
+    subspaces: name, letter, bytes, keys (null if bytes is an estimate), estimated")]
 pub struct InspectArgs {
-    /// Only keys that begin with this text (default: all keys)
+    /// Inspect only keys with this prefix [default: all keys]
     #[arg(
         long,
         value_name = "TEXT",
@@ -59,25 +58,25 @@ pub struct InspectArgs {
         hide_default_value = true
     )]
     prefix: String,
-    /// Parts of the name behind the prefix that make a group
-    #[arg(long, value_name = "PARTS", default_value_t = 1, value_parser = clap::value_parser!(u8).range(1..))]
+    /// Number of path segments after the prefix to group by
+    #[arg(long, value_name = "SEGMENTS", default_value_t = 1, value_parser = clap::value_parser!(u8).range(1..))]
     depth: u8,
-    /// The character between parts
+    /// Path segment separator
     #[arg(long, value_name = "CHARACTER", default_value = "/", value_parser = separator)]
     separator: u8,
-    /// Show so many of the largest keys
+    /// Number of largest keys to show
     #[arg(long, value_name = "KEYS", default_value_t = 10)]
     top: u16,
-    /// Show so many groups at most; the smaller ones become one row
+    /// Maximum number of groups; the rest share one row
     #[arg(long, value_name = "GROUPS", default_value_t = 1000, value_parser = clap::value_parser!(u32).range(1..))]
     groups: u32,
-    /// Order of the groups
+    /// Sort order of the groups
     #[arg(long, value_enum, default_value_t = Sort::Bytes)]
     sort: Sort,
-    /// Count the versions and deletions the server still keeps
+    /// Also count retained versions and deletions
     #[arg(long)]
     versions: bool,
-    /// Watch the range for so long and show what is written
+    /// Watch for this long and report write rates
     #[arg(long, value_name = "DURATION", value_parser = some_time)]
     growth: Option<Duration>,
     #[command(flatten)]
@@ -94,11 +93,11 @@ enum Sort {
     Bytes,
     /// Most keys first
     Keys,
-    /// Most writes first: those watched with --growth, else those of the living keys
+    /// Most writes first (observed with --growth, otherwise those of live keys)
     Writes,
-    /// Most kept versions first, see --versions
+    /// Most retained versions first (see --versions)
     Versions,
-    /// By name
+    /// Alphabetically by prefix
     Prefix,
 }
 
@@ -135,13 +134,13 @@ struct Large {
 fn separator(text: &str) -> Result<u8, String> {
     match text.as_bytes() {
         [byte] => Ok(*byte),
-        _ => Err("the separator is one ASCII character".to_owned()),
+        _ => Err("the separator must be one ASCII character".to_owned()),
     }
 }
 
 fn some_time(text: &str) -> Result<Duration, String> {
     match crate::cli::duration::parse(text)? {
-        Duration::ZERO => Err("nothing grows in no time".to_owned()),
+        Duration::ZERO => Err("the duration must be greater than 0".to_owned()),
         length => Ok(length),
     }
 }
@@ -161,7 +160,7 @@ pub(crate) async fn run(args: InspectArgs) -> Result<()> {
     let mut largest = Largest::new(args.top.into());
     let (mut client, revision, newest) =
         read_keys(&dialer, &range, &mut groups, &mut largest).await?;
-    // Each step may take long: meanwhile the login may end, and the endpoint be lost. So the next one connects anew.
+    // Reconnect before each step: the previous one may have outlasted the login or the endpoint.
     let history_from = match args.versions {
         true => {
             client = dialer.connect().await?;
@@ -173,7 +172,8 @@ pub(crate) async fn run(args: InspectArgs) -> Result<()> {
         client = dialer.connect().await?;
         watch(&client, range, length, &mut groups).await?;
     }
-    // Scripts find what was asked for also where there is nothing.
+    // Always include the requested fields, even when they are zero, so that scripts can rely on
+    // them.
     let whole = |mut sums: Group| {
         if args.versions {
             sums.versions.get_or_insert_default();
@@ -213,7 +213,8 @@ pub(crate) async fn run(args: InspectArgs) -> Result<()> {
     args.output.print(&report, draw)
 }
 
-/// Adds every key; answers with the connection they came over, the revision read at and the newest modification met.
+/// Counts every key. Returns the client, the revision that was read and the highest modification
+/// revision.
 async fn read_keys(
     dialer: &Dialer,
     range: &KeyRange,
@@ -229,7 +230,7 @@ async fn read_keys(
     };
     let mut scan = Scan::open(dialer, request).await?;
     let bar = progress::keys();
-    // Nobody but the bar needs it.
+    // Only the progress bar needs the count.
     if !bar.is_hidden()
         && let Ok(count) = scan.count().await
     {
@@ -249,10 +250,10 @@ async fn read_keys(
     Ok((scan.into_client(), revision, newest))
 }
 
-/// Adds every version kept up to `revision`; answers with the oldest revision still kept.
+/// Counts every retained version up to `revision`, and returns the oldest retained revision.
 ///
-/// These are the changes after the compacted revision, and one version of each key that lived
-/// at it. `newest` is the last change of a key that still lives: without it, a server that
+/// The retained versions are the changes after the compacted revision, plus one version of each key
+/// that existed at it. `newest` is the latest change to a live key. Without it, a server that
 /// reports progress too early would cut the count short.
 async fn read_history(
     dialer: &Dialer,
@@ -301,7 +302,7 @@ async fn read_history(
     Ok(compacted)
 }
 
-/// Adds what changes while `length` passes.
+/// Counts the changes made during `length`.
 async fn watch(
     client: &Client,
     range: KeyRange,
@@ -320,7 +321,7 @@ async fn watch(
     };
     let what = format!("watching for {}", humantime::format_duration(length));
     let result = progress::waiting(what, client, tokio::time::timeout(length, changes)).await;
-    // Only an error ends the watch before the time does.
+    // The timeout is the normal outcome. Only an error ends the watch earlier.
     result.unwrap_or(Ok(()))
 }
 
@@ -330,7 +331,7 @@ fn sort(rows: &mut [Row], by: Sort) {
         None => sums.writes,
     };
     match by {
-        // They come sorted by name, and sorting is stable.
+        // The rows are already sorted by prefix.
         Sort::Prefix => {}
         Sort::Bytes => rows.sort_by_key(|row| Reverse(row.sums.bytes())),
         Sort::Keys => rows.sort_by_key(|row| Reverse(row.sums.keys)),

@@ -1,4 +1,4 @@
-//! Sums over the keys of a keyspace, grouped by the first parts of their names.
+//! Key statistics, grouped by prefix.
 
 use crate::pb::mvccpb::{Event, KeyValue, event::EventType};
 use serde::Serialize;
@@ -7,44 +7,44 @@ use std::{
     collections::{BTreeMap, BinaryHeap},
 };
 
-/// What is known about the keys of one group.
+/// The statistics of one prefix group.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
 pub struct Group {
-    /// Live keys.
+    /// The number of live keys.
     pub keys: u64,
-    /// Bytes of their names.
+    /// The total size of the keys.
     pub key_bytes: u64,
-    /// Bytes of their values.
+    /// The total size of the values.
     pub value_bytes: u64,
-    /// How often they were written since they were created.
+    /// The number of writes to the live keys since their creation.
     pub writes: u64,
-    /// Those that are attached to a lease.
+    /// The number of keys attached to a lease.
     pub leased_keys: u64,
-    /// Versions and deletions the server still keeps; counted only on demand.
+    /// Retained versions and deletions, with `--versions`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub versions: Option<u64>,
-    /// Changes while it was watched; only on demand.
+    /// Observed changes, with `--growth`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub growth: Option<Growth>,
 }
 
-/// Changes of one group while it was watched.
+/// The changes to one group during the watch.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
 pub struct Growth {
-    /// Writes of keys.
+    /// The number of puts.
     pub puts: u64,
-    /// Deletions of keys.
+    /// The number of deletions.
     pub deletes: u64,
     /// Bytes of keys and values written.
     pub written_bytes: u64,
-    /// Keys there are more now, or fewer.
+    /// The net change in the number of keys.
     pub keys: i64,
-    /// Bytes of keys and values there are more now, or fewer.
+    /// The net change in the size of keys and values.
     pub bytes: i64,
 }
 
 impl Group {
-    /// Bytes of keys and values together.
+    /// Returns the total size of keys and values.
     pub fn bytes(&self) -> u64 {
         self.key_bytes + self.value_bytes
     }
@@ -95,28 +95,28 @@ impl Group {
     }
 }
 
-/// A key is never empty, so only what does not exist has the size 0.
+/// Returns the size of a key and its value. Keys are never empty, so 0 can stand for a missing key.
 fn size(kv: &KeyValue) -> u64 {
     (kv.key.len() + kv.value.len()) as u64
 }
 
-/// How the name of a group follows from a key.
+/// The rule that maps a key to its group.
 #[derive(Debug, Clone)]
 pub struct Naming {
-    /// Bytes of the key that belong to every group.
+    /// The length of the prefix common to all groups.
     pub prefix_len: usize,
-    /// Parts of the name behind the prefix.
+    /// The number of path segments after the prefix.
     pub depth: usize,
-    /// What ends a part.
+    /// The path segment separator.
     pub separator: u8,
 }
 
 impl Naming {
-    /// The beginning of `key` that names its group: up to `depth` parts, each with its separator.
-    /// The last part of a key, which no separator ends, never belongs to it.
+    /// Returns the prefix of `key` that names its group: up to `depth` segments, each with its
+    /// separator. A final segment without a separator is never included.
     pub fn group<'k>(&self, key: &'k [u8]) -> &'k [u8] {
         let mut end = self.prefix_len.min(key.len());
-        // A separator at the very start ends no part.
+        // A leading separator does not end a segment.
         if key.get(end) == Some(&self.separator) {
             end += 1;
         }
@@ -136,13 +136,13 @@ pub struct Groups {
     naming: Naming,
     groups: BTreeMap<Vec<u8>, Group>,
     groups_max: usize,
-    /// The sum of the groups that had to go.
+    /// The sum of the evicted groups.
     other: Group,
     folded: u64,
 }
 
 impl Groups {
-    /// Keeps about the `groups_max` largest groups apart.
+    /// Creates a collection that keeps roughly the `groups_max` largest groups.
     pub fn new(naming: Naming, groups_max: usize) -> Self {
         Self {
             naming,
@@ -153,31 +153,31 @@ impl Groups {
         }
     }
 
-    /// Counts a live key. These come first, and in order.
+    /// Counts a live key. Live keys must be added first, in key order.
     pub fn add_key(&mut self, kv: &KeyValue) {
         self.of(&kv.key).add_key(kv);
     }
 
-    /// Counts a version or deletion that the server keeps.
+    /// Counts a retained version or deletion.
     pub fn add_version(&mut self, key: &[u8]) {
         *self.of_later(key).versions.get_or_insert_default() += 1;
     }
 
-    /// Counts a change while the keyspace is watched.
+    /// Counts a watch event.
     pub fn add_change(&mut self, event: &Event) {
         if let Some(kv) = &event.kv {
             self.of_later(&kv.key).add_change(event);
         }
     }
 
-    /// The sum of everything.
+    /// Returns the sum of all groups.
     pub fn total(&self) -> Group {
         let mut total = self.other.clone();
         self.groups.values().for_each(|group| total.merge(group));
         total
     }
 
-    /// The groups by name, then how many others there were and their sum.
+    /// Returns the groups sorted by name, the number of evicted groups, and their sum.
     pub fn finish(mut self) -> (Vec<(Vec<u8>, Group)>, u64, Group) {
         self.fold(None);
         (self.groups.into_iter().collect(), self.folded, self.other)
@@ -191,8 +191,9 @@ impl Groups {
         self.groups.entry(name.to_vec()).or_default()
     }
 
-    /// The group of something that comes after all live keys, in any order. Once there are too many
-    /// groups, one that is not known may be folded already, so it is one of the others for good.
+    /// Returns the group for a version or event, which arrive after the live keys and in any order.
+    /// Once there are too many groups, an unknown one may have been evicted, so it always counts as
+    /// `other`.
     fn of_later(&mut self, key: &[u8]) -> &mut Group {
         let name = self.naming.group(key);
         if self.folded == 0 && self.groups.len() < 2 * self.groups_max {
@@ -201,8 +202,8 @@ impl Groups {
         self.groups.get_mut(name).unwrap_or(&mut self.other)
     }
 
-    /// Adds all but the largest groups to `other`. Keys come in order, so a group has got all of its own
-    /// unless its name begins the next one.
+    /// Merges all but the largest groups into `other`. Keys arrive in order, so a group is complete
+    /// unless its name is a prefix of `next_key`.
     fn fold(&mut self, next_key: Option<&[u8]>) {
         if self.groups.len() <= self.groups_max {
             return;
@@ -241,7 +242,7 @@ pub struct Largest {
 }
 
 impl Largest {
-    /// Remembers the `keys_max` largest.
+    /// Creates a collection that keeps the `keys_max` largest keys.
     pub fn new(keys_max: usize) -> Self {
         Self {
             keys_max,
@@ -249,7 +250,7 @@ impl Largest {
         }
     }
 
-    /// Considers a key.
+    /// Adds a key if it is among the largest.
     pub fn add(&mut self, kv: &KeyValue) {
         let bytes = size(kv);
         let smallest = self.heap.peek().map_or(0, |Reverse((bytes, _))| *bytes);
@@ -261,7 +262,7 @@ impl Largest {
         }
     }
 
-    /// Bytes of key and value, and the key; largest first.
+    /// Returns the keys with their sizes, including values, largest first.
     pub fn finish(self) -> Vec<(u64, Vec<u8>)> {
         let sorted = self.heap.into_sorted_vec();
         sorted.into_iter().map(|Reverse(key)| key).collect()
@@ -292,7 +293,7 @@ mod tests {
     }
 
     #[test]
-    fn groups_are_named_by_whole_parts_behind_the_prefix() {
+    fn groups_are_named_by_whole_segments_after_the_prefix() {
         for (prefix, depth, key, group) in [
             ("", 1, "/registry/pods/a", "/registry/"),
             ("", 2, "/registry/pods/a", "/registry/pods/"),
@@ -350,8 +351,8 @@ mod tests {
     }
 
     #[test]
-    fn a_group_is_shown_with_all_it_has_or_counted_once_among_the_others() {
-        // Those of `p/` itself come before, between and after the groups below it.
+    fn groups_are_either_complete_or_evicted_once() {
+        // The keys directly under `p/` sort both before and after its subgroups.
         let keys = ["p/1", "p/a/1", "p/b/1", "p/c/1", "p/z"];
         let mut groups = Groups::new(naming("", 2), 1);
         for (value_len, key) in keys.iter().enumerate() {

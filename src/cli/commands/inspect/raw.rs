@@ -1,4 +1,4 @@
-//! `kvtool inspect-keyspace --raw`: what the subspaces of an instance take in the store.
+//! `kvtool inspect-keyspace --raw`: reports the size of each subspace of an instance in the store.
 
 use crate::cli::{
     exit::UsageError,
@@ -16,36 +16,38 @@ use anyhow::{Context, Result, bail};
 use clap::Args;
 use serde::Serialize;
 
-/// What is read at once while keys are counted.
+/// The page size for counting keys.
 const PAGE: PageLimit = PageLimit {
     items: 10_000,
     bytes: 1 << 20,
 };
-/// A subspace that FoundationDB estimates larger than this is counted only when asked for.
+/// Subspaces with a larger FoundationDB size estimate are counted only with `--count`.
 const COUNTED_BYTES_MAX: u64 = 64 << 20;
-/// Views of one page that may expire before the command gives up.
+/// How many times a page is retried after its view expires.
 const PAGE_ATTEMPTS: u32 = 5;
 
-/// Which store to read, and how.
+/// The flags of `--raw` mode.
 #[derive(Debug, Clone, Args)]
-#[command(next_help_heading = "Raw")]
+#[command(next_help_heading = "Raw mode")]
 pub struct RawArgs {
-    /// Read the store itself: what each subspace of an instance takes
+    /// Read the store directly and show subspace sizes
     #[arg(long, conflicts_with_all = ["prefix", "versions", "growth"])]
     raw: bool,
-    /// Home of the data: a directory of this machine, or a FoundationDB cluster [default: raft]
+    /// Storage backend [default: raft]
     #[arg(long, requires = "raw", value_parser = ["raft", "local", "fdb"])]
     store: Option<String>,
-    /// Directory the data lives in [default: ./kvtool.data]
+    /// Path to the data directory [default: ./kvtool.data]
     #[arg(long, requires = "raw", value_name = "DIR", value_hint = clap::ValueHint::DirPath)]
     data_dir: Option<String>,
-    /// Show this instance only [default: all instances]
+    /// Show only this instance [default: all instances]
     #[arg(long, requires = "raw", value_name = "NAME")]
     instance: Option<String>,
-    /// Show all instances, which is also the default
+    /// Show all instances (the default)
     #[arg(long, requires = "raw", conflicts_with = "instance")]
     all_instances: bool,
-    /// Count also where FoundationDB's estimate would do, which reads everything
+    /// Count exactly instead of using FoundationDB's estimates
+    ///
+    /// This reads all the data.
     #[arg(long, requires = "raw")]
     count: bool,
     #[command(flatten)]
@@ -53,12 +55,12 @@ pub struct RawArgs {
 }
 
 impl RawArgs {
-    /// Whether the store is to be read, and not a server asked.
+    /// Returns whether raw mode is requested. Fails if FoundationDB flags are set without it.
     pub fn is_wanted(&self) -> Result<bool, UsageError> {
         match self.raw || self.fdb == FdbArgs::default() {
             true => Ok(self.raw),
             false => Err(UsageError::new(
-                "the flags of a FoundationDB cluster go with --raw: a server is asked without it",
+                "the FoundationDB flags require --raw",
             )),
         }
     }
@@ -76,30 +78,30 @@ struct Instance {
     subspaces: Vec<Subspace>,
 }
 
-/// What the keys and values of a subspace take.
+/// The size of one subspace.
 #[derive(Debug, Serialize)]
 struct Subspace {
     name: &'static str,
     letter: char,
-    /// Nobody counted them where the bytes are an estimate.
+    /// The number of keys, or `None` if the size is an estimate.
     keys: Option<u64>,
     bytes: u64,
     estimated: bool,
 }
 
 pub async fn run(args: RawArgs, output: &OutputArgs) -> Result<()> {
-    let home = Home::given(args.store, args.data_dir, args.fdb)?;
-    let store = open(home).await?;
+    let backend = Home::given(args.store, args.data_dir, args.fdb)?;
+    let store = open(backend).await?;
     let report = inspect(&store, args.instance.as_deref(), args.count).await;
     drop(store);
     fdb::shut_down();
     output.print(&report?, draw)
 }
 
-async fn open(home: Home) -> Result<Store> {
-    match home {
+async fn open(backend: Home) -> Result<Store> {
+    match backend {
         Home::Memory => {
-            Err(UsageError::new("memory is gone with its server: ask the server").into())
+            Err(UsageError::new("the memory store cannot be read directly: query the server without --raw").into())
         }
         Home::Fdb(options) => {
             let opened = Fdb::open(&options).await.map_err(Error::from);
@@ -112,7 +114,7 @@ async fn open(home: Home) -> Result<Store> {
                 let opened = Local::open_read_only(&path).map_err(Error::from);
                 opened.with_context(|| format!("cannot read the data directory {}", path.display()))
             });
-            Ok(Store::Local(opened.await.context("opening was cut off")??))
+            Ok(Store::Local(opened.await.context("the task opening the data directory failed")??))
         }
     }
 }
@@ -147,7 +149,7 @@ async fn inspect(store: &Store, only: Option<&str>, count: bool) -> Result<Repor
     Ok(Report { instances })
 }
 
-/// Keys and bytes of a range; no keys where the bytes are an estimate.
+/// Returns the key count and size of a range. The count is `None` if the size is an estimate.
 async fn measure(
     store: &Store,
     (mut from, end): (bytes::Bytes, bytes::Bytes),
@@ -176,7 +178,7 @@ async fn measure(
                     _ => return Ok((Some(keys), bytes)),
                 }
             }
-            // A long count goes on in a newer view: what is written meanwhile may count or not.
+            // Continue in a newer view. Concurrent writes may or may not be counted.
             Err(StoreError::ViewExpired) if attempts < PAGE_ATTEMPTS => {
                 attempts += 1;
                 view = store.view(Consistency::Linearizable).await?;

@@ -1,4 +1,4 @@
-//! `kvtool shard serve`: the sharded plane over plain HTTP.
+//! `kvtool shard serve`: an HTTP gateway to the sharded keyspace.
 
 use crate::api::gateway::host;
 use crate::api::transport::listener::Place;
@@ -21,25 +21,25 @@ use std::time::Duration;
 use tokio::net::TcpListener;
 use tokio::time::timeout;
 
-/// What one request may bring: a group takes 1.5 MiB at once, and JSON is longer.
+/// The maximum request body size. A group accepts 1.5 MiB per request, and JSON adds overhead.
 const REQUEST_BYTES_MAX: usize = 4 << 20;
 
-/// How long a request may take to come and be answered. The plane gives up after 30 seconds.
+/// The timeout for receiving and handling a request. The router itself gives up after 30 seconds.
 const REQUEST_TIME: Duration = Duration::from_secs(120);
 
-/// Asked by whoever looks after it, by any name.
+/// The health check path, which accepts any `Host` so that monitoring can reach it.
 const HEALTH: &str = "/health";
 
 type Plane = State<Router<Remote>>;
 
-/// Serves until a signal comes.
+/// Serves until SIGTERM or SIGINT.
 pub(crate) async fn serve(router: Router<Remote>, url: &HostUrl) -> Result<()> {
     let Place::Tcp { host, port } = &url.place else {
-        return Err(UsageError::new("--listen-url is http://HOST:PORT").into());
+        return Err(UsageError::new("--listen-url must have the form http://HOST:PORT").into());
     };
     if url.tls {
         return Err(UsageError::new(
-            "--listen-url speaks http alone: put a proxy before it that speaks TLS",
+            "--listen-url supports only http: use a reverse proxy for TLS",
         )
         .into());
     }
@@ -72,18 +72,19 @@ fn pages(router: Router<Remote>) -> axum::Router {
         .with_state(router)
 }
 
-/// Nothing here is for pages in a browser, which would ask from wherever they come: those name their origin, or have
-/// a name lead here.
+/// Rejects requests from web pages, which either send `Origin` or use DNS rebinding to point a host
+/// name at this server. Also applies the request timeout.
 async fn no_pages(request: Request, next: Next) -> Response {
     let host = host(&request);
     let is_address = host == "localhost" || host.parse::<IpAddr>().is_ok();
-    let is_page = request.headers().contains_key(header::ORIGIN);
-    if request.uri().path() != HEALTH && (is_page || !is_address) {
-        let refused = "only for programs that call this server by its address, or by localhost: a proxy has to name it so in Host\n";
+    let has_origin = request.headers().contains_key(header::ORIGIN);
+    if request.uri().path() != HEALTH && (has_origin || !is_address) {
+        let refused = "browser requests are not allowed, and the Host header must be an IP address or \
+             localhost, also behind a proxy\n";
         return (StatusCode::FORBIDDEN, refused).into_response();
     }
-    let answered = timeout(REQUEST_TIME, next.run(request)).await;
-    answered.unwrap_or_else(|_| StatusCode::REQUEST_TIMEOUT.into_response())
+    let response = timeout(REQUEST_TIME, next.run(request)).await;
+    response.unwrap_or_else(|_| StatusCode::REQUEST_TIMEOUT.into_response())
 }
 
 fn refused(error: shard::Error) -> Response {
@@ -92,9 +93,9 @@ fn refused(error: shard::Error) -> Response {
     let status = StatusCode::from_u16(error.http_status());
     let status = match status {
         _ if is_full => StatusCode::INSUFFICIENT_STORAGE,
-        // Its group takes no message of that length.
+        // The message exceeds the group's size limit.
         Ok(StatusCode::TOO_MANY_REQUESTS) => StatusCode::PAYLOAD_TOO_LARGE,
-        // That is what a key has that is not there.
+        // 404 is reserved for missing keys.
         Ok(StatusCode::NOT_FOUND) => StatusCode::SERVICE_UNAVAILABLE,
         status => status.unwrap_or(StatusCode::INTERNAL_SERVER_ERROR),
     };
@@ -105,7 +106,7 @@ fn done(written: shard::Result<()>) -> Response {
     written.map_or_else(refused, |()| StatusCode::NO_CONTENT.into_response())
 }
 
-/// The key that a path names, which may be empty.
+/// The key in the request path, which may be empty.
 type Key = Option<Path<String>>;
 
 fn bytes(key: Key) -> Bytes {
@@ -145,7 +146,7 @@ async fn configuration(State(plane): Plane) -> Response {
     }
 }
 
-/// Whether the master answers. What a group does, its own servers say.
+/// Reports whether the master responds. Each group's servers report their own health.
 async fn health(State(plane): Plane) -> Response {
     match plane.check().await {
         Ok(()) => "ok\n".into_response(),

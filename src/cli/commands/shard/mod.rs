@@ -1,4 +1,4 @@
-//! `kvtool shard`: one space of plain keys over many groups.
+//! `kvtool shard`: one key-value space, sharded across several groups.
 
 mod gateway;
 
@@ -18,17 +18,19 @@ use clap::{Args, Subcommand};
 use std::io::{self, Read, Write as _};
 use tracing::Level;
 
-/// A table shows so much of a key.
+/// The maximum length of a key in a table.
 const KEY_CHARS_MAX: usize = 40;
 
-/// Spread plain keys over many groups of servers, each a kvtool or an etcd of its own
+/// Shard keys across several kvtool or etcd clusters
 ///
-/// The keys are cut into partitions, and each partition is in one group. Which one, the master knows: a keyspace of any
-/// kvtool or etcd, named by --endpoints, which may be one of the groups. More groups take more writes. A partition that
-/// moves is served meanwhile, but for the moment at its end.
+/// The key space is divided into partitions, and each partition belongs to one group (a cluster).
+/// The master stores this assignment. It is any kvtool or etcd keyspace, selected by --endpoints,
+/// and may also be one of the groups. Adding groups increases write throughput. A partition stays
+/// available while it moves, except briefly at the end.
 ///
-/// A write is done once, however often kvtool has to send it; a command that is repeated is another write. With exit
-/// code 3 it was not done, or nobody knows: the message says which.
+/// Each write is applied once, however often kvtool retries it. Running a command again is a new
+/// write. Exit code 3 means that the write failed or that its outcome is unknown; the message says
+/// which.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
@@ -43,9 +45,9 @@ Examples:
   kvtool shard serve --listen-url http://127.0.0.1:2390
   curl -X PUT -d hello http://127.0.0.1:2390/v1/kv/greeting
 
-Fields of JSON and YAML:
-  plane (its name), number, groups (their URLs by name), partitions (each with id, start_base64, group, since), change (what is
-  being done; absent: nothing)")]
+JSON and YAML fields:
+  plane (name of the sharded key space), number, groups (URLs by group name), partitions (each with
+  id, start_base64, group, since), change (the change in progress, if any)")]
 pub struct ShardArgs {
     #[command(subcommand)]
     action: Action,
@@ -55,10 +57,17 @@ pub struct ShardArgs {
 enum Action {
     #[command(flatten)]
     Short(Short),
-    /// Read and write keys over HTTP: GET, PUT, POST (append) and DELETE /v1/kv/KEY, PUT /v1/kv with a JSON object of
-    /// keys and values, all in one partition (Content-Type: application/json), GET /v1/shards and /health
+    /// Serve the sharded keys over HTTP
+    ///
+    /// /v1/kv/KEY supports GET, PUT, POST (append) and DELETE. PUT /v1/kv writes a JSON object of
+    /// keys and values (Content-Type: application/json), which must all be in one partition. GET
+    /// /v1/shards returns the configuration, and GET /health checks the master.
+    #[command(after_help = "Examples:\n  kvtool shard serve --listen-url http://127.0.0.1:2390")]
     Serve {
-        /// Where to listen. Whoever reaches it may read and write everything, if he calls it by an address or by localhost
+        /// URL to listen on
+        ///
+        /// There is no authentication: any client that connects by IP address or localhost can read
+        /// and write all keys.
         #[arg(
             long,
             env = "KVTOOL_SHARD_LISTEN_URL",
@@ -72,108 +81,137 @@ enum Action {
     },
 }
 
-/// What ends by itself.
+/// The subcommands that run to completion.
 #[derive(Debug, Subcommand)]
 enum Short {
-    /// Show which group has what
+    /// List the partitions and groups
+    #[command(after_help = "Examples:\n  kvtool shard list -o json")]
     List {
-        /// As it was in the configuration of this number
+        /// Show the configuration with this number
         #[arg(long, value_name = "NUMBER")]
         number: Option<u64>,
         #[command(flatten)]
         common: Common,
     },
-    /// Add a group, or say where one is now; the first one gets all keys. Also after its keyspace was put back from a backup
+    /// Add a group or update its URLs
+    ///
+    /// The first group receives all keys. Also run this after restoring a group's keyspace from a
+    /// backup.
+    #[command(after_help = "\
+Examples:
+  kvtool shard join b 10.0.1.1:2379,10.0.1.2:2379,10.0.1.3:2379")]
     Join {
-        /// Its name
+        /// Group name
         #[arg(value_name = "GROUP")]
         group: String,
-        /// Its servers, written as in --endpoints. User and certificates are the same for all groups
+        /// Endpoints of the group, in the form of --endpoints
+        ///
+        /// All groups use the same user and certificates.
         #[arg(value_name = "URL,...", value_delimiter = ',', required = true)]
         urls: Vec<String>,
-        /// Also where its keyspace is lost and these have another one, empty or from a backup: its keys are what is there. The
-        /// lost one must not come back
+        /// Replace a group whose keyspace is lost
+        ///
+        /// Accepts a different keyspace, empty or restored from a backup, whose contents become the
+        /// group's keys. The lost keyspace must never come back.
         #[arg(long)]
         force: bool,
         #[command(flatten)]
         common: Common,
     },
-    /// Move all partitions of a group to the others, and remove it
+    /// Move all partitions off a group and remove it
+    #[command(after_help = "Examples:\n  kvtool shard leave b")]
     Leave {
-        /// Its name
+        /// Group name
         #[arg(value_name = "GROUP")]
         group: String,
         #[command(flatten)]
         common: Common,
     },
     /// Move a partition to another group
+    #[command(after_help = "Examples:\n  kvtool shard move 2 b")]
     Move {
-        /// Its number
+        /// Partition ID
         #[arg(value_name = "PARTITION")]
         partition: u64,
-        /// Where to
+        /// Destination group
         #[arg(value_name = "GROUP")]
         group: String,
         #[command(flatten)]
         common: Common,
     },
-    /// Move partitions until all groups have as many as each other, or one more
+    /// Spread the partitions evenly across the groups
+    #[command(after_help = "Examples:\n  kvtool shard balance")]
     Balance {
         #[command(flatten)]
         common: Common,
     },
-    /// Cut a partition in two
+    /// Split a partition in two
+    #[command(after_help = "Examples:\n  kvtool shard split m")]
     Split {
-        /// The first key of the new one
+        /// First key of the new partition
         #[arg(value_name = "KEY")]
         name: String,
         #[command(flatten)]
         common: Common,
     },
-    /// Take the partition behind one into it; both are in one group
+    /// Merge a partition with the next one
+    ///
+    /// Both must be in the same group.
+    #[command(after_help = "Examples:\n  kvtool shard merge 1")]
     Merge {
-        /// Its number
+        /// ID of the first of the two partitions
         #[arg(value_name = "PARTITION")]
         partition: u64,
         #[command(flatten)]
         common: Common,
     },
-    /// Finish a change whose process has gone; `kvtool shard serve` does it by itself after half a minute
+    /// Finish an interrupted change
+    ///
+    /// `kvtool shard serve` does this automatically after 30 seconds.
+    #[command(after_help = "Examples:\n  kvtool shard resume")]
     Resume {
         #[command(flatten)]
         common: Common,
     },
-    /// Give up the change under way, such as one whose group does not answer any more; all partitions are where they were.
-    /// If a group cannot even do its part of that, do this again, and join the group again when it is back
+    /// Cancel the change in progress
+    ///
+    /// Use this when a group stops responding, for example. All partitions stay where they were. If
+    /// a group cannot take part in the cancellation, run this again, and rejoin the group when it
+    /// is back.
+    #[command(after_help = "Examples:\n  kvtool shard cancel")]
     Cancel {
         #[command(flatten)]
         common: Common,
     },
-    /// Print the value of a key, and nothing if there is none
+    /// Print the value of a key, or nothing if it is missing
+    #[command(after_help = "Examples:\n  kvtool shard get greeting")]
     Get {
-        /// The key
+        /// Key to read
         #[arg(value_name = "KEY")]
         name: String,
         #[command(flatten)]
         client: ClientArgs,
     },
-    /// Write a key
+    /// Set the value of a key
+    #[command(after_help = "Examples:\n  kvtool shard put greeting hello")]
     Put {
         #[command(flatten)]
         pair: Pair,
         #[command(flatten)]
         client: ClientArgs,
     },
-    /// Write behind what a key has
+    /// Append to the value of a key
+    #[command(after_help = "Examples:\n  kvtool shard append greeting ', world'")]
     Append {
         #[command(flatten)]
         pair: Pair,
         #[command(flatten)]
         client: ClientArgs,
     },
-    /// Delete a key, if it is there
+    /// Delete a key if it exists
+    #[command(after_help = "Examples:\n  kvtool shard remove greeting")]
     Remove {
-        /// The key
+        /// Key to delete
         #[arg(value_name = "KEY")]
         name: String,
         #[command(flatten)]
@@ -183,10 +221,10 @@ enum Short {
 
 #[derive(Debug, Args)]
 struct Pair {
-    /// The key
+    /// Key to write
     #[arg(value_name = "KEY")]
     name: String,
-    /// The value (default: what comes on the standard input)
+    /// Value to write [default: read from standard input]
     #[arg(value_name = "VALUE")]
     value: Option<String>,
 }
@@ -279,7 +317,7 @@ async fn act(action: Short) -> Result<()> {
     }
 }
 
-/// A router by the configuration of the master, which answers.
+/// Connects to the master and returns a router that uses its configuration.
 async fn connect(client: ClientArgs) -> Result<Router<Remote>> {
     let master = Remote::new(client)?;
     master.client().await?;
@@ -294,7 +332,7 @@ async fn write(client: ClientArgs, write: Write) -> Result<()> {
 }
 
 impl Common {
-    /// Changes who has what, and shows what came of it.
+    /// Applies a configuration change and prints the resulting configuration.
     async fn change(
         self,
         change: impl AsyncFnOnce(&Operator<Remote>) -> crate::shard::Result<()>,
@@ -326,7 +364,7 @@ fn draw(known: &Configuration) -> String {
         groups.add_row([name.clone(), known.load(name).to_string(), urls.join(",")]);
     }
     let under_way = match &known.change {
-        Some(Change { task, .. }) => format!("\nunder way: {task}\n"),
+        Some(Change { task, .. }) => format!("\nin progress: {task}\n"),
         None => String::new(),
     };
     format!(
