@@ -173,8 +173,8 @@ fn text(status: StatusCode, body: impl Into<String>) -> Response {
 }
 
 /// Serves the parts of etcd's `/debug/vars` that are not specific to Go.
-async fn variables(State(told): State<Told>) -> Response {
-    let instance = &told.instance;
+async fn variables(State(probe): State<Told>) -> Response {
+    let instance = &probe.instance;
     let leadership = *instance.leadership().borrow();
     let progress = instance.progress();
     let own = instance.member_id();

@@ -293,10 +293,10 @@ fn fill(responses: &mut impl Iterator<Item = Answer>) -> Vec<Answer> {
     while bytes < ANSWERS_BYTES
         && let Some(response) = responses.next()
     {
-        let answer_bytes = response.encoded_len();
-        bytes += answer_bytes;
-        taken.push(match answer_bytes > ANSWER_BYTES_MAX {
-            true => wire::too_large(response.number, answer_bytes),
+        let response_bytes = response.encoded_len();
+        bytes += response_bytes;
+        taken.push(match response_bytes > ANSWER_BYTES_MAX {
+            true => wire::too_large(response.number, response_bytes),
             false => response,
         });
     }

@@ -150,11 +150,11 @@ where
             Err(status) => Err(status),
         };
         match result {
-            Ok(answer) => {
+            Ok(reply) => {
                 if let Some(call) = &mut call {
-                    call.answered(answer.bytes());
+                    call.answered(reply.bytes());
                 }
-                let mut response = Response::new(answer);
+                let mut response = Response::new(reply);
                 let grpc = HeaderValue::from_static("application/grpc");
                 response.headers_mut().insert(CONTENT_TYPE, grpc);
                 response

@@ -67,7 +67,7 @@ impl Service {
         } else {
             return Ok(route);
         };
-        tracing::warn!(from = format!("{from:x}"), "refused a member: {refusal}");
+        tracing::warn!(from = format!("{from:x}"), "rejected peer request: {refusal}");
         Err(Status::failed_precondition(refusal))
     }
 }

@@ -187,7 +187,7 @@ impl Calling {
     async fn run(mut self) {
         let member = format!("{:x}", self.route.to);
         let mut pause = PAUSE_MIN;
-        let mut told = String::new();
+        let mut logged = String::new();
         loop {
             let reason = match self.call().await {
                 Ok(streams) => {
@@ -196,7 +196,7 @@ impl Calling {
                         member,
                         "established TCP streaming connection with remote peer"
                     );
-                    (pause, told) = (PAUSE_MIN, String::new());
+                    (pause, logged) = (PAUSE_MIN, String::new());
                     self.load.set_open(true);
                     let reason = self.carry(streams).await;
                     self.load.set_open(false);
@@ -205,7 +205,7 @@ impl Calling {
                 }
                 Err(reason) => reason,
             };
-            if reason != told && reason.contains(OTHER_CLUSTER) {
+            if reason != logged && reason.contains(OTHER_CLUSTER) {
                 // This is also etcd's log message, which container start scripts wait for.
                 tracing::warn!(
                     member,
@@ -213,9 +213,9 @@ impl Calling {
                     "request cluster ID mismatch"
                 );
             }
-            if reason != told {
+            if reason != logged {
                 tracing::warn!(member, reason, "peer is unreachable; retrying");
-                told = reason;
+                logged = reason;
             }
             tokio::select! {
                 () = tokio::time::sleep(pause) => {}

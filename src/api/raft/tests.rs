@@ -241,12 +241,12 @@ async fn serve(router: Router) -> String {
 /// Runs a fake member that reads only the start of each stream, as if the rest were slow to arrive.
 /// The receiver is notified when a stream starts.
 async fn halting() -> (String, mpsc::Receiver<()>) {
-    let (told, begun) = mpsc::channel(2);
+    let (notify, begun) = mpsc::channel(2);
     let take = move |request: axum::extract::Request| {
         let mut frames = request.into_body().into_data_stream();
         tokio::spawn(async move {
             if frames.next().await.is_some() {
-                told.send(()).await.unwrap();
+                notify.send(()).await.unwrap();
             }
             pending::<()>().await;
         });
@@ -409,8 +409,8 @@ async fn the_stream_of_a_removed_member_ends_and_the_next_one_is_refused() {
     leader.change(Change::Remove(other.id())).await.unwrap();
     let ended = tokio::time::timeout(FOREVER, end.into_inner().message()).await;
     assert!(ended.is_ok(), "the stream should have ended");
-    let told = send(url, own(), Vec::new()).await.unwrap_err();
-    assert_eq!(told.message(), removal(other.id()));
+    let status = send(url, own(), Vec::new()).await.unwrap_err();
+    assert_eq!(status.message(), removal(other.id()));
 }
 
 /// A denial from a proxy must not shut down a member.
@@ -424,8 +424,8 @@ async fn removal_is_distinguished_from_other_denials() {
     };
     let members = Members::founded(CLUSTER_ID, &[other]);
     let network = Network::new(Dialer::default(), Arc::default());
-    let (_store, told) = watch::channel(members);
-    let following = Arc::new(network).follow(1, Members::default(), told);
+    let (_store, membership) = watch::channel(members);
+    let following = Arc::new(network).follow(1, Members::default(), membership);
     assert!(tokio::time::timeout(FOREVER, following).await.unwrap());
     assert!(calls.load(Ordering::Relaxed) > 3);
 }
@@ -439,9 +439,9 @@ async fn liveness_message_is_not_queued_behind_entries() {
         peer_urls: vec![url],
         ..Member::default()
     };
-    let (_store, told) = watch::channel(Members::founded(CLUSTER_ID, &[other]));
+    let (_store, membership) = watch::channel(Members::founded(CLUSTER_ID, &[other]));
     let network = Arc::new(Network::new(Dialer::default(), Arc::default()));
-    tokio::spawn(network.clone().follow(1, Members::default(), told));
+    tokio::spawn(network.clone().follow(1, Members::default(), membership));
     for behind in [1, 0] {
         let mut message = Message::default();
         message.set_msg_type(MessageType::MsgAppend);
@@ -473,8 +473,8 @@ async fn member_replies_to_unknown_peers() {
     let (url, _) = denying(1).await;
     let network = Arc::new(Network::new(Dialer::default(), Arc::default()));
     network.introduce(2, vec![url]);
-    let (_store, told) = watch::channel(Members::default());
-    let following = network.follow(1, Members::default(), told);
+    let (_store, membership) = watch::channel(Members::default());
+    let following = network.follow(1, Members::default(), membership);
     let is_removed = tokio::time::timeout(FOREVER, following).await;
     assert!(is_removed.unwrap(), "the peer should have reported the removal");
 }

@@ -63,7 +63,7 @@ impl Ciphers {
                 false => name.to_owned(),
             };
             if !known.contains(&name) {
-                return Err(NoCipher(format!("{name} is none of {}", known.join(", "))));
+                return Err(NoCipher(format!("unsupported cipher suite {name}; supported suites: {}", known.join(", "))));
             }
             self.suites.push(name);
         }
