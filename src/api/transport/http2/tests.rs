@@ -88,16 +88,16 @@ type Answer = BoxFuture<'static, Response<Pieces>>;
 /// Connects a client to a server that runs `handler`. Calls to `/short` run inline.
 async fn connect(
     limits: Limits,
-    mut answer: impl FnMut(Request<Inflow>) -> Answer + Send + 'static,
+    mut handler: impl FnMut(Request<Inflow>) -> Answer + Send + 'static,
     stopping: impl Future + Send + 'static,
 ) -> (SendRequest<Bytes>, JoinHandle<Result<(), h2::Error>>) {
     let (here, there) = duplex(1 << 20);
     let serving = tokio::spawn(async move {
-        let answer = move |request: Request<Inflow>| match request.uri().path() {
-            "/short" => Answering::Short(answer(request)),
-            _ => Answering::Long(answer(request)),
+        let handler = move |request: Request<Inflow>| match request.uri().path() {
+            "/short" => Answering::Short(handler(request)),
+            _ => Answering::Long(handler(request)),
         };
-        speak(there, &limits, answer, stopping).await
+        speak(there, &limits, handler, stopping).await
     });
     let (client, connection) = client::handshake(here).await.unwrap();
     tokio::spawn(connection);
@@ -126,7 +126,7 @@ async fn calls_run_concurrently() {
     for path in ["/short", "/long"] {
         let (go, gone) = oneshot::channel::<()>();
         let mut gone = Some(gone);
-        let answer = move |_| {
+        let handler = move |_| {
             let gone = gone.take();
             async move {
                 if let Some(gone) = gone {
@@ -142,7 +142,7 @@ async fn calls_run_concurrently() {
             .boxed()
         };
         let stopping = std::future::pending::<()>();
-        let (mut client, _serving) = connect(LIMITS, answer, stopping).await;
+        let (mut client, _serving) = connect(LIMITS, handler, stopping).await;
         let (first, _) = client.send_request(request(path), true).unwrap();
         let (second, _) = client.send_request(request(path), true).unwrap();
         assert_eq!(read(second.await.unwrap().into_body()).await.unwrap(), 30);
@@ -172,19 +172,19 @@ impl Wake for Polled {
 async fn a_call_that_waits_does_not_wake_its_connection() {
     let polled = Arc::new(Polled::default());
     let (begun, mut calls) = mpsc::unbounded_channel();
-    let answer = move |_: Request<Inflow>| {
+    let handler = move |_: Request<Inflow>| {
         let (go, gone) = oneshot::channel::<()>();
         begun.send(go).unwrap();
-        let answer = async move {
+        let response = async move {
             gone.await.unwrap();
             Response::<Pieces>::default()
         };
-        Answering::<_, Answer>::Short(answer.boxed())
+        Answering::<_, Answer>::Short(response.boxed())
     };
     let (here, there) = duplex(1 << 20);
     let watched = polled.clone();
     tokio::spawn(async move {
-        let mut serving = pin!(speak(there, &LIMITS, answer, std::future::pending::<()>()));
+        let mut serving = pin!(speak(there, &LIMITS, handler, std::future::pending::<()>()));
         let waker = Waker::from(watched.clone());
         poll_fn(|context| {
             watched.task.register(context.waker());
@@ -198,11 +198,11 @@ async fn a_call_that_waits_does_not_wake_its_connection() {
     let (mut client, connection) = client::handshake(here).await.unwrap();
     tokio::spawn(connection);
     for round in 0..3 {
-        let (answer, _) = client.send_request(request("/"), true).unwrap();
+        let (response, _) = client.send_request(request("/"), true).unwrap();
         let go = calls.recv().await.unwrap();
         yield_now().await;
         go.send(()).unwrap();
-        answer.await.unwrap();
+        response.await.unwrap();
         if round == 0 {
             // Ignore the wake-ups from connection setup.
             polled.woken.store(0, Ordering::Relaxed);
@@ -216,7 +216,7 @@ async fn a_call_that_waits_does_not_wake_its_connection() {
 async fn call_is_dropped_on_reset_or_disconnect() {
     for path in ["/short", "/long"] {
         let (begun, mut calls) = mpsc::unbounded_channel();
-        let answer = move |_| {
+        let handler = move |_| {
             let (held, dropped) = oneshot::channel::<()>();
             begun.send(dropped).unwrap();
             async move {
@@ -227,16 +227,16 @@ async fn call_is_dropped_on_reset_or_disconnect() {
             .boxed()
         };
         let stopping = std::future::pending::<()>();
-        let (mut client, serving) = connect(LIMITS, answer, stopping).await;
-        let (answer, mut stream) = client.send_request(request(path), false).unwrap();
+        let (mut client, serving) = connect(LIMITS, handler, stopping).await;
+        let (response, mut stream) = client.send_request(request(path), false).unwrap();
         let dropped = calls.recv().await.unwrap();
         stream.send_reset(Reason::CANCEL);
         assert!(timeout(SECOND, dropped).await.unwrap().is_err());
-        drop((answer, stream));
+        drop((response, stream));
 
-        let (answer, stream) = client.send_request(request(path), false).unwrap();
+        let (response, stream) = client.send_request(request(path), false).unwrap();
         let dropped = calls.recv().await.unwrap();
-        drop((answer, stream, client));
+        drop((response, stream, client));
         assert!(timeout(SECOND, dropped).await.unwrap().is_err());
         timeout(SECOND, serving).await.unwrap().unwrap().unwrap();
     }
@@ -249,7 +249,7 @@ async fn response_body_respects_backpressure() {
     const PIECES: usize = 100;
     let taken = Arc::new(AtomicUsize::new(0));
     let counted = taken.clone();
-    let answer = move |_| {
+    let handler = move |_| {
         let chunks = Pieces {
             left: PIECES,
             bytes: PIECE_BYTES,
@@ -258,9 +258,9 @@ async fn response_body_respects_backpressure() {
         ready(Response::new(chunks)).boxed()
     };
     let stopping = std::future::pending::<()>();
-    let (mut client, _serving) = connect(LIMITS, answer, stopping).await;
-    let (answer, _) = client.send_request(request("/short"), true).unwrap();
-    let body = answer.await.unwrap().into_body();
+    let (mut client, _serving) = connect(LIMITS, handler, stopping).await;
+    let (response, _) = client.send_request(request("/short"), true).unwrap();
+    let body = response.await.unwrap().into_body();
     for _ in 0..1000 {
         yield_now().await;
     }
@@ -274,7 +274,7 @@ async fn response_body_respects_backpressure() {
 async fn reading_releases_flow_control_capacity() {
     const BYTES: usize = 3 * STREAM_WINDOW_BYTES as usize;
     let (sender, mut receiver) = mpsc::unbounded_channel();
-    let answer = move |request: Request<Inflow>| {
+    let handler = move |request: Request<Inflow>| {
         let sender = sender.clone();
         async move {
             let mut body = request.into_body();
@@ -288,19 +288,19 @@ async fn reading_releases_flow_control_capacity() {
         .boxed()
     };
     let stopping = std::future::pending::<()>();
-    let (mut client, _serving) = connect(LIMITS, answer, stopping).await;
-    let (answer, mut stream) = client.send_request(request("/short"), false).unwrap();
+    let (mut client, _serving) = connect(LIMITS, handler, stopping).await;
+    let (response, mut stream) = client.send_request(request("/short"), false).unwrap();
     stream.send_data(vec![0; BYTES].into(), true).unwrap();
-    answer.await.unwrap();
+    response.await.unwrap();
     assert_eq!(receiver.recv().await, Some(BYTES));
 }
 
 /// Proxies pass on tokens that are larger than an HTTP/2 frame.
 #[tokio::test]
 async fn large_headers_are_accepted_up_to_limit() {
-    let answer = |_| ready(Response::default()).boxed();
+    let handler = |_| ready(Response::default()).boxed();
     let stopping = std::future::pending::<()>();
-    let (mut client, _serving) = connect(LIMITS, answer, stopping).await;
+    let (mut client, _serving) = connect(LIMITS, handler, stopping).await;
     let bytes_max = HEAD_BYTES_MAX as usize;
     for (token_bytes, status) in [
         (bytes_max / 2, StatusCode::OK),
@@ -309,8 +309,8 @@ async fn large_headers_are_accepted_up_to_limit() {
         let mut request = request("/short");
         let token = HeaderValue::try_from("t".repeat(token_bytes)).unwrap();
         request.headers_mut().insert("token", token);
-        let (answer, _) = client.send_request(request, true).unwrap();
-        assert_eq!(answer.await.unwrap().status(), status);
+        let (response, _) = client.send_request(request, true).unwrap();
+        assert_eq!(response.await.unwrap().status(), status);
     }
     for (fields, status) in [
         (HEAD_FIELDS_MAX, StatusCode::OK),
@@ -325,8 +325,8 @@ async fn large_headers_are_accepted_up_to_limit() {
                 .headers_mut()
                 .append("a", HeaderValue::from_static("b"));
         }
-        let (answer, _) = client.send_request(request, true).unwrap();
-        assert_eq!(answer.await.unwrap().status(), status);
+        let (response, _) = client.send_request(request, true).unwrap();
+        assert_eq!(response.await.unwrap().status(), status);
     }
 }
 
@@ -335,7 +335,7 @@ async fn large_headers_are_accepted_up_to_limit() {
 async fn shutdown_waits_for_in_flight_calls() {
     let (stop, stopping) = oneshot::channel::<()>();
     let (begun, mut calls) = mpsc::unbounded_channel();
-    let answer = move |_| {
+    let handler = move |_| {
         let (go, gone) = oneshot::channel::<()>();
         begun.send(go).unwrap();
         async move {
@@ -344,15 +344,15 @@ async fn shutdown_waits_for_in_flight_calls() {
         }
         .boxed()
     };
-    let (mut client, serving) = connect(LIMITS, answer, stopping).await;
-    let (answer, _) = client.send_request(request("/short"), true).unwrap();
+    let (mut client, serving) = connect(LIMITS, handler, stopping).await;
+    let (response, _) = client.send_request(request("/short"), true).unwrap();
     let go = calls.recv().await.unwrap();
     stop.send(()).unwrap();
     while client.clone().ready().await.is_ok() {
         yield_now().await;
     }
     go.send(()).unwrap();
-    assert!(answer.await.unwrap().body().is_end_stream());
+    assert!(response.await.unwrap().body().is_end_stream());
     timeout(SECOND, serving).await.unwrap().unwrap().unwrap();
 }
 
@@ -363,9 +363,9 @@ async fn unresponsive_client_is_disconnected() {
         keepalive_interval: Some(10 * SECOND),
         ..LIMITS
     };
-    let answer = |_| ready(Response::default()).boxed();
+    let handler = |_| ready(Response::default()).boxed();
     let stopping = std::future::pending::<()>();
-    let (client, mut serving) = connect(limits, answer, stopping).await;
+    let (client, mut serving) = connect(limits, handler, stopping).await;
     assert!(timeout(100 * SECOND, &mut serving).await.is_err());
     drop(client);
     // Sending the final frames may fail.
@@ -374,9 +374,9 @@ async fn unresponsive_client_is_disconnected() {
     // Test with and without buffer space for the server's output.
     for capacity in [1 << 20, BEGIN.len()] {
         let (mut here, there) = duplex(capacity);
-        let answer =
+        let handler =
             |_| Answering::<_, Answer>::Short(ready(Response::<Pieces>::default()).boxed());
-        let serving = speak(there, &limits, answer, std::future::pending::<()>());
+        let serving = speak(there, &limits, handler, std::future::pending::<()>());
         here.write_all(BEGIN).await.unwrap();
         let begun = Instant::now();
         timeout(100 * SECOND, serving).await.unwrap().unwrap();
@@ -392,10 +392,10 @@ async fn finished_connection_lingers_for_client() {
     const GO_AWAY: [u8; 17] = [0, 0, 8, 7, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0];
     for closes in [true, false] {
         let (mut here, there) = duplex(ROOM);
-        let answer =
+        let handler =
             |_| Answering::<_, Answer>::Short(ready(Response::<Pieces>::default()).boxed());
         let serving = tokio::spawn(async move {
-            speak(there, &LIMITS, answer, std::future::pending::<()>()).await
+            speak(there, &LIMITS, handler, std::future::pending::<()>()).await
         });
         here.write_all(&[BEGIN, &GO_AWAY].concat()).await.unwrap();
         here.read_to_end(&mut Vec::new()).await.unwrap();
@@ -413,7 +413,7 @@ async fn many_small_messages_wait_to_be_read() {
     const MESSAGES: usize = 50_000;
     let (go, gone) = oneshot::channel::<()>();
     let mut gone = Some(gone);
-    let answer = move |request: Request<Inflow>| {
+    let handler = move |request: Request<Inflow>| {
         let gone = gone.take().unwrap();
         async move {
             gone.await.unwrap();
@@ -432,8 +432,8 @@ async fn many_small_messages_wait_to_be_read() {
         .boxed()
     };
     let stopping = std::future::pending::<()>();
-    let (mut client, _serving) = connect(LIMITS, answer, stopping).await;
-    let (answer, mut sending) = client.send_request(request("/long"), false).unwrap();
+    let (mut client, _serving) = connect(LIMITS, handler, stopping).await;
+    let (response, mut sending) = client.send_request(request("/long"), false).unwrap();
     for number in 1..=MESSAGES {
         let is_last = number == MESSAGES;
         sending
@@ -443,7 +443,7 @@ async fn many_small_messages_wait_to_be_read() {
     // The server processes this after all the messages.
     client.clone().ready().await.unwrap();
     go.send(()).unwrap();
-    let bytes = read(answer.await.unwrap().into_body()).await.unwrap();
+    let bytes = read(response.await.unwrap().into_body()).await.unwrap();
     assert_eq!(bytes, MESSAGES);
 }
 
@@ -451,15 +451,15 @@ async fn many_small_messages_wait_to_be_read() {
 #[tokio::test]
 async fn a_connection_outlives_many_refusals() {
     const REFUSALS: usize = 1_100;
-    let answer = |_| ready(Response::<Pieces>::default()).boxed();
+    let handler = |_| ready(Response::<Pieces>::default()).boxed();
     let stopping = std::future::pending::<()>();
-    let (mut client, _serving) = connect(LIMITS, answer, stopping).await;
+    let (mut client, _serving) = connect(LIMITS, handler, stopping).await;
     for _ in 0..REFUSALS {
         client = client.ready().await.unwrap();
-        let (answer, mut sending) = client.send_request(request("/short"), false).unwrap();
+        let (response, mut sending) = client.send_request(request("/short"), false).unwrap();
         // The response may arrive first, in which case these sends fail.
         let _ = sending.send_data(vec![7; 1_000].into(), false);
         let _ = sending.send_data(vec![7; 1_000].into(), true);
-        answer.await.unwrap();
+        response.await.unwrap();
     }
 }
