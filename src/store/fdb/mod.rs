@@ -52,7 +52,6 @@ use std::time::{Duration, Instant};
 use tempfile::NamedTempFile;
 use throttle::Admission;
 use tokio::sync::watch;
-pub use txn_builder::Draft;
 pub use view::FdbView;
 use watches::Notices;
 

@@ -19,7 +19,7 @@ fn batch(guard: Option<Guard>, ops: Vec<Op>) -> Batch {
     }
 }
 
-/// A key of a test's own.
+/// Returns a key in an instance that belongs to one test.
 async fn key(store: &Fdb, test: &str, name: &str) -> Bytes {
     let prefix = store.instance_prefix(test).await.unwrap();
     [&prefix, name.as_bytes()].concat().into()
@@ -29,9 +29,9 @@ fn set(key: &Bytes, value: &str) -> Op {
     Op::Set(key.clone(), Bytes::copy_from_slice(value.as_bytes()))
 }
 
-/// A guard remembered from an own commit is as good as one that is read, and no better.
+/// A guard cached from the server's own commit behaves exactly like one that is read.
 #[tokio::test]
-async fn remembered_guards_still_guard() {
+async fn cached_guards_still_detect_conflicts() {
     let Some(cluster) = Cluster::get("fdb guards") else {
         return;
     };
@@ -59,10 +59,10 @@ async fn remembered_guards_still_guard() {
     two.apply(batch(guard(Some("2")), vec![set(&key, "3")]))
         .await
         .unwrap();
-    let answer = one
+    let result = one
         .apply(batch(guard(Some("2")), vec![set(&key, "4")]))
         .await;
-    assert_eq!(answer, Err(ApplyError::Conflict));
+    assert_eq!(result, Err(ApplyError::Conflict));
     let view = one.view(Consistency::Linearizable).await.unwrap();
     assert_eq!(view.get(&key).await.unwrap().unwrap(), "3");
     one.apply(batch(guard(Some("3")), vec![set(&key, "5")]))
@@ -70,7 +70,7 @@ async fn remembered_guards_still_guard() {
         .unwrap();
 }
 
-/// A batch that changes a key from one value to another.
+/// Returns a batch that changes a key from one value to another.
 fn change(key: &Bytes, from: &'static str, to: &str) -> Batch {
     let guard = Guard {
         key: key.clone(),
@@ -79,9 +79,9 @@ fn change(key: &Bytes, from: &'static str, to: &str) -> Batch {
     batch(Some(guard), vec![set(key, to)])
 }
 
-/// FoundationDB may hold it back for long, and the cluster may have been put back meanwhile.
+/// FoundationDB may throttle a commit for a long time, during which the cluster may be restored.
 #[tokio::test]
-async fn a_guard_that_grows_old_before_its_commit_is_known_no_more() {
+async fn cached_guard_expires_while_the_commit_is_throttled() {
     let Some(cluster) = Cluster::get("fdb old guards") else {
         return;
     };
@@ -95,14 +95,15 @@ async fn a_guard_that_grows_old_before_its_commit_is_known_no_more() {
     let known = writing.seen_at;
     assert!(known.is_some());
     store.0.guards.age(TRANSACTION_TIMEOUT);
-    let held_up = store.0.commit(Mode::Direct, &next, known, None).await;
+    let held_up = store.0.commit(Mode::Direct, &next, known, Packing::Plain).await;
     assert_eq!(held_up, Err(ApplyError::Conflict));
 }
 
-/// There a commit at a version from before meets no conflict, whatever its guard holds.
+/// After a restore, a commit at a version cached before it never conflicts, whatever the guard key
+/// holds.
 #[tokio::test]
-async fn who_writes_to_a_cluster_that_was_put_back_notices() {
-    /// Versions of a quarter of an hour.
+async fn writer_detects_a_restored_cluster() {
+    /// About 15 minutes' worth of versions.
     const AHEAD: i64 = 1_000_000_000;
     let Some(cluster) = Cluster::get("fdb put back") else {
         return;
@@ -118,9 +119,10 @@ async fn who_writes_to_a_cluster_that_was_put_back_notices() {
     assert_eq!(written, Err(ApplyError::InstanceRestored));
 }
 
-/// What a commit needs no version for, it asks for nevertheless: quotas and priorities hold back questions.
+/// A commit requests a read version even if it needs none, because quotas and priorities apply to
+/// those requests.
 #[tokio::test]
-async fn who_knows_a_version_waits_for_leave_to_write() {
+async fn commits_at_a_cached_version_are_throttled() {
     const WRITES: usize = 5;
     let Some(cluster) = Cluster::get("fdb admission") else {
         return;
@@ -149,13 +151,13 @@ async fn who_knows_a_version_waits_for_leave_to_write() {
     let asked = calls
         .iter()
         .filter(|it| matches!(it, call_counter::Call::Begin));
-    // The first one asks for itself and for the next, and each one for the next.
+    // Each commit requests a version for the next one, and the first also requests its own.
     assert_eq!(asked.count(), WRITES + 1);
 }
 
-/// A batch that is given up midway is not taken for one that is still being written.
+/// A cancelled batch must not remain marked as in flight.
 #[tokio::test]
-async fn who_gives_up_writes_no_more() {
+async fn cancelled_batch_is_not_in_flight() {
     let Some(cluster) = Cluster::get("fdb batches given up") else {
         return;
     };
@@ -170,8 +172,8 @@ async fn who_gives_up_writes_no_more() {
     assert!(store.0.guards.writing(&key, i64::MAX).is_none());
 }
 
-/// What another server has acknowledged is seen by the next linearizable view, and by others once
-/// that server's version is known.
+/// A write acknowledged by another server is visible to the next linearizable view, and to
+/// serializable views once that server's version is known.
 #[tokio::test]
 async fn linearizable_views_are_fresh() {
     let Some(cluster) = Cluster::get("fdb views") else {
@@ -199,7 +201,8 @@ async fn linearizable_views_are_fresh() {
     }
 }
 
-/// A view past FoundationDB's five seconds says so, and one past the time of its transaction.
+/// A view reports expiry after FoundationDB's five seconds, and also after its transaction times
+/// out.
 #[tokio::test]
 async fn views_expire() {
     let Some(cluster) = Cluster::get("fdb expiry") else {
@@ -214,7 +217,7 @@ async fn views_expire() {
     let (read, left) = (read.unwrap(), left.unwrap());
     let limit = PageLimit { items: 1, bytes: 1 };
     let scan = async |view: &FdbView| view.scan(b"", &key, limit, Direction::Forward).await;
-    // Nothing but time makes a version old, and on a busy cluster it takes longer.
+    // Only time expires a version, and it takes longer on a busy cluster.
     let begin = Instant::now();
     while scan(&read).await.is_ok() {
         assert!(begin.elapsed() < 2 * TRANSACTION_TIMEOUT);
@@ -229,10 +232,9 @@ async fn views_expire() {
     }
 }
 
-/// What FoundationDB puts off is asked for again: nobody gets an error for it, but who has yet to open the
-/// store.
+/// An open store retries while the database is locked. Only opening the store fails.
 #[tokio::test]
-async fn a_locked_cluster_is_waited_for() {
+async fn locked_database_is_retried() {
     const LOCK: &[u8] = b"\xff/dbLocked";
     let Some(cluster) = Cluster::own("fdb lock") else {
         return;
@@ -258,8 +260,8 @@ async fn a_locked_cluster_is_waited_for() {
         cluster_file: Some(cluster.file()),
         ..Options::default()
     };
-    let sentence = refusal(late).await;
-    assert!(sentence.contains("is locked"), "{sentence}");
+    let message = refusal(late).await;
+    assert!(message.contains("is locked"), "{message}");
     let (view, look, ()) = tokio::join!(
         store.view(Consistency::Linearizable),
         store.look(&key),
@@ -268,9 +270,9 @@ async fn a_locked_cluster_is_waited_for() {
     assert!(view.is_ok() && look.is_ok());
 }
 
-/// FoundationDB makes a transaction forget its options when it is to be tried again.
+/// FoundationDB resets a transaction's options for a retry.
 #[tokio::test]
-async fn a_transaction_that_is_tried_again_has_its_options() {
+async fn retried_transaction_keeps_its_options() {
     let Some(cluster) = Cluster::get("fdb options") else {
         return;
     };
@@ -284,10 +286,9 @@ async fn a_transaction_that_is_tried_again_has_its_options() {
     assert!(transaction.get(&key, false).await.unwrap().is_none());
 }
 
-/// A tag and a low priority go with what a server asks. A tag longer than FoundationDB takes shows that it is
-/// told of it.
+/// The rejection of an overlong tag shows that the tag reaches FoundationDB.
 #[tokio::test]
-async fn transactions_have_the_tag_and_the_priority_that_are_wanted() {
+async fn transactions_use_the_configured_tag_and_priority() {
     let Some(cluster) = Cluster::get("fdb tags") else {
         return;
     };
@@ -307,8 +308,7 @@ async fn transactions_have_the_tag_and_the_priority_that_are_wanted() {
     assert!(matches!(refused, Err(ApplyError::Fatal(_))), "{refused:?}");
 }
 
-/// Another server's write wakes by its watch, again and again: who only looked now and then would take at least
-/// twice the time.
+/// Each write by another server fires the watch. Polling alone would take at least twice as long.
 #[tokio::test]
 async fn other_servers_wake_waiters() {
     const ROUNDS: u32 = 20;
@@ -317,7 +317,7 @@ async fn other_servers_wake_waiters() {
     };
     let (one, two) = (Fdb::of(cluster).await, Fdb::of(cluster).await);
     let key = key(&one, "notices", "a").await;
-    // Wakes when it is first looked at.
+    // The first read of the key counts as a change.
     one.changed(&key).await;
     let rounds = async {
         for round in 0..ROUNDS {
@@ -333,9 +333,9 @@ async fn other_servers_wake_waiters() {
         .unwrap();
 }
 
-/// Of what a batch writes, others are told for their conflicts of what guards may be of, and of no more.
+/// Only keys that can be guards get write conflict ranges.
 #[tokio::test]
-async fn the_bulk_conflicts_with_nothing() {
+async fn bulk_keys_cause_no_conflicts() {
     let Some(cluster) = Cluster::get("fdb conflicts") else {
         return;
     };
@@ -364,7 +364,7 @@ async fn the_bulk_conflicts_with_nothing() {
     }
 }
 
-/// A batch whose outcome is forced is packed as any other.
+/// A batch with an injected fault is packed like any other.
 #[tokio::test]
 async fn batches_with_forced_outcomes_are_packed() {
     let Some(cluster) = Cluster::get("fdb packing with faults") else {
@@ -397,9 +397,9 @@ async fn batches_with_forced_outcomes_are_packed() {
     assert_eq!(found, vec![Some(Bytes::from("1")); 2]);
 }
 
-/// What a server writes itself is no news from elsewhere; what another one writes is.
+/// `changed_elsewhere` reports other servers' writes, but not the server's own.
 #[tokio::test]
-async fn own_writes_are_not_from_elsewhere() {
+async fn changed_elsewhere_ignores_own_writes() {
     const ROUNDS: u32 = 20;
     let Some(cluster) = Cluster::get("fdb own notices") else {
         return;
@@ -408,7 +408,7 @@ async fn own_writes_are_not_from_elsewhere() {
     let key = key(&one, "own", "a").await;
     one.changed_elsewhere(&key).await;
     let mut expected = None;
-    let mut told = 0;
+    let mut reported = 0;
     for round in 0..ROUNDS {
         for (server, by) in [(&one, "own"), (&one, "own again"), (&two, "other")] {
             let changed = one.changed(&key);
@@ -425,7 +425,7 @@ async fn own_writes_are_not_from_elsewhere() {
                     "other" => elsewhere.await,
                     _ => {
                         changed.await;
-                        told += u32::from(elsewhere.now_or_never().is_some());
+                        reported += u32::from(elsewhere.now_or_never().is_some());
                     }
                 }
             };
@@ -434,13 +434,13 @@ async fn own_writes_are_not_from_elsewhere() {
                 .unwrap();
         }
     }
-    // One may be noticed before this process hears that it was committed.
-    assert!(told < ROUNDS / 4, "{told} of its own were told of");
+    // A watch can occasionally fire before this process learns that its commit succeeded.
+    assert!(reported < ROUNDS / 4, "{reported} own writes were reported");
 }
 
-/// One of two leads; when it resigns the other does, in a later term.
+/// One of two servers is the leader. When it resigns, the other takes over in a later term.
 #[tokio::test]
-async fn servers_elect_one() {
+async fn servers_elect_one_leader() {
     let Some(cluster) = Cluster::get("fdb election") else {
         return;
     };
@@ -470,9 +470,9 @@ async fn servers_elect_one() {
     assert!(leads.term > led.term);
 }
 
-/// The record of a cluster that is a copy names who leads the original, and nobody changes it there.
+/// In a copied cluster, the record names the original's leader and never changes.
 #[tokio::test]
-async fn who_was_not_seen_to_lead_is_not_heard() {
+async fn leader_is_not_heard_until_its_record_changes() {
     let Some(cluster) = Cluster::get("fdb election in a copy") else {
         return;
     };
@@ -483,10 +483,10 @@ async fn who_was_not_seen_to_lead_is_not_heard() {
     let copied = batch(None, vec![Op::Set(key.clone(), record.into())]);
     store.apply(copied).await.unwrap();
     let mut leadership = store.leadership(&key, 2);
-    let looked = leadership.wait_for(|leadership| leadership.term == term);
-    let looked = *looked.await.unwrap();
-    assert_eq!((looked.leader, looked.is_heard), (Some(leader), false));
-    // It leads here after all.
+    let observed = leadership.wait_for(|leadership| leadership.term == term);
+    let observed = *observed.await.unwrap();
+    assert_eq!((observed.leader, observed.is_heard), (Some(leader), false));
+    // A heartbeat shows that the leader belongs to this cluster after all.
     let record = [term, leader, beat + 1].map(u64::to_be_bytes).concat();
     let beat = batch(None, vec![Op::Set(key, record.into())]);
     store.apply(beat).await.unwrap();
@@ -494,9 +494,9 @@ async fn who_was_not_seen_to_lead_is_not_heard() {
     assert_eq!(heard.await.unwrap().leader, Some(leader));
 }
 
-/// Who does not want to know any more who leads does not lead either: another one does.
+/// A server that drops its receiver gives up leadership to another.
 #[tokio::test]
-async fn who_leads_and_has_gone_makes_room() {
+async fn dropping_the_receiver_resigns_leadership() {
     let Some(cluster) = Cluster::get("fdb election without interest") else {
         return;
     };
@@ -508,15 +508,15 @@ async fn who_leads_and_has_gone_makes_room() {
     let mut second = two.leadership(&key, 2);
     drop(first);
     second.wait_for(leads).await.unwrap();
-    // Back, it stands again.
+    // The server can rejoin the election.
     let mut first = one.leadership(&key, 1);
     drop(second);
     first.wait_for(leads).await.unwrap();
 }
 
-/// Who was killed while it led does so again before another server would take its place.
+/// A leader that is killed and restarted regains leadership before another server would take over.
 #[tokio::test]
-async fn a_server_that_is_back_soon_leads_again() {
+async fn restarted_leader_is_reelected_quickly() {
     let Some(cluster) = Cluster::get("fdb election after a kill") else {
         return;
     };
@@ -532,7 +532,7 @@ async fn a_server_that_is_back_soon_leads_again() {
     assert!(took < Duration::from_secs(3), "{took:?}");
 }
 
-/// What an opening that must fail says.
+/// Returns the error message of an open that must fail.
 async fn refusal(options: Options) -> String {
     let begin = Instant::now();
     let error = Fdb::open(&options).await.map(|_| ()).unwrap_err();
@@ -541,7 +541,7 @@ async fn refusal(options: Options) -> String {
 }
 
 #[tokio::test]
-async fn wrong_clusters_are_told_in_one_sentence() {
+async fn invalid_cluster_settings_give_clear_errors() {
     let Some(cluster) = Cluster::get("fdb refusals") else {
         return;
     };
@@ -558,24 +558,24 @@ async fn wrong_clusters_are_told_in_one_sentence() {
         cluster_file: Some("/nowhere/fdb.cluster".into()),
         ..Options::default()
     };
-    let sentence = refusal(missing).await;
+    let message = refusal(missing).await;
     assert!(
-        sentence.starts_with("/nowhere/fdb.cluster cannot be read"),
-        "{sentence}"
+        message.starts_with("/nowhere/fdb.cluster cannot be read"),
+        "{message}"
     );
-    let sentence = refusal(file("words", "these are words\n")).await;
-    assert!(sentence.contains("words is no cluster file"), "{sentence}");
-    // Port 9 discards, if anybody listens at all.
-    let sentence = refusal(file("dead", "test:test@127.0.0.1:9\n")).await;
-    assert!(sentence.contains("did not answer in 5 s"), "{sentence}");
+    let message = refusal(file("words", "these are words\n")).await;
+    assert!(message.contains("words is not a valid cluster file"), "{message}");
+    // Port 9 is the discard service, so nothing responds there.
+    let message = refusal(file("dead", "test:test@127.0.0.1:9\n")).await;
+    assert!(message.contains("did not respond within 5 s"), "{message}");
     let garbage = Options {
         connection_string: Some("these are words".into()),
         ..Options::default()
     };
-    let sentence = refusal(garbage).await;
+    let message = refusal(garbage).await;
     assert!(
-        sentence.starts_with("the connection string is not of the form"),
-        "{sentence}"
+        message.starts_with("the connection string is not of the form"),
+        "{message}"
     );
     let connection_string = std::fs::read_to_string(cluster.file()).ok();
     let options = Options {
@@ -590,7 +590,7 @@ async fn wrong_clusters_are_told_in_one_sentence() {
         .unwrap();
 }
 
-/// Nothing that concerns other directories of the cluster is touched.
+/// Instances live in the directory layer, so they do not affect other directories of the cluster.
 #[tokio::test]
 async fn instances_are_directories() {
     let Some(cluster) = Cluster::get("fdb directories") else {
@@ -611,7 +611,7 @@ async fn instances_are_directories() {
     let names = DirectoryLayer::default().list(&transaction, &root).await;
     assert!(names.unwrap().contains(&"directories-1".to_owned()));
     let mut made = vec![("directories-1".to_owned(), one)];
-    // More than are opened at once.
+    // Create more than `OPENED_AT_ONCE`.
     for name in ["directories-2", "directories-3", "directories-4"] {
         let prefix = store.instance_prefix(name).await.unwrap();
         made.push((name.to_owned(), prefix));
@@ -624,14 +624,14 @@ async fn instances_are_directories() {
     assert_eq!(store.find_instance("directories-5").await, Ok(None));
 }
 
-/// An administrator may have made the directory of all instances a partition.
+/// An administrator may have made the parent directory of the instances a partition.
 #[tokio::test]
-async fn an_instance_in_a_partition_is_there_until_it_is_deleted() {
+async fn instance_in_a_partition_is_writable_until_deleted() {
     let Some(cluster) = Cluster::get("fdb partition") else {
         return;
     };
     let store = Fdb::of(cluster).await;
-    // What the directory layer works with in a partition that has this prefix.
+    // These are the subspaces that the directory layer uses in a partition with this prefix.
     let partition = DirectoryLayer::new(
         Subspace::from_bytes(b"partition\xfe"),
         Subspace::from_bytes(b"partition"),
@@ -652,9 +652,9 @@ async fn an_instance_in_a_partition_is_there_until_it_is_deleted() {
     assert_eq!(write().await, Err(ApplyError::InstanceDeleted));
 }
 
-/// An instance is deleted also while a server writes there, and that one notices.
+/// An instance can be deleted while a server writes to it, and the writer notices.
 #[tokio::test]
-async fn who_writes_does_not_outlive_a_deletion() {
+async fn deleting_an_instance_stops_its_writer() {
     let Some(cluster) = Cluster::get("fdb deletion") else {
         return;
     };
@@ -669,7 +669,8 @@ async fn who_writes_does_not_outlive_a_deletion() {
         let ops = vec![set(&key, &value(number + 1))];
         one.apply(batch(Some(guard), ops)).await
     };
-    // A batch that came before a removal, though in the same version, would be missed by both.
+    // Without this conflict, neither side would notice a batch committed just before the removal in
+    // the same version.
     let removal = two.0.transaction(Mode::Buffered).unwrap();
     assert!(two.0.remove(&removal, "busy").await.unwrap().is_some());
     write(0).await.unwrap();
@@ -687,7 +688,7 @@ async fn who_writes_does_not_outlive_a_deletion() {
     let both = async { tokio::join!(writer, two.remove_instance("busy")) };
     let both = tokio::time::timeout(Duration::from_secs(10), both).await;
     assert_eq!(both.unwrap(), (ApplyError::Conflict, Ok(true)));
-    // Nor does he begin anew there, with a guard or without.
+    // The writer cannot recreate the keys either, with or without a guard.
     assert_eq!(write(0).await, Err(ApplyError::InstanceDeleted));
     let unguarded = one.apply(batch(None, vec![set(&key, "1")])).await;
     assert_eq!(unguarded, Err(ApplyError::InstanceDeleted));
@@ -695,10 +696,10 @@ async fn who_writes_does_not_outlive_a_deletion() {
     assert_eq!(view.get(&key).await, Ok(None));
 }
 
-/// While the cluster is frozen nothing hangs, a commit under way is of unknown outcome, and nobody
-/// is said to lead.
+/// While the cluster is frozen, no call hangs, an in-flight commit has an unknown outcome, and no
+/// leader is reported.
 #[tokio::test]
-async fn a_frozen_cluster_is_noticed_and_comes_back() {
+async fn frozen_cluster_times_out_and_recovers() {
     let Some(cluster) = Cluster::own("fdb frozen") else {
         return;
     };
@@ -723,7 +724,8 @@ async fn a_frozen_cluster_is_noticed_and_comes_back() {
         };
         batch(Some(guard), vec![set(&key, value)])
     };
-    // Once the guard is known nothing is read before a commit, and leave for the next one is there.
+    // After two commits, the guard is cached and the next commit is already admitted, so it needs
+    // no read.
     for _ in 0..2 {
         store.apply(guarded("1")).await.unwrap();
     }

@@ -1,7 +1,6 @@
-//! A store that fails on purpose, in the ways the contract allows.
+//! A store that injects the faults that the store interface allows.
 //!
-//! What happens follows from the seed and the order of the calls alone, so a failing test can
-//! be run again.
+//! The faults depend only on the seed and the order of calls, so a failing test is reproducible.
 
 use crate::store::{
     ApplyError, Batch, Consistency, Direction, Leadership, Limits, Op, Packing, Page, PageLimit,
@@ -17,51 +16,51 @@ use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::watch;
 
-/// A zombie is applied at the latest when this many more calls have been made.
+/// A zombie (a delayed batch) is applied within this many further calls.
 pub const ZOMBIE_CALLS_MAX: u32 = 4;
-/// A view that expires does so at the latest after this many reads.
+/// A view that is chosen to expire does so within this many reads.
 const VIEW_READS_MAX: u32 = 8;
-/// How long a view lasts for one that reads for too long.
+/// The simulated lifetime of a view.
 const VIEW_TIME: Duration = Duration::from_secs(5);
-/// How long a storage server that lags lets a read wait.
+/// How long a read waits for a simulated lagging storage server.
 const LAG_TIME: Duration = Duration::from_secs(1);
 
-/// What may happen to a batch.
+/// A fault that can be injected into a batch.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Fault {
-    /// Nothing is applied, the answer is `Conflict`.
+    /// Returns `Conflict` without applying the batch.
     Conflict,
-    /// The batch is applied, the answer is `Unknown`.
+    /// Applies the batch and returns `Unknown`.
     UnknownApplied,
-    /// Nothing is applied, the answer is `Unknown`.
+    /// Returns `Unknown` without applying the batch.
     UnknownLost,
-    /// The answer is `Unknown`, and the batch is applied some calls later if its guard holds then.
+    /// Returns `Unknown` and applies the batch a few calls later, if its guard still holds.
     Zombie,
-    /// The batch is applied, the answer is `InstanceRestored`.
+    /// Applies the batch and returns `InstanceRestored`.
     Restored,
 }
 
-/// How often things fail, each from 0 to 1.
+/// Fault probabilities, each from 0 to 1.
 #[derive(Debug, Clone, Copy, Default)]
 pub struct Rates {
-    /// Of batches that meet [`Fault::Conflict`].
+    /// The probability of [`Fault::Conflict`] per batch.
     pub conflict: f64,
-    /// Of batches that meet [`Fault::UnknownApplied`].
+    /// The probability of [`Fault::UnknownApplied`] per batch.
     pub unknown_applied: f64,
-    /// Of batches that meet [`Fault::UnknownLost`].
+    /// The probability of [`Fault::UnknownLost`] per batch.
     pub unknown_lost: f64,
-    /// Of batches that meet [`Fault::Zombie`].
+    /// The probability of [`Fault::Zombie`] per batch.
     pub zombie: f64,
-    /// Of views that answer `ViewExpired` after some reads.
+    /// The probability that a view returns `ViewExpired` after a few reads.
     pub view_expired: f64,
-    /// Of views that cannot be opened, and of reads that fail, with `Unavailable`.
+    /// The probability that opening a view or a read fails with `Unavailable`.
     pub unavailable: f64,
-    /// Of serializable views that are as old as the serializable view before.
+    /// The probability that a serializable view repeats the previous one.
     pub stale: f64,
 }
 
 impl Rates {
-    /// Every fault often enough to be met within some dozens of calls.
+    /// Rates at which every fault occurs within a few dozen calls.
     pub const ALL: Rates = Rates {
         conflict: 0.1,
         unknown_applied: 0.1,
@@ -73,32 +72,32 @@ impl Rates {
     };
 }
 
-/// A store that fails on purpose. Clones are the same store.
+/// A store that injects faults. Clones share the same store.
 #[derive(Clone)]
 pub struct Faulty {
     inner: Box<Store>,
     plan: Arc<Mutex<Plan>>,
-    /// Who leads by [`Faulty::elect`].
+    /// The leadership set by [`Faulty::elect`].
     elected: Arc<Mutex<Option<watch::Sender<Leadership>>>>,
 }
 
 struct Plan {
     random: StdRng,
     rates: Rates,
-    /// Outcomes of the next batches, before chance decides.
+    /// Scripted outcomes of the next batches, which take precedence over the rates.
     script: VecDeque<Option<Fault>>,
-    /// Batches of more ops meet [`Fault::Conflict`].
+    /// Batches with more operations than this fail with [`Fault::Conflict`].
     ops_in_time: usize,
     zombies: Vec<Zombie>,
-    /// Whoever reads this key gets this error after so long.
+    /// A key whose reads fail, with the delay and the error.
     lasting: Option<(Bytes, Duration, StoreError)>,
-    /// After how many reads each view expires, whatever the rates say.
+    /// Number of reads after which every view expires, regardless of the rates.
     view_reads: Option<u32>,
-    /// How long scans take, and answers about what is used.
+    /// The delay of scans and usage queries.
     delay: Duration,
-    /// What is said to be used where the store estimates that.
+    /// The size estimate to report.
     estimated_bytes: Option<u64>,
-    /// The serializable view before.
+    /// The previous serializable view.
     stale: Option<View>,
 }
 
@@ -136,7 +135,7 @@ impl Plan {
         Ok(())
     }
 
-    /// The zombies that rise with this call.
+    /// Counts a call and returns the zombies that are now due.
     fn rising(&mut self) -> Vec<Zombie> {
         let is_due = |zombie: &mut Zombie| {
             zombie.calls_left -= 1;
@@ -147,7 +146,7 @@ impl Plan {
 }
 
 impl Faulty {
-    /// A store over `inner` that fails at these rates.
+    /// Wraps `inner` in a store that fails at the given rates.
     pub fn new(inner: Store, seed: u64, rates: Rates) -> Self {
         let plan = Plan {
             random: StdRng::seed_from_u64(seed),
@@ -168,53 +167,55 @@ impl Faulty {
         }
     }
 
-    /// Sets the outcomes of the next batches; `None` is no fault.
+    /// Scripts the outcomes of the next batches. `None` means no fault.
     pub fn script(&self, outcomes: impl IntoIterator<Item = Option<Fault>>) {
         self.plan.lock().script.extend(outcomes);
     }
 
-    /// Changes the rates, for instance to none before the last look.
+    /// Changes the rates, for example to disable faults before a final check.
     pub fn set_rates(&self, rates: Rates) {
         self.plan.lock().rates = rates;
     }
 
-    /// Puts a busy neighbour beside this server, who is always first when a batch has more ops.
-    pub fn hurry(&self, ops_in_time: usize) {
-        self.plan.lock().ops_in_time = ops_in_time;
+    /// Simulates a competing writer that wins against every batch with more than `ops_max`
+    /// operations.
+    pub fn hurry(&self, ops_max: usize) {
+        self.plan.lock().ops_in_time = ops_max;
     }
 
-    /// Makes every read of a key, among others, outlast its view.
+    /// Makes every read that includes `key` take so long that its view expires.
     pub fn outlast(&self, key: Bytes) {
         self.plan.lock().lasting = Some((key, VIEW_TIME, StoreError::ViewExpired));
     }
 
-    /// Makes every read of a key, among others, fail as where a storage server lags behind the view.
+    /// Makes every read that includes `key` fail as if a storage server lagged behind the view.
     pub fn lag(&self, key: Bytes) {
         self.plan.lock().lasting = Some((key, LAG_TIME, StoreError::ViewExpired));
     }
 
-    /// Makes every read of a key, among others, fail after so long, as where a disk has a bad sector.
+    /// Makes every read that includes `key` fail after `time`, as if the disk had a bad sector.
     pub fn damage(&self, key: Bytes, time: Duration) {
         let error = StoreError::Unreadable("injected".into());
         self.plan.lock().lasting = Some((key, time, error));
     }
 
-    /// Makes each view expire after so many reads.
+    /// Makes every view expire after this many reads.
     pub fn expire_after(&self, reads: u32) {
         self.plan.lock().view_reads = Some(reads);
     }
 
-    /// Makes each page of a scan, and each answer about what is used, take so long.
+    /// Delays each scan page and each usage query.
     pub fn slow_down(&self, delay: Duration) {
         self.plan.lock().delay = delay;
     }
 
-    /// Estimates from now on, and always so.
+    /// Makes the store report a fixed size estimate.
     pub fn estimate(&self, bytes: u64) {
         self.plan.lock().estimated_bytes = Some(bytes);
     }
 
-    /// Says who leads, whatever the store below says. Comes before the store is used.
+    /// Overrides the leadership of the inner store. The first call must precede any use of the
+    /// store.
     pub fn elect(&self, leadership: Leadership) {
         let mut elected = self.elected.lock();
         let sender = elected.get_or_insert_with(|| watch::Sender::new(leadership));
@@ -222,9 +223,9 @@ impl Faulty {
     }
 
     async fn raise_zombies(&self) {
-        let rising = self.plan.lock().rising();
-        for Zombie { batch, packing, .. } in rising {
-            // That the guard holds no more is the usual end of a zombie.
+        let due = self.plan.lock().rising();
+        for Zombie { batch, packing, .. } in due {
+            // A zombie usually fails because its guard no longer holds.
             let _ = self.inner.apply_with(batch, packing).await;
         }
     }
@@ -304,7 +305,8 @@ impl Faulty {
         self.told_by(self.inner.changed_elsewhere(key))
     }
 
-    /// Who was told of a change sees it: views from before it are not given any more.
+    /// Discards the stale view when `changed` completes, because a notified caller must see the
+    /// change.
     fn told_by(&self, changed: BoxFuture<'static, ()>) -> BoxFuture<'static, ()> {
         let plan = self.plan.clone();
         Box::pin(async move {
@@ -320,7 +322,7 @@ impl Faulty {
         }
     }
 
-    /// Whether the store below has no threads of its own.
+    /// Returns whether the inner store is in memory, and so has no threads of its own.
     pub fn is_in_memory(&self) -> bool {
         matches!(*self.inner, Store::Memory(_))
     }
@@ -362,17 +364,17 @@ async fn delay(plan: &Mutex<Plan>) {
     }
 }
 
-/// What a read comes to that fails after this time.
+/// Returns the error after the delay.
 async fn outlasted((time, error): (Duration, StoreError)) -> StoreError {
     tokio::time::sleep(time).await;
     error
 }
 
-/// A view whose reads fail.
+/// A view that injects read faults.
 #[derive(Clone)]
 pub struct FaultyView {
     inner: View,
-    /// Until it expires, for all clones; `None` is never.
+    /// Reads left before expiry, shared by all clones. `None` means that the view never expires.
     reads_left: Arc<Mutex<Option<u32>>>,
     plan: Arc<Mutex<Plan>>,
 }
@@ -390,11 +392,11 @@ impl FaultyView {
         }
     }
 
-    /// After how long a read of a key fails, and how, if it does.
+    /// Returns the delay and the error to inject into a read of `key`, if any.
     fn outlasted_by(&self, key: &[u8]) -> Option<(Duration, StoreError)> {
         let plan = self.plan.lock();
-        let (lasting, time, error) = plan.lasting.as_ref()?;
-        (lasting == key).then(|| (*time, error.clone()))
+        let (failing_key, time, error) = plan.lasting.as_ref()?;
+        (failing_key == key).then(|| (*time, error.clone()))
     }
 
     pub(crate) async fn get(&self, key: &[u8]) -> Result<Option<Bytes>, StoreError> {

@@ -1,4 +1,4 @@
-//! Damaged files and sudden ends.
+//! Tests of corrupt files and crashes.
 
 use super::*;
 use std::io::{BufRead, BufReader};
@@ -22,7 +22,8 @@ pub(super) fn files(directory: &Path) -> Vec<PathBuf> {
         .collect()
 }
 
-/// A copy, in a directory of its own, of one moment: files come and go while tables are merged.
+/// Returns a consistent copy of a directory. It retries because compactions create and delete
+/// files.
 pub(super) fn copy(from: &Path) -> tempfile::TempDir {
     const ATTEMPTS: u32 = 100;
     for _ in 0..ATTEMPTS {
@@ -36,10 +37,10 @@ pub(super) fn copy(from: &Path) -> tempfile::TempDir {
             return to;
         }
     }
-    panic!("{} changes all the time", from.display());
+    panic!("{} keeps changing", from.display());
 }
 
-/// What may happen to a file.
+/// Ways to corrupt a file.
 pub(super) const DAMAGES: [fn(&mut Vec<u8>); 5] = [
     |bytes| bytes.clear(),
     |bytes| bytes.truncate(bytes.len() / 2),
@@ -54,9 +55,9 @@ pub(super) const DAMAGES: [fn(&mut Vec<u8>); 5] = [
     |bytes| *bytes.last_mut().unwrap() ^= 1,
 ];
 
-/// Damage of any file is noticed, at the latest by the read that meets it.
+/// Corruption of any file is detected, at the latest when it is read.
 #[tokio::test]
-async fn damage_is_never_served() {
+async fn corrupt_data_is_never_served() {
     const IN_TABLES: u32 = 200;
     const ALL: u32 = 220;
     let directory = tempfile::tempdir().unwrap();
@@ -66,7 +67,7 @@ async fn damage_is_never_served() {
         write(&store, number, 100).await.unwrap();
     }
     store.close().await.unwrap();
-    // Again, because the first opening cuts the unwritten part off the journal.
+    // Reopen once, because that truncates the journal's unwritten tail.
     Local::open(directory.path(), BlockCache::default())
         .unwrap()
         .close()
@@ -90,12 +91,12 @@ async fn damage_is_never_served() {
             let case = format!("damage {number} of {}", file.display());
             match found {
                 Ok(found) => assert_eq!(found, ALL, "{case}"),
-                Err(StoreError::Unreadable(sentence)) => {
+                Err(StoreError::Unreadable(message)) => {
                     noticed += 1;
-                    assert!(sentence.contains("damaged"), "{case}: {sentence}");
+                    assert!(message.contains("corrupt"), "{case}: {message}");
                     assert!(
-                        sentence.contains(copy.path().to_str().unwrap()),
-                        "{sentence}"
+                        message.contains(copy.path().to_str().unwrap()),
+                        "{message}"
                     );
                 }
                 Err(error) => panic!("{case}: {error}"),
@@ -105,8 +106,8 @@ async fn damage_is_never_served() {
     assert!(noticed > 10, "{noticed}");
 }
 
-/// A journal that ends in the middle of a batch, where a crash has torn it, opens with the
-/// batches before. If those after it were acknowledged, it does not open.
+/// A journal torn in the middle of a batch opens with the preceding batches, unless the lost ones
+/// were acknowledged.
 #[tokio::test]
 async fn a_torn_journal_opens_with_a_prefix() {
     const ALL: u32 = 20;
@@ -122,21 +123,21 @@ async fn a_torn_journal_opens_with_a_prefix() {
         .await
         .unwrap();
     let journal = Path::new("data/0.jnl");
-    let whole = fs::metadata(directory.path().join(journal)).unwrap().len();
+    let length = fs::metadata(directory.path().join(journal)).unwrap().len();
     let mut last = ALL;
-    for cut in (0..whole).rev().step_by(97) {
+    for cut in (0..length).rev().step_by(97) {
         let copy = copy(directory.path());
         let file = fs::OpenOptions::new()
             .write(true)
             .open(copy.path().join(journal));
         file.unwrap().set_len(cut).unwrap();
-        let sentence = refusal(copy.path());
+        let message = refusal(copy.path());
         assert!(
-            sentence.contains("acknowledged commits are missing"),
-            "{sentence}"
+            message.contains("acknowledged commits are missing"),
+            "{message}"
         );
-        assert_eq!(refusal(copy.path()), sentence);
-        // As if the crash had come before they were acknowledged.
+        assert_eq!(refusal(copy.path()), message);
+        // Simulate a crash before the lost batches were acknowledged.
         fs::remove_file(copy.path().join("ACKNOWLEDGED")).unwrap();
         let store = Local::open(copy.path(), BlockCache::default()).unwrap();
         let found = count(&store, 100).unwrap();
@@ -145,7 +146,7 @@ async fn a_torn_journal_opens_with_a_prefix() {
             "{found} batches in {cut} bytes, {last} in more"
         );
         last = found;
-        // And goes on from there.
+        // The store accepts further writes.
         write(&store, found, 100).await.unwrap();
         store.close().await.unwrap();
         assert_eq!(
@@ -159,9 +160,9 @@ async fn a_torn_journal_opens_with_a_prefix() {
     assert_eq!(last, 0);
 }
 
-/// The end of the last batch has come to the disk, and a page before it has not.
+/// The end marker of the last batch reached the disk, but an earlier page did not.
 #[tokio::test]
-async fn a_last_batch_with_a_hole_is_passed_over() {
+async fn last_batch_with_a_hole_is_discarded() {
     const VALUE_BYTES: usize = 20_000;
     let directory = tempfile::tempdir().unwrap();
     let store = Local::open(directory.path(), BlockCache::default()).unwrap();
@@ -175,12 +176,12 @@ async fn a_last_batch_with_a_hole_is_passed_over() {
     let journal = fs::OpenOptions::new().write(true).open(journal).unwrap();
     let hole = [0; 4096];
     journal.write_all_at(&hole, end as u64 - 10_000).unwrap();
-    let sentence = refusal(directory.path());
+    let message = refusal(directory.path());
     assert!(
-        sentence.contains("1 acknowledged commits are missing"),
-        "{sentence}"
+        message.contains("1 acknowledged commits are missing"),
+        "{message}"
     );
-    // As if the crash had come before it was acknowledged.
+    // Simulate a crash before the batch was acknowledged.
     fs::remove_file(directory.path().join("ACKNOWLEDGED")).unwrap();
     let store = Local::open(directory.path(), BlockCache::default()).unwrap();
     assert_eq!(count(&store, VALUE_BYTES), Ok(2));
@@ -188,7 +189,7 @@ async fn a_last_batch_with_a_hole_is_passed_over() {
 
 const KILLED_DIRECTORY: &str = "KVTOOL_TEST_KILLED_DIRECTORY";
 
-/// The process that is killed: writes on and on, and says what has been acknowledged.
+/// The child process that gets killed. It writes continuously and prints each acknowledged batch.
 #[tokio::test]
 #[ignore = "runs as a child of survives_being_killed"]
 async fn killed_while_writing() {
@@ -200,14 +201,14 @@ async fn killed_while_writing() {
     }
 }
 
-/// Killed again and again, the store keeps every acknowledged batch, and no half of another.
+/// After each kill, the store has every acknowledged batch and no partial one.
 #[tokio::test]
 async fn survives_being_killed() {
     let directory = tempfile::tempdir().unwrap();
     for kill in 0..6 {
         let mut child = Command::new(std::env::current_exe().unwrap())
             .args([
-                "store::local::tests::damage::killed_while_writing",
+                "store::local::tests::corruption::killed_while_writing",
                 "--exact",
             ])
             .args(["--ignored", "--nocapture"])
@@ -221,7 +222,7 @@ async fn survives_being_killed() {
             number.parse::<u32>().ok()
         });
         let early = numbers.nth(10 + kill * 7);
-        assert!(early.is_some(), "the child ended by itself");
+        assert!(early.is_some(), "the child exited before it was killed");
         child.kill().unwrap();
         let acknowledged = numbers.last().or(early);
         child.wait().unwrap();

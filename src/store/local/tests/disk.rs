@@ -1,4 +1,4 @@
-//! Disks that are full, read-only, or fail for a while, and space given back.
+//! Tests of full, read-only and temporarily failing disks, and of reclaiming space.
 
 use super::super::tree::{Tree, spare_bytes};
 use super::*;
@@ -16,7 +16,7 @@ async fn write_noise(store: &Local, values: u32, value_bytes: usize) -> Result<(
 }
 
 #[tokio::test]
-async fn reclaiming_gives_space_back() {
+async fn reclaim_frees_disk_space() {
     const WRITTEN_BYTES: u64 = 8_000_000;
     let directory = tempfile::tempdir().unwrap();
     let store = Local::open(directory.path(), BlockCache::default()).unwrap();
@@ -35,7 +35,8 @@ async fn reclaiming_gives_space_back() {
     );
 }
 
-/// Each takes a thread, and writes all tables anew. Clients that give up soon ask again and again.
+/// Each defragmentation takes a thread and rewrites all tables, and clients with short timeouts
+/// retry often.
 #[tokio::test]
 async fn defragmentations_do_not_pile_up() {
     let directory = tempfile::tempdir().unwrap();
@@ -46,26 +47,26 @@ async fn defragmentations_do_not_pile_up() {
     let users = Arc::strong_count(&store.shared);
     let sharing = {
         let _busy = store.shared.reclaiming.lock();
-        // The first one begins, and goes on without its client.
+        // The first call starts a run, which continues after its caller is cancelled.
         for _ in 0..3 {
             assert_eq!(store.reclaim().now_or_never(), None);
         }
         let mut sharing = [(); 2].map(|()| Box::pin(store.reclaim()));
         assert!(sharing.iter_mut().all(|it| it.now_or_never().is_none()));
-        // Each thread that rewrites the store, or waits for that, is a user of it.
+        // Each thread that runs or waits for a defragmentation holds a reference to the store.
         assert_eq!(Arc::strong_count(&store.shared), users + 1);
         sharing
     };
     for reclaimed in sharing {
         reclaimed.await.unwrap();
     }
-    // The one before, the one without a client, and the one that is shared.
+    // Three runs: the initial one, the abandoned one and the shared one.
     assert_eq!(engine.flushed(), 3 * memtables_of_each);
 }
 
-/// Where there is no room for new tables, the old ones serve on.
+/// Without space for new tables, the old ones remain in use.
 #[tokio::test]
-async fn reclaiming_without_room_changes_nothing() {
+async fn reclaim_without_disk_space_changes_nothing() {
     let Some(disk) = SmallDisk::mount(128) else {
         return;
     };
@@ -76,9 +77,10 @@ async fn reclaiming_without_room_changes_nothing() {
     fs::write(&filler, vec![0; 64 << 20]).unwrap();
     let error = store.reclaim().await.unwrap_err();
     let error = error.to_string();
-    assert!(error.contains("no space was given back"), "{error}");
-    // Nothing was begun: what that leaves would fill the disk until the next start.
-    assert!(error.contains("MiB are free"), "{error}");
+    assert!(error.contains("cannot reclaim disk space"), "{error}");
+    // The compaction must not have started, because its leftovers would fill the disk until the
+    // next start.
+    assert!(error.contains("MiB are available"), "{error}");
     write(&store, 0, 100).await.unwrap();
     fs::remove_file(&filler).unwrap();
     store.reclaim().await.unwrap();
@@ -87,12 +89,12 @@ async fn reclaiming_without_room_changes_nothing() {
     assert_eq!(count(&store, 100), Ok(1));
 }
 
-/// Those that live are left where they are.
+/// Live blobs are not rewritten.
 #[test]
-fn a_defragmentation_needs_no_room_for_large_values() {
+fn defragmentation_needs_no_space_for_live_blobs() {
     const VALUES: u32 = 180;
     const VALUE_BYTES: usize = 64 << 10;
-    // Room for them, for what must be free in any case, and for 8 MiB more.
+    // The disk holds the values, the minimum reserve and 8 MiB more.
     let Some(disk) = SmallDisk::mount(84) else {
         return;
     };
@@ -103,9 +105,9 @@ fn a_defragmentation_needs_no_room_for_large_values() {
     engine.reclaim().unwrap();
 }
 
-/// A container has the directories of its image in a layer of their own, and cannot move them.
+/// The directories of a container's image are in a lower overlay layer and cannot be renamed.
 #[tokio::test]
-async fn a_store_that_comes_with_an_image_becomes_that_of_a_member() {
+async fn store_in_a_container_image_converts_to_a_member() {
     let Some(disk) = SmallDisk::mount(256) else {
         return;
     };
@@ -125,7 +127,7 @@ async fn a_store_that_comes_with_an_image_becomes_that_of_a_member() {
         work.display()
     );
     if !mount(&["-t", "overlay", "-o", &layers, "overlay"], &container) {
-        skip("no right to mount an overlay");
+        skip("not permitted to mount an overlay");
         return;
     }
     let path = container.join("store");
@@ -137,9 +139,9 @@ async fn a_store_that_comes_with_an_image_becomes_that_of_a_member() {
     assert_eq!(count(&replica, 100), Ok(50));
 }
 
-/// More is written while more is merged, up to what may come before writes wait.
+/// A longer compaction overlaps more writes, up to the amount at which writes stall.
 #[test]
-fn merges_leave_room_for_what_comes_meanwhile() {
+fn compactions_reserve_space_for_concurrent_writes() {
     let Some(disk) = SmallDisk::mount(4 << 10) else {
         return;
     };
@@ -148,21 +150,21 @@ fn merges_leave_room_for_what_comes_meanwhile() {
     assert!(!has_room(3_500));
 }
 
-/// Such as a tmpfs without a bound.
+/// An unlimited tmpfs is one example.
 #[test]
-fn a_disk_that_reports_no_size_is_not_taken_for_a_full_one() {
-    // That of /proc reports none.
+fn file_system_without_a_size_is_not_full() {
+    // The /proc file system reports no size.
     assert!(spare_bytes(Path::new("/proc"), 1 << 30).is_ok());
 }
 
-/// The files of large values are rewritten a few at a time, and each time those of before make room. There were
-/// none when the tree was opened.
+/// Blob files are rewritten a few at a time, and each step frees space for the next. The tree had
+/// no blob files when it was opened.
 #[test]
-fn a_large_deletion_needs_little_room() {
+fn large_deletion_needs_little_disk_space() {
     const VALUES: u32 = 320;
     const TOGETHER: u32 = 16;
     const VALUE_BYTES: usize = 64 << 10;
-    // Each makes a table, and waits while too many of them are unmerged.
+    // Each write creates a table, and stalls while level 0 has too many.
     const WRITES_MAX: u32 = 1_000;
     let Some(disk) = SmallDisk::mount(27) else {
         return;
@@ -178,7 +180,7 @@ fn a_large_deletion_needs_little_room() {
     tree.write(gone.collect(), true).unwrap();
     let live = u64::from(VALUES / 2) * VALUE_BYTES as u64;
     let is_given_back = (0..WRITES_MAX).any(|_| {
-        // Between the others, so that it is merged with them.
+        // The key lies between the others, so that it is compacted with them.
         let small = (key(b'a', VALUES / 2), Some(Bytes::from("small")));
         tree.write([small].into(), true).unwrap();
         tree.bytes() < live * 3 / 2
@@ -190,9 +192,9 @@ fn a_large_deletion_needs_little_room() {
     }
 }
 
-/// Who rewrites a store that is closed meanwhile has its directory, and gives it up at once.
+/// A defragmentation holds the directory, so it must stop promptly when the store is closed.
 #[test]
-fn the_end_cuts_a_defragmentation_short() {
+fn closing_cancels_defragmentation() {
     for open in [Local::open, Local::open_replica] {
         let directory = tempfile::tempdir().unwrap();
         let store = open(directory.path(), BlockCache::default()).unwrap();
@@ -202,19 +204,20 @@ fn the_end_cuts_a_defragmentation_short() {
     }
 }
 
-/// A defragmentation may hold up writes for minutes. Whoever ends a store waits for neither, and loses no write.
+/// A defragmentation can stall writes for minutes. Closing must not wait for the stall and must
+/// lose no write.
 #[tokio::test]
-async fn the_end_waits_for_no_room() {
-    // More than a memtable takes.
+async fn closing_does_not_wait_for_a_write_stall() {
+    // More than fits in a memtable.
     const FULL_BYTES: usize = 33 << 20;
-    // Longer than it takes on a processor that has much else to do.
+    // Long enough for a heavily loaded machine.
     const ENDS_WITHIN: Duration = Duration::from_secs(60);
     let directory = tempfile::tempdir().unwrap();
     let store = Local::open(directory.path(), BlockCache::default()).unwrap();
     let full = Op::Set("full".into(), vec![0; FULL_BYTES].into());
     store.apply(batch(vec![full])).await.unwrap();
     store.shared.engine().unwrap().stall(true);
-    // In this order.
+    // The write must be queued before the close.
     let ending = async { tokio::join!(write(&store, 0, 100), store.close()) };
     let ended = tokio::time::timeout(ENDS_WITHIN, ending).await;
     assert_eq!(ended.unwrap(), (Ok(()), Ok(())));
@@ -222,44 +225,45 @@ async fn the_end_waits_for_no_room() {
     assert_eq!(count(&store, 100), Ok(1));
 }
 
-/// What the system is short of for a moment is no damage, and does not end the store.
+/// Temporary resource exhaustion is not corruption and does not stop the store.
 #[test]
-fn a_read_that_failed_can_be_tried_again() {
+fn resource_exhaustion_on_read_is_transient() {
     let reading = |error| errors::reading(Path::new("/data"), &fjall::Error::Io(error));
     let of_system = |code| reading(std::io::Error::from_raw_os_error(code));
     for code in [libc::ENFILE, libc::EMFILE] {
-        let told = of_system(code);
-        assert!(matches!(told, StoreError::Unavailable(_)), "{told}");
+        let converted = of_system(code);
+        assert!(matches!(converted, StoreError::Unavailable(_)), "{converted}");
     }
-    let told = of_system(libc::EIO);
-    assert!(matches!(told, StoreError::Fatal(_)), "{told}");
-    let told = reading(std::io::ErrorKind::UnexpectedEof.into());
-    assert!(matches!(told, StoreError::Unreadable(_)), "{told}");
+    let converted = of_system(libc::EIO);
+    assert!(matches!(converted, StoreError::Fatal(_)), "{converted}");
+    let converted = reading(std::io::ErrorKind::UnexpectedEof.into());
+    assert!(matches!(converted, StoreError::Unreadable(_)), "{converted}");
 }
 
-/// Prints why a test does not run, past the capture of the test runner.
+/// Prints why a test is skipped, bypassing the test runner's output capture.
 fn skip(reason: &str) {
     let _ = writeln!(std::io::stderr(), "SKIP local store: {reason}");
 }
 
-/// Whether something was mounted there.
+/// Runs `mount` and returns whether it succeeded.
 pub(super) fn mount(arguments: &[&str], at: &Path) -> bool {
     let mounted = Command::new("mount").args(arguments).arg(at).status();
     mounted.is_ok_and(|status| status.success())
 }
 
-/// A file system of its own, in memory; unmounted when dropped, with all that is mounted below it.
+/// A temporary tmpfs. Dropping it unmounts it and everything mounted below it.
 pub(in crate::store) struct SmallDisk(pub(in crate::store) tempfile::TempDir);
 
 impl SmallDisk {
-    /// `None`, with a printed line, where that is not allowed.
+    /// Mounts a tmpfs of the given size. Prints a message and returns `None` if mounting is not
+    /// permitted.
     pub(in crate::store) fn mount(mebibytes: u32) -> Option<Self> {
         let directory = tempfile::tempdir().unwrap();
         let size = format!("size={mebibytes}m");
         if mount(&["-t", "tmpfs", "-o", &size, "tmpfs"], directory.path()) {
             return Some(Self(directory));
         }
-        skip("no right to mount a file system");
+        skip("not permitted to mount a file system");
         None
     }
 
@@ -276,33 +280,33 @@ impl Drop for SmallDisk {
     }
 }
 
-/// A store that met the end of its disk stays failed, also when there is room again; started
-/// again it has everything.
-async fn check_failed(disk: &SmallDisk, store: Local, sentence: Arc<str>, acknowledged: u32) {
-    assert!(sentence.contains("is full"), "{sentence}");
+/// Checks that a store that ran out of disk space stays failed after space is freed, and has all
+/// data after a restart.
+async fn check_failed(disk: &SmallDisk, store: Local, message: Arc<str>, acknowledged: u32) {
+    assert!(message.contains("is full"), "{message}");
     assert!(
-        sentence.contains("free some space and start kvtool again"),
-        "{sentence}"
+        message.contains("free some space and restart kvtool"),
+        "{message}"
     );
     disk.remount("size=2g");
     assert_eq!(
         write(&store, 0, 1).await,
-        Err(ApplyError::Fatal(sentence.clone()))
+        Err(ApplyError::Fatal(message.clone()))
     );
     assert_eq!(
         store.view().err(),
-        Some(StoreError::Fatal(sentence.clone()))
+        Some(StoreError::Fatal(message.clone()))
     );
-    assert_eq!(store.usage(), Err(StoreError::Fatal(sentence.clone())));
+    assert_eq!(store.usage(), Err(StoreError::Fatal(message.clone())));
     assert_eq!(
         store.reclaim().await,
-        Err(StoreError::Fatal(sentence.clone()))
+        Err(StoreError::Fatal(message.clone()))
     );
-    assert_eq!(store.close().await, Err(StoreError::Fatal(sentence)));
+    assert_eq!(store.close().await, Err(StoreError::Fatal(message)));
 
     let store = Local::open(&disk.0.path().join("store"), BlockCache::default()).unwrap();
     let found = count(&store, VALUE_BYTES).unwrap();
-    // One more is a batch that was written but not acknowledged.
+    // There may be one extra batch that was written but not acknowledged.
     assert!(
         (acknowledged..=acknowledged + 1).contains(&found),
         "{found} of {acknowledged}"
@@ -319,19 +323,19 @@ async fn a_full_disk_stops_the_journal() {
     };
     let store = Local::open(&disk.0.path().join("store"), BlockCache::default()).unwrap();
     let mut acknowledged = 0;
-    let sentence = loop {
+    let message = loop {
         match write(&store, acknowledged, VALUE_BYTES).await {
             Ok(()) => acknowledged += 1,
-            Err(ApplyError::Fatal(sentence)) => break sentence,
+            Err(ApplyError::Fatal(message)) => break message,
             Err(error) => panic!("{error}"),
         }
     };
     assert!(acknowledged > 0);
-    assert!(sentence.contains("(while writing)"), "{sentence}");
-    check_failed(&disk, store, sentence, acknowledged).await;
+    assert!(message.contains("(while writing)"), "{message}");
+    check_failed(&disk, store, message, acknowledged).await;
 }
 
-/// Here a table meets the end of the disk, on the engine's own thread.
+/// Here the disk fills up while the engine's background thread writes a table.
 #[tokio::test]
 async fn a_full_disk_stops_the_tables() {
     const BATCHES: u32 = 400;
@@ -343,16 +347,16 @@ async fn a_full_disk_stops_the_tables() {
         write(&store, number, VALUE_BYTES).await.unwrap();
     }
     store.shared.engine().unwrap().flush().unwrap_err();
-    let sentence = match write(&store, BATCHES, VALUE_BYTES).await {
-        Err(ApplyError::Fatal(sentence)) => sentence,
+    let message = match write(&store, BATCHES, VALUE_BYTES).await {
+        Err(ApplyError::Fatal(message)) => message,
         other => panic!("{other:?}"),
     };
-    assert!(sentence.contains("(while writing tables)"), "{sentence}");
-    check_failed(&disk, store, sentence, BATCHES).await;
+    assert!(message.contains("(while writing tables)"), "{message}");
+    check_failed(&disk, store, message, BATCHES).await;
 }
 
 #[tokio::test]
-async fn unwritable_disks_say_so() {
+async fn unwritable_disks_give_clear_errors() {
     let Some(disk) = SmallDisk::mount(16) else {
         return;
     };
@@ -360,19 +364,19 @@ async fn unwritable_disks_say_so() {
     open_and_write(&path, 0..10).await.close().await.unwrap();
     disk.remount("ro");
     for path in [path.clone(), disk.0.path().join("another")] {
-        let sentence = refusal(&path);
-        assert!(sentence.contains("read-only file system"), "{sentence}");
+        let message = refusal(&path);
+        assert!(message.contains("read-only file system"), "{message}");
     }
     disk.remount("rw");
     fs::write(disk.0.path().join("filler"), vec![0; 16 << 20]).unwrap_err();
     let another = disk.0.path().join("another");
-    let sentence = refusal(&another);
-    assert!(sentence.contains("is full"), "{sentence}");
+    let message = refusal(&another);
+    assert!(message.contains("is full"), "{message}");
     fs::remove_file(disk.0.path().join("filler")).unwrap();
     assert_eq!(
         count(&Local::open(&path, BlockCache::default()).unwrap(), 100),
         Ok(10)
     );
-    // What the failed first start has left does not stand in the way.
+    // The leftovers of the failed first start must not prevent a retry.
     Local::open(&another, BlockCache::default()).unwrap();
 }

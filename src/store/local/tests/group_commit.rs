@@ -1,4 +1,4 @@
-//! Rounds of the writer: batches that share one fsync are still batches.
+//! Tests of group commit. Batches that share an fsync must still behave as separate batches.
 
 use super::*;
 use crate::store::Guard;
@@ -39,20 +39,20 @@ proptest! {
         ..ProptestConfig::default()
     })]
 
-    /// Whatever shares a round, each batch is answered as if it came alone.
+    /// Each batch gets the same result as if it were committed alone.
     #[test]
-    fn a_round_is_its_batches_in_order(
+    fn group_commit_equals_sequential_batches(
         rounds in proptest::collection::vec(proptest::collection::vec(guarded_batch(), 0..6), 1..5)
     ) {
         let directory = tempfile::tempdir().unwrap();
-        let home = Home::claim(directory.path()).unwrap();
-        home.create(Engine::create).unwrap();
-        let (engine, _) = Engine::open(home, BlockCache::default()).unwrap();
+        let dir = Home::claim(directory.path()).unwrap();
+        dir.create(Engine::create).unwrap();
+        let (engine, _) = Engine::open(dir, BlockCache::default()).unwrap();
         let model = Memory::new();
         let limit = PageLimit { items: 100, bytes: 100_000 };
-        for round in rounds {
-            let want: Vec<_> = round.iter().map(|batch| model.apply(batch.clone())).collect();
-            prop_assert_eq!(writer::commit(&engine, round).unwrap(), want);
+        for group in rounds {
+            let want: Vec<_> = group.iter().map(|batch| model.apply(batch.clone())).collect();
+            prop_assert_eq!(writer::commit(&engine, group).unwrap(), want);
             let range = (Bound::Included(b"a".as_slice()), Bound::Excluded(b"z".as_slice()));
             let found = engine.snapshot().range(range, Direction::Forward);
             let found = collect(found.map(|item| Ok(item.unwrap())), limit);
@@ -62,23 +62,23 @@ proptest! {
     }
 }
 
-/// Many callers at once share fsyncs, and each is answered for its own batch.
+/// Concurrent callers share fsyncs, and each gets the result of its own batch.
 #[tokio::test(flavor = "multi_thread")]
-async fn callers_share_rounds() {
+async fn concurrent_callers_share_commits() {
     let directory = tempfile::tempdir().unwrap();
     let store = Local::open(directory.path(), BlockCache::default()).unwrap();
-    // More than the queue and than one round hold.
+    // More than fit in the queue and in one commit group.
     let callers = (0..QUEUE_BATCHES as u32 * 3).map(|number| {
         let store = store.clone();
         tokio::spawn(async move { write(&store, number, 10).await })
     });
-    for answer in futures_util::future::join_all(callers).await {
-        answer.unwrap().unwrap();
+    for result in futures_util::future::join_all(callers).await {
+        result.unwrap().unwrap();
     }
     assert_eq!(count(&store, 10), Ok(QUEUE_BATCHES as u32 * 3));
 }
 
-/// A range of more keys than a batch may hold is refused whole, and can be cleared in pieces.
+/// A range deletion that exceeds the batch limit is rejected entirely, but can be done in chunks.
 #[tokio::test]
 async fn a_range_of_too_many_keys_is_refused() {
     let directory = tempfile::tempdir().unwrap();
@@ -88,8 +88,8 @@ async fn a_range_of_too_many_keys_is_refused() {
         [number.to_be_bytes().as_slice(), &padding].concat().into()
     };
     let keys = (LIMITS.batch_bytes / LIMITS.key_bytes) as u32 + 2;
-    for piece in [0..keys / 2, keys / 2..keys] {
-        let ops = piece.map(|number| Op::Set(longest(number), Bytes::new()));
+    for chunk in [0..keys / 2, keys / 2..keys] {
+        let ops = chunk.map(|number| Op::Set(longest(number), Bytes::new()));
         store.apply(batch(ops.collect())).await.unwrap();
     }
     let range = |start, end| Op::ClearRange(longest(start), longest(end));

@@ -1,4 +1,5 @@
-//! What only a store on a disk can be asked. Here: openings.
+//! Tests specific to the on-disk store. This file holds shared helpers and the tests of opening a
+//! store.
 #![allow(clippy::unwrap_used)]
 
 mod corruption;
@@ -35,14 +36,14 @@ fn value(number: u32, bytes: usize) -> Bytes {
         .into()
 }
 
-/// A value that no compression makes smaller.
+/// Returns an incompressible value.
 fn noise(number: u32, bytes: usize) -> Bytes {
     let mut value = vec![0; bytes];
     StdRng::seed_from_u64(number.into()).fill_bytes(&mut value);
     value.into()
 }
 
-/// Writes batch `number`: two keys, so that half a batch can be told.
+/// Writes batch `number`. It has two keys, so that a partial batch can be detected.
 async fn write(store: &Local, number: u32, value_bytes: usize) -> Result<(), ApplyError> {
     let ops = [b'a', b'b'].map(|prefix| Op::Set(key(prefix, number), value(number, value_bytes)));
     store.apply(batch(ops.to_vec())).await
@@ -56,7 +57,7 @@ async fn open_and_write(path: &Path, numbers: std::ops::Range<u32>) -> Local {
     store
 }
 
-/// How many batches there are, all of them whole and without a gap before the last.
+/// Returns the number of batches, and asserts that all are complete and consecutive.
 fn count(store: &Local, value_bytes: usize) -> Result<u32, StoreError> {
     let view = store.view()?;
     let limit = PageLimit {
@@ -73,16 +74,16 @@ fn count(store: &Local, value_bytes: usize) -> Result<u32, StoreError> {
     Ok(a.len() as u32)
 }
 
-/// What an opening that must fail says.
+/// Returns the error message of an open that must fail.
 fn refusal(path: &Path) -> String {
     match Local::open(path, BlockCache::default()) {
-        Err(StoreError::Fatal(sentence) | StoreError::Unreadable(sentence)) => sentence.to_string(),
+        Err(StoreError::Fatal(message) | StoreError::Unreadable(message)) => message.to_string(),
         Err(error) => panic!("{error}"),
         Ok(_) => panic!("{} was opened", path.display()),
     }
 }
 
-/// What the directory of a store holds.
+/// The entries of a store's directory.
 const ALL_NAMES: [&str; 4] = ["ACKNOWLEDGED", "FORMAT", "LOCK", "data"];
 
 fn names(path: &Path) -> Vec<String> {
@@ -106,26 +107,26 @@ async fn reopening_keeps_everything_and_begins_a_term() {
 }
 
 #[tokio::test]
-async fn views_end_with_the_store() {
+async fn views_fail_after_close() {
     let directory = tempfile::tempdir().unwrap();
     let store = open_and_write(directory.path(), 0..1).await;
     let view = store.view().unwrap();
     store.close().await.unwrap();
     assert_eq!(view.get(b"a"), Err(StoreError::Fatal(closed())));
-    // Nor does a view that is still held keep the directory.
+    // A view that is still held must not keep the directory locked.
     let store = Local::open(directory.path(), BlockCache::default()).unwrap();
     assert_eq!(count(&store, 100), Ok(1));
 }
 
 #[tokio::test]
-async fn only_one_has_a_directory_open() {
+async fn directory_cannot_be_opened_twice() {
     let directory = tempfile::tempdir().unwrap();
     let store = open_and_write(directory.path(), 0..1).await;
-    let sentence = refusal(directory.path());
-    assert!(sentence.contains("another kvtool uses"), "{sentence}");
+    let message = refusal(directory.path());
+    assert!(message.contains("another kvtool process is using"), "{message}");
     assert!(
-        sentence.contains(directory.path().to_str().unwrap()),
-        "{sentence}"
+        message.contains(directory.path().to_str().unwrap()),
+        "{message}"
     );
     write(&store, 1, 100).await.unwrap();
     store.close().await.unwrap();
@@ -139,7 +140,7 @@ async fn only_one_has_a_directory_open() {
 }
 
 #[tokio::test]
-async fn a_newer_format_is_left_alone() {
+async fn newer_format_is_rejected_unchanged() {
     let directory = tempfile::tempdir().unwrap();
     open_and_write(directory.path(), 0..1)
         .await
@@ -150,12 +151,12 @@ async fn a_newer_format_is_left_alone() {
     let ours = fs::read_to_string(&format).unwrap();
     assert_eq!(ours, "kvtool data format 1\n");
     fs::write(&format, "kvtool data format 5\nand more").unwrap();
-    let sentence = refusal(directory.path());
-    assert!(sentence.contains("damaged"), "{sentence}");
+    let message = refusal(directory.path());
+    assert!(message.contains("corrupt"), "{message}");
     fs::write(&format, "kvtool data format 5\n").unwrap();
     fs::remove_file(directory.path().join("LOCK")).unwrap();
-    let sentence = refusal(directory.path());
-    assert!(sentence.contains("use a newer kvtool"), "{sentence}");
+    let message = refusal(directory.path());
+    assert!(message.contains("use a newer kvtool"), "{message}");
     assert_eq!(names(directory.path()), ["ACKNOWLEDGED", "FORMAT", "data"]);
     for garbage in [
         "",
@@ -164,8 +165,8 @@ async fn a_newer_format_is_left_alone() {
         "\u{0}\u{1}",
     ] {
         fs::write(&format, garbage).unwrap();
-        let sentence = refusal(directory.path());
-        assert!(sentence.contains("damaged"), "{garbage:?}: {sentence}");
+        let message = refusal(directory.path());
+        assert!(message.contains("corrupt"), "{garbage:?}: {message}");
     }
     fs::write(&format, ours).unwrap();
     assert_eq!(
@@ -178,36 +179,36 @@ async fn a_newer_format_is_left_alone() {
 }
 
 #[test]
-fn a_directory_that_cannot_be_made_is_named() {
-    let sentence = refusal(Path::new("/proc/kvtool"));
+fn creation_error_names_the_directory() {
+    let message = refusal(Path::new("/proc/kvtool"));
     assert!(
-        sentence.starts_with("/proc/kvtool cannot be made"),
-        "{sentence}"
+        message.starts_with("/proc/kvtool cannot be created"),
+        "{message}"
     );
 }
 
 #[test]
-fn strangers_are_left_alone() {
+fn foreign_directories_are_rejected_unchanged() {
     let directory = tempfile::tempdir().unwrap();
     let file = directory.path().join("letters.txt");
     fs::write(&file, "dear").unwrap();
-    let sentence = refusal(directory.path());
+    let message = refusal(directory.path());
     assert!(
-        sentence.contains("holds letters.txt and no kvtool data"),
-        "{sentence}"
+        message.contains("contains letters.txt and no kvtool data"),
+        "{message}"
     );
     assert_eq!(names(directory.path()), ["letters.txt"]);
     let etcds = tempfile::tempdir().unwrap();
     fs::create_dir_all(etcds.path().join("member/snap")).unwrap();
     fs::write(etcds.path().join(ETCD_DATABASE), "").unwrap();
-    let sentence = refusal(etcds.path());
-    assert!(sentence.contains("db --skip-hash-check"), "{sentence}");
+    let message = refusal(etcds.path());
+    assert!(message.contains("db --skip-hash-check"), "{message}");
     fs::create_dir(etcds.path().join(TAKEN_OVER)).unwrap();
-    let sentence = refusal(etcds.path());
-    assert!(sentence.ends_with("/kvtool, name it"), "{sentence}");
+    let message = refusal(etcds.path());
+    assert!(message.ends_with("/kvtool; specify that directory"), "{message}");
     for below in [file.clone(), file.join("below")] {
-        let sentence = refusal(&below);
-        assert!(sentence.contains("is not a directory"), "{sentence}");
+        let message = refusal(&below);
+        assert!(message.contains("is not a directory"), "{message}");
     }
     let root = tempfile::tempdir().unwrap();
     fs::create_dir(root.path().join("lost+found")).unwrap();
@@ -219,36 +220,38 @@ fn strangers_are_left_alone() {
     .unwrap();
 }
 
-/// The secrets of servers and users are in it, whatever the umask lets others read.
+/// The directory holds the secrets of servers and users, so it must be private regardless of the
+/// umask.
 #[test]
-fn a_directory_is_made_for_its_owner_alone() {
+fn new_directory_is_private() {
     let root = tempfile::tempdir().unwrap();
-    let [above, other] = ["above", "other"].map(|name| root.path().join(name));
-    let path = above.join("data");
+    let [parent, other] = ["above", "other"].map(|name| root.path().join(name));
+    let path = parent.join("data");
     Local::open(&path, BlockCache::default()).unwrap();
     fs::create_dir(&other).unwrap();
     let mode = |path| fs::metadata(path).unwrap().mode() & 0o777;
     assert_eq!(mode(path), 0o700);
-    // Whom the directory is given to has to come to it.
-    assert_eq!(mode(above), mode(other));
+    // Parents keep the default mode, so that a later owner of the directory can reach it.
+    assert_eq!(mode(parent), mode(other));
 }
 
-/// What a member of a group has is left as it is by who may not open it.
+/// A failed attempt to open a member's directory as a standalone store leaves it unchanged.
 #[test]
-fn a_store_that_is_refused_is_not_written() {
+fn rejected_member_directory_is_not_written() {
     let directory = tempfile::tempdir().unwrap();
     let member = || Local::open_replica(directory.path(), BlockCache::default()).unwrap();
     drop(member());
-    let sentence = refusal(directory.path());
-    assert!(sentence.contains("member of a group"), "{sentence}");
+    let message = refusal(directory.path());
+    assert!(message.contains("belongs to a cluster member"), "{message}");
     let engine = member().shared.engine().unwrap();
     assert_eq!(engine.record(engine::TERM_KEY).unwrap(), None);
 }
 
-/// A file belongs to who makes it, and the server of another user could not open it.
+/// New files would belong to the reading user, and a server running as another user could not open
+/// them.
 #[test]
-fn who_only_reads_makes_no_files() {
-    // More than are left unmerged.
+fn read_only_open_creates_no_files() {
+    // Enough tables to trigger a compaction.
     const TABLES: u32 = 10;
     for open in [Local::open, Local::open_replica] {
         let directory = tempfile::tempdir().unwrap();
@@ -256,14 +259,14 @@ fn who_only_reads_makes_no_files() {
         let store = open(path, BlockCache::default()).unwrap();
         let engine = store.shared.engine().unwrap();
         engine.end_merges();
-        // An engine with a journal fails with the first merge that is due, which is then still to be done.
+        // A journaled engine fails at the first due compaction, which then remains pending.
         let _ = (0..TABLES).try_for_each(|_| engine.flush());
         drop(engine);
         store.shared.end(closed());
         let before = corruption::files(path);
         let copy = corruption::copy(path);
         let reader = Local::open_read_only(path).unwrap();
-        // It is open for as long as it takes a server to merge the same.
+        // Keep the reader open for as long as a server needs to compact the same data.
         let server = open(copy.path(), BlockCache::default()).unwrap();
         server.shared.engine().unwrap().reclaim().unwrap();
         drop(reader);
@@ -273,29 +276,29 @@ fn who_only_reads_makes_no_files() {
     }
 }
 
-/// While a store is made there is always a `data.new`, so that it is never taken for one that has lost
-/// its data.
+/// `data.new` exists throughout creation, so that the directory is never mistaken for one that has
+/// lost its data.
 #[test]
-fn an_unfinished_store_is_never_without_a_directory() {
+fn staging_directory_exists_throughout_creation() {
     let directory = tempfile::tempdir().unwrap();
-    let home = Home::claim(directory.path()).unwrap();
+    let dir = Home::claim(directory.path()).unwrap();
     let staging = directory.path().join("data.new");
     fs::write(staging.join("0.jnl"), "junk").unwrap();
     fs::create_dir(staging.join("keyspaces")).unwrap();
-    // Open, so that no other directory gets its number.
+    // Keep the directory open, so that its inode number cannot be reused.
     let before = fs::File::open(&staging).unwrap();
-    let create = |home: &Path, data: &Path| {
+    let create = |dir: &Path, data: &Path| {
         assert_eq!(names(data), [""; 0]);
         let now = fs::metadata(data).unwrap();
         assert_eq!(now.ino(), before.metadata().unwrap().ino());
-        Engine::create(home, data)
+        Engine::create(dir, data)
     };
-    home.create(create).unwrap();
+    dir.create(create).unwrap();
 }
 
-/// A first start that ended at any point is begun anew; data that has gone is not.
+/// An interrupted first start is redone, but a store that has lost its data is not recreated.
 #[test]
-fn an_unfinished_first_start_is_begun_anew() {
+fn interrupted_first_start_is_redone() {
     let junk = |path: &Path| {
         fs::create_dir(path.join("data.new")).unwrap();
         fs::write(path.join("data.new/0.jnl"), "junk").unwrap();
@@ -314,6 +317,6 @@ fn an_unfinished_first_start_is_begun_anew() {
 
     let directory = tempfile::tempdir().unwrap();
     fs::write(directory.path().join("FORMAT"), "kvtool data format 1\n").unwrap();
-    let sentence = refusal(directory.path());
-    assert!(sentence.contains("data directory is missing"), "{sentence}");
+    let message = refusal(directory.path());
+    assert!(message.contains("data directory is missing"), "{message}");
 }

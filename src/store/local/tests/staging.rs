@@ -1,4 +1,5 @@
-//! A whole state that takes the place of another: a crash at any step leaves one of them.
+//! Tests of installing a Raft snapshot. A crash at any step must leave either the old or the new
+//! state.
 
 use super::*;
 use crate::store::APPENDED_SUBSPACE;
@@ -7,10 +8,10 @@ use std::time::Instant;
 const STATES: [&str; 2] = ["before", "after"];
 const APPENDED: [u8; 5] = [1, 0, 0, 1, APPENDED_SUBSPACE];
 
-/// Longer than a thread takes to begin on a processor that has much else to do.
+/// Timeout for a thread to start, long enough for a heavily loaded machine.
 const BEGINS_WITHIN: Duration = Duration::from_secs(60);
 
-/// One in each tree.
+/// Returns one entry for each of the two trees.
 fn entries(value: &'static str) -> [(Bytes, Bytes); 2] {
     let keys: [Bytes; 2] = [APPENDED.to_vec().into(), "key".into()];
     keys.map(|key| (key, value.into()))
@@ -22,7 +23,7 @@ fn commit(store: &Local, items: &[(Bytes, Bytes)]) {
     store.shared.engine().unwrap().commit(changes).unwrap();
 }
 
-/// A member's store with the first state, and the second one beside it.
+/// Returns a member's store with the first state, and the second state staged next to it.
 fn staged(path: &Path) -> (Local, Staged) {
     let store = Local::open_replica(path, BlockCache::default()).unwrap();
     commit(&store, &entries(STATES[0]));
@@ -50,7 +51,7 @@ fn state(store: &Local) -> Option<usize> {
 }
 
 #[test]
-fn a_staged_state_takes_the_place_of_the_one_before() {
+fn staged_state_replaces_the_current_one() {
     let directory = tempfile::tempdir().unwrap();
     let (store, staged) = staged(directory.path());
     let before = store.view().unwrap();
@@ -66,9 +67,10 @@ fn a_staged_state_takes_the_place_of_the_one_before() {
     assert_eq!(names(directory.path()), ALL_NAMES);
 }
 
-/// A view keeps files of its state that were merged meanwhile. Files of the new state have their names.
+/// A view pins files that were compacted after it opened, and files of the new state have the same
+/// names.
 #[test]
-fn a_view_of_the_state_before_takes_nothing_with_it() {
+fn dropping_an_old_view_deletes_no_new_files() {
     let directory = tempfile::tempdir().unwrap();
     let (store, staged) = staged(directory.path());
     let before = store.view().unwrap();
@@ -79,9 +81,9 @@ fn a_view_of_the_state_before_takes_nothing_with_it() {
     assert_eq!(state(&store), Some(1));
 }
 
-/// As on NFS, where a file stays in its directory for as long as a view has it open.
+/// Simulates NFS, where a deleted file stays in its directory while a view has it open.
 #[test]
-fn a_state_that_cannot_be_removed_yet_does_not_end_the_member() {
+fn undeletable_old_state_does_not_stop_the_member() {
     let Some(disk) = disk::SmallDisk::mount(128) else {
         return;
     };
@@ -93,7 +95,7 @@ fn a_state_that_cannot_be_removed_yet_does_not_end_the_member() {
     store.shared.replace(staged).unwrap();
     assert_eq!(state(&store), Some(1));
     assert!(path.join("data.old/busy").exists());
-    // Nor does the next one, which finds that there.
+    // The next installation must also succeed despite the leftovers.
     commit(&store, &[("old".into(), "".into())]);
     let mut next = store.shared.engine().unwrap().stage().unwrap();
     assert!(next.add(entries(STATES[1]).into()).unwrap());
@@ -102,9 +104,9 @@ fn a_state_that_cannot_be_removed_yet_does_not_end_the_member() {
     assert!(path.join("data.old/data.old/busy").exists());
 }
 
-/// A full disk would end the member.
+/// A full disk would stop the member.
 #[test]
-fn a_staged_state_ends_when_its_disk_is_nearly_full() {
+fn staging_fails_when_the_disk_is_nearly_full() {
     let directory = tempfile::tempdir().unwrap();
     let Some(full) = disk::SmallDisk::mount(1) else {
         return;
@@ -114,9 +116,9 @@ fn a_staged_state_ends_when_its_disk_is_nearly_full() {
     assert!(matches!(refused, Err(StoreError::Unavailable(_))));
 }
 
-/// To rewrite the data may take minutes, so that is cut short.
+/// A major compaction can take minutes, so the installation cancels it.
 #[test]
-fn a_new_state_that_waits_for_the_old_one_holds_up_no_reader() {
+fn pending_installation_does_not_block_readers() {
     let directory = tempfile::tempdir().unwrap();
     let (store, staged) = staged(directory.path());
     let reclaiming = store.shared.reclaiming.lock();
@@ -144,7 +146,8 @@ fn a_crash_leaves_one_of_the_two_states() {
     assert_eq!(state(&store), Some(0));
     drop(store);
 
-    // Complete, and not in its place yet; then with what was there removed in part, or wholly.
+    // The new state is complete but not installed. The old one is intact, partly removed, fully
+    // removed or renamed.
     for step in 0..4 {
         let root = tempfile::tempdir().unwrap();
         let path = root.path();

@@ -1,4 +1,4 @@
-//! Trees with and without a journal.
+//! Tests of journaled and unjournaled trees.
 
 use super::super::tree::{BlockCache, Tree};
 use super::*;
@@ -14,10 +14,11 @@ use std::path::PathBuf;
 use std::sync::atomic::AtomicBool;
 use std::time::Instant;
 
-/// Long enough for a view of a part of a write, where there can be one: seen within a second.
+/// Long enough to catch a view of a partial write, which shows up within a second if it is
+/// possible.
 const FLUSHES_FOR: Duration = Duration::from_secs(1);
 
-/// Longer than merges take on a processor that has much else to do.
+/// Timeout for compactions, long enough for a heavily loaded machine.
 const MERGES_MAX: Duration = Duration::from_secs(60);
 
 fn changes(keys: u32, value: &str) -> ChangeSet {
@@ -36,17 +37,17 @@ fn values(tree: &Tree) -> Vec<Bytes> {
     read(tree).unwrap()
 }
 
-/// The length of a value that is apart from its key.
+/// The size of a value that is stored in a blob file.
 const LARGE: usize = 64 << 10;
 
-/// The files of values that are apart from their keys.
+/// Returns the blob files of a tree.
 fn apart(data: &Path) -> Vec<PathBuf> {
     corruption::files(&data.join("blobs"))
 }
 
-/// A crash takes what is in no table yet, and nothing before it.
+/// A crash loses only unflushed writes.
 #[test]
-fn what_was_flushed_is_there_after_a_crash() {
+fn flushed_writes_survive_a_crash() {
     let root = tempfile::tempdir().unwrap();
     let data = root.path().join("data");
     let tree = Tree::open(&data, BlockCache::default()).unwrap();
@@ -64,12 +65,12 @@ fn what_was_flushed_is_there_after_a_crash() {
     assert_eq!(values(&opened)[0], "3");
 }
 
-/// Memtables have numbers, by which their owner knows what a crash leaves.
+/// The owner uses memtable numbers to determine which writes are durable.
 #[test]
 fn memtables_are_flushed_in_order() {
     let root = tempfile::tempdir().unwrap();
     let Tree::Bare(tree) = Tree::open(root.path(), BlockCache::default()).unwrap() else {
-        panic!("a new tree has no journal");
+        panic!("a new tree must be unjournaled");
     };
     assert_eq!(tree.make_room(1).unwrap(), None);
     for number in 1..=5 {
@@ -81,9 +82,9 @@ fn memtables_are_flushed_in_order() {
     assert_eq!(tree.flushed(), 5);
 }
 
-/// What was overwritten before a flush is not written, and what no view sees is not kept.
+/// Versions that no view can see are not kept.
 #[test]
-fn old_versions_go_when_nobody_sees_them() {
+fn old_versions_are_dropped_when_no_view_needs_them() {
     let root = tempfile::tempdir().unwrap();
     let tree = Tree::open(root.path(), BlockCache::default()).unwrap();
     tree.write(changes(100, "1"), true).unwrap();
@@ -104,9 +105,9 @@ fn old_versions_go_when_nobody_sees_them() {
     assert_eq!(values(&tree), vec![Bytes::from("3"); 100]);
 }
 
-/// Large values are in files of their own, which go when a good part of them is dead.
+/// Large values are stored in blob files, which are rewritten once a large part of them is stale.
 #[test]
-fn large_values_are_apart() {
+fn large_values_are_stored_in_blob_files() {
     const KEYS: u32 = 100;
     let root = tempfile::tempdir().unwrap();
     let data = root.path();
@@ -122,7 +123,7 @@ fn large_values_are_apart() {
     drop(tree);
     let tree = Tree::open(data, BlockCache::default()).unwrap();
     assert_eq!(values(&tree), vec!["4".repeat(LARGE); KEYS as usize]);
-    // A view keeps what it sees. What is left lies between what goes.
+    // A view pins what it sees. The surviving keys are interleaved with the deleted ones.
     let view = tree.snapshot();
     let is_left = |number: &u32| number.is_multiple_of(4);
     let gone = (0..KEYS).filter(|number| !is_left(number));
@@ -136,20 +137,21 @@ fn large_values_are_apart() {
     tree.merge_all(0).unwrap();
     let left = (0..KEYS).filter(is_left).count();
     assert_eq!(values(&tree), vec!["4".repeat(LARGE); left]);
-    // The old files go with a new memtable.
+    // The old files are deleted at the next flush.
     tree.write(changes(1, &"4".repeat(LARGE)), true).unwrap();
     let live = (left * LARGE) as u64;
     assert!(tree.bytes() < 2 * live, "{} of {live}", tree.bytes());
 }
 
-/// A tree from before that, and from before what is appended was apart, stays as it was made.
+/// A tree created without key-value separation and without a tree for appended keys keeps that
+/// layout.
 #[test]
-fn a_tree_stays_as_it_was_made() {
+fn older_tree_keeps_its_layout() {
     let root = tempfile::tempdir().unwrap();
     let counter = SequenceNumberCounter::default;
     let config = Config::new(root.path(), counter(), counter());
     let AnyTree::Standard(older) = config.open().unwrap() else {
-        panic!("values are apart unasked");
+        panic!("key-value separation must be off by default");
     };
     older.insert(key(b'a', 0), "1".repeat(LARGE), 0);
     older.flush_active_memtable(0).unwrap();
@@ -162,28 +164,28 @@ fn a_tree_stays_as_it_was_made() {
         assert!(!root.path().join("blobs").exists());
         assert!(!root.path().join("appended").exists());
     }
-    // Nor is it said to have lost what it never had.
+    // The error must not blame only the blob files, which this tree never had.
     fs::remove_dir_all(root.path().join("tables")).unwrap();
     let error = Tree::open(root.path(), BlockCache::default()).err();
     let error = error.unwrap().to_string();
     assert!(error.contains("a table or"), "{error}");
 }
 
-/// Without one of these the engine would begin a new tree there, and with the next start remove what is left of the
-/// old one.
+/// Without one of these files, the engine would create a new tree and delete the old data at the
+/// next start.
 #[test]
-fn a_tree_that_has_lost_a_small_file_is_left_alone() {
+fn tree_with_a_missing_metadata_file_is_rejected_unchanged() {
     let root = tempfile::tempdir().unwrap();
     let journaled = root.path().join("journaled");
     Tree::create_journaled(&journaled).unwrap();
-    let bare = root.path().join("bare");
-    let tree = Tree::open(&bare, BlockCache::default()).unwrap();
+    let unjournaled = root.path().join("bare");
+    let tree = Tree::open(&unjournaled, BlockCache::default()).unwrap();
     tree.write(changes(1, "1"), true).unwrap();
     drop(tree);
     let marks = ["version", "keyspaces/0/current", "keyspaces/1/current"];
     for (data, names) in [
         (journaled, marks),
-        (bare, ["current", "reach", "appended/current"]),
+        (unjournaled, ["current", "reach", "appended/current"]),
     ] {
         for name in names {
             let copy = corruption::copy(&data);
@@ -197,9 +199,10 @@ fn a_tree_that_has_lost_a_small_file_is_left_alone() {
     }
 }
 
-/// The engine would take them for such that never were, and end the process with the first read of one.
+/// The engine would assume that there never were blobs, and abort the process on the first read of
+/// one.
 #[test]
-fn a_tree_that_has_lost_its_large_values_is_refused() {
+fn tree_with_missing_blob_files_is_rejected() {
     let root = tempfile::tempdir().unwrap();
     let tree = Tree::open(root.path(), BlockCache::default()).unwrap();
     tree.write(changes(1, &"1".repeat(LARGE)), true).unwrap();
@@ -212,9 +215,9 @@ fn a_tree_that_has_lost_its_large_values_is_refused() {
     }
 }
 
-/// Damage of a large value is noticed, at the latest by the read that meets it.
+/// Corruption of a blob is detected, at the latest when it is read.
 #[test]
-fn damage_of_large_values_is_never_served() {
+fn corrupt_blobs_are_never_served() {
     let root = tempfile::tempdir().unwrap();
     let tree = Tree::open(root.path(), BlockCache::default()).unwrap();
     let large = "large".repeat(LARGE / 4);
@@ -237,9 +240,9 @@ fn damage_of_large_values_is_never_served() {
     assert!(noticed >= 4, "{noticed}");
 }
 
-/// A member removes what a compaction deletes with every start again, until it has done so.
+/// A member retries a compaction's deletions at every start until they succeed.
 #[test]
-fn a_damaged_large_value_can_be_removed() {
+fn corrupt_blob_can_be_deleted() {
     const KEYS: u32 = 20;
     let root = tempfile::tempdir().unwrap();
     let tree = Tree::open(root.path(), BlockCache::default()).unwrap();
@@ -248,7 +251,7 @@ fn a_damaged_large_value_can_be_removed() {
     drop(tree);
     for file in apart(root.path()) {
         let mut bytes = fs::read(&file).unwrap();
-        // Within the first value.
+        // This offset is inside the first value.
         bytes[LARGE / 2] ^= 1;
         fs::write(file, bytes).unwrap();
     }
@@ -260,17 +263,17 @@ fn a_damaged_large_value_can_be_removed() {
     assert!(values(&tree).is_empty());
 }
 
-/// More tables than writes wait for.
+/// More level 0 tables than it takes to stall writes.
 const MANY_TABLES: u32 = 50;
 
-/// Makes a table that overlaps all that there are.
+/// Writes a table that overlaps all existing ones.
 fn write_across(tree: &Tree, keys: u32) -> fjall::Result<()> {
     let small = Some(Bytes::from("small"));
     let ends = [1, keys].map(|number| (key(b'a', number), small.clone()));
     tree.write(ends.into(), true)
 }
 
-/// Damages all tables, or files of values.
+/// Flips a bit at offset `at` in each file.
 fn damage_all(files: Vec<PathBuf>, at: usize) {
     assert!(!files.is_empty());
     for file in files {
@@ -280,10 +283,10 @@ fn damage_all(files: Vec<PathBuf>, at: usize) {
     }
 }
 
-/// Or a server would end again after each start, though most of what it has can be read. But the engine cannot have any
-/// number of tables.
+/// Otherwise a server would fail after every start, although most of its data is readable. Writes
+/// do fail eventually, because the number of tables is limited.
 #[test]
-fn a_damaged_table_ends_merges_and_nothing_else_for_long() {
+fn corrupt_table_stops_compaction_but_not_writes() {
     const KEYS: u32 = 1000;
     let root = tempfile::tempdir().unwrap();
     let open = || Tree::open(root.path(), BlockCache::default()).unwrap();
@@ -292,15 +295,15 @@ fn a_damaged_table_ends_merges_and_nothing_else_for_long() {
     tree.write(written.collect(), true).unwrap();
     drop(tree);
     damage_all(corruption::files(&root.path().join("tables")), 10);
-    // The last starts are those of a supervisor, of which each writes as much as it can.
+    // The later starts simulate a supervisor's restarts, each writing as much as it can.
     for start in 0..60 {
         let tree = open();
         match start {
             0 | 1 => (0..MANY_TABLES).for_each(|_| write_across(&tree, KEYS).unwrap()),
             _ => {
                 let failed = (0..u8::MAX).find_map(|_| write_across(&tree, KEYS).err());
-                let failed = failed.expect("an end").to_string();
-                assert!(failed.contains("damaged"), "{failed}");
+                let failed = failed.expect("writes must eventually fail").to_string();
+                assert!(failed.contains("corrupt"), "{failed}");
             }
         }
         tree.get(&key(b'a', 0)).unwrap_err();
@@ -309,9 +312,9 @@ fn a_damaged_table_ends_merges_and_nothing_else_for_long() {
     }
 }
 
-/// A merge that writes large values anew reads whole files of them, and fails with one damaged byte.
+/// A compaction that rewrites blobs reads whole blob files, and fails on a single corrupt byte.
 #[test]
-fn a_damaged_large_value_ends_merges_until_the_next_start() {
+fn corrupt_blob_stops_compaction_until_restart() {
     const FILES: u32 = 8;
     let root = tempfile::tempdir().unwrap();
     let open = || Tree::open(root.path(), BlockCache::default()).unwrap();
@@ -322,12 +325,12 @@ fn a_damaged_large_value_ends_merges_until_the_next_start() {
         tree.write(written.into(), true).unwrap();
     }
     drop(tree);
-    // Within the first value.
+    // This offset is inside the first value.
     damage_all(vec![apart(root.path()).remove(0)], LARGE / 2);
     let tree = open();
     let gone = (0..FILES).map(|file| (key(b'a', 2 * file + 1), None));
     tree.write(gone.collect(), true).unwrap();
-    // One merge learns what is dead, and a later one fails.
+    // One compaction finds the stale blobs, and a later one fails.
     while !root.path().join("damaged").exists() {
         write_across(&tree, 2 * FILES).unwrap();
     }
@@ -346,9 +349,9 @@ fn a_damaged_large_value_ends_merges_until_the_next_start() {
     }
 }
 
-/// A directory with a journal becomes one without, whole, whatever step a crash comes at.
+/// The conversion keeps all data, even if a crash interrupts it.
 #[tokio::test]
-async fn a_journal_is_left_behind() {
+async fn journaled_store_converts_to_unjournaled() {
     let root = tempfile::tempdir().unwrap();
     let store = open_and_write(root.path(), 0..50).await;
     store.close().await.unwrap();
@@ -357,7 +360,8 @@ async fn a_journal_is_left_behind() {
     assert_eq!(count(&replica, 100), Ok(50));
     assert!(!root.path().join("data/keyspaces").exists());
     drop(replica);
-    // The tree has left its journal, and is not in its place yet.
+    // Simulate a crash after the tree was moved out of the journaled database, but before it was
+    // installed.
     let data = root.path().join("data");
     fs::rename(&data, root.path().join("data.whole")).unwrap();
     fs::rename(before.path().join("data"), &data).unwrap();
@@ -369,12 +373,12 @@ async fn a_journal_is_left_behind() {
         .err()
         .unwrap()
         .to_string();
-    assert!(error.contains("member of a group"), "{error}");
+    assert!(error.contains("belongs to a cluster member"), "{error}");
 }
 
-/// A flush ends while a write is under way: no view sees a part of that, or changes.
+/// If a flush finishes during a write, no view sees part of that write or changes later.
 #[test]
-fn views_are_of_whole_writes_while_memtables_are_flushed() {
+fn views_see_only_complete_writes_during_flushes() {
     const KEYS: u32 = 300;
     let root = tempfile::tempdir().unwrap();
     let journaled = root.path().join("journaled");
@@ -410,10 +414,10 @@ fn views_are_of_whole_writes_while_memtables_are_flushed() {
     }
 }
 
-/// Who is told of a write finds it, though it may not be in memory yet.
+/// A view opened after the notification sees the write, even if it was not yet in the memtable.
 #[test]
-fn who_is_told_of_a_write_sees_it() {
-    // Much longer than it takes to open a view, where nothing holds it up.
+fn write_is_visible_after_its_notification() {
+    // Much longer than it takes to open a view that is not blocked.
     const HELD_UP: Duration = Duration::from_millis(200);
     let root = tempfile::tempdir().unwrap();
     let journaled = root.path().join("journaled");
@@ -423,18 +427,18 @@ fn who_is_told_of_a_write_sees_it() {
         std::thread::scope(|scope| {
             let (sender, seen) = std::sync::mpsc::channel();
             let mut first = None;
-            let tell = || {
+            let notify = || {
                 scope.spawn(move || sender.send(tree.snapshot().get(&key(b'a', 0)).unwrap()));
                 first = seen.recv_timeout(HELD_UP).ok();
             };
-            tree.write_telling(changes(1, "1"), tell).unwrap();
+            tree.write_telling(changes(1, "1"), notify).unwrap();
             let found = first.unwrap_or_else(|| seen.recv().unwrap());
             assert_eq!(found, Some(Bytes::from("1")));
         });
     }
 }
 
-/// A key that is appended, of an instance.
+/// Returns an appended key of an instance.
 fn appended(instance: u8, number: u32) -> Bytes {
     let number = number.to_be_bytes();
     [[1, 0, 0, instance, APPENDED_SUBSPACE].as_slice(), &number]
@@ -442,14 +446,14 @@ fn appended(instance: u8, number: u32) -> Bytes {
         .into()
 }
 
-/// Where what is appended lies.
+/// Returns the table files of the tree of appended keys.
 fn tables_of_appended(data: &Path) -> Vec<PathBuf> {
     corruption::files(&data.join("appended/tables"))
 }
 
-/// What is appended is written once: no merge touches it until something of it is deleted.
+/// No compaction rewrites appended keys until some of them are deleted.
 #[test]
-fn what_is_appended_is_written_once() {
+fn appended_keys_are_written_once() {
     let root = tempfile::tempdir().unwrap();
     let tree = Tree::open(root.path(), BlockCache::default()).unwrap();
     let mut tables = Vec::new();
@@ -477,10 +481,10 @@ fn what_is_appended_is_written_once() {
     assert!(Tree::open(root.path(), BlockCache::default()).is_err());
 }
 
-/// Tables that no merge replaces keep little in memory, for there is no end of them: those of what is appended, and all
-/// of a whole state that comes from elsewhere.
+/// Tables that compactions never replace accumulate without limit, so they must pin little memory.
+/// These are the tables of appended keys and all tables of a received Raft snapshot.
 #[test]
-fn tables_that_stay_keep_little_in_memory() {
+fn long_lived_tables_pin_little_memory() {
     const KEYS: u32 = 10_000;
     const VALUE_BYTES: usize = 100;
     for (is_ordered, key) in [(false, appended as fn(u8, u32) -> Bytes), (true, key)] {
@@ -490,7 +494,7 @@ fn tables_that_stay_keep_little_in_memory() {
         let written = (0..KEYS).map(record);
         tree.write(written.map(|(key, value)| (key, Some(value))).collect());
         tree.flush().unwrap();
-        // Whole filters and indexes would take three times as much.
+        // Unpartitioned filters and indexes would take three times as much.
         let pinned = tree.pinned_bytes();
         assert!(pinned < u64::from(KEYS), "{pinned}");
         drop(tree);
@@ -502,9 +506,10 @@ fn tables_that_stay_keep_little_in_memory() {
     }
 }
 
-/// What is deleted late lies in the last level by then, where no merge of a few tables meets its tombstone.
+/// Keys that are deleted late are in the last level by then, where a regular compaction never meets
+/// their tombstones.
 #[test]
-fn what_is_deleted_late_gives_its_room_back() {
+fn late_deletions_free_disk_space() {
     const ROUNDS: u32 = 120;
     const KEPT_ROUNDS: u32 = 24;
     const KEYS: u32 = 100;
@@ -526,10 +531,10 @@ fn what_is_deleted_late_gives_its_room_back() {
             tree.flush().unwrap();
             tree.bytes()
         });
-        // The least, for merges come some time after it.
+        // Take the minimum, because compactions lag behind the deletions.
         let mut least = taken.skip(90).min().unwrap();
         let written = u64::from(ROUNDS * KEYS) * VALUE_BYTES as u64;
-        // A merge may still be under way, and the next one begins with a memtable.
+        // A compaction may still be running, and only a flush starts the next one.
         let deadline = Instant::now() + MERGES_MAX;
         while least >= written / 2 && Instant::now() < deadline {
             tree.write(changes(1, "more"), true).unwrap();
@@ -540,22 +545,22 @@ fn what_is_deleted_late_gives_its_room_back() {
     }
 }
 
-/// Where the tables are whose keys are not appended.
+/// Returns the table files of the main tree.
 fn tables(data: &Path) -> Vec<PathBuf> {
     corruption::files(&data.join("tables"))
 }
 
-/// A defragmentation writes all tables with each merge, and gives back most large values that are dead, also where
-/// the tables are much larger.
+/// Each major compaction rewrites all tables, so defragmentation must use few of them. It must
+/// still free most stale blobs, even if the tables are much larger.
 #[test]
-fn a_defragmentation_takes_few_merges() {
+fn defragmentation_needs_few_compactions() {
     const FILES: u32 = 16;
     let root = tempfile::tempdir().unwrap();
     let tree = Tree::open(root.path(), BlockCache::default()).unwrap();
     for file in 0..FILES {
-        // One of two values in each file is to go.
-        let large = [0, 1].map(|turn| (key(b'a', 2 * file + turn), noise(file, LARGE)));
-        let small = [0, 1, 2, 3].map(|turn| (key(b'b', 4 * file + turn), noise(turn, LARGE / 2)));
+        // One of the two values in each blob file will be deleted.
+        let large = [0, 1].map(|offset| (key(b'a', 2 * file + offset), noise(file, LARGE)));
+        let small = [0, 1, 2, 3].map(|offset| (key(b'b', 4 * file + offset), noise(offset, LARGE / 2)));
         let written = large.into_iter().chain(small);
         let written = written.map(|(key, value)| (key, Some(value)));
         tree.write(written.collect(), true).unwrap();
@@ -577,7 +582,7 @@ fn a_defragmentation_takes_few_merges() {
     assert!(tree.bytes() < live * 5 / 4, "{} of {live}", tree.bytes());
 }
 
-/// There are never so many tables that to compare them with each other takes long.
+/// The table count stays low enough that comparing all pairs is fast.
 #[test]
 fn a_large_tree_has_larger_tables() {
     const KEYS: u32 = 256;
@@ -587,16 +592,16 @@ fn a_large_tree_has_larger_tables() {
     let written = (0..KEYS).map(|number| (key(b'a', number), Some(value.clone())));
     tree.write(written.collect(), true).unwrap();
     tree.merge_all(0).unwrap();
-    // It would be 64 of the size that others have.
+    // The default table size would give 64 tables.
     let count = tables(root.path()).len();
     assert!(count < 40, "{count}");
 }
 
-/// Who ends a tree does not wait for merges, which may take minutes; nor do writes wait for one of all tables when
-/// it is opened again.
+/// Shutdown does not wait for compactions, which can take minutes. After reopening, writes do not
+/// wait for a major compaction either.
 #[test]
-fn the_end_cuts_merges_short() {
-    // More tables than may wait to be merged otherwise.
+fn shutdown_cancels_compactions() {
+    // More level 0 tables than it normally takes to stall writes.
     const LAST_WRITES: usize = 25;
     let root = tempfile::tempdir().unwrap();
     let open = || Tree::open(root.path(), BlockCache::default()).unwrap();
@@ -614,7 +619,7 @@ fn the_end_cuts_merges_short() {
     }
     assert_eq!(values(&tree), vec![Bytes::from("1"); 100]);
     drop(tree);
-    // So many tombstones make a merge of all tables due.
+    // This many tombstones make a major compaction due.
     let mut unmerged = tables(root.path());
     unmerged.retain(|table| !merged.contains(table));
     let tree = open();
@@ -625,10 +630,10 @@ fn the_end_cuts_merges_short() {
     assert!(merged.iter().all(|table| table.exists()));
 }
 
-/// A crash between the two flushes leaves what is appended further than the rest, and says how far
-/// at most.
+/// A crash between the two flushes leaves the appended keys ahead of the others, and the watermark
+/// limits how far.
 #[test]
-fn what_is_appended_is_durable_first() {
+fn appended_keys_are_flushed_first() {
     let point = |number: u32| {
         (
             Bytes::from_static(POINT_KEY),
@@ -663,7 +668,7 @@ fn what_is_appended_is_durable_first() {
         }
     }
     let uneven = Tree::open(&before, BlockCache::default()).unwrap();
-    // Nor does a flush on the way there make it forget how far it must go.
+    // A flush during replay must not lower the watermark.
     uneven.write([point(1)].into(), true).unwrap();
     assert_eq!(uneven.reach().unwrap(), point(2).1);
     assert_eq!(uneven.get(POINT_KEY).unwrap(), point(1).1);
@@ -674,7 +679,7 @@ fn what_is_appended_is_durable_first() {
     }
 }
 
-/// Keys of both kinds, and of none.
+/// Generates appended keys, other instance keys, and keys outside any instance.
 fn any_key() -> impl Strategy<Value = Bytes> {
     let subspace = prop_oneof![
         Just(APPENDED_SUBSPACE - 1),
@@ -698,8 +703,8 @@ fn any_bound() -> impl Strategy<Value = Bound<Bytes>> {
     ]
 }
 
-/// A write, whether it is flushed, whether the memtable is sealed behind it, and how many of the views
-/// of before are closed then.
+/// Generates a write, whether to flush it, whether to seal the memtable after it, and how many
+/// earlier views to close.
 fn any_step() -> impl Strategy<Value = (ChangeSet, bool, bool, usize)> {
     let value = any::<Option<u8>>().prop_map(|value| value.map(|byte| Bytes::from(vec![byte])));
     let changes = vec((any_key(), value), 1..20).prop_map(ChangeSet::from_iter);
@@ -710,23 +715,23 @@ fn any_step() -> impl Strategy<Value = (ChangeSet, bool, bool, usize)> {
 proptest! {
     #![proptest_config(ProptestConfig::with_cases(60))]
 
-    /// Two trees and their memtables answer as one map does, in either direction, and every view as
-    /// the map was when it was opened, however often keys were overwritten since.
+    /// The two trees and their memtables behave like one map in both directions. Every view matches
+    /// the map at the time it was opened, despite later overwrites.
     #[test]
-    fn trees_and_memtables_are_one_map(
+    fn trees_and_memtables_match_a_map(
         steps in vec(any_step(), 1..16),
         ranges in vec((any_bound(), any_bound()), 20),
     ) {
         let root = tempfile::tempdir().unwrap();
         let tree = Tree::open(root.path(), BlockCache::default()).unwrap();
-        let Tree::Bare(bare) = &tree else { panic!("a new tree has no journal") };
+        let Tree::Bare(unjournaled) = &tree else { panic!("a new tree has no journal") };
         let mut model = BTreeMap::new();
         let mut views = Vec::new();
         for (changes, is_flushed, is_sealed, closed) in steps {
             model.extend(changes.clone());
             tree.write(changes, is_flushed).unwrap();
             if is_sealed {
-                bare.make_room(1).unwrap();
+                unjournaled.make_room(1).unwrap();
             }
             views.drain(..closed.min(views.len()));
             views.push((tree.snapshot(), model.clone()));
@@ -758,7 +763,7 @@ proptest! {
     }
 }
 
-/// Ranges longer than what a reader takes of a memtable at once, while it is written.
+/// Scans a range that is longer than one memtable scan chunk while the memtable is written.
 #[test]
 fn a_range_is_read_while_its_keys_are_overwritten() {
     const KEYS: u32 = 1_000;
@@ -779,19 +784,19 @@ fn a_range_is_read_while_its_keys_are_overwritten() {
     assert_eq!(values(&tree), vec![Bytes::from("2"); KEYS as usize + 1]);
 }
 
-/// Appended keys that came in order, those that did not, and all others lie apart in a memtable: more of
-/// each than a reader takes at once, and all of them between each other.
+/// A memtable stores in-order appended keys, out-of-order appended keys and other keys separately.
+/// This test interleaves more than one scan chunk of each.
 #[test]
 fn a_long_range_is_in_order_across_the_parts_of_a_memtable() {
     const KEYS: u32 = 300;
     let root = tempfile::tempdir().unwrap();
     let tree = Tree::open(root.path(), BlockCache::default()).unwrap();
     let mut expected = BTreeMap::new();
-    // In order are those of the first turn and of the second; what comes later lies between them.
-    for (turn, instance) in [(0, 1), (0, 3), (0, 2), (1, 1)] {
+    // The appended keys of the first two passes arrive in order. The later ones fall between them.
+    for (offset, instance) in [(0, 1), (0, 3), (0, 2), (1, 1)] {
         for number in 0..KEYS {
             for subspace in [APPENDED_SUBSPACE - 1, APPENDED_SUBSPACE] {
-                let number = 2 * number + turn;
+                let number = 2 * number + offset;
                 let head = [1, 0, 0, instance, subspace];
                 let key = Bytes::from([&head[..], &number.to_be_bytes()].concat());
                 expected.insert(key.clone(), key.clone());
@@ -813,10 +818,9 @@ fn a_long_range_is_in_order_across_the_parts_of_a_memtable() {
     assert!(found.map(Result::unwrap).eq(expected));
 }
 
-/// Keys that are overwritten where nobody sees what they were take no more memory than once, but
-/// what was written bounds the memtable.
+/// Overwritten keys are flushed only once, but every write counts toward the memtable limit.
 #[test]
-fn a_flush_has_each_key_once() {
+fn flush_writes_each_key_once() {
     let root = tempfile::tempdir().unwrap();
     let tree = Tree::open(root.path(), BlockCache::default()).unwrap();
     let view = tree.snapshot();

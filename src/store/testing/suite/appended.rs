@@ -1,4 +1,5 @@
-//! Appended keys against a map: written in their order, pruned from the oldest on, read in between.
+//! Compares appended keys with a map while they are written in order, pruned from the oldest, and
+//! read.
 
 use super::*;
 use proptest::prelude::*;
@@ -9,9 +10,9 @@ const CASES: u32 = 24;
 
 #[derive(Debug, Clone)]
 enum Step {
-    /// So many keys with values of these lengths.
+    /// Appends one key for each of these value lengths.
     Append(Vec<usize>),
-    /// Up to one of the keys. Of all before it every so-manieth goes.
+    /// Deletes every Nth key before the chosen one.
     Prune(Index, usize),
 }
 
@@ -53,7 +54,7 @@ pub(super) fn check(runtime: &Runtime, store: &Store) {
     }
 }
 
-/// Every second number is a key's, so that there are bounds between keys.
+/// Only even numbers are written, so that range bounds can fall between keys.
 fn key(space: &Space, number: usize) -> Bytes {
     let (main, sub) = ((number / 6) as u64, (number % 6) as u32);
     let name = [main.to_be_bytes().as_slice(), &sub.to_be_bytes()].concat();
@@ -67,7 +68,7 @@ async fn run_steps(steps: Vec<(Step, Look)>, store: &Store) {
     let mut writer = Writer::new(&space);
     let (mut map, mut next, mut pruned) = (BTreeMap::new(), 0, 0);
     let mut held = Vec::new();
-    for (step, look) in steps {
+    for (step, scan) in steps {
         match step {
             Step::Append(lengths) => {
                 let mut ops = Vec::new();
@@ -82,21 +83,21 @@ async fn run_steps(steps: Vec<(Step, Look)>, store: &Store) {
             Step::Prune(until, every) => {
                 let until = until.index(next + 1).max(pruned);
                 let end = key(&space, until);
-                let doomed = map.range(..end.clone()).step_by(every);
-                let doomed: Vec<Bytes> = doomed.map(|(key, _)| key.clone()).collect();
-                writer.prune((key(&space, pruned), end), &doomed).await;
-                map.retain(|key, _| !doomed.contains(key));
+                let to_delete = map.range(..end.clone()).step_by(every);
+                let to_delete: Vec<Bytes> = to_delete.map(|(key, _)| key.clone()).collect();
+                writer.prune((key(&space, pruned), end), &to_delete).await;
+                map.retain(|key, _| !to_delete.contains(key));
                 pruned = until;
             }
         }
         let view = space.view().await;
         let want: Vec<(Bytes, Bytes)> = map.clone().into_iter().collect();
-        let (one, other) = look.range;
+        let (one, other) = scan.range;
         let (one, other) = (one.index(next + 2), other.index(next + 2));
         let (start, end) = (key(&space, one.min(other)), key(&space, one.max(other)));
         for direction in [Direction::Forward, Direction::Backward] {
-            let got = view.scan(&start, &end, look.limit, direction).await;
-            let page = expected_page(&want, (&start, &end), look.limit, direction);
+            let got = view.scan(&start, &end, scan.limit, direction).await;
+            let page = expected_page(&want, (&start, &end), scan.limit, direction);
             assert_eq!(got.unwrap(), page);
         }
         let numbers = [other, one, next].into_iter().chain(one..other);

@@ -1,13 +1,13 @@
-//! What every store must do: a store is done when this suite passes.
+//! The conformance suite that every store must pass.
 //!
-//! - `outcomes`: what is read after writes. Written so that it holds on a store that answers
-//!   `Conflict` and `Unknown` for no reason, too: every write looks after an unknown outcome.
-//! - `answers`: what each call answers, on a store without injected faults.
-//! - `model`: random batches against a map, with old views held open.
-//! - `appended`: the same of keys that are appended, and pruned later.
+//! - `outcomes`: what reads return after writes. Every write resolves unknown outcomes by reading,
+//!   so these checks also hold on a store that returns spurious `Conflict` and `Unknown` errors.
+//! - `results`: what each call returns on a store without injected faults.
+//! - `model`: compares random batches with a map, while old views are held open.
+//! - `appended`: does the same for keys that are appended and later pruned.
 //!
-//! Sizes come from the store's limits, and every check keeps to an instance prefix of its own, so
-//! stores may be small, shared and far away.
+//! Sizes are derived from the store's limits, and every check uses its own instance prefix, so a
+//! store may be small, shared or remote.
 #![allow(clippy::unwrap_used)]
 
 mod appended;
@@ -21,16 +21,16 @@ use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicU64, Ordering};
 use tokio::runtime::Runtime;
 
-/// Tries of one write, or of one look, on a store that fails often.
+/// Maximum attempts of one write or read on a store that fails often.
 const ATTEMPTS_MAX: u32 = 200;
 
-/// All of one page.
+/// A limit that puts a whole range in one page.
 const NO_LIMIT: PageLimit = PageLimit {
     items: usize::MAX,
     bytes: usize::MAX,
 };
 
-/// Runs everything on a store without injected faults, and closes it.
+/// Runs all checks on a store without injected faults, then closes it.
 fn run(open: impl FnOnce() -> Store) {
     let runtime = runtime();
     let _inside = runtime.enter();
@@ -42,7 +42,7 @@ fn run(open: impl FnOnce() -> Store) {
     runtime.block_on(results::after_close(&store));
 }
 
-/// Runs what must hold on a store that fails on purpose.
+/// Runs the checks that must hold on a store with injected faults.
 fn run_faulty(open: impl FnOnce() -> Store) {
     let runtime = runtime();
     let _inside = runtime.enter();
@@ -52,13 +52,13 @@ fn run_faulty(open: impl FnOnce() -> Store) {
     appended::check(&runtime, &store);
 }
 
-/// Several threads, so that concurrent checks are.
+/// Returns a multi-threaded runtime, so that concurrent checks run in parallel.
 fn runtime() -> Runtime {
     let mut builder = tokio::runtime::Builder::new_multi_thread();
     builder.worker_threads(4).enable_all().build().unwrap()
 }
 
-/// An instance of its own on a store.
+/// An instance that belongs to one check.
 #[derive(Clone)]
 struct Space {
     store: Store,
@@ -66,7 +66,7 @@ struct Space {
 }
 
 impl Space {
-    /// A space that no other check has used.
+    /// Creates an instance that no other check has used.
     async fn new(store: &Store) -> Self {
         static NEXT: AtomicU64 = AtomicU64::new(0);
         let number = NEXT.fetch_add(1, Ordering::Relaxed);
@@ -77,7 +77,7 @@ impl Space {
         }
     }
 
-    /// The store's key for a key of the check.
+    /// Returns the store key for a key of the check.
     fn key(&self, key: impl AsRef<[u8]>) -> Bytes {
         [&self.prefix, b"d".as_slice(), key.as_ref()]
             .concat()
@@ -118,12 +118,12 @@ impl Space {
         panic!("no view in {ATTEMPTS_MAX} attempts")
     }
 
-    /// A newest value.
+    /// Returns the latest value of a key.
     async fn get(&self, key: impl AsRef<[u8]>) -> Option<Bytes> {
         let key = self.key(key);
         for _ in 0..ATTEMPTS_MAX {
             match self.view().await.get(&key).await {
-                // A store that has too much to do is behind its own views.
+                // An overloaded store can lag behind its own read versions.
                 Err(StoreError::ViewExpired) => {}
                 found => return found.unwrap(),
             }
@@ -131,7 +131,7 @@ impl Space {
         panic!("no value in {ATTEMPTS_MAX} attempts")
     }
 
-    /// One page of the check's own keys.
+    /// Returns one page of the check's keys, without their prefix.
     async fn scan(
         &self,
         view: &View,
@@ -148,7 +148,7 @@ impl Space {
         page
     }
 
-    /// All of the check's keys and values, read page by page.
+    /// Returns all of the check's keys and values, read page by page.
     async fn all(&self, view: &View) -> Vec<(Bytes, Bytes)> {
         let limit = PageLimit {
             items: 3,
@@ -174,17 +174,17 @@ impl Space {
     }
 }
 
-/// What a writer has to do.
+/// The work of one transaction.
 #[derive(Clone, Copy)]
 enum Work<'a> {
     Write(&'a [Op]),
-    /// Add one to a counter.
+    /// Increments a counter.
     Count(&'a [u8]),
-    /// Clear appended keys, all of which up to the end of a range were in it or in one before.
+    /// Deletes appended keys, each of which is in this range or in one pruned earlier.
     Prune(&'a (Bytes, Bytes), &'a [Bytes]),
 }
 
-/// One writer among others, which always finds out what became of its batches.
+/// One of several concurrent writers. It always resolves the outcome of its batches.
 struct Writer {
     space: Space,
     id: u64,
@@ -206,7 +206,7 @@ impl Writer {
         self.transact(Work::Write(&ops)).await;
     }
 
-    /// Adds one to a counter exactly once.
+    /// Increments a counter exactly once.
     async fn increment(&mut self, counter: &[u8]) {
         self.transact(Work::Count(counter)).await;
     }
@@ -216,8 +216,9 @@ impl Writer {
         self.transact(Work::Prune(&range, keys)).await;
     }
 
-    /// The guard is a version that every writer of the space changes; beside it each writer
-    /// leaves the number of its last batch, by which it recognises it.
+    /// Applies work exactly once. The guard is a version key that all writers of the instance
+    /// change. Each writer also stores its last sequence number, to detect whether a batch was
+    /// applied.
     async fn transact(&mut self, work: Work<'_>) {
         self.sequence += 1;
         for _ in 0..ATTEMPTS_MAX {
@@ -255,7 +256,7 @@ impl Writer {
         let store = &self.space.store;
         ops.push(Op::Set(version, tag.into()));
         ops.push(Op::Set(own, sequence));
-        // Another writer's turn, between the look and the write.
+        // Let another writer run between the read and the write.
         tokio::task::yield_now().await;
         let batch = self.space.batch(Some(guard), ops);
         let applied = match work {
@@ -270,14 +271,14 @@ impl Writer {
     }
 }
 
-/// The number a counter holds.
+/// Decodes a counter.
 fn number(value: Option<Bytes>) -> u64 {
     value.map_or(0, |value| {
         u64::from_be_bytes(value.as_ref().try_into().unwrap())
     })
 }
 
-/// What a map holds after changes, by their definition.
+/// Applies an operation to the reference map.
 fn apply_to_map(map: &mut BTreeMap<Bytes, Bytes>, op: &Op) {
     match op {
         Op::Set(key, value) => {
@@ -290,7 +291,7 @@ fn apply_to_map(map: &mut BTreeMap<Bytes, Bytes>, op: &Op) {
     }
 }
 
-/// The page of sorted items that a scan must return.
+/// Returns the page that a scan of the sorted `items` must return.
 fn expected_page(
     items: &[(Bytes, Bytes)],
     range: (&[u8], &[u8]),

@@ -1,4 +1,4 @@
-//! Random batches against a map, with views held open and compared again at the end.
+//! Compares random batches with a map, and rechecks views that were held open at the end.
 
 use super::*;
 use proptest::prelude::*;
@@ -6,7 +6,7 @@ use proptest::test_runner::{Config, TestRunner};
 
 const CASES: u32 = 32;
 
-/// A change by keys of the check.
+/// An operation on keys without the instance prefix.
 #[derive(Debug, Clone)]
 enum Change {
     Set(Vec<u8>, Vec<u8>),
@@ -22,7 +22,8 @@ struct Step {
     limit: PageLimit,
 }
 
-/// Few distinct bytes, so that keys meet, are prefixes of one another, and lie at both ends.
+/// Generates keys from a few distinct bytes, so that they collide, are prefixes of one another, and
+/// reach both ends of the key space.
 fn key() -> impl Strategy<Value = Vec<u8>> {
     proptest::collection::vec(prop_oneof![Just(0), Just(1), Just(b'k'), Just(0xff)], 0..4)
 }

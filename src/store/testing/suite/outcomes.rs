@@ -1,4 +1,4 @@
-//! What is read after writes, also when their answers were lost.
+//! Checks what reads return after writes, including writes with an unknown outcome.
 
 use super::*;
 use std::collections::BTreeSet;
@@ -18,7 +18,7 @@ pub(super) async fn all(store: &Store) {
     neighbours(&Space::new(store).await, &Space::new(store).await).await;
 }
 
-/// A later op wins, also a range over keys and keys over a range.
+/// A later operation overrides an earlier one, for both single keys and ranges.
 async fn order_within_a_batch(space: &Space) {
     let mut writer = Writer::new(space);
     let set = |key, value| space.set(key, value);
@@ -56,7 +56,8 @@ async fn order_within_a_batch(space: &Space) {
     }
 }
 
-/// Keys that are prefixes of one another and hold the smallest and largest bytes; empty values.
+/// Keys that are prefixes of one another and contain the smallest and largest bytes. Some get empty
+/// values.
 const KEYS: [&[u8]; 12] = [
     b"",
     b"\0",
@@ -73,7 +74,7 @@ const KEYS: [&[u8]; 12] = [
 ];
 
 async fn fill(space: &Space) -> Vec<(Bytes, Bytes)> {
-    // Written in an order unlike that of the keys.
+    // Write the keys in reverse order.
     let ops = KEYS.iter().rev().enumerate();
     let ops = ops
         .map(|(i, key)| space.set(key, vec![b'v'; i % 4]))
@@ -103,7 +104,7 @@ async fn order_of_keys(space: &Space) {
     assert_eq!(view.get(&space.key("aa")).await.unwrap(), None);
 }
 
-/// Every range between two keys, by every bound, in both directions.
+/// Scans every range between two keys, with every limit, in both directions.
 async fn pages(space: &Space) {
     let items = fill(space).await;
     let limits = [0, 1, 2, 5, KEYS.len(), usize::MAX]
@@ -111,12 +112,12 @@ async fn pages(space: &Space) {
         .flat_map(|items| [0, 1, 30, usize::MAX].map(|bytes| PageLimit { items, bytes }));
     let prefix_bytes = space.key("").len();
     for limit in limits {
-        // All ranges in one view would be more than some store's views live for.
+        // Scanning with all limits in one view would outlive the views of some stores.
         let view = space.view().await;
         for (start, end) in KEYS.iter().flat_map(|start| KEYS.map(|end| (*start, end))) {
             for direction in [Direction::Forward, Direction::Backward] {
                 let got = space.scan(&view, (start, end), limit, direction).await;
-                // The bound counts the bytes of the store's keys.
+                // The byte limit counts the full store keys.
                 let stored: Vec<_> = items
                     .iter()
                     .map(|(key, value)| (space.key(key), value.clone()))
@@ -132,7 +133,7 @@ async fn pages(space: &Space) {
     }
 }
 
-/// Answers come in the order asked for, absent keys and repeated ones too.
+/// Values are returned in request order, including for absent and repeated keys.
 async fn many_at_once(space: &Space) {
     fill(space).await;
     let view = space.view().await;
@@ -147,7 +148,7 @@ async fn many_at_once(space: &Space) {
     assert_eq!(view.get_many(&[]).await.unwrap(), []);
 }
 
-/// A view shows its moment while writes go on, whatever they do.
+/// A view is unaffected by later writes.
 async fn views_stay(space: &Space) {
     let mut writer = Writer::new(space);
     let empty = space.view().await;
@@ -194,7 +195,7 @@ async fn all_or_nothing(space: &Space) {
     };
     let mut seen = 0;
     loop {
-        // Asked for first: the last view is of all that was written.
+        // Check this first, so that the last view sees all writes.
         let is_over = writing.is_finished();
         let view = space.view().await;
         let keys = keys.map(|key| space.key(key));
@@ -224,7 +225,7 @@ async fn all_or_nothing(space: &Space) {
     assert_eq!(seen, BATCHES);
 }
 
-/// Writers that look, add one and write under a guard lose nothing and count nothing twice.
+/// Guarded read-modify-write cycles neither lose nor duplicate increments.
 async fn no_lost_increments(space: &Space) {
     const WRITERS: u64 = 4;
     const INCREMENTS: u64 = 12;
@@ -242,14 +243,14 @@ async fn no_lost_increments(space: &Space) {
     assert_eq!(number(space.get("counter").await), WRITERS * INCREMENTS);
 }
 
-/// The largest value, and a batch of as many as fit.
+/// Writes the largest value, and a batch with as many of them as fit.
 async fn large_values(space: &Space) {
     const ENOUGH_BYTES: usize = 32 << 20;
-    /// No multiple of a page or a block, which could then take another one's place unnoticed.
+    /// Not a multiple of a page or block size, so that swapped blocks are detected.
     const PERIOD_BYTES: usize = 4099;
     let limits = space.store.limits();
     let value_bytes = limits.value_bytes.min(ENOUGH_BYTES);
-    // Room for the keys and for what the writer adds.
+    // Leave space for the keys and the writer's own records.
     let values = (limits.batch_bytes.min(ENOUGH_BYTES) / (value_bytes + 1024)).max(1);
     let value = |i: usize| -> Bytes {
         let bytes = (0..PERIOD_BYTES).map(|at| ((at * 31) >> 3) as u8 ^ i as u8);
@@ -268,7 +269,7 @@ async fn large_values(space: &Space) {
     assert_eq!(space.all(&space.view().await).await, []);
 }
 
-/// Giving space back changes nothing that can be read.
+/// Reclaiming space does not change what reads return.
 async fn reclaiming(space: &Space) {
     let before = fill(space).await;
     let view = space.view().await;
@@ -285,8 +286,7 @@ async fn reclaiming(space: &Space) {
     assert!(usage.live_bytes > 0, "{usage:?}");
 }
 
-/// A view is of whole batches, and the same whenever it is read, also while the store rewrites
-/// what it holds.
+/// A view contains only complete batches and never changes, even while the store rewrites its data.
 async fn views_while_reclaiming(space: &Space) {
     const BATCHES: u64 = 60;
     const KEYS: u64 = 300;
@@ -310,7 +310,7 @@ async fn views_while_reclaiming(space: &Space) {
                 let again = space.scan(&view, range, NO_LIMIT, Direction::Forward).await;
                 let values = first.items.iter().map(|(_, value)| value);
                 let values: BTreeSet<_> = values.collect();
-                assert!(values.len() <= 1, "parts of batches: {values:?}");
+                assert!(values.len() <= 1, "the view contains a partial batch: {values:?}");
                 assert!(first == again, "a view has changed");
             }
         })

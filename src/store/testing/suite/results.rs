@@ -1,9 +1,9 @@
-//! What each call answers.
+//! Checks what each call returns.
 
 use super::*;
 use std::time::Duration;
 
-/// Longer than any store needs, shorter than a stuck test is worth.
+/// Longer than any store needs, but short enough to fail a stuck test promptly.
 const WAIT_MAX: Duration = Duration::from_secs(20);
 
 pub(super) async fn all(store: &Store) {
@@ -17,7 +17,7 @@ pub(super) async fn all(store: &Store) {
     leads(&Space::new(store).await).await;
 }
 
-/// Who stands alone for election leads soon; among several everybody knows who does.
+/// A sole candidate soon becomes the leader. With several, each learns which one is the leader.
 async fn leads(space: &Space) {
     let mut leadership = space.store.leadership(&space.key("leader"), 1);
     let is_settled = |now: &Leadership| now.leads() || now.leader.is_some();
@@ -46,20 +46,20 @@ async fn guards(space: &Space) {
                 expected: expected.clone(),
             };
             let ops = vec![space.clear("guard"), space.set("data", "after")];
-            let answer = space.store.apply(space.batch(Some(guard), ops)).await;
+            let result = space.store.apply(space.batch(Some(guard), ops)).await;
             let (want, guard_after, data_after) = if held == expected {
                 (Ok(()), &absent, "after")
             } else {
                 (Err(ApplyError::Conflict), held, "before")
             };
-            assert_eq!(answer, want, "{held:?} guarded by {expected:?}");
+            assert_eq!(result, want, "{held:?} guarded by {expected:?}");
             assert_eq!(&space.get("guard").await, guard_after);
             assert_eq!(space.get("data").await.unwrap(), data_after);
         }
     }
 }
 
-/// Of writers that expect the same, exactly one is first.
+/// Exactly one of several writers with the same guard succeeds.
 async fn one_of_many_wins(space: &Space) {
     const WRITERS: usize = 16;
     let writers = (0..WRITERS).map(|writer| {
@@ -74,12 +74,12 @@ async fn one_of_many_wins(space: &Space) {
         })
     });
     let mut winners = Vec::new();
-    for (writer, answer) in futures_util::future::join_all(writers)
+    for (writer, result) in futures_util::future::join_all(writers)
         .await
         .into_iter()
         .enumerate()
     {
-        match answer.unwrap() {
+        match result.unwrap() {
             Ok(()) => winners.push(writer),
             Err(error) => assert_eq!(error, ApplyError::Conflict),
         }
@@ -93,7 +93,7 @@ async fn one_of_many_wins(space: &Space) {
     );
 }
 
-/// A batch above a limit is refused whole; one at the limit is taken.
+/// A batch above a limit is rejected entirely, and one at the limit is accepted.
 async fn larger_than_limits(space: &Space) {
     let limits = space.store.limits();
     let padding = limits.key_bytes - space.key("").len();
@@ -111,8 +111,8 @@ async fn larger_than_limits(space: &Space) {
     ];
     for ops in too_large {
         let ops = [vec![space.set("before", "")], ops].concat();
-        let answer = space.store.apply(space.batch(None, ops)).await;
-        assert_eq!(answer, Err(ApplyError::TooLarge));
+        let result = space.store.apply(space.batch(None, ops)).await;
+        assert_eq!(result, Err(ApplyError::TooLarge));
     }
     assert_eq!(space.all(&space.view().await).await, []);
     let ops = vec![space.set(&longest_key, "fits")];
@@ -120,7 +120,8 @@ async fn larger_than_limits(space: &Space) {
     assert_eq!(space.get(&longest_key).await.unwrap(), "fits");
 }
 
-/// Clients name keys and bounds of any length: one that no key can have is before and behind the same keys.
+/// Clients may send keys and bounds of any length. An overlong bound must still sort correctly
+/// among the stored keys.
 async fn longer_than_keys(space: &Space) {
     let ops = vec![space.set("a", "1"), space.set("z", "2")];
     assert_eq!(space.store.apply(space.batch(None, ops)).await, Ok(()));
@@ -139,7 +140,7 @@ async fn longer_than_keys(space: &Space) {
     assert!(keys(&long, &longer).await.is_empty());
 }
 
-/// A waiter that asked before the write wakes, though it is polled only after it, and sees the write.
+/// A waiter created before a write wakes and sees the write, even if it is first polled afterwards.
 async fn changes_wake(space: &Space) {
     let waiting = [space.key("a"), space.key("a")].map(|key| space.store.changed(&key));
     let batch = space.batch(None, vec![space.set("a", "1")]);
@@ -150,19 +151,20 @@ async fn changes_wake(space: &Space) {
         let look = space.store.look(&key, Consistency::Serializable).await;
         assert_eq!(look.unwrap().1.unwrap(), "1");
     }
-    // And one that was waiting already.
+    // A waiter that is already being polled also wakes.
     let waiting = tokio::spawn(space.store.changed(&space.key("a")));
     tokio::task::yield_now().await;
     let batch = space.batch(None, vec![space.clear("a")]);
     assert_eq!(space.store.apply(batch).await, Ok(()));
-    // It may have been spawned late and have missed nothing, since the call came before.
+    // Even if the task started late it cannot miss the write, because `changed` was called before
+    // it.
     tokio::time::timeout(WAIT_MAX, waiting)
         .await
         .unwrap()
         .unwrap();
 }
 
-/// Instances: same name, same prefix; other name, other keys.
+/// The same name always gives the same prefix, and different names give disjoint prefixes.
 async fn names(store: &Store) {
     let longest = "n".repeat(255);
     let names = ["one", "two", "\u{0}", "one\u{0}", &longest];
@@ -191,9 +193,10 @@ async fn names(store: &Store) {
     assert!(made.iter().all(|prefix| prefix == &made[0]), "{made:?}");
 }
 
-/// A removed instance has no state from then on, leaves nothing behind and touches no other, and its name begins anew.
+/// Removing an instance deletes its state record immediately and all its keys eventually, leaves
+/// other instances alone, and frees its name.
 async fn removals(store: &Store) {
-    // More than one batch of deletions takes.
+    // More than one deletion batch holds.
     const KEYS: usize = 2500;
     let space = Space {
         store: store.clone(),
@@ -222,11 +225,11 @@ async fn removals(store: &Store) {
     assert_eq!(neighbour.get("kept").await.unwrap(), "value");
     let names = store.instances().await.unwrap();
     assert!(names.iter().all(|(name, _)| name != "removed"), "{names:?}");
-    let anew = store.instance_prefix("removed").await.unwrap();
-    assert_ne!(anew, space.prefix);
+    let recreated = store.instance_prefix("removed").await.unwrap();
+    assert_ne!(recreated, space.prefix);
 }
 
-/// A closed store answers, and does not hang.
+/// A closed store returns errors instead of hanging.
 pub(super) async fn after_close(store: &Store) {
     let space = Space::new(store).await;
     store.close().await.unwrap();

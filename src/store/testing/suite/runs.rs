@@ -1,4 +1,4 @@
-//! The suite on every store that needs no server, plain and failing on purpose.
+//! Runs the suite on every backend, with and without injected faults.
 
 use super::*;
 use crate::store::fdb::{Fdb, cluster::Cluster};
@@ -9,7 +9,7 @@ use crate::store::testing::faulty::{Fault, Faulty, Rates};
 
 const SEED: u64 = 20_250_131;
 
-/// Faults of writes only: the suite reads old views, which must not expire.
+/// Injects only write faults, because the suite reads old views that must not expire.
 const WRITE_FAULTS: Rates = Rates {
     view_expired: 0.0,
     unavailable: 0.0,
@@ -20,7 +20,7 @@ fn memory() -> Store {
     Store::Memory(Memory::new())
 }
 
-/// Limits like those of the smallest store to come.
+/// Returns an in-memory store with small limits.
 fn small_memory() -> Store {
     Store::Memory(Memory::with_limits(Limits {
         batch_bytes: 100_000,
@@ -29,7 +29,7 @@ fn small_memory() -> Store {
     }))
 }
 
-/// A new store in a directory.
+/// Returns a new store in a directory.
 fn local(root: &tempfile::TempDir) -> Store {
     Store::Local(Local::open(root.path(), BlockCache::default()).unwrap())
 }
@@ -38,12 +38,12 @@ fn wait<T>(future: impl Future<Output = T>) -> T {
     tokio::runtime::Handle::current().block_on(future)
 }
 
-/// A member that does not lead.
+/// Returns the store of a follower.
 fn follower(trio: &Trio) -> Store {
     Store::Raft(wait(trio.follower()).1)
 }
 
-/// Another server of a cluster.
+/// Opens another store on a FoundationDB cluster.
 fn fdb(cluster: &Cluster) -> Store {
     Store::Fdb(wait(Fdb::of(cluster)))
 }
@@ -69,20 +69,20 @@ fn local_passes() {
 }
 
 #[test]
-fn a_group_of_one_passes() {
+fn single_member_cluster_passes() {
     let root = tempfile::tempdir().unwrap();
     run(|| Store::Raft(alone(root.path())));
 }
 
 #[test]
-fn the_leader_of_a_group_passes() {
+fn leader_passes() {
     let root = tempfile::tempdir().unwrap();
     let trio = Trio::new(root.path().to_owned());
     run(|| Store::Raft(wait(trio.leader()).1));
 }
 
 #[test]
-fn a_follower_passes() {
+fn follower_passes() {
     let root = tempfile::tempdir().unwrap();
     let trio = Trio::new(root.path().to_owned());
     run(|| follower(&trio));
@@ -122,9 +122,9 @@ fn faulty_local_passes() {
     run_faulty(|| faulty(local(&root)));
 }
 
-/// With every fault, those of reads as well.
+/// Injects all faults, including read faults.
 #[tokio::test]
-async fn a_counter_ends_exact_under_every_fault() {
+async fn counter_is_exact_under_every_fault() {
     for seed in 0..20 {
         let faulty = Faulty::new(memory(), seed, Rates::default());
         let space = Space::new(&Store::Faulty(faulty.clone())).await;
@@ -140,7 +140,7 @@ async fn a_counter_ends_exact_under_every_fault() {
     }
 }
 
-/// Each fault does what its name says.
+/// Each scripted fault has its documented effect.
 #[tokio::test]
 async fn scripted_faults_happen_in_order() {
     let inner = memory();
@@ -161,24 +161,24 @@ async fn scripted_faults_happen_in_order() {
     assert_eq!(apply("lost", None).await, Err(ApplyError::Unknown));
     assert_eq!(apply("applied", None).await, Err(ApplyError::Unknown));
     assert_eq!(apply("zombie", None).await, Err(ApplyError::Unknown));
-    // Each look is a call that brings the zombie nearer.
-    let mut looks = 0;
+    // Each read counts as a call toward applying the zombie.
+    let mut reads = 0;
     while space.get("zombie").await.is_none() {
-        looks += 1;
-        assert!(looks < 10, "the zombie never rose");
+        reads += 1;
+        assert!(reads < 10, "the zombie was never applied");
     }
     let present = space.all(&space.view().await).await;
     let present: Vec<_> = present.into_iter().map(|(key, _)| key).collect();
     assert_eq!(present, ["applied", "zombie"]);
 
-    // A zombie whose guard holds no more stays dead.
+    // A zombie whose guard no longer holds is never applied.
     let guard = Guard {
         key: space.key("applied"),
         expected: Some(Bytes::new()),
     };
     faulty.script([Some(Fault::Zombie)]);
     assert_eq!(apply("dead", Some(guard)).await, Err(ApplyError::Unknown));
-    // Below the faulty store, so that this is no call that could raise it first.
+    // Write to the inner store, so that this call cannot trigger the zombie first.
     let overtaking = space.batch(None, vec![space.clear("applied")]);
     inner.apply(overtaking).await.unwrap();
     for _ in 0..10 {
@@ -187,7 +187,7 @@ async fn scripted_faults_happen_in_order() {
     assert_eq!(space.get("dead").await, None);
 }
 
-/// Names made under faults, again and again, keep one prefix each.
+/// An instance keeps one prefix, however often its creation is repeated under faults.
 #[tokio::test]
 async fn instances_are_made_once_under_every_fault() {
     for seed in 0..20 {
@@ -210,7 +210,7 @@ async fn instances_are_made_once_under_every_fault() {
     }
 }
 
-/// A view that expires answers nothing else from then on.
+/// An expired view fails all later reads.
 #[tokio::test]
 async fn expired_views_stay_expired() {
     let rates = Rates {
