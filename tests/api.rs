@@ -1,4 +1,4 @@
-//! The server in this process, over memory or FoundationDB, spoken to by gRPC clients and over plain HTTP.
+//! Tests an in-process server, backed by memory or FoundationDB, through gRPC and plain HTTP.
 #![allow(clippy::unwrap_used)]
 
 use crate::support::authority::Authority;
@@ -37,10 +37,10 @@ use tonic::transport::{Certificate, Channel, ClientTlsConfig, Endpoint};
 use tonic::{Code, Request};
 
 const MAX_REQUEST_BYTES: usize = 64 * 1024;
-/// Long enough for a server that would answer to have answered.
+/// Time after which a missing response is taken to mean that none is coming.
 const SILENCE: Duration = Duration::from_millis(200);
 
-/// An instance of its own.
+/// Opens a new instance with a unique name.
 async fn open(options: Options) -> Instance {
     static OPENED: AtomicUsize = AtomicUsize::new(0);
     let store = match test_store().as_str() {
@@ -70,7 +70,7 @@ impl Server {
         Self::start_with(usize::MAX, &[None]).await
     }
 
-    /// One listener per entry of `acceptors`, at most `max_connections` open.
+    /// Starts a server with one listener per entry of `acceptors` and a connection limit.
     async fn start_with(max_connections: usize, acceptors: &[Option<Arc<Tls>>]) -> Self {
         let options = Options {
             name: "n1".to_owned(),
@@ -144,15 +144,15 @@ impl Server {
 async fn http(mut stream: impl AsyncRead + AsyncWrite + Unpin, request: &str) -> (String, String) {
     let request = format!("{request} HTTP/1.1\r\nhost: a\r\nconnection: close\r\n\r\n");
     stream.write_all(request.as_bytes()).await.unwrap();
-    let mut answer = String::new();
-    stream.read_to_string(&mut answer).await.unwrap();
-    let (head, body) = answer.split_once("\r\n\r\n").unwrap();
+    let mut response = String::new();
+    stream.read_to_string(&mut response).await.unwrap();
+    let (head, body) = response.split_once("\r\n\r\n").unwrap();
     let status = head.lines().next().unwrap().trim_start_matches("HTTP/1.1 ");
     (status.to_owned(), body.to_owned())
 }
 
 #[tokio::test]
-async fn http_answers_are_etcds() {
+async fn http_responses_match_etcd() {
     let server = Server::start().await;
     const OK: &str = "200 OK";
     const FORBIDDEN: &str = "405 Method Not Allowed";
@@ -232,10 +232,10 @@ async fn alarms_show_in_health_readiness_and_status() {
     assert_eq!(status, "200 OK");
 
     let mut maintenance = MaintenanceClient::new(server.channel().await);
-    let answer = maintenance.status(StatusRequest {}).await.unwrap();
+    let response = maintenance.status(StatusRequest {}).await.unwrap();
     let member = server.instance.member_id();
     assert_eq!(
-        answer.into_inner().errors,
+        response.into_inner().errors,
         [
             format!("memberID:{member} alarm:NOSPACE"),
             format!("memberID:{member} alarm:CORRUPT")
@@ -244,7 +244,7 @@ async fn alarms_show_in_health_readiness_and_status() {
 }
 
 #[tokio::test]
-async fn only_flat_reads_get_past_a_corrupt_alarm() {
+async fn corrupt_alarm_allows_only_unnested_reads() {
     let server = Server::start().await;
     server.raise(AlarmType::Corrupt).await;
     let mut kv = KvClient::new(server.channel().await);
@@ -294,42 +294,42 @@ async fn status_and_members_describe_the_server() {
     assert_eq!(list.members, [expected]);
 }
 
-/// As a server of grpc-go's answers that knows no service by its name.
+/// Matches a grpc-go server that registers no named service for health checks.
 #[tokio::test]
-async fn the_server_as_a_whole_is_healthy() {
+async fn grpc_health_reports_only_overall_status() {
     let server = Server::start().await;
     let mut health = HealthClient::new(server.channel().await);
     let whole = HealthCheckRequest::default();
     let other = HealthCheckRequest {
         service: "etcdserverpb.KV".to_owned(),
     };
-    let answer = health.check(whole.clone()).await.unwrap().into_inner();
-    assert_eq!(answer.status(), ServingStatus::Serving);
+    let response = health.check(whole.clone()).await.unwrap().into_inner();
+    assert_eq!(response.status(), ServingStatus::Serving);
     let refused = health.check(other.clone()).await.unwrap_err();
     assert_eq!(refused.code(), Code::NotFound);
     let listed = health.list(HealthListRequest {}).await.unwrap();
     let statuses = listed.into_inner().statuses;
-    assert_eq!((statuses.len(), &statuses[""]), (1, &answer));
+    assert_eq!((statuses.len(), &statuses[""]), (1, &response));
     for (asked, status) in [
         (whole, ServingStatus::Serving),
         (other, ServingStatus::ServiceUnknown),
     ] {
         let mut watched = health.watch(asked).await.unwrap().into_inner();
-        let answer = watched.message().await.unwrap().unwrap();
-        assert_eq!(answer.status(), status);
+        let response = watched.message().await.unwrap().unwrap();
+        assert_eq!(response.status(), status);
     }
 }
 
-/// The numbers are those of etcd 3.7.1 after the same requests.
+/// The expected hashes come from etcd 3.7.1 after the same requests.
 #[tokio::test]
-async fn hashes_are_etcds() {
+async fn hashes_match_etcd() {
     let server = Server::start().await;
     let mut kv = KvClient::new(server.channel().await);
     let mut maintenance = MaintenanceClient::new(server.channel().await);
     let mut hash = async |revision| {
         let request = HashKvRequest { revision };
-        let answer = maintenance.hash_kv(request).await.unwrap().into_inner();
-        (answer.hash_revision, answer.hash)
+        let response = maintenance.hash_kv(request).await.unwrap().into_inner();
+        (response.hash_revision, response.hash)
     };
     let request = |key: &'static str, value: &'static str| PutRequest {
         key: key.into(),
@@ -353,7 +353,7 @@ async fn hashes_are_etcds() {
         physical: true,
     };
     kv.compact(compaction).await.unwrap();
-    // What was deleted after the compaction counts no more, though it is still there.
+    // A key deleted after the compaction revision no longer counts, although it is still stored.
     assert_eq!(hash(0).await, (4, 776_148_148));
 }
 
@@ -366,7 +366,7 @@ fn put(value_bytes: usize) -> PutRequest {
 }
 
 #[tokio::test]
-async fn a_request_over_a_limit_gets_etcds_error_for_that_limit() {
+async fn oversized_requests_get_etcd_errors() {
     let server = Server::start().await;
     let mut kv = KvClient::new(server.channel().await);
     kv.put(put(MAX_REQUEST_BYTES - 1024)).await.unwrap();
@@ -384,7 +384,7 @@ async fn a_request_over_a_limit_gets_etcds_error_for_that_limit() {
     );
     assert_eq!(refused.message(), text);
 
-    // The same on a stream.
+    // The limit also applies to stream messages.
     let mut leases = LeaseClient::new(server.channel().await);
     let mut watches = WatchClient::new(server.channel().await);
     let create = WatchCreateRequest {
@@ -397,11 +397,11 @@ async fn a_request_over_a_limit_gets_etcds_error_for_that_limit() {
     let stream = watches.watch(tokio_stream::iter([request])).await.unwrap();
     let refused = stream.into_inner().message().await.unwrap_err();
     assert_eq!(refused.code(), Code::ResourceExhausted);
-    // And the server serves on.
+    // The server keeps serving.
     leases.lease_leases(LeaseLeasesRequest {}).await.unwrap();
 }
 
-/// Some clients compress what they send.
+/// Some clients compress their requests.
 #[tokio::test]
 async fn compressed_requests_are_read_within_the_same_limits() {
     let server = Server::start().await;
@@ -421,15 +421,15 @@ async fn compressed_requests_are_read_within_the_same_limits() {
         request_union: Some(watch_request::RequestUnion::CreateRequest(create)),
     };
     let requests = tokio_stream::iter([request]).chain(tokio_stream::pending());
-    let mut answers = watches.watch(requests).await.unwrap().into_inner();
-    assert!(answers.message().await.unwrap().unwrap().created);
-    let event = &answers.message().await.unwrap().unwrap().events[0];
+    let mut responses = watches.watch(requests).await.unwrap().into_inner();
+    assert!(responses.message().await.unwrap().unwrap().created);
+    let event = &responses.message().await.unwrap().unwrap().events[0];
     assert_eq!(event.kv.as_ref().unwrap().value.len(), 1000);
 }
 
-/// Long answers are encoded as they are sent, a piece at a time.
+/// Large range responses are encoded chunk by chunk while they are sent.
 #[tokio::test]
-async fn a_long_list_comes_whole() {
+async fn large_range_response_arrives_complete() {
     let server = Server::start().await;
     let mut kv = KvClient::new(server.channel().await).max_decoding_message_size(usize::MAX);
     for number in 0..600 {
@@ -474,7 +474,7 @@ async fn call_metadata_is_checked() {
 }
 
 #[tokio::test]
-async fn what_is_not_offered_is_unimplemented() {
+async fn unsupported_methods_return_unimplemented() {
     let server = Server::start().await;
     let mut grpc = tonic::client::Grpc::new(server.channel().await);
     for (path, text) in [
@@ -502,27 +502,27 @@ async fn what_is_not_offered_is_unimplemented() {
 }
 
 #[tokio::test]
-async fn keep_alives_are_answered_in_order_and_a_lease_that_is_gone_with_ttl_0() {
+async fn keep_alive_responses_are_ordered_and_missing_lease_has_ttl_0() {
     let server = Server::start().await;
     let mut leases = LeaseClient::new(server.channel().await);
     let grant = LeaseGrantRequest { ttl: 60, id: 7 };
     leases.lease_grant(grant).await.unwrap();
     let ids = [7, 8, 7];
     let requests = tokio_stream::iter(ids.map(|id| LeaseKeepAliveRequest { id }));
-    let mut answers = leases
+    let mut responses = leases
         .lease_keep_alive(requests)
         .await
         .unwrap()
         .into_inner();
     for (id, ttl) in [(7, 60), (8, 0), (7, 60)] {
-        let answer = answers.message().await.unwrap().unwrap();
-        assert_eq!((answer.id, answer.ttl), (id, ttl));
+        let response = responses.message().await.unwrap().unwrap();
+        assert_eq!((response.id, response.ttl), (id, ttl));
     }
-    assert_eq!(answers.message().await.unwrap(), None);
+    assert_eq!(responses.message().await.unwrap(), None);
 }
 
 #[tokio::test]
-async fn a_stop_ends_streams_with_a_status_that_makes_clients_try_again() {
+async fn shutdown_ends_streams_with_retryable_status() {
     let server = Server::start().await;
     let mut leases = LeaseClient::new(server.channel().await);
     let (_requests, open) = tokio::sync::mpsc::channel(1);
@@ -546,13 +546,13 @@ async fn a_stop_ends_streams_with_a_status_that_makes_clients_try_again() {
         assert_eq!(status.code(), Code::Unavailable);
         assert_eq!(status.message(), "etcdserver: server stopped");
     }
-    // With its streams ended nothing holds the server up, and its port is closed.
+    // With the streams ended, shutdown completes and the port is closed.
     server.serving.await.unwrap();
     assert!(TcpStream::connect(server.addresses[0]).await.is_err());
 }
 
 #[tokio::test]
-async fn a_connection_over_the_limit_waits_for_its_turn() {
+async fn connection_over_the_limit_waits_for_a_free_slot() {
     let server = Server::start_with(1, &[None]).await;
     let first = TcpStream::connect(server.addresses[0]).await.unwrap();
     let waiting = server.http("GET /health");
@@ -575,7 +575,7 @@ async fn a_tls_port_serves_grpc_and_http_to_clients_with_a_certificate() {
         ..tls::Options::default()
     });
     let acceptor = Arc::new(acceptor.unwrap());
-    // Plain and encrypted side by side.
+    // One plaintext listener and one TLS listener.
     let server = Server::start_with(usize::MAX, &[None, Some(acceptor)]).await;
     assert_eq!(server.http("GET /health").await.0, "200 OK");
 
@@ -594,7 +594,7 @@ async fn a_tls_port_serves_grpc_and_http_to_clients_with_a_certificate() {
         .await;
     KvClient::new(channel.unwrap()).put(put(1)).await.unwrap();
     let channel = endpoint.tls_config(trust).unwrap().connect().await;
-    // With TLS 1.3 a client may learn only after its handshake that it was refused.
+    // With TLS 1.3, a client may see the rejection only after its handshake completes.
     if let Ok(channel) = channel {
         KvClient::new(channel).put(put(1)).await.unwrap_err();
     }
@@ -604,7 +604,7 @@ async fn a_tls_port_serves_grpc_and_http_to_clients_with_a_certificate() {
     assert_eq!(http(stream, "GET /health").await.0, "200 OK");
 }
 
-/// A TLS connection that speaks nothing but HTTP/1.1.
+/// Wraps `stream` in TLS, offering only HTTP/1.1 in ALPN.
 async fn encrypt(
     stream: TcpStream,
     authority: &str,

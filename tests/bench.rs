@@ -1,5 +1,5 @@
-//! `kvtool bench` from outside: every workload against the empty server, the answers of a
-//! comparison, and what bad flags get. No speed is asserted.
+//! Black-box tests of `kvtool bench`: every workload, comparison reports and invalid flags.
+//! Performance is not asserted.
 #![allow(clippy::unwrap_used)]
 
 use crate::support::{
@@ -15,7 +15,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-/// Every workload, with flags that make it small.
+/// Every workload, with flags that keep it small.
 const WORKLOADS: &[&str] = &[
     "put",
     "put --rate 5000 --sequential",
@@ -90,14 +90,14 @@ fn check_workloads(server: &str) {
         .for_each(|workload| check(workload, server));
 }
 
-/// Also what needs a past.
+/// Runs all workloads, including those that need revision history.
 fn check_all_workloads(server: &str) {
     check_workloads(server);
     check("catch-up --revisions 40", server);
 }
 
 #[test]
-fn every_workload_runs_against_the_empty_server() {
+fn every_workload_runs_against_the_noop_server() {
     check_workloads("--target noop");
 }
 
@@ -107,13 +107,13 @@ fn every_workload_runs_against_the_bare_server() {
 }
 
 #[test]
-fn a_long_answer_is_read_in_its_pieces() {
+fn large_response_is_read_in_chunks() {
     let report = json(&format!("range {SMALL} --value-size 20000 --target noop"));
     assert_eq!(report["error_count"], 0);
 }
 
 #[test]
-fn a_watch_can_be_apart_from_the_writer() {
+fn watchers_can_use_a_different_endpoint_than_the_writer() {
     let data = tempfile::tempdir().unwrap();
     let server = Server::start(&Program::Kvtool, data.path(), &[]);
     let endpoint = format!("127.0.0.1:{}", server.port());
@@ -131,7 +131,7 @@ fn every_workload_runs_against_kvtool() {
     let data = tempfile::tempdir().unwrap();
     let server = Server::start(&Program::Kvtool, data.path(), &[]);
     let endpoint = format!("--endpoints 127.0.0.1:{}", server.port());
-    // Other keys under the prefix are not those it reads.
+    // Unrelated keys under the prefix must not count as prefilled.
     json(&format!(
         "put {SMALL} --prefix bench/more/ --prefill {endpoint}"
     ));
@@ -142,7 +142,7 @@ fn every_workload_runs_against_kvtool() {
 }
 
 #[test]
-fn a_catch_up_takes_answers_of_any_size() {
+fn catch_up_accepts_responses_of_any_size() {
     let data = tempfile::tempdir().unwrap();
     let server = Server::start(
         &Program::Kvtool,
@@ -153,14 +153,14 @@ fn a_catch_up_takes_answers_of_any_size() {
         "--total 1 --clients 1 --endpoints 127.0.0.1:{}",
         server.port()
     );
-    // More than gRPC's clients take by themselves.
+    // Larger than the default message limit of gRPC clients.
     json(&format!("put --value-size 5000000 {one}"));
     let report = json(&format!("catch-up --revisions 1 {one}"));
     assert_eq!(report["error_count"], 0, "{}", report["errors"]);
 }
 
 #[tokio::test]
-async fn every_call_comes_with_its_login() {
+async fn all_workloads_send_the_auth_token() {
     let data = tempfile::tempdir().unwrap();
     let server = Server::start(&Program::Kvtool, data.path(), &["--bcrypt-cost=4"]);
     let mut client = Client::connect(&server.endpoint()).await.unwrap();
@@ -171,9 +171,9 @@ async fn every_call_comes_with_its_login() {
     ));
 }
 
-/// JSON web tokens end at their time: here within a run, and while another server has its turn.
+/// The JWTs expire during a run, and also while the other target is being measured.
 #[tokio::test]
-async fn a_run_outlives_its_logins() {
+async fn run_continues_after_its_tokens_expire() {
     let directory = tempfile::tempdir().unwrap();
     let key = directory.path().join("key");
     std::fs::write(&key, "secret").unwrap();
@@ -198,15 +198,15 @@ async fn a_run_outlives_its_logins() {
     }
 }
 
-/// Until a run has its password, a signal ends it in the system's way.
+/// Signals keep their default action until the password has been entered.
 #[test]
 fn ctrl_c_ends_a_run_that_asks_for_a_password() {
-    // Whoever runs the tests may ignore interrupts himself.
+    // The test runner's parent may ignore SIGINT, which children inherit.
     let run = format!(
         "env --default-signal=INT {} bench put --user root --endpoints 127.0.0.1:9",
         env!("CARGO_BIN_EXE_kvtool")
     );
-    // It gives the run a terminal.
+    // `script` provides a terminal.
     let mut script = Command::new("script")
         .args(["-qec", &run, "/dev/null"])
         .stdin(Stdio::piped())
@@ -217,7 +217,7 @@ fn ctrl_c_ends_a_run_that_asks_for_a_password() {
     let mut shown = script.stdout.take().unwrap();
     shown.read_exact(&mut question).unwrap();
     assert_eq!(text(&question), "Password of root: ");
-    // The key, and then the end of what is typed: it would be an empty password.
+    // Send Ctrl-C, then EOF, which on its own would mean an empty password.
     script.stdin.take().unwrap().write_all(b"\x03").unwrap();
     assert_eq!(script.wait().unwrap().code(), Some(130));
 }
@@ -227,7 +227,7 @@ fn every_workload_runs_against_etcd() {
     let Some(etcd) = Etcd::find() else {
         return skip("every_workload_runs_against_etcd", "no etcd here");
     };
-    // RangeStream came with 3.7.
+    // RangeStream was added in etcd 3.7.
     if etcd.version < (3, 7) {
         return skip(
             "every_workload_runs_against_etcd",
@@ -243,7 +243,7 @@ fn every_workload_runs_against_etcd() {
 }
 
 #[test]
-fn who_asks_for_more_of_the_past_than_there_is_is_told() {
+fn catch_up_reports_insufficient_history() {
     let output = bench(&format!("catch-up {SMALL} --target noop -o json"));
     assert_eq!(output.status.code(), Some(1), "nothing has succeeded");
     let report: Value = serde_json::from_slice(&output.stdout).unwrap();
@@ -253,7 +253,7 @@ fn who_asks_for_more_of_the_past_than_there_is_is_told() {
 }
 
 #[test]
-fn the_process_of_a_server_is_measured() {
+fn server_process_is_measured() {
     let report = json(&format!("put {SMALL} --target noop"));
     assert!(report["process"]["resident_bytes"].as_u64().unwrap() > 0);
 }
@@ -277,9 +277,9 @@ fn other_processes_are_measured_beside_the_server() {
     );
 }
 
-/// FoundationDB itself as both sides of a comparison; what was written is gone afterwards.
+/// Compares two direct FoundationDB targets, and checks that their keys are removed afterwards.
 #[test]
-fn foundationdb_itself_is_measured_and_left_as_it_was() {
+fn fdb_baseline_is_measured_and_cleans_up() {
     let Some(cluster) = Cluster::own("bench of FoundationDB itself") else {
         return;
     };
@@ -304,7 +304,7 @@ fn foundationdb_itself_is_measured_and_left_as_it_was() {
         }
         assert!(comparison["ratios"][0]["throughput"].as_f64().unwrap() > 0.0);
     }
-    // A run that fails while it writes its keys leaves none either: FoundationDB takes no values so large.
+    // A run that fails during prefill also cleans up. These values exceed FoundationDB's limit.
     let output = bench(&format!(
         "put {SMALL} --prefill --value-size 200000 --target fdb-per-put --fdb-cluster-file {file}"
     ));
@@ -326,7 +326,7 @@ fn foundationdb_itself_is_measured_and_left_as_it_was() {
 }
 
 #[test]
-fn a_rate_nobody_can_reach_is_reported() {
+fn unreachable_rate_is_reported() {
     let report = json(
         "put --clients 1 --rate 1000000 --duration 1s --threads 1 --key-space 50 --target noop",
     );
@@ -336,7 +336,7 @@ fn a_rate_nobody_can_reach_is_reported() {
 }
 
 #[test]
-fn kinds_split_the_operations() {
+fn operations_are_counted_by_kind() {
     let report = json(&format!("lease {SMALL} --target noop"));
     assert_eq!(sum(&report["kinds"], "operations"), 60);
     let report = json(&format!(
@@ -344,12 +344,12 @@ fn kinds_split_the_operations() {
     ));
     let counts: Vec<_> = report["kinds"].as_array().unwrap().iter().collect();
     let count = |kind: usize| counts[kind]["operations"].as_u64().unwrap();
-    // Each of 60 puts went to each of 20 watchers.
+    // Each of the 60 puts reached all 20 watchers.
     assert_eq!((count(0), count(1), count(2)), (60, 1200, 60));
 }
 
 #[test]
-fn several_servers_are_one_side_of_a_comparison() {
+fn several_servers_form_one_comparison_target() {
     let data = [(); 2].map(|()| tempfile::tempdir().unwrap());
     let servers = (data.each_ref()).map(|data| Server::start(&Program::Kvtool, data.path(), &[]));
     let [a, b] = (servers.each_ref()).map(|server| format!("127.0.0.1:{}", server.port()));
@@ -382,7 +382,7 @@ fn several_servers_are_one_side_of_a_comparison() {
 }
 
 #[test]
-fn a_comparison_takes_turns_and_can_fail() {
+fn comparison_alternates_targets_and_honors_fail_below() {
     let flags = format!("put {SMALL} --target noop --name first --compare noop,second --rounds 2");
     let comparison = json(&flags);
     let runs = comparison["runs"].as_array().unwrap();
@@ -416,7 +416,7 @@ fn a_comparison_takes_turns_and_can_fail() {
 }
 
 #[test]
-fn the_table_and_yaml_say_the_same() {
+fn table_and_yaml_outputs_agree() {
     let table = bench(&format!("put {SMALL} --target noop --name ours"));
     assert!(text(&table.stdout).starts_with("put on ours: 60 operations in"));
     let yaml = bench(&format!("put {SMALL} --target noop --name ours -o yaml"));
@@ -428,7 +428,7 @@ fn the_table_and_yaml_say_the_same() {
 }
 
 #[test]
-fn the_suite_judges_every_row_it_ran() {
+fn suite_checks_the_goals_of_every_row_it_ran() {
     let report = json(
         "all --target noop --name ours --compare noop --compare bare --duration 2s --rounds 1 \
          --only put-64,list-fresh",
@@ -445,15 +445,15 @@ fn the_suite_judges_every_row_it_ran() {
         (&"noop".into(), &">= 0.75x".into())
     );
     assert_eq!(goal["met"], goal["ratio"].as_f64().unwrap() >= 0.75);
-    // The bare server is shown, and nobody is judged by it.
+    // The baseline server has a ratio but no goal.
     assert_eq!(rows[1]["ratios"].as_array().unwrap().len(), 2);
     assert_eq!(rows[1]["goals"].as_array().unwrap().len(), 1);
-    // The other goal of a list is one against etcd, which did not run.
+    // The list's other goal is relative to etcd, which did not run.
     assert_eq!(rows[0]["goals"].as_array().unwrap().len(), 0);
 }
 
 #[test]
-fn the_suite_fails_when_a_server_does_nothing() {
+fn suite_fails_when_no_operation_succeeds() {
     let data = tempfile::tempdir().unwrap();
     // Every put is too large.
     let server = Server::start(&Program::Kvtool, data.path(), &["--max-request-bytes=100"]);
@@ -472,7 +472,7 @@ fn the_suite_fails_when_a_server_does_nothing() {
 #[test]
 fn the_suite_shows_the_rows_before_one_that_fails() {
     let data = tempfile::tempdir().unwrap();
-    // Watches need no transactions. The keys of the other row are written with some.
+    // The watch row needs no transactions, but the other row's prefill does.
     let server = Server::start(&Program::Kvtool, data.path(), &["--max-txn-ops=1"]);
     let output = bench(&format!(
         "all --endpoints 127.0.0.1:{} --compare noop --duration 500ms --rounds 1 \
@@ -505,7 +505,7 @@ fn fields(object: &Value) -> Vec<&str> {
     object.keys().map(String::as_str).collect()
 }
 
-/// What is under a prefix.
+/// Returns the dump of all keys under `prefix`.
 fn dumped(prefix: &str, endpoint: &str) -> String {
     let dump = Command::new(env!("CARGO_BIN_EXE_kvtool"))
         .args(["dump", "--prefix", prefix, endpoint])
@@ -516,7 +516,7 @@ fn dumped(prefix: &str, endpoint: &str) -> String {
 }
 
 #[test]
-fn memory_is_measured_for_every_thing_and_all_is_taken_away() {
+fn memory_measures_every_resource_and_cleans_up() {
     let data = tempfile::tempdir().unwrap();
     let server = Server::start(&Program::Kvtool, data.path(), &[]);
     let endpoint = format!("--endpoints=127.0.0.1:{}", server.port());
@@ -580,13 +580,13 @@ fn memory_is_measured_for_every_thing_and_all_is_taken_away() {
         number(&ours["full_bytes"]) - number(&ours["idle_bytes"]),
         grown
     );
-    // 5,000 watchers and 6,000 keys of a megabyte and a half: less would be nothing measured.
+    // 5,000 watchers and 6,000 keys (1.5 MB of data) must use at least this much memory.
     assert!(grown > 1 << 20, "{ours}");
     assert_eq!(dumped("bench/memory/", &endpoint), "");
 }
 
 #[test]
-fn memory_is_a_markdown_table_and_what_is_not_wanted_is_left_out() {
+fn memory_prints_a_markdown_table_without_disabled_rows() {
     let data = tempfile::tempdir().unwrap();
     let server = Server::start(&Program::Kvtool, data.path(), &[]);
     let (port, pid) = (server.port(), server.pid());
@@ -619,7 +619,7 @@ fn memory_is_a_markdown_table_and_what_is_not_wanted_is_left_out() {
 }
 
 #[test]
-fn bad_flags_get_a_sentence_and_exit_code_2() {
+fn invalid_flags_print_an_error_and_exit_with_2() {
     for (flags, part) in [
         ("put --clients 0", "--clients must be from 1"),
         ("put --total 0", "--total must be at least 1"),
@@ -687,15 +687,15 @@ fn bad_flags_get_a_sentence_and_exit_code_2() {
 }
 
 #[test]
-fn a_server_that_is_not_there_is_exit_code_3() {
-    // Port 9 of the loopback address belongs to a service nobody runs.
+fn unreachable_server_exits_with_3() {
+    // Port 9 is the discard service, which normally does not run.
     let output = bench("put --total 1 --endpoints 127.0.0.1:9");
     assert_eq!(output.status.code(), Some(3), "{}", text(&output.stderr));
     assert!(text(&output.stderr).contains("cannot reach http://127.0.0.1:9"));
 }
 
 #[test]
-fn a_signal_ends_a_run_and_what_was_measured_is_printed() {
+fn signal_stops_a_run_and_prints_partial_results() {
     for signal in ["-INT", "-TERM", "-HUP"] {
         let output = interrupted(signal, underway("--duration 1h"));
         let error = text(&output.stderr);
@@ -707,7 +707,7 @@ fn a_signal_ends_a_run_and_what_was_measured_is_printed() {
 }
 
 #[test]
-fn a_run_that_is_stopped_while_it_warms_up_says_nothing_of_its_server() {
+fn run_stopped_during_warmup_reports_no_target_summary() {
     let output = interrupted("-INT", underway("--warmup 1h --name a --compare noop,b"));
     assert_eq!(output.status.code(), Some(130));
     let comparison: Value = serde_json::from_slice(&output.stdout).unwrap();
@@ -716,7 +716,7 @@ fn a_run_that_is_stopped_while_it_warms_up_says_nothing_of_its_server() {
 }
 
 #[test]
-fn what_was_measured_is_printed_also_when_a_process_is_gone() {
+fn results_are_printed_when_a_monitored_process_exits() {
     let mut other = Command::new("sleep").arg("1h").spawn().unwrap();
     let run = underway(&format!("--duration 1h --watch-pid other={}", other.id()));
     other.kill().unwrap();
@@ -730,7 +730,7 @@ fn what_was_measured_is_printed_also_when_a_process_is_gone() {
 }
 
 #[test]
-fn what_was_measured_is_printed_also_when_another_server_is_lost() {
+fn results_are_printed_when_a_compared_server_is_lost() {
     let data = tempfile::tempdir().unwrap();
     let mut server = Server::start(&Program::Kvtool, data.path(), &[]);
     let run = underway(&format!(
@@ -745,7 +745,7 @@ fn what_was_measured_is_printed_also_when_another_server_is_lost() {
     assert_eq!(comparison["sides"][0]["server"], "noop");
 }
 
-/// What a run prints that gets a signal.
+/// Sends `signal` to a run and returns its output.
 fn interrupted(signal: &str, run: Child) -> Output {
     let sent = Command::new("kill")
         .args([signal, &run.id().to_string()])
@@ -754,9 +754,9 @@ fn interrupted(signal: &str, run: Child) -> Output {
     run.wait_with_output().unwrap()
 }
 
-/// Puts to the empty server, which are under way.
+/// Starts a put benchmark against the no-op server and waits until it is sending requests.
 fn underway(flags: &str) -> Child {
-    // Whoever runs the tests may ignore hangups himself.
+    // The test runner's parent may ignore SIGHUP, which children inherit.
     let child = Command::new("env")
         .args(["--default-signal=HUP", env!("CARGO_BIN_EXE_kvtool")])
         .args(["bench", "put", "--target", "noop", "-o", "json"])
@@ -765,8 +765,8 @@ fn underway(flags: &str) -> Child {
         .stderr(Stdio::piped())
         .spawn()
         .unwrap();
-    // The empty server is the first child of the run: once it has used the processor for longer than its
-    // start takes, the run is under way.
+    // The no-op server is the run's first child. Once it has used more CPU time than its startup
+    // takes, the benchmark is running.
     let children = format!("/proc/{0}/task/{0}/children", child.id());
     let busy = || {
         let pid: u32 = std::fs::read_to_string(&children)

@@ -1,9 +1,9 @@
-//! Sessions of client libraries that others write: the official Go client, `etcd-client`, two of
-//! Python's, `etcd3` of npm, and jetcd.
+//! Runs sessions with third-party client libraries: the official Go client, `etcd-client`, two
+//! Python clients, npm's `etcd3` and jetcd.
 //!
-//! Each is a program of its own in `tests/clients/`, built when its toolchain is there. It is
-//! given an endpoint, prints a line per part that worked, and asks once for a restart of the
-//! server in the middle of its watches.
+//! Each session is a separate program in `tests/clients/`, built if its toolchain is installed. It
+//! takes an endpoint, prints a line for each step that passed, and requests one server restart
+//! while it is watching.
 
 use crate::support;
 use crate::support::server::{Program, Server, free_port, version_of};
@@ -11,18 +11,18 @@ use std::io::{BufRead, BufReader, Write};
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
-/// The oldest Java that runs a session from its source.
+/// The oldest Java version that can run the session from source.
 const JAVA: (u32, u32) = (17, 0);
-/// Passwords are not what is tested here.
+/// Keeps password hashing fast, since it is not under test.
 const CHEAP: &str = "--bcrypt-cost=4";
 
-/// Where the session programs are.
+/// Returns the source directory of a session program.
 fn sources(name: &str) -> PathBuf {
     let root = Path::new(env!("CARGO_MANIFEST_DIR"));
     root.join("tests/clients").join(name)
 }
 
-/// Where they are built: out of the way of the workspace's own build.
+/// Returns the build directory, which is separate from the workspace's own build.
 fn target() -> PathBuf {
     let root = Path::new(env!("CARGO_TARGET_TMPDIR"));
     root.join("clients")
@@ -35,7 +35,7 @@ fn runs(program: &str, argument: &str) -> bool {
     command.status().is_ok_and(|status| status.success())
 }
 
-/// Runs a command; its output, errors first, when it fails.
+/// Runs a command. On failure, returns its stderr followed by its stdout.
 fn run(command: &mut Command) -> Result<(), String> {
     let output = command.stdin(Stdio::null()).output();
     let output = output.map_err(|error| error.to_string())?;
@@ -46,43 +46,44 @@ fn run(command: &mut Command) -> Result<(), String> {
     Err(String::from_utf8_lossy(&said).trim().to_owned())
 }
 
-/// Whether what a session needs could be fetched; it is skipped if not.
+/// Returns whether a session's dependencies were fetched, and prints a `SKIP` line if not.
 fn fetched(name: &str, outcome: Result<(), String>) -> bool {
     if let Err(error) = &outcome {
-        support::skip(name, &format!("what it needs cannot be fetched: {error}"));
+        support::skip(name, &format!("cannot fetch its dependencies: {error}"));
     }
     outcome.is_ok()
 }
 
-/// Whether what is on a list was fetched into a home of its own: now, or before by the same list.
+/// Installs the dependencies in `list` into `install_dir`, unless the same list is already
+/// installed. Returns whether they are available.
 fn installed(
     name: &str,
-    home: &Path,
+    install_dir: &Path,
     list: &Path,
     install: impl FnOnce() -> Result<(), String>,
 ) -> bool {
-    let mark = home.join("installed");
+    let mark = install_dir.join("installed");
     let wanted = std::fs::read(list).expect("it is among the sources");
     if std::fs::read(&mark).is_ok_and(|before| before == wanted) {
         return true;
     }
-    let _ = std::fs::remove_dir_all(home);
-    std::fs::create_dir_all(home).expect("room for a directory");
+    let _ = std::fs::remove_dir_all(install_dir);
+    std::fs::create_dir_all(install_dir).expect("creates the directory");
     let fetched = fetched(name, install());
     if fetched {
-        std::fs::write(mark, wanted).expect("room for a file");
+        std::fs::write(mark, wanted).expect("writes the file");
     }
     fetched
 }
 
-/// Runs a command that must succeed where its tools are.
+/// Runs a build command that must succeed.
 fn build(command: &mut Command) {
     if let Err(error) = run(command) {
         panic!("{command:?}: {error}");
     }
 }
 
-/// Runs a session to its end, with the one restart it asks for.
+/// Runs a session to completion, restarting the server when it requests that.
 fn converse(session: &mut Command, name: &str) {
     let directory = tempfile::tempdir().expect("a temporary directory");
     let port = free_port();
@@ -142,11 +143,12 @@ fn the_official_go_client() {
     converse(&mut Command::new(program), name);
 }
 
-/// Whether there is a protoc, and the protos that come in a package of their own.
+/// Returns whether `protoc` and its well-known protos, which are packaged separately, are
+/// installed.
 fn compiles_protos() -> bool {
     let directory = tempfile::tempdir().expect("a temporary directory");
     let text = "syntax = \"proto3\"; import \"google/protobuf/descriptor.proto\";";
-    std::fs::write(directory.path().join("probe.proto"), text).expect("room for a file");
+    std::fs::write(directory.path().join("probe.proto"), text).expect("writes the file");
     let mut protoc = Command::new("protoc");
     protoc.args(["-o", "/dev/null", "-I", ".", "probe.proto"]);
     run(protoc.current_dir(&directory)).is_ok()
@@ -162,9 +164,9 @@ fn the_etcd_client_crate() {
         );
     }
     let manifest = sources("rust").join("Cargo.toml");
-    let cargo = |verb: &str| {
+    let cargo = |subcommand: &str| {
         let mut command = Command::new(env!("CARGO"));
-        command.args([verb, "--locked", "--manifest-path"]);
+        command.args([subcommand, "--locked", "--manifest-path"]);
         command.arg(&manifest);
         command
     };
@@ -183,16 +185,16 @@ fn python_clients() {
     let Some((major, minor)) = version_of(Path::new("python3"), "--version") else {
         return support::skip(name, "no python3");
     };
-    let home = target().join(format!("python{major}.{minor}"));
+    let install_dir = target().join(format!("python{major}.{minor}"));
     let list = sources("python").join("requirements.txt");
-    let python = home.join("bin/python");
+    let python = install_dir.join("bin/python");
     let install = || {
-        run(Command::new("python3").args(["-m", "venv"]).arg(&home))?;
+        run(Command::new("python3").args(["-m", "venv"]).arg(&install_dir))?;
         let mut pip = Command::new(&python);
         pip.args(["-m", "pip", "install", "-qq", "--requirement"]);
         run(pip.arg(&list))
     };
-    if installed(name, &home, &list, install) {
+    if installed(name, &install_dir, &list, install) {
         let program = sources("python").join("session.py");
         converse(Command::new(&python).arg(program), name);
     }
@@ -204,22 +206,22 @@ fn the_javascript_client() {
     if !runs("node", "--version") || !runs("npm", "--version") {
         return support::skip(name, "no node with npm");
     }
-    let home = target().join("javascript");
+    let install_dir = target().join("javascript");
     let directory = sources("javascript");
     let copy = |file: &str| {
-        std::fs::copy(directory.join(file), home.join(file)).expect("room for a file");
+        std::fs::copy(directory.join(file), install_dir.join(file)).expect("writes the file");
     };
     let install = || {
         copy("package.json");
         copy("package-lock.json");
         let mut npm = Command::new("npm");
         npm.args(["ci", "--ignore-scripts", "--no-audit", "--no-fund"]);
-        run(npm.current_dir(&home))
+        run(npm.current_dir(&install_dir))
     };
-    if installed(name, &home, &directory.join("package-lock.json"), install) {
-        // Modules are found beside the program that wants them.
+    if installed(name, &install_dir, &directory.join("package-lock.json"), install) {
+        // Node resolves modules relative to the script.
         copy("session.js");
-        converse(Command::new("node").arg(home.join("session.js")), name);
+        converse(Command::new("node").arg(install_dir.join("session.js")), name);
     }
 }
 
@@ -232,17 +234,17 @@ fn the_java_client() {
     if !runs("mvn", "--version") {
         return support::skip(name, "no maven");
     }
-    let home = target().join("java");
+    let install_dir = target().join("java");
     let list = sources("java").join("pom.xml");
     let install = || {
         let mut maven = Command::new("mvn");
         maven.args(["--quiet", "--batch-mode", "dependency:copy-dependencies"]);
-        maven.arg(format!("-DoutputDirectory={}", home.display()));
+        maven.arg(format!("-DoutputDirectory={}", install_dir.display()));
         run(maven.arg("--file").arg(&list))
     };
-    if installed(name, &home, &list, install) {
+    if installed(name, &install_dir, &list, install) {
         let mut session = Command::new("java");
-        session.arg("--class-path").arg(home.join("*"));
+        session.arg("--class-path").arg(install_dir.join("*"));
         converse(session.arg(sources("java").join("Session.java")), name);
     }
 }

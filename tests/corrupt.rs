@@ -1,5 +1,5 @@
-//! A member whose state was damaged: the others notice, an alarm says which it is, and nothing more
-//! is written until it is replaced.
+//! Tests of corruption detection: a corrupt member is identified by an alarm, and writes are
+//! rejected until it is replaced.
 
 use crate::support::client::{Client, get};
 use crate::support::group::Group;
@@ -19,9 +19,9 @@ use tokio_stream::wrappers::TcpListenerStream;
 use tonic::Code;
 use tonic::service::Routes;
 
-/// Longer than anything here takes.
+/// Upper bound for any wait in these tests.
 const PATIENCE: Duration = Duration::from_secs(60);
-/// Pause before a condition is looked at again.
+/// Pause between checks of a condition.
 const LOOK_AGAIN: Duration = Duration::from_millis(100);
 const WHOLE: &[u8] = b"what was written";
 const DAMAGED: &[u8] = b"what was misread";
@@ -34,8 +34,8 @@ fn put(key: &str) -> PutRequest {
     }
 }
 
-/// Changes what a member that does not run has stored, behind the back of its store; answers how
-/// many records.
+/// Corrupts the values of a stopped member by writing directly to its LSM trees. Returns the number
+/// of records changed.
 fn damage(directory: &Path) -> usize {
     let trees = ["data", "data/appended"];
     trees
@@ -46,18 +46,18 @@ fn damage(directory: &Path) -> usize {
 
 fn damage_tree(directory: &Path) -> usize {
     let seqno = SequenceNumberCounter::default();
-    // As the member has it: it opens as nothing else.
+    // The tree only opens with the configuration that the member uses.
     let config = Config::new(directory, seqno.clone(), seqno.clone())
         .with_kv_separation(Some(KvSeparationOptions::default()));
-    let tree = config.open().expect("nobody has it open");
+    let tree = config.open().expect("the member is stopped");
     seqno.fetch_max(tree.get_highest_seqno().map_or(0, |last| last + 1));
     let mut damaged = Vec::new();
     for item in tree.iter(SeqNo::MAX, None) {
         let (key, record) = item.into_inner().expect("it can be read");
-        let place = record.windows(WHOLE.len()).position(|part| part == WHOLE);
-        if let Some(place) = place {
+        let index = record.windows(WHOLE.len()).position(|part| part == WHOLE);
+        if let Some(index) = index {
             let mut record = record.to_vec();
-            record[place..place + DAMAGED.len()].copy_from_slice(DAMAGED);
+            record[index..index + DAMAGED.len()].copy_from_slice(DAMAGED);
             damaged.push((key, record));
         }
     }
@@ -89,17 +89,18 @@ async fn raised(client: &Client) -> Vec<AlarmMember> {
         .expect("an alarm")
 }
 
-/// A group of three with three keys; one of its members is stopped and damaged.
+/// Starts three members and writes three keys, then stops and corrupts a follower. Returns the
+/// cluster and the follower's index and id.
 async fn damaged_group(flags: &[&str]) -> (Group, usize, u64) {
-    let mut group = Group::new(3, flags);
-    group.start_all();
-    let client = group.client(0).await;
+    let mut cluster = Group::new(3, flags);
+    cluster.start_all();
+    let client = cluster.client(0).await;
     for key in ["a", "b", "c"] {
         client.kv.clone().put(put(key)).await.expect("put");
     }
-    let leader = group.leader(&[0, 1, 2]).await;
+    let leader = cluster.leader(&[0, 1, 2]).await;
     let victim = (leader + 1) % 3;
-    let at_victim = group.client(victim).await;
+    let at_victim = cluster.client(victim).await;
     let everything = RangeRequest {
         key: "\0".into(),
         range_end: "\0".into(),
@@ -111,19 +112,19 @@ async fn damaged_group(flags: &[&str]) -> (Group, usize, u64) {
         .into_inner()
         .header
         .map_or(0, |header| header.member_id);
-    assert!(group.server(victim).terminate().success());
-    // Each key, and its history.
-    assert!(damage(group.directory(victim)) >= 6);
-    (group, victim, id)
+    assert!(cluster.server(victim).terminate().success());
+    // Each key has a current record and a history record.
+    assert!(damage(cluster.directory(victim)) >= 6);
+    (cluster, victim, id)
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_damaged_member_raises_the_alarm_and_ends_writing() {
-    let (mut group, victim, id) = damaged_group(&["--corrupt-check-time=500ms"]).await;
+async fn corrupt_member_raises_an_alarm_that_blocks_writes() {
+    let (mut cluster, victim, id) = damaged_group(&["--corrupt-check-time=500ms"]).await;
     let other = (victim + 1) % 3;
-    let client = group.client(other).await;
+    let client = cluster.client(other).await;
     assert!(alarms(&client).await.is_empty());
-    group.start(victim);
+    cluster.start(victim);
     let raised = raised(&client).await;
     let expected = AlarmMember {
         member_id: id,
@@ -133,14 +134,14 @@ async fn a_damaged_member_raises_the_alarm_and_ends_writing() {
     let refused = client.kv.clone().put(put("d")).await.expect_err("refused");
     assert_eq!(refused.code(), Code::DataLoss);
     assert_eq!(refused.message(), "etcdserver: corrupt cluster");
-    let port = group.server(other).port();
+    let port = cluster.server(other).port();
     let health = get(port, "/health").await;
     assert!(health.contains("ALARM CORRUPT"), "{health}");
     let ready = get(port, "/readyz").await;
     assert!(ready.contains("[-]data_corruption failed"), "{ready}");
 
-    // Replaced, it has what the others have, and no alarm comes back.
-    group.wipe(victim);
+    // The replacement gets its data from the other members, so the alarm stays cleared.
+    cluster.wipe(victim);
     let cleared = AlarmRequest {
         action: alarm_request::AlarmAction::Deactivate.into(),
         member_id: id,
@@ -152,31 +153,31 @@ async fn a_damaged_member_raises_the_alarm_and_ends_writing() {
         .alarm(cleared)
         .await
         .expect("cleared");
-    group.add_anew(victim).await;
-    let command = group.joining(victim);
-    group.start_as(victim, command);
-    drop(group.client(victim).await);
+    cluster.add_anew(victim).await;
+    let command = cluster.joining(victim);
+    cluster.start_as(victim, command);
+    drop(cluster.client(victim).await);
     client.kv.clone().put(put("d")).await.expect("put");
     assert!(alarms(&client).await.is_empty());
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_damaged_member_does_not_start_to_serve() {
-    let (mut group, victim, _) = damaged_group(&["--initial-corrupt-check"]).await;
-    // It may end before anybody has seen that it listens.
-    let port = group.server(victim).port();
-    let mut server = Server::run(group.command(victim), ([127, 0, 0, 1], port).into());
+async fn corrupt_member_fails_the_initial_check() {
+    let (mut cluster, victim, _) = damaged_group(&["--initial-corrupt-check"]).await;
+    // Do not wait for the port, because the member may exit first.
+    let port = cluster.server(victim).port();
+    let mut server = Server::run(cluster.command(victim), ([127, 0, 0, 1], port).into());
     assert!(!server.wait_exit().success());
     let log = server.log();
     assert!(log.contains("found data inconsistency with peers"), "{log}");
-    let client = group.client((victim + 1) % 3).await;
+    let client = cluster.client((victim + 1) % 3).await;
     client.kv.clone().put(put("d")).await.expect("put");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_member_can_be_stopped_while_it_is_compared() {
-    let mut group = Group::new(3, &["--initial-corrupt-check"]);
-    // The third member never says what it holds.
+async fn member_can_stop_during_the_initial_check() {
+    let mut cluster = Group::new(3, &["--initial-corrupt-check"]);
+    // The third member is a stub that never responds to hash requests.
     let asked = Arc::new(Semaphore::new(0));
     let counted = asked.clone();
     let hash = move || {
@@ -184,28 +185,29 @@ async fn a_member_can_be_stopped_while_it_is_compared() {
         pending::<()>()
     };
     let routes = Router::new().route("/kvtool.raft.v1.Raft/Hash", post(hash));
-    let address = group.peer_url(2).trim_start_matches("http://");
+    let address = cluster.peer_url(2).trim_start_matches("http://");
     let listener = TcpListener::bind(address).await.expect("a free port");
     let serving = tonic::transport::Server::builder().add_routes(Routes::from(routes));
     tokio::spawn(serving.serve_with_incoming(TcpListenerStream::new(listener)));
-    group.start(0);
-    group.start(1);
+    cluster.start(0);
+    cluster.start(1);
     let both_wait = tokio::time::timeout(PATIENCE, asked.acquire_many(2)).await;
-    assert!(both_wait.is_ok(), "they do not ask");
-    assert!(group.server(0).terminate().success());
+    assert!(both_wait.is_ok(), "the members did not request a hash");
+    assert!(cluster.server(0).terminate().success());
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_damaged_member_is_noticed_after_a_compaction() {
+async fn corrupt_member_is_detected_after_a_compaction() {
     let flags = [
         "--compact-hash-check-enabled",
         "--compact-hash-check-time=500ms",
     ];
-    let (mut group, victim, id) = damaged_group(&flags).await;
-    group.start(victim);
-    // Members are compared a few times after a compaction: all must serve by then.
-    keyspace::revision(&group.client(victim).await).await;
-    let client = group.client((victim + 1) % 3).await;
+    let (mut cluster, victim, id) = damaged_group(&flags).await;
+    cluster.start(victim);
+    // Hashes are compared only a few times after a compaction, so all members must be serving
+    // first.
+    keyspace::revision(&cluster.client(victim).await).await;
+    let client = cluster.client((victim + 1) % 3).await;
     let compaction = CompactionRequest {
         revision: 2,
         physical: false,

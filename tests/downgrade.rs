@@ -1,4 +1,4 @@
-//! Downgrades: the same calls to kvtool and, where one is found, to a real etcd.
+//! Sends the same downgrade calls to kvtool and, if one is installed, a real etcd.
 
 use crate::support::client::{Client, get};
 use crate::support::server::{Etcd, Program, Server};
@@ -8,7 +8,7 @@ use kvtool::pb::etcdserverpb::*;
 use std::path::Path;
 use std::time::{Duration, Instant};
 
-/// How long an etcd may take until it knows the version of its cluster.
+/// Timeout for etcd to determine its cluster version.
 const PATIENCE: Duration = Duration::from_secs(20);
 const PAUSE: Duration = Duration::from_millis(100);
 
@@ -18,10 +18,10 @@ async fn said(client: &mut Client, action: DowngradeAction, version: &str) -> St
         version: version.to_owned(),
     };
     match client.maintenance.downgrade(request).await {
-        Ok(answer) => {
-            let answer = answer.into_inner();
-            let header = answer.header.expect("it has one");
-            format!("{} at revision {}", answer.version, header.revision)
+        Ok(response) => {
+            let response = response.into_inner();
+            let header = response.header.expect("it has one");
+            format!("{} at revision {}", response.version, header.revision)
         }
         Err(status) => format!("{:?} {}", status.code(), status.message()),
     }
@@ -35,24 +35,25 @@ async fn shown(client: &mut Client) -> String {
     )
 }
 
-/// What is told of the cluster's version once that is the one wanted: etcd takes seconds.
+/// Waits until the cluster version is `wanted`, which takes etcd a few seconds, and returns the
+/// reported storage versions.
 async fn lowered(server: &Server, client: &mut Client, wanted: &str) -> String {
     let deadline = Instant::now() + PATIENCE;
     loop {
         let status = client.maintenance.status(StatusRequest {}).await;
         let stored = status.expect("a status").into_inner().storage_version;
-        let told = get(server.port(), "/version").await;
-        let (_, told) = told.split_once("\r\n\r\n").expect("a body");
-        let told: serde_json::Value = serde_json::from_str(told).expect("JSON");
-        if stored == wanted && told["etcdcluster"] == wanted {
-            return format!("{stored} {}", told["storage"]);
+        let versions = get(server.port(), "/version").await;
+        let (_, versions) = versions.split_once("\r\n\r\n").expect("a body");
+        let versions: serde_json::Value = serde_json::from_str(versions).expect("JSON");
+        if stored == wanted && versions["etcdcluster"] == wanted {
+            return format!("{stored} {}", versions["storage"]);
         }
-        assert!(Instant::now() < deadline, "{stored} {told}");
+        assert!(Instant::now() < deadline, "{stored} {versions}");
         tokio::time::sleep(PAUSE).await;
     }
 }
 
-/// Everything that is said, in order.
+/// Runs the whole sequence of calls and returns their results in order.
 async fn all(program: &Program, directory: &Path) -> Vec<String> {
     use DowngradeAction::{Cancel, Enable, Validate};
     let server = Server::start(program, directory, &[]);
@@ -88,7 +89,7 @@ async fn all(program: &Program, directory: &Path) -> Vec<String> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 1)]
-async fn a_downgrade_is_begun_and_cancelled_as_with_etcd() {
+async fn downgrade_enable_and_cancel_match_etcd() {
     let directory = tempfile::tempdir().expect("a temporary directory");
     let found = all(&Program::Kvtool, &directory.path().join("kvtool")).await;
     assert_eq!(
@@ -105,7 +106,7 @@ async fn a_downgrade_is_begun_and_cancelled_as_with_etcd() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 1)]
-async fn a_downgrade_is_remembered() {
+async fn downgrade_survives_a_restart() {
     let directory = tempfile::tempdir().expect("a temporary directory");
     for store in ["raft", "local"] {
         let path = directory.path().join(store);

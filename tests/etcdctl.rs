@@ -1,9 +1,9 @@
-//! A session with etcdctl, on kvtool and on a real etcd: the same script prints the same.
+//! Runs an etcdctl script against kvtool and a real etcd, which must produce the same output.
 //!
-//! - `KVTOOL_TEST_ETCDCTL`: the etcdctl (default: `etcdctl37` and `etcdctl`, as found).
-//! - `KVTOOL_TEST_ETCD`: the etcd to compare with; without one, only what the script itself
-//!   expects is checked.
-//! - `KVTOOL_TEST_LONG=1`: `check perf` too, which takes a minute.
+//! - `KVTOOL_TEST_ETCDCTL`: the etcdctl binary (default: `etcdctl37` and `etcdctl`, if installed).
+//! - `KVTOOL_TEST_ETCD`: the etcd to compare with. Without one, only the script's own expectations
+//!   are checked.
+//! - `KVTOOL_TEST_LONG=1`: also run `check perf`, which takes a minute.
 
 use crate::support;
 use crate::support::client::Client;
@@ -16,29 +16,29 @@ use std::process::{Command, Stdio};
 use std::sync::mpsc;
 use std::time::Duration;
 
-/// How long one command may take.
+/// Timeout for one command.
 const PATIENCE: Duration = Duration::from_secs(20);
 
-/// What a step must print, whatever the server is.
+/// The expected output of a step on any server.
 enum Expect {
-    /// Exactly this, on the standard output.
+    /// Exactly this text on stdout.
     Prints(&'static str),
-    /// This among it, on either output.
+    /// This text somewhere in stdout or stderr.
     Says(&'static str),
-    /// Whatever a real etcd answers.
+    /// The same output as with a real etcd.
     Same,
-    /// Success; the output names times or sizes.
+    /// Success only, because the output contains times or sizes.
     Succeeds,
-    /// That many lines, after which the command is stopped.
+    /// This many lines, after which the command is killed.
     Lines(usize),
 }
 use Expect::*;
 
-/// One command: its arguments, its standard input, what is expected.
+/// A command's arguments, its stdin and its expected output.
 type Step = (&'static str, &'static str, Expect);
 
 const SCRIPT: &[Step] = &[
-    // Writing and reading, every flag.
+    // Puts and gets, with every flag.
     ("put foo bar", "", Prints("OK\n")),
     ("get foo", "", Prints("foo\nbar\n")),
     ("put foo bar2 --prev-kv", "", Prints("OK\nfoo\nbar\n")),
@@ -212,7 +212,7 @@ const SCRIPT: &[Step] = &[
     ("get foo --prefix -w json", "", Same),
 ];
 
-/// One server, and what its outputs name that other servers name differently.
+/// A session with one server, and the server-specific values to mask in its output.
 struct Session<'a> {
     etcdctl: &'a Path,
     endpoint: String,
@@ -256,7 +256,8 @@ impl<'a> Session<'a> {
         command
     }
 
-    /// Runs a step: what it printed and whether it succeeded, with all names masked.
+    /// Runs a step and returns its output and any failure status, with server-specific values
+    /// masked.
     fn run(&mut self, step: &Step) -> String {
         let (arguments, input, expect) = step;
         let mut command = self.command(arguments);
@@ -281,13 +282,13 @@ impl<'a> Session<'a> {
             (output.stdout, stderr)
         };
         let stdout = if arguments.contains("-w protobuf") {
-            let mut answer = RangeResponse::decode(&stdout[..]).expect("is a range answer");
-            for kv in &mut answer.kvs {
+            let mut response = RangeResponse::decode(&stdout[..]).expect("is a range response");
+            for kv in &mut response.kvs {
                 assert!(!kv.key.is_empty());
             }
-            let header = answer.header.as_mut().expect("has a header");
+            let header = response.header.as_mut().expect("has a header");
             (header.cluster_id, header.member_id, header.raft_term) = (0, 0, 0);
-            format!("{answer:#?}")
+            format!("{response:#?}")
         } else {
             String::from_utf8_lossy(&stdout).into_owned()
         };
@@ -323,7 +324,7 @@ impl<'a> Session<'a> {
     }
 }
 
-/// The message of an error, without the time and place that etcdctl logs with it.
+/// Returns stderr without etcdctl's JSON log lines, which contain times and source locations.
 fn error_text(stderr: &str) -> String {
     let lines = stderr.lines().filter(|line| !line.starts_with('{'));
     Vec::from_iter(lines).join("\n")
@@ -368,19 +369,19 @@ fn etcdctls() -> Vec<PathBuf> {
 }
 
 #[tokio::test]
-async fn the_script_prints_the_same_on_a_real_etcd() {
+async fn script_output_matches_etcd() {
     match etcdctls().first() {
         Some(etcdctl) => compare(etcdctl).await,
         None => support::skip("etcdctl", "no etcdctl; set KVTOOL_TEST_ETCDCTL"),
     }
 }
 
-/// It may be older.
+/// The second etcdctl may be an older version.
 #[tokio::test]
-async fn the_script_prints_the_same_by_another_etcdctl() {
+async fn script_output_matches_etcd_with_a_second_etcdctl() {
     match etcdctls().get(1) {
         Some(etcdctl) => compare(etcdctl).await,
-        None => support::skip("another etcdctl", "there are not two"),
+        None => support::skip("another etcdctl", "no second etcdctl"),
     }
 }
 
@@ -424,7 +425,7 @@ async fn compare(etcdctl: &Path) {
     );
 }
 
-/// Runs of `check perf`, which measures the disk and whatever else the machine does, too.
+/// Attempts at `check perf`, whose result also depends on the disk and on other load.
 const PERF_ATTEMPTS: usize = 3;
 
 #[tokio::test]

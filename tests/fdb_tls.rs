@@ -1,5 +1,5 @@
-//! A FoundationDB cluster that speaks nothing but TLS, served by processes with the right
-//! certificates, with none, with others, with rules for them and with files that are not there.
+//! Tests connecting to a TLS-only FoundationDB cluster with valid, missing and untrusted
+//! certificates, peer verification rules and nonexistent files.
 
 use crate::support::authority::Authority;
 use crate::support::client::Client;
@@ -10,11 +10,11 @@ use std::ffi::OsString;
 use std::process::{Command, Output};
 use std::time::{Duration, Instant};
 
-/// A server that cannot reach its cluster gives up before this: five seconds of asking, and as
-/// many again for a machine that is busy.
+/// Time within which a server must give up on an unreachable cluster: its 5 s timeout, plus 5 s for
+/// a busy machine.
 const REFUSAL: Duration = Duration::from_secs(10);
 
-/// `kvtool serve` on a cluster, with flags for its TLS.
+/// Returns a `kvtool serve` command for `cluster` with the given TLS flags.
 fn serve(cluster: &Cluster, port: u16, tls: &[OsString]) -> Command {
     let mut command = Command::new(env!("CARGO_BIN_EXE_kvtool"));
     command.args(["serve", "--listen-client-urls"]);
@@ -27,7 +27,7 @@ fn serve(cluster: &Cluster, port: u16, tls: &[OsString]) -> Command {
     command
 }
 
-/// What a server says that ends by itself.
+/// Runs a server that must fail at startup, and returns its exit code and error message.
 fn refusal(cluster: &Cluster, tls: &[OsString]) -> (Option<i32>, String) {
     let begin = Instant::now();
     let Output { status, stderr, .. } = serve(cluster, free_port(), tls)
@@ -35,13 +35,13 @@ fn refusal(cluster: &Cluster, tls: &[OsString]) -> (Option<i32>, String) {
         .expect("it was built");
     assert!(begin.elapsed() < REFUSAL, "{:?}", begin.elapsed());
     let text = String::from_utf8_lossy(&stderr).into_owned();
-    // It may log before; the sentence is the last line, and says it all.
-    let sentence = text.lines().last().unwrap_or_default().to_owned();
-    (status.code(), sentence)
+    // The error message is the last line, after any log output.
+    let message = text.lines().last().unwrap_or_default().to_owned();
+    (status.code(), message)
 }
 
 #[tokio::test]
-async fn a_cluster_behind_tls_is_served_with_its_certificates_and_with_no_others() {
+async fn tls_cluster_is_reachable_only_with_valid_certificates() {
     let directories = [(); 2].map(|()| tempfile::tempdir().expect("a temporary directory"));
     let own = Authority::new().issue_files(directories[0].path());
     let foreign = Authority::new().issue_files(directories[1].path());
@@ -49,7 +49,7 @@ async fn a_cluster_behind_tls_is_served_with_its_certificates_and_with_no_others
         return;
     };
 
-    // The right files, and a rule for who has signed the cluster's certificate.
+    // Valid files, plus a rule for the issuer of the cluster's certificate.
     let signed_by = |name: &str| {
         let mut flags = own.flags("fdb-");
         flags.push(format!("--fdb-tls-verify-peers=I.CN={name}").into());
@@ -64,11 +64,11 @@ async fn a_cluster_behind_tls_is_served_with_its_certificates_and_with_no_others
             key: "over TLS".into(),
             ..PutRequest::default()
         };
-        client.kv.put(put).await.expect("it is answered");
+        client.kv.put(put).await.expect("a response");
         assert!(server.terminate().success());
     }
 
-    // What FoundationDB itself makes of a certificate it cannot trust is silence.
+    // FoundationDB reports no error for an untrusted certificate. The connection just times out.
     let silence = "did not answer in 5 s: check that it runs, that its addresses can be reached, \
                    its TLS settings,";
     let unknown_client = Tls {
@@ -79,7 +79,7 @@ async fn a_cluster_behind_tls_is_served_with_its_certificates_and_with_no_others
         authority: foreign.authority.clone(),
         ..own.clone()
     };
-    // All at once, for each of them waits.
+    // Run the cases in parallel, because each waits for the timeout.
     std::thread::scope(|scope| {
         for (case, tls) in [
             ("no certificates", Vec::new()),
@@ -90,9 +90,9 @@ async fn a_cluster_behind_tls_is_served_with_its_certificates_and_with_no_others
         ] {
             let cluster = &cluster;
             scope.spawn(move || {
-                let (code, sentence) = refusal(cluster, &tls);
-                assert!(sentence.contains(silence), "{case}: {sentence}");
-                assert_eq!(code, Some(3), "{case}: {sentence}");
+                let (code, message) = refusal(cluster, &tls);
+                assert!(message.contains(silence), "{case}: {message}");
+                assert_eq!(code, Some(3), "{case}: {message}");
             });
         }
     });
@@ -101,9 +101,9 @@ async fn a_cluster_behind_tls_is_served_with_its_certificates_and_with_no_others
         key: directories[0].path().join("none.pem"),
         ..own
     };
-    let (code, sentence) = refusal(&cluster, &missing.flags("fdb-"));
+    let (code, message) = refusal(&cluster, &missing.flags("fdb-"));
     let names_it = "--fdb-tls-key-file ";
     let says_why = "none.pem cannot be read (No such file or directory";
-    assert!(sentence.contains(names_it) && sentence.contains(says_why));
-    assert_eq!(code, Some(1), "{sentence}");
+    assert!(message.contains(names_it) && message.contains(says_why));
+    assert_eq!(code, Some(1), "{message}");
 }

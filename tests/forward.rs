@@ -1,7 +1,7 @@
-//! Several kvtool processes on one FoundationDB cluster, which hand their writes to the one that
-//! leads; the leader is killed, frozen or stopped under load.
+//! Tests several kvtool processes on one FoundationDB cluster that forward their writes to the
+//! leader, which is killed, frozen or stopped under load.
 //!
-//! - `KVTOOL_FORWARD_ROUNDS`: how often.
+//! - `KVTOOL_FORWARD_ROUNDS`: the number of faults to inject.
 
 use crate::support;
 use crate::support::client::{Client, get};
@@ -17,28 +17,28 @@ use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
 use tonic::Code;
 
-/// Rounds of a run nobody asked more of.
+/// Default number of faults.
 const DEFAULT_ROUNDS: usize = 4;
-/// Writers of each server.
+/// Writers per server.
 const WRITERS: usize = 8;
-/// Longer than anything here takes that ends.
+/// Upper bound for any wait in these tests.
 const PATIENCE: Duration = Duration::from_secs(60);
 
-/// A server that names no leader, or an old one, is asked again after this long.
+/// Pause before polling a server again that reports no leader, or an outdated one.
 const ELECTION_LOOK: Duration = Duration::from_millis(100);
 
-/// What happens to a leader.
+/// A fault injected into the leader.
 #[derive(Debug, Clone, Copy)]
 enum Blow {
     /// `kill -9`.
     Kill,
-    /// Frozen until another leads, then thawed.
+    /// Frozen until another server is the leader, then resumed.
     Freeze,
-    /// Asked to stop.
+    /// `SIGTERM`.
     Stop,
 }
 
-/// Servers of one instance of a cluster.
+/// Servers that share one instance.
 struct Servers {
     instance: String,
     running: Vec<Option<Server>>,
@@ -78,9 +78,9 @@ impl Servers {
             .expect("connects")
     }
 
-    /// Which server leads, as a server says; waits until that one serves.
-    async fn leader(&self, asked: usize) -> Option<usize> {
-        let mut client = self.client(asked).await;
+    /// Returns the leader according to server `via`, waiting until that server is ready.
+    async fn leader(&self, via: usize) -> Option<usize> {
+        let mut client = self.client(via).await;
         let status = client.maintenance.status(StatusRequest {}).await.ok()?;
         let leader = status.into_inner().leader;
         let list = client.cluster.member_list(MemberListRequest::default());
@@ -90,11 +90,11 @@ impl Servers {
         name.strip_prefix('s')?.parse().ok()
     }
 
-    /// Waits until a server knows one that leads, and that `is_wanted`.
-    async fn led_by(&self, asked: usize, is_wanted: impl Fn(usize) -> bool) -> Option<usize> {
+    /// Waits until server `via` reports a leader that satisfies `is_wanted`.
+    async fn led_by(&self, via: usize, is_wanted: impl Fn(usize) -> bool) -> Option<usize> {
         let found = async {
             loop {
-                match self.leader(asked).await {
+                match self.leader(via).await {
                     Some(leader) if is_wanted(leader) => return leader,
                     _ => tokio::time::sleep(ELECTION_LOOK).await,
                 }
@@ -103,7 +103,7 @@ impl Servers {
         tokio::time::timeout(PATIENCE, found).await.ok()
     }
 
-    /// Writes that one of them has handed to another and that were answered there.
+    /// Returns the number of forwarded writes that got a response, over all servers.
     async fn forwarded(&self) -> f64 {
         let counter = "kvtool_forwarded_requests_total{outcome=\"answered\"} ";
         let mut total = 0.0;
@@ -124,20 +124,20 @@ impl Servers {
     }
 }
 
-/// What one writer was told.
+/// The results of one writer.
 #[derive(Default)]
 struct Written {
-    /// Each key, and the revision; `None` is an outcome that is not known.
+    /// Each key with its revision, or `None` if the outcome is unknown.
     keys: Vec<(String, Option<i64>)>,
     longest: Duration,
 }
 
-/// Writes keys of its own, each once, until it is told to end.
+/// Writes unique keys, each once, until `ended` is set.
 async fn write(
     name: String,
     endpoint: String,
     ended: Arc<AtomicBool>,
-    answered: Arc<AtomicUsize>,
+    completed: Arc<AtomicUsize>,
 ) -> Written {
     let mut written = Written::default();
     let mut client = None;
@@ -159,11 +159,11 @@ async fn write(
         };
         let begin = Instant::now();
         match connected.kv.put(request).await {
-            Ok(answer) => {
-                let revision = answer.into_inner().header.expect("a header").revision;
+            Ok(response) => {
+                let revision = response.into_inner().header.expect("a header").revision;
                 written.keys.push((key, Some(revision)));
                 written.longest = written.longest.max(begin.elapsed());
-                answered.fetch_add(1, Ordering::Relaxed);
+                completed.fetch_add(1, Ordering::Relaxed);
             }
             Err(status) => {
                 let codes = [
@@ -181,7 +181,7 @@ async fn write(
     written
 }
 
-/// All events so far: the revision of each key.
+/// Replays all events so far and returns the revision of each key.
 async fn events(mut client: Client) -> HashMap<String, i64> {
     let everything = RangeRequest {
         key: vec![0].into(),
@@ -201,15 +201,15 @@ async fn events(mut client: Client) -> HashMap<String, i64> {
         request_union: Some(RequestUnion::CreateRequest(create)),
     };
     let (requests, receiver) = tokio::sync::mpsc::channel(1);
-    requests.send(request).await.expect("the receiver is here");
+    requests.send(request).await.expect("the receiver is alive");
     let receiver = tokio_stream::wrappers::ReceiverStream::new(receiver);
-    let answers = client.watch.watch(receiver).await.expect("watches");
-    let mut answers = answers.into_inner();
+    let responses = client.watch.watch(receiver).await.expect("watches");
+    let mut responses = responses.into_inner();
     let (mut found, mut last) = (HashMap::new(), 1);
     while last < newest {
-        let answer = tokio::time::timeout(PATIENCE, answers.message()).await;
-        let answer = answer.expect("in time").expect("watches").expect("goes on");
-        for event in answer.events {
+        let response = tokio::time::timeout(PATIENCE, responses.message()).await;
+        let response = response.expect("in time").expect("watches").expect("goes on");
+        for event in response.events {
             let kv = event.kv.expect("a key");
             assert_eq!(kv.mod_revision, last + 1, "revisions are dense");
             assert_eq!(kv.version, 1, "{kv:?} was written again");
@@ -221,7 +221,7 @@ async fn events(mut client: Client) -> HashMap<String, i64> {
     found
 }
 
-async fn run(instance: &str, count: usize, blows: &[Blow]) {
+async fn run(instance: &str, count: usize, faults: &[Blow]) {
     let Some(cluster) = Cluster::get(instance) else {
         return;
     };
@@ -232,7 +232,7 @@ async fn run(instance: &str, count: usize, blows: &[Blow]) {
     ));
     let mut servers = Servers::start(cluster, instance, count);
     let ended = Arc::new(AtomicBool::new(false));
-    let answered = Arc::new(AtomicUsize::new(0));
+    let completed = Arc::new(AtomicUsize::new(0));
     let mut writers = Vec::new();
     for number in 0..count * WRITERS {
         let endpoint = servers.endpoint(number % count);
@@ -241,22 +241,22 @@ async fn run(instance: &str, count: usize, blows: &[Blow]) {
             name,
             endpoint,
             ended.clone(),
-            answered.clone(),
+            completed.clone(),
         )));
     }
     for round in 0..rounds {
-        let enough = answered.load(Ordering::Relaxed) + random.between(200, 2000) as usize;
+        let enough = completed.load(Ordering::Relaxed) + random.between(200, 2000) as usize;
         let done = tokio::time::timeout(PATIENCE, async {
-            while answered.load(Ordering::Relaxed) < enough {
+            while completed.load(Ordering::Relaxed) < enough {
                 tokio::time::sleep(Duration::from_millis(5)).await;
             }
         });
         done.await.expect("the writers go on");
-        let asked = random.below(count as u64) as usize;
-        let leader = servers.led_by(asked, |_| true).await;
-        let leader = leader.expect("somebody leads");
-        let blow = random.pick(blows);
-        match blow {
+        let via = random.below(count as u64) as usize;
+        let leader = servers.led_by(via, |_| true).await;
+        let leader = leader.expect("a leader is elected");
+        let fault = random.pick(faults);
+        match fault {
             Blow::Kill => servers.running[leader].as_mut().expect("it runs").kill(),
             Blow::Stop => {
                 let status = servers.running[leader]
@@ -270,11 +270,11 @@ async fn run(instance: &str, count: usize, blows: &[Blow]) {
                 let other = (leader + 1) % count;
                 let noticed = servers.led_by(other, |found| found != leader).await;
                 servers.signal(leader, "CONT");
-                noticed.expect("another leads");
+                noticed.expect("another server becomes the leader");
             }
         }
-        support::note(instance, &format!("round {round}: {blow:?} of s{leader}"));
-        if !matches!(blow, Blow::Freeze) {
+        support::note(instance, &format!("round {round}: {fault:?} of s{leader}"));
+        if !matches!(fault, Blow::Freeze) {
             servers.start_one(leader);
         }
     }
@@ -284,25 +284,25 @@ async fn run(instance: &str, count: usize, blows: &[Blow]) {
             tokio::time::sleep(ELECTION_LOOK).await;
         }
     });
-    resumed.await.expect("writes go to the one that leads");
+    resumed.await.expect("writes are forwarded to the leader");
     ended.store(true, Ordering::Relaxed);
     let mut written = Vec::new();
     let mut longest = Duration::ZERO;
     for writer in writers {
-        let told = writer.await.expect("writers do not panic");
-        longest = longest.max(told.longest);
-        written.extend(told.keys);
+        let result = writer.await.expect("writers do not panic");
+        longest = longest.max(result.longest);
+        written.extend(result.keys);
     }
-    let unknown = written.iter().filter(|(_, told)| told.is_none()).count();
-    let asked = HashSet::<_>::from_iter(written.iter().map(|(key, _)| key.clone()));
+    let unknown = written.iter().filter(|(_, result)| result.is_none()).count();
+    let via = HashSet::<_>::from_iter(written.iter().map(|(key, _)| key.clone()));
     for number in 0..count {
         let found = events(servers.client(number).await).await;
-        for (key, told) in &written {
-            if let Some(told) = told {
-                assert_eq!(found.get(key), Some(told), "{key}");
+        for (key, result) in &written {
+            if let Some(result) = result {
+                assert_eq!(found.get(key), Some(result), "{key}");
             }
         }
-        assert!(found.keys().all(|key| asked.contains(key)));
+        assert!(found.keys().all(|key| via.contains(key)));
     }
     let total = written.len();
     support::note(
@@ -313,12 +313,12 @@ async fn run(instance: &str, count: usize, blows: &[Blow]) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn two_servers_go_on_when_the_one_that_leads_is_killed() {
+async fn two_servers_survive_a_killed_leader() {
     run("forward two", 2, &[Blow::Kill]).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn three_servers_go_on_whatever_becomes_of_the_one_that_leads() {
+async fn three_servers_survive_a_killed_frozen_or_stopped_leader() {
     run("forward three", 3, &[Blow::Kill, Blow::Freeze, Blow::Stop]).await;
 }
 
@@ -328,10 +328,10 @@ async fn all_servers_are_members() {
         return;
     };
     let mut servers = Servers::start(cluster, "forward members", 3);
-    // A server listens before it has opened the instance, and answers when it has.
+    // A server listens before it has opened the instance, but responds only afterwards.
     for number in 0..3 {
         let leader = servers.led_by(number, |_| true).await;
-        leader.expect("somebody leads");
+        leader.expect("a leader is elected");
     }
     for number in 0..3 {
         let mut client = servers.client(number).await;
@@ -352,6 +352,6 @@ async fn all_servers_are_members() {
     servers.running[0].as_mut().expect("it runs").kill();
     let mut client = servers.client(1).await;
     let list = client.cluster.member_list(MemberListRequest::default());
-    // It may come back.
+    // A killed server stays listed, because it may come back.
     assert_eq!(list.await.expect("lists").into_inner().members.len(), 2);
 }

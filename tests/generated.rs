@@ -1,6 +1,6 @@
-//! The committed completions and man pages are those of the current command line.
+//! Checks that the committed completions and man pages match the current command line.
 //!
-//! `KVTOOL_REGENERATE=1 cargo test generated::` writes them anew.
+//! `KVTOOL_REGENERATE=1 cargo test generated::` regenerates them.
 
 use std::{collections::BTreeSet, fs, path::Path};
 
@@ -19,8 +19,8 @@ fn completions_and_man_pages_are_up_to_date() {
         }
         assert!(
             fs::read(&path).is_ok_and(|committed| committed == content),
-            "{name} is not what the command line says now: \
-             run KVTOOL_REGENERATE=1 cargo test generated:: and commit the result"
+            "{name} is out of date: run KVTOOL_REGENERATE=1 cargo test generated:: and \
+             commit the result"
         );
         known.insert(name);
     }
@@ -33,7 +33,7 @@ fn completions_and_man_pages_are_up_to_date() {
             }
             assert!(
                 known.contains(&name),
-                "{name} belongs to no verb: remove it"
+                "{name} belongs to no subcommand: remove it"
             );
         }
     }

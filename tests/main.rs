@@ -1,6 +1,6 @@
-//! Tests of the real binary: `README.md` beside this file says what each module does.
+//! Integration tests of the real binary. `tests/README.md` describes each module.
 //!
-//! They are one program, because to link one for each took longer than most of them run.
+//! They form one test binary because linking one per module took longer than most of them run.
 
 mod api;
 mod auth;

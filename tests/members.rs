@@ -1,4 +1,5 @@
-//! Members of a group as processes: they are added, promoted, moved, removed and lost.
+//! Tests Raft membership with real processes: adding, promoting, updating, removing and losing
+//! members.
 #![allow(clippy::unwrap_used)]
 
 use crate::support::client::{Client, get};
@@ -14,11 +15,11 @@ use std::process::{Command, Output};
 use std::time::{Duration, Instant};
 use tonic::{Code, Status};
 
-/// Longer than anything here takes.
+/// Upper bound for any wait in these tests.
 const PATIENCE: Duration = Duration::from_secs(30);
 const NAMES: [&str; 3] = ["a", "b", "c"];
 
-/// A group on loopback.
+/// A three-member cluster on loopback.
 struct Group {
     root: tempfile::TempDir,
     flags: &'static [&'static str],
@@ -28,36 +29,36 @@ struct Group {
 }
 
 impl Group {
-    /// Three members, all with these flags besides.
+    /// Starts three members with additional `flags`.
     fn start(flags: &'static [&'static str]) -> Self {
         let ports = || std::array::from_fn::<u16, 3, _>(|_| free_port());
         let root = tempfile::tempdir().unwrap();
         let mut peer_urls = ports().map(|port| format!("http://127.0.0.1:{port}"));
-        // Members of one machine may do without ports.
+        // Members on the same machine can use Unix sockets.
         peer_urls[2] = format!("unix://{}", root.path().join("c.sock").display());
-        let mut group = Self {
+        let mut cluster = Self {
             root,
             flags,
             client_ports: ports(),
             peer_urls,
             servers: [None, None, None],
         };
-        (0..3).for_each(|member| group.open(member, "new"));
-        group.wait(|group| {
-            let rows = group.members();
+        (0..3).for_each(|member| cluster.open(member, "new"));
+        cluster.wait(|cluster| {
+            let rows = cluster.members();
             rows.len() == 3 && rows.iter().all(|row| !list(&row["client_urls"]).is_empty())
         });
-        group
+        cluster
     }
 
     fn data_dir(&self, member: usize) -> PathBuf {
         self.root.path().join(NAMES[member])
     }
 
-    /// Starts a member; it may end at once.
+    /// Starts a member, which may exit immediately.
     fn open(&mut self, member: usize, state: &str) {
-        let founders = NAMES.iter().zip(&self.peer_urls);
-        let cluster: Vec<_> = founders
+        let members = NAMES.iter().zip(&self.peer_urls);
+        let cluster: Vec<_> = members
             .map(|(name, url)| format!("{name}={url}"))
             .collect();
         let peer_url = &self.peer_urls[member];
@@ -83,14 +84,14 @@ impl Group {
         self.servers[member].as_mut().unwrap()
     }
 
-    /// Kills a member, and empties its disk.
+    /// Kills a member and deletes its data directory.
     fn lose(&mut self, member: usize) {
         self.server(member).kill();
         self.servers[member] = None;
         std::fs::remove_dir_all(self.data_dir(member)).unwrap();
     }
 
-    /// A verb, given the endpoints of all.
+    /// Runs a subcommand with the endpoints of all members.
     fn run(&self, arguments: &[&str]) -> Output {
         let endpoints = self
             .client_ports
@@ -109,10 +110,11 @@ impl Group {
         serde_json::from_slice(&output.stdout).unwrap()
     }
 
-    /// A change of the members; made once they have been connected for long enough.
+    /// Changes the membership, retrying until the members have been connected long enough to allow
+    /// it.
     fn change(&self, arguments: &[&str]) -> Value {
-        let is_healthy = |group: &Self| {
-            let output = group.run(arguments);
+        let is_healthy = |cluster: &Self| {
+            let output = cluster.run(arguments);
             let error = String::from_utf8_lossy(&output.stderr).into_owned();
             (!error.contains("unhealthy cluster")).then_some((output, error))
         };
@@ -135,7 +137,7 @@ impl Group {
         assert!(error.contains(text), "{arguments:?}: {error}");
     }
 
-    /// None while nobody can say.
+    /// Returns the member list, which is empty while no member can serve it.
     fn members(&self) -> Vec<Value> {
         let output = self.run(&["member", "list", "-o", "json"]);
         let report: Value = serde_json::from_slice(&output.stdout).unwrap_or_default();
@@ -149,17 +151,17 @@ impl Group {
         row["id"].as_str().unwrap().to_owned()
     }
 
-    /// The member that leads, as soon as one does.
+    /// Waits for a leader and returns it.
     fn elected(&self) -> usize {
         let mut leader = None;
-        self.wait(|group| {
-            leader = group.leader();
+        self.wait(|cluster| {
+            leader = cluster.leader();
             leader.is_some()
         });
         leader.unwrap()
     }
 
-    /// The member that leads.
+    /// Returns the current leader, if there is one.
     fn leader(&self) -> Option<usize> {
         (0..3).find(|member| {
             let endpoint = format!("http://127.0.0.1:{}", self.client_ports[*member]);
@@ -171,8 +173,8 @@ impl Group {
         })
     }
 
-    /// What a member serves of: its status, a snapshot, a read that may be stale, one that may not,
-    /// a write, a watch.
+    /// Returns a member's results for a status, a snapshot, a serializable read, a linearizable
+    /// read, a write and a watch.
     fn served(&self, member: usize) -> [Result<(), Status>; 6] {
         let endpoint = format!("http://127.0.0.1:{}", self.client_ports[member]);
         let ask = async {
@@ -215,35 +217,35 @@ fn list(value: &Value) -> Vec<Value> {
     value.as_array().cloned().unwrap_or_default()
 }
 
-/// A member loses its disk: it is refused as it is, and comes back as another one, first without a
-/// vote.
+/// A member that lost its disk cannot restart under its old id. It rejoins as a new member,
+/// initially a learner.
 #[test]
 fn a_member_whose_disk_is_lost_is_replaced() {
-    let mut group = Group::start(&[]);
-    let leader = group.elected();
-    // The first one, if it does not lead: the verbs go on to one that has a vote.
+    let mut cluster = Group::start(&[]);
+    let leader = cluster.elected();
+    // Prefer member 0, the first endpoint, so that subcommands must fail over to a voter.
     let lost = usize::from(leader == 0);
-    let id = group.id(lost);
-    group.lose(lost);
+    let id = cluster.id(lost);
+    cluster.lose(lost);
     for state in ["new", "existing"] {
-        group.open(lost, state);
-        assert!(!group.server(lost).wait_exit().success());
-        let log = group.server(lost).log();
+        cluster.open(lost, state);
+        assert!(!cluster.server(lost).wait_exit().success());
+        let log = cluster.server(lost).log();
         assert!(log.contains("already been bootstrapped"), "{log}");
     }
-    let url = group.peer_urls[lost].clone();
+    let url = cluster.peer_urls[lost].clone();
     let add = ["member", "add", "--peer-urls", &url];
-    // Soon it is missed.
-    group.wait(|group| {
-        let error = group.run(&add).stderr;
+    // Wait until the others notice that it is down.
+    cluster.wait(|cluster| {
+        let error = cluster.run(&add).stderr;
         String::from_utf8_lossy(&error).contains("unhealthy cluster")
     });
-    group.change(&["member", "remove", &id, "-o", "json"]);
-    group.refused(&["member", "promote", &id], 4, "member not found");
-    let added = group.change(&[&add[..], &["--learner", "-o", "json"]].concat());
+    cluster.change(&["member", "remove", &id, "-o", "json"]);
+    cluster.refused(&["member", "promote", &id], 4, "member not found");
+    let added = cluster.change(&[&add[..], &["--learner", "-o", "json"]].concat());
     let new_id = added["member_id"].as_str().unwrap().to_owned();
     assert_ne!(new_id, id);
-    group.refused(&["member", "promote", &new_id], 4, "in sync with leader");
+    cluster.refused(&["member", "promote", &new_id], 4, "in sync with leader");
     let second = [
         "member",
         "add",
@@ -251,11 +253,11 @@ fn a_member_whose_disk_is_lost_is_replaced() {
         "--peer-urls",
         "http://127.0.0.1:1",
     ];
-    group.refused(&second, 4, "too many learner members");
-    group.refused(&["move-leader", &new_id], 4, "bad leader transferee");
-    group.open(lost, "existing");
-    assert!(group.server(lost).ready());
-    let served = group.served(lost);
+    cluster.refused(&second, 4, "too many learner members");
+    cluster.refused(&["move-leader", &new_id], 4, "bad leader transferee");
+    cluster.open(lost, "existing");
+    assert!(cluster.server(lost).ready());
+    let served = cluster.served(lost);
     assert!(served[..3].iter().all(Result::is_ok), "{served:?}");
     for refused in &served[3..] {
         let status = refused.as_ref().unwrap_err();
@@ -265,69 +267,69 @@ fn a_member_whose_disk_is_lost_is_replaced() {
             "etcdserver: rpc not supported for learner"
         );
     }
-    assert_eq!(group.json(&["status"])[lost]["learner"], true);
-    // It lets nobody log in, and answers who could elsewhere.
+    assert_eq!(cluster.json(&["status"])[lost]["learner"], true);
+    // A learner does not serve logins, but accepts tokens issued by another member.
     let runtime = tokio::runtime::Runtime::new().unwrap();
-    let other = format!("http://127.0.0.1:{}", group.client_ports[1 - lost]);
+    let other = format!("http://127.0.0.1:{}", cluster.client_ports[1 - lost]);
     let mut client = runtime.block_on(Client::connect(&other)).unwrap();
     runtime.block_on(client.enable_auth());
-    let shown = group.json(&["status", "--user", "root:secret"]);
+    let shown = cluster.json(&["status", "--user", "root:secret"]);
     assert_eq!(shown[lost]["learner"], true);
     runtime.block_on(async {
         let disable = client.as_root(AuthDisableRequest {}).await;
         client.auth.auth_disable(disable).await.unwrap();
     });
-    let is_promoted = |group: &Group| group.run(&["member", "promote", &new_id]).status.success();
-    group.wait(is_promoted);
-    group.refused(
+    let is_promoted = |cluster: &Group| cluster.run(&["member", "promote", &new_id]).status.success();
+    cluster.wait(is_promoted);
+    cluster.refused(
         &["member", "promote", &new_id],
         4,
         "can only promote a learner member",
     );
-    group.wait(|group| group.served(lost).iter().all(Result::is_ok));
-    group.wait(|group| group.run(&["move-leader", &new_id]).status.success());
-    group.wait(|group| group.leader() == Some(lost));
+    cluster.wait(|cluster| cluster.served(lost).iter().all(Result::is_ok));
+    cluster.wait(|cluster| cluster.run(&["move-leader", &new_id]).status.success());
+    cluster.wait(|cluster| cluster.leader() == Some(lost));
 }
 
-/// A member that is removed ends and says so, which is no failure, and the others go on.
+/// A removed member logs that and exits successfully, and the others keep serving.
 #[test]
-fn a_removed_member_ends() {
-    // Nobody has to be connected for long before a member may go.
-    let mut group = Group::start(&["--strict-reconfig-check=false"]);
-    let leader = group.elected();
+fn removed_member_exits() {
+    // Allow removals without waiting for the members to be stably connected.
+    let mut cluster = Group::start(&["--strict-reconfig-check=false"]);
+    let leader = cluster.elected();
     for (round, member) in [(leader + 1) % 3, leader].into_iter().enumerate() {
-        let id = group.id(member);
-        let report = group.change(&["member", "remove", &id, "-o", "json"]);
+        let id = cluster.id(member);
+        let report = cluster.change(&["member", "remove", &id, "-o", "json"]);
         assert_eq!(list(&report["members"]).len(), 2 - round);
-        assert!(group.server(member).wait_exit().success());
-        let log = group.server(member).log();
+        assert!(cluster.server(member).wait_exit().success());
+        let log = cluster.server(member).log();
         assert!(log.contains("permanently removed"), "{log}");
     }
-    group.wait(|group| group.leader() == Some((leader + 2) % 3));
-    group.open((leader + 1) % 3, "new");
-    assert!(group.server((leader + 1) % 3).wait_exit().success());
-    let last = group.id((leader + 2) % 3);
+    cluster.wait(|cluster| cluster.leader() == Some((leader + 2) % 3));
+    cluster.open((leader + 1) % 3, "new");
+    assert!(cluster.server((leader + 1) % 3).wait_exit().success());
+    let last = cluster.id((leader + 2) % 3);
     let only = ["member", "remove", &last];
-    group.refused(&only, 4, "not enough started members");
+    cluster.refused(&only, 4, "not enough started members");
 }
 
-/// One that was down when it was removed learns of it when it starts.
+/// A member that was down during its removal finds out when it starts.
 #[test]
-fn a_member_that_was_removed_in_its_absence_ends() {
-    let mut group = Group::start(&[]);
-    let absent = (group.elected() + 1) % 3;
-    let id = group.id(absent);
-    group.server(absent).kill();
-    group.change(&["member", "remove", &id, "-o", "json"]);
-    group.open(absent, "new");
-    assert!(group.server(absent).wait_exit().success());
-    let log = group.server(absent).log();
+fn member_removed_while_down_exits_on_start() {
+    let mut cluster = Group::start(&[]);
+    let absent = (cluster.elected() + 1) % 3;
+    let id = cluster.id(absent);
+    cluster.server(absent).kill();
+    cluster.change(&["member", "remove", &id, "-o", "json"]);
+    cluster.open(absent, "new");
+    assert!(cluster.server(absent).wait_exit().success());
+    let log = cluster.server(absent).log();
     assert!(log.contains("permanently removed"), "{log}");
 }
 
-/// A server that nobody can reach would lose its quorum with the first member more.
+/// A server with an unreachable peer URL would lose its quorum as soon as a member is added.
 #[test]
-fn a_server_that_nobody_can_reach_stays_alone() {
+fn server_with_unreachable_peer_url_rejects_member_add() {
     let directory = tempfile::tempdir().unwrap();
     let member = |server: &Server, arguments: &[&str]| {
         let mut command = Command::new(env!("CARGO_BIN_EXE_kvtool"));
@@ -349,7 +351,7 @@ fn a_server_that_nobody_can_reach_stays_alone() {
     let listen = format!("http://127.0.0.1:{}", free_port());
     let flags = ["--listen-peer-urls", &listen];
     server = Server::start(&Program::Kvtool, directory.path(), &flags);
-    // It is known by the URL that it was founded with.
+    // It still advertises the peer URL that it was bootstrapped with.
     let elsewhere = "http://192.0.2.2:2380";
     assert_refused(&server, elsewhere);
     let (_, listed, _) = member(&server, &["list"]);
@@ -361,9 +363,9 @@ fn a_server_that_nobody_can_reach_stays_alone() {
     }
 }
 
-/// One that hangs up on whoever asks is no reason to ask no other.
+/// An endpoint that closes the connection must not stop the search for the leader.
 #[test]
-fn who_leads_is_found_behind_an_endpoint_that_does_not_say() {
+fn move_leader_skips_a_failing_endpoint() {
     let directory = tempfile::tempdir().unwrap();
     let server = Server::start(&Program::Kvtool, directory.path(), &[]);
     let other = TcpListener::bind("127.0.0.1:0").unwrap();
@@ -385,14 +387,14 @@ fn who_leads_is_found_behind_an_endpoint_that_does_not_say() {
     assert_eq!(json(&["move-leader", id], &both)["to"], id);
 }
 
-/// Two of three are lost for good: the third goes on with what it has.
+/// Two of three members are lost permanently, and the third continues with its own data.
 #[test]
-fn a_survivor_goes_on_alone() {
-    let mut group = Group::start(&[]);
-    let id = group.id(0);
-    group.lose(1);
-    group.lose(2);
-    let directory = group.data_dir(0);
+fn force_new_cluster_recovers_from_one_member() {
+    let mut cluster = Group::start(&[]);
+    let id = cluster.id(0);
+    cluster.lose(1);
+    cluster.lose(2);
+    let directory = cluster.data_dir(0);
     let force = [
         "force-new-cluster",
         "--data-dir",
@@ -403,31 +405,32 @@ fn a_survivor_goes_on_alone() {
         command.args(force).args(["-o", "json"]).args(more);
         command.output().unwrap()
     };
-    // Not while it runs.
+    // The command fails while the member is running.
     assert_eq!(kvtool(&[]).status.code(), Some(1));
-    group.server(0).kill();
+    cluster.server(0).kill();
     let report = |more: &[&str]| -> Value {
         let output = kvtool(more);
         let error = String::from_utf8_lossy(&output.stderr).into_owned();
         assert!(output.status.success(), "{error}");
         serde_json::from_slice(&output.stdout).unwrap()
     };
-    let mut said = report(&["--dry-run"]);
+    let mut dry_run = report(&["--dry-run"]);
     let report = report(&[]);
-    said["dry_run"] = false.into();
-    assert_eq!(said, report);
+    dry_run["dry_run"] = false.into();
+    assert_eq!(dry_run, report);
     assert_eq!(report["member_id"], *id);
     assert_eq!(list(&report["removed"]).len(), 2);
     assert!(report["last_term"].is_u64(), "{report}");
-    group.open(0, "new");
-    group.wait(|group| group.leader() == Some(0));
-    assert_eq!(group.members().len(), 1);
-    group.json(&["member", "add", "--peer-urls", &group.peer_urls[1].clone()]);
+    cluster.open(0, "new");
+    cluster.wait(|cluster| cluster.leader() == Some(0));
+    assert_eq!(cluster.members().len(), 1);
+    cluster.json(&["member", "add", "--peer-urls", &cluster.peer_urls[1].clone()]);
 }
 
-/// Whoever looks after it must not end it for that: the others may come one after the other.
+/// Liveness probes must pass while a member waits for a quorum, because members may be started one
+/// at a time.
 #[tokio::test]
-async fn a_member_that_waits_for_others_says_so() {
+async fn member_without_quorum_is_live_but_not_ready() {
     const PATIENCE: Duration = Duration::from_secs(30);
     let directory = tempfile::tempdir().expect("a temporary directory");
     let [watched, peer, other, client] = [(); 4].map(|()| free_port());
@@ -443,14 +446,14 @@ async fn a_member_that_waits_for_others_says_so() {
     let cluster = format!("a={},b={}", url(peer), url(other));
     command.args(["--initial-cluster", &cluster]);
     let _server = Server::launch(command, ([127, 0, 0, 1], watched).into());
-    let answers = async |path: &str, wanted: &str| {
-        let answered = async { while !get(watched, path).await.contains(wanted) {} };
-        let answered = tokio::time::timeout(PATIENCE, answered).await;
-        answered.unwrap_or_else(|_| panic!("{path} has no {wanted}"));
+    let wait_for_response = async |path: &str, wanted: &str| {
+        let waited = async { while !get(watched, path).await.contains(wanted) {} };
+        let waited = tokio::time::timeout(PATIENCE, waited).await;
+        waited.unwrap_or_else(|_| panic!("{path} has no {wanted}"));
     };
-    answers("/livez", " 200 ").await;
-    answers("/health?serializable=true", "\"true\"").await;
-    answers("/health", " 503 ").await;
-    answers("/readyz", " 503 ").await;
-    answers("/metrics", "etcd_server_has_leader 0").await;
+    wait_for_response("/livez", " 200 ").await;
+    wait_for_response("/health?serializable=true", "\"true\"").await;
+    wait_for_response("/health", " 503 ").await;
+    wait_for_response("/readyz", " 503 ").await;
+    wait_for_response("/metrics", "etcd_server_has_leader 0").await;
 }

@@ -1,5 +1,5 @@
-//! `/metrics` of a running server: what a known set of requests adds to it, beside a real etcd where
-//! there is one, and that everything in it is documented.
+//! Tests `/metrics`: what a known sequence of requests adds, compared with a real etcd if one is
+//! installed, and that every metric is documented.
 #![allow(clippy::unwrap_used)]
 
 use crate::support::client::Client;
@@ -17,20 +17,20 @@ use std::net::{SocketAddr, TcpStream};
 use std::time::{Duration, Instant};
 use tonic::Code;
 
-/// Longer than anything here takes that ends.
+/// Upper bound for any wait in these tests.
 const PATIENCE: Duration = Duration::from_secs(60);
-/// A counter that has not moved yet is looked at again after this long.
+/// Pause between polls of a metric.
 const LOOK_AGAIN: Duration = Duration::from_millis(10);
 
-/// What [`script`] adds to the counters that both servers have.
+/// The increments that [`script`] causes in the metrics that both servers have.
 const ADDED: &[(&str, f64)] = &[
-    // Five gets, two of them refused, and that of the health check; puts and a deletion that read;
-    // four compares, as the first that fails ends its transaction's; two gets in transactions.
+    // Five gets (two of them rejected), the health check's get, the puts and the delete that read,
+    // four compares (a transaction stops at its first failed one), and two gets in transactions.
     ("etcd_mvcc_range_total", 15.0),
     ("etcd_mvcc_put_total", 8.0),
-    // Four, and the two keys of the lease that was revoked.
+    // Four deletes, plus the two keys of the revoked lease.
     ("etcd_mvcc_delete_total", 6.0),
-    // Puts and deletes that read, the compares and the rest of a transaction, the revocation.
+    // Puts and deletes that read, the compares and body of a transaction, and the revocation.
     ("etcd_mvcc_txn_total", 7.0),
     ("etcd_debugging_lease_granted_total", 1.0),
     ("etcd_debugging_lease_renewed_total", 1.0),
@@ -58,10 +58,10 @@ const ADDED: &[(&str, f64)] = &[
     ("etcd_server_read_indexes_failed_total", 0.0),
 ];
 
-/// What etcd adds on top: it finds its revision by reading a range, when it compacts.
+/// etcd does one extra range read when it compacts, to find its revision.
 const ETCD_READS: f64 = 1.0;
 
-/// The calls of [`script`]: service, method, those begun, and those ended by their code.
+/// The calls of [`script`]: service, method, number started, and number handled by status code.
 type Called = (
     &'static str,
     &'static str,
@@ -80,7 +80,7 @@ const CALLED: &[Called] = &[
     ("Watch", "Watch", 1.0, &[]),
 ];
 
-/// The body of an answer to a GET; its status must be 200.
+/// Returns the body of a `GET`, asserting that the status is 200.
 fn get(address: SocketAddr, path: &str) -> String {
     let (status, body) = ask(address, path);
     assert_eq!(status, "200 OK", "{path}: {body}");
@@ -89,11 +89,11 @@ fn get(address: SocketAddr, path: &str) -> String {
 
 fn ask(address: SocketAddr, path: &str) -> (String, String) {
     let mut stream = TcpStream::connect(address).unwrap();
-    // The older protocol, so that nobody answers in chunks.
+    // Use HTTP/1.0, so that the response is not chunked.
     write!(stream, "GET {path} HTTP/1.0\r\nhost: a\r\n\r\n").unwrap();
-    let mut answer = String::new();
-    stream.read_to_string(&mut answer).unwrap();
-    let (head, body) = answer.split_once("\r\n\r\n").unwrap();
+    let mut response = String::new();
+    stream.read_to_string(&mut response).unwrap();
+    let (head, body) = response.split_once("\r\n\r\n").unwrap();
     let status = head.lines().next().unwrap().split_once(' ').unwrap().1;
     (status.to_owned(), body.to_owned())
 }
@@ -102,12 +102,12 @@ fn ask(address: SocketAddr, path: &str) -> (String, String) {
 #[derive(Debug)]
 struct Page {
     types: BTreeMap<String, String>,
-    /// By the name with its labels.
+    /// Values by metric name, including labels.
     samples: BTreeMap<String, f64>,
 }
 
 impl Page {
-    /// The first one of a server that has counted its keys.
+    /// Returns the first page after the server has counted its keys.
     fn first(address: SocketAddr) -> Self {
         let begin = Instant::now();
         loop {
@@ -139,7 +139,7 @@ impl Page {
         page
     }
 
-    /// A sample; 0 where a label has a value that was not met yet.
+    /// Returns a sample, or 0 for a label combination that has not occurred yet.
     fn sample(&self, name: &str) -> f64 {
         let is_labeled = name.contains('{');
         match self.samples.get(name) {
@@ -149,7 +149,7 @@ impl Page {
         }
     }
 
-    /// The names of the labels of a metric.
+    /// Returns the label names of a metric.
     fn labels(&self, name: &str) -> BTreeSet<&str> {
         let labels = self.samples.keys().filter_map(|sample| {
             let (of, labels) = sample.split_once('{')?;
@@ -220,7 +220,7 @@ fn watch(key: &str) -> WatchRequest {
     }
 }
 
-/// The requests whose traces are looked for. The stream that it answers is still open.
+/// Sends the requests whose metrics are checked. Returns the watch stream, to keep it open.
 async fn script(client: &mut Client, address: SocketAddr) -> impl Sized + use<> {
     let Client {
         kv, watch: watches, ..
@@ -246,11 +246,11 @@ async fn script(client: &mut Client, address: SocketAddr) -> impl Sized + use<> 
         ..put("a")
     };
     kv.put(keeping).await.unwrap();
-    let nobodys = PutRequest {
+    let unknown_lease = PutRequest {
         lease: 77,
         ..put("c")
     };
-    let refused = kv.put(nobodys).await.unwrap_err();
+    let refused = kv.put(unknown_lease).await.unwrap_err();
     assert_eq!(refused.code(), Code::NotFound);
 
     kv.range(range("a")).await.unwrap();
@@ -333,8 +333,8 @@ async fn script(client: &mut Client, address: SocketAddr) -> impl Sized + use<> 
     (sender, events)
 }
 
-/// A page on which the last of what was counted has arrived: a stream is counted when its end was
-/// sent, and the client may see that a moment earlier.
+/// Returns a page that includes the last call. A stream is counted after its end is sent, and the
+/// client may see the end first.
 async fn settled(address: SocketAddr) -> Page {
     let begin = Instant::now();
     let last = calls("handled", ("Lease", "LeaseKeepAlive"), Some("OK"));
@@ -424,7 +424,7 @@ async fn check_counts(program: &Program) -> Page {
 #[tokio::test]
 async fn a_known_set_of_requests_is_counted_exactly() {
     let page = check_counts(&Program::Kvtool).await;
-    // Those that had something to commit, one at a time.
+    // Only requests with something to commit count, and each was its own batch.
     assert_eq!(page.sample("kvtool_queue_requests"), 0.0);
     assert_eq!(page.sample("kvtool_queue_bytes"), 0.0);
     assert_eq!(page.sample("kvtool_batch_requests_sum"), 13.0);
@@ -435,7 +435,7 @@ async fn a_known_set_of_requests_is_counted_exactly() {
 }
 
 #[tokio::test]
-async fn what_is_named_as_etcds_is_counted_as_etcd_counts() {
+async fn metrics_with_etcd_names_match_etcd() {
     let Some(etcd) = Etcd::find().filter(|etcd| etcd.version >= (3, 7)) else {
         return skip("metrics beside etcd's", "no etcd of version 3.7");
     };
@@ -455,9 +455,10 @@ async fn what_is_named_as_etcds_is_counted_as_etcd_counts() {
         shared += 1;
     }
     assert!(shared > 30, "{shared}");
-    // Every method, as etcd knows it.
+    // Every method must have the same labels as in etcd.
     for name in ours.samples.keys() {
-        // etcd counts neither our own services nor those that it serves as a client of itself.
+        // etcd has no metrics for kvtool's services, nor for those that it implements through an
+        // internal client.
         let others = ["\"kvtool.", "\"v3lockpb.", "\"v3electionpb."];
         let is_other = others.iter().any(|service| name.contains(service));
         let is_time = name.starts_with("grpc_server_handling_seconds");
@@ -484,7 +485,7 @@ fn urls_for_metrics_serve_metrics_and_health_and_nothing_else() {
     let watched = SocketAddr::from(([127, 0, 0, 1], port));
     assert_eq!(get(watched, "/health"), get(clients, "/health"));
     assert_eq!(ask(watched, "/version").0, "404 Not Found");
-    // Both tell of the same server.
+    // Both ports report the same server.
     for address in [watched, clients] {
         let page = Page::of(address);
         assert_eq!(page.sample("etcd_server_health_success"), 2.0);
@@ -494,7 +495,7 @@ fn urls_for_metrics_serve_metrics_and_health_and_nothing_else() {
 #[test]
 fn every_metric_is_documented_with_its_type() {
     let directory = tempfile::tempdir().unwrap();
-    // What has no bound tells of none.
+    // The quota metric exists only if a quota is set.
     let quota = ["--quota-backend-bytes=1073741824"];
     let server = Server::start(&Program::Kvtool, directory.path(), &quota);
     let page = Page::first(([127, 0, 0, 1], server.port()).into());
@@ -506,7 +507,7 @@ fn every_metric_is_documented_with_its_type() {
             let name = cells.next().unwrap().trim_end_matches('`');
             (name.to_owned(), cells.next().unwrap().to_owned())
         })
-        // This server has no tenants; `tests/tenants.rs` looks at theirs.
+        // This server has no tenants. `tests/tenants.rs` checks their metrics.
         .filter(|(name, _)| !name.starts_with("kvtool_instance"))
         .collect();
     let (of_peers, documented): (BTreeMap<_, _>, BTreeMap<_, _>) = documented
@@ -515,29 +516,29 @@ fn every_metric_is_documented_with_its_type() {
     assert_eq!(documented, page.types);
     drop(server);
 
-    let mut group = Group::new(3, &[]);
-    group.start_all();
-    let address = |group: &mut Group, number| {
-        let port = group.server(number).port();
+    let mut cluster = Group::new(3, &[]);
+    cluster.start_all();
+    let address = |cluster: &mut Group, number| {
+        let port = cluster.server(number).port();
         SocketAddr::from(([127, 0, 0, 1], port))
     };
     let begin = Instant::now();
-    let told = |page: &Page, name: &str| {
+    let samples_of = |page: &Page, name: &str| {
         let all = page.samples.iter().filter(|(sample, _)| {
             let of = sample.split('{').next();
             of == Some(name)
         });
         Vec::from_iter(all.map(|(_, value)| *value))
     };
-    // Each has a stream to both others, and has timed them once.
+    // Wait until each member is connected to both peers and has measured their round trips.
     for number in 0..3 {
         loop {
-            let page = Page::of(address(&mut group, number));
-            let timed = told(&page, "etcd_network_peer_round_trip_time_seconds_count");
-            let active = told(&page, "etcd_network_active_peers");
-            // One part of a page is older than the next.
+            let page = Page::of(address(&mut cluster, number));
+            let timed = samples_of(&page, "etcd_network_peer_round_trip_time_seconds_count");
+            let active = samples_of(&page, "etcd_network_active_peers");
+            // A page is not an atomic snapshot, so check both metrics.
             if timed.iter().all(|count| *count >= 1.0) && active == [1.0, 1.0] {
-                let received = told(&page, "etcd_network_peer_received_bytes_total");
+                let received = samples_of(&page, "etcd_network_peer_received_bytes_total");
                 assert!(received.iter().any(|bytes| *bytes > 0.0), "{received:?}");
                 let types = page.types.into_iter();
                 let types: BTreeMap<_, _> =
@@ -552,22 +553,22 @@ fn every_metric_is_documented_with_its_type() {
             std::thread::sleep(LOOK_AGAIN);
         }
     }
-    group.kill(2);
+    cluster.kill(2);
     loop {
-        let page = Page::of(address(&mut group, 0));
-        let ended = told(&page, "etcd_network_disconnected_peers_total");
-        let active = told(&page, "etcd_network_active_peers");
+        let page = Page::of(address(&mut cluster, 0));
+        let ended = samples_of(&page, "etcd_network_disconnected_peers_total");
+        let active = samples_of(&page, "etcd_network_active_peers");
         if ended.iter().any(|count| *count >= 1.0) && active.contains(&0.0) {
             break;
         }
-        assert!(begin.elapsed() < PATIENCE, "nobody has noticed");
+        assert!(begin.elapsed() < PATIENCE, "the disconnect was not counted");
         std::thread::sleep(LOOK_AGAIN);
     }
 }
 
-/// Where there are several servers, a write is counted by the one that makes its batch.
+/// With several servers, a write is counted by the server that commits its batch.
 #[tokio::test]
-async fn what_is_handed_over_is_counted_where_it_is_done() {
+async fn forwarded_writes_are_counted_on_the_leader() {
     const PUTS: u32 = 5;
     let Some(cluster) = Cluster::get("metrics of several servers") else {
         return;
@@ -582,18 +583,18 @@ async fn what_is_handed_over_is_counted_where_it_is_done() {
     let leads = |server: &Server| Page::of(address(server)).sample("etcd_server_is_leader") == 1.0;
     let begin = Instant::now();
     let leader = loop {
-        assert!(begin.elapsed() < PATIENCE, "nobody leads");
+        assert!(begin.elapsed() < PATIENCE, "no leader was elected");
         match servers.iter().position(leads) {
-            Some(place) => break place,
+            Some(index) => break index,
             None => tokio::time::sleep(LOOK_AGAIN).await,
         }
     };
     let (leader, other) = (&servers[leader], &servers[1 - leader]);
     let mut client = Client::connect(&other.endpoint()).await.unwrap();
-    let answered = "kvtool_forwarded_requests_total{outcome=\"answered\"}";
-    // Until the other has found its way to the one that leads.
-    while Page::of(address(other)).sample(answered) == 0.0 {
-        assert!(begin.elapsed() < PATIENCE, "nothing is handed over");
+    let forwarded = "kvtool_forwarded_requests_total{outcome=\"answered\"}";
+    // Wait until the other server has connected to the leader.
+    while Page::of(address(other)).sample(forwarded) == 0.0 {
+        assert!(begin.elapsed() < PATIENCE, "no write was forwarded");
         client.kv.put(put("a")).await.unwrap();
     }
     let before = [leader, other].map(|server| Page::of(address(server)));
@@ -603,9 +604,9 @@ async fn what_is_handed_over_is_counted_where_it_is_done() {
     client.kv.range(range("a")).await.unwrap();
     let after = [leader, other].map(|server| Page::of(address(server)));
     let added =
-        |name: &str| [0, 1].map(|place| after[place].sample(name) - before[place].sample(name));
+        |name: &str| [0, 1].map(|index| after[index].sample(name) - before[index].sample(name));
     let puts = f64::from(PUTS);
-    assert_eq!(added(answered), [0.0, puts]);
+    assert_eq!(added(forwarded), [0.0, puts]);
     assert_eq!(added("kvtool_taken_requests_total"), [puts, 0.0]);
     assert_eq!(added("etcd_mvcc_put_total"), [puts, 0.0]);
     assert_eq!(added("etcd_mvcc_range_total"), [0.0, 1.0]);
@@ -617,7 +618,7 @@ async fn what_is_handed_over_is_counted_where_it_is_done() {
     assert_eq!(leads, [1.0, 0.0]);
     for page in &after {
         assert_eq!(page.sample("etcd_server_has_leader"), 1.0);
-        // FoundationDB says what it takes, but has no disk of this machine's.
+        // FoundationDB reports a size, but has no local WAL.
         assert!(
             page.samples
                 .contains_key("etcd_mvcc_db_total_size_in_bytes")

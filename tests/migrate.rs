@@ -1,5 +1,5 @@
-//! `kvtool migrate`: what a server has is the same in its new home, at every revision, also what was written while it was
-//! copied.
+//! Tests `kvtool migrate`: the destination matches the source at every revision, including writes
+//! made during the copy.
 
 use crate::snapshots::{WRITES, assert_same, fill, run, text, told, write};
 use crate::support::client::Client;
@@ -13,30 +13,31 @@ use std::process::Command;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-fn migrate(endpoint: &str, home: &[&str]) -> (bool, String) {
+fn migrate(endpoint: &str, backend: &[&str]) -> (bool, String) {
     let args = ["migrate", "--endpoints", endpoint, "-o", "json"];
-    run(env!("CARGO_BIN_EXE_kvtool"), &[&args, home].concat())
+    run(env!("CARGO_BIN_EXE_kvtool"), &[&args, backend].concat())
 }
 
-/// What the command says of a copy that succeeds.
-fn migrated(endpoint: &str, home: &[&str]) -> Value {
-    let (done, said) = migrate(endpoint, home);
-    assert!(done, "{said}");
-    serde_json::from_str(&said).expect("JSON")
+/// Runs a migration that must succeed and returns its report.
+fn migrated(endpoint: &str, backend: &[&str]) -> Value {
+    let (done, output) = migrate(endpoint, backend);
+    assert!(done, "{output}");
+    serde_json::from_str(&output).expect("JSON")
 }
 
-/// A kvtool on a new home.
-fn serve(home: &[&str]) -> Server {
+/// Starts kvtool on the destination backend.
+fn serve(backend: &[&str]) -> Server {
     let port = free_port();
     let url = format!("http://127.0.0.1:{port}");
     let mut command = Command::new(env!("CARGO_BIN_EXE_kvtool"));
-    command.arg("serve").args(home);
+    command.arg("serve").args(backend);
     command.args(["--listen-client-urls", &url]);
     Server::launch(command, ([127, 0, 0, 1], port).into())
 }
 
-/// Copies while somebody writes, then again what is left, and asks a server on the new home.
-async fn check(source: &Server, home: &[&str], expected: &str) {
+/// Migrates during concurrent writes, migrates the remainder, and compares the destination with the
+/// source.
+async fn check(source: &Server, backend: &[&str], expected: &str) {
     let endpoint = source.endpoint();
     let stopping = Arc::new(AtomicBool::new(false));
     let writing = tokio::spawn({
@@ -52,7 +53,7 @@ async fn check(source: &Server, home: &[&str], expected: &str) {
             }
         }
     });
-    let (url, flags) = (endpoint.clone(), home.iter().map(ToString::to_string));
+    let (url, flags) = (endpoint.clone(), backend.iter().map(ToString::to_string));
     let flags: Vec<_> = flags.collect();
     let copying = tokio::task::spawn_blocking(move || {
         let flags: Vec<_> = flags.iter().map(String::as_str).collect();
@@ -72,14 +73,14 @@ async fn check(source: &Server, home: &[&str], expected: &str) {
         ..PutRequest::default()
     };
     client.kv.put(put).await.expect("put");
-    let second = migrated(&endpoint, home);
+    let second = migrated(&endpoint, backend);
     assert_eq!(second["revision"], second["source_revision"], "{second}");
     let between = second["revision"].as_i64().expect("a number")
         - first["revision"].as_i64().expect("a number");
     assert!(between > 0 && second["changes"].as_i64() >= Some(between));
     assert_eq!(second["leases"], 3);
 
-    let server = serve(home);
+    let server = serve(backend);
     assert_same(
         &told(&server.endpoint()).await,
         &told(&endpoint).await,
@@ -88,33 +89,33 @@ async fn check(source: &Server, home: &[&str], expected: &str) {
     let mut client = Client::connect(&server.endpoint()).await.expect("a server");
     let left = LeaseTimeToLiveRequest { id: 7, keys: true };
     let left = client.lease.lease_time_to_live(left).await;
-    assert_eq!(left.expect("an answer").into_inner().keys, ["leased"]);
+    assert_eq!(left.expect("a response").into_inner().keys, ["leased"]);
     drop(server);
-    let (done, said) = migrate(&endpoint, home);
-    assert!(!done && said.contains("new directory"), "{said}");
+    let (done, output) = migrate(&endpoint, backend);
+    assert!(!done && output.contains("new directory"), "{output}");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_keyspace_moves_while_it_is_written() {
+async fn keyspace_migrates_during_writes() {
     let directory = tempfile::tempdir().expect("a temporary directory");
     let path = |name: &str| directory.path().join(name);
     let source = Server::start(&Program::Kvtool, &path("kvtool"), &[]);
     fill(&source.endpoint()).await;
-    let home = path("raft");
-    check(&source, &["--data-dir", text(&home)], "raft").await;
+    let backend = path("raft");
+    check(&source, &["--data-dir", text(&backend)], "raft").await;
 
     let Some(etcd) = Etcd::find().filter(|etcd| etcd.version >= (3, 7)) else {
         return skip("a_keyspace_moves", "no etcd to copy from");
     };
     let source = Server::start(&Program::Etcd(etcd), &path("etcd"), &[]);
     fill(&source.endpoint()).await;
-    let home = path("local");
-    let home = ["--store", "local", "--data-dir", text(&home)];
-    check(&source, &home, "local").await;
+    let backend = path("local");
+    let backend = ["--store", "local", "--data-dir", text(&backend)];
+    check(&source, &backend, "local").await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_keyspace_moves_to_foundationdb() {
+async fn keyspace_migrates_to_foundationdb() {
     let Some(cluster) = Cluster::get("a_keyspace_moves_to_foundationdb") else {
         return;
     };
@@ -122,33 +123,34 @@ async fn a_keyspace_moves_to_foundationdb() {
     let source = Server::start(&Program::Kvtool, &directory.path().join("a"), &[]);
     fill(&source.endpoint()).await;
     let file = cluster.file();
-    let home = [
+    let backend = [
         "--store=fdb",
         "--fdb-cluster-file",
         text(&file),
         "--instance",
         text(directory.path()),
     ];
-    check(&source, &home, "fdb").await;
+    check(&source, &backend, "fdb").await;
 }
 
-/// Users and roles come along, also those of after the first copy; and a copy goes on with its own source alone.
+/// Users and roles are copied, including those added after the first run. A migration only resumes
+/// from its original source.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn rules_come_along_and_other_clusters_are_refused() {
+async fn auth_is_migrated_and_other_clusters_are_refused() {
     let directory = tempfile::tempdir().expect("a temporary directory");
     let path = |name: &str| directory.path().join(name);
     let source = Server::start(&Program::Kvtool, &path("a"), &[]);
-    // Else it would have the id of every group of one that was founded without further flags.
+    // Without a token, all single-member clusters with default flags have the same id.
     let other = ["--initial-cluster-token", "other"];
     let other = Server::start(&Program::Kvtool, &path("b"), &other);
-    let home = path("copy");
-    let home = ["--data-dir", text(&home)];
-    migrated(&source.endpoint(), &home);
-    let (done, said) = migrate(&other.endpoint(), &home);
-    assert!(!done && said.contains("another cluster"), "{said}");
+    let backend = path("copy");
+    let backend = ["--data-dir", text(&backend)];
+    migrated(&source.endpoint(), &backend);
+    let (done, output) = migrate(&other.endpoint(), &backend);
+    assert!(!done && output.contains("another cluster"), "{output}");
 
     let mut client = Client::connect(&source.endpoint()).await.expect("a server");
-    // What the copy lacks is compacted before the next run.
+    // Compact the revisions that the copy lacks before the next run.
     let mut newest = 0;
     for key in ["a", "b"] {
         let put = PutRequest {
@@ -163,15 +165,15 @@ async fn rules_come_along_and_other_clusters_are_refused() {
         physical: true,
     };
     client.kv.compact(compaction).await.expect("compacted");
-    let (done, said) = migrate(&source.endpoint(), &home);
-    assert!(!done && said.contains("--anew"), "{said}");
-    let anew = [&home[..], &["--anew"]].concat();
-    assert_eq!(migrated(&source.endpoint(), &anew)["revision"], newest);
+    let (done, output) = migrate(&source.endpoint(), &backend);
+    assert!(!done && output.contains("--anew"), "{output}");
+    let from_scratch = [&backend[..], &["--anew"]].concat();
+    assert_eq!(migrated(&source.endpoint(), &from_scratch)["revision"], newest);
 
     client.enable_auth().await;
-    let as_root = [&home[..], &["--user", "root:secret"]].concat();
+    let as_root = [&backend[..], &["--user", "root:secret"]].concat();
     migrated(&source.endpoint(), &as_root);
-    let server = serve(&home);
+    let server = serve(&backend);
     let status = |password: &str| {
         let endpoint = server.endpoint();
         let user = format!("root:{password}");

@@ -1,13 +1,13 @@
-//! A million keys: filled, listed, paged, counted, compacted, restarted, dumped.
+//! Writes, lists, paginates, counts, compacts and dumps a million keys, with a restart.
 //!
-//! Runs when asked for, best on an optimized build:
+//! Runs only on request, preferably in a release build:
 //!
 //! ```text
 //! KVTOOL_TEST_LONG=1 cargo test --release million:: -- --nocapture
 //! ```
 //!
-//! `KVTOOL_TEST_KEYS` sets another number of keys. Time and memory are printed, beside those of a
-//! real etcd when there is one.
+//! `KVTOOL_TEST_KEYS` sets the number of keys. The test prints times and memory use, next to those
+//! of a real etcd if one is installed.
 
 use crate::support;
 use crate::support::client::Client;
@@ -22,11 +22,11 @@ use std::time::{Duration, Instant};
 const DEFAULT_KEYS: u64 = 1_000_000;
 const VALUE_BYTES: usize = 256;
 
-/// Connections, and requests under way on each.
+/// Number of connections, and of concurrent requests on each.
 const CONNECTIONS: usize = 4;
 const REQUESTS: usize = 32;
 
-/// Keys of one answer when all are listed, and of the page that is timed.
+/// Page size when listing all keys, and size of the single timed page.
 const LIST_PAGE: i64 = 10_000;
 const PAGE: i64 = 500;
 
@@ -45,7 +45,7 @@ fn range() -> RangeRequest {
     }
 }
 
-/// One line per stage: what it took, and the memory after it.
+/// One line per stage, with its duration and the memory use after it.
 struct Figures<'a> {
     name: &'a str,
     lines: Vec<String>,
@@ -99,16 +99,16 @@ async fn list(client: &mut Client, keys: u64) {
     };
     let mut found = 0;
     loop {
-        let answer = client.kv.range(request.clone()).await.expect("lists");
-        let answer = answer.into_inner();
-        for kv in &answer.kvs {
+        let response = client.kv.range(request.clone()).await.expect("lists");
+        let response = response.into_inner();
+        for kv in &response.kvs {
             assert_eq!(kv.key, key(found));
             found += 1;
         }
-        if !answer.more {
+        if !response.more {
             break;
         }
-        request.revision = answer.header.expect("a header").revision;
+        request.revision = response.header.expect("a header").revision;
         request.key = [key(found - 1).as_bytes(), &[0]].concat().into();
     }
     assert_eq!(found, keys);
@@ -119,10 +119,10 @@ async fn page(client: &mut Client, keys: u64) {
         limit: PAGE,
         ..range()
     };
-    let answer = client.kv.range(request).await.expect("reads a page");
-    let answer = answer.into_inner();
-    assert_eq!(answer.count as u64, keys);
-    assert_eq!(answer.kvs.len() as u64, keys.min(PAGE as u64));
+    let response = client.kv.range(request).await.expect("reads a page");
+    let response = response.into_inner();
+    assert_eq!(response.count as u64, keys);
+    assert_eq!(response.kvs.len() as u64, keys.min(PAGE as u64));
 }
 
 async fn count(client: &mut Client, keys: u64) {
@@ -130,13 +130,13 @@ async fn count(client: &mut Client, keys: u64) {
         count_only: true,
         ..range()
     };
-    let answer = client.kv.range(request).await.expect("counts");
-    assert_eq!(answer.into_inner().count as u64, keys);
+    let response = client.kv.range(request).await.expect("counts");
+    assert_eq!(response.into_inner().count as u64, keys);
 }
 
 async fn compact(client: &mut Client) {
-    let answer = client.kv.range(range_of_one()).await.expect("reads");
-    let revision = answer.into_inner().header.expect("a header").revision;
+    let response = client.kv.range(range_of_one()).await.expect("reads");
+    let revision = response.into_inner().header.expect("a header").revision;
     let request = CompactionRequest {
         revision,
         physical: true,
@@ -151,7 +151,7 @@ fn range_of_one() -> RangeRequest {
     }
 }
 
-/// `kvtool dump` counts for itself what it is sent.
+/// Runs `kvtool dump` and checks the number of records.
 fn dump(endpoint: &str, keys: u64) {
     let output = Command::new(env!("CARGO_BIN_EXE_kvtool"))
         .args(["dump", "--endpoints", endpoint, "--prefix", PREFIX])
@@ -234,7 +234,7 @@ async fn a_million_keys() {
             let theirs = directories.path().join("etcd");
             lines.extend(measure(&Program::Etcd(etcd), "etcd", &theirs, keys).await);
         }
-        None => support::skip("million", "no etcd to stand beside; set KVTOOL_TEST_ETCD"),
+        None => support::skip("million", "no etcd to compare with; set KVTOOL_TEST_ETCD"),
     }
     for line in lines {
         support::note("million", &format!("{keys} keys: {line}"));

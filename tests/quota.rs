@@ -1,5 +1,5 @@
-//! The quota and its alarm: the same calls to kvtool and, where one is found, to a real etcd; and on FoundationDB,
-//! which estimates what is used.
+//! Tests the backend quota and its alarm against a real etcd, if one is installed, and on
+//! FoundationDB, where usage is estimated.
 
 use crate::support::client::{Client, get};
 use crate::support::cluster::Cluster;
@@ -15,14 +15,14 @@ use std::time::Duration;
 use tonic::{Response, Status};
 
 const QUOTA: &str = "--quota-backend-bytes=262144";
-/// One write; the quota holds some of them.
+/// Size of one value. Several fit in the quota.
 const VALUE_BYTES: usize = 4096;
-/// More writes than any store takes within the quota.
+/// More writes than fit in the quota on any backend.
 const WRITES_MAX: usize = 200;
 const REFUSED: &str = "ResourceExhausted etcdserver: mvcc: database space exceeded";
 
 fn put(key: &'static str, bytes: usize) -> PutRequest {
-    // A store may keep less of a value that says little.
+    // Use random bytes, because a backend may compress values.
     let mut random = Random::new(7);
     let value = std::iter::repeat_with(|| random.next() as u8).take(bytes);
     PutRequest {
@@ -54,8 +54,8 @@ fn alarm(action: AlarmAction, alarm: AlarmType) -> AlarmRequest {
     }
 }
 
-fn end<T>(answer: Result<Response<T>, Status>) -> String {
-    match answer {
+fn end<T>(response: Result<Response<T>, Status>) -> String {
+    match response {
         Ok(_) => "done".to_owned(),
         Err(status) => format!("{:?} {}", status.code(), status.message()),
     }
@@ -64,7 +64,7 @@ fn end<T>(answer: Result<Response<T>, Status>) -> String {
 async fn said(program: &Program, directory: &Path) -> Vec<String> {
     let server = Server::start(program, directory, &[QUOTA]);
     let mut client = Client::connect(&server.endpoint()).await.expect("a server");
-    let mut said = vec![end(client.kv.put(put("first", 64)).await)];
+    let mut results = vec![end(client.kv.put(put("first", 64)).await)];
     let mut last = String::new();
     for _ in 0..WRITES_MAX {
         last = end(client.kv.put(put("full", VALUE_BYTES)).await);
@@ -72,28 +72,28 @@ async fn said(program: &Program, directory: &Path) -> Vec<String> {
             break;
         }
     }
-    said.push(last);
+    results.push(last);
     drop(server);
 
-    // The alarm stays through a restart.
+    // The alarm survives a restart.
     let server = Server::start(program, directory, &[QUOTA]);
     let mut client = Client::connect(&server.endpoint()).await.expect("a server");
     let status = client.maintenance.status(StatusRequest {}).await;
     let status = status.expect("a status").into_inner();
     let member_id = status.header.map_or(0, |header| header.member_id);
-    said.push(format!("{}", status.db_size_quota));
-    // etcd prints one space or two, as it is built.
+    results.push(format!("{}", status.db_size_quota));
+    // etcd prints one space or two, depending on its build.
     let errors = status.errors.join(", ").replace("  ", " ");
-    said.push(errors.replace(&member_id.to_string(), "ID"));
+    results.push(errors.replace(&member_id.to_string(), "ID"));
     let raised = client
         .maintenance
         .alarm(alarm(AlarmAction::Get, AlarmType::None))
         .await;
     let raised = raised.expect("alarms").into_inner().alarms;
     assert!(raised.iter().all(|alarm| alarm.member_id == member_id));
-    said.push(format!("{} raised", raised.len()));
+    results.push(format!("{} raised", raised.len()));
     let health = get(server.port(), "/health").await;
-    said.push(health.lines().last().unwrap_or_default().to_owned());
+    results.push(health.lines().last().unwrap_or_default().to_owned());
 
     let lease = LeaseGrantRequest { ttl: 100, id: 5 };
     let range = RangeRequest {
@@ -105,36 +105,36 @@ async fn said(program: &Program, directory: &Path) -> Vec<String> {
         physical: true,
     };
     let kv = &mut client.kv;
-    said.push(end(kv.put(put("small", 1)).await));
-    said.push(end(kv.txn(txn(Op::RequestPut(put("small", 1)))).await));
-    said.push(end(client.lease.lease_grant(lease).await));
-    said.push(end(kv.range(range.clone()).await));
-    said.push(end(kv.txn(txn(Op::RequestRange(range))).await));
-    said.push(end(kv
+    results.push(end(kv.put(put("small", 1)).await));
+    results.push(end(kv.txn(txn(Op::RequestPut(put("small", 1)))).await));
+    results.push(end(client.lease.lease_grant(lease).await));
+    results.push(end(kv.range(range.clone()).await));
+    results.push(end(kv.txn(txn(Op::RequestRange(range))).await));
+    results.push(end(kv
         .txn(txn(Op::RequestDeleteRange(delete("none"))))
         .await));
-    said.push(end(kv.delete_range(delete("full")).await));
-    said.push(end(kv.compact(compaction).await));
+    results.push(end(kv.delete_range(delete("full")).await));
+    results.push(end(kv.compact(compaction).await));
     let defragmented = client.maintenance.defragment(DefragmentRequest {}).await;
-    said.push(end(defragmented));
+    results.push(end(defragmented));
     let mut cleared = alarm(AlarmAction::Deactivate, AlarmType::Nospace);
     cleared.member_id = member_id;
     let cleared = client.maintenance.alarm(cleared).await;
-    said.push(format!(
+    results.push(format!(
         "{}",
         cleared.expect("cleared").into_inner().alarms.len()
     ));
-    said.push(end(client.kv.put(put("small", 1)).await));
-    said
+    results.push(end(client.kv.put(put("small", 1)).await));
+    results
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 1)]
-async fn a_full_keyspace_is_refused_as_etcd_refuses_it() {
+async fn exceeding_the_quota_matches_etcd() {
     let directory = tempfile::tempdir().expect("a temporary directory");
     let found = said(&Program::Kvtool, &directory.path().join("kvtool")).await;
     assert_eq!(found[1], REFUSED);
     assert_eq!(
-        found.iter().filter(|said| *said == REFUSED).count(),
+        found.iter().filter(|result| *result == REFUSED).count(),
         4,
         "{found:#?}"
     );
@@ -147,9 +147,10 @@ async fn a_full_keyspace_is_refused_as_etcd_refuses_it() {
     }
 }
 
-/// FoundationDB estimates by samples, which have all that is as large as this, a few seconds later.
+/// FoundationDB estimates sizes by sampling. Values this large are always sampled, after a few
+/// seconds.
 #[tokio::test(flavor = "multi_thread", worker_threads = 1)]
-async fn a_full_keyspace_on_foundationdb_is_refused_at_last() {
+async fn quota_on_foundationdb_is_eventually_enforced() {
     const QUOTA_BYTES: usize = 8 << 20;
     const LARGE_BYTES: usize = 1 << 20;
     const PATIENCE: Duration = Duration::from_secs(60);
@@ -173,9 +174,9 @@ async fn a_full_keyspace_on_foundationdb_is_refused_at_last() {
                 true => LARGE_BYTES,
                 false => 1,
             };
-            let said = end(client.kv.put(put("full", bytes)).await);
-            if said != "done" {
-                return said;
+            let result = end(client.kv.put(put("full", bytes)).await);
+            if result != "done" {
+                return result;
             }
             written += bytes;
         }

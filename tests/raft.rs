@@ -1,5 +1,5 @@
-//! Groups of several processes, and what they are told that is wrong. With `etcdctl37` or `etcdctl`
-//! on the path, it is what asks them.
+//! Tests multi-process Raft clusters, including misconfigured ones. Also uses `etcdctl37` or
+//! `etcdctl` if one is on `PATH`.
 
 use crate::support;
 use crate::support::authority::Authority;
@@ -19,14 +19,14 @@ use std::process::{Command, Output, Stdio};
 use std::time::Duration;
 use tonic::{Code, Request};
 
-/// Longer than anything here takes.
+/// Upper bound for any wait in these tests.
 const PATIENCE: Duration = Duration::from_secs(60);
-/// Pause before a condition is looked at again.
+/// Pause between checks of a condition.
 const LOOK_AGAIN: Duration = Duration::from_millis(50);
-/// What a log keeps for members that lag, twice over: behind more they get the whole state.
+/// Twice the log size retained for slow followers. A follower further behind gets a Raft snapshot.
 const LOG_BYTES: usize = 160 << 20;
 const VALUE_BYTES: usize = 1 << 20;
-/// Times that garbage is sent. A busy machine holds elections of its own accord, but not every time.
+/// Rounds of garbage. A busy machine can cause an unrelated election, but not in every round.
 const GARBAGE_ROUNDS: usize = 3;
 
 async fn becomes(what: &str, mut is_so: impl FnMut() -> bool) {
@@ -45,8 +45,8 @@ async fn put(client: &Client, key: &str, value: impl Into<bytes::Bytes>) -> i64 
         value: value.into(),
         ..PutRequest::default()
     };
-    let answer = client.kv.clone().put(request).await.expect("puts");
-    answer.into_inner().header.expect("it has one").revision
+    let response = client.kv.clone().put(request).await.expect("puts");
+    response.into_inner().header.expect("it has one").revision
 }
 
 async fn get(client: &Client, key: &str) -> Option<bytes::Bytes> {
@@ -54,17 +54,17 @@ async fn get(client: &Client, key: &str) -> Option<bytes::Bytes> {
         key: key.to_owned().into(),
         ..RangeRequest::default()
     };
-    let answer = client.kv.clone().range(request).await.expect("reads");
-    let mut found = answer.into_inner().kvs.into_iter();
+    let response = client.kv.clone().range(request).await.expect("reads");
+    let mut found = response.into_inner().kvs.into_iter();
     found.next().map(|kv| kv.value)
 }
 
 async fn status(client: &Client) -> StatusResponse {
     let status = client.maintenance.clone().status(StatusRequest {}).await;
-    status.expect("answers").into_inner()
+    status.expect("a response").into_inner()
 }
 
-/// The values of a key from a revision on, as a watcher sees them.
+/// Returns the first `count` values that a watcher sees for a key, starting at revision `from`.
 async fn watched(client: &Client, key: &str, from: i64, count: usize) -> Vec<bytes::Bytes> {
     let request = WatchRequest {
         request_union: Some(RequestUnion::CreateRequest(WatchCreateRequest {
@@ -81,15 +81,15 @@ async fn watched(client: &Client, key: &str, from: i64, count: usize) -> Vec<byt
     let mut stream = stream.expect("watches").into_inner();
     let mut values = Vec::new();
     while values.len() < count {
-        let answer = tokio::time::timeout(PATIENCE, stream.message()).await;
-        let answer = answer.expect("in time").expect("goes on").expect("more");
-        let seen = answer.events.into_iter().filter_map(|event| event.kv);
+        let response = tokio::time::timeout(PATIENCE, stream.message()).await;
+        let response = response.expect("in time").expect("goes on").expect("more");
+        let seen = response.events.into_iter().filter_map(|event| event.kv);
         values.extend(seen.map(|kv| kv.value));
     }
     values
 }
 
-/// etcdctl, of the version that is there.
+/// Returns the installed etcdctl, if there is one.
 fn etcdctl() -> Option<&'static str> {
     let names = ["etcdctl37", "etcdctl"];
     let mut found = names.into_iter();
@@ -107,7 +107,7 @@ fn told(program: &str, endpoint: &str, arguments: &str) -> String {
     String::from_utf8(stdout).expect("text")
 }
 
-/// What a server says that ends by itself.
+/// Runs a server that must fail at startup, and returns its error message.
 fn refusal(command: &mut Command) -> String {
     let Output { status, stderr, .. } = command.output().expect("it was built");
     assert!(!status.success());
@@ -116,7 +116,7 @@ fn refusal(command: &mut Command) -> String {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_server_alone_is_a_group_of_one_also_on_a_local_directory() {
+async fn single_server_is_a_one_member_cluster_even_on_a_local_directory() {
     let directory = tempfile::tempdir().expect("a temporary directory");
     let mut newest = 0;
     let mut index = 0;
@@ -140,13 +140,13 @@ async fn a_server_alone_is_a_group_of_one_also_on_a_local_directory() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn three_members_are_one_etcd() {
-    let mut group = Group::new(3, &[]);
-    group.start_all();
-    group.leader(&[0, 1, 2]).await;
+async fn three_members_serve_one_keyspace() {
+    let mut cluster = Group::new(3, &[]);
+    cluster.start_all();
+    cluster.leader(&[0, 1, 2]).await;
     let mut clients = Vec::new();
     for number in 0..3 {
-        clients.push(group.client(number).await);
+        clients.push(cluster.client(number).await);
     }
     for (number, client) in clients.iter().enumerate() {
         let value = format!("of {number}");
@@ -158,14 +158,14 @@ async fn three_members_are_one_etcd() {
     for client in &clients {
         assert_eq!(watched(client, "key", 1, 3).await, ["of 0", "of 1", "of 2"]);
     }
-    // Not while they elect another leader.
+    // Retry while an election is in progress.
     let agreed = async {
         loop {
-            let told = join_all(clients.iter().map(status)).await;
-            let mut led = Vec::from_iter(told.iter().map(|one| (one.leader, one.raft_term)));
+            let statuses = join_all(clients.iter().map(status)).await;
+            let mut led = Vec::from_iter(statuses.iter().map(|one| (one.leader, one.raft_term)));
             led.dedup();
             if led.len() == 1 && led[0].0 != 0 {
-                return told;
+                return statuses;
             }
             tokio::time::sleep(LOOK_AGAIN).await;
         }
@@ -183,49 +183,50 @@ async fn three_members_are_one_etcd() {
         return support::skip("raft", "no etcdctl");
     };
     for number in 0..3 {
-        let endpoint = group.endpoint(number);
-        let asked = |arguments: &str| told(etcdctl, &endpoint, arguments);
-        assert_eq!(asked(&format!("put ctl/{number} value")), "OK\n");
+        let endpoint = cluster.endpoint(number);
+        let run = |arguments: &str| told(etcdctl, &endpoint, arguments);
+        assert_eq!(run(&format!("put ctl/{number} value")), "OK\n");
         assert_eq!(
-            asked(&format!("get ctl/{number} --print-value-only")),
+            run(&format!("get ctl/{number} --print-value-only")),
             "value\n"
         );
-        assert_eq!(asked("member list").lines().count(), 3);
-        assert!(asked("endpoint status").contains("http"));
-        asked("endpoint health");
+        assert_eq!(run("member list").lines().count(), 3);
+        assert!(run("endpoint status").contains("http"));
+        run("endpoint health");
     }
 }
 
-/// A member alone waits and can be stopped; two of three serve; the third one finds its place.
+/// A lone member waits and can be stopped, two of three serve, and the third catches up when it
+/// starts.
 #[tokio::test(flavor = "multi_thread")]
-async fn members_wait_for_a_quorum_and_go_on_without_the_rest() {
-    let mut group = Group::new(3, &[]);
+async fn members_wait_for_a_quorum_and_serve_with_one() {
+    let mut cluster = Group::new(3, &[]);
     for _ in 0..2 {
-        group.start(0);
-        let server = group.server(0);
-        becomes("it says whom it misses", || {
+        cluster.start(0);
+        let server = cluster.server(0);
+        becomes("it logs the unreachable members", || {
             server.logged("cannot reach a member") >= 2
         })
         .await;
         assert!(server.terminate().success());
     }
-    group.start(0);
-    group.start(1);
-    let client = group.client(0).await;
+    cluster.start(0);
+    cluster.start(1);
+    let client = cluster.client(0).await;
     put(&client, "key", "two").await;
-    group.start(2);
+    cluster.start(2);
     assert_eq!(
-        get(&group.client(2).await, "key").await.expect("there"),
+        get(&cluster.client(2).await, "key").await.expect("there"),
         "two"
     );
-    // Without a quorum nothing is read, but what needs none.
-    let leader = group.leader(&[0, 1, 2]).await;
+    // Without a quorum, only reads that need none succeed.
+    let leader = cluster.leader(&[0, 1, 2]).await;
     for other in (0..3).filter(|other| *other != leader) {
-        group.kill(other);
+        cluster.kill(other);
     }
-    let client = group.client(leader).await;
+    let client = cluster.client(leader).await;
     let directory = tempfile::tempdir().expect("a temporary directory");
-    let endpoint = group.endpoint(leader);
+    let endpoint = cluster.endpoint(leader);
     let kvtool = |arguments: &[&str]| {
         let mut command = Command::new(env!("CARGO_BIN_EXE_kvtool"));
         command.args(arguments).args(["--endpoints", &endpoint]);
@@ -252,18 +253,18 @@ async fn members_wait_for_a_quorum_and_go_on_without_the_rest() {
     let saved = saving.and_then(|mut saving| saving.wait());
     assert!(saved.expect("it runs").success());
     let next = (leader + 1) % 3;
-    group.start(next);
-    group.leader(&[leader, next]).await;
+    cluster.start(next);
+    cluster.leader(&[leader, next]).await;
     put(&client, "key", "again").await;
 }
 
-/// Streams whose clients require a leader end when there is none any more, and no others.
+/// Only streams that require a leader end when the leader is lost.
 #[tokio::test(flavor = "multi_thread")]
-async fn who_requires_a_leader_does_not_wait_without_one() {
-    let mut group = Group::new(3, &[]);
-    group.start_all();
-    let leader = group.leader(&[0, 1, 2]).await;
-    let Client { watch, lease, .. } = group.client(leader).await;
+async fn require_leader_streams_end_without_a_leader() {
+    let mut cluster = Group::new(3, &[]);
+    cluster.start_all();
+    let leader = cluster.leader(&[0, 1, 2]).await;
+    let Client { watch, lease, .. } = cluster.client(leader).await;
     let [patient, required] = ["false", "true"].map(|required| {
         let mut request = Request::new(futures_util::stream::pending());
         let required = required.parse().expect("metadata");
@@ -277,7 +278,7 @@ async fn who_requires_a_leader_does_not_wait_without_one() {
     metadata.insert("hasleader", "true".parse().expect("metadata"));
     let kept = lease.clone().lease_keep_alive(kept).await;
     for other in (0..3).filter(|other| *other != leader) {
-        group.kill(other);
+        cluster.kill(other);
     }
     let ended = async {
         let mut watch = required.expect("watches").into_inner();
@@ -297,7 +298,7 @@ async fn who_requires_a_leader_does_not_wait_without_one() {
     assert!(more.is_err(), "{more:?}");
 }
 
-/// A command with one of its arguments replaced.
+/// Returns a copy of `command` with one argument replaced.
 fn changed(command: &Command, from: &str, to: &str) -> Command {
     let mut changed = Command::new(command.get_program());
     for argument in command.get_args() {
@@ -307,117 +308,121 @@ fn changed(command: &Command, from: &str, to: &str) -> Command {
     changed
 }
 
-/// Founders are named to members without data; who has some may have moved since, or be called otherwise.
+/// `--initial-cluster` only matters to members without data. One with data may since have moved or
+/// been renamed.
 #[tokio::test(flavor = "multi_thread")]
-async fn a_member_that_has_its_data_needs_no_list_of_founders() {
-    let mut group = Group::new(1, &[]);
-    group.start(0);
-    put(&group.client(0).await, "key", "1").await;
-    group.kill(0);
-    let renamed = changed(&group.command(0), "m0", "other");
-    group.start_as(0, renamed);
-    // The first one was revision 2.
-    assert_eq!(put(&group.client(0).await, "key", "2").await, 3);
+async fn member_with_data_ignores_initial_cluster() {
+    let mut cluster = Group::new(1, &[]);
+    cluster.start(0);
+    put(&cluster.client(0).await, "key", "1").await;
+    cluster.kill(0);
+    let renamed = changed(&cluster.command(0), "m0", "other");
+    cluster.start_as(0, renamed);
+    // The first put was revision 2.
+    assert_eq!(put(&cluster.client(0).await, "key", "2").await, 3);
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn who_does_not_belong_to_a_group_is_told_so() {
-    let mut group = Group::new(3, &[]);
-    // Of another cluster, at the place of the third. It can found that only while no other is there.
-    let stranger = || {
-        let mut command = group.command(2);
+async fn member_of_another_cluster_is_rejected() {
+    let mut cluster = Group::new(3, &[]);
+    // A member of another cluster at the third member's address. It can only bootstrap while the
+    // others are down.
+    let foreign = || {
+        let mut command = cluster.command(2);
         command.args(["--initial-cluster-token", "another"]);
         command
     };
-    let (founding, again, mut emptied) = (stranger(), stranger(), stranger());
-    group.start_as(2, founding);
-    let server = group.server(2);
-    becomes("it has founded it", || {
+    let (bootstrapping, again, mut emptied) = (foreign(), foreign(), foreign());
+    cluster.start_as(2, bootstrapping);
+    let server = cluster.server(2);
+    becomes("it has bootstrapped", || {
         server.logged("cannot reach a member") > 0
     })
     .await;
-    group.kill(2);
-    group.start(0);
-    group.start(1);
-    let client = group.client(0).await;
+    cluster.kill(2);
+    cluster.start(0);
+    cluster.start(1);
+    let client = cluster.client(0).await;
     put(&client, "key", "1").await;
-    group.start_as(2, again);
-    let server = group.server(2);
-    becomes("it is told", || server.logged("is of the cluster") > 0).await;
+    cluster.start_as(2, again);
+    let server = cluster.server(2);
+    becomes("it is rejected", || server.logged("is of the cluster") > 0).await;
     for number in [0, 1] {
-        let server = group.server(number);
+        let server = cluster.server(number);
         becomes("each refuses it", || server.logged("refused a member") > 0).await;
     }
     put(&client, "key", "2").await;
-    group.kill(2);
+    cluster.kill(2);
 
-    // What joins must name a cluster that answers, all of it, and know its own place there.
+    // A joining member must list a reachable cluster, all of its members, and itself.
     let existing = ["--initial-cluster-state", "existing"];
-    let directory = group.directory(2);
+    let directory = cluster.directory(2);
     std::fs::remove_dir_all(directory).expect("it was made");
-    let all = group.initial_cluster();
-    let sentence = refusal(&mut emptied);
-    assert!(sentence.contains("is of the cluster"), "{sentence}");
-    let changed = |from: &str, to: &str| changed(&group.command(2), from, to);
+    let all = cluster.initial_cluster();
+    let message = refusal(&mut emptied);
+    assert!(message.contains("is of the cluster"), "{message}");
+    let changed = |from: &str, to: &str| changed(&cluster.command(2), from, to);
     let named = |initial: &str| {
         let mut joining = changed(&all, initial);
         joining.args(existing);
         joining
     };
-    let own = format!("m2={}", group.peer_url(2));
-    let sentence = refusal(&mut named(&format!("{own},m0=http://127.0.0.1:1")));
-    assert!(sentence.contains("cannot fetch cluster info"), "{sentence}");
-    let sentence = refusal(&mut named(&format!("{own},m0={}", group.peer_url(0))));
-    assert!(sentence.contains("is not the cluster"), "{sentence}");
-    let sentence = refusal(&mut named(&own));
-    assert!(sentence.contains("names no other member"), "{sentence}");
-    let sentence = refusal(&mut changed("m2", "m1"));
+    let own = format!("m2={}", cluster.peer_url(2));
+    let message = refusal(&mut named(&format!("{own},m0=http://127.0.0.1:1")));
+    assert!(message.contains("cannot fetch cluster info"), "{message}");
+    let message = refusal(&mut named(&format!("{own},m0={}", cluster.peer_url(0))));
+    assert!(message.contains("is not the cluster"), "{message}");
+    let message = refusal(&mut named(&own));
+    assert!(message.contains("names no other member"), "{message}");
+    let message = refusal(&mut changed("m2", "m1"));
     assert!(
-        sentence.contains("no two members have one name"),
-        "{sentence}"
+        message.contains("no two members have one name"),
+        "{message}"
     );
     assert!(!directory.exists());
     put(&client, "key", "3").await;
 }
 
-/// A member joins, and is stopped before anything has come to it. Its flags need not say again that it joins.
+/// A member joins and is stopped before it receives any entries. It must restart without
+/// `--initial-cluster-state=existing`.
 #[tokio::test(flavor = "multi_thread")]
-async fn a_member_that_knows_nobody_yet_can_be_started_again() {
-    let mut group = Group::new(3, &[]);
-    group.start_all();
-    put(&group.client(0).await, "key", "1").await;
-    group.wipe(2);
-    group.add_anew(2).await;
-    let url = group.peer_url(2).to_owned();
+async fn member_stopped_right_after_joining_can_restart() {
+    let mut cluster = Group::new(3, &[]);
+    cluster.start_all();
+    put(&cluster.client(0).await, "key", "1").await;
+    cluster.wipe(2);
+    cluster.add_anew(2).await;
+    let url = cluster.peer_url(2).to_owned();
     for _ in 0..2 {
-        // Nobody reaches it there.
-        let mut deaf = changed(&group.joining(2), &url, "http://127.0.0.1:0");
+        // Listen on a port other than the advertised one, so that no peer reaches it.
+        let mut deaf = changed(&cluster.joining(2), &url, "http://127.0.0.1:0");
         deaf.args(["--initial-advertise-peer-urls", &url]);
-        group.start_as(2, deaf);
-        let server = group.server(2);
+        cluster.start_as(2, deaf);
+        let server = cluster.server(2);
         becomes("it knows of the others", || {
             server.logged("established TCP") == 2
         })
         .await;
         assert!(server.terminate().success());
     }
-    // The founders that these flags name would be another cluster.
-    let mut founding = group.command(2);
-    founding.args(["--initial-cluster-token", "another"]);
-    group.start_as(2, founding);
+    // These flags would bootstrap a different cluster if they were used.
+    let mut bootstrapping = cluster.command(2);
+    bootstrapping.args(["--initial-cluster-token", "another"]);
+    cluster.start_as(2, bootstrapping);
     assert_eq!(
-        get(&group.client(2).await, "key").await.expect("there"),
+        get(&cluster.client(2).await, "key").await.expect("there"),
         "1"
     );
 }
 
-/// It names no others that it could ask. The one that it had added calls it, here without a quorum.
+/// The member's flags list no peers that it could check with. It learns of the cluster when the
+/// member it had added connects, here without a quorum.
 #[tokio::test(flavor = "multi_thread")]
-async fn who_founded_a_group_alone_and_lost_its_disk_does_not_found_it_again() {
+async fn sole_initial_member_does_not_bootstrap_again_after_disk_loss() {
     let mut group = Group::new(2, &[]);
     let alone = format!("m0={}", group.peer_url(0));
-    let founding = || changed(&group.command(0), &group.initial_cluster(), &alone);
-    let (first, mut second) = (founding(), founding());
+    let bootstrapping = || changed(&group.command(0), &group.initial_cluster(), &alone);
+    let (first, mut second) = (bootstrapping(), bootstrapping());
     group.start_as(0, first);
     group.add_anew(1).await;
     let joining = group.joining(1);
@@ -437,28 +442,28 @@ async fn who_founded_a_group_alone_and_lost_its_disk_does_not_found_it_again() {
     all_started.expect("both are known as started");
     group.wipe(0);
     for _ in 0..2 {
-        let sentence = refusal(&mut second);
-        assert!(sentence.contains("already been bootstrapped"), "{sentence}");
-        // Nobody has to tell it again.
+        let message = refusal(&mut second);
+        assert!(message.contains("already been bootstrapped"), "{message}");
+        // The second attempt must fail even without the peer.
         group.kill(1);
     }
 }
 
-/// Bytes that are no protocol, and as many as somebody likes to send.
+/// Sends large amounts of data that is not valid for any protocol.
 #[tokio::test(flavor = "multi_thread")]
-async fn garbage_on_a_peer_port_disturbs_nobody() {
-    let mut group = Group::new(3, &[]);
-    group.start_all();
-    let client = group.client(0).await;
+async fn garbage_on_a_peer_port_does_not_disrupt_the_cluster() {
+    let mut cluster = Group::new(3, &[]);
+    cluster.start_all();
+    let client = cluster.client(0).await;
     put(&client, "key", "1").await;
     let mut terms = vec![status(&client).await.raft_term];
-    let address = group.peer_url(0).trim_start_matches("http://").to_owned();
+    let address = cluster.peer_url(0).trim_start_matches("http://").to_owned();
     let preface = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
     for _ in 0..GARBAGE_ROUNDS {
         for garbage in [&b"\0\xff garbage"[..], preface, b"GET / HTTP/1.1\r\n\r\n"] {
             let mut stream = TcpStream::connect(&address).expect("it listens");
             stream.write_all(garbage).expect("it reads");
-            // It is closed while we write, sooner or later.
+            // The server closes the connection at some point during the writes.
             let _ = (0..64).try_for_each(|_| stream.write_all(&[0xff; 1 << 16]));
         }
         put(&client, "key", "2").await;
@@ -481,60 +486,60 @@ fn tls_flags(tls: &Tls) -> Vec<String> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn members_with_certificates_refuse_those_without_and_expired_ones() {
+async fn peer_tls_rejects_expired_and_untrusted_certificates() {
     let directories = [(); 3].map(|()| tempfile::tempdir().expect("a temporary directory"));
     let authority = Authority::new();
     let own = tls_flags(&authority.issue_files(directories[0].path()));
     let expired = tls_flags(&authority.issue_expired_files(directories[1].path()));
     let foreign = tls_flags(&Authority::new().issue_files(directories[2].path()));
-    let places = (0..3).map(|_| Place::here()).collect();
-    let mut group = Group::at(places, "https", &[]);
+    let hosts = (0..3).map(|_| Place::here()).collect();
+    let mut cluster = Group::at(hosts, "https", &[]);
     for number in [0, 1] {
-        let mut command = group.command(number);
+        let mut command = cluster.command(number);
         command.args(&own);
-        group.start_as(number, command);
+        cluster.start_as(number, command);
     }
-    let client = group.client(0).await;
+    let client = cluster.client(0).await;
     put(&client, "key", "1").await;
     for flags in [&expired, &foreign] {
-        let mut command = group.command(2);
+        let mut command = cluster.command(2);
         command.args(flags);
-        group.start_as(2, command);
-        let server = group.server(2);
+        cluster.start_as(2, command);
+        let server = cluster.server(2);
         becomes("its certificate is refused", || {
             server.logged("cannot reach a member") >= 2
         })
         .await;
         put(&client, "key", "2").await;
-        // Nobody has talked to it.
-        assert_eq!(group.server(2).logged("established TCP"), 0);
-        group.kill(2);
+        // No peer connection was established.
+        assert_eq!(cluster.server(2).logged("established TCP"), 0);
+        cluster.kill(2);
     }
-    let mut command = group.command(2);
+    let mut command = cluster.command(2);
     command.args(&own);
-    group.start_as(2, command);
+    cluster.start_as(2, command);
     assert_eq!(
-        get(&group.client(2).await, "key").await.expect("there"),
+        get(&cluster.client(2).await, "key").await.expect("there"),
         "2"
     );
 }
 
-/// Starts a member with further flags.
-fn start_with(group: &mut Group, number: usize, flags: &[String]) {
-    let mut command = group.command(number);
+/// Starts a member with additional flags.
+fn start_with(cluster: &mut Group, number: usize, flags: &[String]) {
+    let mut command = cluster.command(number);
     command.args(flags);
-    group.start_as(number, command);
+    cluster.start_as(number, command);
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn members_are_let_in_by_name_by_host_from_there_and_unless_they_are_revoked() {
+async fn peer_tls_checks_common_name_hostname_address_and_crl() {
     let directory = tempfile::tempdir().expect("a temporary directory");
     let authority = Authority::new();
     let revoked = directory.path().join("revoked.pem");
-    std::fs::write(&revoked, authority.revoke(&[3])).expect("room for a file");
+    std::fs::write(&revoked, authority.revoke(&[3])).expect("writes the file");
     let flags = |number: u64, name: &str, hosts: &[&str]| {
         let path = directory.path().join(number.to_string());
-        std::fs::create_dir(&path).expect("room for a directory");
+        std::fs::create_dir(&path).expect("creates the directory");
         let files = authority.write_files(&path, authority.issue_to(name, hosts, number));
         let mut flags = tls_flags(&files);
         flags.extend([
@@ -544,7 +549,7 @@ async fn members_are_let_in_by_name_by_host_from_there_and_unless_they_are_revok
         ]);
         flags
     };
-    // Whoever calls may show another certificate than he is called with.
+    // A member's client certificate may differ from its server certificate.
     let showing = |mut called: Vec<String>, calls: &[String]| {
         let shown = calls.iter().take(2);
         called.extend(shown.map(|flag| flag.replacen("--peer-", "--peer-client-", 1)));
@@ -552,12 +557,12 @@ async fn members_are_let_in_by_name_by_host_from_there_and_unless_they_are_revok
     };
     let hosts = ["localhost", "member.example"];
     let places = (0..3).map(|_| Place::here()).collect();
-    let mut group = Group::at(places, "https", &[]);
+    let mut cluster = Group::at(places, "https", &[]);
     let others = [flags(1, "member", &hosts), flags(2, "other", &hosts)];
     for (number, flags) in others.iter().enumerate() {
-        start_with(&mut group, number, flags);
+        start_with(&mut cluster, number, flags);
     }
-    let client = group.client(0).await;
+    let client = cluster.client(0).await;
     let elsewhere = showing(
         flags(8, "member", &hosts),
         &flags(9, "member", &["member.example"]),
@@ -569,87 +574,88 @@ async fn members_are_let_in_by_name_by_host_from_there_and_unless_they_are_revok
         flags(5, "member", &["localhost"]),
         elsewhere.clone(),
     ] {
-        start_with(&mut group, 2, &wrong);
-        let server = group.server(2);
+        start_with(&mut cluster, 2, &wrong);
+        let server = cluster.server(2);
         becomes("it is refused by both", || {
             server.logged("cannot reach a member") >= 2
         })
         .await;
         put(&client, "key", "2").await;
-        assert_eq!(group.server(2).logged("established TCP"), 0);
-        group.kill(2);
+        assert_eq!(cluster.server(2).logged("established TCP"), 0);
+        cluster.kill(2);
     }
     let called = flags(7, "stranger", &["localhost"]);
-    start_with(&mut group, 2, &showing(called, &flags(6, "member", &hosts)));
-    let third = group.client(2).await;
+    start_with(&mut cluster, 2, &showing(called, &flags(6, "member", &hosts)));
+    let third = cluster.client(2).await;
     assert_eq!(get(&third, "key").await.expect("there"), "2");
-    // Where nobody looks whence a certificate comes it is taken.
+    // With SAN verification off, a certificate that does not match the peer's address is accepted.
     for number in 0..3 {
-        group.kill(number);
+        cluster.kill(number);
     }
     for (number, flags) in others.into_iter().chain([elsewhere]).enumerate() {
         let lax = "--peer-skip-client-san-verification".to_owned();
-        start_with(&mut group, number, &[flags, vec![lax]].concat());
+        start_with(&mut cluster, number, &[flags, vec![lax]].concat());
     }
-    let third = group.client(2).await;
+    let third = cluster.client(2).await;
     assert_eq!(get(&third, "key").await.expect("there"), "2");
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn members_speak_tls_with_certificates_of_their_own_making() {
-    let places = (0..3).map(|_| Place::here()).collect();
-    let mut group = Group::at(places, "https", &["--peer-auto-tls"]);
-    group.start_all();
-    put(&group.client(0).await, "key", "1").await;
+async fn peer_auto_tls_uses_self_signed_certificates() {
+    let hosts = (0..3).map(|_| Place::here()).collect();
+    let mut cluster = Group::at(hosts, "https", &["--peer-auto-tls"]);
+    cluster.start_all();
+    put(&cluster.client(0).await, "key", "1").await;
     for number in 0..3 {
-        let client = group.client(number).await;
+        let client = cluster.client(number).await;
         assert_eq!(get(&client, "key").await.expect("there"), "1");
-        let made = group.directory(number).join("fixtures/peer/cert.pem");
+        let made = cluster.directory(number).join("fixtures/peer/cert.pem");
         assert!(made.exists(), "{}", made.display());
     }
-    // Plain text is not understood.
-    let address = group.peer_url(0).trim_start_matches("https://").to_owned();
+    // Plaintext connections are not served.
+    let address = cluster.peer_url(0).trim_start_matches("https://").to_owned();
     let mut stream = TcpStream::connect(&address).expect("it listens");
     stream
         .write_all(b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n")
         .expect("it reads");
-    let mut answer = Vec::new();
-    // A reset is an end, too.
-    let _ = stream.read_to_end(&mut answer);
-    assert!(!answer.starts_with(b"\0\0"), "no frame of HTTP/2");
+    let mut response = Vec::new();
+    // A connection reset also counts as the end.
+    let _ = stream.read_to_end(&mut response);
+    assert!(!response.starts_with(b"\0\0"), "no frame of HTTP/2");
 }
 
-/// A member is away while the log is cut. It gets the whole state, and its watchers all events.
+/// A member is down while the log is compacted. It receives a Raft snapshot, and its watchers still
+/// get all events.
 #[tokio::test(flavor = "multi_thread")]
-async fn a_member_that_was_away_for_long_gets_the_whole_state() {
-    let mut group = Group::new(3, &[]);
-    group.start_all();
-    let away = (group.leader(&[0, 1, 2]).await + 1) % 3;
-    put(&group.client(away).await, "count", "0").await;
-    group.kill(away);
-    let leader = group.leader(&[(away + 1) % 3, (away + 2) % 3]).await;
-    let mut client = group.client(leader).await;
+async fn lagging_member_catches_up_from_a_snapshot() {
+    let mut cluster = Group::new(3, &[]);
+    cluster.start_all();
+    let away = (cluster.leader(&[0, 1, 2]).await + 1) % 3;
+    put(&cluster.client(away).await, "count", "0").await;
+    cluster.kill(away);
+    let leader = cluster.leader(&[(away + 1) % 3, (away + 2) % 3]).await;
+    let mut client = cluster.client(leader).await;
     let mut random = File::open("/dev/urandom").expect("random bytes");
     for number in 0..LOG_BYTES / VALUE_BYTES {
-        // Bytes that repeat are in the log once.
+        // Use random values, because the log stores repeated bytes only once.
         let mut value = vec![0; VALUE_BYTES];
         random.read_exact(&mut value).expect("random bytes");
         let key = format!("large/{}", number % 8);
         put(&client, &key, value).await;
         put(&client, "count", format!("{}", number + 1)).await;
     }
-    // The log is cut behind what is in the tables, with the next write.
+    // The next write compacts the log up to what has been flushed to the tables.
     let flushed = client.maintenance.defragment(DefragmentRequest {});
     flushed.await.expect("defragments");
     put(&client, "cut", "").await;
-    group.start(away);
-    let back = group.client(away).await;
+    cluster.start(away);
+    let back = cluster.client(away).await;
     let counted = LOG_BYTES / VALUE_BYTES;
     assert_eq!(
         get(&back, "count").await.expect("there"),
         counted.to_string()
     );
-    assert_eq!(group.server(away).logged("took a whole state"), 1);
+    assert_eq!(cluster.server(away).logged("took a whole state"), 1);
     let seen = watched(&back, "count", 1, counted + 1).await;
     let all: Vec<_> = (0..=counted).map(|number| number.to_string()).collect();
     assert_eq!(seen, all);

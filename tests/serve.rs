@@ -1,4 +1,4 @@
-//! `kvtool serve` as a process: starts, refusals, signals, restarts.
+//! Tests `kvtool serve` as a process: startup, startup errors, signals and restarts.
 #![allow(clippy::unwrap_used)]
 
 use bytes::Bytes;
@@ -18,7 +18,7 @@ use tonic::transport::Channel;
 
 const ANY_PORT: &str = "http://127.0.0.1:0";
 
-/// How soon a server must say that it cannot serve.
+/// Time within which a server that cannot start must report it.
 const REFUSAL_LIMIT: std::time::Duration = std::time::Duration::from_secs(15);
 
 fn kvtool(args: &[&str]) -> Command {
@@ -31,7 +31,8 @@ fn kvtool(args: &[&str]) -> Command {
     command
 }
 
-/// Runs a start that must be refused, and answers its exit code and its one line.
+/// Runs a server that must fail at startup, and returns its exit code and its single line of
+/// stderr.
 fn refused(command: &mut Command) -> (u8, String) {
     let Output { status, stderr, .. } = command.output().unwrap();
     let stderr = String::from_utf8(stderr).unwrap();
@@ -39,7 +40,7 @@ fn refused(command: &mut Command) -> (u8, String) {
     (status.code().unwrap().try_into().unwrap(), stderr)
 }
 
-/// A running server; killed when dropped.
+/// A running server, killed when dropped.
 struct Server {
     child: Child,
     log: BufReader<ChildStderr>,
@@ -64,7 +65,7 @@ impl Server {
         server
     }
 
-    /// Starts one that may still have to become ready.
+    /// Starts a server without waiting until it is ready.
     fn spawn(mut command: Command) -> Self {
         let command = command
             .args(["--log-format", "json"])
@@ -78,7 +79,7 @@ impl Server {
         }
     }
 
-    /// Reads the log up to a message.
+    /// Reads the log until an entry contains `message`, and returns that entry.
     fn wait_for(&mut self, message: &str) -> serde_json::Value {
         let mut seen = String::new();
         for line in self.log.by_ref().lines() {
@@ -108,7 +109,7 @@ impl Server {
 
 impl Drop for Server {
     fn drop(&mut self) {
-        // An error when it has ended already.
+        // Fails if the server has already exited.
         let _ = self.child.kill();
         let _ = self.child.wait();
     }
@@ -128,12 +129,12 @@ async fn get(server: &Server, key: &'static str) -> Option<Bytes> {
         key: key.into(),
         ..RangeRequest::default()
     };
-    let answer = server.kv().await.range(request).await.unwrap();
-    answer.into_inner().kvs.first().map(|kv| kv.value.clone())
+    let response = server.kv().await.range(request).await.unwrap();
+    response.into_inner().kvs.first().map(|kv| kv.value.clone())
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn data_is_there_after_a_stop_and_after_a_kill() {
+async fn data_survives_a_stop_and_a_kill() {
     let directory = TempDir::new().unwrap();
     let server = Server::start(directory.path());
     put(&server, "a", "1").await;
@@ -182,10 +183,10 @@ fn a_second_signal_ends_a_server_that_waits_for_a_client() {
     stream
         .write_all(b"content-length: 9\r\ncontent-type: application/grpc\r\n\r\n")
         .unwrap();
-    // The server asks for the rest of a request that it has taken.
-    let mut answer = [0; 12];
-    stream.read_exact(&mut answer).unwrap();
-    assert_eq!(&answer, b"HTTP/1.1 100");
+    // `100 Continue` shows that the server has accepted the request and is waiting for its body.
+    let mut response = [0; 12];
+    stream.read_exact(&mut response).unwrap();
+    assert_eq!(&response, b"HTTP/1.1 100");
 
     server.signal(Signal::TERM);
     server.wait_for("a second signal stops at once");
@@ -195,15 +196,15 @@ fn a_second_signal_ends_a_server_that_waits_for_a_client() {
 
 /// See docs/MEMORY.md.
 #[test]
-fn a_server_takes_no_huge_pages() {
+fn server_disables_transparent_huge_pages() {
     let directory = TempDir::new().unwrap();
     let server = Server::start(directory.path());
     let status = std::fs::read_to_string(format!("/proc/{}/status", server.child.id())).unwrap();
-    let mut said = status
+    let mut values = status
         .lines()
         .filter_map(|line| line.strip_prefix("THP_enabled:"));
-    // A kernel that has none does not say.
-    assert!(said.all(|enabled| enabled.trim() == "0"), "{status}");
+    // A kernel without transparent huge pages omits the line.
+    assert!(values.all(|enabled| enabled.trim() == "0"), "{status}");
 }
 
 #[test]
@@ -237,7 +238,7 @@ async fn data_of_a_newer_format_is_refused_and_left_alone() {
     use kvtool::store::local::{BlockCache, Local};
     use kvtool::store::{Batch, BatchId, Consistency, Op, Store};
     let directory = TempDir::new().unwrap();
-    // Made by the server, for itself alone.
+    // Let the server create the directory, so that it has private permissions.
     let data = directory.path().join("data");
     let local = ["--store", "local", "--data-dir", data.to_str().unwrap()];
     let server = Server::start_with(kvtool(
@@ -271,11 +272,11 @@ async fn data_of_a_newer_format_is_refused_and_left_alone() {
     assert_eq!(view.get(&format).await.unwrap(), Some(newer));
 }
 
-/// Whether or not FoundationDB is installed.
+/// Passes whether or not FoundationDB is installed.
 #[test]
-fn foundationdb_that_cannot_be_used_is_refused() {
+fn invalid_foundationdb_paths_are_refused() {
     let args = ["--listen-client-urls", ANY_PORT, "--store", "fdb"];
-    for (flag, sentence) in [
+    for (flag, message) in [
         (
             "--fdb-client-library=/nowhere.so",
             "/nowhere.so cannot be loaded",
@@ -301,11 +302,11 @@ fn foundationdb_that_cannot_be_used_is_refused() {
     ] {
         let (code, line) = refused(kvtool(&args).arg(flag));
         assert_eq!(code, EXIT_FAILURE, "{line}");
-        assert!(line.contains(sentence), "{line}");
+        assert!(line.contains(message), "{line}");
     }
 }
 
-/// A library that is one of FoundationDB's, but lacks what later versions have.
+/// The library reports an old FoundationDB API version and lacks the newer functions.
 #[test]
 fn an_old_client_library_is_refused() {
     let directory = TempDir::new().unwrap();
@@ -332,13 +333,13 @@ fn an_old_client_library_is_refused() {
     assert!(line.contains("7.1 or later"), "{line}");
 }
 
-/// Where the client library is installed, and can look for the cluster.
+/// Requires the FoundationDB client library.
 #[test]
 fn foundationdb_clusters_that_cannot_be_used_are_refused() {
     let directory = TempDir::new().unwrap();
     let words = directory.path().join("words");
     fs::write(&words, "these are words\n").unwrap();
-    // Port 9 discards, if anybody listens at all.
+    // Port 9 is the discard service, so nothing responds there.
     let dead = directory.path().join("dead");
     fs::write(&dead, "test:test@127.0.0.1:9\n").unwrap();
     let refusal = |flag: &str, value: &str| {
@@ -380,7 +381,7 @@ fn bad_settings_are_refused_with_one_line_that_names_them() {
     let unknown = write("unknown.yaml", "data_dir: x\n");
     let broken = write("broken.yaml", "name: [\n");
     let no_pem = write("no.pem", "hello\n");
-    for (args, sentence) in [
+    for (args, message) in [
         (&["--max-txn-ops", "0"][..], "--max-txn-ops 0: "),
         (&["--listen-client-urls", "2379"], "not a URL"),
         (&["--store", "memory", "--data-dir", "d"], "leave this out"),
@@ -404,7 +405,7 @@ fn bad_settings_are_refused_with_one_line_that_names_them() {
     ] {
         let (code, line) = refused(&mut kvtool(args));
         assert_eq!(code, EXIT_USAGE, "{line}");
-        assert!(line.contains(sentence), "{line}");
+        assert!(line.contains(message), "{line}");
     }
     let mut command = kvtool(&["--max-txn-ops", "0"]);
     let (code, line) = refused(command.env("KVTOOL_DATA_DIR", OsStr::from_bytes(b"\xff")));
@@ -413,25 +414,25 @@ fn bad_settings_are_refused_with_one_line_that_names_them() {
 }
 
 #[test]
-fn a_certificate_that_no_url_is_for_is_told_of_and_ignored() {
+fn unused_certificate_is_logged_and_ignored() {
     let memory = ["--store=memory", "--listen-client-urls", ANY_PORT];
     let files = ["--cert-file=/nowhere", "--key-file=/nowhere"];
     let mut server = Server::spawn(kvtool(&[&memory[..], &files].concat()));
     for setting in ["cert-file", "key-file"] {
-        let told = server.wait_for("this setting is ignored");
-        assert_eq!(told["setting"], setting);
+        let entry = server.wait_for("this setting is ignored");
+        assert_eq!(entry["setting"], setting);
     }
     server.wait_for("ready to serve client requests");
 }
 
 #[test]
-fn a_socket_of_the_file_system_is_served_and_reached() {
+fn unix_socket_is_served_and_reachable() {
     let directory = TempDir::new().unwrap();
     let path = directory.path().join("a.sock");
     let url = format!("unix://{}", path.display());
     let server = Server::start_with(kvtool(&["--store=memory", "--listen-client-urls", &url]));
     assert_eq!(server.url, url);
-    // Without slashes it is gRPC's own name for it.
+    // The form without slashes is gRPC's own syntax.
     for endpoint in [url, format!("unix:{}", path.display())] {
         let mut status = Command::new(env!("CARGO_BIN_EXE_kvtool"));
         let output = status.args(["status", "--endpoints", &endpoint]).output();
@@ -441,7 +442,7 @@ fn a_socket_of_the_file_system_is_served_and_reached() {
 }
 
 #[test]
-fn settings_are_printed_with_where_they_come_from() {
+fn print_config_shows_the_source_of_each_setting() {
     let directory = TempDir::new().unwrap();
     let path = directory.path().join("kvtool.yaml");
     fs::write(&path, "max-txn-ops: 7\nname: file\n").unwrap();

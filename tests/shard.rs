@@ -1,5 +1,5 @@
-//! `kvtool shard`: one space of keys over several groups, of which one is an etcd where there is one, by its verbs and over
-//! HTTP.
+//! Tests `kvtool shard` through its subcommands and over HTTP: one keyspace across several groups,
+//! one of which is a real etcd if one is installed.
 
 use crate::snapshots::run;
 use crate::support::json::Http;
@@ -8,7 +8,7 @@ use crate::support::skip;
 use serde_json::Value;
 use std::process::Command;
 
-/// A plane, by the URL of its master.
+/// A sharded keyspace, identified by the URL of its master.
 struct Plane(String);
 
 impl Plane {
@@ -20,20 +20,20 @@ impl Plane {
         )
     }
 
-    /// What a verb prints that succeeds.
+    /// Runs a subcommand that must succeed and returns its output.
     fn done(&self, args: &[&str]) -> String {
-        let (done, said) = self.run(args);
-        assert!(done, "{args:?}: {said}");
-        said
+        let (done, output) = self.run(args);
+        assert!(done, "{args:?}: {output}");
+        output
     }
 
-    /// The configuration after a change.
+    /// Runs a configuration change and returns the new configuration.
     fn changed(&self, args: &[&str]) -> Value {
-        let said = self.done(&[args, &["-o", "json"]].concat());
-        serde_json::from_str(&said).expect("JSON")
+        let output = self.done(&[args, &["-o", "json"]].concat());
+        serde_json::from_str(&output).expect("JSON")
     }
 
-    /// Serves it over HTTP.
+    /// Starts the HTTP server for the sharded keyspace.
     fn serve(&self) -> Server {
         let port = free_port();
         let url = format!("http://127.0.0.1:{port}");
@@ -47,9 +47,9 @@ impl Plane {
 async fn call(server: &Server, method: &str, path: &str, body: &str) -> (u16, String) {
     let headers = [("Content-Type", "application/json")];
     let connection = Http::connect(server.port()).await;
-    let answer = connection.request(method, path, &headers, body).await;
-    let answer = answer.expect("an answer");
-    (answer.status, answer.text().await)
+    let response = connection.request(method, path, &headers, body).await;
+    let response = response.expect("a response");
+    (response.status, response.text().await)
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -65,8 +65,8 @@ async fn keys_move_between_groups_while_they_are_written() {
         None => skip("keys_move_between_groups", "no etcd to be a group"),
     }
     let plane = Plane(groups[0].endpoint());
-    let (done, said) = plane.run(&["get", "k"]);
-    assert!(!done && said.contains("no groups yet"), "{said}");
+    let (done, output) = plane.run(&["get", "k"]);
+    assert!(!done && output.contains("no groups yet"), "{output}");
     for (name, group) in ["a", "b", "c"].iter().zip(&groups) {
         plane.changed(&["join", name, &group.endpoint()]);
     }
@@ -92,13 +92,13 @@ async fn keys_move_between_groups_while_they_are_written() {
             let left = plane.changed(&["leave", "a"]);
             let partitions = left["partitions"].as_array().expect("a list");
             assert!(partitions.iter().all(|it| it["group"] != "a"), "{left}");
-            let (done, said) = plane.run(&["move", "1", "nobody"]);
+            let (done, output) = plane.run(&["move", "1", "nobody"]);
             assert!(
-                !done && said.contains("no group of the name nobody"),
-                "{said}"
+                !done && output.contains("no group of the name nobody"),
+                "{output}"
             );
-            let (done, said) = plane.run(&["cancel"]);
-            assert!(!done && said.contains("nothing is under way"), "{said}");
+            let (done, output) = plane.run(&["cancel"]);
+            assert!(!done && output.contains("nothing is under way"), "{output}");
         }
     });
     let ((), changed) = tokio::join!(writing, changing);
@@ -124,6 +124,6 @@ async fn keys_move_between_groups_while_they_are_written() {
     assert_eq!(plane.done(&["get", "key/02"]), "y\n");
     let page = Http::connect(server.port()).await;
     let headers = [("Origin", "http://page.example")];
-    let answer = page.request("GET", "/v1/kv/key/02", &headers, "").await;
-    assert_eq!(answer.expect("an answer").status, 403);
+    let response = page.request("GET", "/v1/kv/key/02", &headers, "").await;
+    assert_eq!(response.expect("a response").status, 403);
 }

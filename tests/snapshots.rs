@@ -1,5 +1,5 @@
-//! Snapshots: what kvtool saves, kvtool and etcd restore; what etcd saves, kvtool restores; and
-//! every read of every revision, and etcd's own hash of it, is the same afterwards.
+//! Tests that kvtool's snapshots restore in kvtool and etcd, and that etcd's restore in kvtool,
+//! with the same keys and `HashKV` at every revision.
 
 use crate::support::client::Client;
 use crate::support::cluster::Cluster;
@@ -15,16 +15,18 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
-/// Longer than members take to find each other.
+/// Upper bound for members to connect to each other.
 const PATIENCE: Duration = Duration::from_secs(60);
-/// Pause before a log is looked at again.
+/// Pause between polls of a log.
 const LOOK_AGAIN: Duration = Duration::from_millis(50);
-/// Writes of the keyspace that is saved.
+/// Number of writes to the keyspace that is saved.
 pub const WRITES: usize = 150;
-/// The largest value: kvtool stores it apart, and it needs many pages of a file.
+/// The largest value size. It triggers key-value separation and spans many pages of a snapshot
+/// file.
 const LARGE_BYTES: usize = 200_000;
 
-/// Fills a keyspace: puts, deletions, transactions, large values, leases, a compaction.
+/// Fills a keyspace with puts, deletions, transactions, large values and leases, and compacts it
+/// once.
 pub async fn fill(endpoint: &str) {
     let mut client = Client::connect(endpoint).await.expect("a server");
     let mut random = Random::new(7);
@@ -46,7 +48,7 @@ pub async fn fill(endpoint: &str) {
     }
 }
 
-/// One of these writes.
+/// Performs one random write.
 pub async fn write(client: &mut Client, random: &mut Random, number: usize) {
     let key = format!("key/{}", random.below(40));
     let length = if number % 50 == 25 { LARGE_BYTES } else { 20 };
@@ -85,12 +87,12 @@ pub async fn write(client: &mut Client, random: &mut Random, number: usize) {
     }
 }
 
-/// What a server says of its keyspace, at every revision.
+/// Returns a description of a server's keys and hash at every revision, and of its leases.
 pub async fn told(endpoint: &str) -> Vec<String> {
     let mut client = Client::connect(endpoint).await.expect("a server");
     let newest = client.maintenance.hash_kv(HashKvRequest::default()).await;
     let newest = newest.expect("a hash").into_inner();
-    let mut told = vec![format!(
+    let mut lines = vec![format!(
         "{} {}",
         newest.hash_revision, newest.compact_revision
     )];
@@ -105,35 +107,35 @@ pub async fn told(endpoint: &str) -> Vec<String> {
             .kv
             .range(everything)
             .await
-            .expect("an answer")
+            .expect("a response")
             .into_inner();
-        // Large ones are in the answers of many revisions.
+        // Keep only a checksum, because large values appear at many revisions.
         for kv in &mut range.kvs {
             kv.value = crc32c::crc32c(&kv.value).to_string().into();
         }
         let hash = client.maintenance.hash_kv(HashKvRequest { revision }).await;
-        // At the compacted revision etcd remembers a hash of before the compaction.
+        // At the compacted revision, etcd returns a hash cached from before the compaction.
         let hash = match hash.expect("a hash").into_inner() {
             _ if revision == newest.compact_revision => 0,
             hash => hash.hash,
         };
-        told.push(format!("{revision} {hash} {:?}", range.kvs));
+        lines.push(format!("{revision} {hash} {:?}", range.kvs));
     }
     for id in [5, 6] {
         let left = client
             .lease
             .lease_time_to_live(LeaseTimeToLiveRequest { id, keys: true });
-        let mut left = left.await.expect("an answer").into_inner();
+        let mut left = left.await.expect("a response").into_inner();
         left.keys.sort();
         assert!((900..=1000).contains(&left.ttl), "{left:?}");
-        told.push(format!("{} {:?}", left.granted_ttl, left.keys));
+        lines.push(format!("{} {:?}", left.granted_ttl, left.keys));
     }
     let missing = RangeRequest {
         key: "key/1".into(),
         revision: newest.compact_revision - 1,
         ..RangeRequest::default()
     };
-    told.push(
+    lines.push(
         client
             .kv
             .range(missing)
@@ -141,10 +143,10 @@ pub async fn told(endpoint: &str) -> Vec<String> {
             .expect_err("compacted")
             .to_string(),
     );
-    told
+    lines
 }
 
-/// Fails with the first line that differs.
+/// Asserts equality, reporting the first line that differs.
 pub fn assert_same(found: &[String], expected: &[String], whose: &str) {
     assert_eq!(found.len(), expected.len(), "{whose}");
     for (found, expected) in found.iter().zip(expected) {
@@ -167,7 +169,7 @@ fn kvtool(args: &[&str]) {
     assert!(done, "{args:?}: {text}");
 }
 
-/// etcd's tool for data directories.
+/// Returns the installed etcdutl, if there is one.
 fn etcdutl() -> Option<&'static str> {
     ["etcdutl37", "etcdutl"].into_iter().find(|name| {
         let version = Command::new(name)
@@ -182,12 +184,12 @@ pub fn text(path: &Path) -> &str {
     path.to_str().expect("a path of ours")
 }
 
-/// Starts kvtool on what was restored with these flags of the home, and asks it.
-async fn told_by_restored(file: &Path, home: &[&str]) -> Vec<String> {
-    kvtool(&[&["snapshot", "restore", text(file)], home].concat());
+/// Restores `file` with the given backend flags, starts kvtool on it and describes its keyspace.
+async fn told_by_restored(file: &Path, backend: &[&str]) -> Vec<String> {
+    kvtool(&[&["snapshot", "restore", text(file)], backend].concat());
     let again = run(
         env!("CARGO_BIN_EXE_kvtool"),
-        &[&["snapshot", "restore", text(file)], home].concat(),
+        &[&["snapshot", "restore", text(file)], backend].concat(),
     );
     assert!(!again.0 && again.1.contains("not empty"), "{again:?}");
     let port = free_port();
@@ -195,14 +197,14 @@ async fn told_by_restored(file: &Path, home: &[&str]) -> Vec<String> {
     let mut command = Command::new(env!("CARGO_BIN_EXE_kvtool"));
     command
         .arg("serve")
-        .args(home)
+        .args(backend)
         .args(["--listen-client-urls", &url]);
     let server = Server::launch(command, ([127, 0, 0, 1], port).into());
     told(&server.endpoint()).await
 }
 
-/// What a member is restored from, into which directory of which group.
-fn restore_member(file: &Path, group: &Group, number: usize) -> (bool, String) {
+/// Restores `file` into the data directory of a cluster member.
+fn restore_member(file: &Path, cluster: &Group, number: usize) -> (bool, String) {
     run(
         env!("CARGO_BIN_EXE_kvtool"),
         &[
@@ -210,19 +212,19 @@ fn restore_member(file: &Path, group: &Group, number: usize) -> (bool, String) {
             "restore",
             text(file),
             "--data-dir",
-            text(group.directory(number)),
+            text(cluster.directory(number)),
             "--name",
             &format!("m{number}"),
             "--initial-advertise-peer-urls",
-            group.peer_url(number),
+            cluster.peer_url(number),
             "--initial-cluster",
-            &group.initial_cluster(),
+            &cluster.initial_cluster(),
         ],
     )
 }
 
-/// All that a member says of its own state.
-/// A snapshot that a server has saved in a directory, and what that server told.
+/// Fills a server and saves a snapshot in `directory`. Returns the file and the description of the
+/// keyspace.
 async fn saved(program: &Program, directory: &Path) -> (PathBuf, Vec<String>) {
     let server = Server::start(program, &directory.join("first"), &[]);
     fill(&server.endpoint()).await;
@@ -233,14 +235,14 @@ async fn saved(program: &Program, directory: &Path) -> (PathBuf, Vec<String>) {
     (file, expected)
 }
 
-async fn hash(group: &Group, number: usize) -> (u32, u32) {
-    let mut client = group.client(number).await;
-    // Linearizable, so that it has all that was written before.
+async fn hash(cluster: &Group, number: usize) -> (u32, u32) {
+    let mut client = cluster.client(number).await;
+    // A linearizable read ensures that the member has applied all earlier writes.
     let read = RangeRequest {
         key: "key/1".into(),
         ..RangeRequest::default()
     };
-    client.kv.range(read).await.expect("an answer");
+    client.kv.range(read).await.expect("a response");
     let of_keys = client.maintenance.hash_kv(HashKvRequest::default()).await;
     let of_all = client.maintenance.hash(HashRequest {}).await;
     (
@@ -250,43 +252,43 @@ async fn hash(group: &Group, number: usize) -> (u32, u32) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_group_begins_with_what_each_member_was_restored_from() {
+async fn cluster_starts_from_restored_members() {
     let directory = tempfile::tempdir().expect("a temporary directory");
     let (file, expected) = saved(&Program::Kvtool, directory.path()).await;
 
-    let mut group = Group::new(3, &[]);
-    // Beside another keyspace it would have other keys than those of the other members.
-    let other = ["--instance=other", "--data-dir", text(group.directory(0))];
+    let mut cluster = Group::new(3, &[]);
+    // A directory with another instance would make this member's state differ from its peers'.
+    let other = ["--instance=other", "--data-dir", text(cluster.directory(0))];
     kvtool(&[&["snapshot", "restore", text(&file)], &other[..]].concat());
-    let (restored, said) = restore_member(&file, &group, 0);
-    assert!(!restored && said.contains("take a new directory"), "{said}");
-    std::fs::remove_dir_all(group.directory(0)).expect("it was made");
+    let (restored, output) = restore_member(&file, &cluster, 0);
+    assert!(!restored && output.contains("take a new directory"), "{output}");
+    std::fs::remove_dir_all(cluster.directory(0)).expect("it was made");
     for number in 0..3 {
-        let restored = restore_member(&file, &group, number);
+        let restored = restore_member(&file, &cluster, number);
         assert!(restored.0, "{restored:?}");
-        let again = restore_member(&file, &group, number);
+        let again = restore_member(&file, &cluster, number);
         assert!(!again.0, "{again:?}");
     }
-    group.start_all();
+    cluster.start_all();
     for number in 0..3 {
-        drop(group.client(number).await);
-        assert_same(&told(&group.endpoint(number)).await, &expected, "a member");
+        drop(cluster.client(number).await);
+        assert_same(&told(&cluster.endpoint(number)).await, &expected, "a member");
     }
-    let first = hash(&group, 0).await;
-    assert_eq!([hash(&group, 1).await, hash(&group, 2).await], [first; 2]);
-    // One whose disk is lost joins anew, and gets it all.
-    group.wipe(1);
-    group.add_anew(1).await;
-    let command = group.joining(1);
-    group.start_as(1, command);
-    drop(group.client(1).await);
-    assert_same(&told(&group.endpoint(1)).await, &expected, "who joined");
-    assert_eq!(hash(&group, 1).await, hash(&group, 0).await);
+    let first = hash(&cluster, 0).await;
+    assert_eq!([hash(&cluster, 1).await, hash(&cluster, 2).await], [first; 2]);
+    // A member that lost its disk rejoins and receives the restored data.
+    cluster.wipe(1);
+    cluster.add_anew(1).await;
+    let command = cluster.joining(1);
+    cluster.start_as(1, command);
+    drop(cluster.client(1).await);
+    assert_same(&told(&cluster.endpoint(1)).await, &expected, "the replacement member");
+    assert_eq!(hash(&cluster, 1).await, hash(&cluster, 0).await);
 }
 
-/// Members that were given different files are no group.
+/// Members restored from different files must not form a cluster.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn members_restored_from_different_files_keep_away_from_each_other() {
+async fn members_restored_from_different_files_reject_each_other() {
     let directory = tempfile::tempdir().expect("a temporary directory");
     let path = |name: &str| directory.path().join(name);
     let server = Server::start(&Program::Kvtool, &path("first"), &[]);
@@ -302,7 +304,8 @@ async fn members_restored_from_different_files_keep_away_from_each_other() {
     };
     client.kv.put(put).await.expect("put");
     save(&path("b.db"));
-    // A variable names the members as the flag does, and says nothing of a store that has none.
+    // The environment variable works like `--initial-cluster`, but a backend without members
+    // ignores it.
     for (store, expected) in [
         ("raft", "this member is not in the list"),
         ("local", "restored"),
@@ -316,21 +319,21 @@ async fn members_restored_from_different_files_keep_away_from_each_other() {
         let said = String::from_utf8_lossy(&said).into_owned();
         assert!(said.contains(expected), "{said}");
     }
-    let mut group = Group::new(3, &[]);
+    let mut cluster = Group::new(3, &[]);
     for (number, file) in ["a.db", "a.db", "b.db"].into_iter().enumerate() {
-        let restored = restore_member(&path(file), &group, number);
+        let restored = restore_member(&path(file), &cluster, number);
         assert!(restored.0, "{restored:?}");
     }
-    group.start_all();
-    let led = group.leader(&[0, 1]).await;
+    cluster.start_all();
+    let led = cluster.leader(&[0, 1]).await;
     assert_ne!(led, 2);
     let deadline = Instant::now() + PATIENCE;
-    while group.server(2).logged("cannot reach a member") < 2 {
-        assert!(Instant::now() < deadline, "{}", group.server(2).log());
+    while cluster.server(2).logged("cannot reach a member") < 2 {
+        assert!(Instant::now() < deadline, "{}", cluster.server(2).log());
         tokio::time::sleep(LOOK_AGAIN).await;
     }
-    assert!(group.server(2).says("was meant"));
-    assert_eq!(group.server(2).logged("established TCP"), 0);
+    assert!(cluster.server(2).says("was meant"));
+    assert_eq!(cluster.server(2).logged("established TCP"), 0);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -340,23 +343,23 @@ async fn what_kvtool_saves_is_the_same_wherever_it_is_restored() {
     let (file, expected) = saved(&Program::Kvtool, directory.path()).await;
 
     for store in ["raft", "local"] {
-        let home = path(store);
-        let home = ["--store", store, "--data-dir", text(&home)];
-        let found = told_by_restored(&file, &home).await;
+        let backend = path(store);
+        let backend = ["--store", store, "--data-dir", text(&backend)];
+        let found = told_by_restored(&file, &backend).await;
         assert_same(&found, &expected, store);
     }
     if let Some(cluster) = Cluster::get("snapshots on FoundationDB") {
         let cluster_file = cluster.file();
         let cluster = text(&cluster_file);
         let instance = text(&file);
-        let home = [
+        let backend = [
             "--store=fdb",
             "--fdb-cluster-file",
             cluster,
             "--instance",
             instance,
         ];
-        assert_same(&told_by_restored(&file, &home).await, &expected, "fdb");
+        assert_same(&told_by_restored(&file, &backend).await, &expected, "fdb");
     }
     let (Some(etcdutl), Some(etcd)) = (etcdutl(), Etcd::find()) else {
         return skip(
@@ -404,11 +407,11 @@ async fn what_etcd_saves_is_the_same_in_kvtool() {
     let directory = tempfile::tempdir().expect("a temporary directory");
     let path = |name: &str| directory.path().join(name);
     let (file, expected) = saved(&Program::Etcd(etcd), directory.path()).await;
-    let home = path("kvtool");
-    let home = ["--data-dir", text(&home)];
-    assert_same(&told_by_restored(&file, &home).await, &expected, "kvtool");
+    let backend = path("kvtool");
+    let backend = ["--data-dir", text(&backend)];
+    assert_same(&told_by_restored(&file, &backend).await, &expected, "kvtool");
 
-    // A revision bump hides all that was; the live keys stay.
+    // A revision bump with `--mark-compacted` hides the history but keeps the live keys.
     let bumped = path("bumped");
     let bump = [
         "--bump-revision=1000",
@@ -431,7 +434,7 @@ async fn what_etcd_saves_is_the_same_in_kvtool() {
     assert_eq!(newest.hash_revision, before + 1000);
     drop(server);
 
-    // A file that was changed is refused before anything is made.
+    // A corrupt file is rejected before anything is created.
     let mut bytes = std::fs::read(&file).expect("saved");
     let middle = bytes.len() / 2;
     bytes[middle] ^= 1;
@@ -444,31 +447,31 @@ async fn what_etcd_saves_is_the_same_in_kvtool() {
         "--data-dir",
         text(&nowhere),
     ];
-    let (done, said) = run(env!("CARGO_BIN_EXE_kvtool"), &args);
+    let (done, output) = run(env!("CARGO_BIN_EXE_kvtool"), &args);
     assert!(
-        !done && said.contains("hash") && !nowhere.exists(),
-        "{said}"
+        !done && output.contains("hash") && !nowhere.exists(),
+        "{output}"
     );
 }
 
-/// Whoever goes back to an older etcd has no other file.
+/// A snapshot is the only way to roll back to an older etcd.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_snapshot_is_one_that_an_older_etcd_takes() {
+async fn snapshot_has_an_older_storage_version() {
     let directory = tempfile::tempdir().expect("a temporary directory");
     let path = |name: &str| directory.path().join(name);
     let server = Server::start(&Program::Kvtool, &path("kvtool"), &[]);
     let (file, endpoint) = (path("saved.db"), server.endpoint());
     kvtool(&["snapshot", "save", text(&file), "--endpoints", &endpoint]);
-    let (_, said) = run(
+    let (_, output) = run(
         env!("CARGO_BIN_EXE_kvtool"),
         &["snapshot", "status", text(&file)],
     );
-    assert!(said.contains("storage version 3.6.0"), "{said}");
+    assert!(output.contains("storage version 3.6.0"), "{output}");
 }
 
-/// And none for what else its store holds.
+/// Other instances in the same store do not count.
 #[tokio::test]
-async fn a_snapshot_needs_room_for_its_keyspace() {
+async fn snapshot_needs_free_space_only_for_its_instance() {
     let Some(mount) = Mount::new("a_snapshot_needs_room", "size=8m") else {
         return;
     };
@@ -498,9 +501,9 @@ async fn a_snapshot_needs_room_for_its_keyspace() {
     small.close().await;
 }
 
-/// A server may be on the same one, and ends when that is full.
+/// A server may share that disk, and would exit if it filled up.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn no_copy_of_a_snapshot_fills_its_disk() {
+async fn save_and_restore_refuse_to_fill_the_disk() {
     let Some(mount) = Mount::new("no_copy_of_a_snapshot", "size=8m") else {
         return;
     };
@@ -523,10 +526,10 @@ async fn no_copy_of_a_snapshot_fills_its_disk() {
         ["restore", text(&file), "--data-dir", text(&small)],
     ] {
         let args = [&["snapshot"], &args[..]].concat();
-        let (done, said) = run(env!("CARGO_BIN_EXE_kvtool"), &args);
-        assert!(!done && said.contains("must be free"), "{said}");
+        let (done, output) = run(env!("CARGO_BIN_EXE_kvtool"), &args);
+        assert!(!done && output.contains("must be free"), "{output}");
         let disk = small.parent().expect("a mount");
-        assert_eq!(disk.read_dir().expect("a directory").count(), 0, "{said}");
+        assert_eq!(disk.read_dir().expect("a directory").count(), 0, "{output}");
     }
 }
 
@@ -547,22 +550,22 @@ async fn the_users_of_a_snapshot_log_in_where_it_is_restored() {
     let user = ["--user", "root:secret"];
     kvtool(&[&refused[..], &user[..]].concat());
     drop(server);
-    let home = path("kvtool");
+    let backend = path("kvtool");
     kvtool(&[
         "snapshot",
         "restore",
         text(&file),
         "--data-dir",
-        text(&home),
+        text(&backend),
     ]);
-    let server = Server::start(&Program::Kvtool, &home, &[]);
+    let server = Server::start(&Program::Kvtool, &backend, &[]);
     let mut client = Client::connect(&server.endpoint()).await.expect("a server");
     let put = PutRequest {
         key: "a".into(),
         ..PutRequest::default()
     };
-    let answer = client.kv.put(put.clone()).await.expect_err("nobody");
-    assert_eq!(answer.message(), "etcdserver: user name is empty");
+    let response = client.kv.put(put.clone()).await.expect_err("no user");
+    assert_eq!(response.message(), "etcdserver: user name is empty");
     let request = client.as_root(put).await;
     client.kv.put(request).await.expect("root may");
 }

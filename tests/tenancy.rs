@@ -1,4 +1,5 @@
-//! One server over one store, two instances: which one a connection works in is chosen by the port.
+//! Tests one server with two instances in one store, where the port selects a connection's
+//! instance.
 #![allow(clippy::unwrap_used)]
 
 use bytes::Bytes;
@@ -41,8 +42,8 @@ async fn put(channel: &Channel, key: &'static str) -> PutResponse {
         key: Bytes::from_static(key.as_bytes()),
         ..PutRequest::default()
     };
-    let answer = KvClient::new(channel.clone()).put(request).await;
-    answer.unwrap().into_inner()
+    let response = KvClient::new(channel.clone()).put(request).await;
+    response.unwrap().into_inner()
 }
 
 async fn all(channel: &Channel) -> RangeResponse {
@@ -51,8 +52,8 @@ async fn all(channel: &Channel) -> RangeResponse {
         range_end: Bytes::from_static(b"\0"),
         ..RangeRequest::default()
     };
-    let answer = KvClient::new(channel.clone()).range(request).await;
-    answer.unwrap().into_inner()
+    let response = KvClient::new(channel.clone()).range(request).await;
+    response.unwrap().into_inner()
 }
 
 #[tokio::test]
@@ -106,15 +107,15 @@ async fn a_connection_sees_its_own_instance_and_no_other() {
 
     put(&one, "a").await;
     put(&one, "b").await;
-    let answer = put(&two, "c").await;
-    assert_eq!(answer.header.unwrap().revision, 2);
+    let response = put(&two, "c").await;
+    assert_eq!(response.header.unwrap().revision, 2);
     let (in_one, in_two) = (all(&one).await, all(&two).await);
-    let keys = |answer: &RangeResponse| -> Vec<Bytes> {
-        answer.kvs.iter().map(|kv| kv.key.clone()).collect()
+    let keys = |response: &RangeResponse| -> Vec<Bytes> {
+        response.kvs.iter().map(|kv| kv.key.clone()).collect()
     };
     assert_eq!(keys(&in_one), ["a", "b"]);
     assert_eq!(keys(&in_two), ["c"]);
-    let cluster_of = |answer: &RangeResponse| answer.header.unwrap().cluster_id;
+    let cluster_of = |response: &RangeResponse| response.header.unwrap().cluster_id;
     assert_ne!(cluster_of(&in_one), cluster_of(&in_two));
 
     let events = watched.message().await.unwrap().unwrap().events;
@@ -124,12 +125,12 @@ async fn a_connection_sees_its_own_instance_and_no_other() {
         .collect();
     assert_eq!(seen, ["c"]);
 
-    let nobodys = connect(addresses[2]).await;
-    let refused = KvClient::new(nobodys).put(PutRequest::default()).await;
+    let unmapped = connect(addresses[2]).await;
+    let refused = KvClient::new(unmapped).put(PutRequest::default()).await;
     assert_eq!(refused.unwrap_err().code(), Code::Unavailable);
 }
 
-/// One request on a stream that stays open.
+/// Returns a stream that yields one request and then stays open.
 fn open_stream_of(request: WatchRequest) -> impl futures_util::Stream<Item = WatchRequest> {
     use futures_util::StreamExt;
     futures_util::stream::iter([request]).chain(futures_util::stream::pending())

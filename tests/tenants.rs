@@ -1,5 +1,5 @@
-//! Two tenants of one server, on every store: neither sees the other, or is touched by what the
-//! other is allowed; and `kvtool instance`, which says what that is.
+//! Tests, on every backend, that two tenants of one server cannot see each other and have
+//! independent limits, and that `kvtool instance` manages those limits.
 #![allow(clippy::unwrap_used)]
 
 use crate::support::authority::Authority;
@@ -18,24 +18,24 @@ use std::time::{Duration, Instant};
 use tonic::transport::{Certificate, ClientTlsConfig, Endpoint, Identity};
 use tonic::{Code, Status};
 
-/// Longer than anything here takes that ends.
+/// Upper bound for any wait in these tests.
 const PATIENCE: Duration = Duration::from_secs(60);
-/// What has not come true yet is tried again after this long.
+/// Pause between checks of a condition.
 const AGAIN: Duration = Duration::from_millis(50);
-/// The bound of one tenant, and a value of which a few fit in.
+/// One tenant's quota, and a value size of which only a few fit in it.
 const QUOTA_BYTES: usize = 128 << 10;
 const VALUE_BYTES: usize = 8 << 10;
-/// What a server admits of each tenant of which nobody has said anything: more than is asked here.
+/// The write rate limit of tenants without their own. These tests never reach it.
 const DEFAULT_WRITE_BYTES: u64 = 1 << 30;
-/// Nobody else has this in his keyspace.
+/// A value that only one tenant writes.
 const SECRET: &str = "what the other must not see";
 
-/// A server for tenants, and who signs their certificates.
+/// A multi-tenant server and the CA for its tenants' certificates.
 struct Site {
     authority: Authority,
     directory: tempfile::TempDir,
     store: Vec<String>,
-    /// What makes names of instances its own, where others use the same store.
+    /// A random suffix that makes instance names unique in a shared store.
     mark: u32,
     port: u16,
     watched: u16,
@@ -43,7 +43,7 @@ struct Site {
 }
 
 impl Site {
-    /// One for each store there is.
+    /// Starts one server per available backend.
     fn all(test: &str) -> Vec<Self> {
         let flag = |store: &str| vec![format!("--store={store}")];
         let mut stores: Vec<_> = ["memory", "local", "raft"].map(flag).into();
@@ -123,7 +123,7 @@ impl Site {
         command.output().unwrap()
     }
 
-    /// The same, when it must succeed, as JSON.
+    /// Runs `kvtool instance`, asserts that it succeeds and returns its JSON output.
     fn told(&self, arguments: &[&str]) -> Value {
         let output = self.run(&[arguments, &["-o", "json"]].concat());
         let errors = String::from_utf8_lossy(&output.stderr);
@@ -131,7 +131,7 @@ impl Site {
         serde_json::from_slice(&output.stdout).unwrap()
     }
 
-    /// A number of a tenant on the page of metrics.
+    /// Returns a tenant's value of a metric.
     async fn counted(&self, metric: &str, tenant: &str) -> Option<f64> {
         let page = get(self.watched, "/metrics").await;
         let begin = format!("{metric}{{instance_name=\"{}\"}} ", self.name(tenant));
@@ -156,14 +156,14 @@ fn everything() -> RangeRequest {
     }
 }
 
-/// A value that no store makes smaller.
+/// Returns an incompressible value.
 fn value() -> Vec<u8> {
     std::iter::repeat_with(rand::random)
         .take(VALUE_BYTES)
         .collect()
 }
 
-/// Writes until that is refused; answers how often it was not, and what was said then.
+/// Writes up to `most` values. Returns the number of successful writes and the first error.
 async fn fill(client: &mut Client, most: usize) -> (usize, Option<Status>) {
     for done in 0..most {
         let written = client.kv.put(put(&format!("fill/{done}"), value())).await;
@@ -177,14 +177,14 @@ async fn fill(client: &mut Client, most: usize) -> (usize, Option<Status>) {
 async fn eventually(what: &str, mut is_true: impl AsyncFnMut() -> bool) {
     let deadline = Instant::now() + PATIENCE;
     while !is_true().await {
-        assert!(Instant::now() < deadline, "not so: {what}");
+        assert!(Instant::now() < deadline, "timed out waiting for: {what}");
         tokio::time::sleep(AGAIN).await;
     }
 }
 
 #[tokio::test]
-async fn nothing_of_one_is_seen_by_the_other() {
-    for site in Site::all("nothing_of_one_is_seen_by_the_other") {
+async fn tenants_cannot_see_each_other() {
+    for site in Site::all("tenants_cannot_see_each_other") {
         let (mut one, mut two) = (site.client("one").await, site.client("two").await);
         let create = RequestUnion::CreateRequest(WatchCreateRequest {
             key: "\0".into(),
@@ -227,14 +227,14 @@ async fn nothing_of_one_is_seen_by_the_other() {
         let hash = |revision| HashKvRequest { revision };
         let hashed = two.maintenance.hash_kv(hash(0)).await.unwrap();
         assert_eq!(hashed.into_inner().hash_revision, 2);
-        // A snapshot of one has its own keys, and nothing else of the store.
+        // A tenant's snapshot contains only its own keys.
         let mut sizes = Vec::new();
         for (client, is_secret) in [(&mut one, true), (&mut two, false)] {
             let snapshot = client.maintenance.snapshot(SnapshotRequest {}).await;
             let mut snapshot = snapshot.unwrap().into_inner();
             let mut file = Vec::new();
-            while let Some(piece) = snapshot.message().await.unwrap() {
-                file.extend(piece.blob);
+            while let Some(chunk) = snapshot.message().await.unwrap() {
+                file.extend(chunk.blob);
             }
             let secret = SECRET.as_bytes();
             let found = file.windows(secret.len()).any(|bytes| bytes == secret);
@@ -259,7 +259,7 @@ async fn nothing_of_one_is_seen_by_the_other() {
     }
 }
 
-/// Whether all metrics of tenants are in the manual, and no others.
+/// Asserts that `docs/METRICS.md` lists exactly the tenant metrics on `page`.
 fn documented(page: &str) {
     let named = |text: &str, begin: &str| -> BTreeSet<String> {
         let lines = text.lines().filter_map(|line| line.strip_prefix(begin));
@@ -273,15 +273,15 @@ fn documented(page: &str) {
 }
 
 #[tokio::test]
-async fn what_one_may_take_and_ask_is_no_matter_of_the_other() {
-    for mut site in Site::all("what_one_may_take_and_ask_is_no_matter_of_the_other") {
+async fn tenant_limits_are_independent() {
+    for mut site in Site::all("tenant_limits_are_independent") {
         let (name, other) = (site.name("one"), site.name("two"));
         let quota = QUOTA_BYTES.to_string();
         site.told(&["create", &name, "--size", &quota]);
         let (mut one, mut two) = (site.client("one").await, site.client("two").await);
-        // The first call makes what nobody has made.
+        // The first request creates an instance that does not exist yet.
         two.kv.range(everything()).await.unwrap();
-        // What FoundationDB estimates is too coarse for so few bytes.
+        // FoundationDB's size estimate is too coarse for such a small quota.
         if !site.is_on("fdb") {
             let (done, status) = fill(&mut one, 100).await;
             let status = status.expect("it is full at last");
@@ -292,17 +292,18 @@ async fn what_one_may_take_and_ask_is_no_matter_of_the_other() {
             );
             let most = QUOTA_BYTES / VALUE_BYTES;
             assert!((most / 4..=most).contains(&done), "{done} of {most}");
-            // The other has the same disk, and no bound.
+            // The other tenant shares the disk but has no quota.
             assert_eq!(fill(&mut two, most).await.0, most);
             let refused = site.counted("kvtool_instance_refused_space_total", "one");
             assert!(refused.await >= Some(1.0));
-            // What was refused by an estimate raises no alarm; the size is measured soon.
+            // A rejection based on an estimate raises no alarm. That follows once the size is
+            // measured.
             let mut status = StatusResponse::default();
             eventually("the alarm is raised", async || {
                 let refused = one.kv.put(put("more", value())).await;
                 assert_eq!(refused.unwrap_err().code(), Code::ResourceExhausted);
-                let told = one.maintenance.status(StatusRequest {}).await;
-                status = told.unwrap().into_inner();
+                let report = one.maintenance.status(StatusRequest {}).await;
+                status = report.unwrap().into_inner();
                 !status.errors.is_empty()
             })
             .await;
@@ -311,7 +312,7 @@ async fn what_one_may_take_and_ask_is_no_matter_of_the_other() {
             assert!(status.errors[0].contains("NOSPACE"), "{:?}", status.errors);
             let of_two = two.maintenance.status(StatusRequest {}).await.unwrap();
             assert!(of_two.into_inner().errors.is_empty());
-            // Deleted and compacted it has room again, once it has said that it knows.
+            // Writes succeed again after deleting, compacting and disarming the alarm.
             let delete = DeleteRangeRequest {
                 key: "\0".into(),
                 range_end: "\0".into(),
@@ -336,7 +337,7 @@ async fn what_one_may_take_and_ask_is_no_matter_of_the_other() {
             .await;
         }
 
-        // Now the rates of the other, which a running server obeys soon.
+        // Set a rate limit for the other tenant, which the running server applies shortly.
         site.told(&["quota", &other, "--requests", "5"]);
         let mut refusal = None;
         eventually("too many requests", async || {
@@ -353,7 +354,7 @@ async fn what_one_may_take_and_ask_is_no_matter_of_the_other() {
         assert!(site.counted(refused, "two").await >= Some(1.0));
         assert_eq!(site.counted(refused, "one").await, Some(0.0));
         documented(&get(site.watched, "/metrics").await);
-        // A lease is not lost by that.
+        // Keep-alives are not rate limited, so no lease is lost.
         let keep_alive = LeaseKeepAliveRequest { id: 77 };
         for _ in 0..20 {
             let kept = two
@@ -361,11 +362,11 @@ async fn what_one_may_take_and_ask_is_no_matter_of_the_other() {
                 .lease_keep_alive(tokio_stream::iter([keep_alive]))
                 .await;
             let kept = kept.unwrap().into_inner().message().await.unwrap();
-            assert_eq!(kept.unwrap().ttl, 0, "there is none, and it is said so");
+            assert_eq!(kept.unwrap().ttl, 0, "the lease does not exist");
         }
-        // Bytes: a large write is made up for by those after it.
+        // Byte rate limit: a large write is admitted, and later writes pay for it.
         site.told(&["quota", &other, "--requests", "none", "--write-bytes", "64"]);
-        // More at once than the former bound has ever let in.
+        // Send a larger burst than the previous limit allowed.
         eventually("the former bound is gone", async || {
             for _ in 0..20 {
                 if two.kv.range(everything()).await.is_err() {
@@ -387,24 +388,24 @@ async fn what_one_may_take_and_ask_is_no_matter_of_the_other() {
         if site.is_on("memory") {
             continue;
         }
-        // It is kept with the instance.
+        // Limits are stored with the instance.
         drop((one, two));
         assert!(site.server.take().unwrap().terminate().success());
         site.start();
-        let told = site.told(&["list"]);
-        let rows = told["instances"].as_array().unwrap();
+        let report = site.told(&["list"]);
+        let rows = report["instances"].as_array().unwrap();
         let row = |name: &str| rows.iter().find(|row| row["name"] == name).unwrap();
         assert_eq!(row(&name)["quota_bytes"], QUOTA_BYTES);
         assert_eq!(row(&name)["open"], false);
-        assert!(row(&name)["size_bytes"].as_u64() > Some(0), "{told}");
+        assert!(row(&name)["size_bytes"].as_u64() > Some(0), "{report}");
         assert_eq!(row(&other)["requests_per_second"], Value::Null);
         assert_eq!(row(&other)["write_bytes_per_second"], 64);
     }
 }
 
 #[tokio::test]
-async fn instances_are_made_shown_and_deleted() {
-    for site in Site::all("instances_are_made_shown_and_deleted") {
+async fn instances_are_created_listed_and_deleted() {
+    for site in Site::all("instances_are_created_listed_and_deleted") {
         let (one, own) = (site.name("one"), site.name("own"));
         let code = |arguments: &[&str]| site.run(arguments).status.code();
         let made = site.told(&["create", &one, "--requests", "1000"]);
@@ -419,13 +420,13 @@ async fn instances_are_made_shown_and_deleted() {
         }
         assert_eq!(code(&["quota", "nobody", "--size", "1MiB"]), Some(4));
         assert_eq!(code(&["quota", &one, "--size", "much"]), Some(2));
-        // What was said of one bound is taken back, and the others stay.
+        // Changing or resetting one limit leaves the others unchanged.
         let bounds = [("64", 64), ("none", 0), ("default", DEFAULT_WRITE_BYTES)];
-        for (said, expected) in bounds {
-            let told = site.told(&["quota", &one, "--write-bytes", said]);
-            let row = &told["instances"][0];
+        for (limit, expected) in bounds {
+            let report = site.told(&["quota", &one, "--write-bytes", limit]);
+            let row = &report["instances"][0];
             let found = row["write_bytes_per_second"].as_u64();
-            assert_eq!(found.unwrap_or(0), expected, "{said}");
+            assert_eq!(found.unwrap_or(0), expected, "{limit}");
             assert_eq!(row["requests_per_second"], 1000);
         }
         assert_eq!(
@@ -448,7 +449,8 @@ async fn instances_are_made_shown_and_deleted() {
         let table = site.run(&["list"]).stdout;
         assert!(String::from_utf8_lossy(&table).starts_with("NAME"));
 
-        // Nobody is asked where there is no terminal, and the server's own stays.
+        // Without a terminal there is no confirmation prompt, and the server's own instance cannot
+        // be deleted.
         let refused = site.run(&["delete", &one]);
         assert_eq!(refused.status.code(), Some(2));
         assert!(String::from_utf8_lossy(&refused.stderr).contains("--yes"));
@@ -459,9 +461,9 @@ async fn instances_are_made_shown_and_deleted() {
         let listed = site.told(&["list"]);
         let rows = listed["instances"].as_array().unwrap();
         assert!(rows.iter().all(|row| row["name"] != one), "{listed}");
-        // Whoever worked there begins anew, over the same connection.
+        // A client of the deleted instance gets a new, empty one on the same connection.
         let mut found = None;
-        eventually("he is served again", async || {
+        eventually("the client is served again", async || {
             found = client.kv.range(everything()).await.ok();
             found.is_some()
         })
@@ -472,9 +474,9 @@ async fn instances_are_made_shown_and_deleted() {
     }
 }
 
-/// In a group a tenant's writes are made by the member that leads, if it has the tenant open.
+/// In a Raft cluster, the leader executes a tenant's writes if it has the instance open.
 #[tokio::test]
-async fn writes_of_tenants_go_to_the_member_that_leads() {
+async fn tenant_writes_are_forwarded_to_the_leader() {
     const SAID: &str = "writes go to the server that leads";
     let directory = tempfile::tempdir().unwrap();
     let authority = Authority::new();
@@ -512,10 +514,10 @@ async fn writes_of_tenants_go_to_the_member_that_leads() {
         })
         .await;
     }
-    // Two follow, each with its own keyspace and with the tenant's.
-    eventually("writes are handed over", async || {
-        let said: usize = members.iter().map(|member| member.logged(SAID)).sum();
-        said >= 4
+    // Two followers each forward for two instances: their own and the tenant's.
+    eventually("writes are forwarded", async || {
+        let count: usize = members.iter().map(|member| member.logged(SAID)).sum();
+        count >= 4
     })
     .await;
     for (number, client) in clients.iter_mut().enumerate() {

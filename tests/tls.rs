@@ -1,4 +1,4 @@
-//! Certificates: who is let in by what he shows, and what changes while the server runs.
+//! Tests client TLS: which certificates are accepted, and reloading them while the server runs.
 #![allow(clippy::unwrap_used)]
 
 use crate::support;
@@ -15,7 +15,7 @@ use std::time::{Duration, Instant};
 use tonic::transport::{Certificate, ClientTlsConfig, Endpoint, Identity};
 use tonic::{Code, Status};
 
-/// Longer than anything here takes.
+/// Upper bound for any wait in these tests.
 const PATIENCE: Duration = Duration::from_secs(60);
 
 fn serve(directory: &Path, port: u16, arguments: &[String]) -> Server {
@@ -27,24 +27,24 @@ fn serve(directory: &Path, port: u16, arguments: &[String]) -> Server {
     Server::launch(command, ([127, 0, 0, 1], port).into())
 }
 
-/// Connects anew; `trusted` signed the server's certificate.
+/// Opens a new connection. `trusted` is the CA certificate that verifies the server.
 async fn connect(
     server: &Server,
     trusted: &str,
-    shown: Option<&(String, String)>,
+    identity: Option<&(String, String)>,
 ) -> Result<Client, tonic::transport::Error> {
     let mut tls = ClientTlsConfig::new().ca_certificate(Certificate::from_pem(trusted));
-    if let Some((certificate, key)) = shown {
+    if let Some((certificate, key)) = identity {
         tls = tls.identity(Identity::from_pem(certificate, key));
     }
     let endpoint = Endpoint::from_shared(format!("https://localhost:{}", server.port()))?;
     Ok(Client::over(endpoint.tls_config(tls)?.connect().await?))
 }
 
-/// Whether who shows a certificate can read. With TLS 1.3 a client may learn only after its
-/// handshake that it was refused.
-async fn is_let_in(server: &Server, trusted: &str, shown: Option<&(String, String)>) -> bool {
-    match connect(server, trusted, shown).await {
+/// Returns whether a client with this certificate can read. With TLS 1.3, a client may see a
+/// rejection only after its handshake completes.
+async fn is_let_in(server: &Server, trusted: &str, identity: Option<&(String, String)>) -> bool {
+    match connect(server, trusted, identity).await {
         Ok(mut client) => client.kv.range(range("a")).await.is_ok(),
         Err(_) => false,
     }
@@ -65,7 +65,7 @@ fn put(key: &str) -> PutRequest {
 }
 
 #[tokio::test]
-async fn callers_are_let_in_by_what_they_show() {
+async fn client_certificates_are_verified_and_files_reloaded() {
     let directory = tempfile::tempdir().unwrap();
     let (authority, foreign) = (Authority::new(), Authority::new());
     let trusted = authority.pem();
@@ -98,29 +98,30 @@ async fn callers_are_let_in_by_what_they_show() {
             authority.issue_to("client", &["three.example"], 9),
         ),
     ];
-    for (why, shown) in &refused {
-        assert!(!is_let_in(&server, &trusted, Some(shown)).await, "{why}");
+    for (why, identity) in &refused {
+        assert!(!is_let_in(&server, &trusted, Some(identity)).await, "{why}");
     }
     assert!(!is_let_in(&server, &trusted, None).await);
-    // A connection outlives the news, and whoever comes next does not.
+    // A revocation affects new connections but not open ones.
     let mut open = connect(&server, &trusted, Some(&good)).await.unwrap();
     fs::write(&crl, authority.revoke(&[7, 8])).unwrap();
     assert!(!is_let_in(&server, &trusted, Some(&good)).await);
     open.kv.range(range("a")).await.unwrap();
-    // A file that is no list changes nothing, and says so.
+    // An invalid CRL file is logged and the previous one stays in use.
     fs::write(&crl, "nonsense").unwrap();
     assert!(!is_let_in(&server, &trusted, Some(&good)).await);
     assert!(server.says("the former stay"));
     fs::write(&crl, authority.revoke(&[])).unwrap();
     assert!(is_let_in(&server, &trusted, Some(&good)).await);
-    // Another certificate of the server: the key first, for which the old one is no match.
+    // Replace the server certificate, key first. The old pair stays in use while the files do not
+    // match.
     let (certificate, key) = foreign.issue();
     fs::write(&files.key, key).unwrap();
     assert!(is_let_in(&server, &trusted, Some(&good)).await);
     fs::write(&files.certificate, certificate).unwrap();
     assert!(!is_let_in(&server, &trusted, Some(&good)).await);
     assert!(is_let_in(&server, &foreign.pem(), Some(&good)).await);
-    // The log tells of all who were not, but of nobody who only looked.
+    // Every rejection is logged, but connections that only probe the port are not.
     let rejected = server.logged("rejected connection on client endpoint");
     assert!(rejected > refused.len(), "{}", server.log());
     for why in ["client certificate authentication failed", "Revoked"] {
@@ -128,9 +129,9 @@ async fn callers_are_let_in_by_what_they_show() {
     }
 }
 
-/// As one that `openssl req -x509` has made: it signs itself, and may sign others.
+/// Like a certificate from `openssl req -x509`, it is self-signed and also a CA.
 #[tokio::test]
-async fn who_is_trusted_himself_may_call() {
+async fn trusted_ca_certificate_is_accepted_as_a_client_certificate() {
     let directory = tempfile::tempdir().unwrap();
     let authority = Authority::new();
     let files = authority.issue_files(directory.path());
@@ -169,8 +170,8 @@ async fn a_common_name_is_a_user() {
         ],
     );
     let client = async |name: &str| {
-        let shown = authority.issue_to(name, &["localhost"], 1);
-        connect(&server, &trusted, Some(&shown)).await.unwrap()
+        let identity = authority.issue_to(name, &["localhost"], 1);
+        connect(&server, &trusted, Some(&identity)).await.unwrap()
     };
     let mut root = client("root").await;
     for name in ["root", "alice"] {
@@ -201,20 +202,20 @@ async fn a_common_name_is_a_user() {
     root.auth.role_grant_permission(grant).await.unwrap();
     root.auth.auth_enable(AuthEnableRequest {}).await.unwrap();
     root.kv.put(put("b")).await.unwrap();
-    let code = |answer: Result<_, Status>| answer.map(drop).map_err(|status| status.code());
+    let code = |response: Result<_, Status>| response.map(drop).map_err(|status| status.code());
     let mut alice = client("alice").await;
     assert_eq!(code(alice.kv.put(put("a")).await), Ok(()));
     assert_eq!(
         code(alice.kv.put(put("b")).await),
         Err(Code::PermissionDenied)
     );
-    // Nobody has heard of him.
+    // This common name is not a known user.
     let mut mallory = client("mallory").await;
     assert_eq!(
         code(mallory.kv.put(put("a")).await),
         Err(Code::PermissionDenied)
     );
-    // A token wins.
+    // A token takes precedence over the certificate.
     let login = AuthenticateRequest {
         name: "alice".to_owned(),
         password: "alice".to_owned(),
@@ -233,7 +234,7 @@ async fn a_common_name_is_a_user() {
 }
 
 #[tokio::test]
-async fn a_certificate_of_ones_own_is_made_once() {
+async fn auto_tls_certificate_is_generated_once() {
     let directory = tempfile::tempdir().unwrap();
     let arguments = [
         "--auto-tls".to_owned(),
@@ -244,7 +245,8 @@ async fn a_certificate_of_ones_own_is_made_once() {
     let certificate = fs::read_to_string(files.join("cert.pem")).unwrap();
     let mode = |path: &Path| fs::metadata(path).unwrap().permissions().mode() & 0o777;
     assert_eq!(mode(&files.join("key.pem")), 0o600);
-    // Made for the certificate, and what the server keeps comes into it.
+    // The data directory was created for the certificate, and must be private because it also holds
+    // the data.
     assert_eq!(mode(&directory.path().join("data")), 0o700);
     assert!(is_let_in(&server, &certificate, None).await);
     assert!(server.terminate().success());
@@ -252,7 +254,7 @@ async fn a_certificate_of_ones_own_is_made_once() {
     assert!(is_let_in(&server, &certificate, None).await);
 }
 
-/// What a tenant could see of another: keys, events, leases, revisions.
+/// Returns the keys, event count, leases and revision that a tenant can see.
 async fn tenant_sees(client: &mut Client) -> (Vec<String>, usize, Vec<i64>, i64) {
     let everything = RangeRequest {
         key: "\0".into(),
@@ -276,7 +278,7 @@ async fn tenant_sees(client: &mut Client) -> (Vec<String>, usize, Vec<i64>, i64)
     let open = tokio_stream::wrappers::ReceiverStream::new(open);
     let mut watch = client.watch.watch(open).await.unwrap().into_inner();
     let mut events = 0;
-    // Up to its own newest revision, of which it is told when it has seen all before.
+    // Read the events up to the tenant's own newest revision, one per key.
     while events < range.kvs.len() {
         events += watch.message().await.unwrap().unwrap().events.len();
     }
@@ -290,7 +292,8 @@ async fn tenant_sees(client: &mut Client) -> (Vec<String>, usize, Vec<i64>, i64)
     )
 }
 
-/// On the default store where none is named.
+/// Checks tenant isolation on the backend selected by `store`, or on the default one if it is
+/// empty.
 async fn tenants_are_apart(store: &[String]) {
     let directory = tempfile::tempdir().unwrap();
     let authority = Authority::new();
@@ -313,8 +316,8 @@ async fn tenants_are_apart(store: &[String]) {
     ]);
     let server = Server::launch(command, ([127, 0, 0, 1], port).into());
     let client = async |names: &[&str]| {
-        let shown = authority.issue_to("anybody", names, 1);
-        connect(&server, &trusted, Some(&shown)).await.unwrap()
+        let identity = authority.issue_to("anybody", names, 1);
+        connect(&server, &trusted, Some(&identity)).await.unwrap()
     };
     let (mut one, mut two) = (client(&["one"]).await, client(&["two"]).await);
     for key in ["a", "b", "c"] {
@@ -323,7 +326,7 @@ async fn tenants_are_apart(store: &[String]) {
     let grant = LeaseGrantRequest { ttl: 1000, id: 7 };
     one.lease.lease_grant(grant).await.unwrap();
     two.kv.put(put("z")).await.unwrap();
-    // The same id is free for another.
+    // Another tenant can use the same lease id.
     two.lease.lease_grant(grant).await.unwrap();
     let revoke = LeaseRevokeRequest { id: 7 };
     two.lease.lease_revoke(revoke).await.unwrap();
@@ -337,7 +340,7 @@ async fn tenants_are_apart(store: &[String]) {
     assert_eq!(of_one, (names(&["a", "b", "c"]), 3, vec![7], 4));
     let of_two = two.kv.range(range("a")).await.unwrap().into_inner();
     assert_eq!((of_two.count, of_two.header.unwrap().revision), (0, 2));
-    // The users of one are not those of another.
+    // Users are separate for each tenant.
     let user = AuthUserAddRequest {
         name: "root".to_owned(),
         ..Default::default()
@@ -345,33 +348,33 @@ async fn tenants_are_apart(store: &[String]) {
     one.auth.user_add(user).await.unwrap();
     let users = two.auth.user_list(AuthUserListRequest {}).await.unwrap();
     assert!(users.into_inner().users.is_empty());
-    // What concerns all is for nobody.
-    let denied = |answer: Result<_, Status>| answer.unwrap_err().code();
+    // Tenants may not run server-wide operations.
+    let denied = |response: Result<_, Status>| response.unwrap_err().code();
     let remove = MemberRemoveRequest { id: 1 };
-    let answer = one.cluster.member_remove(remove).await.map(drop);
-    assert_eq!(denied(answer), Code::PermissionDenied);
-    let answer = one.maintenance.defragment(DefragmentRequest {}).await;
-    assert_eq!(denied(answer.map(drop)), Code::PermissionDenied);
-    // Two are in use, and no third may be; a certificate of two names has none.
+    let response = one.cluster.member_remove(remove).await.map(drop);
+    assert_eq!(denied(response), Code::PermissionDenied);
+    let response = one.maintenance.defragment(DefragmentRequest {}).await;
+    assert_eq!(denied(response.map(drop)), Code::PermissionDenied);
+    // Two instances are open, so a third is rejected. A certificate with two names selects none.
     let mut third = client(&["three"]).await;
     let refused = third.kv.put(put("x")).await.unwrap_err();
     assert!(
         refused.message().contains("too many keyspaces"),
         "{refused}"
     );
-    // After most other codes clients of etcd give up their watchers.
+    // etcd clients abandon their watchers after most other codes.
     assert_eq!(refused.code(), Code::Unavailable);
-    let answer = client(&["one", "two"]).await.kv.put(put("x")).await;
-    assert_eq!(denied(answer.map(drop)), Code::PermissionDenied);
-    // When one is gone there is room, and what he has stays.
+    let response = client(&["one", "two"]).await.kv.put(put("x")).await;
+    assert_eq!(denied(response.map(drop)), Code::PermissionDenied);
+    // When a tenant disconnects, its slot is freed and its data remains.
     drop(one);
     let entered = async {
         while third.kv.put(put("x")).await.is_err() {
             tokio::time::sleep(std::time::Duration::from_millis(20)).await;
         }
     };
-    let patience = std::time::Duration::from_secs(20);
-    tokio::time::timeout(patience, entered).await.unwrap();
+    let timeout = std::time::Duration::from_secs(20);
+    tokio::time::timeout(timeout, entered).await.unwrap();
     drop((two, third));
     let mut again = client(&["one"]).await;
     let entered = async {
@@ -379,7 +382,7 @@ async fn tenants_are_apart(store: &[String]) {
             tokio::time::sleep(std::time::Duration::from_millis(20)).await;
         }
     };
-    tokio::time::timeout(patience, entered).await.unwrap();
+    tokio::time::timeout(timeout, entered).await.unwrap();
     assert_eq!(tenant_sees(&mut again).await, of_one);
 }
 
@@ -397,10 +400,11 @@ async fn each_certificate_has_a_keyspace_of_its_own_on_foundationdb() {
     tenants_are_apart(&["--store=fdb".to_owned(), file]).await;
 }
 
-/// Servers on FoundationDB show each other what they show their clients.
+/// Servers on FoundationDB authenticate to each other with the certificates they present to
+/// clients.
 #[tokio::test]
-async fn writes_are_handed_over_behind_tls() {
-    let Some(cluster) = Cluster::get("handing over behind TLS") else {
+async fn writes_are_forwarded_over_tls() {
+    let Some(cluster) = Cluster::get("forwarding over TLS") else {
         return;
     };
     let directory = tempfile::tempdir().unwrap();
@@ -440,11 +444,11 @@ async fn writes_are_handed_over_behind_tls() {
         (server, watched)
     };
     let servers = [start("a"), start("b")];
-    let shown = authority.issue();
+    let identity = authority.issue();
     let begin = Instant::now();
     loop {
         for (server, watched) in &servers {
-            let client = connect(server, &authority.pem(), Some(&shown)).await;
+            let client = connect(server, &authority.pem(), Some(&identity)).await;
             client.unwrap().kv.put(put("a")).await.unwrap();
             let page = support::client::get(*watched, "/metrics").await;
             let name = "kvtool_forwarded_requests_total{outcome=\"answered\"} ";
@@ -457,6 +461,6 @@ async fn writes_are_handed_over_behind_tls() {
             }
         }
         let log = servers[0].0.log() + &servers[1].0.log();
-        assert!(begin.elapsed() < PATIENCE, "nothing is handed over: {log}");
+        assert!(begin.elapsed() < PATIENCE, "no write was forwarded: {log}");
     }
 }

@@ -1,5 +1,5 @@
-//! The lock and election services: the same calls to kvtool and, where one is found, to a real
-//! etcd; what they answer is compared.
+//! Sends the same lock and election calls to kvtool and, if one is installed, a real etcd, and
+//! compares the responses.
 
 use crate::support::client::Client;
 use crate::support::server::{Etcd, Program, Server};
@@ -15,12 +15,12 @@ use std::time::Duration;
 use tonic::Status;
 use tonic::transport::{Channel, Endpoint};
 
-/// How long a call must not be answered to be taken for one that waits.
+/// A call without a response after this long is considered blocked.
 const WAITS: Duration = Duration::from_millis(300);
-/// How long an answer may take.
+/// Timeout for a response.
 const PATIENCE: Duration = Duration::from_secs(20);
 
-/// What a server said, line by line.
+/// Clients of one server, and a transcript of its responses.
 struct Script {
     client: Client,
     locks: LockClient<Channel>,
@@ -40,9 +40,9 @@ impl Script {
         }
     }
 
-    fn say(&mut self, what: &str, answer: Result<impl Debug, Status>) {
-        self.said.push(match answer {
-            Ok(answer) => format!("{what}: {answer:?}"),
+    fn say(&mut self, what: &str, response: Result<impl Debug, Status>) {
+        self.said.push(match response {
+            Ok(response) => format!("{what}: {response:?}"),
             Err(status) => format!("{what}: {:?} {}", status.code(), status.message()),
         });
     }
@@ -62,7 +62,7 @@ impl Script {
         revoked.await.expect("a lease");
     }
 
-    /// Waits until so many keys are there.
+    /// Waits until exactly `count` keys exist, and returns them.
     async fn keys(&mut self, count: usize) -> Vec<KeyValue> {
         for _ in 0..1000 {
             let everything = RangeRequest {
@@ -70,7 +70,7 @@ impl Script {
                 range_end: "\0".into(),
                 ..RangeRequest::default()
             };
-            let found = self.client.kv.range(everything).await.expect("an answer");
+            let found = self.client.kv.range(everything).await.expect("a response");
             let kvs = found.into_inner().kvs;
             if kvs.len() == count {
                 return kvs;
@@ -103,42 +103,42 @@ impl Script {
 
     async fn locks(&mut self) {
         self.grant(&[1, 2, 3, 4]).await;
-        let answer = self.lock("l", 1).answer().await.map(without_ids_lock);
-        self.say("lock", answer);
-        let answer = self.lock("l", 1).answer().await.map(without_ids_lock);
-        self.say("lock again", answer);
+        let response = self.lock("l", 1).answer().await.map(without_ids_lock);
+        self.say("lock", response);
+        let response = self.lock("l", 1).answer().await.map(without_ids_lock);
+        self.say("lock again", response);
         let mut second = self.lock("l", 2);
         self.keys(2).await;
         let mut third = self.lock("l", 3);
         self.keys(3).await;
         assert!(second.waits().await && third.waits().await);
-        // Who gives up while it waits leaves no key.
+        // A cancelled waiter leaves no key behind.
         second.cancel();
         let kvs = self.keys(2).await;
         self.said.push(format!("{kvs:?}"));
         let mut fourth = self.lock("l", 4);
         self.keys(3).await;
         let unlock = UnlockRequest { key: "l/1".into() };
-        let answer = self.locks.unlock(unlock).await.map(revision_of_unlock);
-        self.say("unlock", answer);
-        let answer = third.answer().await.map(without_ids_lock);
-        self.say("third", answer);
+        let response = self.locks.unlock(unlock).await.map(revision_of_unlock);
+        self.say("unlock", response);
+        let response = third.answer().await.map(without_ids_lock);
+        self.say("third", response);
         assert!(fourth.waits().await);
         self.revoke(4).await;
         self.revoke(3).await;
-        let answer = fourth.answer().await;
-        self.say("without its lease", answer);
-        let answer = self.lock("l", 77).answer().await;
-        self.say("without a lease", answer);
-        // A lease of the server's own.
-        let answer = self.lock("own", 0).answer().await.expect("a lock");
+        let response = fourth.answer().await;
+        self.say("without its lease", response);
+        let response = self.lock("l", 77).answer().await;
+        self.say("without a lease", response);
+        // With lease 0, the server grants a lease itself.
+        let response = self.lock("own", 0).answer().await.expect("a lock");
         let kvs = self.keys(1).await;
-        assert_eq!(answer.key, format!("own/{:x}", kvs[0].lease));
+        assert_eq!(response.key, format!("own/{:x}", kvs[0].lease));
         let own = kvs[0].lease;
         self.revoke(own).await;
         let unlock = UnlockRequest { key: "l/9".into() };
-        let answer = self.locks.unlock(unlock).await.map(revision_of_unlock);
-        self.say("unlock nothing", answer);
+        let response = self.locks.unlock(unlock).await.map(revision_of_unlock);
+        self.say("unlock nothing", response);
     }
 
     async fn elections(&mut self) {
@@ -146,9 +146,9 @@ impl Script {
         let ask = |name: &str| LeaderRequest {
             name: name.to_owned().into(),
         };
-        let answer = self.elections.leader(ask("e")).await;
-        self.say("nobody", answer.map(|_| ()));
-        // etcd begins its answer with the first leader.
+        let response = self.elections.leader(ask("e")).await;
+        self.say("no leader", response.map(|_| ()));
+        // etcd does not respond until there is a leader.
         let mut elections = self.elections.clone();
         let observed = tokio::spawn(async move { elections.observe(ask("e")).await });
         let elected = self.campaign(11, "a").answer().await.map(without_ids);
@@ -192,13 +192,13 @@ impl Script {
             ("proclaim nothing", None),
         ] {
             let value = what.into();
-            let answer = self
+            let response = self
                 .elections
                 .proclaim(ProclaimRequest { leader, value })
                 .await;
-            let answer =
-                answer.map(|answer| answer.into_inner().header.map(|header| header.revision));
-            self.say(what, answer);
+            let response =
+                response.map(|response| response.into_inner().header.map(|header| header.revision));
+            self.say(what, response);
         }
         let third = observed.message().await.map(|leader| leader.map(leader_of));
         self.say("observed", third);
@@ -207,37 +207,37 @@ impl Script {
             ("resign", key("e/b", rev, 11)),
             ("resign nothing", None),
         ] {
-            let answer = self.elections.resign(ResignRequest { leader }).await;
-            let answer =
-                answer.map(|answer| answer.into_inner().header.map(|header| header.revision));
-            self.say(what, answer);
+            let response = self.elections.resign(ResignRequest { leader }).await;
+            let response =
+                response.map(|response| response.into_inner().header.map(|header| header.revision));
+            self.say(what, response);
         }
         let elected = next.answer().await.map(without_ids);
         self.say("next", elected);
         let fourth = observed.message().await.map(|leader| leader.map(leader_of));
         self.say("observed", fourth);
-        let answer = self.campaign(77, "x").answer().await.map(without_ids);
-        self.say("without a lease", answer);
+        let response = self.campaign(77, "x").answer().await.map(without_ids);
+        self.say("without a lease", response);
     }
 }
 
-fn without_ids_lock(answer: LockResponse) -> (Option<i64>, bytes::Bytes) {
-    (answer.header.map(|header| header.revision), answer.key)
+fn without_ids_lock(response: LockResponse) -> (Option<i64>, bytes::Bytes) {
+    (response.header.map(|header| header.revision), response.key)
 }
 
-fn revision_of_unlock(answer: tonic::Response<UnlockResponse>) -> Option<i64> {
-    answer.into_inner().header.map(|header| header.revision)
+fn revision_of_unlock(response: tonic::Response<UnlockResponse>) -> Option<i64> {
+    response.into_inner().header.map(|header| header.revision)
 }
 
-fn without_ids(answer: CampaignResponse) -> (Option<i64>, Option<LeaderKey>) {
-    (answer.header.map(|header| header.revision), answer.leader)
+fn without_ids(response: CampaignResponse) -> (Option<i64>, Option<LeaderKey>) {
+    (response.header.map(|header| header.revision), response.leader)
 }
 
-fn leader_of(answer: LeaderResponse) -> (Option<i64>, Option<KeyValue>) {
-    (answer.header.map(|header| header.revision), answer.kv)
+fn leader_of(response: LeaderResponse) -> (Option<i64>, Option<KeyValue>) {
+    (response.header.map(|header| header.revision), response.kv)
 }
 
-/// A call that may wait for its turn; dropped, it is cancelled.
+/// A lock or campaign call that may block, running in its own task.
 struct Waiting<T>(tokio::task::JoinHandle<Result<T, Status>>);
 
 impl<T> Waiting<T> {
@@ -246,8 +246,8 @@ impl<T> Waiting<T> {
     }
 
     async fn answer(&mut self) -> Result<T, Status> {
-        let answer = tokio::time::timeout(PATIENCE, &mut self.0).await;
-        answer.expect("in time").expect("no panic")
+        let response = tokio::time::timeout(PATIENCE, &mut self.0).await;
+        response.expect("in time").expect("no panic")
     }
 
     fn cancel(&mut self) {
@@ -265,16 +265,16 @@ async fn said(program: &Program) -> Vec<String> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn locks_and_elections_are_etcds() {
+async fn locks_and_elections_match_etcd() {
     let found = said(&Program::subject()).await;
-    let told = |line: &str| found.iter().any(|said| said == line);
+    let has_line = |line: &str| found.iter().any(|entry| entry == line);
     assert!(
-        told("without its lease: Unknown mutex: session is expired"),
+        has_line("without its lease: Unknown mutex: session is expired"),
         "{found:#?}"
     );
-    assert!(told("nobody: Unknown election: no leader"), "{found:#?}");
+    assert!(has_line("no leader: Unknown election: no leader"), "{found:#?}");
     match Etcd::find().filter(|etcd| etcd.version >= (3, 7)) {
-        None => skip("locks_and_elections_are_etcds", "no etcd to compare with"),
+        None => skip("locks_and_elections_match_etcd", "no etcd to compare with"),
         Some(etcd) => assert_eq!(found, said(&Program::Etcd(etcd)).await),
     }
 }

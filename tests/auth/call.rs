@@ -1,4 +1,4 @@
-//! Calls of every kind, by users with and without a login.
+//! Generates calls of every kind, with and without authentication.
 
 use crate::support::client::Client;
 use crate::support::random::Random;
@@ -15,7 +15,8 @@ const ROLES: [&str; 4] = ["root", "reader", "writer", "both"];
 const PASSWORDS: [&str; 2] = ["one", "two"];
 const KEYS: [&str; 6] = ["a", "b", "c", "ca", "d", "e"];
 const ENDS: [&str; 6] = ["", "\0", "b", "c", "d", "f"];
-/// What is granted: never two permissions on one key, which etcd keeps in an order of their own.
+/// Ranges for permissions. No two start at the same key, because etcd lists those in an unspecified
+/// order.
 const GRANTED: [(&str, &str); 6] = [
     ("a", "b"),
     ("b", ""),
@@ -25,13 +26,13 @@ const GRANTED: [(&str, &str); 6] = [
     ("e", ""),
 ];
 const LEASES: [i64; 3] = [11, 12, 13];
-/// Longer than any run.
+/// Longer than any test run.
 const TTL_SECONDS: i64 = 100_000;
 
 /// One call.
 #[derive(Debug, Clone)]
 pub struct Call {
-    /// Which of the logins so far, if any.
+    /// The token to send, if any.
     token: Token,
     what: What,
 }
@@ -41,13 +42,13 @@ enum Token {
     None,
     Garbage,
     Text(&'static str),
-    /// The newest of a user, or an older one.
+    /// A user's token by age: 0 is the newest.
     Of(&'static str, usize),
 }
 
 macro_rules! kinds {
     ($($service:ident.$call:ident($request:ident);)*) => {
-        /// What is asked for, beside streams.
+        /// The request of a call.
         #[derive(Debug, Clone)]
         #[allow(non_camel_case_types)]
         enum What {
@@ -64,32 +65,32 @@ macro_rules! kinds {
                 let message = |response| shown(&response);
                 match call.what.clone() {
                     $(What::$call(request) => {
-                        let answer = self.client.$service.$call(with(request, token)).await?;
-                        Ok(shown_of(stringify!($call), answer))
+                        let reply = self.client.$service.$call(with(request, token)).await?;
+                        Ok(shown_of(stringify!($call), reply))
                     })*
                     What::Log(request) => {
                         let name = request.name.clone();
-                        let answer = self.client.auth.authenticate(request).await?.into_inner();
+                        let reply = self.client.auth.authenticate(request).await?.into_inner();
                         let user = USERS.iter().find(|user| **user == name).expect("one of them");
-                        self.tokens.entry(*user).or_default().push(answer.token.clone());
-                        Ok(message(answer.header))
+                        self.tokens.entry(*user).or_default().push(reply.token.clone());
+                        Ok(message(reply.header))
                     }
                     What::Watch(create) => {
                         let create = WatchRequest {
                             request_union: Some(RequestUnion::CreateRequest(create)),
                         };
                         let requests = with(tokio_stream::iter([create]), token);
-                        let mut answers = self.client.watch.watch(requests).await?.into_inner();
-                        let answer = answers.message().await?.expect("an answer");
-                        let WatchResponse { created, canceled, cancel_reason, .. } = answer;
+                        let mut responses = self.client.watch.watch(requests).await?.into_inner();
+                        let reply = responses.message().await?.expect("a response");
+                        let WatchResponse { created, canceled, cancel_reason, .. } = reply;
                         Ok(format!("watch {created} {canceled} {cancel_reason}"))
                     }
                     What::KeepAlive(id) => {
                         let request = LeaseKeepAliveRequest { id };
                         let requests = with(tokio_stream::iter([request]), token);
-                        let answers = self.client.lease.lease_keep_alive(requests).await?;
-                        let answer = answers.into_inner().message().await?;
-                        Ok(format!("{:?}", answer.map(|answer| answer.ttl)))
+                        let responses = self.client.lease.lease_keep_alive(requests).await?;
+                        let reply = responses.into_inner().message().await?;
+                        Ok(format!("{:?}", reply.map(|reply| reply.ttl)))
                     }
                     What::Stream(request) => {
                         let pieces = self.client.kv.range_stream(with(request, token)).await?;
@@ -143,7 +144,7 @@ kinds! {
     auth.role_revoke_permission(AuthRoleRevokePermissionRequest);
 }
 
-/// Answers that name servers, sizes, or times: only that there is one is compared.
+/// Calls whose responses contain server ids, sizes or times. Only their success is compared.
 const NOT_COMPARED: [&str; 7] = [
     "member_list",
     "member_remove",
@@ -154,20 +155,20 @@ const NOT_COMPARED: [&str; 7] = [
     "lease_time_to_live",
 ];
 
-fn shown_of<T: Debug>(call: &str, answer: Response<T>) -> String {
+fn shown_of<T: Debug>(call: &str, response: Response<T>) -> String {
     match NOT_COMPARED.contains(&call) {
         true => call.to_owned(),
-        false => shown(&answer.into_inner()),
+        false => shown(&response.into_inner()),
     }
 }
 
-/// Without what names a server.
-fn shown(answer: &impl Debug) -> String {
-    let text = format!("{answer:?}");
+/// Formats a response without the fields that identify the server.
+fn shown(response: &impl Debug) -> String {
+    let text = format!("{response:?}");
     let fields = text.split(", ").map(|field| {
         let own = ["cluster_id:", "member_id:", "raft_term:"];
         match own.iter().find_map(|name| field.find(name)) {
-            Some(place) => &field[..place],
+            Some(index) => &field[..index],
             None => field,
         }
     });
@@ -183,14 +184,14 @@ fn with<T>(message: T, token: Option<String>) -> Request<T> {
     request
 }
 
-/// A server and the logins there.
+/// A server and the tokens it has issued.
 pub struct Side {
     client: Client,
     tokens: HashMap<&'static str, Vec<String>>,
 }
 
 impl Side {
-    /// Of a server.
+    /// Connects to a server.
     pub async fn connect(endpoint: &str) -> Self {
         Self {
             client: Client::connect(endpoint).await.expect("connects"),
@@ -198,7 +199,7 @@ impl Side {
         }
     }
 
-    /// Every token it was given.
+    /// Returns all tokens the server has issued.
     pub fn tokens(&self) -> Vec<String> {
         self.tokens.values().flatten().cloned().collect()
     }
@@ -215,16 +216,16 @@ impl Side {
         }
     }
 
-    /// What a call is answered.
+    /// Makes a call and returns its response or error as text.
     pub async fn answer(&mut self, call: &Call) -> String {
         match self.ask(call).await {
-            Ok(answer) => answer,
+            Ok(response) => response,
             Err(status) => format!("refused {:?}: {}", status.code(), status.message()),
         }
     }
 }
 
-/// Calls that bring passwords and tokens along, of which the last log in, and fail to.
+/// Returns calls that carry passwords and tokens, including successful and failed logins.
 pub fn with_secrets(password: &str, garbage: &'static str) -> Vec<Call> {
     let mut calls: Vec<_> = beginning(password).collect();
     let login = |password: &str| {
@@ -235,11 +236,11 @@ pub fn with_secrets(password: &str, garbage: &'static str) -> Vec<Call> {
     };
     calls.push(What::auth_enable(AuthEnableRequest {}));
     calls.extend([password, "wrong", password].map(login));
-    let of_nobody = |what| Call {
+    let anonymous = |what| Call {
         token: Token::None,
         what,
     };
-    let mut calls: Vec<_> = calls.into_iter().map(of_nobody).collect();
+    let mut calls: Vec<_> = calls.into_iter().map(anonymous).collect();
     for token in [Token::Of("root", 0), Token::Text(garbage)] {
         let password = password.to_owned();
         let what = What::user_change_password(AuthUserChangePasswordRequest {
@@ -252,7 +253,7 @@ pub fn with_secrets(password: &str, garbage: &'static str) -> Vec<Call> {
     calls
 }
 
-/// What there is to begin with: users, roles, and somebody in charge.
+/// Returns the setup calls, which create users and roles and grant the root role.
 fn beginning(password: &str) -> impl Iterator<Item = What> {
     let add = |name: &str| {
         What::user_add(AuthUserAddRequest {
@@ -274,14 +275,14 @@ fn beginning(password: &str) -> impl Iterator<Item = What> {
     users.chain([grant]).chain(ROLES.map(role))
 }
 
-/// Makes calls up: first until there is something to refuse, then of all kinds.
+/// Generates the setup calls, followed by random calls of all kinds.
 pub struct Generator {
     random: Random,
     first: std::vec::IntoIter<What>,
 }
 
 impl Generator {
-    /// Those of a seed.
+    /// Creates a generator from a seed.
     pub fn new(seed: u64) -> Self {
         Self {
             random: Random::new(seed),
@@ -289,7 +290,7 @@ impl Generator {
         }
     }
 
-    /// The next call.
+    /// Returns the next call.
     pub fn next(&mut self) -> Call {
         if let Some(what) = self.first.next() {
             return Call {
@@ -304,7 +305,7 @@ impl Generator {
             3 => self.login(),
             _ => self.operator(),
         };
-        // Whoever is in charge changes the most.
+        // Send most grants as root, so that they succeed.
         let is_change = matches!(
             what,
             What::user_grant_role(_) | What::role_grant_permission(_)
@@ -333,7 +334,8 @@ impl Generator {
         self.random.one_in(3)
     }
 
-    /// None that ends before it begins: of those, etcd's answer depends on the shape of its trees.
+    /// Returns a key and range end. Never an inverted range, for which etcd's result depends on the
+    /// shape of its trees.
     fn bounds(&mut self) -> (Bytes, Bytes) {
         let (key, end) = (self.bytes(&KEYS), self.bytes(&ENDS));
         let is_range = end.as_ref() == [0] || key < end;
@@ -451,7 +453,7 @@ impl Generator {
 
     fn login(&mut self) -> What {
         let name = self.text(&USERS);
-        // Who is in charge keeps his password, so that somebody stays in charge.
+        // root's password never changes, so that the run does not lose its administrator.
         let is_root = name == "root" && !self.random.one_in(8);
         let passwords = if is_root { &PASSWORDS[..1] } else { &PASSWORDS };
         let password = self.text(passwords);
@@ -463,7 +465,7 @@ impl Generator {
             0 => What::member_list(MemberListRequest {
                 linearizable: self.coin(),
             }),
-            // Of nobody.
+            // No member has this id.
             1 => What::member_remove(MemberRemoveRequest { id: 1 }),
             2 => What::member_promote(MemberPromoteRequest { id: 1 }),
             3 => What::alarm(AlarmRequest::default()),

@@ -1,9 +1,9 @@
-//! Users and roles: the same random calls by several users to kvtool and to a real etcd get the
-//! same answers, and the same refusals.
+//! Differential test of users and roles: kvtool and a real etcd must return the same responses and
+//! errors for the same random calls from several users.
 //!
-//! - `KVTOOL_TEST_ETCD`: the etcd, 3.7 or newer (default `etcd37`, then `etcd`).
-//! - `KVTOOL_DIFF_OPS`: how many calls.
-//! - `KVTOOL_DIFF_SEED`: which ones. Without it always the same: a change must not fail by chance.
+//! - `KVTOOL_TEST_ETCD`: the etcd binary, 3.7 or newer (default `etcd37`, then `etcd`).
+//! - `KVTOOL_DIFF_OPS`: the number of calls.
+//! - `KVTOOL_DIFF_SEED`: the random seed. The default is fixed, so that the test is not flaky.
 
 mod call;
 
@@ -12,26 +12,25 @@ use crate::support::server::{Etcd, Program, Server};
 use call::{Call, Generator, Side};
 use std::collections::{BTreeMap, VecDeque};
 
-/// Calls of a run nobody asked more of: some seconds.
+/// Default number of calls, which takes a few seconds.
 const DEFAULT_CALLS: u64 = 4000;
-/// Which calls, when nobody asks for others.
 const DEFAULT_SEED: u64 = 7;
-/// Calls shown before the one that differs.
+/// Number of preceding calls printed with a mismatch.
 const SHOWN: usize = 20;
-/// Passwords are not what is tested here.
+/// Keeps password hashing fast, since it is not under test.
 const CHEAP: &str = "--bcrypt-cost=4";
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn random_calls_by_several_users_get_the_same_answers() {
+async fn random_calls_match_etcd_with_simple_tokens() {
     compare("auth", DEFAULT_CALLS, "simple").await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn with_tokens_that_name_a_revision_too() {
+async fn random_calls_match_etcd_with_jwt_tokens() {
     let keys = tempfile::tempdir().expect("a temporary directory");
-    let pair = rcgen::KeyPair::generate().expect("there is randomness");
+    let pair = rcgen::KeyPair::generate().expect("generates a key");
     let file = keys.path().join("key.pem");
-    std::fs::write(&file, pair.serialize_pem()).expect("room for a file");
+    std::fs::write(&file, pair.serialize_pem()).expect("writes the file");
     let tokens = format!("jwt,sign-method=ES256,priv-key={}", file.display());
     compare("auth with JWT", DEFAULT_CALLS / 2, &tokens).await;
 }
@@ -65,7 +64,7 @@ async fn compare(test: &str, default_calls: u64, tokens: &str) {
         if trace.len() > SHOWN {
             trace.pop_front();
         }
-        // Not every store has members that come and go.
+        // Some backends do not support membership changes.
         if ours.starts_with("refused Unimplemented") && theirs.contains("member not found") {
             continue;
         }
@@ -80,7 +79,7 @@ async fn compare(test: &str, default_calls: u64, tokens: &str) {
         let kind = if theirs.starts_with("refused") {
             theirs
         } else {
-            "answered".to_owned()
+            "succeeded".to_owned()
         };
         *counts.entry(kind).or_default() += 1;
     }
@@ -89,7 +88,7 @@ async fn compare(test: &str, default_calls: u64, tokens: &str) {
         &format!("seed {seed}: {calls} calls, no difference: {counts:#?}"),
     );
     for needed in [
-        "answered",
+        "succeeded",
         "permission denied",
         "user name is empty",
         "invalid auth token",
@@ -99,19 +98,19 @@ async fn compare(test: &str, default_calls: u64, tokens: &str) {
 }
 
 #[tokio::test]
-async fn no_password_and_no_token_is_logged() {
+async fn passwords_and_tokens_are_not_logged() {
     let directory = tempfile::tempdir().expect("a temporary directory");
     let mut server = Server::start(
         &Program::Kvtool,
         directory.path(),
         &[CHEAP, "--log-level=debug"],
     );
-    let mut side = Side::connect(&server.endpoint()).await;
+    let mut target = Side::connect(&server.endpoint()).await;
     let password = "hidden-from-all-eyes";
     for call in call::with_secrets(password, "garbage-from-elsewhere") {
-        side.answer(&call).await;
+        target.answer(&call).await;
     }
-    let tokens = side.tokens();
+    let tokens = target.tokens();
     assert_eq!(tokens.len(), 2);
     server.terminate();
     let log = server.log();

@@ -1,4 +1,4 @@
-//! `kvtool compact`: to a revision, or by age.
+//! Tests of `kvtool compact`, by revision and by age.
 
 use super::{Keyspace, command, failed, programs, succeeded};
 use crate::support::server::{Program, free_port};
@@ -8,7 +8,7 @@ use std::{fs, path::Path};
 use tokio::net::{TcpListener, TcpStream};
 
 #[tokio::test(flavor = "multi_thread")]
-async fn compact_reaches_its_target_once_and_says_so() {
+async fn compact_is_idempotent_and_reports_its_outcome() {
     for program in programs("compact") {
         let mut keyspace = Keyspace::new(&program).await;
         for n in 0..9 {
@@ -17,7 +17,7 @@ async fn compact_reaches_its_target_once_and_says_so() {
         let compact = |args: &[&str]| {
             let report = keyspace.json(&[&["compact", "-o", "json"], args].concat());
             assert!(report["after"]["db_size_bytes"].is_u64(), "{report}");
-            // A plain number, also where nothing was to be done.
+            // The duration never uses exponent notation, even if there was nothing to do.
             assert!(!report["seconds"].to_string().contains('e'), "{report}");
             (
                 report["outcome"].clone(),
@@ -60,16 +60,16 @@ async fn compact_reaches_its_target_once_and_says_so() {
         let args = [&args[..], &["--endpoints", &list]].concat();
         let (code, out, error) = failed(command("kvtool", &args));
         assert_eq!(code, 3);
-        // The one that is left may be needed.
+        // The remaining endpoint is not defragmented, because the cluster may depend on it.
         assert!(error.contains("2 of 2 endpoints were not"), "{error}");
         let report: Value = serde_json::from_str(&out).unwrap();
         assert!(report["defragmented"].as_array().unwrap().is_empty());
     }
 }
 
-/// The size afterwards is asked for over a connection of its own.
+/// The final size is requested over a separate connection, which fails here.
 #[tokio::test(flavor = "multi_thread")]
-async fn compact_says_what_it_did_also_when_the_server_is_lost_then() {
+async fn compact_reports_its_outcome_when_the_server_is_lost_afterwards() {
     let mut keyspace = Keyspace::new(&Program::Kvtool).await;
     keyspace.put("a", "1").await;
     let once = TcpListener::bind("127.0.0.1:0").await.unwrap();
@@ -79,7 +79,7 @@ async fn compact_says_what_it_did_also_when_the_server_is_lost_then() {
         let (mut near, _) = once.accept().await.unwrap();
         drop(once);
         let mut far = TcpStream::connect(("127.0.0.1", port)).await.unwrap();
-        // It ends when the verb does.
+        // The copy ends when the subcommand exits.
         let _ = tokio::io::copy_bidirectional(&mut near, &mut far).await;
     });
     let endpoint = format!("--endpoints={endpoint}");
@@ -95,7 +95,7 @@ async fn compact_says_what_it_did_also_when_the_server_is_lost_then() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn compact_older_than_needs_a_note_of_that_age() {
+async fn compact_older_than_needs_a_sample_of_that_age() {
     for program in programs("compact --older-than") {
         let mut keyspace = Keyspace::new(&program).await;
         for n in 0..9 {
@@ -118,7 +118,7 @@ async fn compact_older_than_needs_a_note_of_that_age() {
         assert_eq!(compact(&["--dry-run"]), "nothing-to-do");
         assert!(!Path::new(state).exists(), "a dry run changes nothing");
         assert_eq!(compact(&[]), "nothing-to-do");
-        // What a run of two hours ago would have left.
+        // Simulate a sample saved two hours ago.
         let mut notes: Value = serde_json::from_str(&fs::read_to_string(state).unwrap()).unwrap();
         let now = notes["samples"][0]["time"].as_u64().unwrap();
         let old = json!({"time": now - 7200, "revision": 4});
@@ -129,7 +129,7 @@ async fn compact_older_than_needs_a_note_of_that_age() {
         assert_eq!(compact(&[]), "already-compacted");
         assert_eq!(keyspace.json(&["dump", "--rev", "4"])["value"], "2");
         assert_eq!(keyspace.fail(&["dump", "--rev", "3"]).0, 4);
-        // What runs at another keyspace with the same id would have left.
+        // Simulate a state file from another keyspace with the same cluster id.
         let mut notes: Value = serde_json::from_str(&fs::read_to_string(state).unwrap()).unwrap();
         notes["mark"] = json!(1);
         fs::write(state, notes.to_string()).unwrap();
@@ -140,10 +140,10 @@ async fn compact_older_than_needs_a_note_of_that_age() {
         assert_eq!(code, 2);
         assert!(error.contains("belongs to cluster 1"), "{error}");
 
-        let home = keyspace.data.path().join("home");
+        let state_dir = keyspace.data.path().join("home");
         let endpoint = keyspace.server.endpoint();
         let two = format!("{endpoint},http://127.0.0.1:1");
-        // Without TLS no certificate is read.
+        // The certificate files need not exist, because they are not read without TLS.
         let callers: [(&str, &[&str]); 4] = [
             (&endpoint, &[]),
             (&two, &[]),
@@ -153,17 +153,17 @@ async fn compact_older_than_needs_a_note_of_that_age() {
         for (endpoints, cert) in callers {
             let args = ["compact", "--older-than", "1h", "--endpoints", endpoints];
             let mut compact = command("kvtool", &[&args[..], cert].concat());
-            compact.env("XDG_STATE_HOME", &home);
+            compact.env("XDG_STATE_HOME", &state_dir);
             succeeded(compact);
         }
-        let files = fs::read_dir(home.join("kvtool")).unwrap();
-        assert_eq!(files.count(), 4, "others with the same id have their own");
+        let files = fs::read_dir(state_dir.join("kvtool")).unwrap();
+        assert_eq!(files.count(), 4, "each combination of endpoints and certificate has its own state file");
     }
 }
 
-/// It takes no lease, and so no mark.
+/// A full keyspace grants no lease, so a new state file cannot get its marker.
 #[tokio::test(flavor = "multi_thread")]
-async fn compact_older_than_goes_on_in_a_full_keyspace_and_does_not_begin_there() {
+async fn compact_older_than_in_a_full_keyspace_needs_existing_state() {
     for program in programs("compact --older-than in a full keyspace") {
         let mut keyspace = Keyspace::new(&program).await;
         let directory = keyspace.data.path().to_owned();

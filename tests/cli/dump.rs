@@ -1,4 +1,4 @@
-//! `kvtool dump`: its formats, and one state whatever happens meanwhile.
+//! Tests of `kvtool dump`: output formats, and consistency under concurrent changes.
 
 use super::{Keyspace, LARGE_VALUE_BYTES, MANY_KEYS, keys, lines, piped, programs};
 use crate::support::server::{Program, Server};
@@ -63,7 +63,7 @@ async fn dump_prints_the_same_records_in_every_format() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_dump_of_nothing_is_still_a_document() {
+async fn empty_dump_is_a_valid_document() {
     for program in programs("dump of nothing") {
         let keyspace = Keyspace::new(&program).await;
         assert_eq!(keyspace.run(&["dump"]), "");
@@ -74,9 +74,9 @@ async fn a_dump_of_nothing_is_still_a_document() {
     }
 }
 
-/// Overwrites every key while a dump is under way: it still shows one state.
+/// Overwrites every key during a dump, which must still show a single revision.
 #[tokio::test(flavor = "multi_thread")]
-async fn a_dump_shows_one_revision_whatever_is_written_meanwhile() {
+async fn dump_shows_one_revision_despite_concurrent_writes() {
     for program in programs("pinned dump") {
         let mut keyspace = Keyspace::new(&program).await;
         for n in 0..MANY_KEYS {
@@ -102,9 +102,9 @@ async fn a_dump_shows_one_revision_whatever_is_written_meanwhile() {
     }
 }
 
-/// A server may keep what a dump reads, or give it up: the exit code says which.
+/// A server may or may not retain the revision being dumped. The exit code must reflect that.
 #[tokio::test(flavor = "multi_thread")]
-async fn a_dump_whose_revision_is_compacted_is_whole_or_fails() {
+async fn dump_of_a_compacted_revision_completes_or_fails() {
     for program in programs("dump and compaction") {
         let mut keyspace = Keyspace::new(&program).await;
         for n in 0..MANY_KEYS {
@@ -131,7 +131,7 @@ async fn a_dump_whose_revision_is_compacted_is_whole_or_fails() {
     }
 }
 
-/// Restarts the server under a dump: it goes on where it was, at the same revision.
+/// Restarts the server during a dump, which must resume at the same key and revision.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_dump_survives_a_restart_of_the_server() {
     let mut keyspace = Keyspace::new(&Program::Kvtool).await;
@@ -156,7 +156,7 @@ async fn a_dump_survives_a_restart_of_the_server() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_reader_that_leaves_is_no_failure() {
+async fn closed_stdout_is_not_an_error() {
     let mut keyspace = Keyspace::new(&Program::Kvtool).await;
     for n in 0..MANY_KEYS {
         keyspace

@@ -1,4 +1,5 @@
-//! How verbs reach a server: several endpoints, silent ones, logins and TLS.
+//! Tests of how subcommands connect: endpoint failover, unresponsive servers, authentication and
+//! TLS.
 
 use super::{Keyspace, command, failed, keys, piped, programs, succeeded};
 use crate::support::{
@@ -17,7 +18,7 @@ use std::{
 use tempfile::TempDir;
 
 #[tokio::test(flavor = "multi_thread")]
-async fn status_shows_each_endpoint_and_fails_when_one_is_silent() {
+async fn status_shows_each_endpoint_and_fails_when_one_is_down() {
     for program in programs("status") {
         let mut keyspace = Keyspace::new(&program).await;
         keyspace.put("a", "1").await;
@@ -46,7 +47,7 @@ async fn status_shows_each_endpoint_and_fails_when_one_is_silent() {
         let rows: Value = serde_json::from_str(&out).unwrap();
         assert!(rows[0]["error"].as_str().unwrap().contains(&down), "{out}");
         assert_eq!(rows[1]["revision"], 2);
-        // Other verbs go on to the next endpoint.
+        // Other subcommands fail over to the next endpoint.
         assert_eq!(
             keys(&succeeded(command(
                 "kvtool",
@@ -55,7 +56,7 @@ async fn status_shows_each_endpoint_and_fails_when_one_is_silent() {
             ["a"]
         );
 
-        // For member 0: nobody knows which one it is.
+        // Member id 0 means that the affected member is unknown.
         let alarm = AlarmRequest {
             action: AlarmAction::Activate.into(),
             alarm: AlarmType::Corrupt.into(),
@@ -67,25 +68,25 @@ async fn status_shows_each_endpoint_and_fails_when_one_is_silent() {
     }
 }
 
-/// More endpoints would not help.
+/// The error must report the missing leader, because listing more endpoints would not help.
 #[tokio::test(flavor = "multi_thread")]
-async fn where_nobody_leads_leadership_cannot_be_moved_now() {
-    let mut group = Group::new(2, &[]);
-    group.start_all();
-    let left = group.leader(&[0, 1]).await;
-    group.kill(1 - left);
-    let endpoint = group.endpoint(left);
-    let verb = |args: &[&str]| command("kvtool", &[args, &["--endpoints", &endpoint]].concat());
-    while !succeeded(verb(&["status"])).contains("no leader") {
+async fn move_leader_without_a_leader_is_unavailable() {
+    let mut cluster = Group::new(2, &[]);
+    cluster.start_all();
+    let left = cluster.leader(&[0, 1]).await;
+    cluster.kill(1 - left);
+    let endpoint = cluster.endpoint(left);
+    let subcommand = |args: &[&str]| command("kvtool", &[args, &["--endpoints", &endpoint]].concat());
+    while !succeeded(subcommand(&["status"])).contains("no leader") {
         tokio::time::sleep(std::time::Duration::from_millis(50)).await;
     }
-    let (code, _, error) = failed(verb(&["move-leader", "1"]));
+    let (code, _, error) = failed(subcommand(&["move-leader", "1"]));
     assert_eq!(code, 3, "{error}");
     assert!(error.contains("no leader"), "{error}");
 }
 
 #[test]
-fn without_a_server_every_verb_says_where_it_looked() {
+fn connection_errors_name_the_endpoint() {
     let endpoint = format!("127.0.0.1:{}", free_port());
     for args in [
         &["dump"][..],
@@ -106,8 +107,8 @@ fn without_a_server_every_verb_says_where_it_looked() {
 }
 
 #[test]
-fn a_server_that_does_not_answer_in_time_is_unavailable() {
-    // The system takes connections, and nobody ever reads them.
+fn unresponsive_server_is_unavailable() {
+    // The kernel accepts connections, but nothing reads from them.
     let silent = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
     let endpoint = silent.local_addr().unwrap().to_string();
     let args = [
@@ -122,9 +123,10 @@ fn a_server_that_does_not_answer_in_time_is_unavailable() {
     assert!(error.contains("no answer in time"), "{error}");
 }
 
-/// One that is frozen, or hangs up, still takes connections.
+/// A server that is frozen or closes every connection still accepts them, so a successful connect
+/// is not enough.
 #[tokio::test(flavor = "multi_thread")]
-async fn a_verb_goes_on_to_an_endpoint_that_serves() {
+async fn subcommand_fails_over_to_a_working_endpoint() {
     let keyspace = Keyspace::new(&Program::Kvtool).await;
     let up = keyspace.server.endpoint();
     let frozen = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
@@ -134,21 +136,23 @@ async fn a_verb_goes_on_to_an_endpoint_that_serves() {
     let endpoints = format!("--endpoints={one},{other},{up}");
     let args = ["member", "list", "--dial-timeout=1s", &endpoints];
     succeeded(command("kvtool", &args));
-    // A login is tried there too; the last one needs none.
+    // Login fails over too. The last endpoint does not require it.
     let endpoints = format!("--endpoints={other},{up}");
     let args = ["member", "list", "--user=a:b", &endpoints];
     succeeded(command("kvtool", &args));
 }
 
-/// Whatever a verb asks after long work, it does not depend on the login that it began with.
+/// Requests made after a long operation must not depend on the token from the start of the
+/// subcommand.
 #[tokio::test(flavor = "multi_thread")]
-async fn a_login_may_end_while_a_verb_works() {
+async fn token_may_expire_while_a_subcommand_runs() {
     let data = TempDir::new().unwrap();
     let flags = ["--auth-token-ttl=2", "--bcrypt-cost=4"];
     let server = Server::start(&Program::Kvtool, data.path(), &flags);
     let mut client = Client::connect(&server.endpoint()).await.unwrap();
     client.enable_auth().await;
-    // To connect takes longer than a login lasts that is not used, so whatever needs a further connection is long work.
+    // The proxy delays each connection for longer than an idle token lives, so the token expires
+    // whenever a subcommand opens another connection.
     let slow = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
     let endpoint = slow.local_addr().unwrap().to_string();
     let port = server.port();
@@ -157,31 +161,31 @@ async fn a_login_may_end_while_a_verb_works() {
             tokio::spawn(async move {
                 tokio::time::sleep(std::time::Duration::from_millis(2100)).await;
                 let far = tokio::net::TcpStream::connect(("127.0.0.1", port)).await;
-                // It ends when the verb does.
+                // The copy ends when the subcommand exits.
                 let _ = tokio::io::copy_bidirectional(&mut near, &mut far.unwrap()).await;
             });
         }
     });
     let login = ["--user", "root:secret", "--endpoints", &endpoint];
-    let verbs = [
+    let subcommands = [
         &["compact", "--keep-last", "99", "--defrag"][..],
         &["inspect-keyspace", "--versions", "--growth", "200ms"],
     ];
-    let running = verbs.map(|args| {
-        let mut verb = command("kvtool", &[args, &login].concat());
-        // Whom all other verbs of a script go by.
-        verb.env("KVTOOL_PASSWORD", "another's")
+    let running = subcommands.map(|args| {
+        let mut subcommand = command("kvtool", &[args, &login].concat());
+        // A script may export these for its other commands. They must not interfere with the flags.
+        subcommand.env("KVTOOL_PASSWORD", "another's")
             .env("KVTOOL_INSECURE_SKIP_TLS_VERIFY", "1");
-        piped(verb)
+        piped(subcommand)
     });
-    for verb in running {
-        let output = verb.wait_with_output().unwrap();
+    for subcommand in running {
+        let output = subcommand.wait_with_output().unwrap();
         let error = String::from_utf8_lossy(&output.stderr);
         assert!(output.status.success(), "{error}");
     }
 }
 
-/// `kvtool serve` over TLS; killed when dropped.
+/// A `kvtool serve` process with TLS, killed when dropped.
 struct TlsServer {
     child: Child,
     port: u16,
@@ -226,7 +230,7 @@ impl Drop for TlsServer {
 
 #[test]
 fn tls_is_checked_against_the_given_certificates() {
-    // The second is what `openssl req -x509` makes: it may sign others too.
+    // The second certificate is also a CA, like those from `openssl req -x509`.
     check_tls(IsCa::NoCa);
     check_tls(IsCa::Ca(BasicConstraints::Unconstrained));
 }
@@ -259,21 +263,21 @@ fn check_tls(is_ca: IsCa) {
         serde_json::from_str::<Value>(&document).unwrap()["revision"],
         1
     );
-    // It is for another name.
+    // The certificate is not valid for this host name.
     let elsewhere = format!("https://127.0.0.1:{}", server.port);
     let (code, _, error) = failed(dump(&elsewhere, &["--cacert", &cert]));
     assert_eq!(code, 3);
     assert!(error.contains("certificate"), "{error}");
-    // The system does not know this certificate.
-    let mut strangers = dump(&https, &[]);
-    strangers.env(
+    // The system trust store does not contain this certificate.
+    let mut untrusted = dump(&https, &[]);
+    untrusted.env(
         "SSL_CERT_FILE",
         file("other.pem", {
             let other = generate_simple_self_signed(["other".to_owned()]).unwrap();
             other.cert.pem()
         }),
     );
-    let (code, _, error) = failed(strangers);
+    let (code, _, error) = failed(untrusted);
     assert_eq!(code, 3);
     assert!(
         error.contains("certificate") && error.contains("--cacert"),
@@ -285,7 +289,7 @@ fn check_tls(is_ca: IsCa) {
     let (code, _, error) = failed(dump(&plain, &[]));
     assert_eq!(code, 3);
     assert!(error.contains("https"), "{error}");
-    // Another endpoint may do better.
+    // A TLS mismatch fails over to the next endpoint.
     let both = dump(&format!("{plain},{https}"), &["--cacert", &cert]);
     assert!(succeeded(both).contains("\"revision\""));
 }

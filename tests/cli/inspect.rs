@@ -1,4 +1,4 @@
-//! `kvtool inspect-keyspace`: what is there, what is written, and what a store holds of it.
+//! Tests of `kvtool inspect-keyspace`: key statistics, growth and raw storage usage.
 
 use super::{Keyspace, command, failed, piped, programs, succeeded};
 use crate::support::{cluster::Cluster, server::Program};
@@ -96,7 +96,7 @@ async fn inspect_counts_keys_bytes_and_kept_versions() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn inspect_growth_counts_what_is_written_while_it_watches() {
+async fn inspect_growth_counts_concurrent_writes() {
     for program in programs("growth") {
         let mut keyspace = Keyspace::new(&program).await;
         let args = ["inspect-keyspace", "--growth", "1s", "-o", "json"];
@@ -119,30 +119,30 @@ async fn inspect_growth_counts_what_is_written_while_it_watches() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn inspect_goes_on_when_the_endpoint_it_began_with_is_lost() {
+async fn inspect_fails_over_when_its_endpoint_is_lost() {
     const VALUE_BYTES: usize = 32 << 10;
     let mut keyspace = Keyspace::new(&Program::Kvtool).await;
     keyspace.put("a", vec![b'x'; VALUE_BYTES]).await;
     let (port, second) = (keyspace.server.port(), keyspace.server.endpoint());
-    // After the keys were read, and in the middle of the only one.
+    // Lose the endpoint after the key scan, and then in the middle of the only value.
     let cases = [
         (u64::MAX, &["--versions", "--growth=1ms"][..], json!(1)),
         (VALUE_BYTES as u64 / 2, &[], Value::Null),
     ];
-    for (answer_bytes, flags, versions) in cases {
+    for (response_bytes, flags, versions) in cases {
         let lost = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let first = lost.local_addr().unwrap();
         tokio::spawn(async move {
-            // The connection that reads the keys. It hangs up on all others.
+            // Proxy only the connection that scans the keys, and close all later ones.
             let (mut near, _) = lost.accept().await.unwrap();
             let mut far = TcpStream::connect(("127.0.0.1", port)).await.unwrap();
             tokio::spawn(async move {
                 let (mut requests, mut client) = near.split();
-                let (answers, mut server) = far.split();
-                let mut answers = answers.take(answer_bytes);
+                let (responses, mut server) = far.split();
+                let mut responses = responses.take(response_bytes);
                 tokio::select! {
                     _ = copy(&mut requests, &mut server) => {}
-                    _ = copy(&mut answers, &mut client) => {}
+                    _ = copy(&mut responses, &mut client) => {}
                 }
             });
             while lost.accept().await.is_ok() {}
@@ -155,14 +155,14 @@ async fn inspect_goes_on_when_the_endpoint_it_began_with_is_lost() {
         let report: Value = serde_json::from_slice(&output.stdout).unwrap();
         assert_eq!(report["total"]["keys"], 1);
         assert_eq!(report["total"]["versions"], versions);
-        // Nothing was written meanwhile, where it was asked to say so.
+        // With `--growth`, the report shows zero puts.
         let puts = versions.as_u64().map(|_| 0);
         assert_eq!(report["total"]["growth"]["puts"], json!(puts));
         assert_eq!(report["endpoint"], second);
     }
 }
 
-/// Instances, and keys of the subspaces `c` and `h`, as `--raw` shows them.
+/// Returns each instance that `--raw` lists, with its key counts in the subspaces `c` and `h`.
 fn raw(args: &[&str]) -> Vec<(String, u64, u64)> {
     let base = ["inspect-keyspace", "--raw", "-o", "json"];
     let report: Value =
@@ -177,7 +177,7 @@ fn raw(args: &[&str]) -> Vec<(String, u64, u64)> {
         let bytes = subspaces.iter().map(|it| it["bytes"].as_u64().unwrap());
         assert_eq!(instance["total_bytes"], bytes.sum::<u64>());
         let name = instance["instance"].as_str().unwrap().to_owned();
-        let keys = |place: usize| subspaces[place]["keys"].as_u64().unwrap();
+        let keys = |index: usize| subspaces[index]["keys"].as_u64().unwrap();
         (name, keys(1), keys(2))
     };
     report["instances"]
@@ -188,7 +188,7 @@ fn raw(args: &[&str]) -> Vec<(String, u64, u64)> {
         .collect()
 }
 
-/// Writes a key twice and another once, as an instance of this process.
+/// Opens an in-process instance and writes one key twice and another once.
 async fn write_instance(store: Store, name: &str) {
     let instance = Instance::open(store.clone(), name, Options::default())
         .await
@@ -244,7 +244,7 @@ async fn raw_shows_a_directory_that_no_server_has_open() {
     ];
     let (_, _, error) = failed(command("kvtool", &missing));
     assert!(error.contains("no instance three"), "{error}");
-    assert_eq!(raw(&["--data-dir", directory]), all, "looking makes none");
+    assert_eq!(raw(&["--data-dir", directory]), all, "inspecting must not create an instance");
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -266,5 +266,5 @@ async fn raw_shows_the_instances_of_a_cluster() {
     let missing = ["inspect-keyspace", "--raw", "--instance", "two"];
     let (_, _, error) = failed(command("kvtool", &[&missing[..], &args].concat()));
     assert!(error.contains("no instance two"), "{error}");
-    assert_eq!(raw(&args).len(), 1, "looking makes none");
+    assert_eq!(raw(&args).len(), 1, "inspecting must not create an instance");
 }

@@ -1,4 +1,4 @@
-//! The client verbs as processes, against `kvtool serve` and, where there is one, a real etcd.
+//! Runs the client subcommands against `kvtool serve` and, if one is installed, a real etcd.
 #![allow(clippy::unwrap_used)]
 
 mod compact;
@@ -21,10 +21,10 @@ use std::{
 use tempfile::TempDir;
 
 const MANY_KEYS: usize = 200;
-/// Two hundred of these are more than all buffers between a server and a reader hold.
+/// `MANY_KEYS` values of this size exceed all buffers between the server and the reader.
 const LARGE_VALUE_BYTES: usize = 100 * 1024;
 
-/// A server with nothing in it, and clients of it.
+/// An empty server and a client connected to it.
 struct Keyspace {
     server: Server,
     client: Client,
@@ -49,8 +49,8 @@ impl Keyspace {
             value: value.into().into(),
             ..Default::default()
         };
-        let answer = self.client.kv.put(request).await.unwrap().into_inner();
-        answer.header.unwrap().revision
+        let response = self.client.kv.put(request).await.unwrap().into_inner();
+        response.header.unwrap().revision
     }
 
     async fn compact(&mut self, revision: i64) {
@@ -67,7 +67,7 @@ impl Keyspace {
         command
     }
 
-    /// Runs a verb that must succeed, and answers what it printed.
+    /// Runs a subcommand that must succeed and returns its stdout.
     fn run(&self, args: &[&str]) -> String {
         succeeded(self.command(args))
     }
@@ -76,13 +76,13 @@ impl Keyspace {
         serde_json::from_str(&self.run(args)).unwrap()
     }
 
-    /// Runs a verb that must fail, and answers its exit code, stdout and stderr.
+    /// Runs a subcommand that must fail and returns its exit code, stdout and stderr.
     fn fail(&self, args: &[&str]) -> (i32, String, String) {
         failed(self.command(args))
     }
 }
 
-/// kvtool first, then a real etcd.
+/// Returns the servers to test against: kvtool, and a real etcd if one is installed.
 fn programs(test: &str) -> Vec<Program> {
     let etcd = Etcd::find();
     if etcd.is_none() {
@@ -94,7 +94,7 @@ fn programs(test: &str) -> Vec<Program> {
         .collect()
 }
 
-/// A program of this build, without a terminal and without the caller's settings.
+/// Returns a command for a binary of this build, with no stdin and no `KVTOOL_*` variables.
 fn command(program: &str, args: &[&str]) -> Command {
     let directory = Path::new(env!("CARGO_BIN_EXE_kvtool")).parent().unwrap();
     let mut command = Command::new(directory.join(program));

@@ -1,4 +1,4 @@
-//! Verbs as programs: flags and variables, what they write to, signals and exit codes.
+//! Tests of process behavior: flags, environment variables, output, signals and exit codes.
 
 use super::{Keyspace, LARGE_VALUE_BYTES, command, failed, piped, programs, succeeded};
 use crate::support::server::Program;
@@ -6,7 +6,7 @@ use std::{fs, io::Read, path::Path, process::Command, time::Duration};
 use tempfile::TempDir;
 
 #[tokio::test(flavor = "multi_thread")]
-async fn refusals_of_the_server_are_exit_code_4_and_its_own_words() {
+async fn server_errors_exit_with_4_and_print_the_server_message() {
     for program in programs("refusals") {
         let mut keyspace = Keyspace::new(&program).await;
         keyspace.put("a", "1").await;
@@ -34,7 +34,7 @@ async fn refusals_of_the_server_are_exit_code_4_and_its_own_words() {
 }
 
 #[test]
-fn wrong_usage_is_exit_code_2_and_asks_nothing() {
+fn usage_errors_exit_with_2() {
     for args in [
         &["dump", "--no-such-flag"][..],
         &["dump", "--prefix", "a", "--from", "b"],
@@ -68,7 +68,7 @@ fn wrong_usage_is_exit_code_2_and_asks_nothing() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn verbs_are_programs_of_their_own() {
+async fn subcommands_have_standalone_binaries() {
     let mut keyspace = Keyspace::new(&Program::Kvtool).await;
     keyspace.put("/a/b", "1").await;
     let endpoint = keyspace.server.endpoint();
@@ -100,7 +100,7 @@ async fn verbs_are_programs_of_their_own() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn an_empty_variable_is_none() {
+async fn empty_environment_variable_counts_as_unset() {
     let keyspace = Keyspace::new(&Program::Kvtool).await;
     let mut dump = keyspace.command(&["dump"]);
     for variable in ["CACERT", "CERT", "KEY", "USER", "DIAL_TIMEOUT"] {
@@ -118,7 +118,7 @@ fn completions_exist_for_every_shell() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn an_answer_that_cannot_be_written_is_a_failure() {
+async fn unwritable_output_is_an_error() {
     let mut keyspace = Keyspace::new(&Program::Kvtool).await;
     keyspace.put("a", "1").await;
     let directory = TempDir::new().unwrap();
@@ -141,9 +141,9 @@ async fn an_answer_that_cannot_be_written_is_a_failure() {
     }
 }
 
-/// What is no file stays what it is.
+/// Symlinks and FIFOs are never replaced.
 #[tokio::test(flavor = "multi_thread")]
-async fn a_snapshot_takes_the_place_of_files_alone() {
+async fn snapshot_save_replaces_only_regular_files() {
     let keyspace = Keyspace::new(&Program::Kvtool).await;
     let directory = TempDir::new().unwrap();
     let [file, link, pipe] = ["saved.db", "link", "pipe"].map(|name| directory.path().join(name));
@@ -173,61 +173,61 @@ fn catches(signal: u32, pid: &str) -> bool {
     u64::from_str_radix(caught.trim(), 16).unwrap() & (1 << (signal - 1)) != 0
 }
 
-/// Waits until a verb has come so far that it can be interrupted.
+/// Waits until the process has installed its SIGINT handler.
 fn until_it_catches_signals(pid: &str) {
     while !catches(SIGINT, pid) {
-        // Whoever spins takes a processor from it.
+        // Sleep rather than spin, which would compete with the process for CPU.
         std::thread::sleep(Duration::from_millis(2));
     }
 }
 
-/// Also one that waits on a thread of its own: here for somebody who writes into a pipe.
+/// Includes a subcommand blocked on a separate thread, here waiting for a writer to open a FIFO.
 #[tokio::test(flavor = "multi_thread")]
-async fn an_interrupted_verb_ends_at_once_with_130() {
+async fn interrupted_subcommand_exits_immediately_with_130() {
     let keyspace = Keyspace::new(&Program::Kvtool).await;
     let directory = TempDir::new().unwrap();
     let pipe = directory.path().join("pipe");
     let made = Command::new("mkfifo").arg(&pipe).status().unwrap();
     assert!(made.success());
     let inspect = keyspace.command(&["inspect-keyspace", "--growth", "1h"]);
-    // Whoever runs the tests may ignore hangups himself.
+    // The test runner's parent may ignore SIGHUP, which children inherit.
     let status = |hangup: &str| {
         let program = env!("CARGO_BIN_EXE_kvtool");
         let mut status = command("/usr/bin/env", &[hangup, program, "snapshot", "status"]);
         status.arg(&pipe);
         status
     };
-    for (signal, verb) in [
+    for (signal, subcommand) in [
         ("-INT", inspect),
         ("-TERM", status("--default-signal=HUP")),
         ("-HUP", status("--default-signal=HUP")),
     ] {
-        let verb = piped(verb);
-        let pid = verb.id().to_string();
+        let subcommand = piped(subcommand);
+        let pid = subcommand.id().to_string();
         until_it_catches_signals(&pid);
         let killed = Command::new("kill").args([signal, &pid]).status().unwrap();
         assert!(killed.success());
-        let output = verb.wait_with_output().unwrap();
+        let output = subcommand.wait_with_output().unwrap();
         assert_eq!(output.status.code(), Some(130));
         assert_eq!(
             String::from_utf8_lossy(&output.stderr),
             "kvtool: interrupted\n"
         );
     }
-    // As `nohup` starts it.
-    let mut verb = piped(status("--ignore-signal=HUP"));
-    let pid = verb.id().to_string();
+    // SIGHUP stays ignored when started as by `nohup`.
+    let mut subcommand = piped(status("--ignore-signal=HUP"));
+    let pid = subcommand.id().to_string();
     until_it_catches_signals(&pid);
     assert!(!catches(SIGHUP, &pid));
-    verb.kill().unwrap();
-    verb.wait().unwrap();
+    subcommand.kill().unwrap();
+    subcommand.wait().unwrap();
 }
 
-/// One that writes to a reader who takes no more.
+/// The subcommand is blocked writing to a full pipe.
 #[tokio::test(flavor = "multi_thread")]
-async fn a_verb_that_is_stuck_can_be_interrupted() {
+async fn blocked_subcommand_can_be_interrupted() {
     let mut keyspace = Keyspace::new(&Program::Kvtool).await;
-    // More than a pipe holds.
+    // Larger than the pipe buffer.
     keyspace.put("a", vec![b'v'; 10 * LARGE_VALUE_BYTES]).await;
     let mut dump = piped(keyspace.command(&["dump"]));
     let mut out = dump.stdout.take().unwrap();

@@ -1,4 +1,4 @@
-//! The checker of histories finds what it is there to find.
+//! Tests that the history checker accepts valid histories and rejects invalid ones.
 
 use crate::support::history::{Outcome, Recorded, Request, Response};
 use crate::support::model::Model;
@@ -30,11 +30,11 @@ fn acknowledged(request: Request, revision: i64) -> Recorded {
         revision,
         ..ResponseHeader::default()
     });
-    let answer = PutResponse {
+    let response = PutResponse {
         header,
         prev_kv: None,
     };
-    recorded(request, Outcome::Answered(Response::Put(answer)))
+    recorded(request, Outcome::Answered(Response::Put(response)))
 }
 
 fn history(requests: &[Request]) -> Vec<Event> {
@@ -44,7 +44,7 @@ fn history(requests: &[Request]) -> Vec<Event> {
 }
 
 #[test]
-fn accepts_an_unknown_request_done_or_not() {
+fn accepts_unknown_outcomes_whether_applied_or_not() {
     let all = [
         acknowledged(put("a"), 2),
         recorded(put("b"), Outcome::Unknown),
@@ -55,10 +55,10 @@ fn accepts_an_unknown_request_done_or_not() {
     assert_eq!((report.unknown_done, report.unknown_not_done), (1, 1));
 }
 
-/// A revocation and a deletion without an answer would both have made revision 3. Only the
-/// deletion can have made revision 5.
+/// Either the revocation or the deletion with an unknown outcome could have created revision 3, but
+/// only the deletion can have created revision 5.
 #[test]
-fn finds_who_made_what_when_several_could_have() {
+fn backtracks_when_several_requests_could_explain_a_revision() {
     let leased = Request::Put(PutRequest {
         key: "key".into(),
         lease: 7,
@@ -93,7 +93,7 @@ fn finds_a_write_done_twice() {
     let all = [acknowledged(put("a"), 2)];
     let events = history(&[put("a"), put("a")]);
     let error = Model::default().check(&events, 3, &all).unwrap_err();
-    assert!(error.contains("nobody made revision 3"), "{error}");
+    assert!(error.contains("no request created revision 3"), "{error}");
 }
 
 #[test]
@@ -105,7 +105,7 @@ fn finds_a_gap_in_the_history() {
 }
 
 #[test]
-fn finds_half_a_transaction() {
+fn finds_a_partial_transaction() {
     let operation = |key: &'static str| RequestOp {
         request: Some(OpRequest::RequestPut(PutRequest {
             key: key.into(),
@@ -120,17 +120,17 @@ fn finds_half_a_transaction() {
     let all = [recorded(txn, Outcome::Unknown)];
     assert!(Model::default().check(&events, 2, &all).is_ok());
     let error = Model::default().check(&events[..1], 2, &all).unwrap_err();
-    assert!(error.contains("not all of it"), "{error}");
+    assert!(error.contains("applied partially"), "{error}");
 }
 
 #[test]
-fn finds_a_read_of_the_past() {
+fn finds_a_stale_read() {
     let write = acknowledged(put("a"), 2);
     let header = Some(ResponseHeader {
         revision: 1,
         ..ResponseHeader::default()
     });
-    let answer = RangeResponse {
+    let response = RangeResponse {
         header,
         ..RangeResponse::default()
     };
@@ -138,7 +138,7 @@ fn finds_a_read_of_the_past() {
         key: "key".into(),
         ..RangeRequest::default()
     });
-    let mut read = recorded(request, Outcome::Answered(Response::Range(answer)));
+    let mut read = recorded(request, Outcome::Answered(Response::Range(response)));
     let later = write.returned + Duration::from_millis(1);
     (read.called, read.returned) = (later, later);
     let events = history(&[put("a")]);

@@ -1,4 +1,5 @@
-//! Data directories that cannot be served: one sentence, a failing exit, nothing lost.
+//! Tests of unusable data directories: the server prints one error and exits with a failure, and no
+//! data is lost.
 
 use crate::support;
 use crate::support::client::Client;
@@ -14,22 +15,22 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 use tonic::{Code, Status};
 
-/// Keys that are written before the fault and must be there after it.
+/// Number of keys written before the fault, which must all survive it.
 const KEYS: usize = 60;
 
-/// Bytes of their values: some are kept apart from their keys.
+/// Value sizes. The larger ones trigger key-value separation.
 const VALUE_BYTES: [usize; 3] = [10, 3_000, 100_000];
 
-/// Space that is left on a disk that is about to be full.
+/// Free space left on a disk that is about to fill up.
 const SPARE_BYTES: u64 = 4 << 20;
 
-/// A user who does not run the tests.
+/// A uid other than that of the test process.
 const STRANGER: u32 = 12_345;
 
-/// How long a server with a fault may take to answer.
+/// Timeout for a response from a server with a disk fault.
 const PATIENCE: Duration = Duration::from_secs(30);
 
-/// Whether the servers have a directory of their own, which can be damaged.
+/// Returns whether the backend has a data directory, and prints a `SKIP` line if not.
 fn has_directory(test: &str) -> bool {
     let is_shared = std::env::var("KVTOOL_TEST_STORE").as_deref() == Ok("fdb");
     if is_shared {
@@ -61,11 +62,11 @@ async fn put(client: &mut Client, number: usize) -> Result<(), Status> {
     let put = tokio::time::timeout(PATIENCE, client.kv.put(request));
     let put = put
         .await
-        .map_err(|_| Status::deadline_exceeded("no answer"))?;
+        .map_err(|_| Status::deadline_exceeded("no response"))?;
     put.map(|_| ())
 }
 
-/// The number of keys, if the store can be read; panics when one of them is wrong.
+/// Reads all keys and returns their number. Panics if a key or value is wrong.
 async fn read_all(endpoint: &str) -> Result<usize, Status> {
     let client = Client::connect(endpoint).await;
     let mut client = client.map_err(|error| Status::unavailable(error.to_string()))?;
@@ -74,8 +75,8 @@ async fn read_all(endpoint: &str) -> Result<usize, Status> {
         range_end: "key0".into(),
         ..RangeRequest::default()
     };
-    let answer = client.kv.range(request).await?.into_inner();
-    for (number, kv) in answer.kvs.iter().enumerate() {
+    let response = client.kv.range(request).await?.into_inner();
+    for (number, kv) in response.kvs.iter().enumerate() {
         assert_eq!(kv.key, key(number));
         assert!(
             kv.value == value(number),
@@ -83,10 +84,10 @@ async fn read_all(endpoint: &str) -> Result<usize, Status> {
             key(number)
         );
     }
-    Ok(answer.kvs.len())
+    Ok(response.kvs.len())
 }
 
-/// A directory in which a server has written `KEYS` keys and stopped.
+/// Starts a server in `directory`, writes `KEYS` keys and stops it.
 async fn fill(directory: &Path) {
     let mut server = Server::start(&Program::Kvtool, directory, &[]);
     let mut client = Client::connect(&server.endpoint()).await.expect("connects");
@@ -97,16 +98,16 @@ async fn fill(directory: &Path) {
     assert!(status.success(), "{status}: {}", server.log());
 }
 
-/// Waits for a server that refuses to run, and answers with its sentence.
+/// Waits for a server to exit with a failure, and returns its error message.
 fn refused(server: &mut Server) -> String {
     let status = server.wait_exit();
     let log = server.log();
-    assert!(!status.success(), "it ended well: {log}");
+    assert!(!status.success(), "the server exited successfully: {log}");
     assert!(!log.contains("panicked"), "{log}");
-    let said = log.lines().filter_map(|line| line.strip_prefix("kvtool: "));
-    let said = Vec::from_iter(said);
-    assert_eq!(said.len(), 1, "one sentence, not: {log}");
-    said[0].to_owned()
+    let errors = log.lines().filter_map(|line| line.strip_prefix("kvtool: "));
+    let errors = Vec::from_iter(errors);
+    assert_eq!(errors.len(), 1, "expected exactly one error message: {log}");
+    errors[0].to_owned()
 }
 
 fn start_refused(directory: &Path) -> String {
@@ -123,7 +124,7 @@ async fn assert_whole(directory: &Path) {
     assert_eq!(read_all(&server.endpoint()).await.expect("reads"), KEYS);
 }
 
-/// Every file below a directory, with its content.
+/// Returns every file under `directory` with its content.
 fn files(directory: &Path) -> BTreeMap<PathBuf, Vec<u8>> {
     let mut found = BTreeMap::new();
     for entry in std::fs::read_dir(directory).expect("lists") {
@@ -138,13 +139,13 @@ fn files(directory: &Path) -> BTreeMap<PathBuf, Vec<u8>> {
     found
 }
 
-/// How much of a file was written: journals end in holes.
+/// Returns the length of a file without its trailing zeros. Journals end in a sparse region.
 fn written_bytes(content: &[u8]) -> usize {
     let last = content.iter().rposition(|byte| *byte != 0);
     last.map_or(1, |last| last + 1)
 }
 
-/// Puts a directory back to what it held.
+/// Restores a directory to the given files.
 fn restore(directory: &Path, whole: &BTreeMap<PathBuf, Vec<u8>>) {
     for path in files(directory).into_keys() {
         std::fs::remove_file(path).expect("removes");
@@ -159,7 +160,7 @@ fn restore(directory: &Path, whole: &BTreeMap<PathBuf, Vec<u8>>) {
 }
 
 #[tokio::test]
-async fn a_second_process_is_refused_and_the_first_goes_on() {
+async fn second_process_is_refused_and_the_first_keeps_serving() {
     if !has_directory("crash disk second process") {
         return;
     }
@@ -167,24 +168,24 @@ async fn a_second_process_is_refused_and_the_first_goes_on() {
     let server = Server::start(&Program::Kvtool, directory.path(), &[]);
     let mut client = Client::connect(&server.endpoint()).await.expect("connects");
     put(&mut client, 0).await.expect("puts");
-    let sentence = start_refused(directory.path());
-    assert!(sentence.contains("another kvtool uses"), "{sentence}");
+    let message = start_refused(directory.path());
+    assert!(message.contains("another kvtool uses"), "{message}");
     put(&mut client, 1).await.expect("puts");
     assert_eq!(read_all(&server.endpoint()).await.expect("reads"), 2);
 }
 
 #[tokio::test]
-async fn a_directory_that_others_can_read_is_named() {
+async fn world_readable_directory_logs_a_warning() {
     if !has_directory("crash disk open to others") {
         return;
     }
-    // The server would lock itself out of one that belongs to somebody else.
+    // No warning if another user owns the directory: `chmod 700` would lock the server out.
     for (owner, is_named) in [(None, true), (Some(STRANGER), false)] {
         let directory = tempfile::tempdir().expect("a temporary directory");
         let open = Permissions::from_mode(0o755);
         std::fs::set_permissions(directory.path(), open).expect("it is ours");
         if chown(directory.path(), owner, None).is_err() {
-            support::skip("crash disk open to others", "only root gives it away");
+            support::skip("crash disk open to others", "only root can change the owner");
             continue;
         }
         let server = Server::start(&Program::Kvtool, directory.path(), &[]);
@@ -203,16 +204,16 @@ async fn a_newer_format_is_refused_and_not_touched() {
     let ours = std::fs::read_to_string(&format).expect("reads");
     std::fs::write(&format, "kvtool data format 999\n").expect("writes");
     let before = files(directory.path());
-    let sentence = start_refused(directory.path());
-    assert!(sentence.contains("use a newer kvtool"), "{sentence}");
+    let message = start_refused(directory.path());
+    assert!(message.contains("use a newer kvtool"), "{message}");
     assert!(files(directory.path()) == before, "the directory changed");
     std::fs::write(&format, ours).expect("writes");
     assert_whole(directory.path()).await;
 }
 
-/// One damaged byte in any file: the start is refused, or a read is, or all is there.
+/// After one byte of any file is corrupted, startup fails, a read fails, or all data is intact.
 #[tokio::test]
-async fn a_damaged_file_never_makes_a_wrong_answer() {
+async fn corrupt_file_never_causes_a_wrong_response() {
     if !has_directory("crash disk damaged file") {
         return;
     }
@@ -241,7 +242,7 @@ async fn a_damaged_file_never_makes_a_wrong_answer() {
                 assert_eq!(count, KEYS, "byte {at} of {} is damaged", path.display());
                 "nothing is lost"
             }
-            // A server that cannot be reached must say why.
+            // An unreachable server must have exited with an error message.
             Err(status) if status.code() == Code::Unavailable => {
                 refused(&mut server);
                 "the server refuses to run"
@@ -266,15 +267,15 @@ async fn a_read_only_disk_is_refused() {
     };
     fill(&mount.data()).await;
     mount.remount("ro");
-    let sentence = start_refused(&mount.data());
-    assert!(sentence.contains("read-only"), "{sentence}");
+    let message = start_refused(&mount.data());
+    assert!(message.contains("read-only"), "{message}");
     mount.remount("rw");
     assert_whole(&mount.data()).await;
 }
 
-/// A server alone goes on to serve what adds nothing.
+/// A standalone server keeps serving requests that need no space.
 #[tokio::test]
-async fn a_nearly_full_disk_takes_no_more() {
+async fn nearly_full_disk_rejects_writes() {
     if !has_directory("crash disk nearly full") {
         return;
     }
@@ -288,7 +289,7 @@ async fn a_nearly_full_disk_takes_no_more() {
     }
     let status = client.maintenance.status(StatusRequest {}).await;
     let status = status.expect("a status").into_inner();
-    // Three quarters of the disk are for the store.
+    // The quota is three quarters of the disk.
     assert!(
         (160 << 20..=193 << 20).contains(&status.db_size_quota),
         "{status:?}"
@@ -304,7 +305,7 @@ async fn a_nearly_full_disk_takes_no_more() {
     std::fs::remove_file(filler).expect("removes");
     let taken = async { while put(&mut client, 0).await.is_err() {} };
     let taken = tokio::time::timeout(PATIENCE, taken).await;
-    taken.expect("there is room again");
+    taken.expect("writes succeed once space is freed");
 }
 
 #[tokio::test]
@@ -326,18 +327,18 @@ async fn a_full_disk_loses_nothing_acknowledged() {
             Err(status) => break status,
         }
     };
-    // It may have noticed before.
+    // The server may have noticed the low disk space before a write failed.
     match refusal.code() {
         Code::ResourceExhausted => server.kill(),
         _ => {
-            let sentence = refused(&mut server);
-            assert!(sentence.contains("is full"), "{sentence} ({refusal})");
+            let message = refused(&mut server);
+            assert!(message.contains("is full"), "{message} ({refusal})");
         }
     }
     std::fs::remove_file(filler).expect("removes");
     let server = Server::start(&Program::Kvtool, &mount.data(), &[]);
     let found = read_all(&server.endpoint()).await.expect("reads");
-    // The refused put may have reached the disk; none before it may be missing.
+    // The failed put may have reached the disk, but no earlier one may be missing.
     assert!(
         (acknowledged..=acknowledged + 1).contains(&found),
         "{acknowledged} were acknowledged, {found} are there"

@@ -1,4 +1,4 @@
-//! Leases keep their deadline through a crash.
+//! Tests that lease deadlines survive a crash.
 
 use crate::support;
 use crate::support::client::Client;
@@ -9,11 +9,11 @@ use std::time::{Duration, Instant};
 use tokio::sync::mpsc::Sender;
 use tonic::Streaming;
 
-/// Seconds of the lease that must outlive the crash, and of the one whose end is awaited.
+/// TTLs of the lease that must outlive the crash, and of those that must expire.
 const LONG_SECONDS: i64 = 1000;
 const SHORT_SECONDS: i64 = 3;
 
-/// How late the keys of an expired lease may be deleted.
+/// Maximum delay between a lease's expiry and the deletion of its keys.
 const LATE: Duration = Duration::from_secs(4);
 
 async fn grant(client: &mut Client, id: i64, ttl: i64) {
@@ -27,7 +27,7 @@ async fn grant(client: &mut Client, id: i64, ttl: i64) {
     client.kv.put(put).await.expect("puts");
 }
 
-/// Watches the keys of the leases from the beginning.
+/// Watches for deletions of the leased keys, from the first revision.
 async fn watch(client: &Client) -> (Sender<WatchRequest>, Streaming<WatchResponse>) {
     let create = WatchCreateRequest {
         key: "leased/".into(),
@@ -40,19 +40,19 @@ async fn watch(client: &Client) -> (Sender<WatchRequest>, Streaming<WatchRespons
 }
 
 /// Waits for the deletion of a lease's key.
-async fn expired(answers: &mut Streaming<WatchResponse>, id: i64) {
+async fn expired(responses: &mut Streaming<WatchResponse>, id: i64) {
     let key = format!("leased/{id}");
     let deleted = async {
         loop {
-            let answer = answers.message().await.expect("watches").expect("watches");
-            let keys = answer.events.iter().filter_map(|event| event.kv.as_ref());
+            let response = responses.message().await.expect("watches").expect("watches");
+            let keys = response.events.iter().filter_map(|event| event.kv.as_ref());
             if keys.into_iter().any(|kv| kv.key == key) {
                 return;
             }
         }
     };
-    let patience = Duration::from_secs(SHORT_SECONDS as u64) + LATE * 2;
-    let waited = tokio::time::timeout(patience, deleted).await;
+    let timeout = Duration::from_secs(SHORT_SECONDS as u64) + LATE * 2;
+    let waited = tokio::time::timeout(timeout, deleted).await;
     waited.unwrap_or_else(|_| panic!("lease {id} does not expire"));
 }
 
@@ -60,7 +60,7 @@ async fn expired(answers: &mut Streaming<WatchResponse>, id: i64) {
 async fn leases_keep_their_deadline_through_kill_9() {
     let program = Program::subject();
     if matches!(program, Program::Etcd(_)) {
-        return support::skip("crash lease", "etcd starts leases anew after a restart");
+        return support::skip("crash lease", "etcd resets lease deadlines on restart");
     }
     let directory = tempfile::tempdir().expect("a temporary directory");
     let port = free_port();
@@ -70,8 +70,8 @@ async fn leases_keep_their_deadline_through_kill_9() {
     grant(&mut client, 1, LONG_SECONDS).await;
     let granted = Instant::now();
     grant(&mut client, 2, SHORT_SECONDS).await;
-    let (_requests, mut answers) = watch(&client).await;
-    expired(&mut answers, 2).await;
+    let (_requests, mut responses) = watch(&client).await;
+    expired(&mut responses, 2).await;
     let short = granted.elapsed();
     assert!(
         short >= Duration::from_secs(SHORT_SECONDS as u64),
@@ -81,26 +81,26 @@ async fn leases_keep_their_deadline_through_kill_9() {
         short < Duration::from_secs(SHORT_SECONDS as u64) + LATE,
         "expired after {short:?}"
     );
-    // The time that has passed must still be gone after the crash, and a lease that is due
-    // shortly after the restart must expire then.
+    // The crash must not reset the elapsed time, and a lease that is due shortly after the restart
+    // must expire on time.
     let last = Instant::now();
     grant(&mut client, 3, SHORT_SECONDS).await;
     server.kill();
     let server = Server::start_at(&program, directory.path(), port, &[]);
     let mut client = Client::connect(&server.endpoint()).await.expect("connects");
-    let question = LeaseTimeToLiveRequest { id: 1, keys: true };
-    let answer = client.lease.lease_time_to_live(question).await;
-    let answer = answer.expect("answers").into_inner();
+    let request = LeaseTimeToLiveRequest { id: 1, keys: true };
+    let response = client.lease.lease_time_to_live(request).await;
+    let response = response.expect("a response").into_inner();
     let most = LONG_SECONDS - granted.elapsed().as_secs() as i64;
     let least = LONG_SECONDS - granting.elapsed().as_secs() as i64 - 1;
     assert!(
-        (least..=most).contains(&answer.ttl),
-        "{answer:?} is not between {least} and {most}"
+        (least..=most).contains(&response.ttl),
+        "{response:?} is not between {least} and {most}"
     );
-    assert_eq!(answer.granted_ttl, LONG_SECONDS);
-    assert_eq!(answer.keys, ["leased/1"]);
-    let (_requests, mut answers) = watch(&client).await;
-    expired(&mut answers, 3).await;
+    assert_eq!(response.granted_ttl, LONG_SECONDS);
+    assert_eq!(response.keys, ["leased/1"]);
+    let (_requests, mut responses) = watch(&client).await;
+    expired(&mut responses, 3).await;
     let after = last.elapsed();
     assert!(
         after < Duration::from_secs(SHORT_SECONDS as u64) + LATE,

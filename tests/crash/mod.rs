@@ -1,8 +1,9 @@
-//! `kill -9` under load at random moments: nothing acknowledged is lost, nothing is half done.
+//! Kills the server with `kill -9` at random moments under load, and checks that no acknowledged
+//! write is lost and none is partially applied.
 //!
 //! - `KVTOOL_CRASH_ROUNDS`: how often the server is killed.
-//! - `KVTOOL_CRASH_SEED`: the choices; not the timing, which no seed can repeat.
-//! - `KVTOOL_TEST_SUBJECT`: an etcd to put in kvtool's place, to test this test.
+//! - `KVTOOL_CRASH_SEED`: the random seed. It reproduces the requests but not their timing.
+//! - `KVTOOL_TEST_SUBJECT`: an etcd to run instead of kvtool, to validate the test itself.
 
 mod checker;
 mod disk;
@@ -21,15 +22,15 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
 
-/// Rounds of a run nobody asked more of; in each, every server is killed once.
+/// Default number of rounds. Each round kills every server once.
 const DEFAULT_ROUNDS: u64 = 5;
 
-/// Requests of all writers before a kill: from these to these.
+/// Minimum and maximum number of requests, over all writers, before a kill.
 const REQUESTS: (i64, i64) = (20, 600);
 
 const WRITERS: u64 = 8;
 
-/// How long a round may take to do its requests.
+/// Timeout for the requests of a round.
 const PATIENCE: Duration = Duration::from_secs(60);
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -51,7 +52,7 @@ async fn nothing_acknowledged_is_lost_by_kill_9() {
     let mut model = Model::default();
     let mut total = Report::default();
     let mut recorded = Vec::new();
-    let mut followers = vec![
+    let mut watchers = vec![
         Follower::new("key/", "key0"),
         Follower::new("key/05", "key/15"),
         Follower::new("key/07", ""),
@@ -61,7 +62,7 @@ async fn nothing_acknowledged_is_lost_by_kill_9() {
             panic!("KVTOOL_CRASH_SEED={seed}, after {round} rounds: {error}")
         };
         if random.one_in(4) {
-            // Killed while it starts. How far it gets differs from run to run.
+            // Kill the server during startup, at a point that varies between runs.
             let mut server = Server::spawn(&program, directory.path(), ports[0], &[]);
             tokio::time::sleep(Duration::from_micros(random.below(40_000))).await;
             server.kill();
@@ -77,9 +78,9 @@ async fn nothing_acknowledged_is_lost_by_kill_9() {
         let client = random.pick(&clients);
         let revision = revision(client).await;
         let events = history(client, model.revision() + 1, revision).await;
-        for follower in &mut followers {
-            let caught_up = follower.catch_up(random.pick(&clients), revision).await;
-            let checked = caught_up.and_then(|()| follower.check(&events, revision));
+        for watcher in &mut watchers {
+            let caught_up = watcher.catch_up(random.pick(&clients), revision).await;
+            let checked = caught_up.and_then(|()| watcher.check(&events, revision));
             checked.unwrap_or_else(|error| context(error));
         }
         let report = model.check(&events, revision, &recorded);
@@ -100,9 +101,9 @@ async fn nothing_acknowledged_is_lost_by_kill_9() {
             let client = Client::connect(&server.endpoint()).await.expect("connects");
             writers.push(tokio::spawn(writer.run(client, Arc::clone(&progress))));
         }
-        let following = followers.into_iter().map(Follower::follow);
-        let following = Vec::from_iter(following.map(tokio::spawn));
-        // Where there are several, the others go on for a while without the one killed first.
+        let watching = watchers.into_iter().map(Follower::follow);
+        let watching = Vec::from_iter(watching.map(tokio::spawn));
+        // With several servers, the others keep serving for a while after the first is killed.
         let mut requests = 0;
         while !servers.is_empty() {
             requests += random.between(REQUESTS.0, REQUESTS.1) as u64;
@@ -121,10 +122,10 @@ async fn nothing_acknowledged_is_lost_by_kill_9() {
             let recorder = writer.await.expect("writers do not panic");
             recorded.extend(recorder.recorded);
         }
-        followers = Vec::new();
-        for follower in following {
-            let follower = follower.await.expect("watchers do not panic");
-            followers.push(follower.unwrap_or_else(|error| context(error)));
+        watchers = Vec::new();
+        for watcher in watching {
+            let watcher = watcher.await.expect("watchers do not panic");
+            watchers.push(watcher.unwrap_or_else(|error| context(error)));
         }
     }
     support::note(
@@ -139,7 +140,7 @@ async fn nothing_acknowledged_is_lost_by_kill_9() {
     assert!(total.revisions > 0, "the writers wrote nothing");
 }
 
-/// The servers that serve the keyspace together: several where its home can be shared.
+/// Returns the names of the servers that serve the keyspace: several if the backend can be shared.
 fn server_names() -> &'static [&'static str] {
     match std::env::var("KVTOOL_TEST_STORE").as_deref() {
         Ok("fdb") => &["one", "two"],

@@ -1,4 +1,4 @@
-//! Calls of any method, as gRPC and as JSON, whose messages are written as JSON.
+//! Calls any method over gRPC or the JSON gateway, with messages written as JSON.
 
 use crate::support::json::post;
 use bytes::{Buf, BufMut};
@@ -13,7 +13,7 @@ use tonic::codec::{Codec, DecodeBuf, Decoder, EncodeBuf, Encoder};
 use tonic::transport::{Channel, Endpoint};
 use tonic::{Code, Request, Status};
 
-/// How long an answer may take.
+/// Timeout for a response.
 const PATIENCE: Duration = Duration::from_secs(20);
 
 static DESCRIPTORS: LazyLock<DescriptorPool> = LazyLock::new(|| {
@@ -28,7 +28,7 @@ fn described(called: &str) -> MethodDescriptor {
     method.unwrap_or_else(|| panic!("{called}"))
 }
 
-/// Every method of etcd's, as `package.Service/Method`.
+/// Returns every etcd method as `package.Service/Method`.
 pub fn methods() -> BTreeSet<String> {
     let services = DESCRIPTORS.services();
     let others = ["kvtool", "grpc"];
@@ -47,12 +47,12 @@ pub fn methods() -> BTreeSet<String> {
         .collect()
 }
 
-/// What came of a call.
+/// The result of a call.
 #[derive(Debug, Clone, Default, PartialEq)]
 pub struct Outcome {
-    /// Code and words, if it was refused for whatever reason.
+    /// The status code and message, if the call failed for any reason.
     pub refusal: Option<String>,
-    /// What was shown all the same.
+    /// Any data that was returned.
     pub shown: String,
 }
 
@@ -64,16 +64,16 @@ impl Outcome {
         }
     }
 
-    /// Of a first answer; one that cancels a watcher is a refusal.
-    fn of(answer: &Value) -> Self {
-        let reason = answer["cancel_reason"].as_str();
+    /// Returns the outcome for a first response. A watch cancellation counts as a failure.
+    fn of(response: &Value) -> Self {
+        let reason = response["cancel_reason"].as_str();
         let refusal = reason.map(|reason| {
             let reason = reason.strip_prefix("rpc error: code = ").unwrap_or(reason);
             reason.replacen(" desc = ", " ", 1)
         });
         let shown = match refusal {
-            Some(_) => &answer["events"],
-            None => answer,
+            Some(_) => &response["events"],
+            None => response,
         };
         let shown = match shown {
             Value::Null => String::new(),
@@ -83,7 +83,7 @@ impl Outcome {
     }
 }
 
-/// A server, and the logins there.
+/// A server and the tokens it has issued.
 pub struct Side {
     port: u16,
     channel: Channel,
@@ -91,7 +91,7 @@ pub struct Side {
 }
 
 impl Side {
-    /// Of a server of this machine.
+    /// Connects to a local server.
     pub async fn connect(port: u16) -> Self {
         let endpoint = Endpoint::from_shared(format!("http://127.0.0.1:{port}")).unwrap();
         Self {
@@ -101,28 +101,28 @@ impl Side {
         }
     }
 
-    /// Logs in whoever has a password.
+    /// Logs in every caller that has a password.
     pub async fn login(&mut self, callers: &[&'static str]) {
         for caller in callers
             .iter()
             .filter(|caller| !["nobody", "stranger"].contains(caller))
         {
             let body = format!(r#"{{"name":"{caller}","password":"p"}}"#);
-            let answer = post(self.port, "/v3/auth/authenticate", &[], &body)
+            let response = post(self.port, "/v3/auth/authenticate", &[], &body)
                 .await
                 .json()
                 .await;
             self.tokens
-                .insert(caller, answer["token"].as_str().unwrap().to_owned());
+                .insert(caller, response["token"].as_str().unwrap().to_owned());
         }
     }
 
-    /// What a caller shows.
+    /// Returns a caller's token.
     pub fn token(&self, caller: &str) -> String {
         self.tokens[caller].clone()
     }
 
-    /// What changes when something does: revisions, users, leases.
+    /// Returns the keys, revisions, users and leases, to detect side effects.
     pub async fn state(&mut self) -> Vec<String> {
         let mut state = Vec::new();
         for (path, body) in [
@@ -136,7 +136,7 @@ impl Side {
         state
     }
 
-    /// What a call is answered first.
+    /// Makes a gRPC call and returns the outcome of its first response.
     pub async fn grpc(&mut self, called: &str, body: &str, caller: Option<&str>) -> Outcome {
         let method = described(called);
         let mut json = serde_json::Deserializer::from_str(body);
@@ -153,55 +153,55 @@ impl Side {
         let path = format!("/{called}").parse().unwrap();
         let first = async {
             grpc.ready().await.unwrap();
-            let answers = grpc.streaming(request, path, Raw).await?;
-            answers.into_inner().message().await
+            let responses = grpc.streaming(request, path, Raw).await?;
+            responses.into_inner().message().await
         };
         match tokio::time::timeout(PATIENCE, first)
             .await
-            .expect("an answer in time")
+            .expect("a response in time")
         {
             Err(status) => Outcome::refused(status.code(), status.message()),
             Ok(None) => Outcome::default(),
             Ok(Some(bytes)) => {
-                let answer = DynamicMessage::decode(method.output(), &bytes[..]).unwrap();
+                let response = DynamicMessage::decode(method.output(), &bytes[..]).unwrap();
                 let options = prost_reflect::SerializeOptions::new().use_proto_field_name(true);
-                let answer = answer.serialize_with_options(serde_json::value::Serializer, &options);
-                Outcome::of(&answer.unwrap())
+                let response = response.serialize_with_options(serde_json::value::Serializer, &options);
+                Outcome::of(&response.unwrap())
             }
         }
     }
 
-    /// The same over JSON.
+    /// Makes a call through the JSON gateway and returns the outcome of its first response.
     pub async fn json(&mut self, path: &str, body: &str, caller: &str) -> Outcome {
         let token = self.tokens.get(caller);
         let headers: Vec<_> = token
             .map(|token| ("Authorization", token.as_str()))
             .into_iter()
             .collect();
-        let mut answer = post(self.port, &format!("/v3{path}"), &headers, body).await;
-        // An answer without an end comes in lines, of which the first is enough.
-        let answer: Value = match answer.header("transfer-encoding") {
-            Some(_) => match answer.line().await {
+        let mut response = post(self.port, &format!("/v3{path}"), &headers, body).await;
+        // A streamed response has one message per line, and the first is enough.
+        let response: Value = match response.header("transfer-encoding") {
+            Some(_) => match response.line().await {
                 None => return Outcome::default(),
                 Some(line) => serde_json::from_str(&line).unwrap(),
             },
-            None => match answer.text().await {
+            None => match response.text().await {
                 text if text.is_empty() => return Outcome::default(),
                 text => serde_json::from_str(&text).unwrap(),
             },
         };
-        let error = match &answer["error"] {
-            Value::Object(_) => &answer["error"],
-            _ => &answer,
+        let error = match &response["error"] {
+            Value::Object(_) => &response["error"],
+            _ => &response,
         };
         if let (Some(code), Some(message)) = (error["code"].as_i64(), error["message"].as_str()) {
             return Outcome::refused(Code::from(code as i32), message);
         }
-        Outcome::of(answer.get("result").unwrap_or(&answer))
+        Outcome::of(response.get("result").unwrap_or(&response))
     }
 }
 
-/// Messages that are bytes already.
+/// A codec for messages that are already encoded.
 #[derive(Debug, Clone, Copy)]
 struct Raw;
 

@@ -1,6 +1,6 @@
-//! Who may not: every method of every service of etcd's, as gRPC and as JSON, by callers who lack
-//! something. What is refused says so in etcd's words, shows nothing and changes nothing. The same is
-//! asked of a real etcd, where one is found.
+//! Calls every etcd method, over gRPC and JSON, without sufficient permissions. A denied call must
+//! return etcd's error, reveal no data and change nothing. If a real etcd is installed, its results
+//! are compared too.
 #![allow(clippy::unwrap_used)]
 
 mod call;
@@ -16,22 +16,22 @@ use std::collections::BTreeSet;
 use std::path::Path;
 use table::{Allowed, CALLERS, Case};
 
-/// Passwords are not what is tested here.
+/// Keeps password hashing fast, since it is not under test.
 const CHEAP: &str = "--bcrypt-cost=4";
 
 async fn start(program: &Program, directory: &Path) -> (Server, Side) {
     let server = Server::start(program, directory, &[CHEAP]);
-    let mut side = Side::connect(server.port()).await;
+    let mut target = Side::connect(server.port()).await;
     for (method, body) in table::SETUP {
-        let outcome = side.grpc(method, body, None).await;
+        let outcome = target.grpc(method, body, None).await;
         assert!(outcome.refusal.is_none(), "{method} {body}: {outcome:?}");
     }
-    side.login(&CALLERS).await;
-    (server, side)
+    target.login(&CALLERS).await;
+    (server, target)
 }
 
-/// The code and the words of a refusal: of who has not said who he is, of who has said nonsense, and
-/// of others.
+/// Returns the expected code and message for a caller with no token, with an invalid token, or
+/// without permission.
 fn refusal(caller: &str) -> (&'static str, &'static str) {
     match caller {
         "nobody" => ("InvalidArgument", "etcdserver: user name is empty"),
@@ -41,69 +41,70 @@ fn refusal(caller: &str) -> (&'static str, &'static str) {
 }
 
 fn is_refusal(outcome: &Outcome) -> bool {
-    let is_said = |said: &String| {
+    let is_auth_error = |error: &String| {
         let mut words = ["nobody", "stranger", "other"].map(refusal).into_iter();
-        words.any(|(_, words)| said.ends_with(words))
+        words.any(|(_, words)| error.ends_with(words))
     };
-    outcome.refusal.as_ref().is_some_and(is_said)
+    outcome.refusal.as_ref().is_some_and(is_auth_error)
 }
 
-/// Whether this is what who may not is told.
+/// Returns whether `outcome` is the expected denial for this caller.
 fn is_right_refusal(outcome: &Outcome, case: &Case, caller: &str) -> bool {
-    let said = outcome.refusal.as_deref();
+    let error = outcome.refusal.as_deref();
     let (code, words) = refusal(caller);
     let is_right = match case.silent {
-        Some(_) => said.is_none(),
-        // Of a lock or an election etcd is its own client, and loses the code on the way.
-        None if case.method.starts_with("v3") => said.is_some_and(|said| said.ends_with(words)),
-        None => said == Some(&format!("{code} {words}")),
+        Some(_) => error.is_none(),
+        // etcd implements locks and elections through an internal client, which loses the status
+        // code.
+        None if case.method.starts_with("v3") => error.is_some_and(|error| error.ends_with(words)),
+        None => error == Some(&format!("{code} {words}")),
     };
     is_right && outcome.shown.is_empty()
 }
 
-/// What a caller was told, as gRPC and, where there is a path, as JSON.
+/// A caller's outcomes over gRPC and, if the method has a gateway path, over JSON.
 type Told = (&'static str, [Option<Outcome>; 2]);
 
-async fn ask(side: &mut Side, case: &Case, caller: &'static str) -> Told {
-    let grpc = side.grpc(case.method, case.body, Some(caller)).await;
+async fn ask(target: &mut Side, case: &Case, caller: &'static str) -> Told {
+    let grpc = target.grpc(case.method, case.body, Some(caller)).await;
     let json = match case.path {
         "" => None,
-        path => Some(side.json(path, case.body, caller).await),
+        path => Some(target.json(path, case.body, caller).await),
     };
     (caller, [Some(grpc), json])
 }
 
-/// Asks by everybody, first by those who may not: nothing must come of that.
-async fn ask_all(side: &mut Side, case: &Case) -> Vec<Told> {
-    let (may, may_not): (Vec<_>, Vec<_>) = CALLERS
+/// Runs a case as every caller. Unauthorized callers go first and must not change any state.
+async fn ask_all(target: &mut Side, case: &Case) -> Vec<Told> {
+    let (allowed, denied): (Vec<_>, Vec<_>) = CALLERS
         .into_iter()
         .partition(|caller| case.allowed.allows(caller));
-    let before = side.state().await;
-    let mut told = Vec::new();
-    for caller in may_not {
-        told.push(ask(side, case, caller).await);
+    let before = target.state().await;
+    let mut results = Vec::new();
+    for caller in denied {
+        results.push(ask(target, case, caller).await);
     }
-    assert_eq!(side.state().await, before, "{case:?} has changed something");
-    for caller in may {
-        told.push(ask(side, case, caller).await);
+    assert_eq!(target.state().await, before, "{case:?} has changed something");
+    for caller in allowed {
+        results.push(ask(target, case, caller).await);
     }
-    told
+    results
 }
 
-/// Of what a caller was told, what is a refusal for lack of something.
+/// A caller's outcomes, reduced to authentication and authorization errors.
 type Refused = (&'static str, [Option<Option<String>>; 2]);
 
-fn refusals(told: &[Told]) -> Vec<Refused> {
+fn refusals(results: &[Told]) -> Vec<Refused> {
     let refused = |outcome: &Option<Outcome>| {
         let outcome = outcome.as_ref()?;
         Some(outcome.refusal.clone().filter(|_| is_refusal(outcome)))
     };
     let by = |(caller, outcomes): &Told| (*caller, outcomes.each_ref().map(refused));
-    told.iter().map(by).collect()
+    results.iter().map(by).collect()
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn every_method_refuses_whoever_lacks_something() {
+async fn every_method_rejects_unauthorized_callers() {
     let directories = tempfile::tempdir().unwrap();
     let (_ours, mut left) = start(&Program::subject(), &directories.path().join("kvtool")).await;
     let etcd = Etcd::find().filter(|etcd| etcd.version >= (3, 7));
@@ -119,8 +120,8 @@ async fn every_method_refuses_whoever_lacks_something() {
     };
     let mut wrong = Vec::new();
     for case in table::CASES {
-        let told = ask_all(&mut left, case).await;
-        for (caller, outcomes) in &told {
+        let results = ask_all(&mut left, case).await;
+        for (caller, outcomes) in &results {
             for outcome in outcomes.iter().flatten() {
                 let is_right = match case.allowed.allows(caller) {
                     true => !is_refusal(outcome),
@@ -133,7 +134,7 @@ async fn every_method_refuses_whoever_lacks_something() {
         }
         if let Some((_, right)) = &mut right {
             let theirs = ask_all(right, case).await;
-            for (ours, theirs) in refusals(&told).into_iter().zip(refusals(&theirs)) {
+            for (ours, theirs) in refusals(&results).into_iter().zip(refusals(&theirs)) {
                 if ours != theirs {
                     wrong.push(format!("{case:?}: {ours:?}, but etcd {theirs:?}"));
                 }
@@ -150,7 +151,7 @@ fn every_method_is_in_the_table() {
         .map(|case| case.method.to_owned())
         .collect();
     assert_eq!(named, call::methods());
-    // And of every method somebody who has logged in is refused, but of those that are for all.
+    // Every method except these must have a case that denies an authenticated user.
     let open = [
         "etcdserverpb.Auth/Authenticate",
         "etcdserverpb.Auth/AuthStatus",
@@ -171,16 +172,17 @@ fn every_method_is_in_the_table() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_watcher_sees_what_he_may_read_and_no_more() {
+async fn watcher_sees_only_keys_it_may_read() {
     let directory = tempfile::tempdir().unwrap();
-    let (server, mut side) = start(&Program::subject(), directory.path()).await;
-    // Both of it in one stream: what comes of the second create request comes behind all else.
+    let (server, mut target) = start(&Program::subject(), directory.path()).await;
+    // Both watchers share a stream, so anything leaked to the first would arrive before the
+    // second's events.
     let watch = r#"{"create_request":{"key":"YQ==","range_end":"eg==","start_revision":"1"}}
         {"create_request":{"key":"Yg==","range_end":"ZA==","start_revision":"1","watch_id":"7"}}"#;
-    let token = side.token("reader");
+    let token = target.token("reader");
     let headers = [("Authorization", token.as_str())];
-    let mut answer = support::json::post(server.port(), "/v3/watch", &headers, watch).await;
-    let refused = answer.value().await;
+    let mut response = support::json::post(server.port(), "/v3/watch", &headers, watch).await;
+    let refused = response.value().await;
     assert_eq!(refused["result"]["canceled"], true, "{refused}");
     assert_eq!(refused["result"]["events"], serde_json::Value::Null);
     for (key, is_seen) in [
@@ -190,13 +192,13 @@ async fn a_watcher_sees_what_he_may_read_and_no_more() {
         ("Y3o=", true),
     ] {
         let put = format!(r#"{{"key":"{key}","value":"bmV3"}}"#);
-        let outcome = side.grpc("etcdserverpb.KV/Put", &put, Some("root")).await;
+        let outcome = target.grpc("etcdserverpb.KV/Put", &put, Some("root")).await;
         assert_eq!(outcome.refusal, None);
         if !is_seen {
             continue;
         }
         loop {
-            let seen = answer.value().await.to_string();
+            let seen = response.value().await.to_string();
             assert!(
                 !seen.contains(r#""key":"YQ=="#) && !seen.contains(r#""key":"ZA=="#),
                 "{seen}"
@@ -209,7 +211,7 @@ async fn a_watcher_sees_what_he_may_read_and_no_more() {
 }
 
 #[tokio::test]
-async fn who_shows_an_expired_certificate_gets_no_further() {
+async fn expired_client_certificate_is_rejected() {
     let directory = tempfile::tempdir().unwrap();
     let authority = Authority::new();
     let files = authority.issue_files(directory.path());
@@ -227,7 +229,7 @@ async fn who_shows_an_expired_certificate_gets_no_further() {
     let _server = Server::launch(command, ([127, 0, 0, 1], port).into());
     let trusted = authority.pem();
     let ask = async |shown: Option<&(String, String)>, path: &str| {
-        // With TLS 1.3 a client may learn only after its handshake that it was refused.
+        // With TLS 1.3, a client may see the rejection only after its handshake completes.
         let http = Http::connect_tls(port, &trusted, shown).await.ok()?;
         let asked = http.request("POST", path, &[], "{}").await.ok()?;
         Some(asked.status)

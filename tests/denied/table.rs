@@ -1,33 +1,34 @@
-//! Every method, what it is asked, and who may ask that.
+//! Test requests for every method, and the callers that are allowed to make them.
 
-/// Who asks. `reader`, `writer` and `both` may do so from `b` up to `d`; `idle` may do nothing.
+/// The callers. `reader`, `writer` and `both` have those permissions on `[b, d)`, and `idle` has
+/// none. The first two send no token and an invalid token.
 pub const CALLERS: [&str; 7] = [
     "nobody", "stranger", "idle", "reader", "writer", "both", "root",
 ];
 
-/// Who may.
+/// The callers that are allowed to make a request.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Allowed {
-    /// Everybody.
+    /// All callers.
     All,
-    /// Everybody, but who shows a token that is none.
+    /// All callers except the one with an invalid token.
     Honest,
-    /// Whoever has logged in.
+    /// Authenticated users.
     Users,
-    /// Whoever may read there.
+    /// Users with read permission on the keys.
     Readers,
-    /// Whoever may write there.
+    /// Users with write permission on the keys.
     Writers,
-    /// Whoever may do both there.
+    /// Users with read and write permission on the keys.
     Both,
-    /// One user for himself.
+    /// The named user and root.
     Himself(&'static str),
-    /// Who may do everything.
+    /// Only root.
     Root,
 }
 
 impl Allowed {
-    /// Whether a caller is among them.
+    /// Returns whether `caller` is allowed.
     pub fn allows(self, caller: &str) -> bool {
         match self {
             Self::All => true,
@@ -42,15 +43,15 @@ impl Allowed {
     }
 }
 
-/// One thing to ask.
+/// One request to test.
 #[derive(Debug)]
 pub struct Case {
     pub method: &'static str,
-    /// Behind `/v3`; empty where there is none.
+    /// The gateway path after `/v3`. Empty if the method has none.
     pub path: &'static str,
     pub body: &'static str,
     pub allowed: Allowed,
-    /// Why who may not is told nothing, if so.
+    /// If a denied caller gets no error, the reason for that.
     pub silent: Option<&'static str>,
 }
 
@@ -69,8 +70,8 @@ const fn case(
     }
 }
 
-/// What there is: keys `a` to `d`, leases 6 on `a` and `b1`, 10 on `b2`, 7 to 9 on nothing, a leader of
-/// `c`, and callers.
+/// Creates the keys `a` to `d`, lease 6 (on `a` and `b1`), lease 10 (on `b2`), leases 7 and 8, a
+/// leader of election `c`, and the users.
 pub const SETUP: &[(&str, &str)] = &[
     ("etcdserverpb.Lease/LeaseGrant", r#"{"ID":6,"TTL":100000}"#),
     ("etcdserverpb.Lease/LeaseGrant", r#"{"ID":7,"TTL":100000}"#),
@@ -152,11 +153,13 @@ pub const SETUP: &[(&str, &str)] = &[
 
 use Allowed::{All, Both, Himself, Honest, Readers, Root, Users, Writers};
 
-/// In base64, `YQ==` is `a`, `Yg==` is `b`, `YjE=` is `b1`, `YjI=` is `b2`, `Yw==` is `c` and `ZA==` is `d`.
-/// What may be done is of no consequence to what comes later, so that both servers stay alike.
+/// In base64, `YQ==` is `a`, `Yg==` is `b`, `YjE=` is `b1`, `YjI=` is `b2`, `Yw==` is `c` and
+/// `ZA==` is `d`. Allowed requests do not affect later cases, so both servers stay in the same
+/// state.
 #[rustfmt::skip]
 pub const CASES: &[Case] = &[
-    // Keys: one, a range, half of a range, all of them, and by way of what is said of them.
+    // Keys: single keys, full and partly permitted ranges, all keys, and indirect access through
+    // request options.
     case("etcdserverpb.KV/Range", "/kv/range", r#"{"key":"YjI="}"#, Readers),
     case("etcdserverpb.KV/Range", "/kv/range", r#"{"key":"Yg==","range_end":"ZA==","serializable":true}"#, Readers),
     case("etcdserverpb.KV/Range", "/kv/range", r#"{"key":"Yg==","range_end":"ZAA="}"#, Root),
@@ -176,7 +179,7 @@ pub const CASES: &[Case] = &[
     case("etcdserverpb.KV/DeleteRange", "/kv/deleterange", r#"{"key":"Y3g=","prev_kv":true}"#, Both),
     case("etcdserverpb.KV/DeleteRange", "/kv/deleterange", r#"{"key":"Y3g=","range_end":"ZQ=="}"#, Root),
     case("etcdserverpb.KV/Compact", "/kv/compaction", r#"{"revision":"900"}"#, Root),
-    // Transactions: what is compared, what is done, and what would be done otherwise.
+    // Transactions: compares, the success branch and the failure branch.
     case("etcdserverpb.KV/Txn", "/kv/txn", r#"{"compare":[{"key":"YjI="}]}"#, Readers),
     case("etcdserverpb.KV/Txn", "/kv/txn", r#"{"compare":[{"key":"YQ==","target":"VALUE","value":"c2VjcmV0"}]}"#, Root),
     case("etcdserverpb.KV/Txn", "/kv/txn", r#"{"compare":[{"key":"Yg==","range_end":"AA=="}]}"#, Root),
@@ -197,7 +200,7 @@ pub const CASES: &[Case] = &[
     case("etcdserverpb.Watch/Watch", "/watch", r#"{"create_request":{"key":"YQ==","range_end":"Yw==","start_revision":"1","prev_kv":true}}"#, Root),
     case("etcdserverpb.Watch/Watch", "/watch", r#"{"create_request":{"key":"","range_end":"AA==","start_revision":"1"}}"#, Root),
     case("etcdserverpb.Watch/Watch", "/watch", r#"{"create_request":{"key":"Yg==","range_end":"AA==","start_revision":"1"}}"#, Root),
-    // Leases: who asks for one, and what hangs on it.
+    // Leases: access depends on the caller and on the attached keys.
     case("etcdserverpb.Lease/LeaseGrant", "/lease/grant", r#"{"ID":"7","TTL":"100000"}"#, Users),
     case("etcdserverpb.Lease/LeaseKeepAlive", "/lease/keepalive", r#"{"ID":"6"}"#, Root),
     case("etcdserverpb.Lease/LeaseKeepAlive", "/lease/keepalive", r#"{"ID":"10"}"#, Writers),
@@ -236,7 +239,7 @@ pub const CASES: &[Case] = &[
     case("v3electionpb.Election/Proclaim", "/election/proclaim", r#"{"leader":{"name":"Yw==","key":"Yy84","rev":"1","lease":"8"},"value":"YQ=="}"#, Both),
     case("v3electionpb.Election/Resign", "/election/resign", r#"{"leader":{"name":"Yw==","key":"Yy84","rev":"1","lease":"8"}}"#, Both),
     Case {
-        silent: Some("etcd ends the stream without a word"),
+        silent: Some("etcd ends the stream without an error"),
         ..case("v3electionpb.Election/Observe", "/election/observe", r#"{"name":"Yw=="}"#, Readers)
     },
     // Users and roles.
@@ -259,8 +262,8 @@ pub const CASES: &[Case] = &[
     case("etcdserverpb.Auth/RoleDelete", "/auth/role/delete", r#"{"role":"none"}"#, Root),
     case("etcdserverpb.Auth/RoleGrantPermission", "/auth/role/grant", r#"{"name":"none","perm":{"key":"YQ=="}}"#, Root),
     case("etcdserverpb.Auth/RoleRevokePermission", "/auth/role/revoke", r#"{"role":"reads","key":"YQ=="}"#, Root),
-    // What hangs on it goes with it.
+    // Revoking a lease deletes its keys.
     case("etcdserverpb.Lease/LeaseRevoke", "/kv/lease/revoke", r#"{"ID":"6"}"#, Root),
-    // The last: whoever may, opens the door to all.
+    // Must be last, because it disables authentication when it succeeds.
     case("etcdserverpb.Auth/AuthDisable", "/auth/disable", "{}", Root),
 ];

@@ -1,5 +1,5 @@
-//! Cases that random operations over few small keys do not reach: a fresh store, large values,
-//! long answers, limits of requests, silence.
+//! Cases that random operations on a few small keys do not reach: an empty store, large values and
+//! responses, request limits, and requests that get no response.
 
 use super::operation::{Answer, Operation, Side, mask};
 use super::reference;
@@ -16,16 +16,16 @@ use tokio::sync::mpsc;
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::Code;
 
-/// How long an answer on a watch stream may take.
+/// Timeout for a response on a watch stream.
 const PATIENCE: Duration = Duration::from_secs(30);
 
-/// A value that kvtool keeps apart from its key.
+/// A value size that triggers key-value separation in kvtool.
 const LARGE_BYTES: usize = 150_000;
 
-/// Keys of a list that takes many pieces.
+/// Number of keys in a range that spans many chunks.
 const MANY: i64 = 2_000;
 
-/// The two servers, which live as long as this does.
+/// The two servers, which are killed when this is dropped.
 struct Two {
     servers: [Server; 2],
     sides: [Side; 2],
@@ -55,7 +55,7 @@ impl Two {
         })
     }
 
-    /// The answer both gave.
+    /// Runs an operation on both servers, asserts that the results match and returns the result.
     async fn same(&mut self, operation: Operation) -> Answer {
         let left = self.sides[0].answer(&operation).await;
         let right = self.sides[1].answer(&operation).await;
@@ -93,153 +93,153 @@ fn everything() -> RangeRequest {
 }
 
 #[tokio::test]
-async fn a_fresh_store_answers_alike() {
-    let Some(mut two) = Two::start("differential fresh").await else {
+async fn empty_store_matches_etcd() {
+    let Some(mut pair) = Two::start("differential fresh").await else {
         return;
     };
-    two.same(Operation::Range(everything())).await;
-    two.same(Operation::RangeStream(everything())).await;
-    two.same(Operation::HashKv(HashKvRequest { revision: 0 }))
+    pair.same(Operation::Range(everything())).await;
+    pair.same(Operation::RangeStream(everything())).await;
+    pair.same(Operation::HashKv(HashKvRequest { revision: 0 }))
         .await;
-    two.same(Operation::Leases(LeaseLeasesRequest {})).await;
-    two.same(Operation::Txn(TxnRequest::default())).await;
+    pair.same(Operation::Leases(LeaseLeasesRequest {})).await;
+    pair.same(Operation::Txn(TxnRequest::default())).await;
     for revision in [-1, 2, 0, 0, 1, 1] {
-        two.same(Operation::Compact(CompactionRequest {
+        pair.same(Operation::Compact(CompactionRequest {
             revision,
             physical: true,
         }))
         .await;
     }
-    // Answers that name no key show the difference between none and empty.
-    two.same(put("a", "")).await;
-    two.same(Operation::Range(everything())).await;
+    // An empty value exposes any difference between absent and empty fields.
+    pair.same(put("a", "")).await;
+    pair.same(Operation::Range(everything())).await;
     for ttl in [i64::MIN, -1, 0, 1, 2, 3] {
         let id = 100 + ttl.max(-2);
-        two.same(Operation::Grant(LeaseGrantRequest { ttl, id }))
+        pair.same(Operation::Grant(LeaseGrantRequest { ttl, id }))
             .await;
-        two.same(Operation::Revoke(LeaseRevokeRequest { id })).await;
+        pair.same(Operation::Revoke(LeaseRevokeRequest { id })).await;
     }
-    for mut client in two.clients().await {
+    for mut client in pair.clients().await {
         let grant = LeaseGrantRequest { ttl: 100, id: 0 };
-        let answer = client.lease.lease_grant(grant).await.expect("grants");
-        assert!(answer.into_inner().id > 0);
+        let response = client.lease.lease_grant(grant).await.expect("grants");
+        assert!(response.into_inner().id > 0);
         let members = MemberListRequest { linearizable: true };
-        let answer = client.cluster.member_list(members).await.expect("lists");
-        let answer = answer.into_inner();
-        assert_eq!(answer.header.expect("a header").revision, 0);
-        // One, or all of a group that is tested as one server.
-        let names = Vec::from_iter(answer.members.iter().map(|member| member.name.as_str()));
+        let response = client.cluster.member_list(members).await.expect("lists");
+        let response = response.into_inner();
+        assert_eq!(response.header.expect("a header").revision, 0);
+        // One member, or three if a cluster is tested as a single server.
+        let names = Vec::from_iter(response.members.iter().map(|member| member.name.as_str()));
         assert!(
             names == ["default"] || (names.len() == 3 && names.contains(&"m0")),
             "{names:?}"
         );
-        assert!(!answer.members.iter().any(|member| member.is_learner));
+        assert!(!response.members.iter().any(|member| member.is_learner));
     }
 }
 
 #[tokio::test]
-async fn hashes_stay_what_they_were_before_their_revision_was_compacted() {
-    let Some(mut two) = Two::start("differential hashes").await else {
+async fn hashes_are_unchanged_after_their_revision_is_compacted() {
+    let Some(mut pair) = Two::start("differential hashes").await else {
         return;
     };
     for round in 0..4 {
-        two.same(put("a", vec![round])).await;
-        two.same(put("b", vec![round])).await;
-        two.same(Operation::Delete(DeleteRangeRequest {
+        pair.same(put("a", vec![round])).await;
+        pair.same(put("b", vec![round])).await;
+        pair.same(Operation::Delete(DeleteRangeRequest {
             key: "a".into(),
             ..DeleteRangeRequest::default()
         }))
         .await;
     }
-    // One in the middle, one where a deletion is the newest change, and then both of them once more.
+    // Compact in the middle of a round and at a deletion, then hash both revisions again.
     for compacted in [3, 7] {
         for revision in [compacted, 9] {
-            two.same(Operation::HashKv(HashKvRequest { revision }))
+            pair.same(Operation::HashKv(HashKvRequest { revision }))
                 .await;
         }
-        two.same(Operation::Compact(CompactionRequest {
+        pair.same(Operation::Compact(CompactionRequest {
             revision: compacted,
             physical: true,
         }))
         .await;
-        two.same(Operation::HashKv(HashKvRequest {
+        pair.same(Operation::HashKv(HashKvRequest {
             revision: compacted,
         }))
         .await;
     }
     for revision in [2, 3, 7, 9] {
-        two.same(Operation::HashKv(HashKvRequest { revision }))
+        pair.same(Operation::HashKv(HashKvRequest { revision }))
             .await;
     }
 }
 
 #[tokio::test]
-async fn hashes_are_alike_when_what_a_compaction_kept_is_replaced() {
-    let Some(mut two) = Two::start("differential kept").await else {
+async fn hashes_match_etcd_after_overwriting_a_key_kept_by_compaction() {
+    let Some(mut pair) = Two::start("differential kept").await else {
         return;
     };
-    let compact = async |two: &mut Two, revision| {
+    let compact = async |pair: &mut Two, revision| {
         let compaction = CompactionRequest {
             revision,
             physical: true,
         };
-        two.same(Operation::Compact(compaction)).await;
+        pair.same(Operation::Compact(compaction)).await;
     };
-    let hashes = async |two: &mut Two| {
-        two.same(Operation::HashKv(HashKvRequest { revision: 0 }))
+    let hashes = async |pair: &mut Two| {
+        pair.same(Operation::HashKv(HashKvRequest { revision: 0 }))
             .await;
     };
     for value in ["1", "2"] {
-        two.same(put("a", value)).await;
+        pair.same(put("a", value)).await;
     }
-    compact(&mut two, 3).await;
-    two.same(put("a", "3")).await;
-    hashes(&mut two).await;
-    compact(&mut two, 4).await;
+    compact(&mut pair, 3).await;
+    pair.same(put("a", "3")).await;
+    hashes(&mut pair).await;
+    compact(&mut pair, 4).await;
     let delete = DeleteRangeRequest {
         key: "a".into(),
         ..DeleteRangeRequest::default()
     };
-    two.same(Operation::Delete(delete)).await;
-    hashes(&mut two).await;
-    compact(&mut two, 5).await;
-    hashes(&mut two).await;
+    pair.same(Operation::Delete(delete)).await;
+    hashes(&mut pair).await;
+    compact(&mut pair, 5).await;
+    hashes(&mut pair).await;
 }
 
 #[tokio::test]
-async fn large_values_and_long_answers_are_alike() {
-    let Some(mut two) = Two::start("differential large").await else {
+async fn large_values_and_responses_match_etcd() {
+    let Some(mut pair) = Two::start("differential large").await else {
         return;
     };
     for round in 0..3 {
         for key in ["large/1", "large/2"] {
-            two.same(put(key, vec![b'0' + round; LARGE_BYTES])).await;
+            pair.same(put(key, vec![b'0' + round; LARGE_BYTES])).await;
         }
     }
-    two.same(Operation::Range(everything())).await;
-    // Two of them fill a piece of kvtool's.
+    pair.same(Operation::Range(everything())).await;
+    // Two of these values fill one of kvtool's chunks.
     for (revision, limit) in [(2, 0), (4, 0), (7, 0), (7, 2)] {
         let request = RangeRequest {
             revision,
             limit,
             ..everything()
         };
-        two.same(Operation::RangeStream(request)).await;
+        pair.same(Operation::RangeStream(request)).await;
     }
-    two.same(Operation::HashKv(HashKvRequest { revision: 0 }))
+    pair.same(Operation::HashKv(HashKvRequest { revision: 0 }))
         .await;
-    two.same(Operation::Delete(DeleteRangeRequest {
+    pair.same(Operation::Delete(DeleteRangeRequest {
         key: "large/1".into(),
         prev_kv: true,
         ..DeleteRangeRequest::default()
     }))
     .await;
-    two.same(Operation::Compact(CompactionRequest {
+    pair.same(Operation::Compact(CompactionRequest {
         revision: 6,
         physical: true,
     }))
     .await;
-    two.same(Operation::Range(everything())).await;
+    pair.same(Operation::Range(everything())).await;
     for start in (0..MANY).step_by(100) {
         let operation = |number: i64| RequestOp {
             request: Some(Request::RequestPut(PutRequest {
@@ -248,7 +248,7 @@ async fn large_values_and_long_answers_are_alike() {
                 ..PutRequest::default()
             })),
         };
-        two.same(Operation::Txn(TxnRequest {
+        pair.same(Operation::Txn(TxnRequest {
             success: (start..start + 100).map(operation).collect(),
             ..TxnRequest::default()
         }))
@@ -259,19 +259,19 @@ async fn large_values_and_long_answers_are_alike() {
             limit,
             ..everything()
         };
-        two.same(Operation::Range(request.clone())).await;
-        two.same(Operation::RangeStream(request)).await;
+        pair.same(Operation::Range(request.clone())).await;
+        pair.same(Operation::RangeStream(request)).await;
     }
 }
 
-/// etcd sorts each piece of a stream by itself, and its first piece has ten keys.
+/// etcd sorts each chunk of a stream separately, and its first chunk has ten keys.
 #[tokio::test]
-async fn a_short_stream_with_a_sort_target_and_no_order_is_alike() {
-    let Some(mut two) = Two::start("differential stream order").await else {
+async fn short_stream_with_sort_target_and_no_order_matches_etcd() {
+    let Some(mut pair) = Two::start("differential stream order").await else {
         return;
     };
     for (key, value) in [("a", "3"), ("b", "1"), ("c", "2"), ("b", "5"), ("a", "4")] {
-        two.same(put(key, value)).await;
+        pair.same(put(key, value)).await;
     }
     for sort_target in 0..=4 {
         for keys_only in [false, true] {
@@ -280,60 +280,60 @@ async fn a_short_stream_with_a_sort_target_and_no_order_is_alike() {
                 keys_only,
                 ..everything()
             };
-            two.same(Operation::RangeStream(request)).await;
+            pair.same(Operation::RangeStream(request)).await;
         }
     }
 }
 
 #[tokio::test]
-async fn requests_at_their_limits_are_alike() {
-    let Some(mut two) = Two::start("differential limits").await else {
+async fn requests_at_the_size_limit_match_etcd() {
+    let Some(mut pair) = Two::start("differential limits").await else {
         return;
     };
-    // 1.5 MiB is the limit of a request, and its framing counts.
+    // The request limit is 1.5 MiB, including framing.
     let limit = 3 << 19;
     for length in [limit - 1000, limit, limit + 1000] {
-        two.same(put("limit", vec![b'x'; length])).await;
+        pair.same(put("limit", vec![b'x'; length])).await;
     }
-    two.same(Operation::Range(RangeRequest {
+    pair.same(Operation::Range(RangeRequest {
         count_only: true,
         ..everything()
     }))
     .await;
-    // What gRPC itself refuses it words in its own way.
+    // The gRPC libraries word this error differently, so only the code is compared.
     let too_long = put("limit", vec![b'x'; limit + (1 << 20)]);
-    for side in &mut two.sides {
-        let answer = side.answer(&too_long).await;
-        let Answer::Refused { code, .. } = answer else {
+    for target in &mut pair.sides {
+        let response = target.answer(&too_long).await;
+        let Answer::Refused { code, .. } = response else {
             panic!("a request of 2.5 MiB was taken");
         };
         assert_eq!(code, Code::ResourceExhausted);
     }
 }
 
-/// One watch stream, message by message.
+/// A watch stream that is read one message at a time.
 struct Messages {
     requests: mpsc::Sender<WatchRequest>,
-    answers: mpsc::Receiver<WatchResponse>,
+    responses: mpsc::Receiver<WatchResponse>,
 }
 
 impl Messages {
     /// Opens a stream with its first request.
     async fn open(mut client: Client, first: RequestUnion) -> Self {
         let (requests, receiver) = mpsc::channel(16);
-        let (sender, answers) = mpsc::channel(16);
+        let (sender, responses) = mpsc::channel(16);
         ask(&requests, first).await;
-        // A server that is silent has not even opened the stream, as far as a client can tell.
+        // The call does not return until the server first responds, so run it in a separate task.
         tokio::spawn(async move {
-            let answers = client.watch.watch(ReceiverStream::new(receiver)).await;
-            let mut answers = answers.expect("opens").into_inner();
-            while let Ok(Some(answer)) = answers.message().await {
-                if sender.send(answer).await.is_err() {
+            let responses = client.watch.watch(ReceiverStream::new(receiver)).await;
+            let mut responses = responses.expect("opens").into_inner();
+            while let Ok(Some(response)) = responses.message().await {
+                if sender.send(response).await.is_err() {
                     return;
                 }
             }
         });
-        Self { requests, answers }
+        Self { requests, responses }
     }
 
     async fn ask(&self, union: RequestUnion) {
@@ -341,10 +341,10 @@ impl Messages {
     }
 
     async fn next(&mut self) -> WatchResponse {
-        let answer = tokio::time::timeout(PATIENCE, self.answers.recv()).await;
-        let mut answer = answer.expect("in time").expect("the stream goes on");
-        mask(&mut answer.header);
-        answer
+        let response = tokio::time::timeout(PATIENCE, self.responses.recv()).await;
+        let mut response = response.expect("in time").expect("the stream goes on");
+        mask(&mut response.header);
+        response
     }
 }
 
@@ -363,14 +363,14 @@ fn create(request: WatchCreateRequest) -> RequestUnion {
     })
 }
 
-/// Nobody answers the progress request of a stream without watchers, or with one that waits for
-/// a revision to come, nor the cancel of a watcher that is not there.
+/// There is no response to a progress request on a stream with no watchers or with a watcher on a
+/// future revision, nor to cancelling an unknown watcher.
 #[tokio::test]
-async fn silence_is_alike() {
-    let Some(two) = Two::start("differential silence").await else {
+async fn ignored_watch_requests_match_etcd() {
+    let Some(pair) = Two::start("differential silence").await else {
         return;
     };
-    for mut client in two.clients().await {
+    for mut client in pair.clients().await {
         let progress = RequestUnion::ProgressRequest(WatchProgressRequest {});
         let cancel = RequestUnion::CancelRequest(WatchCancelRequest { watch_id: 9 });
         let mut messages = Messages::open(client.clone(), progress.clone()).await;
@@ -399,30 +399,31 @@ async fn silence_is_alike() {
     }
 }
 
-/// What was before the compacted revision is not shown, however little is missed since.
+/// `prev_kv` from before the compacted revision is omitted, even for a watcher that is only
+/// slightly behind.
 #[tokio::test]
-async fn a_watch_from_the_compacted_revision_is_alike() {
-    let Some(mut two) = Two::start("differential compacted").await else {
+async fn watch_from_the_compacted_revision_matches_etcd() {
+    let Some(mut pair) = Two::start("differential compacted").await else {
         return;
     };
-    // With somebody watching, what was written last is kept at hand.
+    // An active watcher makes the server keep recent events in memory.
     let mut watching = Vec::new();
-    for client in two.clients().await {
+    for client in pair.clients().await {
         let all = create(WatchCreateRequest::default());
         let mut messages = Messages::open(client, all).await;
         assert!(messages.next().await.created);
         watching.push(messages);
     }
     for value in ["1", "2", "3"] {
-        two.same(put("key", value)).await;
+        pair.same(put("key", value)).await;
     }
-    two.same(Operation::Compact(CompactionRequest {
+    pair.same(Operation::Compact(CompactionRequest {
         revision: 3,
         physical: false,
     }))
     .await;
     let mut seen = Vec::new();
-    for client in two.clients().await {
+    for client in pair.clients().await {
         let from_compacted = create(WatchCreateRequest {
             start_revision: 3,
             prev_kv: true,
@@ -441,13 +442,13 @@ async fn a_watch_from_the_compacted_revision_is_alike() {
     assert_eq!(Vec::from_iter(shown), [false, true]);
 }
 
-/// One revision of 3 MB comes in one message, or in fragments when they are asked for.
+/// A 3 MB revision arrives in one message, or in fragments if the watcher requested them.
 #[tokio::test]
-async fn fragments_are_alike() {
-    let Some(mut two) = Two::start("differential fragments").await else {
+async fn watch_fragments_match_etcd() {
+    let Some(mut pair) = Two::start("differential fragments").await else {
         return;
     };
-    let clients = two.clients().await;
+    let clients = pair.clients().await;
     let mut streams = Vec::new();
     for client in clients {
         let plain = create(WatchCreateRequest {
@@ -478,29 +479,29 @@ async fn fragments_are_alike() {
             success: (0..10).map(operation).collect(),
             ..TxnRequest::default()
         };
-        two.same(Operation::Txn(txn)).await;
+        pair.same(Operation::Txn(txn)).await;
     }
     let mut seen = Vec::new();
     for messages in &mut streams {
         let mut events: [Vec<Event>; 2] = Default::default();
         let mut fragments = 0;
         while events.iter().any(|events| events.len() < 20) {
-            let answer = messages.next().await;
-            let watcher = answer.watch_id as usize;
+            let response = messages.next().await;
+            let watcher = response.watch_id as usize;
             assert!(
-                watcher == 1 || !answer.fragment,
-                "nobody asked for fragments"
+                watcher == 1 || !response.fragment,
+                "fragments were not requested"
             );
             if watcher == 0 {
-                assert_eq!(answer.events.len(), 10, "a revision was split");
+                assert_eq!(response.events.len(), 10, "a revision was split");
             }
-            fragments += usize::from(answer.fragment);
-            events[watcher].extend(answer.events);
+            fragments += usize::from(response.fragment);
+            events[watcher].extend(response.events);
         }
-        assert!(fragments > 0, "3 MB came in one piece");
+        assert!(fragments > 0, "3 MB arrived unfragmented");
         seen.push(events);
     }
     assert!(seen[0] == seen[1], "the events differ");
     assert!(seen[0][0] == seen[0][1], "fragments lost something");
-    support::note("differential fragments", "in pieces and in one");
+    support::note("differential fragments", "fragmented and unfragmented events match");
 }

@@ -1,4 +1,4 @@
-//! Seeded random operations over a small key space, so that they meet each other.
+//! Generates seeded random operations on a small keyspace, so that they interact.
 
 use super::operation::{Answer, Operation};
 use crate::support::random::Random;
@@ -8,7 +8,7 @@ use kvtool::pb::etcdserverpb::request_op::Request;
 use kvtool::pb::etcdserverpb::*;
 use std::collections::BTreeSet;
 
-/// Keys, with the bytes that break comparisons among them.
+/// Keys, including byte values that are edge cases for comparisons.
 const KEYS: &[&[u8]] = &[
     b"\0",
     b"a",
@@ -32,7 +32,7 @@ const KEYS: &[&[u8]] = &[
     b"\xff\xff",
 ];
 
-/// Ends of ranges besides the keys: none, everything, ends of prefixes.
+/// Range ends used in addition to `KEYS`: empty, unbounded and prefix ends.
 const ENDS: &[&[u8]] = &[b"", b"\0", b"a0", b"b0", b"d", b"h", b"\xff\xff\xff"];
 
 const VALUES: &[&[u8]] = &[
@@ -45,23 +45,23 @@ const VALUES: &[&[u8]] = &[
     b"longer than the others",
 ];
 
-/// Leases that operations are about; the last ones are never granted.
+/// Lease ids used by operations. The last ones are never granted.
 const LEASES: &[i64] = &[1, 2, 3, 4, 5, 6, 1 << 40, -7, 98, 99];
 const GRANTED_LEASES: usize = 8;
 
-/// Members that alarms are raised for.
+/// Member ids used for alarms.
 const ALARM_MEMBERS: &[u64] = &[7, 8];
 
-/// Watch streams of a run, and most watchers of one stream.
+/// Number of watch streams, and maximum number of watchers per stream.
 pub const STREAMS: usize = 3;
 const WATCHERS: usize = 10;
 
-/// The stream of the watchers that start in the future or too far in the past. etcd answers no
-/// progress request on a stream while it holds one of them, and progress is how a run knows that
-/// the watchers of the other streams have caught up.
+/// The stream for watchers that start at a future or compacted revision. etcd ignores progress
+/// requests on a stream with such a watcher, and the other streams need progress responses to show
+/// that they have caught up.
 pub const ODD_STREAM: usize = STREAMS - 1;
 
-/// Makes operations, and knows enough of the answers to aim them.
+/// Generates operations, tracking enough server state to make them meaningful.
 pub struct Generator {
     random: Random,
     revision: i64,
@@ -70,22 +70,23 @@ pub struct Generator {
     alarms: BTreeSet<(u64, i32)>,
     watchers: [Vec<i64>; STREAMS],
     follow_up: Option<FollowUp>,
-    /// The transaction under way may delete ranges that have no end. etcd does not see that a put
-    /// overlaps with those, and it crashes when such a put keeps the value or lease of the key.
+    /// Whether the current transaction may delete unbounded ranges. etcd does not detect puts that
+    /// overlap those, and crashes if such a put sets `ignore_value` or `ignore_lease`.
     open_deletes: bool,
 }
 
-/// What comes right after a [`Operation::Settle`]; its details are chosen when its turn comes.
+/// The operation that follows an [`Operation::Settle`]. Its details are chosen when it is
+/// generated.
 enum FollowUp {
     /// Watchers that are still catching up would race with a compaction.
     Compact,
-    /// etcd answers the cancel of a watcher that a compaction has ended a second time, so it
-    /// must be known which ones that are.
+    /// etcd sends a second cancel response for a watcher that a compaction has ended, so those
+    /// watchers must be known first.
     Unwatch,
 }
 
 impl Generator {
-    /// The generator of a seed.
+    /// Creates a generator from a seed.
     pub fn new(seed: u64) -> Self {
         Self {
             random: Random::new(seed),
@@ -99,12 +100,12 @@ impl Generator {
         }
     }
 
-    /// The revision below which nothing is left.
+    /// Returns the compacted revision.
     pub fn compacted(&self) -> i64 {
         self.compacted
     }
 
-    /// The next operation.
+    /// Returns the next operation.
     pub fn next(&mut self) -> Operation {
         match self.follow_up.take() {
             Some(FollowUp::Compact) => {
@@ -168,10 +169,10 @@ impl Generator {
         }
     }
 
-    /// Learns from what the operation did.
-    pub fn learn(&mut self, operation: &Operation, answer: &Answer) {
-        self.revision = self.revision.max(answer.revision());
-        match (operation, answer) {
+    /// Updates the tracked state from an operation's result.
+    pub fn learn(&mut self, operation: &Operation, response: &Answer) {
+        self.revision = self.revision.max(response.revision());
+        match (operation, response) {
             (Operation::Compact(request), Answer::Compact(_)) => {
                 self.compacted = request.revision;
                 self.compactions.insert(request.revision);
@@ -188,14 +189,14 @@ impl Generator {
                     _ => {}
                 }
             }
-            (Operation::Watch(stream, _), Answer::Watch(answer)) if !answer.canceled => {
-                self.watchers[*stream].push(answer.watch_id);
+            (Operation::Watch(stream, _), Answer::Watch(response)) if !response.canceled => {
+                self.watchers[*stream].push(response.watch_id);
             }
             _ => {}
         }
     }
 
-    /// Forgets a watcher the server has ended.
+    /// Removes a watcher that the server has cancelled.
     pub fn watcher_ended(&mut self, stream: usize, watch_id: i64) {
         self.watchers[stream].retain(|id| *id != watch_id);
     }
@@ -258,8 +259,9 @@ impl Generator {
         }
     }
 
-    /// At a revision it was compacted to, etcd may answer with a hash from before that compaction,
-    /// if its background work has come so far. So it may at 0, though that asks for the newest.
+    /// Returns a revision for `HashKV` that was never a compaction target. For those, etcd may
+    /// return a hash cached before the compaction, depending on its background progress. That also
+    /// applies to 0, although it means the newest revision.
     fn hash_revision(&mut self) -> i64 {
         let mut revision = self.revision();
         if self.compactions.contains(&revision) {
@@ -315,8 +317,8 @@ impl Generator {
         if !in_txn {
             return request;
         }
-        // Values by which keys are sorted cannot be looked up later, and one refused operation
-        // refuses the transaction.
+        // Values used for sorting cannot be fetched after the transaction, and one rejected
+        // operation fails the whole transaction.
         request.keys_only &= request.sort_target != 4;
         if !self.random.one_in(8) {
             request.revision = 0;
@@ -346,7 +348,7 @@ impl Generator {
 
     fn stream_range(&mut self) -> RangeRequest {
         let mut request = self.range(false);
-        // Streams take neither sorting nor filters; most requests must get past that.
+        // Streams reject sorting and filters, so most requests must omit them.
         if !self.random.one_in(8) {
             request = RangeRequest {
                 sort_order: 0,
@@ -358,7 +360,7 @@ impl Generator {
                 ..request
             };
         }
-        // Without an order etcd sorts every piece by itself, and goes on from the last of it.
+        // Without a sort order, etcd sorts each chunk separately and continues from its last key.
         if request.sort_order == 0 && (0..5).contains(&request.sort_target) {
             request.sort_target = 0;
         }
@@ -377,7 +379,7 @@ impl Generator {
         if self.random.one_in(4) {
             request.lease = self.lease();
         }
-        // Most of the time the flags are used as they are meant.
+        // Use the ignore flags correctly most of the time.
         if request.ignore_value && !self.random.one_in(5) {
             request.value = Bytes::new();
         }
@@ -411,7 +413,7 @@ impl Generator {
         }
     }
 
-    /// Around the 128 operations a transaction may have.
+    /// Returns a transaction close to the limit of 128 operations.
     fn large_txn(&mut self) -> TxnRequest {
         let operations = self.random.between(126, 130);
         let puts = self.random.one_in(2);
@@ -437,7 +439,7 @@ impl Generator {
             ..TxnRequest::default()
         };
         if self.random.one_in(3) {
-            // A child's budget is what its parent leaves.
+            // A nested transaction may only use the operations that its parent leaves.
             let child = Request::RequestTxn(request);
             request = TxnRequest {
                 success: vec![RequestOp {
@@ -493,7 +495,7 @@ impl Generator {
             0 => 0,
             _ => self.revision - self.random.between(-1, 25),
         };
-        // The operand belongs to the target, but for once in a while.
+        // The operand usually matches the target, but occasionally does not.
         let operand = match self.random.below(40) {
             0 => self.random.below(6) as i32,
             1 => -1,
@@ -569,7 +571,7 @@ impl Generator {
             _ => vec![],
         };
         let watch_id = match self.random.below(8) {
-            // etcd keeps the id of a watcher that a compaction has ended.
+            // etcd does not release the id of a watcher that a compaction has ended.
             _ if stream == ODD_STREAM => 0,
             0 => self.random.between(1, 12),
             1 => self.watchers[stream].first().copied().unwrap_or(0),
@@ -588,7 +590,7 @@ impl Generator {
         Operation::Watch(stream, request)
     }
 
-    /// The oldest revision a watcher can start at.
+    /// Returns the oldest revision at which a watcher can start.
     fn oldest(&self) -> i64 {
         self.compacted.clamp(1, self.revision)
     }

@@ -1,12 +1,12 @@
-//! Differential test: the same random operations to kvtool and to a real etcd.
+//! Differential test that sends the same random operations to kvtool and to a real etcd.
 //!
-//! Every field of every answer is compared, errors by code and text, watchers by the events
-//! they saw. Left out are what names a server (cluster, member, term), sizes, and times.
+//! Responses are compared field by field, errors by code and message, and watchers by their events.
+//! Cluster id, member id, term, sizes and times are ignored.
 //!
-//! - `KVTOOL_TEST_ETCD`: the etcd, 3.7 or newer (default `etcd37`, then `etcd`).
-//! - `KVTOOL_DIFF_OPS`: how many operations.
-//! - `KVTOOL_DIFF_SEED`: which ones. Without it always the same: a change must not fail by chance.
-//! - `KVTOOL_TEST_SUBJECT`: an etcd to put in kvtool's place, to test this test.
+//! - `KVTOOL_TEST_ETCD`: the etcd binary, 3.7 or newer (default `etcd37`, then `etcd`).
+//! - `KVTOOL_DIFF_OPS`: the number of operations.
+//! - `KVTOOL_DIFF_SEED`: the random seed. The default is fixed, so that the test is not flaky.
+//! - `KVTOOL_TEST_SUBJECT`: an etcd to run instead of kvtool, to validate the test itself.
 
 mod edges;
 mod generate;
@@ -21,22 +21,21 @@ use operation::{Answer, Operation, Side};
 use std::collections::{BTreeMap, VecDeque};
 use watching::{Difference, Watching};
 
-/// Operations of a run nobody asked more of: some seconds.
+/// Default number of operations, which takes a few seconds.
 const DEFAULT_OPERATIONS: u64 = 10_000;
 
-/// Which operations, when nobody asks for others.
 const DEFAULT_SEED: u64 = 219_336_525;
 
-/// Room for some dozens of keys, where a run has more.
+/// A cache size that holds a few dozen keys, fewer than a run uses.
 const SMALL_CACHE_BYTES: u64 = 8 << 10;
 
-/// Operations shown before the one that differs.
+/// Number of preceding operations printed with a mismatch.
 const SHOWN: usize = 25;
 
-/// Watchers that want progress are told this often, so that a run checks those promises too.
+/// A short progress notification interval, so that runs check those notifications too.
 const PROGRESS: &str = "--watch-progress-notify-interval=300ms";
 
-/// The etcd to compare with: one that knows range streams.
+/// Returns the etcd to compare with, which must support `RangeStream`.
 pub fn reference(test: &str) -> Option<Etcd> {
     let Some(etcd) = Etcd::find() else {
         support::skip(test, "no etcd; set KVTOOL_TEST_ETCD");
@@ -51,26 +50,26 @@ pub fn reference(test: &str) -> Option<Etcd> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn random_operations_get_the_same_answers() {
+async fn random_operations_match_etcd() {
     compare("differential", None).await;
 }
 
-/// Every read and every write asks the store.
+/// Every read and write goes to the store.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn they_do_without_a_cache() {
-    let forgotten = compare("differential without a cache", Some(0)).await;
-    assert!(forgotten.is_none_or(|stretches| stretches == 0.0));
+async fn random_operations_match_etcd_without_a_cache() {
+    let evicted = compare("differential without a cache", Some(0)).await;
+    assert!(evicted.is_none_or(|segments| segments == 0.0));
 }
 
-/// What is known changes all the time.
+/// The cache evicts constantly.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn they_do_with_a_cache_that_forgets() {
-    let forgotten = compare("differential with a small cache", Some(SMALL_CACHE_BYTES)).await;
-    assert!(forgotten.is_none_or(|stretches| stretches > 0.0));
+async fn random_operations_match_etcd_with_a_small_cache() {
+    let evicted = compare("differential with a small cache", Some(SMALL_CACHE_BYTES)).await;
+    assert!(evicted.is_none_or(|segments| segments > 0.0));
 }
 
-/// Compares the answers of a kvtool whose cache has so many bytes; answers how often that has forgotten
-/// what it knew of a stretch, if there was anything to compare.
+/// Compares kvtool, with the given cache size, against etcd. Returns the number of evicted cache
+/// segments, or `None` if kvtool was not tested.
 async fn compare(test: &str, cache_bytes: Option<u64>) -> Option<f64> {
     let etcd = reference(test)?;
     let subject = Program::subject();
@@ -83,7 +82,7 @@ async fn compare(test: &str, cache_bytes: Option<u64>) -> Option<f64> {
         }
     };
     let operations: u64 = support::env_number("KVTOOL_DIFF_OPS", DEFAULT_OPERATIONS);
-    // They are those of the first run again.
+    // Runs with a cache size repeat the default run's operations, so a third is enough.
     let operations = operations / cache_bytes.map_or(1, |_| 3);
     let seed = support::env_number("KVTOOL_DIFF_SEED", DEFAULT_SEED);
     let directories = tempfile::tempdir().expect("a temporary directory");
@@ -114,7 +113,7 @@ async fn compare(test: &str, cache_bytes: Option<u64>) -> Option<f64> {
     }
 }
 
-/// How often the cache of a kvtool has forgotten what it knew of a stretch of keys.
+/// Returns the number of segments that kvtool has evicted from its cache.
 async fn forgotten_stretches(server: &Server) -> f64 {
     let metrics = client::get(server.port(), "/metrics").await;
     let name = "kvtool_cache_forgotten_stretches_total ";
@@ -123,7 +122,7 @@ async fn forgotten_stretches(server: &Server) -> f64 {
         .expect("a number")
 }
 
-/// A run under way.
+/// The state of a differential run.
 struct Run {
     seed: u64,
     generator: Generator,
@@ -133,7 +132,7 @@ struct Run {
     revision: i64,
     trace: VecDeque<(u64, Operation, Option<Answer>)>,
     done: u64,
-    /// Answers and refusals per kind of operation.
+    /// Number of successes and errors per kind of operation.
     counts: BTreeMap<&'static str, (u64, u64)>,
 }
 
@@ -162,19 +161,19 @@ impl Run {
         }
         self.trace.push_back((self.done, operation.clone(), None));
         match self.compare(&operation).await {
-            Ok(answer) => {
-                self.revision = self.revision.max(answer.revision());
-                self.generator.learn(&operation, &answer);
+            Ok(response) => {
+                self.revision = self.revision.max(response.revision());
+                self.generator.learn(&operation, &response);
                 for (stream, watch_id) in self.watching.take_ended() {
                     self.generator.watcher_ended(stream, watch_id);
                 }
                 let count = self.counts.entry(operation.name()).or_default();
-                match answer {
+                match response {
                     Answer::Refused { .. } => count.1 += 1,
                     _ => count.0 += 1,
                 }
                 if let Some(entry) = self.trace.back_mut() {
-                    entry.2 = Some(answer);
+                    entry.2 = Some(response);
                 }
                 self.done += 1;
             }
@@ -197,12 +196,12 @@ impl Run {
             }
             Operation::Unwatch(stream, request) => {
                 let watch_id = request.watch_id;
-                let answer = self
+                let response = self
                     .watching
                     .cancel(stream, request, revision, compacted)
                     .await?;
                 self.generator.watcher_ended(stream, watch_id);
-                Ok(answer)
+                Ok(response)
             }
             Operation::Progress(stream) => {
                 self.watching.progress(stream, revision, compacted).await
@@ -224,10 +223,10 @@ impl Run {
 
     fn fail(&self, difference: &str) -> ! {
         let mut trace = String::new();
-        for (number, operation, answer) in &self.trace {
+        for (number, operation, response) in &self.trace {
             trace += &format!("#{number} {operation:?}\n");
-            if let Some(answer) = answer {
-                trace += &format!("     {answer:?}\n");
+            if let Some(response) = response {
+                trace += &format!("     {response:?}\n");
             }
         }
         panic!(

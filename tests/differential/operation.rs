@@ -1,4 +1,4 @@
-//! What is done to both servers, and what they answer.
+//! The operations sent to both servers, and their normalized results.
 
 use crate::support::client::Client;
 use bytes::Bytes;
@@ -28,18 +28,18 @@ pub enum Operation {
     Leases(LeaseLeasesRequest),
     HashKv(HashKvRequest),
     Alarm(AlarmRequest),
-    /// Opens a watcher on the numbered stream.
+    /// Creates a watcher on the given stream.
     Watch(usize, WatchCreateRequest),
-    /// Ends a watcher on the numbered stream.
+    /// Cancels a watcher on the given stream.
     Unwatch(usize, WatchCancelRequest),
-    /// Asks the numbered stream how far it is.
+    /// Requests progress on the given stream.
     Progress(usize),
-    /// Waits until every watcher has seen everything, and compares what they saw.
+    /// Waits until all watchers have caught up, and compares their events.
     Settle,
 }
 
 impl Operation {
-    /// The name under which a run counts it.
+    /// Returns the name used in the run's statistics.
     pub fn name(&self) -> &'static str {
         match self {
             Self::Range(_) => "range",
@@ -63,7 +63,7 @@ impl Operation {
     }
 }
 
-/// What a server answered, without what may differ between two servers.
+/// A server's response or error, without the parts that may differ between servers.
 #[derive(Debug, Clone, PartialEq)]
 pub enum Answer {
     Range(RangeResponse),
@@ -78,7 +78,7 @@ pub enum Answer {
     Leases(LeaseLeasesResponse),
     HashKv(HashKvResponse),
     Alarm(AlarmResponse),
-    /// Messages of a watch stream that answer a request.
+    /// The response to a request on a watch stream.
     Watch(WatchResponse),
     Nothing,
     Refused {
@@ -87,32 +87,32 @@ pub enum Answer {
     },
 }
 
-/// Seconds by which two servers may disagree on what is left of a lease.
+/// Allowed difference between the remaining lease TTLs of the two servers.
 const TTL_TOLERANCE_SECONDS: i64 = 2;
 
 impl Answer {
-    /// The store revision the answer was given at; 0 when it names none.
+    /// Returns the revision in the header, or 0 if there is none.
     pub fn revision(&self) -> i64 {
         let header = match self {
-            Self::Range(answer) => &answer.header,
-            Self::Put(answer) => &answer.header,
-            Self::Delete(answer) => &answer.header,
-            Self::Txn(answer) => &answer.header,
-            Self::Compact(answer) => &answer.header,
-            Self::Grant(answer) => &answer.header,
-            Self::Revoke(answer) => &answer.header,
-            Self::TimeToLive(answer) => &answer.header,
-            Self::KeepAlive(answer) => &answer.header,
-            Self::Leases(answer) => &answer.header,
-            Self::HashKv(answer) => &answer.header,
-            Self::Alarm(answer) => &answer.header,
-            Self::Watch(answer) => &answer.header,
+            Self::Range(response) => &response.header,
+            Self::Put(response) => &response.header,
+            Self::Delete(response) => &response.header,
+            Self::Txn(response) => &response.header,
+            Self::Compact(response) => &response.header,
+            Self::Grant(response) => &response.header,
+            Self::Revoke(response) => &response.header,
+            Self::TimeToLive(response) => &response.header,
+            Self::KeepAlive(response) => &response.header,
+            Self::Leases(response) => &response.header,
+            Self::HashKv(response) => &response.header,
+            Self::Alarm(response) => &response.header,
+            Self::Watch(response) => &response.header,
             Self::Nothing | Self::Refused { .. } => &None,
         };
         header.as_ref().map_or(0, |header| header.revision)
     }
 
-    /// Whether two servers gave the same answer.
+    /// Returns whether two replies match.
     pub fn same_as(&self, other: &Self) -> bool {
         match (self, other) {
             (Self::TimeToLive(left), Self::TimeToLive(right)) => {
@@ -127,7 +127,7 @@ impl Answer {
     }
 }
 
-/// One server, as a run sees it.
+/// The connection to one of the two servers.
 pub struct Side {
     client: Client,
     keep_alive: mpsc::Sender<LeaseKeepAliveRequest>,
@@ -135,13 +135,13 @@ pub struct Side {
 }
 
 impl Side {
-    /// Opens the streams that live as long as the run.
+    /// Opens the streams that stay open for the whole run.
     pub async fn new(client: Client) -> Result<Self, Status> {
         let (keep_alive, requests) = mpsc::channel(1);
-        // A server may send its headers with the first answer only, so a first question goes out
-        // before the stream is awaited.
+        // A server may delay its headers until the first response, so send a request before
+        // awaiting the stream.
         let first = LeaseKeepAliveRequest { id: i64::MAX };
-        keep_alive.send(first).await.expect("the receiver is here");
+        keep_alive.send(first).await.expect("the receiver is alive");
         let mut kept_alive = client
             .clone()
             .lease
@@ -156,10 +156,10 @@ impl Side {
         })
     }
 
-    /// Does everything but watching.
+    /// Executes an operation. Watch operations are ignored.
     pub async fn answer(&mut self, operation: &Operation) -> Answer {
         match self.call(operation.clone()).await {
-            Ok(answer) => answer,
+            Ok(response) => response,
             Err(status) => Answer::Refused {
                 code: status.code(),
                 message: status.message().to_owned(),
@@ -172,78 +172,78 @@ impl Side {
         Ok(match operation {
             Operation::Range(request) => {
                 let values = self.hidden_values(&request).await?;
-                let answer = self.client.kv.range(request.clone()).await?;
-                Answer::Range(range_answer(&request, answer.into_inner(), &values))
+                let response = self.client.kv.range(request.clone()).await?;
+                Answer::Range(range_answer(&request, response.into_inner(), &values))
             }
             Operation::RangeStream(request) => {
                 let values = self.hidden_values(&request).await?;
-                let answer = self.range_stream(request.clone()).await?;
-                Answer::Range(range_answer(&request, answer, &values))
+                let response = self.range_stream(request.clone()).await?;
+                Answer::Range(range_answer(&request, response, &values))
             }
             Operation::Put(request) => {
-                let mut answer = client.kv.put(request).await?.into_inner();
-                mask(&mut answer.header);
-                Answer::Put(answer)
+                let mut response = client.kv.put(request).await?.into_inner();
+                mask(&mut response.header);
+                Answer::Put(response)
             }
             Operation::Delete(request) => {
-                let mut answer = client.kv.delete_range(request).await?.into_inner();
-                mask(&mut answer.header);
-                Answer::Delete(answer)
+                let mut response = client.kv.delete_range(request).await?.into_inner();
+                mask(&mut response.header);
+                Answer::Delete(response)
             }
             Operation::Txn(request) => {
-                let answer = client.kv.txn(request.clone()).await?.into_inner();
-                Answer::Txn(txn_answer(&request, answer))
+                let response = client.kv.txn(request.clone()).await?.into_inner();
+                Answer::Txn(txn_answer(&request, response))
             }
             Operation::Compact(request) => {
-                let mut answer = client.kv.compact(request).await?.into_inner();
-                mask(&mut answer.header);
-                Answer::Compact(answer)
+                let mut response = client.kv.compact(request).await?.into_inner();
+                mask(&mut response.header);
+                Answer::Compact(response)
             }
             Operation::Grant(request) => {
-                let mut answer = client.lease.lease_grant(request).await?.into_inner();
-                mask(&mut answer.header);
-                Answer::Grant(answer)
+                let mut response = client.lease.lease_grant(request).await?.into_inner();
+                mask(&mut response.header);
+                Answer::Grant(response)
             }
             Operation::Revoke(request) => {
-                let mut answer = client.lease.lease_revoke(request).await?.into_inner();
-                mask(&mut answer.header);
-                Answer::Revoke(answer)
+                let mut response = client.lease.lease_revoke(request).await?.into_inner();
+                mask(&mut response.header);
+                Answer::Revoke(response)
             }
             Operation::TimeToLive(request) => {
-                let answer = client.lease.lease_time_to_live(request).await?;
-                let mut answer = answer.into_inner();
-                mask(&mut answer.header);
-                // etcd hands out the keys of a lease in no order.
-                answer.keys.sort();
-                Answer::TimeToLive(answer)
+                let response = client.lease.lease_time_to_live(request).await?;
+                let mut response = response.into_inner();
+                mask(&mut response.header);
+                // etcd returns the keys of a lease in arbitrary order.
+                response.keys.sort();
+                Answer::TimeToLive(response)
             }
             Operation::KeepAlive(request) => {
                 let sent = self.keep_alive.send(request).await;
                 sent.map_err(|_| Status::internal("the keep-alive stream is gone"))?;
-                let answer = self.kept_alive.message().await?;
-                let mut answer = answer.ok_or_else(|| Status::internal("no answer"))?;
-                mask(&mut answer.header);
-                Answer::KeepAlive(answer)
+                let response = self.kept_alive.message().await?;
+                let mut response = response.ok_or_else(|| Status::internal("no response"))?;
+                mask(&mut response.header);
+                Answer::KeepAlive(response)
             }
             Operation::Leases(request) => {
-                let mut answer = client.lease.lease_leases(request).await?.into_inner();
-                mask(&mut answer.header);
-                // Ordered by deadline, which two servers put at slightly different times.
-                answer.leases.sort_by_key(|lease| lease.id);
-                Answer::Leases(answer)
+                let mut response = client.lease.lease_leases(request).await?.into_inner();
+                mask(&mut response.header);
+                // Leases are ordered by deadline, which differs slightly between the servers.
+                response.leases.sort_by_key(|lease| lease.id);
+                Answer::Leases(response)
             }
             Operation::HashKv(request) => {
-                let mut answer = client.maintenance.hash_kv(request).await?.into_inner();
-                mask(&mut answer.header);
-                Answer::HashKv(answer)
+                let mut response = client.maintenance.hash_kv(request).await?.into_inner();
+                mask(&mut response.header);
+                Answer::HashKv(response)
             }
             Operation::Alarm(request) => {
-                let mut answer = client.maintenance.alarm(request).await?.into_inner();
-                mask(&mut answer.header);
-                answer
+                let mut response = client.maintenance.alarm(request).await?.into_inner();
+                mask(&mut response.header);
+                response
                     .alarms
                     .sort_by_key(|alarm| (alarm.member_id, alarm.alarm));
-                Answer::Alarm(answer)
+                Answer::Alarm(response)
             }
             Operation::Watch(..)
             | Operation::Unwatch(..)
@@ -252,31 +252,31 @@ impl Side {
         })
     }
 
-    /// The whole answer of a stream. Only the last piece may name revision, count and more, and one that reaches
-    /// the limit is the last.
+    /// Merges the chunks of a range stream. Only the last chunk may set the header, `count` and
+    /// `more`, and a chunk that reaches the limit must be the last.
     async fn range_stream(&mut self, request: RangeRequest) -> Result<RangeResponse, Status> {
         let limit = usize::try_from(request.limit).unwrap_or_default();
-        let mut pieces = self.client.kv.range_stream(request).await?.into_inner();
+        let mut chunks = self.client.kv.range_stream(request).await?.into_inner();
         let mut whole = RangeResponse::default();
-        while let Some(piece) = pieces.message().await? {
-            let piece = piece
+        while let Some(chunk) = chunks.message().await? {
+            let chunk = chunk
                 .range_response
-                .ok_or_else(|| Status::internal("an empty piece"))?;
+                .ok_or_else(|| Status::internal("an empty chunk"))?;
             let is_full = limit > 0 && whole.kvs.len() >= limit;
             if is_full || whole.header.is_some() || whole.count != 0 || whole.more {
                 return Err(Status::internal(
-                    "a piece after the one that closes the answer",
+                    "a chunk after the final one",
                 ));
             }
-            whole.kvs.extend(piece.kvs);
-            whole.header = piece.header;
-            whole.count = piece.count;
-            whole.more = piece.more;
+            whole.kvs.extend(chunk.kvs);
+            whole.header = chunk.header;
+            whole.count = chunk.count;
+            whole.more = chunk.more;
         }
         Ok(whole)
     }
 
-    /// Values by which an answer is sorted but which it does not show.
+    /// Fetches the values by which a keys-only response is sorted.
     async fn hidden_values(
         &mut self,
         request: &RangeRequest,
@@ -289,13 +289,13 @@ impl Side {
             limit: 0,
             ..request.clone()
         };
-        let answer = self.client.kv.range(shown).await?.into_inner();
-        let pairs = answer.kvs.into_iter().map(|kv| (kv.key, kv.value));
+        let response = self.client.kv.range(shown).await?.into_inner();
+        let pairs = response.kvs.into_iter().map(|kv| (kv.key, kv.value));
         Ok(pairs.collect())
     }
 }
 
-/// Hides what names the server.
+/// Clears the header fields that identify the server.
 pub fn mask(header: &mut Option<ResponseHeader>) {
     if let Some(header) = header {
         header.cluster_id = 0;
@@ -306,43 +306,43 @@ pub fn mask(header: &mut Option<ResponseHeader>) {
 
 fn range_answer(
     request: &RangeRequest,
-    mut answer: RangeResponse,
+    mut response: RangeResponse,
     hidden: &BTreeMap<Bytes, Bytes>,
 ) -> RangeResponse {
-    mask(&mut answer.header);
-    settle_ties(request, &mut answer, hidden);
-    answer
+    mask(&mut response.header);
+    settle_ties(request, &mut response, hidden);
+    response
 }
 
-fn txn_answer(request: &TxnRequest, mut answer: TxnResponse) -> TxnResponse {
-    mask(&mut answer.header);
-    let branch = if answer.succeeded {
+fn txn_answer(request: &TxnRequest, mut response: TxnResponse) -> TxnResponse {
+    mask(&mut response.header);
+    let branch = if response.succeeded {
         &request.success
     } else {
         &request.failure
     };
-    for (request, answer) in branch.iter().zip(&mut answer.responses) {
-        match (&request.request, &mut answer.response) {
-            (Some(Request::RequestRange(request)), Some(Response::ResponseRange(answer))) => {
-                mask(&mut answer.header);
-                settle_ties(request, answer, &BTreeMap::new());
+    for (request, response) in branch.iter().zip(&mut response.responses) {
+        match (&request.request, &mut response.response) {
+            (Some(Request::RequestRange(request)), Some(Response::ResponseRange(response))) => {
+                mask(&mut response.header);
+                settle_ties(request, response, &BTreeMap::new());
             }
-            (_, Some(Response::ResponsePut(answer))) => mask(&mut answer.header),
-            (_, Some(Response::ResponseDeleteRange(answer))) => mask(&mut answer.header),
-            (Some(Request::RequestTxn(request)), Some(Response::ResponseTxn(answer))) => {
-                *answer = txn_answer(request, std::mem::take(answer));
+            (_, Some(Response::ResponsePut(response))) => mask(&mut response.header),
+            (_, Some(Response::ResponseDeleteRange(response))) => mask(&mut response.header),
+            (Some(Request::RequestTxn(request)), Some(Response::ResponseTxn(response))) => {
+                *response = txn_answer(request, std::mem::take(response));
             }
             _ => {}
         }
     }
-    answer
+    response
 }
 
-/// etcd promises no order among keys that sort alike. They are put in key order here; of those
-/// cut off by a limit in the middle of such a run only the number is left.
+/// Normalizes keys that tie in the sort order, which etcd leaves unspecified. Ties are sorted by
+/// key. If the limit may have cut through a tie, only the number of those keys is kept.
 fn settle_ties(
     request: &RangeRequest,
-    answer: &mut RangeResponse,
+    response: &mut RangeResponse,
     hidden: &BTreeMap<Bytes, Bytes>,
 ) {
     let target = request.sort_target;
@@ -356,16 +356,16 @@ fn settle_ties(
         Ok(SortTarget::Value) => (0, hidden.get(&kv.key).unwrap_or(&kv.value).clone()),
         Ok(SortTarget::Key) | Err(_) => (0, Bytes::new()),
     };
-    for run in answer
+    for run in response
         .kvs
         .chunk_by_mut(|left, right| attribute(left) == attribute(right))
     {
         run.sort_by(|left, right| left.key.cmp(&right.key));
     }
-    if answer.more
-        && let Some(last) = answer.kvs.last().map(&attribute)
+    if response.more
+        && let Some(last) = response.kvs.last().map(&attribute)
     {
-        for kv in &mut answer.kvs {
+        for kv in &mut response.kvs {
             if attribute(kv) == last {
                 *kv = KeyValue {
                     version: last.0,

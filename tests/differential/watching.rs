@@ -1,8 +1,8 @@
-//! The same watchers on two servers, and what each of them saw.
+//! Runs the same watchers on two servers and compares their events.
 //!
-//! A watcher on everything records the history. What any other watcher must see follows from
-//! it, so a run knows how many events to wait for, and a missing one is a difference and not a
-//! matter of patience.
+//! A watcher on the whole keyspace records the history, from which the expected events of every
+//! other watcher are derived. A run therefore knows how many events to wait for, and can
+//! distinguish a missing event from a late one.
 
 use super::generate::ODD_STREAM;
 use super::operation::{Answer, mask};
@@ -18,13 +18,13 @@ use tokio::time::{Instant, timeout_at};
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::Status;
 
-/// How long an event or an answer may take.
+/// Timeout for an event or a response.
 const PATIENCE: Duration = Duration::from_secs(30);
 
-/// etcd drops a progress request while a watcher catches up; it is sent again after this long.
+/// Interval for resending a progress request, which etcd drops while a watcher is catching up.
 const PROGRESS_AGAIN: Duration = Duration::from_millis(30);
 
-/// What two servers disagree on.
+/// A description of a mismatch between the two servers.
 pub type Difference = String;
 
 /// All watch streams of a run.
@@ -57,7 +57,7 @@ impl Watching {
         })
     }
 
-    /// Opens a watcher.
+    /// Creates a watcher.
     pub async fn create(
         &mut self,
         stream: usize,
@@ -65,16 +65,16 @@ impl Watching {
         compacted: i64,
     ) -> Result<Answer, Difference> {
         let pair = &mut self.streams[stream];
-        let (answer, watch_id) = pair.create(request, compacted).await?;
+        let (response, watch_id) = pair.create(request, compacted).await?;
         if let Some(watcher) = watch_id.and_then(|id| pair.watchers.get_mut(&id)) {
             for event in &self.history {
                 watcher.expect(event);
             }
         }
-        Ok(answer)
+        Ok(response)
     }
 
-    /// Ends a watcher after it has seen everything up to `revision`.
+    /// Cancels a watcher after it has received all events up to `revision`.
     pub async fn cancel(
         &mut self,
         stream: usize,
@@ -88,13 +88,12 @@ impl Watching {
         pair.send(RequestUnion::CancelRequest(request)).await?;
         match pair.watchers.remove(&watch_id) {
             Some(_) => pair.canceled(watch_id).await.map(Answer::Watch),
-            // Nobody answers the cancel of a watcher that is not there.
+            // Cancelling an unknown watcher gets no response.
             None => Ok(Answer::Nothing),
         }
     }
 
-    /// Waits until every watcher has seen everything up to `revision` and compares what they
-    /// saw.
+    /// Waits until every watcher has received all events up to `revision`, and compares them.
     pub async fn settle(&mut self, revision: i64, compacted: i64) -> Result<(), Difference> {
         self.record(revision).await?;
         for (stream, pair) in self.streams.iter_mut().enumerate() {
@@ -108,12 +107,12 @@ impl Watching {
         Ok(())
     }
 
-    /// The watchers that compactions have ended since the last time, with their streams.
+    /// Returns the stream and id of each watcher ended by a compaction since the last call.
     pub fn take_ended(&mut self) -> Vec<(usize, i64)> {
         std::mem::take(&mut self.ended)
     }
 
-    /// Asks a stream for its progress and compares the answers.
+    /// Requests progress on a stream and checks both servers' responses.
     pub async fn progress(
         &mut self,
         stream: usize,
@@ -128,7 +127,7 @@ impl Watching {
         Ok(Answer::Nothing)
     }
 
-    /// Takes in the history up to `revision`, and tells the watchers what they must see of it.
+    /// Records the history up to `revision` and adds it to each watcher's expected events.
     async fn record(&mut self, revision: i64) -> Result<(), Difference> {
         let recorded = self.history.last().map_or(1, mod_revision);
         if recorded >= revision {
@@ -163,14 +162,14 @@ impl Watching {
     }
 }
 
-/// A watcher, and what it has to see that was not compared yet.
+/// A watcher and its expected events that have not been compared yet.
 struct Watcher {
     request: WatchCreateRequest,
     start: i64,
     expected: Vec<Event>,
-    /// It starts below the compacted revision, so all it gets is its end.
+    /// Whether it starts below the compacted revision, so that it only receives a cancellation.
     doomed: bool,
-    /// It is known to have caught up.
+    /// Whether it is known to have caught up.
     synced: bool,
 }
 
@@ -188,7 +187,7 @@ impl Watcher {
     fn covers(&self, event: &Event) -> bool {
         let key = event.kv.as_ref().map_or(&[][..], |kv| kv.key.as_ref());
         let start = match self.request.key.as_ref() {
-            // An empty key watches from the first key there is.
+            // An empty key means the smallest possible key.
             [] => &[0][..],
             start => start,
         };
@@ -199,7 +198,7 @@ impl Watcher {
         }
     }
 
-    /// Whether `event` is what is expected; previous values may be gone by compaction.
+    /// Returns whether `event` matches `expected`. `prev_kv` may be missing after a compaction.
     fn accepts(&self, expected: &Event, event: &Event, compacted: i64) -> bool {
         let previous = match (&event.prev_kv, &expected.prev_kv) {
             (None, Some(_)) => !self.request.prev_kv || mod_revision(expected) - 1 < compacted,
@@ -238,9 +237,9 @@ impl Pair {
     ) -> Result<(Answer, Option<i64>), Difference> {
         self.send(RequestUnion::CreateRequest(request.clone()))
             .await?;
-        let answer = |state: &mut State| state.created.pop_front();
-        let left = self.left.until("the created answer", answer).await?;
-        let right = self.right.until("the created answer", answer).await?;
+        let response = |state: &mut State| state.created.pop_front();
+        let left = self.left.until("the create response", response).await?;
+        let right = self.right.until("the create response", response).await?;
         same(&left, &right)?;
         let watch_id = (!right.canceled).then_some(right.watch_id);
         if let Some(id) = watch_id {
@@ -263,13 +262,13 @@ impl Pair {
 
     async fn canceled(&self, watch_id: i64) -> Result<WatchResponse, Difference> {
         let what = format!("the end of watcher {watch_id}");
-        let answer = |state: &mut State| {
+        let response = |state: &mut State| {
             let canceled = state.watchers.get_mut(&watch_id)?.canceled.take()?;
             state.watchers.remove(&watch_id);
             Some(canceled)
         };
-        let left = self.left.until(&what, answer).await?;
-        let right = self.right.until(&what, answer).await?;
+        let left = self.left.until(&what, response).await?;
+        let right = self.right.until(&what, response).await?;
         same(&left, &right)?;
         Ok(right)
     }
@@ -308,7 +307,7 @@ impl Pair {
         Ok(ended)
     }
 
-    /// Asks both servers until they answer that the stream is at `revision`.
+    /// Requests progress from both servers until they report `revision`.
     async fn progress(&mut self, revision: i64) -> Result<(), Difference> {
         self.left
             .progress(revision)
@@ -345,12 +344,12 @@ struct State {
     violation: Option<String>,
 }
 
-/// What a watcher was sent and nobody has looked at.
+/// Messages that a watcher received and that have not been checked yet.
 #[derive(Default)]
 struct Seen {
     events: Vec<Event>,
     canceled: Option<WatchResponse>,
-    /// The newest revision sent, and whether more of it is announced.
+    /// The newest revision received, and whether more fragments of it will follow.
     newest: i64,
     fragmented: bool,
     /// No event up to this revision may follow.
@@ -363,23 +362,23 @@ impl Stream {
         let shared = Arc::<Shared>::default();
         let reader = Arc::clone(&shared);
         let mut client = client.watch.clone();
-        // Servers may send their headers with the first answer only, so the stream must not be
+        // A server may delay its headers until the first response, so the stream must not be
         // awaited before the first request.
         tokio::spawn(async move {
             let end = async {
-                let mut answers = client
+                let mut responses = client
                     .watch(ReceiverStream::new(receiver))
                     .await?
                     .into_inner();
-                while let Some(mut answer) = answers.message().await? {
-                    mask(&mut answer.header);
-                    reader.state.lock().expect("no holder panics").take(answer);
+                while let Some(mut response) = responses.message().await? {
+                    mask(&mut response.header);
+                    reader.state.lock().expect("the lock is not poisoned").take(response);
                     reader.changed.notify_one();
                 }
                 Ok::<_, Status>(())
             };
             let end = end.await;
-            let mut state = reader.state.lock().expect("no holder panics");
+            let mut state = reader.state.lock().expect("the lock is not poisoned");
             state.violation = Some(format!("the watch stream ended: {end:?}"));
             reader.changed.notify_one();
         });
@@ -394,29 +393,29 @@ impl Stream {
         sent.map_err(|_| "the watch stream is closed".to_owned())
     }
 
-    /// Waits until `look` finds what it looks for.
+    /// Waits until `check` returns a value.
     async fn until<T>(
         &self,
         what: &str,
-        look: impl FnMut(&mut State) -> Option<T>,
+        check: impl FnMut(&mut State) -> Option<T>,
     ) -> Result<T, Difference> {
-        let found = self.until_within(PATIENCE, look).await?;
+        let found = self.until_within(PATIENCE, check).await?;
         found.ok_or_else(|| format!("{what} did not come"))
     }
 
     async fn until_within<T>(
         &self,
-        patience: Duration,
-        mut look: impl FnMut(&mut State) -> Option<T>,
+        timeout: Duration,
+        mut check: impl FnMut(&mut State) -> Option<T>,
     ) -> Result<Option<T>, Difference> {
-        let deadline = Instant::now() + patience;
+        let deadline = Instant::now() + timeout;
         loop {
             {
-                let mut state = self.shared.state.lock().expect("no holder panics");
+                let mut state = self.shared.state.lock().expect("the lock is not poisoned");
                 if let Some(violation) = &state.violation {
                     return Err(violation.clone());
                 }
-                if let Some(found) = look(&mut state) {
+                if let Some(found) = check(&mut state) {
                     return Ok(Some(found));
                 }
             }
@@ -432,38 +431,38 @@ impl Stream {
         while Instant::now() < deadline {
             self.send(RequestUnion::ProgressRequest(WatchProgressRequest {}))
                 .await?;
-            let answer = |state: &mut State| state.progress.take();
-            match self.until_within(PROGRESS_AGAIN, answer).await? {
-                Some(answer) if answer == revision => return Ok(()),
-                Some(answer) if answer > revision => {
-                    return Err(format!("progress {answer}, but the store is at {revision}"));
+            let response = |state: &mut State| state.progress.take();
+            match self.until_within(PROGRESS_AGAIN, response).await? {
+                Some(response) if response == revision => return Ok(()),
+                Some(response) if response > revision => {
+                    return Err(format!("progress {response}, but the store is at {revision}"));
                 }
-                // None, or the late answer to an earlier question.
+                // No response, or a late response to an earlier request.
                 _ => {}
             }
         }
-        Err(format!("no progress answer at {revision}"))
+        Err(format!("no progress response at {revision}"))
     }
 }
 
 impl State {
-    /// Takes in one message, and checks what every watcher is promised.
-    fn take(&mut self, answer: WatchResponse) {
-        if let Err(violation) = self.try_take(answer) {
+    /// Records one message and checks the watch API's ordering guarantees.
+    fn take(&mut self, response: WatchResponse) {
+        if let Err(violation) = self.try_take(response) {
             self.violation.get_or_insert(violation);
         }
     }
 
-    fn try_take(&mut self, answer: WatchResponse) -> Result<(), String> {
-        let revision = answer.header.as_ref().map_or(0, |header| header.revision);
-        if answer.created {
-            if !answer.canceled {
-                self.watchers.insert(answer.watch_id, Seen::default());
+    fn try_take(&mut self, response: WatchResponse) -> Result<(), String> {
+        let revision = response.header.as_ref().map_or(0, |header| header.revision);
+        if response.created {
+            if !response.canceled {
+                self.watchers.insert(response.watch_id, Seen::default());
             }
-            self.created.push_back(answer);
+            self.created.push_back(response);
             return Ok(());
         }
-        if answer.watch_id == -1 {
+        if response.watch_id == -1 {
             self.progress = Some(revision);
             for seen in self.watchers.values_mut() {
                 seen.bookmark = seen.bookmark.max(revision);
@@ -472,37 +471,37 @@ impl State {
         }
         let seen = self
             .watchers
-            .get_mut(&answer.watch_id)
-            .ok_or_else(|| format!("nobody watches: {answer:#?}"))?;
+            .get_mut(&response.watch_id)
+            .ok_or_else(|| format!("response for an unknown watcher: {response:#?}"))?;
         if seen.canceled.is_some() {
-            return Err(format!("after the end of the watcher: {answer:#?}"));
+            return Err(format!("after the end of the watcher: {response:#?}"));
         }
-        if answer.canceled {
-            seen.canceled = Some(answer);
+        if response.canceled {
+            seen.canceled = Some(response);
             return Ok(());
         }
-        let (Some(first), Some(last)) = (answer.events.first(), answer.events.last()) else {
+        let (Some(first), Some(last)) = (response.events.first(), response.events.last()) else {
             seen.bookmark = seen.bookmark.max(revision);
             return Ok(());
         };
         let first = mod_revision(first);
         if first < seen.newest || (first == seen.newest && !seen.fragmented) {
-            return Err(format!("revision {first} again or split: {answer:#?}"));
+            return Err(format!("revision {first} again or split: {response:#?}"));
         }
         if first <= seen.bookmark {
-            return Err(format!("below the bookmark {}: {answer:#?}", seen.bookmark));
+            return Err(format!("below the bookmark {}: {response:#?}", seen.bookmark));
         }
-        let ordered = answer
+        let ordered = response
             .events
             .is_sorted_by(|left, right| mod_revision(left) <= mod_revision(right));
         if !ordered || revision < mod_revision(last) {
             return Err(format!(
-                "out of order, or newer than its header: {answer:#?}"
+                "out of order, or newer than its header: {response:#?}"
             ));
         }
         seen.newest = mod_revision(last);
-        seen.fragmented = answer.fragment;
-        seen.events.extend(answer.events);
+        seen.fragmented = response.fragment;
+        seen.events.extend(response.events);
         Ok(())
     }
 }

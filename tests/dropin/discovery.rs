@@ -1,4 +1,4 @@
-//! Members that find each other through another etcd.
+//! Tests of bootstrapping through an etcd discovery service.
 
 use super::{READY, Server, etcd};
 use crate::support::client::Client;
@@ -12,7 +12,7 @@ use tempfile::TempDir;
 
 const WAITS: &str = "waiting for other members in the registry";
 
-/// A member that is to be found by others.
+/// A member that bootstraps through discovery.
 struct Member {
     name: &'static str,
     directory: TempDir,
@@ -53,7 +53,7 @@ impl Member {
     }
 }
 
-/// How a member ends that does not find its place, and what it says.
+/// Runs a member whose discovery fails, and returns its exit code and stderr.
 fn refusal(command: &mut Command) -> (Option<i32>, String) {
     let output = command.output().unwrap();
     (
@@ -66,9 +66,9 @@ async fn find_each_other(program: &Program, data_dir: &Path) {
     let mut registry = Registry::start(program, data_dir, &[]);
     let [a, b, c, late] = ["a", "b", "c", "late"].map(Member::new);
 
-    let (code, said) = refusal(&mut a.command(&registry));
-    assert_eq!(code, Some(1), "{said}");
-    assert!(said.contains("size key not found"), "{said}");
+    let (code, output) = refusal(&mut a.command(&registry));
+    assert_eq!(code, Some(1), "{output}");
+    assert!(output.contains("size key not found"), "{output}");
     let size = PutRequest {
         key: "/_etcd/registry/t/_config/size".into(),
         value: "3".into(),
@@ -77,11 +77,11 @@ async fn find_each_other(program: &Program, data_dir: &Path) {
     let mut keys = Client::connect(&registry.endpoint()).await.unwrap();
     keys.kv.put(size).await.unwrap();
 
-    // One that is stopped while it waits keeps its place.
+    // A member that is stopped while waiting keeps its registration.
     let mut first = Server::spawn(a.command(&registry));
     first.until_it_says(WAITS);
     assert_eq!(first.stop(), Some(0));
-    // One whose registry goes away asks again.
+    // A member retries when the discovery service goes down.
     let mut first = Server::spawn(a.command(&registry));
     first.until_it_says(WAITS);
     registry.kill();
@@ -102,9 +102,9 @@ async fn find_each_other(program: &Program, data_dir: &Path) {
     let names: BTreeSet<_> = names.map(|member| member.name).collect();
     assert_eq!(names, ["a", "b", "c"].map(str::to_owned).into());
 
-    let (code, said) = refusal(&mut late.command(&registry));
-    assert_eq!(code, Some(1), "{said}");
-    assert!(said.contains("cluster is full"), "{said}");
+    let (code, output) = refusal(&mut late.command(&registry));
+    assert_eq!(code, Some(1), "{output}");
+    assert!(output.contains("cluster is full"), "{output}");
     registry.kill();
     assert_eq!(servers.remove(0).stop(), Some(0));
     let mut again = Server::start(a.command(&registry));

@@ -1,5 +1,5 @@
-//! What kubeadm does with an etcd: the command of its manifest, the probes of the kubelet, and a
-//! second node that joins and leaves.
+//! Replays how kubeadm uses etcd: the static pod's command line, the kubelet's probes, and a second
+//! node that joins and leaves.
 
 use super::{Server, etcd};
 use crate::support::authority::Authority;
@@ -12,11 +12,11 @@ use std::time::{Duration, Instant};
 use tempfile::TempDir;
 use tonic::transport::{Certificate, ClientTlsConfig, Endpoint, Identity};
 
-/// How long a node may take to catch up.
+/// Timeout for a node to catch up.
 const PATIENCE: Duration = Duration::from_secs(30);
 const LOOK_AGAIN: Duration = Duration::from_millis(100);
 
-/// A node of a cluster, all on one address.
+/// A cluster node. All nodes share one IP address.
 struct Node {
     name: &'static str,
     directory: TempDir,
@@ -45,7 +45,7 @@ impl Node {
         format!("https://127.0.0.1:{}", self.peers)
     }
 
-    /// Starts it with the flags of the manifest.
+    /// Starts the node with the flags from kubeadm's manifest.
     fn start(&self, initial_cluster: &str, rest: &[&str]) -> Server {
         let path = |path: &Path| path.display().to_string();
         let (certificate, key) = (path(&self.tls.certificate), path(&self.tls.key));
@@ -94,7 +94,7 @@ impl Node {
         Client::over(endpoint.connect().await.unwrap())
     }
 
-    /// What the kubelet asks of its container.
+    /// Asserts that the kubelet's probes succeed.
     async fn assert_healthy(&self) {
         for probe in [
             "/livez",
@@ -102,13 +102,13 @@ impl Node {
             "/health?exclude=NOSPACE&serializable=true",
             "/health?serializable=false",
         ] {
-            let answer = get(self.probes, probe).await;
-            assert!(answer.starts_with("HTTP/1.1 200"), "{probe}: {answer}");
+            let response = get(self.probes, probe).await;
+            assert!(response.starts_with("HTTP/1.1 200"), "{probe}: {response}");
         }
     }
 }
 
-/// Asks until it is granted.
+/// Retries a call until it succeeds.
 async fn until_granted<T>(
     mut ask: impl AsyncFnMut() -> Result<tonic::Response<T>, tonic::Status>,
 ) -> T {
@@ -123,11 +123,11 @@ async fn until_granted<T>(
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 1)]
-async fn nodes_start_join_and_leave_as_kubeadm_has_it() {
+async fn nodes_start_join_and_leave_as_with_kubeadm() {
     let authority = Authority::new();
     let first = Node::new("first", &authority);
-    let founded = format!("first={}", first.peer_url());
-    let server = first.start(&founded, &[]);
+    let initial_cluster = format!("first={}", first.peer_url());
+    let server = first.start(&initial_cluster, &[]);
     assert_eq!(server.warned_of(), ["snapshot-count"]);
     first.assert_healthy().await;
     let mut client = first.client().await;
@@ -144,7 +144,7 @@ async fn nodes_start_join_and_leave_as_kubeadm_has_it() {
     };
     let added = client.cluster.member_add(add).await.unwrap().into_inner();
     let id = added.member.unwrap().id;
-    let both = format!("{founded},second={}", second.peer_url());
+    let both = format!("{initial_cluster},second={}", second.peer_url());
     let joined = second.start(&both, &["--initial-cluster-state=existing"]);
     let promote = MemberPromoteRequest { id };
     let mut cluster = client.cluster.clone();

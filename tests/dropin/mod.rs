@@ -1,4 +1,4 @@
-//! kvtool under the name `etcd`: started, set, heard and ended as etcd is.
+//! Tests kvtool under the name `etcd`: flags, configuration, logs and exit codes must match etcd's.
 #![allow(clippy::unwrap_used)]
 
 mod discovery;
@@ -24,7 +24,7 @@ use std::time::Duration;
 use tempfile::TempDir;
 use tonic::transport::Endpoint;
 
-/// The program under etcd's name, at work in `directory`.
+/// Returns a command that runs kvtool as `etcd` in `directory`.
 fn etcd(directory: &Path) -> Command {
     let path = directory.join("etcd");
     if !path.exists() {
@@ -44,12 +44,12 @@ fn bare(program: &Path, directory: &Path) -> Command {
     command
 }
 
-/// What a server says once it serves.
-/// The log has a new line sooner than this, where one is waited for.
+/// Timeout for the next log line.
 const PATIENCE: Duration = Duration::from_secs(60);
+/// The message that a server logs when it is ready.
 const READY: &str = "ready to serve client requests";
 
-/// A running server; killed when dropped.
+/// A running server, killed when dropped.
 struct Server {
     child: Child,
     lines: mpsc::Receiver<String>,
@@ -57,7 +57,7 @@ struct Server {
 }
 
 impl Server {
-    /// Starts one, and waits until it is ready.
+    /// Starts a server and waits until it is ready.
     fn start(command: Command) -> Self {
         let mut server = Self::spawn(command);
         server.until_it_says(READY);
@@ -68,14 +68,14 @@ impl Server {
         self.until(|entry| entry["msg"] == message);
     }
 
-    /// Starts one that may have to wait for something.
+    /// Starts a server without waiting until it is ready.
     fn spawn(mut command: Command) -> Self {
         let mut child = command.stderr(Stdio::piped()).spawn().unwrap();
         let stderr = BufReader::new(child.stderr.take().unwrap());
         let (sender, lines) = mpsc::channel();
         std::thread::spawn(move || {
             for line in stderr.lines().map_while(Result::ok) {
-                // Nobody reads it any more when the test is over.
+                // The receiver is gone once the test has ended.
                 let _ = sender.send(line);
             }
         });
@@ -83,9 +83,9 @@ impl Server {
         Self { child, lines, log }
     }
 
-    /// Reads the log until it has such a line, which it answers.
-    fn until(&mut self, is_meant: impl Fn(&Value) -> bool) -> Value {
-        if let Some(entry) = self.log.iter().find(|entry| is_meant(entry)) {
+    /// Reads the log until an entry matches, and returns that entry.
+    fn until(&mut self, is_match: impl Fn(&Value) -> bool) -> Value {
+        if let Some(entry) = self.log.iter().find(|entry| is_match(entry)) {
             return entry.clone();
         }
         loop {
@@ -93,13 +93,13 @@ impl Server {
             let line = line.unwrap_or_else(|error| panic!("{error}: {:?}", self.log));
             let entry: Value = serde_json::from_str(&line).unwrap_or_else(|_| panic!("{line}"));
             self.log.push(entry.clone());
-            if is_meant(&entry) {
+            if is_match(&entry) {
                 return entry;
             }
         }
     }
 
-    /// The settings it was warned of.
+    /// Returns the flags that the server logged warnings about.
     fn warned_of(&self) -> Vec<&str> {
         let warnings = self.log.iter().filter(|entry| entry["level"] == "warn");
         let named = warnings.filter_map(|entry| entry["flag"].as_str());
@@ -114,13 +114,13 @@ impl Server {
 
 impl Drop for Server {
     fn drop(&mut self) {
-        // An error when it has ended before.
+        // Fails if the server has already exited.
         let _ = self.child.kill();
         let _ = self.child.wait();
     }
 }
 
-/// The only member that a server knows: its name, and its client URLs.
+/// Returns the name and client URLs of the server's only member.
 async fn member(endpoint: &str) -> (String, Vec<String>) {
     let endpoint = Endpoint::from_shared(endpoint.to_owned()).unwrap();
     let mut client = Client::over(endpoint.connect().await.unwrap());
@@ -130,9 +130,9 @@ async fn member(endpoint: &str) -> (String, Vec<String>) {
     (members[0].name.clone(), members[0].client_ur_ls.clone())
 }
 
-// The client ends its connection while the test waits for the server.
+// A worker thread must close the client connection while the test blocks on the server's exit.
 #[tokio::test(flavor = "multi_thread", worker_threads = 1)]
-async fn flags_and_variables_are_etcds_and_the_log_too() {
+async fn flags_variables_and_log_format_match_etcd() {
     let directory = TempDir::new().unwrap();
     let (clients, http, peers) = (free_port(), free_port(), free_port());
     let url = |port| format!("http://localhost:{port}");
@@ -162,14 +162,14 @@ async fn flags_and_variables_are_etcds_and_the_log_too() {
         ])
         .stdout(Stdio::null());
     let mut server = Server::start(command);
-    let moot = [
+    let ignored = [
         "ETCD_SNAPSHOT_COUNT",
         "feature-gates LeaseCheckpoint",
         "max-snapshots",
         "pre-vote",
         "discovery-dial-timeout",
     ];
-    assert_eq!(server.warned_of(), moot);
+    assert_eq!(server.warned_of(), ignored);
     let etcds = "--max-snapshots is deprecated in 3.6 and will be decommissioned in 3.8";
     assert!(server.log.iter().any(|entry| {
         let reason = entry["reason"].as_str();
@@ -189,13 +189,13 @@ async fn flags_and_variables_are_etcds_and_the_log_too() {
     let slow = server.until(|entry| entry["msg"] == "request stats");
     assert_eq!(slow["response type"], "/etcdserverpb.Cluster/MemberList");
     assert_eq!(slow["code"], "OK");
-    // Plain HTTP went where it was told to.
+    // Plain HTTP is served only on `--listen-client-http-urls`.
     for (port, has_http) in [(http, true), (clients, false)] {
-        let answer = support::client::get(port, "/health").await;
-        assert_eq!(answer.contains(r#""health":"true""#), has_http, "{answer}");
-        // And every page may read it, as etcd's own default has it.
-        let is_open = answer.contains("access-control-allow-origin: *");
-        assert_eq!(is_open, has_http, "{answer}");
+        let response = support::client::get(port, "/health").await;
+        assert_eq!(response.contains(r#""health":"true""#), has_http, "{response}");
+        // CORS allows all origins, which is etcd's default.
+        let is_open = response.contains("access-control-allow-origin: *");
+        assert_eq!(is_open, has_http, "{response}");
     }
     assert_eq!(server.stop(), Some(0));
     assert!(directory.path().join("a.etcd").is_dir());
@@ -204,9 +204,9 @@ async fn flags_and_variables_are_etcds_and_the_log_too() {
     assert!(file.contains(READY));
 }
 
-// The client ends its connection while the test waits for the server.
+// A worker thread must close the client connection while the test blocks on the server's exit.
 #[tokio::test(flavor = "multi_thread", worker_threads = 1)]
-async fn a_config_file_is_etcds_and_replaces_all_else() {
+async fn etcd_config_file_overrides_flags_and_variables() {
     let directory = TempDir::new().unwrap();
     let (clients, peers) = (free_port(), free_port());
     let file = format!(
@@ -231,7 +231,7 @@ async fn a_config_file_is_etcds_and_replaces_all_else() {
         .env("ETCD_NAME", "variable")
         .env("KVTOOL_STORE", "local");
     let server = Server::start(command);
-    // The store that was chosen has no members.
+    // The local backend has no members, so it ignores peer URLs.
     assert_eq!(server.warned_of(), ["snapshot-count", "listen-peer-urls"]);
     assert!(
         server
@@ -245,22 +245,22 @@ async fn a_config_file_is_etcds_and_replaces_all_else() {
     assert!(directory.path().join("file.etcd/FORMAT").exists());
 }
 
-/// Where it is a setting it is named, and any other is nobody's business.
+/// A non-UTF-8 variable is an error if it is a setting, and is ignored otherwise.
 #[test]
-fn a_variable_need_not_be_text() {
+fn non_utf8_variable_is_an_error_only_for_settings() {
     let directory = TempDir::new().unwrap();
-    for (variable, said) in [("OTHER", "none.yaml"), ("ETCD_NAME", "ETCD_NAME is not")] {
+    for (variable, expected) in [("OTHER", "none.yaml"), ("ETCD_NAME", "ETCD_NAME is not")] {
         let mut command = etcd(directory.path());
         command.env(variable, OsStr::from_bytes(b"\xff"));
         let output = command.arg("--config-file=none.yaml").output().unwrap();
         let text = String::from_utf8(output.stderr).unwrap();
         assert_eq!(output.status.code(), Some(1), "{text}");
-        assert!(text.contains(said), "{text}");
+        assert!(text.contains(expected), "{text}");
     }
 }
 
 #[test]
-fn what_etcd_refuses_is_refused_with_its_exit_code() {
+fn invalid_arguments_get_etcd_exit_codes() {
     let cases: [(&[&str], &str, i32); 19] = [
         (&["--version"], "etcd Version: 3.7.1\nGit SHA: ", 0),
         (&["--help"], "--data-dir", 0),
@@ -320,7 +320,7 @@ fn what_etcd_refuses_is_refused_with_its_exit_code() {
     if real.is_none() {
         skip("what_etcd_refuses", "no etcd 3.7 to compare with");
     }
-    for (args, said, code) in cases {
+    for (args, expected, code) in cases {
         let run = |mut command: Command| {
             match args {
                 [] => command.env("ETCD_MAX_WALS", "x"),
@@ -333,12 +333,12 @@ fn what_etcd_refuses_is_refused_with_its_exit_code() {
         };
         let (found, text) = run(etcd(directory.path()));
         assert_eq!(found, Some(code), "{args:?}: {text}");
-        assert!(text.contains(said), "{args:?}: {text}");
+        assert!(text.contains(expected), "{args:?}: {text}");
         if let Some(real) = &real {
             let (found, text) = run(bare(&real.path, directory.path()));
             assert_eq!(found, Some(code), "etcd {args:?}: {text}");
-            // Elsewhere its log says it.
-            assert!(code != 2 || text.contains(said), "etcd {args:?}: {text}");
+            // For other exit codes, etcd reports the error in its log instead.
+            assert!(code != 2 || text.contains(expected), "etcd {args:?}: {text}");
         }
     }
 }

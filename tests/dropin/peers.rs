@@ -1,4 +1,4 @@
-//! Certificates of members, as etcd's are set, and what the log says of those who are not let in.
+//! Tests etcd's peer certificate flags and the log entries for rejected peers.
 
 use super::{Server, etcd};
 use crate::support::authority::Authority;
@@ -7,7 +7,7 @@ use std::path::Path;
 use std::process::Command;
 use tempfile::TempDir;
 
-/// A member with a certificate of this common name.
+/// Returns the command for a member that uses the peer certificate in `directory`.
 fn member(directory: &Path, name: &str, cluster: &str, url: &str) -> Command {
     let mut command = etcd(directory);
     let clients = format!("http://localhost:{}", free_port());
@@ -25,7 +25,7 @@ fn member(directory: &Path, name: &str, cluster: &str, url: &str) -> Command {
 }
 
 #[test]
-fn whose_common_name_is_not_let_in_is_told_so() {
+fn peer_with_disallowed_common_name_is_rejected_and_logged() {
     let authority = Authority::new();
     let directories = [(); 3].map(|()| TempDir::new().unwrap());
     let urls = [(); 3].map(|()| format!("https://localhost:{}", free_port()));
@@ -33,12 +33,12 @@ fn whose_common_name_is_not_let_in_is_told_so() {
     let cluster = names.iter().zip(&urls);
     let cluster = Vec::from_iter(cluster.map(|(name, url)| format!("{name}={url}"))).join(",");
     let mut servers = Vec::new();
-    for place in 0..3 {
-        let directory = directories[place].path();
-        let common_name = if place < 2 { "good" } else { "bad" };
-        let certificate = authority.issue_to(common_name, &["localhost"], place as u64 + 1);
+    for index in 0..3 {
+        let directory = directories[index].path();
+        let common_name = if index < 2 { "good" } else { "bad" };
+        let certificate = authority.issue_to(common_name, &["localhost"], index as u64 + 1);
         authority.write_files(directory, certificate);
-        let mut command = member(directory, names[place], &cluster, &urls[place]);
+        let mut command = member(directory, names[index], &cluster, &urls[index]);
         command
             .args([
                 "--peer-trusted-ca-file=authority.pem",
@@ -63,7 +63,7 @@ fn whose_common_name_is_not_let_in_is_told_so() {
 }
 
 #[test]
-fn a_peer_port_needs_no_authority() {
+fn peer_tls_without_a_ca_starts_with_a_warning() {
     let directory = TempDir::new().unwrap();
     let authority = Authority::new();
     authority.issue_files(directory.path());

@@ -1,4 +1,4 @@
-//! The directory of an etcd, served by kvtool in its place.
+//! Tests kvtool taking over an etcd data directory.
 
 use super::{PATIENCE, Server, bare, etcd};
 use crate::support::client::Client;
@@ -12,7 +12,7 @@ use std::path::Path;
 use std::process::Command;
 use tempfile::TempDir;
 
-/// What an etcd was started with, and goes on to be.
+/// The directory and URLs of a node, which etcd and kvtool both use.
 struct Node {
     directory: TempDir,
     clients: String,
@@ -36,7 +36,7 @@ impl Node {
     fn with_flags(&self, mut command: Command) -> Command {
         command
             .args(["--name=a", "--data-dir=data", "--logger=zap"])
-            // Until it is stopped, its database has nothing of what is in its log.
+            // Keep writes in the WAL only, and out of the database, until etcd is stopped.
             .arg("--backend-batch-interval=10m")
             .args(["--listen-client-urls", &self.clients])
             .args(["--advertise-client-urls", &self.clients])
@@ -48,7 +48,7 @@ impl Node {
 
     fn theirs(&self, program: &Path) -> Server {
         let mut server = Server::start(self.with_flags(bare(program, self.path())));
-        // Only then does it heed signals.
+        // etcd handles signals only from this point on.
         server.until_it_says("successfully notified init daemon");
         server
     }
@@ -61,7 +61,8 @@ impl Node {
         refusal(self.with_flags(etcd(self.path())))
     }
 
-    /// Has a new directory made out of their database: whether it was, and what was said.
+    /// Restores etcd's database into a new directory. Returns whether that succeeded, and the
+    /// output.
     fn restore(&self) -> (bool, String) {
         let directory = TempDir::new().unwrap();
         let output = bare(Path::new(env!("CARGO_BIN_EXE_kvtool")), self.path())
@@ -78,7 +79,7 @@ impl Node {
         Client::connect(&self.clients).await.unwrap()
     }
 
-    /// Puts a key; its revision.
+    /// Puts a key and returns the revision.
     async fn put(&self, key: &'static str, lease: i64) -> i64 {
         let put = PutRequest {
             key: key.into(),
@@ -86,11 +87,11 @@ impl Node {
             lease,
             ..PutRequest::default()
         };
-        let answer = self.client().await.kv.put(put).await.unwrap();
-        answer.into_inner().header.unwrap().revision
+        let response = self.client().await.kv.put(put).await.unwrap();
+        response.into_inner().header.unwrap().revision
     }
 
-    /// Everything, at a revision if it is not 0.
+    /// Returns all keys at `revision`, or at the current revision if it is 0.
     async fn all(&self, revision: i64) -> RangeResponse {
         let all = RangeRequest {
             key: "\0".into(),
@@ -98,15 +99,15 @@ impl Node {
             revision,
             ..RangeRequest::default()
         };
-        let answer = self.client().await.kv.range(all).await.unwrap();
-        let mut answer = answer.into_inner();
-        // Terms are each server's own.
-        answer.header.as_mut().unwrap().raft_term = 0;
-        answer
+        let response = self.client().await.kv.range(all).await.unwrap();
+        let mut response = response.into_inner();
+        // Terms differ between servers.
+        response.header.as_mut().unwrap().raft_term = 0;
+        response
     }
 }
 
-/// The error with which ours ends at once.
+/// Runs a kvtool that must fail at startup, and returns its error.
 fn refusal(mut command: Command) -> String {
     let output = command.output().unwrap();
     assert_eq!(output.status.code(), Some(1));
@@ -117,7 +118,7 @@ fn refusal(mut command: Command) -> String {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn an_etcd_with_others_is_not_taken_over_unless_they_are_lost() {
+async fn multi_member_etcd_is_taken_over_only_with_force_new_cluster() {
     let Some(program) = Etcd::find().filter(|etcd| etcd.version >= (3, 6)) else {
         return skip("a member's directory", "no etcd of version 3.6");
     };
@@ -133,7 +134,7 @@ async fn an_etcd_with_others_is_not_taken_over_unless_they_are_lost() {
     let refusal = node.refusal();
     assert!(refusal.contains("it is one of 2 members"), "{refusal}");
     assert!(refusal.contains("the highest revision"), "{refusal}");
-    // Other flags are as before, and this one is not needed again.
+    // The other flags stay unchanged, and `--force-new-cluster` is needed only once.
     let others = format!("a={},b=http://localhost:1", node.peers);
     for forced in [&["--force-new-cluster"][..], &[]] {
         let mut command = node.with_flags(etcd(node.path()));
@@ -144,9 +145,10 @@ async fn an_etcd_with_others_is_not_taken_over_unless_they_are_lost() {
     }
 }
 
-/// Its flags name one that it has joined and that has left since, and systemd waits until it is ready.
+/// The flags name a member that has since left the cluster, and systemd waits for the readiness
+/// notification.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn an_etcd_that_others_have_left_is_taken_over_in_its_unit() {
+async fn last_remaining_etcd_member_is_taken_over_under_systemd() {
     let Some(program) = Etcd::find().filter(|etcd| etcd.version >= (3, 6)) else {
         return skip("a unit's directory", "no etcd of version 3.6");
     };
@@ -157,7 +159,7 @@ async fn an_etcd_that_others_have_left_is_taken_over_in_its_unit() {
     let socket = node.path().join("notify");
     let systemd = UnixDatagram::bind(&socket).unwrap();
     systemd.set_read_timeout(Some(PATIENCE)).unwrap();
-    let told = || {
+    let next_notification = || {
         let mut bytes = [0; 64];
         let length = systemd.recv(&mut bytes).unwrap();
         String::from_utf8(bytes[..length].to_vec()).unwrap()
@@ -172,9 +174,9 @@ async fn an_etcd_that_others_have_left_is_taken_over_in_its_unit() {
         ));
     let ours = Server::start(command);
     assert_eq!(node.all(0).await.kvs[0].mod_revision, revision);
-    let first = told();
+    let first = next_notification();
     assert!(first.starts_with("EXTEND_TIMEOUT_USEC="), "{first}");
-    while told() != "READY=1" {}
+    while next_notification() != "READY=1" {}
     assert_eq!(ours.stop(), Some(0));
 }
 
@@ -192,20 +194,20 @@ async fn an_etcd_that_was_stopped_is_taken_over() {
     node.put("a", 0).await;
     let (then, now) = (node.all(second).await, node.all(0).await);
     assert!(node.refusal().contains("it is running"));
-    let (restored, said) = node.restore();
-    assert!(!restored && said.contains("it is running"), "{said}");
-    // Killed, its last writes may be in its log alone.
+    let (restored, output) = node.restore();
+    assert!(!restored && output.contains("it is running"), "{output}");
+    // After a kill, the last writes may be only in etcd's WAL.
     drop(theirs);
     let refusal = node.refusal();
     assert!(refusal.contains("stop it with SIGTERM"), "{refusal}");
-    let (restored, said) = node.restore();
-    assert!(!restored && said.contains("stop it with SIGTERM"), "{said}");
+    let (restored, output) = node.restore();
+    assert!(!restored && output.contains("stop it with SIGTERM"), "{output}");
     node.theirs(&program.path).stop();
-    let (restored, said) = node.restore();
-    assert!(restored && said.contains("restored 2 keys"), "{said}");
+    let (restored, output) = node.restore();
+    assert!(restored && output.contains("restored 2 keys"), "{output}");
 
     let ours = node.ours();
-    // Keys and history, and who the member and the cluster are.
+    // Keys, history, member id and cluster id are preserved.
     assert_eq!(node.all(0).await, now);
     assert_eq!(node.all(second).await.kvs, then.kvs);
     let left = LeaseTimeToLiveRequest { id: 7, keys: true };
@@ -216,16 +218,16 @@ async fn an_etcd_that_was_stopped_is_taken_over() {
     let ours = node.ours();
     assert_eq!(node.all(0).await.count, 3);
     assert_eq!(ours.stop(), Some(0));
-    // Their database has nothing of that.
-    let (restored, said) = node.restore();
-    assert!(!restored && said.contains("was taken over"), "{said}");
+    // etcd's database lacks the writes since the takeover.
+    let (restored, output) = node.restore();
+    assert!(!restored && output.contains("was taken over"), "{output}");
 
-    // The way back, to what was.
+    // Rolling back to etcd returns to the state before the takeover.
     let theirs = node.theirs(&program.path);
     assert_eq!(node.all(0).await, now);
     node.put("d", 0).await;
     let now = node.all(0).await;
-    // What ours has is older from then on, whether that is in their log alone or in their database.
+    // kvtool's data is now stale, whether etcd's new writes are in its WAL or in its database.
     drop(theirs);
     let refusal = node.refusal();
     assert!(refusal.contains("has run since"), "{refusal}");
@@ -235,7 +237,7 @@ async fn an_etcd_that_was_stopped_is_taken_over() {
     let refusal = node.refusal();
     assert!(refusal.contains("has run since"), "{refusal}");
     fs::rename(data.join("wal"), data.join("member/wal")).unwrap();
-    // And what was cut off begins anew.
+    // An interrupted takeover starts again from the beginning.
     fs::rename(data.join("kvtool"), data.join("kvtool.new")).unwrap();
     let ours = node.ours();
     assert_eq!(node.all(0).await, now);
@@ -244,7 +246,7 @@ async fn an_etcd_that_was_stopped_is_taken_over() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn what_is_restored_beside_an_etcd_is_served_in_its_place() {
+async fn snapshot_restored_into_an_etcd_directory_is_served() {
     let node = Node::new();
     let kvtool = |args: &[&str]| {
         let mut command = bare(Path::new(env!("CARGO_BIN_EXE_kvtool")), node.path());
@@ -257,7 +259,7 @@ async fn what_is_restored_beside_an_etcd_is_served_in_its_place() {
     let mut clusters = vec![cluster().await];
     kvtool(&["save", "backup.db", "--endpoints", &node.clients]);
     assert_eq!(ours.stop(), Some(0));
-    // As an etcd that was stopped leaves its directory.
+    // Recreate the directory layout of a stopped etcd.
     let data = node.path().join("data");
     fs::remove_dir_all(&data).unwrap();
     for part in ["member/snap", "member/wal"] {
@@ -265,12 +267,12 @@ async fn what_is_restored_beside_an_etcd_is_served_in_its_place() {
     }
     let database = "data/member/snap/db";
     fs::copy(node.path().join("backup.db"), node.path().join(database)).unwrap();
-    // The directories of other members are made out of the same database.
+    // Other members' directories are restored from the same database.
     for directory in ["data/kvtool", "other"] {
-        let home = ["--data-dir", directory];
-        kvtool(&[&["restore", database, "--skip-hash-check"], &home[..]].concat());
+        let backend = ["--data-dir", directory];
+        kvtool(&[&["restore", database, "--skip-hash-check"], &backend[..]].concat());
     }
-    // Each alone, whomever its flags name: they are as before.
+    // Each starts as a single-member cluster, although the unchanged flags name other members.
     let others = format!("gone=http://localhost:1,a={}", node.peers);
     for (directory, state) in [("data", "new"), ("other", "existing")] {
         let mut command = node.with_flags(etcd(node.path()));
@@ -279,7 +281,8 @@ async fn what_is_restored_beside_an_etcd_is_served_in_its_place() {
             .args(["--initial-cluster-state", state]);
         let ours = Server::start(command);
         assert_eq!(node.all(0).await.kvs[0].mod_revision, revision);
-        // Else members of the one before would take it for one of theirs.
+        // The cluster id must be new, or members of the old cluster would accept this one as a
+        // peer.
         let cluster = cluster().await;
         assert!(!clusters.contains(&cluster), "{cluster:x}");
         clusters.push(cluster);
@@ -288,7 +291,7 @@ async fn what_is_restored_beside_an_etcd_is_served_in_its_place() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn an_etcd_whose_log_is_elsewhere_is_taken_over() {
+async fn etcd_with_a_separate_wal_dir_is_taken_over() {
     let Some(program) = Etcd::find().filter(|etcd| etcd.version >= (3, 6)) else {
         return skip("a log elsewhere", "no etcd of version 3.6");
     };
@@ -307,12 +310,13 @@ async fn an_etcd_whose_log_is_elsewhere_is_taken_over() {
     assert_eq!(ours.stop(), Some(0));
 }
 
-/// RKE2 has its config file there, and Bitnami's image what a new member is to be told.
+/// RKE2 keeps its config file in the data directory, and Bitnami's image keeps a new member's
+/// settings there.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_new_member_may_find_other_files_in_its_directory() {
+async fn new_member_tolerates_other_files_in_its_directory() {
     let node = Node::new();
     let data = node.path().join("data");
-    // But not what is left of an etcd.
+    // The remains of an etcd directory are not tolerated.
     fs::create_dir_all(data.join("member")).unwrap();
     let refusal = node.refusal();
     assert!(refusal.contains("no kvtool data"), "{refusal}");
@@ -325,9 +329,9 @@ async fn a_new_member_may_find_other_files_in_its_directory() {
     assert_eq!(ours.stop(), Some(0));
 }
 
-/// Nobody is served an empty keyspace in the place of the one that is in his directory.
+/// kvtool must not serve an empty keyspace while the data directory holds etcd's data.
 #[test]
-fn an_etcd_is_brought_to_foundationdb_before_it_is_served_there() {
+fn etcd_data_must_be_restored_to_fdb_before_serving() {
     let Some(cluster) = Cluster::get("an etcd's directory and FoundationDB") else {
         return;
     };
@@ -348,7 +352,7 @@ fn an_etcd_is_brought_to_foundationdb_before_it_is_served_there() {
     assert!(refusal.contains(advice), "{refusal}");
     fs::rename(&data, &elsewhere).unwrap();
     assert_eq!(Server::start(ours()).stop(), Some(0));
-    // Once the keyspace is there, the directory may stay.
+    // Once the instance exists, etcd's directory may stay.
     fs::rename(&elsewhere, &data).unwrap();
     assert_eq!(Server::start(ours()).stop(), Some(0));
 }

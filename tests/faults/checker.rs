@@ -1,4 +1,4 @@
-//! The check of a drill finds what it is there to find.
+//! Tests that the checks used by fault drills accept valid histories and reject invalid ones.
 
 use crate::support::follower::Follower;
 use crate::support::history::{Outcome, Recorded, Request, Response};
@@ -21,24 +21,24 @@ fn end() -> Request {
     Request::Revoke(LeaseRevokeRequest { id: LEASE })
 }
 
-/// What a keyspace does that is asked these things one after the other.
+/// Returns the events of applying `requests` in order.
 fn history(requests: &[Request]) -> Vec<Event> {
     let mut model = Model::default();
     let events = requests.iter().flat_map(|one| model.execute(one).1);
     events.collect()
 }
 
-/// One request after the other, each answered at its revision; what is due, at its time.
+/// Returns a sequential history of `requests`, with revocations recorded as lease expiries.
 fn recorded(requests: &[Request]) -> Vec<Recorded> {
     let mut model = Model::default();
     let mut now = Instant::now();
     let record = |request: &Request| {
-        let answer = model.execute(request).0;
+        let response = model.execute(request).0;
         let (called, returned) = (now, now + Duration::from_millis(1));
         now += Duration::from_millis(2);
-        let outcome = match answer {
+        let outcome = match response {
             Response::Revoke => Outcome::Due,
-            answer => Outcome::Answered(answer),
+            response => Outcome::Answered(response),
         };
         Recorded {
             request: request.clone(),
@@ -56,7 +56,7 @@ fn check(events: &[Event], revision: i64, recorded: &[Recorded]) -> Result<usize
 }
 
 #[test]
-fn accepts_a_lease_that_ends_once() {
+fn accepts_a_lease_that_expires_once() {
     let requests = [
         put("a", LEASE),
         put("b", LEASE),
@@ -64,50 +64,50 @@ fn accepts_a_lease_that_ends_once() {
         end(),
         put("a", 0),
     ];
-    let asked = recorded(&requests);
-    assert_eq!(check(&history(&requests), 6, &asked), Ok(1));
+    let history_records = recorded(&requests);
+    assert_eq!(check(&history(&requests), 6, &history_records), Ok(1));
 }
 
 #[test]
-fn finds_a_lease_that_ends_twice() {
+fn finds_a_lease_that_expires_twice() {
     let twice = [put("a", LEASE), end(), put("a", LEASE), end()];
-    let asked = recorded(&twice[..3]);
-    let error = check(&history(&twice), 5, &asked).unwrap_err();
-    assert!(error.contains("its lease had ended before"), "{error}");
+    let history_records = recorded(&twice[..3]);
+    let error = check(&history(&twice), 5, &history_records).unwrap_err();
+    assert!(error.contains("a lease that had already ended"), "{error}");
 }
 
 #[test]
-fn finds_a_lease_that_ends_early() {
+fn finds_a_lease_that_expires_early() {
     let requests = [put("a", LEASE), end(), put("b", 0)];
-    let mut asked = recorded(&requests);
-    asked[1].called = asked[2].returned + Duration::from_millis(1);
-    let error = check(&history(&requests), 4, &asked).unwrap_err();
-    assert!(error.contains("nobody made revision 3"), "{error}");
+    let mut history_records = recorded(&requests);
+    history_records[1].called = history_records[2].returned + Duration::from_millis(1);
+    let error = check(&history(&requests), 4, &history_records).unwrap_err();
+    assert!(error.contains("no request created revision 3"), "{error}");
 }
 
 #[test]
-fn finds_a_lease_that_ends_in_pieces() {
+fn finds_a_lease_expiry_split_across_revisions() {
     let whole = [put("a", LEASE), put("b", LEASE), end()];
-    let asked = recorded(&whole);
+    let history_records = recorded(&whole);
     let mut events = history(&whole);
     if let Some(kv) = events.last_mut().and_then(|event| event.kv.as_mut()) {
         kv.mod_revision += 1;
     }
-    let error = check(&events, 5, &asked).unwrap_err();
-    assert!(error.contains("nobody made revision 4"), "{error}");
+    let error = check(&events, 5, &history_records).unwrap_err();
+    assert!(error.contains("no request created revision 4"), "{error}");
 }
 
 #[test]
-fn finds_a_lease_that_does_not_end() {
+fn finds_a_lease_that_never_expires() {
     let requests = [put("a", LEASE), end()];
-    let asked = recorded(&requests);
-    let error = check(&history(&requests[..1]), 2, &asked).unwrap_err();
+    let history_records = recorded(&requests);
+    let error = check(&history(&requests[..1]), 2, &history_records).unwrap_err();
     assert!(error.contains("is over"), "{error}");
 }
 
-/// A serializable read may be of the past, but must be of one that was.
+/// A serializable read may be stale, but must match the state at its revision.
 #[test]
-fn serializable_reads_are_right_about_the_past() {
+fn serializable_reads_must_match_their_revision() {
     let range = |serializable| {
         Request::Range(RangeRequest {
             key: "a".into(),
@@ -117,7 +117,7 @@ fn serializable_reads_are_right_about_the_past() {
     };
     let writes = [put("a", 0), put("b", 0)];
     let events = history(&writes);
-    // Answered at revision 1, where there is no `a`.
+    // The response is at revision 1, where `a` does not exist.
     let mut lagging = recorded(&[put("a", 0), put("b", 0), range(true)]);
     lagging[2].outcome = Outcome::Answered(Model::default().execute(&range(true)).0);
     assert!(check(&events, 3, &lagging).is_ok());
@@ -125,10 +125,10 @@ fn serializable_reads_are_right_about_the_past() {
     back[2].request = range(false);
     let error = check(&events, 3, &back).unwrap_err();
     assert!(error.contains("3 was known before"), "{error}");
-    let Outcome::Answered(Response::Range(answer)) = &mut lagging[2].outcome else {
+    let Outcome::Answered(Response::Range(response)) = &mut lagging[2].outcome else {
         unreachable!()
     };
-    answer.header = Some(ResponseHeader {
+    response.header = Some(ResponseHeader {
         revision: 2,
         ..ResponseHeader::default()
     });
@@ -137,10 +137,10 @@ fn serializable_reads_are_right_about_the_past() {
 }
 
 #[test]
-fn finds_what_a_watcher_missed_or_saw_twice() {
+fn finds_missing_duplicate_and_reordered_watch_events() {
     let events = history(&[put("a", 0), put("b", 0), put("a", 0)]);
     let seeing = |seen: &[&Event]| {
-        let mut follower = Follower::new("\0", "\0");
+        let mut watcher = Follower::new("\0", "\0");
         let messages = seen.iter().map(|event| WatchResponse {
             header: Some(ResponseHeader {
                 revision: 4,
@@ -151,8 +151,8 @@ fn finds_what_a_watcher_missed_or_saw_twice() {
         });
         let took = Vec::from_iter(messages)
             .into_iter()
-            .try_for_each(|message| follower.take(message));
-        took.and_then(|()| follower.check(&events, 4))
+            .try_for_each(|message| watcher.take(message));
+        took.and_then(|()| watcher.check(&events, 4))
     };
     let [first, second, third] = &events[..] else {
         unreachable!()

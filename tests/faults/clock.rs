@@ -1,10 +1,10 @@
-//! A wall clock that a test turns, for one server. Its monotonic clock runs on.
+//! A wall clock for one server that a test can shift. The monotonic clock is not affected.
 
 use crate::support;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-/// Where Debian has the library of the package `faketime`.
+/// Paths of the library in Debian's `faketime` package.
 const LIBRARIES: [&str; 3] = [
     "/usr/lib/x86_64-linux-gnu/faketime/libfaketimeMT.so.1",
     "/usr/lib/aarch64-linux-gnu/faketime/libfaketimeMT.so.1",
@@ -18,7 +18,8 @@ pub struct Clock {
 }
 
 impl Clock {
-    /// A clock that is right; `None`, with a printed line, where there is no `faketime`.
+    /// Creates a clock with no offset. Prints a `SKIP` line and returns `None` if `faketime` is not
+    /// installed.
     pub fn new(test: &str) -> Option<Self> {
         let library = LIBRARIES.iter().map(Path::new).find(|path| path.exists());
         let Some(library) = library else {
@@ -33,7 +34,7 @@ impl Clock {
         Some(clock)
     }
 
-    /// Gives the clock to a server that is about to start.
+    /// Makes a server command use this clock.
     pub fn give_to(&self, command: &mut Command) {
         command
             .env("LD_PRELOAD", &self.library)
@@ -43,11 +44,11 @@ impl Clock {
             .env("FAKETIME_DONT_FAKE_MONOTONIC", "1");
     }
 
-    /// Lets it show a time that is so much later than the right one, from now on.
+    /// Sets the clock's offset from real time.
     pub fn turn(&self, seconds: i64) {
-        // The server reads the file at any moment: it must never be half written.
+        // The server may read the file at any time, so replace it atomically.
         let new = self.directory.path().join("new");
-        std::fs::write(&new, format!("{seconds:+}s\n")).expect("room for a file");
+        std::fs::write(&new, format!("{seconds:+}s\n")).expect("writes the file");
         std::fs::rename(new, self.file()).expect("the file can be replaced");
     }
 

@@ -1,9 +1,9 @@
-//! Faults of the FoundationDB home under load: whatever happens to the cluster, the network, a
-//! server or its clock, nothing acknowledged is lost, nothing is done twice, no watcher misses
-//! anything, and service resumes by itself.
+//! Fault injection for the FoundationDB backend under load. Whatever happens to the cluster, the
+//! network, a server or its clock, no acknowledged write is lost or applied twice, no watcher
+//! misses an event, and service resumes without intervention.
 //!
 //! - `KVTOOL_FAULT_SECONDS`: how long each kind of fault is injected.
-//! - `KVTOOL_FAULT_SEED`: the choices; not the timing, which no seed can repeat.
+//! - `KVTOOL_FAULT_SEED`: the random seed. It reproduces the choices but not their timing.
 
 mod checker;
 mod clock;
@@ -15,23 +15,24 @@ use kvtool::pb::etcdserverpb::{LeaseGrantRequest, LeaseTimeToLiveRequest};
 use site::{SERVERS, Site, says_it_leads};
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
-/// How long a cluster is paused, in turn: shorter and longer than a request may take.
+/// Alternating cluster pauses: one shorter and one longer than the request timeout.
 const PAUSES: [Duration; 2] = [Duration::from_secs(2), Duration::from_secs(8)];
 
-/// How long a link is cut, in turn.
+/// Alternating durations of a network partition.
 const CUTS: [Duration; 2] = [Duration::from_secs(3), Duration::from_secs(9)];
 
-/// How long a server is frozen in short and in long drills: longer than it leads without a beat.
+/// How long a server is frozen in short and long drills. Both exceed the time that leadership lasts
+/// without a heartbeat.
 const FROZEN: Duration = Duration::from_secs(6);
 const LONG_FROZEN: Duration = Duration::from_secs(60);
 
-/// How soon another server leads in place of one that is frozen.
+/// Time allowed for another server to replace a frozen leader.
 const SUCCESSION: Duration = Duration::from_secs(8);
 
-/// Seconds by which a clock is turned, in turn.
+/// Clock offsets in seconds, applied in rotation.
 const TURNS: [i64; 5] = [4, -4, 12, -12, 0];
 
-/// Pause before a server is asked again who leads.
+/// Pause between polls.
 const ASK_AGAIN: Duration = Duration::from_millis(100);
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -43,7 +44,7 @@ async fn the_cluster_is_paused() {
     let mut pauses = PAUSES.iter().cycle();
     while drill.goes_on().await {
         drill.site.cluster.signal("STOP");
-        tokio::time::sleep(*pauses.next().expect("they never end")).await;
+        tokio::time::sleep(*pauses.next().expect("a cycle never ends")).await;
         drill.site.cluster.signal("CONT");
         drill.resume().await;
     }
@@ -58,7 +59,7 @@ async fn the_cluster_is_killed_and_comes_back() {
     };
     while drill.goes_on().await {
         if drill.random.one_in(3) {
-            // More is under way when it is killed, and it is away for longer.
+            // Pausing first leaves more requests in flight at the kill, and lengthens the outage.
             drill.site.cluster.signal("STOP");
             tokio::time::sleep(PAUSES[0]).await;
         }
@@ -79,7 +80,7 @@ async fn the_network_is_cut() {
     };
     let mut cuts = CUTS.iter().cycle();
     while drill.goes_on().await {
-        // One server, the other, or both.
+        // Partition either server, or both.
         let victims = [&[0][..], &[1], &[0, 1]];
         let victims = drill.random.pick(&victims);
         let cut = |drill: &Drill<Site>, is_cut| {
@@ -89,7 +90,7 @@ async fn the_network_is_cut() {
                 .for_each(|victim| network.cut(*victim, is_cut));
         };
         cut(&drill, true);
-        tokio::time::sleep(*cuts.next().expect("they never end")).await;
+        tokio::time::sleep(*cuts.next().expect("a cycle never ends")).await;
         cut(&drill, false);
         drill.resume().await;
     }
@@ -132,8 +133,8 @@ async fn a_server_is_frozen_and_thawed() {
     drill.end().await;
 }
 
-/// The server that leads: one, as soon as nobody is frozen.
-async fn leader(drill: &Drill<Site>, patience: Duration) -> usize {
+/// Waits until exactly one server reports that it is the leader, and returns it.
+async fn leader(drill: &Drill<Site>, timeout: Duration) -> usize {
     let lead = async {
         loop {
             let mut leaders = Vec::new();
@@ -148,7 +149,7 @@ async fn leader(drill: &Drill<Site>, patience: Duration) -> usize {
             tokio::time::sleep(ASK_AGAIN).await;
         }
     };
-    let led = tokio::time::timeout(patience, lead).await;
+    let led = tokio::time::timeout(timeout, lead).await;
     led.expect("one server leads")
 }
 
@@ -163,17 +164,18 @@ async fn clocks_jump() {
     let Some(mut drill) = Drill::begin(TEST, site).await else {
         return;
     };
-    let mut turns = TURNS.iter().cycle();
+    let mut offsets = TURNS.iter().cycle();
     while drill.goes_on().await {
         let victim = drill.random.below(SERVERS as u64) as usize;
-        let seconds = *turns.next().expect("they never end");
+        let seconds = *offsets.next().expect("a cycle never ends");
         drill.site.clocks[victim].turn(seconds);
         drill.resume().await;
     }
     drill.end().await;
 }
 
-/// A lease ends when its time is over, and not when clocks are turned. That they were, the logs show.
+/// Asserts that a lease expires after its TTL and not when the clocks jump. The log timestamps
+/// prove that they did jump.
 async fn assert_clocks_turn(site: &Site) {
     const TTL: i64 = 2;
     const TURN: i64 = 3000;
@@ -184,9 +186,9 @@ async fn assert_clocks_turn(site: &Site) {
     site.clocks.iter().for_each(|clock| clock.turn(TURN));
     let mut minutes = vec![minute_in(TURN)];
     loop {
-        let question = LeaseTimeToLiveRequest { id, keys: false };
-        let answer = client.lease.lease_time_to_live(question).await;
-        if answer.expect("answers").into_inner().ttl < 0 {
+        let request = LeaseTimeToLiveRequest { id, keys: false };
+        let response = client.lease.lease_time_to_live(request).await;
+        if response.expect("a response").into_inner().ttl < 0 {
             break;
         }
         tokio::time::sleep(ASK_AGAIN).await;
@@ -199,7 +201,7 @@ async fn assert_clocks_turn(site: &Site) {
     site.clocks.iter().for_each(|clock| clock.turn(0));
 }
 
-/// How a line of a log has the time in so many seconds, to the minute.
+/// Returns the log timestamp, to the minute, of the time `seconds` from now.
 fn minute_in(seconds: i64) -> String {
     let now = SystemTime::now().duration_since(UNIX_EPOCH);
     let then = now.expect("a time after 1970").as_secs() + seconds.unsigned_abs();

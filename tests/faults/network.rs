@@ -1,15 +1,16 @@
-//! A network of its own for the cluster and for each server, with links that can be cut.
+//! Separate network namespaces for the cluster and each server, with links that can be cut.
 //!
-//! Each server has two links: one to the cluster, which a test cuts, and one to its clients, who
-//! stay in the network of the test. A cut link loses packets; nobody is told.
+//! Each server has two links: one to the cluster, which tests cut, and one to the clients in the
+//! test's own namespace. A cut link drops packets silently.
 
 use crate::support::network::Networks;
 use std::net::{IpAddr, Ipv4Addr};
 
-/// The cluster's address. Nobody outside of the test's own networks sees it.
+/// The cluster's address, which is only reachable from the test's namespaces.
 const CLUSTER: Ipv4Addr = Ipv4Addr::new(10, 99, 0, 1);
 
-/// Makes the networks; `$1` begins their names, `$2` the addresses of servers and clients.
+/// Shell code that creates the namespaces. `$1` is the name prefix and `$2` the address prefix of
+/// the client links.
 const MAKE: &str = r#"
     ip netns add "$1-db" && ip -n "$1-db" link set lo up &&
     ip -n "$1-db" address add 10.99.0.1/32 dev lo || return
@@ -29,27 +30,27 @@ const MAKE: &str = r#"
     done
 "#;
 
-/// Networks of one cluster and two servers.
+/// The namespaces of one cluster and two servers.
 pub struct Network(Networks);
 
 impl Network {
-    /// Makes them; `None`, with a printed line, where that is not allowed.
+    /// Creates the namespaces. Prints a `SKIP` line and returns `None` if that is not permitted.
     pub fn new(test: &str) -> Option<Self> {
         Networks::make(test, MAKE, &["db", "0", "1"]).map(Self)
     }
 
-    /// What runs a program in the cluster's network, and the cluster's address there.
+    /// Returns the command prefix for the cluster's namespace, and the cluster's address.
     pub fn cluster(&self) -> (Vec<String>, IpAddr) {
         (self.0.launcher("db"), CLUSTER.into())
     }
 
-    /// What runs a program in a server's network, and where clients find the server.
+    /// Returns the command prefix for a server's namespace, and the server's client address.
     pub fn server(&self, number: usize) -> (Vec<String>, IpAddr) {
         let host = number.to_string();
         (self.0.launcher(&host), self.0.address(number).into())
     }
 
-    /// Cuts the link between a server and the cluster, or joins it again.
+    /// Cuts or restores the link between a server and the cluster.
     pub fn cut(&self, number: usize, is_cut: bool) {
         self.0.cut("db", &format!("server-{number}"), is_cut);
     }

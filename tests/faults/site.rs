@@ -1,4 +1,4 @@
-//! A cluster and two servers over it, which a test may disturb.
+//! A FoundationDB cluster with two kvtool servers, for fault injection.
 
 use super::clock::Clock;
 use super::network::Network;
@@ -10,12 +10,12 @@ use kvtool::pb::etcdserverpb::StatusRequest;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::process::Command;
 
-/// Servers of a site.
+/// Number of kvtool servers.
 pub const SERVERS: usize = 2;
 
 /// A cluster and its servers.
 pub struct Site {
-    // The servers end first.
+    // Declared first so that the servers are dropped before the cluster.
     pub servers: Vec<Server>,
     pub cluster: Cluster,
     pub network: Option<Network>,
@@ -36,12 +36,12 @@ impl drill::Site for Site {
 }
 
 impl Site {
-    /// All of it on loopback.
+    /// Starts everything on loopback.
     pub fn new(test: &str) -> Option<Self> {
         Some(Self::over(Cluster::own(test)?, None, Vec::new()))
     }
 
-    /// The cluster and each server in a network of its own.
+    /// Starts the cluster and each server in separate network namespaces.
     pub fn with_network(test: &str) -> Option<Self> {
         let network = Network::new(test)?;
         let (launcher, address) = network.cluster();
@@ -49,7 +49,7 @@ impl Site {
         Some(Self::over(cluster, Some(network), Vec::new()))
     }
 
-    /// Each server with a clock of its own.
+    /// Starts each server with its own adjustable clock.
     pub fn with_clocks(test: &str) -> Option<Self> {
         let clocks = [Clock::new(test)?, Clock::new(test)?];
         Some(Self::over(Cluster::own(test)?, None, clocks.into()))
@@ -86,7 +86,7 @@ impl Site {
     }
 }
 
-/// Whether a server says that it leads; `None` when it cannot say.
+/// Returns whether a server reports that it is the leader, or `None` if its status is unavailable.
 pub async fn says_it_leads(client: &Client) -> Option<bool> {
     let status = client.clone().maintenance.status(StatusRequest {}).await;
     let status = status.ok()?.into_inner();

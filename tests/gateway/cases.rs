@@ -1,8 +1,9 @@
-//! Requests to every path, good ones and bad ones, in an order in which both servers can follow.
+//! Valid and invalid requests for every path, in an order that keeps both servers in the same
+//! state.
 
 use super::side::Asked;
 
-/// Paths, and bodies for them; lines that are read of an answer without an end.
+/// Paths and request bodies.
 const SCRIPT: &[(&str, &str)] = &[
     ("/kv/put", r#"{"key":"Zm9v","value":"YmFy"}"#),
     (
@@ -33,7 +34,7 @@ const SCRIPT: &[(&str, &str)] = &[
     ("/kv/range", r#"{"key":"Zm9v","revision":2.0}"#),
     ("/kv/range", r#"{"key":"Zm9v","revision":9000}"#),
     ("/kv/range", r#"{"key":"Zm9v","revision":"-1"}"#),
-    // What is wrong with it.
+    // Malformed requests.
     ("/kv/range", ""),
     ("/kv/range", "  "),
     ("/kv/range", "{}"),
@@ -66,7 +67,7 @@ const SCRIPT: &[(&str, &str)] = &[
     ("/kv/range", r#"{"key":"Zm9v","sort_order":"ascend"}"#),
     ("/kv/range", r#"{"key":"Zm9v","sort_order":77}"#),
     ("/kv/range", r#"{"key":"Zm9v","sort_order":1.5}"#),
-    // What is not heeded.
+    // Input that is ignored.
     ("/kv/range", r#"{"key":"Zm9v","bogus":{"a":[1,"}"]}}"#),
     ("/kv/range", r#"{"key":"Zm9v","Key":"YQ=="}"#),
     ("/kv/range", r#"{"key":"Zm9v"} garbage"#),
@@ -96,7 +97,7 @@ const SCRIPT: &[(&str, &str)] = &[
     ("/kv/compaction", r#"{"revision":"3","physical":true}"#),
     ("/kv/compaction", r#"{"revision":"3"}"#),
     ("/kv/range", r#"{"key":"Zm9v","revision":"2"}"#),
-    // Leases, at all their paths.
+    // Leases, including the path aliases.
     ("/lease/grant", r#"{"ID":"77","TTL":"1000"}"#),
     ("/lease/grant", r#"{"ID":77,"TTL":1000}"#),
     ("/lease/grant", r#"{"TTL":"90000000000"}"#),
@@ -178,7 +179,7 @@ const SCRIPT: &[(&str, &str)] = &[
     ("/auth/authenticate", r#"{"name":"alice","password":"a"}"#),
 ];
 
-/// What each of them may and may not do, once users matter.
+/// Requests that every caller makes once authentication is enabled.
 const GUARDED: &[(&str, &str)] = &[
     ("/kv/range", r#"{"key":"Zm9v"}"#),
     ("/kv/range", r#"{"key":"Zm9v","range_end":"AA=="}"#),
@@ -192,7 +193,7 @@ const GUARDED: &[(&str, &str)] = &[
     ("/auth/status", "{}"),
 ];
 
-/// All requests, in order.
+/// Returns all requests in order.
 pub fn all() -> Vec<Asked> {
     let script = SCRIPT.iter().map(|(path, body)| Asked::post(path, body));
     let mut all: Vec<_> = script.collect();
@@ -218,16 +219,16 @@ pub fn all() -> Vec<Asked> {
     ];
     let streams = streams.map(|(body, lines)| Asked::post("/watch", body).lines(lines));
     let observed = Asked::post("/election/observe", r#"{"name":"ZQ=="}"#).lines(1);
-    // Before users matter.
+    // Insert the streams before authentication is enabled.
     let enabled = all
         .iter()
-        .rposition(|asked| asked.path == "/v3/auth/enable");
+        .rposition(|request| request.path == "/v3/auth/enable");
     let enabled = enabled.unwrap_or_default();
     all.splice(enabled..enabled, streams.into_iter().chain([observed]));
     for user in [None, Some("nonsense"), Some("bob"), Some("root")] {
         for (path, body) in GUARDED {
             let token = user;
-            // The files of two servers have different sizes.
+            // The two servers' snapshots differ in size.
             if user == Some("root") && *path == "/maintenance/snapshot" {
                 continue;
             }

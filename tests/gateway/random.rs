@@ -1,4 +1,4 @@
-//! Random requests, each field in one of the spellings that JSON has for it, some of them broken.
+//! Generates random requests that use all JSON encodings of each field. Some are malformed.
 
 use super::side::Asked;
 use crate::support::random::Random;
@@ -9,19 +9,19 @@ use serde_json::{Map, Value, json};
 const KEYS: [&[u8]; 5] = [b"a", b"b", b"\xff\xfe", b"key", b"kez?"];
 const ENDS: [&[u8]; 4] = [b"", b"\0", b"c", b"kf"];
 const LEASES: [i64; 3] = [11, 12, 13];
-/// Longer than any run.
+/// Longer than any test run.
 const TTL_SECONDS: i64 = 100_000;
 
-/// Makes requests up.
+/// A generator of random requests.
 pub struct Generator(Random);
 
 impl Generator {
-    /// Those of a seed.
+    /// Creates a generator from a seed.
     pub fn new(seed: u64) -> Self {
         Self(Random::new(seed))
     }
 
-    /// The next request.
+    /// Returns the next request.
     pub fn next(&mut self) -> Asked {
         let (path, body) = match self.0.below(12) {
             0..=2 => ("/kv/range", self.range()),
@@ -34,16 +34,16 @@ impl Generator {
         };
         let mut text = Value::Object(body).to_string();
         if self.0.one_in(12) {
-            // Cut short, or with a bit of noise between what it is made of.
-            let places: Vec<_> = text
+            // Truncate the body, or insert noise between two tokens.
+            let offsets: Vec<_> = text
                 .match_indices(|sign| "{},:[]".contains(sign))
-                .map(|(place, _)| place + 1)
+                .map(|(index, _)| index + 1)
                 .collect();
-            let place = self.0.pick(&places);
+            let index = self.0.pick(&offsets);
             let noise = self.0.pick(&["", "}", "\"", "null", "5", "{", " "]);
             match self.coin() {
-                true => text.truncate(place),
-                false => text.insert_str(place, noise),
+                true => text.truncate(index),
+                false => text.insert_str(index, noise),
             }
         }
         Asked::post(path, &text)
@@ -53,7 +53,7 @@ impl Generator {
         self.0.one_in(2)
     }
 
-    /// A name in one of its two spellings.
+    /// Returns a field name in either snake case or camel case.
     fn name(&mut self, name: &str) -> String {
         let mut parts = name.split('_');
         let first = parts.next().unwrap_or_default().to_owned();
@@ -118,7 +118,7 @@ impl Generator {
         let value = self.bytes(key);
         self.set(fields, "key", value);
         let end = self.0.pick(&ENDS);
-        // Of a range that ends before it begins, a deletion in etcd depends on the shape of its trees.
+        // Avoid inverted ranges, for which etcd's deletions depend on the shape of its trees.
         if self.coin() && (end.is_empty() || *end == [0] || key < end) {
             let value = self.bytes(end);
             self.set(fields, "range_end", value);
@@ -141,7 +141,7 @@ impl Generator {
             }
         }
         if self.0.one_in(3) {
-            // In descending order no two are alike; others are left in no order that is promised.
+            // Sort only by key, because the order of ties in other targets is unspecified.
             let order = self.named(&["NONE", "ASCEND", "DESCEND"]);
             self.set(&mut fields, "sort_order", order);
             let target = self.named(&["KEY"]);
@@ -183,8 +183,8 @@ impl Generator {
         let result = self.named(&["EQUAL", "GREATER", "LESS", "NOT_EQUAL"]);
         self.set(&mut fields, "result", result);
         let targets = ["VERSION", "CREATE", "MOD", "VALUE", "LEASE"];
-        let place = self.0.below(5) as usize;
-        self.set(&mut fields, "target", targets[place].into());
+        let index = self.0.below(5) as usize;
+        self.set(&mut fields, "target", targets[index].into());
         let names = [
             "version",
             "create_revision",
@@ -192,11 +192,11 @@ impl Generator {
             "value",
             "lease",
         ];
-        let value = match names[place] {
+        let value = match names[index] {
             "value" => self.bytes(b"a"),
             _ => self.number(2),
         };
-        self.set(&mut fields, names[place], value);
+        self.set(&mut fields, names[index], value);
         fields.into()
     }
 

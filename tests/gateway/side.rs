@@ -1,4 +1,4 @@
-//! One server, and what it is asked over JSON.
+//! Sends JSON requests to one server and normalizes its responses.
 
 use crate::support::json::Http;
 use serde_json::Value;
@@ -9,16 +9,16 @@ use std::collections::HashMap;
 pub struct Asked {
     pub method: &'static str,
     pub path: String,
-    /// Whose login is shown: of a user, or a text.
+    /// The user whose token is sent, or else a literal token.
     pub token: Option<&'static str>,
     pub headers: Vec<(&'static str, &'static str)>,
     pub body: String,
-    /// Lines read of an answer that may have no end; `None`: all there is.
+    /// Number of lines to read from a streamed response. `None` reads the whole body.
     pub lines: Option<usize>,
 }
 
 impl Asked {
-    /// A body posted to a path behind `/v3`.
+    /// Creates a `POST` to a path under `/v3`.
     pub fn post(path: &str, body: &str) -> Self {
         Self {
             method: "POST",
@@ -30,7 +30,7 @@ impl Asked {
         }
     }
 
-    /// As a user.
+    /// Sends the request as `user`.
     pub fn by(self, user: &'static str) -> Self {
         Self {
             token: Some(user),
@@ -38,7 +38,7 @@ impl Asked {
         }
     }
 
-    /// Of whose answer so many lines are read.
+    /// Reads only this many lines of the response.
     pub fn lines(self, lines: usize) -> Self {
         Self {
             lines: Some(lines),
@@ -47,7 +47,7 @@ impl Asked {
     }
 }
 
-/// What was answered: status, headers that say something, and every line of the body.
+/// A response's status, relevant headers and body lines.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Answered {
     pub status: u16,
@@ -55,7 +55,7 @@ pub struct Answered {
     pub lines: Vec<Value>,
 }
 
-/// What else than the body is compared.
+/// Headers that are compared.
 const HEADERS: [&str; 4] = [
     "content-type",
     "www-authenticate",
@@ -63,7 +63,7 @@ const HEADERS: [&str; 4] = [
     "x-content-type-options",
 ];
 
-/// Fields that name a server, its disk, or the time.
+/// Fields whose values depend on the server, its disk or the time.
 const OWN: [&str; 12] = [
     "cluster_id",
     "member_id",
@@ -79,14 +79,14 @@ const OWN: [&str; 12] = [
     "blob",
 ];
 
-/// A server and the logins there.
+/// A server and the tokens it has issued.
 pub struct Side {
     port: u16,
     tokens: HashMap<String, String>,
 }
 
 impl Side {
-    /// Of a server of this machine.
+    /// Creates a target for a local server.
     pub fn new(port: u16) -> Self {
         Self {
             port,
@@ -94,28 +94,29 @@ impl Side {
         }
     }
 
-    /// What a request is answered. A login is kept, and not compared.
-    pub async fn ask(&mut self, asked: &Asked) -> Answered {
-        let mut headers = asked.headers.clone();
-        let token = asked
+    /// Sends a request and returns the normalized response. A returned token is saved rather than
+    /// compared.
+    pub async fn ask(&mut self, request: &Asked) -> Answered {
+        let mut headers = request.headers.clone();
+        let token = request
             .token
             .map(|user| self.tokens.get(user).map_or(user, String::as_str));
         headers.extend(token.map(|token| ("Authorization", token)));
         let http = Http::connect(self.port).await;
-        let answer = http.request(asked.method, &asked.path, &headers, &asked.body);
-        let mut answer = answer.await.unwrap();
-        let status = answer.status;
-        let head = |name: &&str| answer.header(name).map(str::to_owned);
+        let response = http.request(request.method, &request.path, &headers, &request.body);
+        let mut response = response.await.unwrap();
+        let status = response.status;
+        let head = |name: &&str| response.header(name).map(str::to_owned);
         let head = HEADERS.iter().map(head).collect();
         let mut lines = Vec::new();
-        match asked.lines {
+        match request.lines {
             Some(count) => {
                 for _ in 0..count {
-                    lines.push(answer.value().await);
+                    lines.push(response.value().await);
                 }
             }
             None => {
-                let text = answer.text().await;
+                let text = response.text().await;
                 let values = serde_json::Deserializer::from_str(&text).into_iter();
                 match values.collect() {
                     Ok(values) => lines = values,
@@ -123,8 +124,8 @@ impl Side {
                 }
             }
         }
-        if asked.path.ends_with("/auth/authenticate") {
-            self.keep_login(&asked.body, &mut lines);
+        if request.path.ends_with("/auth/authenticate") {
+            self.keep_login(&request.body, &mut lines);
         }
         lines.iter_mut().for_each(strip);
         Answered {
@@ -145,13 +146,14 @@ impl Side {
     }
 }
 
-/// A lease's id that a server has drawn: those that are asked for are small.
+/// Returns whether the field is a server-generated lease id. The ids that tests request are small.
 fn is_drawn(name: &str, value: &Value) -> bool {
     let id = value.as_str().and_then(|id| id.parse::<i64>().ok());
     name == "ID" && id.is_some_and(|id| id > 1 << 32)
 }
 
-/// Takes out what names a server, and what it has drawn; it must be there all the same.
+/// Replaces server-specific and generated values with null, so that only their presence is
+/// compared.
 pub fn strip(value: &mut Value) {
     match value {
         Value::Array(values) => values.iter_mut().for_each(strip),
@@ -169,23 +171,23 @@ pub fn strip(value: &mut Value) {
     }
 }
 
-/// Both answers without the words that a JSON parser finds for a mistake.
+/// Returns both responses without JSON parser error messages, whose wording differs.
 pub fn comparable(mut ours: Answered, mut theirs: Answered) -> (Answered, Answered) {
     let theirs_words = |text: &str| {
         ["proto:", "unexpected EOF", "invalid character"]
             .iter()
             .any(|start| text.starts_with(start))
     };
-    let message = |answered: &mut Answered| {
-        let line = answered.lines.first_mut()?;
+    let message = |response: &mut Answered| {
+        let line = response.lines.first_mut()?;
         line.get_mut("message").map(Value::take)
     };
     let is_parsers = theirs.lines.first().is_some_and(|line| {
         line["code"] == 3 && line["message"].as_str().is_some_and(theirs_words)
     });
     if is_parsers {
-        let said = message(&mut ours);
-        assert!(said.is_some_and(|said| said.is_string()), "{ours:?}");
+        let ours_message = message(&mut ours);
+        assert!(ours_message.is_some_and(|ours_message| ours_message.is_string()), "{ours:?}");
         message(&mut theirs);
     }
     (ours, theirs)

@@ -1,4 +1,4 @@
-//! The gateway over WebSockets: the same conversations with kvtool and with a real etcd.
+//! Tests the gateway over WebSockets, comparing kvtool with a real etcd.
 
 use super::side::strip;
 use crate::support::json::post;
@@ -12,9 +12,9 @@ use tokio_tungstenite::tungstenite::http::HeaderValue;
 use tokio_tungstenite::tungstenite::{Error, Message};
 use tokio_tungstenite::{MaybeTlsStream, WebSocketStream, connect_async};
 
-/// How long a message may take.
+/// Timeout for a message.
 const PATIENCE: Duration = Duration::from_secs(20);
-/// Pause before a count is asked for again.
+/// Pause between polls of a count.
 const ASK_AGAIN: Duration = Duration::from_millis(5);
 
 /// An open socket.
@@ -35,7 +35,7 @@ impl Socket {
         self.0.send(Message::text(text)).await.unwrap();
     }
 
-    /// The next message; `None` when the socket was closed.
+    /// Returns the next message, or `None` if the socket was closed.
     async fn receive(&mut self) -> Option<Value> {
         let message = tokio::time::timeout(PATIENCE, self.0.next()).await;
         match message.unwrap_or_else(|_| panic!("no message in time on {}", self.1)) {
@@ -44,25 +44,25 @@ impl Socket {
                 strip(&mut value);
                 Some(value)
             }
-            // etcd cuts the connection; a proper end is one too.
+            // etcd drops the connection. Treat a clean close the same way.
             Some(Ok(Message::Close(_)) | Err(_)) | None => None,
             Some(Ok(other)) => panic!("{other:?}"),
         }
     }
 }
 
-/// What is said on a socket, and how many messages are read after it.
+/// A message to send, and the number of messages to read after it.
 type Said = (&'static str, usize);
 
-/// A path, a head, and what is said there.
+/// A path, request headers and the exchanges on that socket.
 type Conversation = (
     &'static str,
     &'static [(&'static str, &'static str)],
     &'static [Said],
 );
 
-/// Of calls with one message etcd waits for the end of the socket, which is the end of its answer
-/// too: they cannot be compared.
+/// Unary calls cannot be compared: etcd waits for the socket to close, which also discards its
+/// response.
 const CONVERSATIONS: &[Conversation] = &[
     ("/v3/none", &[], &[("{}", 2)]),
     (
@@ -84,25 +84,25 @@ const CONVERSATIONS: &[Conversation] = &[
     ),
 ];
 
-/// All that a server says in all conversations, one after the other.
+/// Runs all conversations in order and returns the messages received.
 async fn converse(port: u16) -> Vec<Vec<Option<Value>>> {
-    let mut heard = Vec::new();
-    for (path, headers, said) in CONVERSATIONS {
+    let mut received = Vec::new();
+    for (path, headers, exchanges) in CONVERSATIONS {
         let mut socket = Socket::open(port, path, headers).await.unwrap();
         let mut messages = Vec::new();
-        for (text, count) in *said {
+        for (text, count) in *exchanges {
             socket.send(text).await;
             for _ in 0..*count {
                 messages.push(socket.receive().await);
             }
         }
-        heard.push(messages);
+        received.push(messages);
     }
-    heard
+    received
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn conversations_over_sockets_go_as_with_etcd() {
+async fn websocket_conversations_match_etcd() {
     let directories = tempfile::tempdir().unwrap();
     let Some([(ours, _), (theirs, _)]) = super::both("sockets", directories.path()) else {
         return;
@@ -118,22 +118,22 @@ async fn conversations_over_sockets_go_as_with_etcd() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_socket_is_one_call_and_ends_with_it() {
+async fn websocket_carries_one_call_and_closes_with_it() {
     let directory = tempfile::tempdir().unwrap();
     let server = Server::start(&Program::Kvtool, directory.path(), &[]);
     let port = server.port();
-    // A call that is answered once closes it.
+    // A unary call closes the socket after its response.
     let mut put = Socket::open(port, "/v3/kv/put", &[]).await.unwrap();
     put.send(r#"{"key":"Zm9v","#).await;
     put.send(r#""value":"YmFy"}"#).await;
     assert_eq!(put.receive().await.unwrap()["header"]["revision"], "2");
     assert_eq!(put.receive().await, None);
-    // The protocol by which a token came is the one that is spoken.
+    // The server selects the subprotocol that carried the token.
     let offered = [("sec-websocket-protocol", "Bearer, token")];
     let mut watch = Socket::open(port, "/v3/watch", &offered).await.unwrap();
     watch.send(r#"{"create_request":{"key":"Zm9v"}}"#).await;
     assert_eq!(watch.receive().await.unwrap()["result"]["created"], true);
-    // A client that goes ends its call: who waits for a lock then waits no more.
+    // A disconnect cancels the call, so a lock waiter is removed.
     let lock = json!({"name": "bG9jaw=="}).to_string();
     let mut holder = Socket::open(port, "/v3/lock/lock", &[]).await.unwrap();
     holder.send(&lock).await;
@@ -159,7 +159,7 @@ async fn a_socket_is_one_call_and_ends_with_it() {
     drop(waiting);
     until("1").await;
     assert!(held.is_string());
-    // What offers no change of the connection is a request like others.
+    // Without `Connection: Upgrade`, it is an ordinary request.
     let plain = post(
         port,
         "/v3/kv/range",
@@ -167,11 +167,11 @@ async fn a_socket_is_one_call_and_ends_with_it() {
         r#"{"key":"Zm9v"}"#,
     );
     assert_eq!(plain.await.json().await["count"], "1");
-    // Browsers keep nothing from a page that comes over a socket.
+    // Browsers do not apply CORS to WebSockets, so the server must reject foreign origins.
     let origin = [("origin", "http://a.example")];
     let page = Socket::open(port, "/v3/kv/range", &origin).await;
     assert!(matches!(page, Err(Error::Http(refusal)) if refusal.status() == 403));
-    // Some clients that are no browsers say that they are a page of the server.
+    // Some non-browser clients send the server's own origin.
     let own = format!("http://127.0.0.1:{port}");
     let client = Socket::open(port, "/v3/kv/range", &[("origin", own.as_str())]).await;
     assert!(client.is_ok());

@@ -1,4 +1,4 @@
-//! What is around the translation: who may use it, where it is, and what bounds it.
+//! Tests the gateway's HTTP behavior: access control, listeners and limits.
 
 use super::CHEAP;
 use crate::support::authority::Authority;
@@ -19,7 +19,7 @@ fn serve(directory: &Path, arguments: &[&str]) -> Server {
     Server::start(&Program::Kvtool, directory, arguments)
 }
 
-/// A server of https alone, with an authority that its clients must be signed by.
+/// Starts an HTTPS-only server that requires client certificates signed by `authority`.
 fn serve_tls(directory: &Path, authority: &Authority, arguments: &[&str]) -> Server {
     let files = authority.issue_files(directory);
     let port = free_port();
@@ -39,7 +39,7 @@ fn serve_tls(directory: &Path, authority: &Authority, arguments: &[&str]) -> Ser
 }
 
 #[tokio::test]
-async fn messages_come_and_go_while_the_request_is_still_open() {
+async fn streams_are_full_duplex() {
     let directory = tempfile::tempdir().unwrap();
     let mut server = serve(directory.path(), &[]);
     let http = Http::connect(server.port()).await;
@@ -57,7 +57,7 @@ async fn messages_come_and_go_while_the_request_is_still_open() {
     }
     watch.send(r#"{"cancel_request":{}}"#).await;
     assert_eq!(watch.value().await["result"]["canceled"], true);
-    // The end of the server is the end of the stream, with the reason as its last line.
+    // Server shutdown ends the stream, with the error as its last line.
     let ended = tokio::task::spawn_blocking(move || server.terminate());
     let last = watch.value().await;
     assert_eq!(
@@ -69,70 +69,70 @@ async fn messages_come_and_go_while_the_request_is_still_open() {
 }
 
 #[tokio::test]
-async fn a_stream_that_is_sent_no_message_is_told_so() {
+async fn malformed_stream_message_gets_an_error() {
     let directory = tempfile::tempdir().unwrap();
     let server = serve(directory.path(), &[]);
-    // etcd ends the requests and leaves the client to wait.
+    // etcd instead stops reading requests and leaves the client waiting.
     for (path, body) in [
         ("/v3/watch", r#"{"create_request":5}"#),
         ("/v3/watch", "{bad"),
         ("/v3/lease/keepalive", "[]"),
     ] {
-        let answer = post(server.port(), path, &[], body).await;
-        assert_eq!(answer.status, 400, "{path} {body}");
-        let said = answer.json().await;
-        assert_eq!(said["error"]["code"], 3, "{said}");
+        let response = post(server.port(), path, &[], body).await;
+        assert_eq!(response.status, 400, "{path} {body}");
+        let expected = response.json().await;
+        assert_eq!(expected["error"]["code"], 3, "{expected}");
     }
-    // Behind good ones it is the last thing said.
+    // After valid messages, the error is the last line.
     let body = r#"{"create_request":{"key":"Zm9v"}}{"create_request":5}"#;
-    let mut answer = post(server.port(), "/v3/watch", &[], body).await;
-    let mut last = answer.value().await;
-    while let Some(line) = answer.line().await {
+    let mut response = post(server.port(), "/v3/watch", &[], body).await;
+    let mut last = response.value().await;
+    while let Some(line) = response.line().await {
         last = serde_json::from_str(&line).unwrap();
     }
     assert_eq!(last["error"]["code"], 3, "{last}");
 }
 
 #[tokio::test]
-async fn a_call_has_the_time_that_its_request_allows() {
+async fn grpc_timeout_header_limits_the_call() {
     let directory = tempfile::tempdir().unwrap();
     let server = serve(directory.path(), &[]);
     let name = r#"{"name":"bA=="}"#;
     let lock = |headers| post(server.port(), "/v3/lock/lock", headers, name);
     assert_eq!(lock(&[]).await.status, 200);
-    // The first one keeps it.
+    // The first caller still holds the lock.
     let late = lock(&[("Grpc-Timeout", "50m")]).await;
     assert_eq!(late.status, 504);
-    let said = json!({"code": 4, "message": "context deadline exceeded"});
-    assert_eq!(late.json().await, said);
-    // Nobody leads there, so the stream has no first answer.
+    let expected = json!({"code": 4, "message": "context deadline exceeded"});
+    assert_eq!(late.json().await, expected);
+    // The election has no leader, so the stream has no first response.
     let (path, name) = ("/v3/election/observe", r#"{"name":"ZQ=="}"#);
     let late = post(server.port(), path, &[("Grpc-Timeout", "50m")], name).await;
     assert_eq!(late.status, 504);
-    assert_eq!(late.json().await, json!({"error": said}));
+    assert_eq!(late.json().await, json!({"error": expected}));
 }
 
 #[tokio::test]
-async fn what_is_too_large_is_refused_before_it_is_held() {
+async fn oversized_body_is_rejected_before_it_is_fully_buffered() {
     let directory = tempfile::tempdir().unwrap();
     let server = serve(directory.path(), &["--max-request-bytes=1000"]);
     let put = |bytes: usize| format!(r#"{{"key":"Zm9v","value":"{}"}}"#, "AAAA".repeat(bytes / 3));
-    let answer = post(server.port(), "/v3/kv/put", &[], &put(900)).await;
-    assert_eq!(answer.status, 200);
-    let answer = post(server.port(), "/v3/kv/put", &[], &put(1200)).await;
-    assert_eq!(answer.status, 400);
-    let said = json!({"code": 3, "message": "etcdserver: request is too large"});
-    assert_eq!(answer.json().await, said);
-    // With gRPC's own bound, half a megabyte above.
-    let answer = post(server.port(), "/v3/kv/put", &[], &put(600_000)).await;
-    assert_eq!(answer.status, 429);
-    let said = answer.json().await;
-    let message = said["message"].as_str().unwrap();
+    let response = post(server.port(), "/v3/kv/put", &[], &put(900)).await;
+    assert_eq!(response.status, 200);
+    let response = post(server.port(), "/v3/kv/put", &[], &put(1200)).await;
+    assert_eq!(response.status, 400);
+    let expected = json!({"code": 3, "message": "etcdserver: request is too large"});
+    assert_eq!(response.json().await, expected);
+    // gRPC's own limit is 512 KiB higher.
+    let response = post(server.port(), "/v3/kv/put", &[], &put(600_000)).await;
+    assert_eq!(response.status, 429);
+    let expected = response.json().await;
+    let message = expected["message"].as_str().unwrap();
     assert!(
         message.starts_with("grpc: received message larger than max"),
-        "{said}"
+        "{expected}"
     );
-    // And what never ends: with the byte that is too many, all that was sent is read.
+    // An endless body: send exactly one byte too many, so that the server reads all of it.
     let bound = 4 * (1000 + 512 * 1024);
     let http = Http::connect(server.port()).await;
     let mut sending = http.begin("/v3/kv/put", &[]).await;
@@ -143,21 +143,21 @@ async fn what_is_too_large_is_refused_before_it_is_held() {
 }
 
 #[tokio::test]
-async fn pages_are_let_in_by_their_origin() {
+async fn cors_allows_only_listed_origins() {
     let directory = tempfile::tempdir().unwrap();
     let allowed = async |server: &Server, method: &str, path: &str, origin: &str| {
         let http = Http::connect(server.port()).await;
         let headers = [("Origin", origin)];
         let asked = http.request(method, path, &headers, RANGE);
-        let answer = asked.await.unwrap();
-        let allowed = answer
+        let response = asked.await.unwrap();
+        let allowed = response
             .header("access-control-allow-origin")
             .map(str::to_owned);
         for name in ["methods", "headers"] {
             let name = format!("access-control-allow-{name}");
-            assert_eq!(answer.header(&name).is_some(), allowed.is_some());
+            assert_eq!(response.header(&name).is_some(), allowed.is_some());
         }
-        (answer.status, allowed)
+        (response.status, allowed)
     };
     let own = Some("http://a.example:1".to_owned());
     let server = serve(
@@ -191,7 +191,7 @@ async fn pages_are_let_in_by_their_origin() {
 }
 
 #[tokio::test]
-async fn a_foreign_host_is_refused_where_nothing_is_encrypted() {
+async fn host_whitelist_applies_to_plain_http() {
     let directory = tempfile::tempdir().unwrap();
     let server = serve(directory.path(), &["--host-whitelist=localhost,::1"]);
     for (host, status) in [
@@ -206,7 +206,7 @@ async fn a_foreign_host_is_refused_where_nothing_is_encrypted() {
         let health = health.request("GET", "/health", &headers, "");
         assert_eq!(health.await.unwrap().status, status, "{host}");
     }
-    // gRPC is not for browsers.
+    // gRPC is exempt, because browsers cannot send it.
     let mut client = Client::connect(&server.endpoint()).await.unwrap();
     client
         .kv
@@ -219,21 +219,21 @@ async fn a_foreign_host_is_refused_where_nothing_is_encrypted() {
 }
 
 #[tokio::test]
-async fn it_can_be_left_out_and_goes_where_http_goes() {
+async fn gateway_can_be_disabled_and_follows_the_http_urls() {
     let directory = tempfile::tempdir().unwrap();
     let off = serve(
         &directory.path().join("off"),
         &["--enable-grpc-gateway=false"],
     );
-    let answer = post(off.port(), "/v3/kv/range", &[], RANGE).await;
-    assert_eq!(answer.status, 404);
-    assert_eq!(answer.text().await, "404 page not found\n");
+    let response = post(off.port(), "/v3/kv/range", &[], RANGE).await;
+    assert_eq!(response.status, 404);
+    assert_eq!(response.text().await, "404 page not found\n");
     drop(off);
     let http = free_port();
     let url = format!("--listen-client-http-urls=http://127.0.0.1:{http}");
     let apart = serve(&directory.path().join("apart"), &[&url]);
-    let answer = post(http, "/v3/kv/put", &[], r#"{"key":"Zm9v","value":"YmFy"}"#).await;
-    assert_eq!(answer.status, 200);
+    let response = post(http, "/v3/kv/put", &[], r#"{"key":"Zm9v","value":"YmFy"}"#).await;
+    assert_eq!(response.status, 200);
     let mut client = Client::connect(&apart.endpoint()).await.unwrap();
     let found = client.kv.range(RangeRequest {
         key: "foo".into(),
@@ -241,23 +241,23 @@ async fn it_can_be_left_out_and_goes_where_http_goes() {
     });
     assert_eq!(found.await.unwrap().into_inner().kvs[0].value, "bar");
     for path in ["/v3/kv/range", "/health"] {
-        let answer = get(apart.port(), path).await;
-        assert!(answer.starts_with("HTTP/1.1 404 "), "{answer}");
+        let response = get(apart.port(), path).await;
+        assert!(response.starts_with("HTTP/1.1 404 "), "{response}");
     }
     assert!(get(http, "/v3/kv/range").await.contains("501"));
     assert!(get(http, "/health").await.contains("true"));
 }
 
 #[tokio::test]
-async fn a_certificate_names_no_user_here() {
+async fn certificate_common_name_is_not_a_gateway_user() {
     let directory = tempfile::tempdir().unwrap();
     let authority = Authority::new();
     let trusted = authority.pem();
     let server = serve_tls(directory.path(), &authority, &["--client-cert-auth"]);
     let root = authority.issue_to("root", &["localhost"], 1);
     let nameless = authority.issue_to("", &["localhost"], 2);
-    let ask = async |shown, path: &str, headers: &[(&str, &str)], body: &str| {
-        let http = Http::connect_tls(server.port(), &trusted, Some(shown))
+    let ask = async |identity, path: &str, headers: &[(&str, &str)], body: &str| {
+        let http = Http::connect_tls(server.port(), &trusted, Some(identity))
             .await
             .unwrap();
         http.request("POST", &format!("/v3{path}"), headers, body)
@@ -272,17 +272,18 @@ async fn a_certificate_names_no_user_here() {
     ] {
         assert_eq!(ask(&root, path, &[], body).await.status, 200, "{path}");
     }
-    // As etcd: what would be another user with gRPC is refused, with and without a token.
+    // As in etcd, a certificate that would identify a user over gRPC is rejected, with or without a
+    // token.
     let ignored = "CommonName of client sending a request against gateway will be ignored and not \
                    used as expected\n";
     for headers in [&[][..], &[("Authorization", "nonsense")]] {
-        let answer = ask(&root, "/kv/range", headers, RANGE).await;
-        assert_eq!(answer.status, 400);
-        assert_eq!(answer.text().await, ignored);
+        let response = ask(&root, "/kv/range", headers, RANGE).await;
+        assert_eq!(response.status, 400);
+        assert_eq!(response.text().await, ignored);
     }
-    let answer = ask(&nameless, "/kv/range", &[], RANGE).await;
-    let said = json!({"code": 3, "message": "etcdserver: user name is empty"});
-    assert_eq!((answer.status, answer.json().await), (400, said));
+    let response = ask(&nameless, "/kv/range", &[], RANGE).await;
+    let expected = json!({"code": 3, "message": "etcdserver: user name is empty"});
+    assert_eq!((response.status, response.json().await), (400, expected));
     let login = r#"{"name":"root","password":"r"}"#;
     let login = ask(&nameless, "/auth/authenticate", &[], login)
         .await
@@ -290,7 +291,7 @@ async fn a_certificate_names_no_user_here() {
         .await;
     let token = [("Authorization", login["token"].as_str().unwrap())];
     assert_eq!(ask(&nameless, "/kv/range", &token, RANGE).await.status, 200);
-    // Health is not the gateway's.
+    // `/health` is not part of the gateway.
     let http = Http::connect_tls(server.port(), &trusted, Some(&root))
         .await
         .unwrap();
@@ -304,7 +305,7 @@ async fn a_certificate_names_no_user_here() {
 }
 
 #[tokio::test]
-async fn a_certificate_names_the_keyspace_here_too() {
+async fn certificate_selects_the_gateway_instance() {
     let directory = tempfile::tempdir().unwrap();
     let authority = Authority::new();
     let trusted = authority.pem();
@@ -314,13 +315,13 @@ async fn a_certificate_names_the_keyspace_here_too() {
         &["--instance-from=client-cert"],
     );
     let ask = async |tenant: &str, path: &str, body: &str| {
-        let shown = authority.issue_to(tenant, &["localhost"], 1);
-        let http = Http::connect_tls(server.port(), &trusted, Some(&shown))
+        let identity = authority.issue_to(tenant, &["localhost"], 1);
+        let http = Http::connect_tls(server.port(), &trusted, Some(&identity))
             .await
             .unwrap();
         let path = format!("/v3{path}");
-        let answer = http.request("POST", &path, &[], body).await.unwrap();
-        (answer.status, answer.json().await)
+        let response = http.request("POST", &path, &[], body).await.unwrap();
+        (response.status, response.json().await)
     };
     let put = r#"{"key":"Zm9v","value":"YmFy"}"#;
     assert_eq!(ask("one", "/kv/put", put).await.0, 200);
@@ -330,7 +331,7 @@ async fn a_certificate_names_the_keyspace_here_too() {
     );
     let (status, found) = ask("two", "/kv/range", RANGE).await;
     assert_eq!((status, &found["kvs"]), (200, &serde_json::Value::Null));
-    // And neither is the server's.
+    // Tenants may not run server-wide operations.
     assert_eq!(ask("one", "/maintenance/defragment", "{}").await.0, 403);
 }
 
@@ -353,11 +354,11 @@ async fn http_and_https_share_a_port() {
     let http = Http::connect_tls(port, &authority.pem(), None)
         .await
         .unwrap();
-    let answer = http
+    let response = http
         .request("POST", "/v3/kv/range", &[], RANGE)
         .await
         .unwrap();
-    assert_eq!(answer.json().await["kvs"][0]["value"], "YmFy");
+    assert_eq!(response.json().await["kvs"][0]["value"], "YmFy");
     let mut plain = Client::connect(&server.endpoint()).await.unwrap();
     let range = || RangeRequest {
         key: "foo".into(),
@@ -382,7 +383,8 @@ async fn http_and_https_share_a_port() {
     );
 }
 
-/// The end of a request may come after all that counts of it; the next one follows on the same connection.
+/// The end of a request body may arrive after its JSON is complete. The connection must stay usable
+/// for the next request.
 #[tokio::test]
 async fn a_connection_outlives_a_request_that_ends_late() {
     let directory = tempfile::tempdir().unwrap();
@@ -398,13 +400,13 @@ async fn a_connection_outlives_a_request_that_ends_late() {
         );
         stream.write_all(begun.as_bytes()).await.unwrap();
         let early = timeout(Duration::from_millis(100), stream.peek(&mut [0])).await;
-        assert!(early.is_err(), "answered before the end of the request");
+        assert!(early.is_err(), "response before the end of the request");
         stream.write_all(b"0\r\n\r\n").await.unwrap();
-        let mut answer = Vec::new();
-        while !answer.ends_with(b"}") {
-            assert!(stream.read_buf(&mut answer).await.unwrap() > 0);
+        let mut response = Vec::new();
+        while !response.ends_with(b"}") {
+            assert!(stream.read_buf(&mut response).await.unwrap() > 0);
         }
         let head = format!("HTTP/1.1 {status}\r\n");
-        assert!(answer.starts_with(head.as_bytes()));
+        assert!(response.starts_with(head.as_bytes()));
     }
 }

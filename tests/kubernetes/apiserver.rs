@@ -1,4 +1,4 @@
-//! A kube-apiserver as a child process, and its API over HTTP/2.
+//! Runs kube-apiserver as a child process and calls its API over HTTP/2.
 
 use crate::support::authority::Authority;
 use crate::support::server::{Server, free_port};
@@ -13,30 +13,30 @@ use tonic::codegen::{Body as _, http};
 use tonic::transport::{Certificate, Channel, ClientTlsConfig, Endpoint};
 use tower::ServiceExt;
 
-/// Longer than anything here takes that ends.
+/// Upper bound for any wait in these tests.
 pub const PATIENCE: Duration = Duration::from_secs(90);
-/// What has not come true yet is asked for again after this long.
+/// Pause between checks of a condition.
 const ASK_AGAIN: Duration = Duration::from_millis(100);
-/// The token of somebody who may do everything.
+/// The token of a cluster administrator.
 const TOKEN: &str = "31ada4fd-adec-460c-809a-9e56ceb75269";
 
-/// The kube-apiserver on the path, if there is one.
+/// Returns the kube-apiserver on `PATH`, if there is one.
 pub fn find() -> Option<PathBuf> {
     let path = PathBuf::from("kube-apiserver");
-    let mut asked = Command::new(&path);
-    let asked = asked.arg("--version").stdin(Stdio::null()).output();
-    asked
+    let mut result = Command::new(&path);
+    let result = result.arg("--version").stdin(Stdio::null()).output();
+    result
         .is_ok_and(|output| output.status.success())
         .then_some(path)
 }
 
-/// A running kube-apiserver. Dropped, it is killed.
+/// A running kube-apiserver, killed when dropped.
 pub struct Apiserver {
     server: Server,
     channel: Channel,
 }
 
-/// An answer of the API.
+/// An API response.
 #[derive(Debug)]
 pub struct Answer {
     pub status: u16,
@@ -44,7 +44,7 @@ pub struct Answer {
 }
 
 impl Answer {
-    /// The body of an answer that must have this status.
+    /// Asserts the status and returns the body.
     #[track_caller]
     pub fn expect(self, status: u16) -> Value {
         assert_eq!(self.status, status, "{}", self.body);
@@ -53,19 +53,19 @@ impl Answer {
 }
 
 impl Apiserver {
-    /// Starts one on an etcd, and waits until it says that it is ready.
+    /// Starts an API server on `etcd` and waits until it is ready. Also returns the startup time.
     pub async fn start(
         program: &Path,
         directory: &Path,
         etcd: &str,
         arguments: &[&str],
     ) -> (Self, Duration) {
-        std::fs::create_dir_all(directory).expect("room for a directory");
+        std::fs::create_dir_all(directory).expect("creates the directory");
         let authority = Authority::new();
         let tls = authority.issue_files(directory);
         let tokens = directory.join("tokens.csv");
         let line = format!("{TOKEN},admin,admin,system:masters\n");
-        std::fs::write(&tokens, line).expect("room for a file");
+        std::fs::write(&tokens, line).expect("writes the file");
         let port = free_port();
         let mut command = Command::new(program);
         let flag = |name: &str, path: &Path| format!("--{name}={}", path.display());
@@ -73,7 +73,7 @@ impl Apiserver {
             &format!("--etcd-servers={etcd}"),
             &format!("--secure-port={port}"),
             "--bind-address=127.0.0.1",
-            // One that is for documents: nobody calls it.
+            // A documentation address, which is never contacted.
             "--advertise-address=192.0.2.1",
             "--service-cluster-ip-range=10.0.0.0/24",
             "--authorization-mode=RBAC",
@@ -84,7 +84,7 @@ impl Apiserver {
             &flag("service-account-signing-key-file", &tls.key),
             &flag("service-account-key-file", &tls.certificate),
             &flag("cert-dir", directory),
-            // What is asked of etcd now and then is asked often, so that a test sees it.
+            // Shorten the periodic etcd requests, so that a test sees them.
             "--etcd-db-metric-poll-interval=1s",
             "--etcd-compaction-interval=10s",
             "--event-ttl=3s",
@@ -103,44 +103,44 @@ impl Apiserver {
         (apiserver, began.elapsed())
     }
 
-    /// Waits until it says that it is ready.
+    /// Waits until `/readyz` succeeds.
     pub async fn is_ready(&self) {
         eventually("/readyz", async || self.text("/readyz").await.0 == 200).await;
     }
 
-    /// What it has logged, as far as it is kept.
+    /// Returns the retained part of the log.
     pub fn log(&self) -> String {
         self.server.log()
     }
 
-    /// The answer to a GET as text.
+    /// Returns the status and body of a `GET`.
     pub async fn text(&self, path: &str) -> (u16, String) {
         let Ok((status, mut body)) = self.ask("GET", path, "", String::new()).await else {
             return (0, String::new());
         };
         let mut text = Vec::new();
-        while let Some(piece) = body.next().await {
-            text.extend(piece);
+        while let Some(chunk) = body.next().await {
+            text.extend(chunk);
         }
         (status, String::from_utf8_lossy(&text).into_owned())
     }
 
-    /// Reads an object, or a list.
+    /// Reads an object or a list.
     pub async fn get(&self, path: &str) -> Answer {
         self.call("GET", path, "", Value::Null).await
     }
 
-    /// Makes an object.
+    /// Creates an object.
     pub async fn create(&self, path: &str, object: Value) -> Answer {
         self.call("POST", path, "application/json", object).await
     }
 
-    /// Writes an object in the place of another.
+    /// Replaces an object.
     pub async fn update(&self, path: &str, object: Value) -> Answer {
         self.call("PUT", path, "application/json", object).await
     }
 
-    /// Changes some of an object.
+    /// Applies a merge patch to an object.
     pub async fn patch(&self, path: &str, object: Value) -> Answer {
         let kind = "application/merge-patch+json";
         self.call("PATCH", path, kind, object).await
@@ -151,10 +151,10 @@ impl Apiserver {
         self.call("DELETE", path, "", Value::Null).await
     }
 
-    /// Begins to watch a list.
+    /// Starts a watch.
     pub async fn watch(&self, path: &str) -> Watch {
-        let asked = self.ask("GET", path, "", String::new()).await;
-        let (status, body) = asked.expect("an answer");
+        let result = self.ask("GET", path, "", String::new()).await;
+        let (status, body) = result.expect("a response");
         assert_eq!(status, 200, "{path}");
         let line = Vec::new();
         Watch { body, line }
@@ -165,11 +165,11 @@ impl Apiserver {
             Value::Null => String::new(),
             object => object.to_string(),
         };
-        let asked = self.ask(method, path, kind, sent).await;
-        let (status, mut body) = asked.unwrap_or_else(|error| panic!("{method} {path}: {error}"));
+        let result = self.ask(method, path, kind, sent).await;
+        let (status, mut body) = result.unwrap_or_else(|error| panic!("{method} {path}: {error}"));
         let mut text = Vec::new();
-        while let Some(piece) = body.next().await {
-            text.extend(piece);
+        while let Some(chunk) = body.next().await {
+            text.extend(chunk);
         }
         let body = serde_json::from_slice(&text)
             .unwrap_or_else(|_| Value::String(String::from_utf8_lossy(&text).into_owned()));
@@ -196,16 +196,16 @@ impl Apiserver {
             false => Body::new(axum::body::Body::from(sent)),
         };
         let request = request.body(body).expect("a request");
-        let answer = self.channel.clone().oneshot(request).await?;
-        Ok((answer.status().as_u16(), Pieces(answer.into_body())))
+        let response = self.channel.clone().oneshot(request).await?;
+        Ok((response.status().as_u16(), Pieces(response.into_body())))
     }
 }
 
-/// The body of an answer, as it comes.
+/// A streamed response body.
 struct Pieces(Body);
 
 impl Pieces {
-    /// The next piece; `None` at the end, and when the connection has ended.
+    /// Returns the next chunk, or `None` at the end of the body or the connection.
     async fn next(&mut self) -> Option<bytes::Bytes> {
         loop {
             let frame = poll_fn(|context| Pin::new(&mut self.0).poll_frame(context)).await;
@@ -216,14 +216,14 @@ impl Pieces {
     }
 }
 
-/// Events of a list.
+/// A stream of watch events.
 pub struct Watch {
     body: Pieces,
     line: Vec<u8>,
 }
 
 impl Watch {
-    /// The next event; `None` when the watch has ended.
+    /// Returns the next event, or `None` if the watch has ended.
     pub async fn next(&mut self) -> Option<Value> {
         loop {
             if let Some(end) = self.line.iter().position(|byte| *byte == b'\n') {
@@ -235,7 +235,7 @@ impl Watch {
         }
     }
 
-    /// The first event that is looked for; `None` when the watch ends before.
+    /// Returns the first matching event, or `None` if the watch ends first.
     pub async fn find(&mut self, is_wanted: impl Fn(&Value) -> bool) -> Option<Value> {
         loop {
             let event = self.next().await?;
@@ -246,11 +246,11 @@ impl Watch {
     }
 }
 
-/// Waits until something has come true.
+/// Waits until a condition holds.
 pub async fn eventually(what: &str, is_true: impl AsyncFn() -> bool) {
     let deadline = Instant::now() + PATIENCE;
     while !is_true().await {
-        assert!(Instant::now() < deadline, "not so: {what}");
+        assert!(Instant::now() < deadline, "timed out waiting for: {what}");
         tokio::time::sleep(ASK_AGAIN).await;
     }
 }

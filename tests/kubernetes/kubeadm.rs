@@ -1,8 +1,8 @@
-//! kubeadm makes a cluster whose etcd is kvtool: three nodes, one after the other, each with its
-//! manifest's own command. Then it renews certificates, changes a manifest, and removes a node.
+//! kubeadm builds a three-node cluster with kvtool as its etcd, each node started with the command
+//! from its manifest. It then renews certificates, changes a manifest and removes a node.
 //!
-//! Everything but the kubelets and their containers is real. kubeadm is run phase by phase, and
-//! [`super::node`] does between them what a kubelet would.
+//! Everything except the kubelets and their containers is real. kubeadm runs phase by phase, and
+//! the `node` module does the kubelet's work in between.
 
 use super::apiserver::eventually;
 use super::node::{Node, Nodes, Pod, printed};
@@ -13,22 +13,22 @@ use serde_json::json;
 use std::process::{Child, Command, Stdio};
 use std::time::Instant;
 
-/// What kubeadm asks of an etcd besides what an apiserver asks. It removes a member too, maybe
-/// through that member, whose count ends with it.
+/// The methods that kubeadm calls in addition to the API server's. It also calls `MemberRemove`,
+/// but possibly on the removed member, whose metrics are then lost.
 const MEMBERSHIP: [&str; 3] = [
     "Cluster/MemberAdd",
     "Cluster/MemberList",
     "Cluster/MemberPromote",
 ];
-/// What kubeadm keeps for others to join with; it could be anything of this form.
+/// Secrets for joining nodes. Any values in these formats work.
 const TOKEN: &str = "0a1b2c.0123456789abcdef";
 const CERTIFICATE_KEY: &str = "0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef";
-/// A limit that the upgrade sets.
+/// The quota that the upgrade sets.
 const QUOTA: &str = "3000000000";
-/// Where the manifest has etcd's metrics.
+/// etcd's metrics URL in the manifest.
 const METRICS: &str = "http://127.0.0.1:2381";
 
-/// Whether a program is on the path and says what it is.
+/// Returns whether a program is on `PATH` and runs successfully with `arguments`.
 fn runs(program: &str, arguments: &[&str]) -> bool {
     let asked = Command::new(program)
         .args(arguments)
@@ -37,8 +37,8 @@ fn runs(program: &str, arguments: &[&str]) -> bool {
     asked.is_ok_and(|output| output.status.success())
 }
 
-/// The configuration of the first node and of the cluster. kubeadm would ask the internet which
-/// version is the newest.
+/// Returns the configuration of the first node and the cluster. The version is pinned because
+/// kubeadm would otherwise look it up online.
 fn cluster(node: &Node, etcd: &str) -> String {
     let (name, address) = (&node.name, node.address);
     format!(
@@ -57,7 +57,7 @@ fn cluster(node: &Node, etcd: &str) -> String {
     )
 }
 
-/// The configuration of a node that joins.
+/// Returns the configuration of a joining node.
 fn joining(node: &Node) -> String {
     let (name, address) = (&node.name, node.address);
     format!(
@@ -89,7 +89,7 @@ async fn a_real_kubeadm_takes_kvtool_for_etcd() {
         note(TEST, &format!("{name} after {after:.1} s"));
     };
     let first = nodes.first();
-    let (mut founder, _api) = found(first).await;
+    let (mut first_etcd, _api) = found(first).await;
     stage("a cluster of one");
     let mut others = Vec::new();
     for node in nodes.others() {
@@ -107,10 +107,10 @@ async fn a_real_kubeadm_takes_kvtool_for_etcd() {
     asked_of(&[first, second, last]);
     remove(first, last, etcd).await;
     stage("removed");
-    assert!(founder.terminate().success());
+    assert!(first_etcd.terminate().success());
 }
 
-/// kubeadm was a client of these nodes' etcds: of any of them at a time.
+/// Asserts that each membership method was called on at least one of the nodes.
 fn asked_of(nodes: &[&Node]) {
     let page = |node: &&Node| node.get(METRICS, "/metrics").expect("metrics");
     let calls: Vec<String> = nodes.iter().flat_map(|node| called(&page(node))).collect();
@@ -121,7 +121,7 @@ fn asked_of(nodes: &[&Node]) {
     }
 }
 
-/// `kubeadm init`: the first node, and what the others need of it.
+/// Runs `kubeadm init` on the first node and returns its etcd and API server.
 async fn found(node: &Node) -> (Server, Server) {
     let config = node.write("kubeadm.yaml", &cluster(node, ""));
     let init = |phase: &str| node.run(&format!("kubeadm init phase {phase} --config={config}"));
@@ -145,7 +145,7 @@ async fn found(node: &Node) -> (Server, Server) {
     (etcd, apiserver)
 }
 
-/// What a kubelet does first: it makes the object of its node.
+/// Creates the Node object, as a kubelet does at startup.
 fn register(first: &Node, node: &Node) {
     let object = json!({
         "apiVersion": "v1", "kind": "Node",
@@ -154,7 +154,8 @@ fn register(first: &Node, node: &Node) {
     first.kubectl("create --validate=false", &object);
 }
 
-/// Tells of all static pods of a node: kubeadm asks for them, whether or not somebody runs them.
+/// Creates mirror pods for all static pods of a node. kubeadm requires them even if they are not
+/// running.
 fn announce_all(first: &Node, node: &Node) {
     for component in [
         "etcd",
@@ -166,7 +167,7 @@ fn announce_all(first: &Node, node: &Node) {
     }
 }
 
-/// `kubeadm join --control-plane`: another member, which kubeadm adds as a learner and promotes.
+/// Runs `kubeadm join --control-plane`, which adds a learner and promotes it.
 async fn join(first: &Node, node: &Node) -> Server {
     let cluster_info = "kubectl --namespace=kube-public get configmap cluster-info \
                         --output=jsonpath={.data.kubeconfig}";
@@ -191,7 +192,7 @@ async fn join(first: &Node, node: &Node) -> Server {
     etcd
 }
 
-/// Begins a kubeadm that waits for what a kubelet does.
+/// Starts a kubeadm command that waits for the kubelet.
 fn begin(node: &Node, line: &str) -> Child {
     let mut words = line.split_whitespace();
     let mut command = node.command(words.next().expect("a program"));
@@ -199,13 +200,13 @@ fn begin(node: &Node, line: &str) -> Child {
     piped.args(words).spawn().expect("starts")
 }
 
-/// Waits for its end.
+/// Waits for the command to succeed and returns its output.
 #[track_caller]
 fn end(what: &str, begun: Child) -> String {
     printed(what, &begun.wait_with_output().expect("an end"))
 }
 
-/// The apiserver of a node that joined serves what the first one wrote.
+/// Asserts that a joined node's API server returns what was written through the first.
 async fn both_serve_the_same(first: &Node, node: &Node) {
     let pod = node.pod("kube-apiserver").expect("a manifest");
     let mut apiserver = node.start(&pod);
@@ -217,7 +218,7 @@ async fn both_serve_the_same(first: &Node, node: &Node) {
     assert!(apiserver.terminate().success());
 }
 
-/// kubeadm signs new certificates, and the running server takes them.
+/// Renews the certificates with kubeadm and waits until the running server reloads them.
 async fn renew(node: &Node, etcd: &Server) {
     let expires = node.run("kubeadm certs check-expiration");
     for certificate in ["etcd-server", "etcd-peer"] {
@@ -231,8 +232,8 @@ async fn renew(node: &Node, etcd: &Server) {
     eventually("the certificates are read again", is_read).await;
 }
 
-/// `kubeadm upgrade node`: it writes another manifest, waits for the member to come back with it,
-/// and takes it back when the cluster is not healthy then.
+/// Runs `kubeadm upgrade node`, which writes a new manifest, waits for the member to restart with
+/// it, and rolls back if the cluster is then unhealthy.
 async fn upgrade(first: &Node, node: &Node, mut etcd: Server) -> Server {
     let quota = format!("extraArgs: [{{name: quota-backend-bytes, value: '{QUOTA}'}}]");
     let config = first.write("upgrade.yaml", &cluster(first, &quota));
@@ -244,7 +245,7 @@ async fn upgrade(first: &Node, node: &Node, mut etcd: Server) -> Server {
     let written = async || node.pod("etcd").is_some_and(|pod| new(&pod));
     eventually("kubeadm has written another manifest", written).await;
     let pod = node.pod("etcd").expect("a manifest");
-    // It is that of a founder, on the directory of a member: that counts.
+    // The manifest is one for an initial member, but the existing data directory takes precedence.
     assert_eq!(pod.flag("initial-cluster-state"), None);
     assert!(etcd.terminate().success());
     let etcd = node.start(&pod);
@@ -253,11 +254,12 @@ async fn upgrade(first: &Node, node: &Node, mut etcd: Server) -> Server {
     end("upgrade", upgrades);
     assert_eq!(node.voters(), first.voters());
     let stays = node.pod("etcd").is_some_and(|pod| new(&pod));
-    assert!(stays, "kubeadm took its manifest back");
+    assert!(stays, "kubeadm rolled back its manifest");
     etcd
 }
 
-/// `kubeadm reset`: the member is removed and its directory emptied; its server ends by itself.
+/// Runs `kubeadm reset`, which removes the member and empties its directory. The server then exits
+/// on its own.
 async fn remove(first: &Node, node: &Node, mut etcd: Server) {
     let data = node.path("/var/lib/etcd");
     let entries = || std::fs::read_dir(&data).expect("a directory").count();

@@ -1,19 +1,20 @@
-//! Kubernetes on kvtool: its real API server, what that asks of etcd, and a real kubeadm.
+//! Tests Kubernetes on kvtool: a real API server, the requests it sends to etcd, and a real
+//! kubeadm.
 //!
-//! The real one runs where `kube-apiserver` is on the path. It can be built with Go, in a module of
-//! its own: let its `go.mod` require `k8s.io/kubernetes v1.37.2` with the requirements of that
-//! module's own `go.mod`, replace each `k8s.io/NAME => ./staging/src/k8s.io/NAME` of it by
-//! `k8s.io/NAME => k8s.io/NAME v0.37.2`, take its `go.sum` along, and
+//! The API server tests run if `kube-apiserver` is on `PATH`. To build it, create a Go module whose
+//! `go.mod` requires `k8s.io/kubernetes v1.37.2` and that module's own requirements. Replace each
+//! of its `k8s.io/NAME => ./staging/src/k8s.io/NAME` with `k8s.io/NAME => k8s.io/NAME v0.37.2`,
+//! copy its `go.sum`, and run:
 //!
 //! ```text
 //! GOFLAGS=-mod=mod go build -o kube-apiserver k8s.io/kubernetes/cmd/kube-apiserver
 //! ```
 //!
-//! The same module makes what [`kubeadm`] needs: `k8s.io/kubernetes/cmd/kubeadm` and
+//! The same module builds what the `kubeadm` test needs: `k8s.io/kubernetes/cmd/kubeadm` and
 //! `k8s.io/kubernetes/cmd/kubectl`.
 //!
-//! What the API server was seen to ask for is asked in [`shapes`] without it, of kvtool and of a
-//! real etcd.
+//! `shapes` replays the requests observed from the API server against kvtool and a real etcd, and
+//! needs no Kubernetes binaries.
 #![allow(clippy::unwrap_used)]
 
 mod apiserver;
@@ -31,11 +32,11 @@ use std::path::Path;
 use std::process::Command;
 
 const MAPS: &str = "/api/v1/namespaces/test/configmaps";
-/// More than one page of what the apiserver reads at a time.
+/// More objects than the API server reads in one page.
 const MANY: usize = 2000;
 const PAGE: usize = 500;
 
-/// What a kube-apiserver asks of an etcd: all of this, and nothing else.
+/// The exact set of etcd methods that kube-apiserver calls.
 const METHODS: [&str; 7] = [
     "KV/Range",
     "KV/RangeStream",
@@ -64,7 +65,8 @@ fn names(list: &Value) -> Vec<String> {
     items.iter().map(name).collect()
 }
 
-/// All pages of a list, as the first one pins it.
+/// Reads all pages of a list, at the revision of the first, and returns the names and the page
+/// count.
 async fn pages(api: &Apiserver, path: &str) -> (Vec<String>, usize) {
     let (mut found, mut count, mut more) = (Vec::new(), 0, String::new());
     loop {
@@ -109,7 +111,7 @@ async fn a_real_apiserver_lives_on_kvtool() {
     expired(&direct).await;
 
     let mut calls = called(&get(port, "/metrics").await);
-    // The etcd goes and comes, and nothing is missed.
+    // No data or events are lost when the server restarts.
     let before = api.get(MAPS).await.expect(200);
     assert!(etcd.terminate().success());
     eventually("/readyz says so", async || {
@@ -126,8 +128,7 @@ async fn a_real_apiserver_lives_on_kvtool() {
     let is_after = |event: &Value| event["object"]["metadata"]["name"] == "after";
     let seen = match watch.find(is_after).await {
         Some(seen) => seen,
-        // The apiserver may end its own watches when it begins anew. They are begun again where
-        // they stood.
+        // The API server may close its watches when it reconnects. Resume from the last version.
         None => {
             let path = format!("{MAPS}?watch=true&resourceVersion={}", version(&before));
             api.watch(&path).await.find(is_after).await.unwrap()
@@ -138,14 +139,14 @@ async fn a_real_apiserver_lives_on_kvtool() {
 
     note(TEST, &format!("called: {}", calls.join(" ")));
     calls.extend(called(&get(port, "/metrics").await));
-    let bare: BTreeSet<&str> = calls
+    let methods: BTreeSet<&str> = calls
         .iter()
         .filter_map(|call| call.split_once('='))
         .map(|(method, _)| method)
         .collect();
-    assert_eq!(bare, METHODS.into());
+    assert_eq!(methods, METHODS.into());
     for log in [api.log(), direct.log()] {
-        // Refused connections while the etcd was away are no news.
+        // Connection errors during the restart are expected, but these words are not.
         for word in ["panic", "Unimplemented", "invalid UTF-8", "corrupt"] {
             let line = log.lines().find(|line| line.contains(word));
             assert_eq!(line, None);
@@ -155,10 +156,11 @@ async fn a_real_apiserver_lives_on_kvtool() {
     assert!(etcd.terminate().success());
 }
 
-/// A cluster began on a real etcd, whose program is then replaced; its flags and directory stay.
+/// The cluster starts on a real etcd, whose binary is then replaced. The flags and data directory
+/// stay the same.
 #[tokio::test]
-async fn a_real_apiserver_goes_on_where_its_etcd_was_replaced() {
-    const TEST: &str = "a_real_apiserver_goes_on_where_its_etcd_was_replaced";
+async fn a_real_apiserver_survives_replacing_etcd_with_kvtool() {
+    const TEST: &str = "a_real_apiserver_survives_replacing_etcd_with_kvtool";
     let Some(program) = apiserver::find() else {
         return skip(TEST, "there is no kube-apiserver");
     };
@@ -201,7 +203,7 @@ async fn a_real_apiserver_goes_on_where_its_etcd_was_replaced() {
     api.is_ready().await;
     let after = api.get(MAPS).await.expect(200);
     assert_eq!(after["items"], before["items"]);
-    // What is written with a version of before is written, and who watches from there sees it.
+    // Resource versions from before the takeover still work for updates and watches.
     let path = format!("{MAPS}?watch=true&resourceVersion={}", version(&before));
     let mut changed = after["items"][0].clone();
     changed["data"]["value"] = json!("of a kvtool");
@@ -214,7 +216,7 @@ async fn a_real_apiserver_goes_on_where_its_etcd_was_replaced() {
     assert!(etcd.terminate().success());
 }
 
-/// How often each method was called, from the server's own metrics.
+/// Returns the call count of each method from a metrics page.
 fn called(page: &str) -> Vec<String> {
     let of = |line: &str, label: &str| {
         let (_, rest) = line.split_once(&format!("{label}=\""))?;
@@ -275,11 +277,11 @@ async fn objects(api: &Apiserver) {
     let changed = json!({"data": {"value": "3"}});
     let third = api.patch(&one, changed).await.expect(200);
     assert_eq!(third["data"]["value"], "3");
-    // Nothing is changed: nothing is written.
+    // A patch that changes nothing writes nothing.
     let same = json!({"data": {"value": "3"}});
     let same = api.patch(&one, same).await.expect(200);
     assert_eq!(version(&same), version(&third));
-    // As it was before, which is in no cache of this request's.
+    // An exact older version, which this request cannot get from a cache.
     let then = version(&second);
     let list = format!("{MAPS}?resourceVersion={then}&resourceVersionMatch=Exact");
     let list = api.get(&list).await.expect(200);
@@ -292,7 +294,7 @@ async fn objects(api: &Apiserver) {
     api.delete(&one).await.expect(404);
 }
 
-/// Begins with what is there, says where that ends, and goes on.
+/// Checks a watch that sends the initial objects, a bookmark, and then changes.
 async fn watched(api: &Apiserver) -> Watch {
     api.create(MAPS, map("seen", "1")).await.expect(201);
     let from = "watch=true&sendInitialEvents=true&resourceVersionMatch=NotOlderThan";
@@ -304,7 +306,7 @@ async fn watched(api: &Apiserver) -> Watch {
     let mark = watch.find(is_bookmark).await.unwrap();
     let notes = &mark["object"]["metadata"]["annotations"];
     assert_eq!(notes["k8s.io/initial-events-end"], "true");
-    // The same from a revision on.
+    // Also watch from a given resource version.
     let since = version(&seen["object"]);
     let path = format!("{MAPS}?watch=true&resourceVersion={since}");
     let mut later = api.watch(&path).await;
@@ -317,14 +319,14 @@ async fn watched(api: &Apiserver) -> Watch {
         for kind in ["MODIFIED", "DELETED"] {
             let event = watch.find(is_seen).await.unwrap();
             assert_eq!(event["type"], kind);
-            // A deleted object is told as it was.
+            // A deletion event carries the last state of the object.
             assert_eq!(event["object"]["data"]["value"], "2");
         }
     }
     watch
 }
 
-/// A kind of our own, its objects, and their end.
+/// Creates a custom resource definition and an object, then deletes them.
 async fn definitions(api: &Apiserver) {
     const DEFINITIONS: &str = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions";
     const THINGS: &str = "/apis/test.example/v1/namespaces/test/things";
@@ -360,7 +362,7 @@ async fn definitions(api: &Apiserver) {
     .await;
 }
 
-/// Many objects in one list and in pages, from the cache and from the etcd itself.
+/// Lists many objects, whole and paginated, from the watch cache and directly from etcd.
 async fn many(api: &Apiserver, direct: &Apiserver) {
     let name = |number: usize| format!("map-{number:04}");
     for begin in (0..MANY).step_by(100) {
@@ -377,7 +379,7 @@ async fn many(api: &Apiserver, direct: &Apiserver) {
             .collect()
     };
     for api in [api, direct] {
-        // No resourceVersion: as it is now, whoever answers.
+        // Without a resourceVersion, the list is current whether or not the cache serves it.
         let all = api.get(MAPS).await.expect(200);
         assert_eq!(ours(names(&all)), wanted);
         let (paged, count) = pages(api, MAPS).await;
@@ -396,7 +398,7 @@ async fn many(api: &Apiserver, direct: &Apiserver) {
     assert!(consistent, "no consistent list came from the cache");
 }
 
-/// An event lives as long as its lease.
+/// Checks that an Event is deleted when its lease expires.
 async fn events_end(api: &Apiserver) {
     const EVENTS: &str = "/api/v1/namespaces/test/events";
     let event = json!({
@@ -410,7 +412,7 @@ async fn events_end(api: &Apiserver) {
     eventually("the event ends", async || api.get(&one).await.status == 404).await;
 }
 
-/// The apiserver compacts, and what was before is told as gone.
+/// Checks that versions are reported as expired after the API server compacts them.
 async fn expired(api: &Apiserver) {
     let first = format!("{MAPS}?limit={PAGE}");
     let list = api.get(&first).await.expect(200);
@@ -435,14 +437,14 @@ async fn expired(api: &Apiserver) {
     let next = format!("{MAPS}?limit={PAGE}&continue={more}");
     let gone = api.get(&next).await.expect(410);
     assert_eq!(gone["reason"], "Expired");
-    // It offers to go on from where the list stood, as things are now.
+    // The error includes a token to continue the list at the current version.
     let again = gone["metadata"]["continue"].as_str().expect("a token");
     let rest = api
         .get(&format!("{MAPS}?limit={PAGE}&continue={again}"))
         .await;
     assert_eq!(names(&rest.expect(200)).len(), PAGE);
     let path = format!("{MAPS}?watch=true&resourceVersion={old}");
-    let told = api.watch(&path).await.next().await.unwrap();
-    assert_eq!(told["type"], "ERROR");
-    assert_eq!(told["object"]["code"], 410);
+    let event = api.watch(&path).await.next().await.unwrap();
+    assert_eq!(event["type"], "ERROR");
+    assert_eq!(event["object"]["code"], 410);
 }

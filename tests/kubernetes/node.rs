@@ -1,6 +1,6 @@
-//! Machines for kubeadm: each with a network, a name and directories of its own, joined by a
-//! switch. What a kubelet does for them, the test does: it runs their static pods and tells the
-//! API server of them.
+//! Simulated machines for kubeadm, each with its own network namespace, host name and directories,
+//! connected by a bridge. The test acts as their kubelet: it runs the static pods and reports them
+//! to the API server.
 
 use super::apiserver::eventually;
 use crate::support::network::Networks;
@@ -13,8 +13,8 @@ use std::net::Ipv4Addr;
 use std::path::{Path, PathBuf};
 use std::process::{Child, ChildStdin, Command, Output, Stdio};
 
-/// Makes the networks; `$1` begins their names, `$2` the addresses of the nodes. Kubernetes wants
-/// a default route; nothing is at its end.
+/// Shell code that creates the namespaces. `$1` is the name prefix and `$2` the prefix of the node
+/// addresses. Kubernetes requires a default route, which here leads nowhere.
 const NETWORKS: &str = r#"
     ip netns add "$1-switch" &&
     ip -n "$1-switch" link add name bridge type bridge &&
@@ -29,8 +29,8 @@ const NETWORKS: &str = r#"
     done
 "#;
 
-/// Turns a mount namespace into that of a node, and keeps it until the pipe is closed: `$1` is the
-/// node's directory, `$2` its name. The rest of `/etc` stays as it is on this machine.
+/// Shell script that sets up a node's mount namespace and keeps it until stdin closes. `$1` is the
+/// node's directory and `$2` its host name. The node gets a copy of this machine's `/etc`.
 const KEEPER: &str = r#"
     make() {
         cp -a /etc/. "$1/etc" && mount --bind "$1/etc" /etc && mount --bind "$1/var" /var/lib &&
@@ -40,7 +40,7 @@ const KEEPER: &str = r#"
     read -r _
 "#;
 
-/// As many as [`NETWORKS`] makes.
+/// Number of nodes that [`NETWORKS`] creates.
 const NODES: usize = 3;
 
 /// The machines of a cluster.
@@ -50,7 +50,7 @@ pub struct Nodes {
 }
 
 impl Nodes {
-    /// Makes them; `None`, with a printed line, where that is not allowed.
+    /// Creates the nodes. Prints a `SKIP` line and returns `None` if that is not permitted.
     pub fn make(test: &str) -> Option<Self> {
         let networks = Networks::make(test, NETWORKS, &["switch", "0", "1", "2"])?;
         let node = |number: usize| {
@@ -64,12 +64,12 @@ impl Nodes {
         })
     }
 
-    /// The first, which the others join.
+    /// Returns the first node, which the others join.
     pub fn first(&self) -> &Node {
         &self.nodes[0]
     }
 
-    /// All but the first.
+    /// Returns all nodes but the first.
     pub fn others(&self) -> &[Node] {
         &self.nodes[1..]
     }
@@ -81,7 +81,7 @@ pub struct Node {
     pub address: Ipv4Addr,
     directory: tempfile::TempDir,
     keeper: Child,
-    /// As long as it is open the node is kept.
+    /// The node's namespaces exist as long as this pipe is open.
     _orders: ChildStdin,
 }
 
@@ -103,25 +103,25 @@ impl Node {
             .stdout(Stdio::piped())
             .spawn()
             .unwrap();
-        let orders = keeper.stdin.take().unwrap();
+        let stdin = keeper.stdin.take().unwrap();
         let mut line = String::new();
-        let told = keeper.stdout.take().unwrap();
-        BufReader::new(told).read_line(&mut line).unwrap();
+        let stdout = keeper.stdout.take().unwrap();
+        BufReader::new(stdout).read_line(&mut line).unwrap();
         let node = Self {
             name,
             address,
             directory,
             keeper,
-            _orders: orders,
+            _orders: stdin,
         };
         if line.trim() == "made" {
             return Some(node);
         }
-        skip(test, "no right to make mount namespaces, or no util-linux");
+        skip(test, "no permission to create mount namespaces, or no util-linux");
         None
     }
 
-    /// A program on this node, where `etcd` is kvtool.
+    /// Returns a command that runs on this node, where `etcd` resolves to kvtool.
     pub fn command(&self, program: &str) -> Command {
         let mut command = Command::new("nsenter");
         for (name, _) in std::env::vars() {
@@ -140,7 +140,7 @@ impl Node {
         command
     }
 
-    /// What a program prints that must succeed. The words of `line` are its arguments.
+    /// Runs a whitespace-separated command line that must succeed, and returns its stdout.
     #[track_caller]
     pub fn run(&self, line: &str) -> String {
         let mut words = line.split_whitespace();
@@ -149,7 +149,7 @@ impl Node {
         printed(line, &output)
     }
 
-    /// Hands kubectl an object.
+    /// Runs kubectl with `object` on stdin.
     #[track_caller]
     pub fn kubectl(&self, line: &str, object: &Value) {
         let mut command = self.command("kubectl");
@@ -162,7 +162,7 @@ impl Node {
         printed(line, &child.wait_with_output().unwrap());
     }
 
-    /// Where a file of this node is on this machine.
+    /// Maps a path on this node to its path on the host.
     pub fn path(&self, path: &str) -> PathBuf {
         let directory = self.directory.path();
         match path.strip_prefix("/var/lib/") {
@@ -171,18 +171,18 @@ impl Node {
         }
     }
 
-    /// Writes a file that kubeadm is told of, and answers with its name on the node.
+    /// Writes a file for kubeadm and returns its path on the node.
     pub fn write(&self, name: &str, text: &str) -> String {
         std::fs::write(self.path("/etc").join(name), text).unwrap();
         format!("/etc/{name}")
     }
 
-    /// The static pod of a component; `None` before kubeadm has written it, and all of it.
+    /// Returns a component's static pod, or `None` until kubeadm has completely written it.
     pub fn pod(&self, component: &str) -> Option<Pod> {
         let path = format!("/etc/kubernetes/manifests/{component}.yaml");
         let text = std::fs::read_to_string(self.path(&path)).ok()?;
         let manifest: Value = serde_yaml::from_str(&text).ok()?;
-        // It is the last of the manifest.
+        // `status` is the last field, so it shows that the file is complete.
         manifest.get("status")?;
         let mut hasher = DefaultHasher::new();
         text.hash(&mut hasher);
@@ -192,7 +192,7 @@ impl Node {
         })
     }
 
-    /// Runs a pod as its manifest has it.
+    /// Runs the command in a pod's manifest.
     pub fn start(&self, pod: &Pod) -> Server {
         let line = pod.container()["command"].as_array().unwrap();
         let words: Vec<&str> = line.iter().filter_map(Value::as_str).collect();
@@ -201,45 +201,45 @@ impl Node {
         Server::run(command, (self.address, 0).into())
     }
 
-    /// Waits until the probes of a pod's manifest are answered as a kubelet wants it.
+    /// Waits until all probes in a pod's manifest succeed.
     pub async fn is_up(&self, pod: &Pod) {
         for probe in ["startupProbe", "readinessProbe", "livenessProbe"] {
             let (server, path) = pod.probe(probe);
-            let asked = format!("{} is up: {server}{path}", pod.component());
-            eventually(&asked, async || self.get(&server, &path).is_some()).await;
+            let description = format!("{} is up: {server}{path}", pod.component());
+            eventually(&description, async || self.get(&server, &path).is_some()).await;
         }
     }
 
-    /// What a server answers on a path; `None` when that is no success.
+    /// Returns the body of a `GET`, or `None` if it fails.
     pub fn get(&self, server: &str, path: &str) -> Option<String> {
         let mut command = self.command("kubectl");
-        // A kubelet does not check who answers a probe.
+        // A kubelet does not verify certificates for probes.
         command.args(["--insecure-skip-tls-verify", "--server", server]);
         let output = command.args(["get", "--raw", path]).output().unwrap();
         let text = String::from_utf8_lossy(&output.stdout).into_owned();
         output.status.success().then_some(text)
     }
 
-    /// Tells the API server of a pod, as one that runs.
-    pub fn announce(&self, pod: &Pod, teller: &Node) {
+    /// Creates a mirror pod in the `Running` phase, using kubectl on node `via`.
+    pub fn announce(&self, pod: &Pod, via: &Node) {
         let name = format!("{}-{}", pod.component(), self.name);
         let mut object = pod.manifest.clone();
         object["metadata"]["name"] = json!(name);
         object["spec"]["nodeName"] = json!(self.name);
-        for told in ["hash", "mirror"] {
-            object["metadata"]["annotations"][format!("kubernetes.io/config.{told}")] =
+        for annotation in ["hash", "mirror"] {
+            object["metadata"]["annotations"][format!("kubernetes.io/config.{annotation}")] =
                 json!(pod.hash);
         }
-        // Nobody else deletes what was told before.
+        // No kubelet exists to delete the previous mirror pod.
         let delete = "kubectl --namespace=kube-system delete pod --ignore-not-found --force";
-        teller.run(&format!("{delete} --grace-period=0 {name}"));
-        teller.kubectl("create --validate=false", &object);
+        via.run(&format!("{delete} --grace-period=0 {name}"));
+        via.kubectl("create --validate=false", &object);
         let patch = "kubectl --namespace=kube-system patch --subresource=status --type=merge \
                      --patch={\"status\":{\"phase\":\"Running\"}} pod";
-        teller.run(&format!("{patch} {name}"));
+        via.run(&format!("{patch} {name}"));
     }
 
-    /// The names of the members that vote, as this node's etcd knows them.
+    /// Returns the names of the voting members according to this node's etcd.
     pub fn voters(&self) -> Vec<String> {
         let keys = Path::new("/etc/kubernetes/pki/etcd");
         let mut command = self.command(env!("CARGO_BIN_EXE_kvtool"));
@@ -265,13 +265,13 @@ impl Node {
 
 impl Drop for Node {
     fn drop(&mut self) {
-        // What is left of it ends when its pipe is closed, or now.
+        // Closing the pipe would also end the script, but not immediately.
         let _ = self.keeper.kill();
         let _ = self.keeper.wait();
     }
 }
 
-/// The output of a program that must have succeeded.
+/// Asserts that a program succeeded and returns its stdout.
 #[track_caller]
 pub fn printed(line: &str, output: &Output) -> String {
     let (out, err) = (
@@ -282,7 +282,7 @@ pub fn printed(line: &str, output: &Output) -> String {
     out.into_owned()
 }
 
-/// A static pod, as kubeadm has written it.
+/// A static pod manifest written by kubeadm.
 pub struct Pod {
     manifest: Value,
     hash: String,
@@ -298,7 +298,7 @@ impl Pod {
         &self.manifest["spec"]["containers"][0]
     }
 
-    /// What its command gives a flag.
+    /// Returns the value of a flag in the pod's command.
     pub fn flag(&self, name: &str) -> Option<&str> {
         let line = self.container()["command"].as_array()?;
         let mut words = line.iter().filter_map(Value::as_str);
@@ -306,7 +306,7 @@ impl Pod {
         words.find_map(|word| word.strip_prefix(&start))
     }
 
-    /// What a probe asks: the server, and the path.
+    /// Returns the server URL and path of a probe.
     fn probe(&self, name: &str) -> (String, String) {
         let container = self.container();
         let get = &container[name]["httpGet"];

@@ -1,7 +1,8 @@
-//! What a kube-apiserver 1.37 asks of its etcd, shape by shape, of kvtool and of a real etcd.
+//! Replays each kind of request that kube-apiserver 1.37 sends to etcd, against kvtool and a real
+//! etcd.
 //!
-//! The methods are those that kvtool's own counters showed under a real one, and the fields are
-//! those that its client sets (etcd's `client/v3/kubernetes`, and the storage layer above it).
+//! The methods are those seen in kvtool's metrics under a real API server. The fields are those set
+//! by its client: etcd's `client/v3/kubernetes` and the storage layer above it.
 
 use crate::support::client::Client;
 use crate::support::server::{Etcd, Program, Server};
@@ -20,7 +21,7 @@ use tonic::{Code, Request, Streaming};
 const PREFIX: &str = "/registry/configmaps/";
 const PREFIX_END: &str = "/registry/configmaps0";
 const COMPACT_KEY: &str = "compact_rev_key";
-/// Longer than any answer takes.
+/// Timeout for a response.
 const PATIENCE: Duration = Duration::from_secs(30);
 
 fn key(name: &str) -> String {
@@ -45,7 +46,7 @@ fn list(from: &str, limit: i64, revision: i64) -> RangeRequest {
     }
 }
 
-/// One comparison, one operation, and a read where that fails.
+/// Returns a transaction with one compare, one operation on success and a read on failure.
 fn guarded(key: &str, target: CompareTarget, is: TargetUnion, op: Op, read: Op) -> TxnRequest {
     let ops = |op| vec![RequestOp { request: Some(op) }];
     TxnRequest {
@@ -72,7 +73,7 @@ fn put(key: &str, value: &str, lease: i64) -> Op {
 
 fn at(key: &str, revision: i64, op: Op) -> TxnRequest {
     let is = TargetUnion::ModRevision(revision);
-    // As the client sends it: without a limit here.
+    // The real client sets no limit on this read.
     let read = RangeRequest {
         limit: 0,
         ..get(key)
@@ -80,7 +81,7 @@ fn at(key: &str, revision: i64, op: Op) -> TxnRequest {
     guarded(key, CompareTarget::Mod, is, op, Op::RequestRange(read))
 }
 
-/// A request as a client sends it that wants to be told when there is no leader.
+/// Returns a request that fails if the cluster has no leader.
 fn requiring_leader<T>(message: T) -> Request<T> {
     let mut request = Request::new(message);
     let metadata = request.metadata_mut();
@@ -90,12 +91,12 @@ fn requiring_leader<T>(message: T) -> Request<T> {
 
 struct Watching {
     requests: mpsc::Sender<WatchRequest>,
-    answers: Streaming<WatchResponse>,
+    responses: Streaming<WatchResponse>,
 }
 
 impl Watching {
-    /// Begins to watch; the first answer is still to come. A real etcd answers nothing at all
-    /// before it was asked something.
+    /// Starts a watch without reading the first response. A real etcd sends nothing, not even
+    /// headers, before the first request.
     async fn begin(client: &mut Client, start_revision: i64) -> Self {
         let (requests, receiver) = mpsc::channel(8);
         let watching = RequestUnion::CreateRequest(WatchCreateRequest {
@@ -108,13 +109,13 @@ impl Watching {
         });
         ask(&requests, watching).await;
         let request = requiring_leader(ReceiverStream::new(receiver));
-        let answers = client.watch.watch(request).await.unwrap().into_inner();
-        Self { requests, answers }
+        let responses = client.watch.watch(request).await.unwrap().into_inner();
+        Self { requests, responses }
     }
 
     async fn next(&mut self) -> WatchResponse {
-        let answer = tokio::time::timeout(PATIENCE, self.answers.message()).await;
-        answer.expect("no answer").unwrap().expect("the end")
+        let response = tokio::time::timeout(PATIENCE, self.responses.message()).await;
+        response.expect("a response").unwrap().expect("the end")
     }
 }
 
@@ -138,7 +139,7 @@ async fn asks(program: &Program) {
     let server = Server::start(program, directory.path(), &[]);
     let mut client = Client::connect(&server.endpoint()).await.unwrap();
 
-    // Before it uses progress requests and range streams it asks who is there.
+    // The API server checks the version before it uses progress requests and range streams.
     let status = client.maintenance.status(StatusRequest {}).await.unwrap();
     let status = status.into_inner();
     let version: Vec<u32> = status
@@ -148,14 +149,14 @@ async fn asks(program: &Program) {
         .collect();
     assert!(version[..2] >= [3, 6][..], "{}", status.version);
     assert!(status.db_size > 0);
-    // Is it well? The key need not be there.
+    // The health check reads a key that need not exist.
     let health = client.kv.range(get("/registry/health")).await.unwrap();
     assert!(health.into_inner().kvs.is_empty());
 
     let mut watching = Watching::begin(&mut client, 2).await;
     assert!(watching.next().await.created);
 
-    // Create, once; read; update as of a revision; and as of one that is over.
+    // Create, create again, read, update at the current revision, and update at a stale one.
     let one = key("one");
     let made = txn(&mut client, at(&one, 0, put(&one, "1", 0))).await;
     assert!(made.succeeded);
@@ -180,12 +181,12 @@ async fn asks(program: &Program) {
     let deleted = txn(&mut client, at(&one, second, delete)).await;
     let third = revision(&deleted.header);
 
-    // Its watchers see each with what was before: of a deleted object too.
+    // Each event carries the previous value, including the deletion.
     let mut events = Vec::new();
     while events.len() < 3 {
         events.extend(watching.next().await.events);
     }
-    let told: Vec<_> = events
+    let seen: Vec<_> = events
         .iter()
         .map(|event| {
             let before = event.prev_kv.as_ref().map(|kv| kv.value.clone());
@@ -198,8 +199,9 @@ async fn asks(program: &Program) {
         (EventType::Put, second, Some("1".into())),
         (EventType::Delete, third, Some("2".into())),
     ];
-    assert_eq!(told, wanted);
-    // A bookmark on request: of all watchers of the stream, at a revision that they have seen.
+    assert_eq!(seen, wanted);
+    // A requested progress notification covers all watchers of the stream, at a revision they have
+    // reached.
     let progress = RequestUnion::ProgressRequest(WatchProgressRequest {});
     ask(&watching.requests, progress).await;
     let progress = watching.next().await;
@@ -207,14 +209,14 @@ async fn asks(program: &Program) {
     assert!(progress.events.is_empty());
     assert_eq!(revision(&progress.header), third);
 
-    // An event hangs on a lease that nobody keeps alive.
+    // An Event is attached to a lease that is never kept alive.
     let grant = LeaseGrantRequest { ttl: 3600, id: 0 };
     let lease = client.lease.lease_grant(grant).await.unwrap().into_inner();
     let event = "/registry/events/test/one";
     let made = txn(&mut client, at(event, 0, put(event, "e", lease.id))).await;
     assert!(made.succeeded);
 
-    // Lists: in pages that the first one pins, as a stream, and as a number.
+    // Lists: paginated at the first page's revision, streamed, and counted.
     const MANY: usize = 45;
     const PAGE: usize = 10;
     for number in 0..MANY {
@@ -231,7 +233,7 @@ async fn asks(program: &Program) {
         let page = page.unwrap().into_inner();
         if pinned == 0 {
             pinned = revision(&page.header);
-            // What comes later is in no page.
+            // A key written later must not appear in any page.
             let later = key("000-later");
             txn(&mut client, at(&later, 0, put(&later, "x", 0))).await;
         }
@@ -246,8 +248,8 @@ async fn asks(program: &Program) {
     }
     assert_eq!(names.len(), MANY);
     for (limit, revision_asked) in [(0, 0), (0, pinned), (PAGE as i64, pinned)] {
-        let asked = list(PREFIX, limit, revision_asked);
-        let mut stream = client.kv.range_stream(asked).await.unwrap().into_inner();
+        let request = list(PREFIX, limit, revision_asked);
+        let mut stream = client.kv.range_stream(request).await.unwrap().into_inner();
         let (mut found, mut last) = (0, None);
         while let Some(chunk) = stream.message().await.unwrap() {
             let chunk = chunk.range_response.unwrap();
@@ -274,8 +276,8 @@ async fn asks(program: &Program) {
     let keys = client.kv.range(keys).await.unwrap().into_inner();
     assert!(keys.kvs.iter().all(|kv| kv.value.is_empty()));
 
-    // Of several apiservers that want to compact, one does, and the others learn how far.
-    let turn = |version: i64, revision: i64| {
+    // Of several API servers that try to compact, one wins and the others read its revision.
+    let claim_compaction = |version: i64, revision: i64| {
         let is = TargetUnion::Version(version);
         let read = Op::RequestRange(RangeRequest {
             limit: 0,
@@ -284,8 +286,8 @@ async fn asks(program: &Program) {
         let write = put(COMPACT_KEY, &revision.to_string(), 0);
         guarded(COMPACT_KEY, CompareTarget::Version, is, write, read)
     };
-    assert!(txn(&mut client, turn(0, 0)).await.succeeded);
-    let other = txn(&mut client, turn(0, 0)).await;
+    assert!(txn(&mut client, claim_compaction(0, 0)).await.succeeded);
+    let other = txn(&mut client, claim_compaction(0, 0)).await;
     assert!(!other.succeeded);
     let Some(Done::ResponseRange(found)) = &other.responses[0].response else {
         panic!("{other:?}");
@@ -294,47 +296,48 @@ async fn asks(program: &Program) {
         (found.kvs[0].version, found.kvs[0].value.as_ref()),
         (1, &b"0"[..])
     );
-    assert!(txn(&mut client, turn(1, pinned)).await.succeeded);
+    assert!(txn(&mut client, claim_compaction(1, pinned)).await.succeeded);
     let compact = CompactionRequest {
         revision: pinned,
         physical: false,
     };
     client.kv.compact(compact).await.unwrap();
-    // These words are what it knows an expired list by, and this answer an expired watch.
-    let words = "etcdserver: mvcc: required revision has been compacted";
+    // The API server detects an expired list by this message, and an expired watch by the response
+    // below.
+    let message = "etcdserver: mvcc: required revision has been compacted";
     let expired = client.kv.range(list(PREFIX, 1, pinned - 1)).await;
     let expired = expired.unwrap_err();
     assert_eq!(
         (expired.code(), expired.message()),
-        (Code::OutOfRange, words)
+        (Code::OutOfRange, message)
     );
-    // At once or as the first thing of the stream: to its client that is the same.
+    // The client treats a failed call and an error as the first stream item alike.
     let expired = match client.kv.range_stream(list(PREFIX, 0, pinned - 1)).await {
         Ok(stream) => stream.into_inner().message().await.unwrap_err(),
         Err(status) => status,
     };
     assert_eq!(
         (expired.code(), expired.message()),
-        (Code::OutOfRange, words)
+        (Code::OutOfRange, message)
     );
     let ahead = client.kv.range(list(PREFIX, 1, 1 << 40)).await.unwrap_err();
-    let words = "etcdserver: mvcc: required revision is a future revision";
-    assert_eq!((ahead.code(), ahead.message()), (Code::OutOfRange, words));
+    let message = "etcdserver: mvcc: required revision is a future revision";
+    assert_eq!((ahead.code(), ahead.message()), (Code::OutOfRange, message));
     let mut late = Watching::begin(&mut client, pinned - 1).await;
-    let mut answer = late.next().await;
-    if answer.created && !answer.canceled {
-        answer = late.next().await;
+    let mut response = late.next().await;
+    if response.created && !response.canceled {
+        response = late.next().await;
     }
-    assert!(answer.canceled);
-    assert_eq!(answer.compact_revision, pinned);
+    assert!(response.canceled);
+    assert_eq!(response.compact_revision, pinned);
 }
 
 #[tokio::test]
-async fn what_an_apiserver_asks_is_answered_as_etcd_answers_it() {
-    const TEST: &str = "what_an_apiserver_asks_is_answered_as_etcd_answers_it";
+async fn apiserver_requests_match_etcd() {
+    const TEST: &str = "apiserver_requests_match_etcd";
     asks(&Program::Kvtool).await;
     match Etcd::find() {
         Some(etcd) if etcd.version >= (3, 7) => asks(&Program::Etcd(etcd)).await,
-        _ => skip(TEST, "no etcd of 3.7 or later to ask the same"),
+        _ => skip(TEST, "no etcd 3.7 or later to compare with"),
     }
 }

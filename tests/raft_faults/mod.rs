@@ -1,9 +1,9 @@
-//! Faults of a group of three processes under load: whichever member is killed, frozen or cut off,
-//! nothing acknowledged is lost, nothing is done twice, no watcher misses anything, and service
-//! resumes by itself.
+//! Fault injection for a three-member Raft cluster under load. Whichever member is killed, frozen
+//! or partitioned, no acknowledged write is lost or applied twice, no watcher misses an event, and
+//! service resumes without intervention.
 //!
 //! - `KVTOOL_FAULT_SECONDS`: how long each kind of fault is injected.
-//! - `KVTOOL_FAULT_SEED`: the choices; not the timing, which no seed can repeat.
+//! - `KVTOOL_FAULT_SEED`: the random seed. It reproduces the choices but not their timing.
 
 mod network;
 mod site;
@@ -14,17 +14,17 @@ use site::{SERVERS, Site};
 use std::time::{Duration, Instant};
 use tonic::Code;
 
-/// How long a member is away, in turn: no time at all, and longer than an election takes.
+/// Downtimes used in rotation, from none to longer than an election.
 const AWAY: [Duration; 3] = [
     Duration::ZERO,
     Duration::from_millis(500),
     Duration::from_secs(4),
 ];
 
-/// How long a member is frozen or cut off, in turn.
+/// Alternating durations of a freeze or partition.
 const CUTS: [Duration; 2] = [Duration::from_secs(2), Duration::from_secs(5)];
 
-/// The member that leads, or more often than not, any: the same choices for every fault.
+/// Picks the member for the next fault: usually the leader, otherwise any member.
 async fn victim(drill: &mut Drill<Site>) -> usize {
     let leader = drill.site.leader().await;
     match drill.random.one_in(3) {
@@ -40,7 +40,7 @@ async fn a_member_is_killed_and_comes_back() {
     let mut times = AWAY.iter().cycle();
     while drill.goes_on().await {
         let victim = victim(&mut drill).await;
-        // Now and then all of them, and what none of them had on its disk is gone.
+        // Sometimes kill all members, which loses anything that none of them had persisted.
         let victims = match drill.random.one_in(4) {
             true => (0..SERVERS).collect(),
             false => vec![victim],
@@ -48,7 +48,7 @@ async fn a_member_is_killed_and_comes_back() {
         for victim in &victims {
             drill.site.group.kill(*victim);
         }
-        tokio::time::sleep(*times.next().expect("they never end")).await;
+        tokio::time::sleep(*times.next().expect("a cycle never ends")).await;
         for victim in victims {
             drill.site.group.start(victim);
         }
@@ -66,7 +66,7 @@ async fn a_member_is_frozen_and_thawed() {
         let victim = victim(&mut drill).await;
         let since = Instant::now();
         drill.site.group.server(victim).signal("STOP");
-        tokio::time::sleep(*times.next().expect("they never end")).await;
+        tokio::time::sleep(*times.next().expect("a cycle never ends")).await;
         drill.site.group.server(victim).signal("CONT");
         drill.was_frozen(since);
         drill.resume().await;
@@ -74,7 +74,7 @@ async fn a_member_is_frozen_and_thawed() {
     drill.end().await;
 }
 
-/// A disk is lost: the member is removed, and added again with an empty directory.
+/// Simulates a lost disk: the member is removed and added again with an empty directory.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_member_is_wiped_and_added_again() {
     let drill = Drill::begin("raft wiped", async { Some(Site::new()) }).await;
@@ -88,7 +88,7 @@ async fn a_member_is_wiped_and_added_again() {
     drill.end().await;
 }
 
-/// Its clients reach it all the time.
+/// The partitioned member stays reachable for its clients.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_member_is_cut_off_from_the_others() {
     const TEST: &str = "raft network";
@@ -99,16 +99,16 @@ async fn a_member_is_cut_off_from_the_others() {
     while drill.goes_on().await {
         let victim = victim(&mut drill).await;
         drill.site.cut(victim, true);
-        tokio::time::sleep(*times.next().expect("they never end")).await;
+        tokio::time::sleep(*times.next().expect("a cycle never ends")).await;
         drill.site.cut(victim, false);
         drill.resume().await;
     }
     drill.end().await;
 }
 
-/// Before its disk is full, another one leads, which has room.
+/// Leadership moves to a member with free space before the leader's disk is full.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_member_with_a_nearly_full_disk_leads_no_more() {
+async fn leader_with_a_nearly_full_disk_steps_down() {
     const PATIENCE: Duration = Duration::from_secs(60);
     let Some(site) = Site::with_disks("raft disk nearly full") else {
         return;
@@ -124,7 +124,7 @@ async fn a_member_with_a_nearly_full_disk_leads_no_more() {
     };
     let moved = async {
         while site.leader().await == full {
-            // It may refuse some.
+            // Some of these puts may be rejected.
             let _ = put(full).await;
         }
         for number in 0..SERVERS {
@@ -132,9 +132,9 @@ async fn a_member_with_a_nearly_full_disk_leads_no_more() {
         }
     };
     let moved = tokio::time::timeout(PATIENCE, moved).await;
-    moved.expect("another one leads, which has room");
+    moved.expect("a member with free space becomes the leader");
     assert_ne!(site.leader().await, full);
-    // With a second one no quorum has room.
+    // With a second full disk, no quorum has free space.
     let second = site.leader().await;
     let filler = site.fill_disk(second, 48 << 20);
     let refused = async {
@@ -153,12 +153,12 @@ async fn a_member_with_a_nearly_full_disk_leads_no_more() {
         }
     };
     let taken = tokio::time::timeout(PATIENCE, taken).await;
-    taken.expect("there is room again");
+    taken.expect("writes succeed once space is freed");
 }
 
-/// It ends by itself rather than acknowledge what it cannot keep.
+/// The member exits rather than acknowledge a write that it cannot persist.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_members_disk_is_full() {
+async fn member_with_a_full_disk_exits_and_recovers() {
     const TEST: &str = "raft disk full";
     let Some(mut drill) = Drill::begin(TEST, async { Site::with_disks(TEST) }).await else {
         return;

@@ -1,13 +1,14 @@
-//! A network of its own for each member, with links that can be cut.
+//! A separate network namespace for each member, with links that can be cut.
 //!
-//! Each member has two links: one to the others, by way of a hub, which a test cuts, and one to its
-//! clients, who stay in the network of the test. A cut link loses packets; nobody is told.
+//! Each member has two links: one to its peers through a hub, which tests cut, and one to the
+//! clients in the test's own namespace. A cut link drops packets silently.
 
 use crate::support::group::Place;
 use crate::support::network::Networks;
 use std::net::Ipv4Addr;
 
-/// Makes the networks; `$1` begins their names, `$2` the addresses of members for clients.
+/// Shell code that creates the namespaces. `$1` is the name prefix and `$2` the address prefix of
+/// the client links.
 const MAKE: &str = r#"
     ip netns add "$1-hub" && ip -n "$1-hub" link set lo up &&
     ip netns exec "$1-hub" sh -c "echo 1 >/proc/sys/net/ipv4/ip_forward" || return
@@ -27,16 +28,16 @@ const MAKE: &str = r#"
     done
 "#;
 
-/// Networks of three members.
+/// The namespaces of three members.
 pub struct Network(Networks);
 
 impl Network {
-    /// Makes them; `None`, with a printed line, where that is not allowed.
+    /// Creates the namespaces. Prints a `SKIP` line and returns `None` if that is not permitted.
     pub fn new(test: &str) -> Option<Self> {
         Networks::make(test, MAKE, &["hub", "0", "1", "2"]).map(Self)
     }
 
-    /// Where a member runs.
+    /// Returns the host of a member.
     pub fn place(&self, number: usize) -> Place {
         let peer = Ipv4Addr::new(10, 99, 2, 4 * number as u8 + 2);
         Place {
@@ -45,7 +46,7 @@ impl Network {
         }
     }
 
-    /// Cuts a member off from the others, or joins it again.
+    /// Partitions a member from its peers, or reconnects it.
     pub fn cut(&self, number: usize, is_cut: bool) {
         self.0.cut("hub", &format!("member-{number}"), is_cut);
     }

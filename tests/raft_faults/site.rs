@@ -1,4 +1,4 @@
-//! Three members, which a test may disturb.
+//! A three-member Raft cluster for fault injection.
 
 use super::network::Network;
 use crate::support::client::Client;
@@ -7,12 +7,12 @@ use crate::support::group::Group;
 use crate::support::mount::Mount;
 use std::path::PathBuf;
 
-/// Servers of a site.
+/// Number of members.
 pub const SERVERS: usize = 3;
 
-/// A group.
+/// A cluster with its optional namespaces and disks.
 pub struct Site {
-    // The servers end first.
+    // Declared first so that the servers are dropped before their networks and disks.
     pub group: Group,
     network: Option<Network>,
     disks: Vec<Mount>,
@@ -20,7 +20,7 @@ pub struct Site {
 
 const FLAGS: &[&str] = &["--log-level", "debug"];
 
-/// Larger than what a drill writes, and soon filled.
+/// Larger than what a drill writes, but quick to fill.
 const DISK: &str = "size=600m";
 
 impl drill::Site for Site {
@@ -39,12 +39,12 @@ impl drill::Site for Site {
 }
 
 impl Site {
-    /// All of it on loopback.
+    /// Starts the cluster on loopback.
     pub fn new() -> Self {
         Self::over(Group::new(SERVERS, FLAGS), None, Vec::new())
     }
 
-    /// On loopback, each member with a disk that can be filled.
+    /// Starts the cluster on loopback, each member with a disk that can be filled.
     pub fn with_disks(test: &str) -> Option<Self> {
         let mut group = Group::new(SERVERS, FLAGS);
         let mut disks = Vec::new();
@@ -56,11 +56,11 @@ impl Site {
         Some(Self::over(group, None, disks))
     }
 
-    /// Each member in a network of its own.
+    /// Starts each member in its own network namespace.
     pub fn with_network(test: &str) -> Option<Self> {
         let network = Network::new(test)?;
-        let places = (0..SERVERS).map(|number| network.place(number)).collect();
-        let group = Group::at(places, "http", FLAGS);
+        let hosts = (0..SERVERS).map(|number| network.place(number)).collect();
+        let group = Group::at(hosts, "http", FLAGS);
         Some(Self::over(group, Some(network), Vec::new()))
     }
 
@@ -73,25 +73,25 @@ impl Site {
         }
     }
 
-    /// The member that leads.
+    /// Waits for a leader and returns it.
     pub async fn leader(&self) -> usize {
         self.group.leader(&Vec::from_iter(0..SERVERS)).await
     }
 
-    /// Removes a member that does not run, and adds and starts a new one at its place.
+    /// Replaces a stopped member with a new one at the same address, and starts it.
     pub async fn replace(&mut self, number: usize) {
         self.group.add_anew(number).await;
         let command = self.group.joining(number);
         self.group.start_as(number, command);
     }
 
-    /// Cuts a member off from the others, or joins it again.
+    /// Partitions a member from its peers, or reconnects it.
     pub fn cut(&self, number: usize, is_cut: bool) {
         let network = self.network.as_ref().expect("it has one");
         network.cut(number, is_cut);
     }
 
-    /// Takes all that is left of a member's disk but `spare` bytes; the file that takes it.
+    /// Fills all but `spare` bytes of a member's disk and returns the path of the filler file.
     pub fn fill_disk(&self, number: usize, spare: u64) -> PathBuf {
         self.disks[number].fill(spare)
     }

@@ -1,9 +1,9 @@
-//! Who signs certificates in tests.
+//! A certificate authority (CA) for tests.
 
 use super::cluster::Tls;
 use std::path::Path;
 
-/// An authority that nobody has heard of before.
+/// A freshly generated, self-signed CA.
 pub struct Authority {
     certificate: rcgen::Certificate,
     key: String,
@@ -11,10 +11,11 @@ pub struct Authority {
 }
 
 impl Authority {
-    /// With a key of its own.
+    /// Creates a CA with a new key.
     pub fn new() -> Self {
         let mut params = rcgen::CertificateParams::new(Vec::new()).expect("no names");
-        // Of a certificate that has its signer's name, OpenSSL thinks that it signs itself.
+        // OpenSSL treats a certificate as self-signed if it has its issuer's name, so the CA needs
+        // a distinct one.
         let name = &mut params.distinguished_name;
         name.push(rcgen::DnType::CommonName, "authority");
         params.is_ca = rcgen::IsCa::Ca(rcgen::BasicConstraints::Unconstrained);
@@ -22,7 +23,7 @@ impl Authority {
             rcgen::KeyUsagePurpose::KeyCertSign,
             rcgen::KeyUsagePurpose::CrlSign,
         ];
-        let key = rcgen::KeyPair::generate().expect("there is randomness");
+        let key = rcgen::KeyPair::generate().expect("generates a key");
         let certificate = params.self_signed(&key).expect("its own key");
         Self {
             certificate,
@@ -31,22 +32,22 @@ impl Authority {
         }
     }
 
-    /// Its own certificate, as PEM.
+    /// Returns the CA certificate as PEM.
     pub fn pem(&self) -> String {
         self.certificate.pem()
     }
 
-    /// The same with its key.
+    /// Returns the CA certificate and its key as PEM.
     pub fn own(&self) -> (String, String) {
         (self.pem(), self.key.clone())
     }
 
-    /// A certificate for `localhost` and its key, as PEM.
+    /// Issues a certificate for `localhost` and returns it and its key as PEM.
     pub fn issue(&self) -> (String, String) {
         self.sign(rcgen::CertificateParams::new(["localhost".to_owned()]).expect("a name"))
     }
 
-    /// A certificate with a common name, good for some hosts, and its key, as PEM.
+    /// Issues a certificate for `hosts` with common name `name` and returns it and its key as PEM.
     pub fn issue_to(&self, name: &str, hosts: &[&str], serial: u64) -> (String, String) {
         let hosts: Vec<_> = hosts.iter().map(|host| (*host).to_owned()).collect();
         let mut params = rcgen::CertificateParams::new(hosts).expect("names");
@@ -57,7 +58,7 @@ impl Authority {
         self.sign(params)
     }
 
-    /// A list of revoked certificates, as PEM.
+    /// Returns a certificate revocation list for `serials` as PEM.
     pub fn revoke(&self, serials: &[u64]) -> String {
         let now = rcgen::date_time_ymd(2020, 1, 1);
         let revoked = |serial: &u64| rcgen::RevokedCertParams {
@@ -74,27 +75,28 @@ impl Authority {
             revoked_certs: serials.iter().map(revoked).collect(),
             key_identifier_method: rcgen::KeyIdMethod::Sha256,
         };
-        let list = list.signed_by(&self.issuer).expect("an authority may");
+        let list = list.signed_by(&self.issuer).expect("the CA can sign a CRL");
         list.pem().expect("it can be written")
     }
 
     fn sign(&self, params: rcgen::CertificateParams) -> (String, String) {
-        let key = rcgen::KeyPair::generate().expect("there is randomness");
+        let key = rcgen::KeyPair::generate().expect("generates a key");
         let certificate = params.signed_by(&key, &self.issuer);
         (certificate.expect("its own key").pem(), key.serialize_pem())
     }
 
-    /// The same as files of a directory, with the authority's own certificate.
+    /// Issues a certificate for `localhost` and writes it, its key and the CA certificate to
+    /// `directory`.
     pub fn issue_files(&self, directory: &Path) -> Tls {
         self.write_files(directory, self.issue())
     }
 
-    /// Files of a certificate whose time is over.
+    /// Issues an expired certificate and writes it, its key and the CA certificate to `directory`.
     pub fn issue_expired_files(&self, directory: &Path) -> Tls {
         self.write_files(directory, self.issue_expired())
     }
 
-    /// A certificate whose time is over, and its key, as PEM.
+    /// Issues an expired certificate and returns it and its key as PEM.
     pub fn issue_expired(&self) -> (String, String) {
         let params = rcgen::CertificateParams::new(["localhost".to_owned()]);
         let mut params = params.expect("a name");
@@ -103,11 +105,11 @@ impl Authority {
         self.sign(params)
     }
 
-    /// Files of a certificate, its key and the authority.
+    /// Writes a certificate, its key and the CA certificate to `directory`.
     pub fn write_files(&self, directory: &Path, (certificate, key): (String, String)) -> Tls {
         let write = |name: &str, text: String| {
             let path = directory.join(name);
-            std::fs::write(&path, text).expect("room for a file");
+            std::fs::write(&path, text).expect("writes the file");
             path
         };
         Tls {

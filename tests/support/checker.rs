@@ -1,11 +1,13 @@
-//! Checks a recorded history: is it what one keyspace, doing one thing at a time, would answer?
+//! Checks that a recorded history is linearizable.
 //!
-//! Revisions give the order of all that changed something, so little has to be searched: the
-//! history that a watch from the oldest revision hands out is replayed through a small model,
-//! and every answer is compared with the model's at the revision the answer names. A request
-//! whose outcome nobody knows either made one of the revisions that no answer claims, wholly, or
-//! none. Time is respected when no answer but a serializable one names a revision older than one
-//! that was known before its request was sent, and nothing made a revision that was known before.
+//! Revisions order all writes, so little search is needed. The events of a watch from the oldest
+//! revision are replayed through a small model, and each response is compared with the model's
+//! response at the revision in its header. A request with an unknown outcome must either account
+//! for the whole of a revision that no response claims, or have had no effect.
+//!
+//! Real-time order is checked too. Except for serializable reads, no response may carry a revision
+//! older than one observed before its request was sent, and no request may create a revision that
+//! was already observed by then.
 
 use super::history::{Outcome, Recorded, Request, Response, changes, covers, mod_revision};
 use super::model::Model;
@@ -15,17 +17,17 @@ use kvtool::pb::mvccpb::{Event, event::EventType};
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Instant;
 
-/// Choices of makers that are taken back before a history counts as one that nothing explains.
+/// Number of times the search may backtrack before it rejects the history.
 const MAX_RETRACTIONS: usize = 10_000;
 
-/// What a check has seen.
+/// Statistics of a check.
 #[derive(Debug, Default, Clone, Copy)]
 pub struct Report {
     pub answered: usize,
     pub refused: usize,
     pub unknown_done: usize,
     pub unknown_not_done: usize,
-    /// Leases that have ended by themselves, and had keys then.
+    /// Leases that expired while they had keys attached.
     pub expired: usize,
     pub revisions: usize,
 }
@@ -42,8 +44,9 @@ impl std::ops::AddAssign for Report {
 }
 
 impl Model {
-    /// Goes on to `revision` along `history` (all events after where the model is), and checks
-    /// the requests recorded meanwhile, none of which can still take effect later.
+    /// Advances the model to `revision` along `history`, which holds all events after the model's
+    /// revision, and checks the requests recorded in that period. None of them may still be able to
+    /// take effect later.
     pub fn check(
         &mut self,
         history: &[Event],
@@ -52,12 +55,12 @@ impl Model {
     ) -> Result<Report, String> {
         let times = Times::of(recorded);
         times.check(recorded)?;
-        let answers = Answers::of(self.revision(), recorded)?;
+        let responses = Answers::of(self.revision(), recorded)?;
         let search = Search::new(self.clone(), history, recorded, &times);
-        let explained = search.explain(&answers, revision)?;
+        let explained = search.explain(&responses, revision)?;
         *self = explained.model;
         let mut report = explained.report;
-        report.answered = answers.count;
+        report.answered = responses.count;
         let refused = recorded.iter().map(|one| &one.outcome);
         report.refused = refused
             .filter(|outcome| matches!(outcome, Outcome::Refused))
@@ -65,7 +68,7 @@ impl Model {
         Ok(report)
     }
 
-    /// Does a request that was answered, and compares the answer and what it changed.
+    /// Applies a request to the model and compares its events, and its response if it got one.
     fn replay(&mut self, one: &Recorded, changed: &[Event]) -> Result<(), String> {
         let before = self.revision();
         let (mut expected, events) = self.execute(&one.request);
@@ -74,20 +77,20 @@ impl Model {
                 "after {before}, {one:?} changed {changed:#?}, not {events:#?}"
             ));
         }
-        let Outcome::Answered(answer) = &one.outcome else {
+        let Outcome::Answered(response) = &one.outcome else {
             return Ok(());
         };
-        let mut answer = answer.clone();
-        answer.mask();
+        let mut response = response.clone();
+        response.mask();
         expected.mask();
-        if answer != expected {
+        if response != expected {
             return Err(format!("after {before}, {one:#?} should get {expected:#?}"));
         }
         Ok(())
     }
 }
 
-/// The answers, by the revision they name.
+/// Completed requests, indexed by the revision in their response.
 struct Answers<'a> {
     begin: i64,
     writes: BTreeMap<i64, &'a Recorded>,
@@ -97,30 +100,30 @@ struct Answers<'a> {
 
 impl<'a> Answers<'a> {
     fn of(begin: i64, recorded: &'a [Recorded]) -> Result<Self, String> {
-        let mut answers = Self {
+        let mut responses = Self {
             begin,
             writes: BTreeMap::new(),
             reads: BTreeMap::new(),
             count: 0,
         };
         for one in recorded {
-            let Outcome::Answered(answer) = &one.outcome else {
+            let Outcome::Answered(response) = &one.outcome else {
                 continue;
             };
-            answers.count += 1;
-            let revision = answer.revision();
-            if *answer == Response::Revoke {
-                // It names none.
-            } else if !changes(answer) {
-                answers.reads.entry(revision).or_default().push(one);
-            } else if let Some(other) = answers.writes.insert(revision, one) {
+            responses.count += 1;
+            let revision = response.revision();
+            if *response == Response::Revoke {
+                // A revocation is recorded without a revision.
+            } else if !changes(response) {
+                responses.reads.entry(revision).or_default().push(one);
+            } else if let Some(other) = responses.writes.insert(revision, one) {
                 return Err(format!("one revision for {one:?} and {other:?}"));
             }
         }
-        Ok(answers)
+        Ok(responses)
     }
 
-    /// None of them names a revision that is not between the begin and the end.
+    /// Checks that the revision of every response lies between `self.begin` and `end`.
     fn check_bounds(&self, end: i64) -> Result<(), String> {
         let outside = |revision: i64| revision < self.begin || revision > end;
         let lost = |(revision, _): &(&i64, _)| outside(**revision) || **revision == self.begin;
@@ -129,22 +132,23 @@ impl<'a> Answers<'a> {
         }
         let mut reads = self.reads.iter();
         match reads.find(|(revision, _)| outside(**revision)) {
-            Some((_, ones)) => Err(format!("read from a future nobody has seen: {ones:?}")),
+            Some((_, ones)) => Err(format!("read at a revision outside the history: {ones:?}")),
             None => Ok(()),
         }
     }
 }
 
-/// What does not say which revision it made, if any.
+/// A request for which it is unknown which revision it created, if any.
 #[derive(Clone, Copy)]
 struct Open<'a> {
     one: &'a Recorded,
-    /// The newest revision known before it was called: what it made is newer.
+    /// The newest revision observed before the request was sent. Any revision it created is newer.
     known: i64,
 }
 
 impl Open<'_> {
-    /// Whether it may have made these changes. Quick, and true too often.
+    /// Returns whether the request may have made these changes. This is a fast filter with false
+    /// positives.
     fn may_explain(&self, revision: i64, changed: &[Event]) -> bool {
         let wrote = |key: &[u8], value: &[u8]| {
             let kvs = changed.iter().filter_map(|event| event.kv.as_ref());
@@ -179,22 +183,23 @@ fn puts(operations: &[RequestOp]) -> impl Iterator<Item = &kvtool::pb::etcdserve
     })
 }
 
-/// Explains a history by the requests that were made.
+/// A backtracking search that attributes each revision of a history to a request.
 #[derive(Clone)]
 struct Search<'a> {
     model: Model,
     history: &'a [Event],
     open: Vec<Open<'a>>,
-    /// Leases that have ended.
+    /// Leases that were revoked or have expired.
     ended: BTreeSet<i64>,
     report: Report,
 }
 
-/// Where a search is after a step.
+/// The result of one search step.
 enum Step {
-    /// At its end.
+    /// The target revision was reached.
     Arrived,
-    /// At a revision that no answer names; these of `open` could have made it.
+    /// No response claims the next revision. Holds the indexes in `open` of the requests that could
+    /// have created it.
     Ambiguous(Vec<usize>),
 }
 
@@ -202,7 +207,7 @@ impl<'a> Search<'a> {
     fn new(model: Model, history: &'a [Event], recorded: &'a [Recorded], times: &Times) -> Self {
         let is_open = |one: &&Recorded| match &one.outcome {
             Outcome::Unknown | Outcome::Due => true,
-            Outcome::Answered(answer) => *answer == Response::Revoke,
+            Outcome::Answered(response) => *response == Response::Revoke,
             Outcome::Refused => false,
         };
         let open = recorded.iter().filter(is_open).map(|one| Open {
@@ -218,42 +223,42 @@ impl<'a> Search<'a> {
         }
     }
 
-    /// Goes on to `revision`. Where several requests could have made a revision, one after the
-    /// other is tried: a wrong choice can leave a later revision without a maker.
-    fn explain(mut self, answers: &Answers<'a>, revision: i64) -> Result<Self, String> {
-        answers.check_bounds(revision)?;
+    /// Advances to `revision`. If several requests could have created a revision, each is tried in
+    /// order, because a wrong choice can leave a later revision unexplained.
+    fn explain(mut self, responses: &Answers<'a>, revision: i64) -> Result<Self, String> {
+        responses.check_bounds(revision)?;
         let mut others = Vec::new();
-        let mut retractions = 0;
+        let mut backtracks = 0;
         let mut furthest = (0, String::new());
         loop {
-            match self.advance(answers, revision) {
+            match self.advance(responses, revision) {
                 Ok(Step::Arrived) => return Ok(self),
-                Ok(Step::Ambiguous(makers)) => {
-                    let mut makers = makers.into_iter();
-                    let first = makers.next().expect("no step ends without a maker");
-                    others.extend(makers.map(|maker| (self.clone(), maker)));
+                Ok(Step::Ambiguous(candidates)) => {
+                    let mut candidates = candidates.into_iter();
+                    let first = candidates.next().expect("an ambiguous step has at least one candidate");
+                    others.extend(candidates.map(|candidate| (self.clone(), candidate)));
                     self.claim(first);
                 }
                 Err(error) => {
                     if self.model.revision() >= furthest.0 {
                         furthest = (self.model.revision(), error);
                     }
-                    retractions += 1;
-                    let other = others.pop().filter(|_| retractions <= MAX_RETRACTIONS);
-                    let Some((search, maker)) = other else {
+                    backtracks += 1;
+                    let other = others.pop().filter(|_| backtracks <= MAX_RETRACTIONS);
+                    let Some((search, candidate)) = other else {
                         return Err(furthest.1);
                     };
                     self = search;
-                    self.claim(maker);
+                    self.claim(candidate);
                 }
             }
         }
     }
 
-    /// Follows the answers to the next revision that none of them names.
-    fn advance(&mut self, answers: &Answers<'a>, revision: i64) -> Result<Step, String> {
+    /// Replays completed requests up to the next revision that no response claims.
+    fn advance(&mut self, responses: &Answers<'a>, revision: i64) -> Result<Step, String> {
         loop {
-            let reads = answers.reads.get(&self.model.revision());
+            let reads = responses.reads.get(&self.model.revision());
             for one in reads.into_iter().flatten() {
                 self.model.clone().replay(one, &[])?;
             }
@@ -270,34 +275,35 @@ impl<'a> Search<'a> {
             }
             let kvs = changed.iter().filter_map(|event| event.kv.as_ref());
             if let Some(kv) = kvs.into_iter().find(|kv| self.ended.contains(&kv.lease)) {
-                return Err(format!("its lease had ended before: {kv:?}"));
+                return Err(format!("key attached to a lease that had already ended: {kv:?}"));
             }
             let explains = |open: &Open| {
                 open.may_explain(next, changed)
                     && self.model.clone().execute(&open.one.request).1 == changed
             };
-            if let Some(one) = answers.writes.get(&next) {
+            if let Some(one) = responses.writes.get(&next) {
                 self.model.replay(one, changed)?;
                 self.history = later;
                 self.report.revisions += 1;
                 continue;
             }
             let open = self.open.iter().enumerate();
-            let makers = open.filter(|(_, open)| explains(open)).map(|(at, _)| at);
-            let makers = Vec::from_iter(makers);
-            if makers.is_empty() {
+            let candidates = open.filter(|(_, open)| explains(open)).map(|(at, _)| at);
+            let candidates = Vec::from_iter(candidates);
+            if candidates.is_empty() {
                 return Err(format!(
-                    "nobody made revision {next}, or not all of it: {changed:?}"
+                    "no request created revision {next}, or it was applied partially: \
+                     {changed:?}"
                 ));
             }
             self.history = later;
             self.report.revisions += 1;
-            return Ok(Step::Ambiguous(makers));
+            return Ok(Step::Ambiguous(candidates));
         }
     }
 
-    fn claim(&mut self, maker: usize) {
-        let Open { one, .. } = self.open.remove(maker);
+    fn claim(&mut self, candidate: usize) {
+        let Open { one, .. } = self.open.remove(candidate);
         self.model.execute(&one.request);
         if let Request::Revoke(revoke) = &one.request {
             self.ended.insert(revoke.id);
@@ -330,19 +336,19 @@ impl<'a> Search<'a> {
     }
 }
 
-/// What was known when.
+/// The newest observed revision over time.
 struct Times {
-    /// When an answer came, and the newest revision that was known then.
+    /// The arrival time of each response, with the newest revision observed up to then.
     known: Vec<(Instant, i64)>,
 }
 
 impl Times {
     fn of(recorded: &[Recorded]) -> Self {
-        let answers = recorded.iter().filter_map(|one| match &one.outcome {
-            Outcome::Answered(answer) => Some((one.returned, answer.revision())),
+        let responses = recorded.iter().filter_map(|one| match &one.outcome {
+            Outcome::Answered(response) => Some((one.returned, response.revision())),
             _ => None,
         });
-        let mut known = Vec::from_iter(answers);
+        let mut known = Vec::from_iter(responses);
         known.sort_by_key(|(returned, _)| *returned);
         let mut newest = 0;
         for (_, revision) in &mut known {
@@ -352,24 +358,25 @@ impl Times {
         Self { known }
     }
 
-    /// The newest revision that anybody knew before a time.
+    /// Returns the newest revision that any client observed before `time`.
     fn known_before(&self, time: Instant) -> i64 {
         let before = self.known.partition_point(|(returned, _)| *returned < time);
         before.checked_sub(1).map_or(0, |index| self.known[index].1)
     }
 
-    /// No answer is older than what was known before its request was sent; a change is newer.
+    /// Checks that no response is older than a revision observed before its request was sent, and
+    /// that writes are strictly newer.
     fn check(&self, recorded: &[Recorded]) -> Result<(), String> {
         for one in recorded {
-            let Outcome::Answered(answer) = &one.outcome else {
+            let Outcome::Answered(response) = &one.outcome else {
                 continue;
             };
-            if *answer == Response::Revoke || may_lag(&one.request) {
+            if *response == Response::Revoke || may_lag(&one.request) {
                 continue;
             }
             let known = self.known_before(one.called);
-            let revision = answer.revision();
-            if revision < known || (revision == known && changes(answer)) {
+            let revision = response.revision();
+            if revision < known || (revision == known && changes(response)) {
                 return Err(format!("{known} was known before {one:?}"));
             }
         }

@@ -1,4 +1,4 @@
-//! Clients of one server, over one connection.
+//! gRPC clients for one server that share a connection.
 
 use kvtool::pb::etcdserverpb::auth_client::AuthClient;
 use kvtool::pb::etcdserverpb::cluster_client::ClusterClient;
@@ -14,24 +14,24 @@ use tokio::net::TcpStream;
 use tonic::Request;
 use tonic::transport::{Channel, Endpoint};
 
-/// Largest answer a test takes, in bytes.
+/// Maximum message size for test clients, in bytes.
 const ANSWER_BYTES: usize = 256 * 1024 * 1024;
 
-/// What a server of this machine answers to a plain `GET`, head and body; nothing, when it does
-/// not speak HTTP/1.
+/// Sends a `GET` to a local server and returns the raw response with its headers. Returns an empty
+/// string if the server does not speak HTTP/1.
 pub async fn get(port: u16, path: &str) -> String {
     let mut stream = TcpStream::connect(("localhost", port))
         .await
         .expect("a listener");
     let request = format!("GET {path} HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n");
     stream.write_all(request.as_bytes()).await.expect("sent");
-    let mut answer = Vec::new();
-    // Cut off, there is nothing more to read.
-    let _ = stream.read_to_end(&mut answer).await;
-    String::from_utf8_lossy(&answer).into_owned()
+    let mut response = Vec::new();
+    // A broken connection simply ends the response.
+    let _ = stream.read_to_end(&mut response).await;
+    String::from_utf8_lossy(&response).into_owned()
 }
 
-/// Every service of one server.
+/// A client for each service of one server.
 #[derive(Clone)]
 pub struct Client {
     pub kv: KvClient<Channel>,
@@ -49,7 +49,7 @@ impl Client {
         Ok(Self::over(endpoint.connect().await?))
     }
 
-    /// The services behind a connection.
+    /// Creates the clients on an existing channel.
     pub fn over(channel: Channel) -> Self {
         Self {
             kv: KvClient::new(channel.clone())
@@ -63,7 +63,7 @@ impl Client {
         }
     }
 
-    /// From now on the server answers `root` alone, whose password is `secret`.
+    /// Adds the user `root` with the password `secret` and enables authentication.
     pub async fn enable_auth(&mut self) {
         let root = || "root".to_owned();
         let add = AuthUserAddRequest {
@@ -79,7 +79,7 @@ impl Client {
         enabled.expect("enabled");
     }
 
-    /// A request of `root`, who logs in for it.
+    /// Logs in as `root` and returns `message` as a request with that token.
     pub async fn as_root<T>(&mut self, message: T) -> Request<T> {
         let login = AuthenticateRequest {
             name: "root".to_owned(),

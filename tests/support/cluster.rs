@@ -1,4 +1,4 @@
-//! A throwaway FoundationDB cluster of one `fdbserver`, for a test process.
+//! A temporary FoundationDB cluster with a single `fdbserver` process.
 
 use super::port::free_port;
 use std::ffi::OsString;
@@ -8,9 +8,10 @@ use std::path::PathBuf;
 use std::process::{Child, ChildStdout, Command, Stdio};
 use std::sync::OnceLock;
 
-/// Runs the server until the test process ends, however it ends: its end of the pipe is closed
-/// then. One that ends before, killed or because the disk kept it waiting, is followed by another
-/// with the same files. `$1` is the directory, the rest is the server.
+/// Shell script that runs the server until its stdin closes, which happens however the test process
+/// ends. If the server exits earlier, because it was killed or the disk stalled, the script
+/// restarts it on the same files. `$1` is the data directory and the remaining arguments are the
+/// server command.
 const KEEPER: &str = r#"
     directory=$1; shift
     {
@@ -28,19 +29,20 @@ const KEEPER: &str = r#"
     rm -rf "$directory"
 "#;
 
-/// Files of a certificate, for both ends of every connection.
+/// TLS files, used on both ends of every connection.
 #[derive(Debug, Clone)]
 pub struct Tls {
     /// The certificate, PEM.
     pub certificate: PathBuf,
     /// Its private key, PEM.
     pub key: PathBuf,
-    /// Who signs the other end's certificates, PEM.
+    /// The CA certificate that verifies the other end, PEM.
     pub authority: PathBuf,
 }
 
 impl Tls {
-    /// Flags of FoundationDB's programs; kvtool's are these behind a prefix.
+    /// Returns the TLS flags for FoundationDB's programs. kvtool takes the same flags with a
+    /// `prefix`.
     pub fn flags(&self, prefix: &str) -> Vec<OsString> {
         let files = [
             ("certificate", &self.certificate),
@@ -60,15 +62,16 @@ pub struct Cluster {
     directory: PathBuf,
     launcher: Vec<String>,
     fdbcli: PathBuf,
-    /// What its programs are told of TLS; empty without it.
+    /// TLS flags for FoundationDB's programs. Empty without TLS.
     tls: Vec<OsString>,
-    /// The server is kept alive as long as its standard input is open.
+    /// The supervisor script, which runs the server as long as its stdin is open.
     _keeper: Child,
     told: BufReader<ChildStdout>,
 }
 
 impl Cluster {
-    /// The cluster of this process; `None`, with a printed line, where there is no FoundationDB.
+    /// Returns the cluster shared by this process. Prints a `SKIP` line and returns `None` if
+    /// FoundationDB is not installed.
     pub fn get(test: &str) -> Option<&'static Self> {
         static CLUSTER: OnceLock<Cluster> = OnceLock::new();
         let programs = programs(test)?;
@@ -76,17 +79,18 @@ impl Cluster {
         Some(CLUSTER.get_or_init(start))
     }
 
-    /// A cluster that a test may disturb.
+    /// Starts a private cluster, into which the test may inject faults.
     pub fn own(test: &str) -> Option<Self> {
         Self::behind(test, &[], Ipv4Addr::LOCALHOST.into())
     }
 
-    /// A cluster that a test may disturb, at an address that is there for what `launcher` runs.
+    /// Starts a private cluster through `launcher`, at an address in the launcher's network
+    /// namespace.
     pub fn behind(test: &str, launcher: &[String], address: IpAddr) -> Option<Self> {
         Some(Self::start(&programs(test)?, launcher, address, None))
     }
 
-    /// A cluster that speaks nothing but TLS.
+    /// Starts a private cluster that accepts only TLS.
     pub fn encrypted(test: &str, tls: &Tls) -> Option<Self> {
         let (programs, here) = (programs(test)?, Ipv4Addr::LOCALHOST.into());
         Some(Self::start(&programs, &[], here, Some(tls)))
@@ -106,8 +110,8 @@ impl Cluster {
             None => address.to_string(),
         };
         let tls = tls.map(|tls| tls.flags("")).unwrap_or_default();
-        std::fs::write(&file, format!("test:test@{public}\n")).expect("room for a file");
-        let mut keeper = Command::new("sh")
+        std::fs::write(&file, format!("test:test@{public}\n")).expect("writes the file");
+        let mut supervisor = Command::new("sh")
             .args(["-c", KEEPER, "keeper"])
             .arg(&directory)
             .args(launcher)
@@ -124,21 +128,21 @@ impl Cluster {
             .stdout(Stdio::piped())
             .spawn()
             .expect("there is a shell");
-        let mut told = BufReader::new(keeper.stdout.take().expect("piped"));
-        wait_started(&mut told);
+        let mut output = BufReader::new(supervisor.stdout.take().expect("piped"));
+        wait_started(&mut output);
         let cluster = Self {
             directory,
             launcher: launcher.to_vec(),
             fdbcli: fdbcli.clone(),
             tls,
-            told,
-            _keeper: keeper,
+            told: output,
+            _keeper: supervisor,
         };
         cluster.command("configure new single ssd");
         cluster
     }
 
-    /// Carries out a command of `fdbcli`.
+    /// Runs an `fdbcli` command.
     fn command(&self, command: &str) {
         let done = launched(&self.launcher, &self.fdbcli)
             .args(["--timeout", "60", "--exec", command])
@@ -150,26 +154,26 @@ impl Cluster {
         assert!(done.status.success(), "{done:?}");
     }
 
-    /// Waits until it answers.
+    /// Waits until the cluster responds.
     pub fn wait_available(&self) {
         self.command("getversion");
     }
 
-    /// `kill -9` to its server, and another one with what that leaves behind.
+    /// Kills the server with `kill -9` and waits until it is restarted on the same files.
     pub fn restart(&mut self) {
         self.signal("KILL");
         wait_started(&mut self.told);
     }
 
-    /// Its cluster file.
+    /// Returns the path of the cluster file.
     pub fn file(&self) -> PathBuf {
         self.directory.join("fdb.cluster")
     }
 
-    /// Sends its server a signal, such as `STOP`.
+    /// Sends the server a signal, such as `STOP`.
     pub fn signal(&self, signal: &str) {
         let process = std::fs::read_to_string(self.directory.join("process"));
-        let process = process.expect("the keeper writes it");
+        let process = process.expect("the supervisor writes the pid file");
         let sent = Command::new("kill")
             .args([&format!("-{signal}"), process.trim()])
             .status();
@@ -177,13 +181,13 @@ impl Cluster {
     }
 }
 
-/// Waits until the keeper says that a server was started.
-fn wait_started(told: &mut impl BufRead) {
-    let read = told.read_line(&mut String::new());
-    read.expect("the shell says so");
+/// Waits until the supervisor reports that it has started a server.
+fn wait_started(output: &mut impl BufRead) {
+    let read = output.read_line(&mut String::new());
+    read.expect("the supervisor reports each start");
 }
 
-/// A program, run by another one.
+/// Returns a command that runs `program` through `launcher`.
 fn launched(launcher: &[String], program: &PathBuf) -> Command {
     match launcher {
         [] => Command::new(program),
@@ -195,7 +199,7 @@ fn launched(launcher: &[String], program: &PathBuf) -> Command {
     }
 }
 
-/// `fdbserver` and `fdbcli`.
+/// Returns the paths of `fdbserver` and `fdbcli`.
 fn programs(test: &str) -> Option<(PathBuf, PathBuf)> {
     let found = program("fdbserver").zip(program("fdbcli"));
     if found.is_none() {

@@ -1,5 +1,5 @@
-//! One drill: load on all servers, faults that a test injects meanwhile, and the check of all
-//! that was asked and seen.
+//! A fault drill: runs load on all servers while a test injects faults, then checks the recorded
+//! requests and watch events.
 
 use crate::support::client::Client;
 use crate::support::follower::Follower;
@@ -18,48 +18,48 @@ use std::time::{Duration, Instant};
 use tokio::sync::{Semaphore, SemaphorePermit, watch};
 use tokio::task::JoinHandle;
 
-/// How long a drill injects faults when nobody asks for more.
+/// Default duration of fault injection.
 const DEFAULT_SECONDS: u64 = 15;
 
 const WRITERS_PER_SERVER: usize = 3;
 const TENANTS_PER_SERVER: usize = 2;
 
-/// Drills take turns, two at a time: their limits are for servers, not for what else a machine has to do.
+/// Limits concurrent drills to two, so that their time limits measure the servers and not an
+/// overloaded machine.
 static DRILLS: Semaphore = Semaphore::const_new(2);
 
-/// How soon after a fault everything must work again: three requests may time out before, and a
-/// machine may have much to do.
+/// Time allowed for recovery after a fault: three request timeouts, plus slack for a busy machine.
 const RESUME_LIMIT: Duration = Duration::from_secs(3 * 7 + 5);
 
-/// How late the keys of a lease may be deleted when no fault is there.
+/// Maximum delay between a lease's expiry and the deletion of its keys when no fault is active.
 const LEASE_LATE: Duration = Duration::from_secs(5);
 
-/// Pause before a server is asked again.
+/// Pause between retries.
 const LOOK_AGAIN: Duration = Duration::from_millis(200);
 
-/// Streams that are left for new ones live this long, the others for ever.
+/// Lifetime of the watch streams that are periodically reopened. The others use `NEVER`.
 const RENEWAL: Duration = Duration::from_secs(2);
 const NEVER: Duration = Duration::from_secs(100_000);
 
-/// A watcher at work.
+/// A running watcher.
 struct Watcher {
     reached: watch::Receiver<i64>,
     task: JoinHandle<Result<Follower, String>>,
 }
 
-/// Servers that a test may disturb.
+/// A set of servers into which a test may inject faults.
 pub trait Site {
-    /// So many.
+    /// Number of servers.
     const SERVERS: usize;
 
-    /// A client of one.
+    /// Returns a client of server `number`.
     async fn client(&self, number: usize) -> Client;
 
-    /// How often those that run have logged a text.
+    /// Returns how often the running servers have logged `text`.
     fn logged(&mut self, text: &str) -> usize;
 }
 
-/// A drill under way.
+/// A running drill.
 pub struct Drill<S> {
     pub site: S,
     pub random: Random,
@@ -78,16 +78,17 @@ pub struct Drill<S> {
     recorder: Recorder,
     faults: usize,
     resumes: Vec<Duration>,
-    /// The longest time a restarted cluster took to answer.
+    /// The longest time a restarted cluster took to respond.
     recovery: Duration,
     frozen: Vec<(Instant, Instant)>,
     _turn: SemaphorePermit<'static>,
 }
 
 impl<S: Site> Drill<S> {
-    /// Makes the site when it is its turn, and begins the load; `None` where there can be no such site.
+    /// Waits for a drill slot, creates the deployment and starts the load. Returns `None` if the
+    /// deployment cannot be created on this machine.
     pub async fn begin(test: &'static str, site: impl Future<Output = Option<S>>) -> Option<Self> {
-        let turn = DRILLS.acquire().await.expect("nobody closes it");
+        let permit = DRILLS.acquire().await.expect("the semaphore is never closed");
         let site = site.await?;
         let seed = support::env_number("KVTOOL_FAULT_SEED", Random::fresh_seed());
         let mut random = Random::new(seed);
@@ -140,33 +141,34 @@ impl<S: Site> Drill<S> {
             resumes: Vec::new(),
             recovery: Duration::ZERO,
             frozen: Vec::new(),
-            _turn: turn,
+            _turn: permit,
         })
     }
 
-    /// Whether it is a long drill.
+    /// Returns whether the drill runs for two minutes or more.
     pub fn is_long(&self) -> bool {
         self.seconds >= 120
     }
 
-    /// Lets the load go on without a fault for a while; false when it is time to end.
+    /// Lets the load run without faults for a while. Returns false when the drill's time is up.
     pub async fn goes_on(&mut self) -> bool {
         let quiet = Duration::from_millis(self.random.between(500, 2000) as u64);
         tokio::time::sleep(quiet).await;
         self.begin.elapsed() < Duration::from_secs(self.seconds)
     }
 
-    /// A server was frozen from then until now: its clients had to wait.
+    /// Records that a server was frozen from `since` until now, which excuses its hung requests.
     pub fn was_frozen(&mut self, since: Instant) {
         self.frozen.push((since, Instant::now()));
     }
 
-    /// A restarted cluster took so long to answer; only then the servers can.
+    /// Records how long a restarted cluster took to respond. The servers cannot recover before
+    /// that.
     pub fn cluster_answers(&mut self, after: Duration) {
         self.recovery = self.recovery.max(after);
     }
 
-    /// A fault is over: waits until everything works again, which must be soon.
+    /// Waits after a fault until everything works again, and fails if that exceeds `RESUME_LIMIT`.
     pub async fn resume(&mut self) {
         let begin = Instant::now();
         self.faults += 1;
@@ -174,7 +176,7 @@ impl<S: Site> Drill<S> {
         let took = begin.elapsed();
         assert!(
             resumed.is_ok(),
-            "{}: {RESUME_LIMIT:?} after fault {} not everything works: {}",
+            "{}: not recovered {RESUME_LIMIT:?} after fault {}: {}",
             self.context(),
             self.faults,
             self.positions(),
@@ -183,7 +185,8 @@ impl<S: Site> Drill<S> {
         self.archive().await;
     }
 
-    /// Waits until every server has written and read, and all watchers have seen it.
+    /// Waits until every server has served a write and a read, and all watchers have seen the
+    /// writes.
     async fn work(&mut self) {
         let mut newest = 0;
         for number in 0..S::SERVERS {
@@ -191,12 +194,12 @@ impl<S: Site> Drill<S> {
         }
         for watcher in &mut self.watchers {
             let reached = watcher.reached.wait_for(|reached| *reached >= newest);
-            // One that has ended has failed; the end of the drill says why.
+            // A watcher only exits early when it fails, and `end` reports that error.
             let _ = reached.await;
         }
     }
 
-    /// Writes and reads through a server, until it does; the revision.
+    /// Retries a write and a read on a server until both succeed, and returns the revision.
     async fn write(&mut self, number: usize) -> i64 {
         let key = format!("probe/{number}");
         let put = PutRequest {
@@ -216,7 +219,7 @@ impl<S: Site> Drill<S> {
             let mut revision = 0;
             for request in [Request::Put(put), Request::Range(range.clone())] {
                 let asked = self.recorder.ask(&mut self.clients[number], request).await;
-                revision = asked.answer().map_or(0, |answer| answer.revision());
+                revision = asked.answer().map_or(0, |response| response.revision());
                 if revision == 0 {
                     break;
                 }
@@ -228,8 +231,8 @@ impl<S: Site> Drill<S> {
         }
     }
 
-    /// Keeps what has happened since the last time, and allows to compact it where everybody
-    /// has it.
+    /// Saves the events since the last call, and allows compaction up to the revision that all
+    /// watchers have reached.
     async fn archive(&mut self) {
         let client = self.random.pick(&Vec::from_iter(&self.clients));
         let revision = keyspace::revision(client).await;
@@ -243,7 +246,7 @@ impl<S: Site> Drill<S> {
             .store(compactable, Ordering::Relaxed);
     }
 
-    /// Ends the load, waits for the leases, and checks everything.
+    /// Stops the load, waits for the leases to expire and checks the whole history.
     pub async fn end(mut self) {
         self.stop.send_replace(true);
         let load = std::mem::take(&mut self.load);
@@ -251,7 +254,7 @@ impl<S: Site> Drill<S> {
             let recorder = one.await.expect("no load panics");
             self.recorder.extend(recorder);
         }
-        // A server does what it was asked in order: whatever was asked before is done then.
+        // A server handles requests in order, so after this write no earlier request is pending.
         for number in 0..S::SERVERS {
             self.write(number).await;
         }
@@ -260,7 +263,7 @@ impl<S: Site> Drill<S> {
         self.until.send_replace(self.archived);
         for watcher in std::mem::take(&mut self.watchers) {
             let ended = tokio::time::timeout(RESUME_LIMIT, watcher.task).await;
-            let ended = ended.unwrap_or_else(|_| panic!("{}: a watcher stands", self.context()));
+            let ended = ended.unwrap_or_else(|_| panic!("{}: a watcher is stuck", self.context()));
             let mut follower = ended
                 .expect("no watcher panics")
                 .unwrap_or_else(|error| panic!("{}: {error}", self.context()));
@@ -286,9 +289,9 @@ impl<S: Site> Drill<S> {
         support::note(
             self.test,
             &format!(
-                "seed {}: {} faults in {:.0} s, {report:?}, {unknown} batches of unknown outcome; \
-                 the cluster was back after at most {:.1} s, service {:.1} s after that, at most \
-                 {:.1} s; longest answer {:.1} s, to {}; leases over \
+                "seed {}: {} faults in {:.0} s, {report:?}, {unknown} batches of unknown \
+                 outcome; cluster recovery at most {:.1} s, service recovery {:.1} s after \
+                 that (at most {:.1} s); slowest response {:.1} s, to {}; leases expired \
                  after {:.1} s",
                 self.seed,
                 self.faults,
@@ -304,7 +307,7 @@ impl<S: Site> Drill<S> {
         assert!(self.faults > 0, "no fault was injected");
     }
 
-    /// Waits for the end of all short leases.
+    /// Waits until all short leases have expired.
     async fn leases_end(&mut self) -> Duration {
         let begin = Instant::now();
         let limit = Duration::from_secs(TTL_SECONDS.1 as u64) + LEASE_LATE;
@@ -317,7 +320,7 @@ impl<S: Site> Drill<S> {
         loop {
             let mut client = self.clients[0].clone();
             let leases = client.lease.lease_leases(LeaseLeasesRequest {}).await;
-            let leases = leases.expect("answers").into_inner().leases;
+            let leases = leases.expect("a response").into_inner().leases;
             let left = leases
                 .iter()
                 .filter(|lease| due.contains(&lease.id))
@@ -327,14 +330,14 @@ impl<S: Site> Drill<S> {
             }
             assert!(
                 begin.elapsed() < limit,
-                "{}: {left} leases do not end",
+                "{}: {left} leases did not expire",
                 self.context()
             );
             tokio::time::sleep(LOOK_AGAIN).await;
         }
     }
 
-    /// Every request got an answer in time, if only an error, but those to a frozen server.
+    /// Checks that every request got a response or an error in time, unless a server was frozen.
     fn check_answers(&self) {
         for (called, what) in &self.recorder.hung {
             let excused = |(since, until): &(Instant, Instant)| {
@@ -342,7 +345,7 @@ impl<S: Site> Drill<S> {
             };
             assert!(
                 self.frozen.iter().any(excused),
-                "{}: {what} had no answer after {ANSWER_LIMIT:?}",
+                "{}: {what} got no response within {ANSWER_LIMIT:?}",
                 self.context()
             );
         }

@@ -1,4 +1,4 @@
-//! Watchers that resume where they were, and what they saw.
+//! Watchers that resume after a disconnect and record the events they receive.
 
 use super::client::Client;
 use super::history::{covers, mod_revision};
@@ -11,31 +11,31 @@ use tokio::sync::{mpsc, watch};
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::Streaming;
 
-/// A progress request that was dropped is sent again after this long.
+/// Interval at which a dropped progress request is resent.
 const PROGRESS_AGAIN: Duration = Duration::from_millis(100);
 
 /// How long watchers may take to catch up after a restart.
 const PATIENCE: Duration = Duration::from_secs(60);
 
-/// Messages after which a watcher that is kept busy asks for progress.
+/// A busy watcher requests progress after this many messages.
 const PROGRESS_MESSAGES: u64 = 20;
 
 type Stream = (mpsc::Sender<WatchRequest>, Streaming<WatchResponse>);
 
-/// A watcher that resumes where it was when its server is back.
+/// A watcher that resumes from its last revision when it reconnects.
 pub struct Follower {
     range: (Bytes, Bytes),
-    /// The first revision it has not been promised.
+    /// The first revision not yet covered by an event or a progress notification.
     next: i64,
-    /// Events nobody has checked.
+    /// Events not yet checked.
     events: Vec<Event>,
-    /// Progress it was told, and how many of `events` it had then.
+    /// Revision of each progress notification, with the length of `events` at that time.
     bookmarks: Vec<(i64, usize)>,
     stream: Option<Stream>,
 }
 
 impl Follower {
-    /// A watcher of a range from the start.
+    /// Creates a watcher of a range that starts at the first write.
     pub fn new(key: &str, range_end: &str) -> Self {
         Self {
             range: (key.to_owned().into(), range_end.to_owned().into()),
@@ -46,7 +46,7 @@ impl Follower {
         }
     }
 
-    /// Connects, resumes, and reads until it has all up to `revision`.
+    /// Connects, resumes and reads until it has all events up to `revision`.
     pub async fn catch_up(&mut self, client: &Client, revision: i64) -> Result<(), String> {
         self.stream = Some(self.open(client).await?);
         let deadline = Instant::now() + PATIENCE;
@@ -54,25 +54,25 @@ impl Follower {
             if Instant::now() > deadline {
                 return Err(format!("at {}, not at {revision}", self.next - 1));
             }
-            let (requests, answers) = self.stream.as_mut().expect("just opened");
+            let (requests, responses) = self.stream.as_mut().expect("just opened");
             ask_progress(requests).await?;
-            let wait = tokio::time::timeout(PROGRESS_AGAIN, answers.message());
-            if let Ok(answer) = wait.await {
-                let answer = answer.map_err(|error| error.to_string())?;
-                self.take(answer.ok_or("the stream ended")?)?;
+            let wait = tokio::time::timeout(PROGRESS_AGAIN, responses.message());
+            if let Ok(response) = wait.await {
+                let response = response.map_err(|error| error.to_string())?;
+                self.take(response.ok_or("the stream ended")?)?;
             }
         }
         Ok(())
     }
 
-    /// Reads until the server is gone.
+    /// Reads until the stream ends.
     pub async fn follow(mut self) -> Result<Self, String> {
-        let Some((requests, mut answers)) = self.stream.take() else {
+        let Some((requests, mut responses)) = self.stream.take() else {
             return Ok(self);
         };
         let mut messages = 0_u64;
-        while let Ok(Some(answer)) = answers.message().await {
-            self.take(answer)?;
+        while let Ok(Some(response)) = responses.message().await {
+            self.take(response)?;
             messages += 1;
             if messages.is_multiple_of(PROGRESS_MESSAGES) && ask_progress(&requests).await.is_err()
             {
@@ -82,8 +82,8 @@ impl Follower {
         Ok(self)
     }
 
-    /// Reads until it has all up to the revision that `until` comes to name, whatever becomes of
-    /// its streams; each is left for a new one after `renewal`. Tells `reached` how far it is.
+    /// Reads, reconnecting as needed, until it has all events up to the revision in `until`.
+    /// Reopens its stream every `renewal` and publishes its progress in `reached`.
     pub async fn endure(
         mut self,
         client: Client,
@@ -93,17 +93,17 @@ impl Follower {
     ) -> Result<Self, String> {
         while self.next <= *until.borrow() {
             let opening = tokio::time::timeout(renewal, self.open(&client));
-            let Ok(Ok((requests, mut answers))) = opening.await else {
+            let Ok(Ok((requests, mut responses))) = opening.await else {
                 tokio::time::sleep(PROGRESS_AGAIN).await;
                 continue;
             };
             let end = Instant::now() + renewal;
             let mut messages = 0_u64;
             while self.next <= *until.borrow() && Instant::now() < end {
-                let wait = tokio::time::timeout(PROGRESS_AGAIN, answers.message());
+                let wait = tokio::time::timeout(PROGRESS_AGAIN, responses.message());
                 let is_idle = match wait.await {
-                    Ok(Ok(Some(answer))) => {
-                        self.take(answer)?;
+                    Ok(Ok(Some(response))) => {
+                        self.take(response)?;
                         reached.send_replace(self.next - 1);
                         messages += 1;
                         messages.is_multiple_of(PROGRESS_MESSAGES)
@@ -111,7 +111,7 @@ impl Follower {
                     Ok(_) => break,
                     Err(_) => true,
                 };
-                // One that a stalled server has not taken yet will do.
+                // If a stalled server has not consumed the queued requests, another adds nothing.
                 if is_idle && requests.capacity() > 0 && ask_progress(&requests).await.is_err() {
                     break;
                 }
@@ -120,7 +120,7 @@ impl Follower {
         Ok(self)
     }
 
-    /// Opens a stream that begins where the last one ended.
+    /// Opens a stream that resumes where the last one ended.
     async fn open(&self, client: &Client) -> Result<Stream, String> {
         let (requests, receiver) = mpsc::channel(4);
         let create = WatchCreateRequest {
@@ -132,21 +132,21 @@ impl Follower {
         };
         ask(&requests, RequestUnion::CreateRequest(create)).await?;
         let mut client = client.watch.clone();
-        let answers = client.watch(ReceiverStream::new(receiver)).await;
-        let answers = answers.map_err(|error| error.to_string())?;
-        Ok((requests, answers.into_inner()))
+        let responses = client.watch(ReceiverStream::new(receiver)).await;
+        let responses = responses.map_err(|error| error.to_string())?;
+        Ok((requests, responses.into_inner()))
     }
 
-    /// Takes an answer to its watch.
-    pub fn take(&mut self, answer: WatchResponse) -> Result<(), String> {
-        let revision = answer.header.as_ref().map_or(0, |header| header.revision);
-        if answer.canceled {
-            return Err(format!("canceled: {answer:?}"));
+    /// Validates and records a watch response.
+    pub fn take(&mut self, response: WatchResponse) -> Result<(), String> {
+        let revision = response.header.as_ref().map_or(0, |header| header.revision);
+        if response.canceled {
+            return Err(format!("canceled: {response:?}"));
         }
-        if answer.created {
+        if response.created {
             return Ok(());
         }
-        for event in answer.events {
+        for event in response.events {
             if mod_revision(&event) < self.next {
                 return Err(format!("again, or below {}: {event:?}", self.next));
             }
@@ -156,16 +156,16 @@ impl Follower {
         if revision < newest {
             return Err(format!("at {revision}, but it sent {newest}"));
         }
-        if answer.watch_id == -1 {
+        if response.watch_id == -1 {
             self.bookmarks.push((revision, self.events.len()));
             self.next = self.next.max(revision + 1);
         }
-        // Without fragments a revision comes whole.
+        // Without fragmentation, all events of a revision arrive in one response.
         self.next = self.next.max(newest + 1);
         Ok(())
     }
 
-    /// Compares what it saw up to `revision` with the history since the last check.
+    /// Compares the events received up to `revision` with the history since the last check.
     pub fn check(&mut self, history: &[Event], revision: i64) -> Result<(), String> {
         let (key, range_end) = &self.range;
         let covered = |event: &&Event| {
@@ -187,7 +187,7 @@ impl Follower {
             ));
         }
         for (event, expected) in self.events.iter().zip(&expected) {
-            // What a compaction has taken away is left out.
+            // `prev_kv` is absent if it has been compacted.
             let same = event.kv == expected.kv && event.r#type == expected.r#type;
             if !same || (event.prev_kv.is_some() && event.prev_kv != expected.prev_kv) {
                 return Err(format!("watcher {key:?} saw {event:?}, not {expected:?}"));
@@ -197,7 +197,8 @@ impl Follower {
             let due = expected.partition_point(|event| mod_revision(event) <= *bookmark);
             if due > *count {
                 return Err(format!(
-                    "watcher {key:?} was told {bookmark} after {count} events, {due} were due"
+                    "watcher {key:?} got progress {bookmark} after {count} events, but {due} \
+                     were due"
                 ));
             }
         }

@@ -1,4 +1,4 @@
-//! The members of a group as child processes, each with a directory of its own.
+//! The members of a Raft cluster as child processes, each with its own data directory.
 
 use super::client::Client;
 use super::server::{Server, free_port};
@@ -11,21 +11,21 @@ use std::process::Command;
 use std::time::Duration;
 use tempfile::TempDir;
 
-/// Longer than an election takes, with all that may go wrong before.
+/// Upper bound for an election, including failed rounds.
 const PATIENCE: Duration = Duration::from_secs(60);
-/// Pause before members are asked again who leads.
+/// Pause between retries and between polls for the leader.
 const ASK_AGAIN: Duration = Duration::from_millis(100);
 
-/// Where a member runs.
+/// The network location of a member.
 pub struct Place {
-    /// What runs programs there; empty: nothing special.
+    /// Command prefix that runs a program on this host. Empty for the local host.
     pub launcher: Vec<String>,
-    /// Its address for clients, and for other members.
+    /// The client address and the peer address.
     pub addresses: [IpAddr; 2],
 }
 
 impl Place {
-    /// On loopback.
+    /// Returns the loopback host.
     pub fn here() -> Self {
         Self {
             launcher: Vec::new(),
@@ -34,7 +34,7 @@ impl Place {
     }
 }
 
-/// Members that know each other; not all of them need to run.
+/// A Raft cluster. Not all members need to be running.
 pub struct Group {
     servers: Vec<Option<Server>>,
     members: Vec<Member>,
@@ -50,29 +50,29 @@ struct Member {
 }
 
 impl Group {
-    /// So many of them on loopback, none running yet; all with these flags.
+    /// Configures `count` members on loopback with the given flags, without starting them.
     pub fn new(count: usize, flags: &[&str]) -> Self {
         Self::at((0..count).map(|_| Place::here()).collect(), "http", flags)
     }
 
-    /// Members at these places, none running yet, that speak `scheme` to each other.
-    pub fn at(places: Vec<Place>, scheme: &str, flags: &[&str]) -> Self {
+    /// Configures one member per host, with `scheme` in the peer URLs, without starting them.
+    pub fn at(hosts: Vec<Place>, scheme: &str, flags: &[&str]) -> Self {
         let root = tempfile::tempdir().expect("a temporary directory");
-        let member = |(number, place): (usize, Place)| {
-            let [client, peer] = place.addresses;
+        let member = |(number, host): (usize, Place)| {
+            let [client, peer] = host.addresses;
             let peer = match (scheme, peer.is_loopback()) {
-                // Certificates are for names.
+                // The certificates are issued for host names, not IP addresses.
                 ("https", true) => format!("localhost:{}", free_port()),
                 _ => SocketAddr::new(peer, free_port()).to_string(),
             };
             Member {
                 directory: root.path().join(number.to_string()),
-                launcher: place.launcher,
+                launcher: host.launcher,
                 client: SocketAddr::new(client, free_port()),
                 peer_url: format!("{scheme}://{peer}"),
             }
         };
-        let members: Vec<_> = places.into_iter().enumerate().map(member).collect();
+        let members: Vec<_> = hosts.into_iter().enumerate().map(member).collect();
         Self {
             servers: members.iter().map(|_| None).collect(),
             members,
@@ -81,34 +81,34 @@ impl Group {
         }
     }
 
-    /// How many members there are.
+    /// Returns the number of members.
     pub fn len(&self) -> usize {
         self.members.len()
     }
 
-    /// Where a member keeps its data.
+    /// Returns a member's data directory.
     pub fn directory(&self, number: usize) -> &Path {
         &self.members[number].directory
     }
 
-    /// Has a member that has never run keep its data elsewhere.
+    /// Changes the data directory of a member that has never run.
     pub fn move_to(&mut self, number: usize, directory: PathBuf) {
         self.members[number].directory = directory;
     }
 
-    /// Where a member listens for others.
+    /// Returns a member's peer URL.
     pub fn peer_url(&self, number: usize) -> &str {
         &self.members[number].peer_url
     }
 
-    /// The flag that names all members.
+    /// Returns the value for `--initial-cluster`.
     pub fn initial_cluster(&self) -> String {
         let member = |(number, member): (usize, &Member)| format!("m{number}={}", member.peer_url);
         let all: Vec<_> = self.members.iter().enumerate().map(member).collect();
         all.join(",")
     }
 
-    /// What starts a member.
+    /// Returns the command that starts a member.
     pub fn command(&self, number: usize) -> Command {
         let Member {
             directory,
@@ -130,14 +130,14 @@ impl Group {
         command
     }
 
-    /// What starts a member that joins the others.
+    /// Returns the command that starts a member and joins it to the existing cluster.
     pub fn joining(&self, number: usize) -> Command {
         let mut command = self.command(number);
         command.args(["--initial-cluster-state", "existing"]);
         command
     }
 
-    /// Removes a member that does not run, and adds a new one at its place.
+    /// Removes a stopped member and adds a new one with the same peer URL.
     pub async fn add_anew(&self, number: usize) {
         let others = Vec::from_iter((0..self.len()).filter(|other| *other != number));
         let leader = self.leader(&others).await;
@@ -149,7 +149,7 @@ impl Group {
                 let members = list.map_or_else(|_| Vec::new(), |list| list.into_inner().members);
                 let old = members.iter().find(|one| one.peer_ur_ls == [url.clone()]);
                 let done = match old {
-                    // It has never started: an earlier try has added it.
+                    // A member without a name has never started, so an earlier attempt added it.
                     Some(old) if old.name.is_empty() => return,
                     Some(old) => {
                         let request = MemberRemoveRequest { id: old.id };
@@ -163,7 +163,7 @@ impl Group {
                         cluster.member_add(request).await.map(drop)
                     }
                 };
-                // Not while the others are not sure of each other.
+                // Membership changes are rejected until the other members are stably connected.
                 if done.is_err() {
                     tokio::time::sleep(ASK_AGAIN).await;
                 }
@@ -173,59 +173,59 @@ impl Group {
         changed.expect("the members change");
     }
 
-    /// Starts a member. It may still have to wait for others.
+    /// Starts a member without waiting for a quorum.
     pub fn start(&mut self, number: usize) {
         let command = self.command(number);
         self.start_as(number, command);
     }
 
-    /// Starts a member with a command of one's own.
+    /// Starts a member with a custom command.
     pub fn start_as(&mut self, number: usize, command: Command) {
         let server = Server::launch(command, self.members[number].client);
         self.servers[number] = Some(server);
     }
 
-    /// Starts all of them.
+    /// Starts all members.
     pub fn start_all(&mut self) {
         (0..self.len()).for_each(|number| self.start(number));
     }
 
-    /// `kill -9` to a member.
+    /// Kills a member with `kill -9`.
     pub fn kill(&mut self, number: usize) {
         self.servers[number] = None;
     }
 
-    /// `kill -9` to a member, and all that it has is gone.
+    /// Kills a member with `kill -9` and deletes its data directory.
     pub fn wipe(&mut self, number: usize) {
         self.kill(number);
         std::fs::remove_dir_all(self.directory(number)).expect("it was made");
     }
 
-    /// A member that runs.
+    /// Returns the process of a running member.
     pub fn server(&mut self, number: usize) -> &mut Server {
         self.servers[number].as_mut().expect("it runs")
     }
 
-    /// Where a member serves clients.
+    /// Returns a member's client URL.
     pub fn endpoint(&self, number: usize) -> String {
         format!("http://{}", self.members[number].client)
     }
 
-    /// A client of a member.
+    /// Connects a client to a member.
     pub async fn client(&self, number: usize) -> Client {
         let client = Client::connect(&self.endpoint(number)).await;
         client.expect("connects")
     }
 
-    /// The member that leads, as the members among `asked` say.
-    pub async fn leader(&self, asked: &[usize]) -> usize {
+    /// Waits until one of `candidates` reports that it is the leader, and returns it.
+    pub async fn leader(&self, candidates: &[usize]) -> usize {
         let lead = async {
             loop {
-                for number in asked {
+                for number in candidates {
                     let status = self.client(*number).await.maintenance;
                     let status = { status }.status(StatusRequest {}).await;
-                    let leads = status.map(|answer| {
-                        let status = answer.into_inner();
+                    let leads = status.map(|response| {
+                        let status = response.into_inner();
                         Some(status.leader) == status.header.map(|header| header.member_id)
                     });
                     if leads.unwrap_or(false) {
@@ -236,6 +236,6 @@ impl Group {
             }
         };
         let led = tokio::time::timeout(PATIENCE, lead).await;
-        led.expect("one of the members leads")
+        led.expect("a leader is elected")
     }
 }

@@ -1,11 +1,11 @@
-//! What was asked of servers and what they answered.
+//! Recorded requests and their outcomes.
 
 use kvtool::pb::etcdserverpb::response_op::Response as OpResponse;
 use kvtool::pb::etcdserverpb::*;
 use kvtool::pb::mvccpb::Event;
 use std::time::Instant;
 
-/// What a client asked. Transactions are flat: their operations are puts, ranges and deletes.
+/// A client request. Transactions are not nested: they contain only puts, ranges and deletes.
 #[derive(Debug, Clone)]
 pub enum Request {
     Put(PutRequest),
@@ -15,7 +15,7 @@ pub enum Request {
     Revoke(LeaseRevokeRequest),
 }
 
-/// What a server answered, or a model.
+/// A response from a server or from the model.
 #[derive(Debug, Clone, PartialEq)]
 pub enum Response {
     Put(PutResponse),
@@ -26,21 +26,21 @@ pub enum Response {
 }
 
 impl Response {
-    /// The revision it was given at.
+    /// Returns the revision in the header, or 0 if there is none.
     pub fn revision(&self) -> i64 {
         let header = match self {
-            Self::Put(answer) => &answer.header,
-            Self::Delete(answer) => &answer.header,
-            Self::Txn(answer) => &answer.header,
-            Self::Range(answer) => &answer.header,
+            Self::Put(response) => &response.header,
+            Self::Delete(response) => &response.header,
+            Self::Txn(response) => &response.header,
+            Self::Range(response) => &response.header,
             Self::Revoke => &None,
         };
         header.as_ref().map_or(0, |header| header.revision)
     }
 
-    /// Hides all of the headers but the revision, and that too in what is nested.
+    /// Clears all header fields except the revision, and removes the headers of nested responses.
     pub fn mask(&mut self) {
-        let bare = |header: &mut Option<ResponseHeader>| {
+        let strip = |header: &mut Option<ResponseHeader>| {
             let revision = header.as_ref().map_or(0, |header| header.revision);
             *header = Some(ResponseHeader {
                 revision,
@@ -48,17 +48,17 @@ impl Response {
             });
         };
         match self {
-            Self::Put(answer) => bare(&mut answer.header),
-            Self::Delete(answer) => bare(&mut answer.header),
-            Self::Range(answer) => bare(&mut answer.header),
+            Self::Put(response) => strip(&mut response.header),
+            Self::Delete(response) => strip(&mut response.header),
+            Self::Range(response) => strip(&mut response.header),
             Self::Revoke => {}
-            Self::Txn(answer) => {
-                bare(&mut answer.header);
-                for nested in &mut answer.responses {
+            Self::Txn(response) => {
+                strip(&mut response.header);
+                for nested in &mut response.responses {
                     match &mut nested.response {
-                        Some(OpResponse::ResponsePut(answer)) => answer.header = None,
-                        Some(OpResponse::ResponseRange(answer)) => answer.header = None,
-                        Some(OpResponse::ResponseDeleteRange(answer)) => answer.header = None,
+                        Some(OpResponse::ResponsePut(response)) => response.header = None,
+                        Some(OpResponse::ResponseRange(response)) => response.header = None,
+                        Some(OpResponse::ResponseDeleteRange(response)) => response.header = None,
                         _ => {}
                     }
                 }
@@ -70,26 +70,27 @@ impl Response {
 /// How a request ended.
 #[derive(Debug, Clone)]
 pub enum Outcome {
-    /// With an answer.
+    /// The request succeeded with this response.
     Answered(Response),
-    /// With an error that says it was not done.
+    /// The request failed with an error that guarantees it had no effect.
     Refused,
-    /// It may have been done, or not.
+    /// The request may or may not have taken effect.
     Unknown,
-    /// Nobody asks for it: once it has been called, it happens by itself, and once. So leases end.
+    /// Not a client request: it takes effect exactly once, some time after `called`. Models lease
+    /// expiry.
     Due,
 }
 
 impl Outcome {
-    /// Whether it is known what became of the request.
+    /// Returns whether it is known if the request took effect.
     pub fn is_known(&self) -> bool {
         matches!(self, Self::Answered(_) | Self::Refused)
     }
 
-    /// The answer, if there was one.
+    /// Returns the response, if there was one.
     pub fn answer(&self) -> Option<&Response> {
         match self {
-            Self::Answered(answer) => Some(answer),
+            Self::Answered(response) => Some(response),
             _ => None,
         }
     }
@@ -104,7 +105,7 @@ pub struct Recorded {
     pub returned: Instant,
 }
 
-/// Whether `live` is one of the keys a request names.
+/// Returns whether `live` is in the range given by `key` and `range_end`.
 pub fn covers(key: &[u8], range_end: &[u8], live: &[u8]) -> bool {
     match range_end {
         [] => live == key,
@@ -113,20 +114,20 @@ pub fn covers(key: &[u8], range_end: &[u8], live: &[u8]) -> bool {
     }
 }
 
-/// The revision of an event.
+/// Returns the revision of an event.
 pub fn mod_revision(event: &Event) -> i64 {
     event.kv.as_ref().map_or(0, |kv| kv.mod_revision)
 }
 
-/// Whether what was answered has made a revision.
-pub fn changes(answer: &Response) -> bool {
-    match answer {
+/// Returns whether the request behind this response created a revision.
+pub fn changes(response: &Response) -> bool {
+    match response {
         Response::Put(_) => true,
-        Response::Delete(answer) => answer.deleted > 0,
+        Response::Delete(response) => response.deleted > 0,
         Response::Range(_) | Response::Revoke => false,
-        Response::Txn(answer) => answer.responses.iter().any(|one| match &one.response {
+        Response::Txn(response) => response.responses.iter().any(|one| match &one.response {
             Some(OpResponse::ResponsePut(_)) => true,
-            Some(OpResponse::ResponseDeleteRange(answer)) => answer.deleted > 0,
+            Some(OpResponse::ResponseDeleteRange(response)) => response.deleted > 0,
             _ => false,
         }),
     }

@@ -1,4 +1,4 @@
-//! JSON over HTTP/1, as clients of the gateway speak it.
+//! A minimal HTTP/1 client for the JSON gateway.
 
 use serde_json::Value;
 use std::sync::Arc;
@@ -10,17 +10,17 @@ use tokio_rustls::rustls::pki_types::pem::PemObject;
 use tokio_rustls::rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use tokio_rustls::rustls::{ClientConfig, RootCertStore};
 
-/// How long an answer, or a line of one, may take.
+/// Timeout for a response, or for one line of a streamed response.
 const PATIENCE: Duration = Duration::from_secs(20);
 
 pub trait Io: AsyncRead + AsyncWrite + Unpin + Send {}
 impl<T: AsyncRead + AsyncWrite + Unpin + Send> Io for T {}
 
-/// A connection that makes one request.
+/// A connection for a single request.
 pub struct Http(BufReader<Box<dyn Io>>);
 
 impl Http {
-    /// Connects to a port of this machine.
+    /// Connects to a local port.
     pub async fn connect(port: u16) -> Self {
         let stream = TcpStream::connect(("127.0.0.1", port)).await;
         let stream = stream.expect("a listener");
@@ -28,11 +28,12 @@ impl Http {
         Self(BufReader::new(Box::new(stream)))
     }
 
-    /// The same with TLS; `trusted` signed the server's certificate, and `shown` is shown to it.
+    /// Connects to a local port with TLS. `trusted` is the CA certificate, and `identity` the
+    /// client certificate and key.
     pub async fn connect_tls(
         port: u16,
         trusted: &str,
-        shown: Option<&(String, String)>,
+        identity: Option<&(String, String)>,
     ) -> std::io::Result<Self> {
         let mut roots = RootCertStore::empty();
         let root = CertificateDer::from_pem_slice(trusted.as_bytes()).expect("a certificate");
@@ -43,7 +44,7 @@ impl Http {
         let config = config
             .expect("versions of ring's")
             .with_root_certificates(roots);
-        let config = match shown {
+        let config = match identity {
             None => config.with_no_client_auth(),
             Some((certificate, key)) => {
                 let certificate = CertificateDer::from_pem_slice(certificate.as_bytes());
@@ -60,7 +61,7 @@ impl Http {
         Ok(Self(BufReader::new(Box::new(stream))))
     }
 
-    /// Sends a whole request.
+    /// Sends a complete request and reads the response headers.
     pub async fn request(
         mut self,
         method: &str,
@@ -75,13 +76,13 @@ impl Http {
             &format!("Content-Length: {}", body.len()),
         )
         .await?;
-        // Who is refused early may not want to read it.
+        // A server that rejects the request early may not read the body.
         let _ = self.0.write_all(body.as_bytes()).await;
         self.0.flush().await?;
         self.answer().await
     }
 
-    /// Begins a request whose body comes in pieces.
+    /// Starts a request with a chunked body.
     pub async fn begin(mut self, path: &str, headers: &[(&str, &str)]) -> Sending {
         let head = self.head("POST", path, headers, "Transfer-Encoding: chunked");
         head.await.expect("sent");
@@ -110,7 +111,7 @@ impl Http {
         let mut line = String::new();
         let read = self.0.read_line(&mut line);
         let read = tokio::time::timeout(PATIENCE, read).await;
-        if read.expect("an answer in time")? == 0 {
+        if read.expect("a response in time")? == 0 {
             return Err(std::io::ErrorKind::UnexpectedEof.into());
         }
         Ok(line.trim_end().to_owned())
@@ -143,11 +144,11 @@ impl Http {
     }
 }
 
-/// A request on its way.
+/// A request whose chunked body is still being sent.
 pub struct Sending(Http);
 
 impl Sending {
-    /// Sends a piece of the body.
+    /// Sends a chunk of the body.
     pub async fn send(&mut self, text: &str) {
         let chunk = format!("{:x}\r\n{text}\r\n", text.len());
         let stream = &mut self.0.0;
@@ -155,30 +156,30 @@ impl Sending {
         stream.flush().await.expect("sent");
     }
 
-    /// Waits for the answer to begin; the body is not over yet.
+    /// Waits for the response headers, leaving the request body open.
     pub async fn answer(self) -> Answer {
-        self.0.answer().await.expect("an answer")
+        self.0.answer().await.expect("a response")
     }
 }
 
-/// What a server answers.
+/// An HTTP response whose body is read on demand.
 pub struct Answer {
     pub status: u16,
     headers: Vec<(String, String)>,
     rest: Http,
     is_chunked: bool,
-    /// Of the body, what was read and not asked for yet.
+    /// Body bytes that were received but not yet consumed.
     read: Vec<u8>,
 }
 
 impl Answer {
-    /// A header, by its name in small letters.
+    /// Returns a header by its lowercase name.
     pub fn header(&self, name: &str) -> Option<&str> {
         let found = self.headers.iter().find(|(found, _)| found == name);
         found.map(|(_, value)| value.as_str())
     }
 
-    /// Sends a further piece of a body that came in pieces.
+    /// Sends another chunk of a chunked request body.
     pub async fn send(&mut self, text: &str) {
         let chunk = format!("{:x}\r\n{text}\r\n", text.len());
         let stream = &mut self.rest.0;
@@ -186,11 +187,11 @@ impl Answer {
         stream.flush().await.expect("sent");
     }
 
-    /// Reads more of the body; whether there was more.
+    /// Reads more of the body. Returns false at the end.
     async fn more(&mut self) -> bool {
         if !self.is_chunked {
             let stream = &mut self.rest.0;
-            // Cut off, there is nothing more to read.
+            // A broken connection simply ends the body.
             return stream.read_buf(&mut self.read).await.unwrap_or(0) > 0;
         }
         let Ok(size) = self.rest.head_line().await else {
@@ -203,7 +204,7 @@ impl Answer {
         size > 0
     }
 
-    /// The next line, which need not be there yet; `None` at the end.
+    /// Waits for the next line. Returns `None` at the end of the body.
     pub async fn line(&mut self) -> Option<String> {
         let line = async {
             loop {
@@ -223,13 +224,13 @@ impl Answer {
             .expect("a line in time")
     }
 
-    /// The next line as JSON.
+    /// Returns the next line, parsed as JSON.
     pub async fn value(&mut self) -> Value {
         let line = self.line().await.expect("a line");
         serde_json::from_str(&line).unwrap_or_else(|_| panic!("{line}"))
     }
 
-    /// The whole body.
+    /// Returns the whole body.
     pub async fn text(mut self) -> String {
         let all = async { while self.more().await {} };
         tokio::time::timeout(PATIENCE, all)
@@ -238,7 +239,7 @@ impl Answer {
         String::from_utf8(self.read).expect("text")
     }
 
-    /// The whole body as JSON.
+    /// Returns the whole body, parsed as JSON.
     pub async fn json(self) -> Value {
         let text = self.text().await;
         serde_json::from_str(&text).unwrap_or_else(|_| panic!("no JSON: {text:?}"))
@@ -248,6 +249,6 @@ impl Answer {
 /// Posts JSON to a path of the gateway.
 pub async fn post(port: u16, path: &str, headers: &[(&str, &str)], body: &str) -> Answer {
     let http = Http::connect(port).await;
-    let answer = http.request("POST", path, headers, body).await;
-    answer.expect("an answer")
+    let response = http.request("POST", path, headers, body).await;
+    response.expect("a response")
 }

@@ -1,4 +1,4 @@
-//! What a server holds: its revision, its keys, its history.
+//! Helpers that read a server's revision, keys and event history.
 
 use super::client::Client;
 use super::history::mod_revision;
@@ -9,20 +9,20 @@ use std::time::Duration;
 use tokio::sync::mpsc::Sender;
 use tonic::Streaming;
 
-/// How long a server may take to hand out its history.
+/// Timeout for each response while reading the history.
 const PATIENCE: Duration = Duration::from_secs(60);
 
-/// The revision a linearizable read is answered at.
+/// Returns the current revision, using a linearizable read.
 pub async fn revision(client: &Client) -> i64 {
     let request = RangeRequest {
         key: "key".into(),
         ..RangeRequest::default()
     };
-    let answer = client.clone().kv.range(request).await.expect("reads");
-    answer.into_inner().header.expect("a header").revision
+    let response = client.clone().kv.range(request).await.expect("reads");
+    response.into_inner().header.expect("a header").revision
 }
 
-/// All keys at a revision.
+/// Returns all keys at a revision.
 pub async fn everything(client: &Client, revision: i64) -> Vec<KeyValue> {
     let request = RangeRequest {
         key: vec![0].into(),
@@ -30,11 +30,11 @@ pub async fn everything(client: &Client, revision: i64) -> Vec<KeyValue> {
         revision,
         ..RangeRequest::default()
     };
-    let answer = client.clone().kv.range(request).await.expect("reads");
-    answer.into_inner().kvs
+    let response = client.clone().kv.range(request).await.expect("reads");
+    response.into_inner().kvs
 }
 
-/// All events from `start` to `revision`, read by a new watcher.
+/// Returns all events from `start` to `revision`, read with a new watcher.
 pub async fn history(client: &Client, start: i64, revision: i64) -> Vec<Event> {
     let mut events = Vec::new();
     if start > revision {
@@ -47,20 +47,20 @@ pub async fn history(client: &Client, start: i64, revision: i64) -> Vec<Event> {
         prev_kv: true,
         ..WatchCreateRequest::default()
     };
-    let (_requests, mut answers) = watch(client, create).await;
+    let (_requests, mut responses) = watch(client, create).await;
     while events.last().map_or(0, mod_revision) < revision {
-        let answer = tokio::time::timeout(PATIENCE, answers.message()).await;
-        let answer = answer.unwrap_or_else(|_| panic!("no events from {start} to {revision}"));
-        let answer = answer.expect("watches").expect("watches");
-        assert!(!answer.canceled, "{answer:?}");
-        events.extend(answer.events);
+        let response = tokio::time::timeout(PATIENCE, responses.message()).await;
+        let response = response.unwrap_or_else(|_| panic!("no events from {start} to {revision}"));
+        let response = response.expect("watches").expect("watches");
+        assert!(!response.canceled, "{response:?}");
+        events.extend(response.events);
     }
-    // Others may write meanwhile.
+    // Concurrent writers may have added later events.
     events.retain(|event| mod_revision(event) <= revision);
     events
 }
 
-/// Opens a stream with one watch; it ends when the sender is dropped.
+/// Opens a stream with one watcher. The stream ends when the sender is dropped.
 pub async fn watch(
     client: &Client,
     create: WatchCreateRequest,
@@ -69,8 +69,8 @@ pub async fn watch(
         request_union: Some(RequestUnion::CreateRequest(create)),
     };
     let (requests, receiver) = tokio::sync::mpsc::channel(1);
-    requests.send(request).await.expect("the receiver is here");
+    requests.send(request).await.expect("the receiver is alive");
     let receiver = tokio_stream::wrappers::ReceiverStream::new(receiver);
-    let answers = client.watch.clone().watch(receiver).await;
-    (requests, answers.expect("watches").into_inner())
+    let responses = client.watch.clone().watch(receiver).await;
+    (requests, responses.expect("watches").into_inner())
 }

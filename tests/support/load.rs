@@ -1,4 +1,4 @@
-//! Writers: random requests, and a record of what became of each.
+//! Writers that send random requests and record the outcome of each.
 
 use super::client::Client;
 use super::history::{Request, Response};
@@ -14,28 +14,28 @@ use std::sync::atomic::{AtomicI64, AtomicU64, Ordering};
 use std::time::Duration;
 use tokio::sync::watch;
 
-/// Keys all writers share, so that they meet.
+/// Number of keys. All writers share them, so that their requests conflict.
 const KEYS: u64 = 24;
 
-/// Values that a store may keep apart from their keys, whole or in pieces.
+/// Value sizes that trigger key-value separation and chunking, respectively.
 const LARGE_BYTES: usize = 3_000;
 const PIECES_BYTES: usize = 100_000;
 
-/// Lease of the writers' leased keys: far longer than a test.
+/// TTL of the writers' leases, far longer than any test.
 const LEASE_SECONDS: i64 = 100_000;
 
-/// The key that writers count in: each new value is one more than that which it replaces.
+/// A counter key. Each write increments the value it replaces.
 pub const COUNTER: &str = "key/count";
 
-/// Pause of a writer that goes on after a request without an answer.
+/// Pause after a request with an unknown outcome.
 const PAUSE: Duration = Duration::from_millis(200);
 
-/// What the writers of one round share.
+/// State shared by the writers of one round.
 #[derive(Default)]
 pub struct Progress {
-    /// Requests answered.
+    /// Number of completed requests.
     pub answered: AtomicU64,
-    /// Signals each of them.
+    /// Notified for each completed request.
     pub changed: tokio::sync::Notify,
     /// The newest revision that may be compacted.
     pub compactable: AtomicI64,
@@ -51,13 +51,13 @@ pub struct Writer {
     random: Random,
     leases: Vec<i64>,
     written: u64,
-    /// The revision and the number in the counter, as last seen.
+    /// The counter's revision and value as last seen.
     counter: (i64, u64),
     recorder: Recorder,
 }
 
 impl Writer {
-    /// A writer with a name and choices nobody else has.
+    /// Creates a writer. `name` and `seed` must be unique.
     pub fn new(name: String, seed: u64) -> Self {
         Self {
             name,
@@ -69,13 +69,13 @@ impl Writer {
         }
     }
 
-    /// Writes until the server is gone; answers with all that was asked.
+    /// Writes until the server is gone, and returns the recorded requests.
     pub async fn run(mut self, mut client: Client, progress: Arc<Progress>) -> Recorder {
         while self.step(&mut client, &progress).await || self.recorder.is_other_lost {}
         self.recorder
     }
 
-    /// Writes until it is stopped, whatever becomes of single requests.
+    /// Writes until `stop` is set, even if requests fail.
     pub async fn endure(
         mut self,
         mut client: Client,
@@ -85,14 +85,14 @@ impl Writer {
         while !*stop.borrow() {
             if !self.step(&mut client, &progress).await {
                 let stopped = stop.wait_for(|stop| *stop);
-                // Whether it has stopped, the loop asks.
+                // The loop condition checks `stop`, so the result is not needed.
                 let _ = tokio::time::timeout(PAUSE, stopped).await;
             }
         }
         self.recorder
     }
 
-    /// One request; false when its outcome is unknown.
+    /// Sends one request. Returns false if its outcome is unknown.
     async fn step(&mut self, client: &mut Client, progress: &Progress) -> bool {
         let going = match self.random.below(40) {
             0 => self.grant(client).await,
@@ -110,7 +110,7 @@ impl Writer {
         going
     }
 
-    /// Makes a lease. Leases are not part of the history, only what hangs on them.
+    /// Grants a lease. Grants are not part of the history, but the attached keys are.
     async fn grant(&mut self, client: &mut Client) -> bool {
         let request = LeaseGrantRequest {
             ttl: LEASE_SECONDS,
@@ -118,8 +118,8 @@ impl Writer {
         };
         let granted = client.lease.lease_grant(request);
         match self.recorder.within("a grant", granted).await {
-            Ok(answer) => {
-                self.leases.push(answer.into_inner().id);
+            Ok(response) => {
+                self.leases.push(response.into_inner().id);
                 true
             }
             Err(_) => false,
@@ -133,22 +133,23 @@ impl Writer {
             physical: self.random.one_in(2),
         };
         let compacted = client.kv.compact(request);
-        let answer = if request.physical {
-            // It lasts as long as the deletion does, whatever holds that up.
+        let response = if request.physical {
+            // A physical compaction waits for the deletion, which can stall, so a timeout is not
+            // recorded as a hang.
             match tokio::time::timeout(ANSWER_LIMIT, compacted).await {
-                Ok(answer) => answer,
+                Ok(response) => response,
                 Err(_) => return false,
             }
         } else {
             self.recorder.within("a compaction", compacted).await
         };
-        match answer {
+        match response {
             Ok(_) => true,
             Err(status) => refused(&status) || lost(&status),
         }
     }
 
-    /// Adds one to the counter, unless somebody else did since it was last seen.
+    /// Increments the counter, unless another writer changed it since it was last seen.
     async fn count(&mut self, client: &mut Client) -> bool {
         let (seen, number) = self.counter;
         self.written += 1;
@@ -172,8 +173,8 @@ impl Writer {
             failure: vec![operation(OpRequest::RequestRange(range))],
         };
         let asked = self.recorder.ask(client, Request::Txn(request)).await;
-        if let Some(Response::Txn(answer)) = asked.answer() {
-            self.counter = match answer
+        if let Some(Response::Txn(response)) = asked.answer() {
+            self.counter = match response
                 .responses
                 .first()
                 .and_then(|one| one.response.as_ref())
@@ -183,7 +184,7 @@ impl Writer {
                     .first()
                     .map_or((0, 0), |kv| (kv.mod_revision, counted(&kv.value))),
                 _ => (
-                    answer.header.as_ref().map_or(0, |header| header.revision),
+                    response.header.as_ref().map_or(0, |header| header.revision),
                     number + 1,
                 ),
             };
@@ -214,7 +215,7 @@ impl Writer {
         }
     }
 
-    /// Every value is written once, so that it says who wrote it.
+    /// Returns a put with a unique value, which identifies the request in the history.
     fn put(&mut self) -> PutRequest {
         self.written += 1;
         let lease = match self.leases.as_slice() {
@@ -250,7 +251,7 @@ impl Writer {
         }
     }
 
-    /// A compare that may hold, then two writes, else a read.
+    /// Returns a transaction with a random compare, two puts on success and a range on failure.
     fn txn(&mut self) -> TxnRequest {
         let first = self.put();
         let mut second = self.put();
@@ -295,7 +296,7 @@ fn operation(request: OpRequest) -> RequestOp {
     }
 }
 
-/// The number in a value of the counter.
+/// Parses the number in a counter value.
 pub fn counted(value: &[u8]) -> u64 {
     let text = String::from_utf8_lossy(value);
     let number = text.split(' ').next().unwrap_or_default();

@@ -1,4 +1,5 @@
-//! What the black-box tests share: servers as processes, clients, seeded choices, histories.
+//! Shared helpers for black-box tests: server processes, clients, seeded randomness and history
+//! checking.
 
 pub mod authority;
 pub mod checker;
@@ -23,18 +24,18 @@ pub mod trio;
 
 use std::io::Write;
 
-/// Prints why a test does not run. Written past the capture of the test runner, so that a
-/// skipped test never looks like a passed one.
+/// Prints why a test is skipped. Bypasses the test runner's output capture, so that a skipped test
+/// never looks like a passed one.
 pub fn skip(test: &str, reason: &str) {
     let _ = writeln!(std::io::stderr(), "SKIP {test}: {reason}");
 }
 
-/// Prints a figure or a stage of a long test, past the capture of the test runner.
+/// Prints a measurement or the progress of a long test, bypassing output capture.
 pub fn note(test: &str, text: &str) {
     let _ = writeln!(std::io::stderr(), "NOTE {test}: {text}");
 }
 
-/// A number from the environment, or the default.
+/// Returns the number in an environment variable, or `default` if it is unset.
 pub fn env_number<T: std::str::FromStr>(name: &str, default: T) -> T {
     match std::env::var(name) {
         Ok(text) => text
@@ -44,7 +45,7 @@ pub fn env_number<T: std::str::FromStr>(name: &str, default: T) -> T {
     }
 }
 
-/// Whether the long tests were asked for (`KVTOOL_TEST_LONG=1`).
+/// Returns whether long tests are enabled (`KVTOOL_TEST_LONG=1`).
 pub fn long() -> bool {
     std::env::var("KVTOOL_TEST_LONG").is_ok_and(|value| value == "1")
 }

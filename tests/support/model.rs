@@ -1,4 +1,4 @@
-//! A small keyspace: what one etcd would answer, doing one thing at a time.
+//! A small sequential model of an etcd keyspace.
 
 use super::history::{Request, Response, covers};
 use bytes::Bytes;
@@ -26,17 +26,17 @@ impl Default for Model {
 }
 
 impl Model {
-    /// Where it is.
+    /// Returns the current revision.
     pub fn revision(&self) -> i64 {
         self.revision
     }
 
-    /// The live keys, in order.
+    /// Returns the live keys in order.
     pub fn live(&self) -> Vec<KeyValue> {
         self.live.values().cloned().collect()
     }
 
-    /// Does a request: the answer, and what a watcher of everything sees.
+    /// Applies a request and returns its response and its watch events.
     pub fn execute(&mut self, request: &Request) -> (Response, Vec<Event>) {
         let mut events = Vec::new();
         let mut response = match request {
@@ -86,10 +86,10 @@ impl Model {
             ..ResponseHeader::default()
         });
         match &mut response {
-            Response::Put(answer) => answer.header = header,
-            Response::Delete(answer) => answer.header = header,
-            Response::Txn(answer) => answer.header = header,
-            Response::Range(answer) => answer.header = header,
+            Response::Put(inner) => inner.header = header,
+            Response::Delete(inner) => inner.header = header,
+            Response::Txn(inner) => inner.header = header,
+            Response::Range(inner) => inner.header = header,
             Response::Revoke => {}
         }
         (response, events)

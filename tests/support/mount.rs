@@ -1,16 +1,16 @@
-//! File systems that a test fills or turns read-only.
+//! File systems that a test can fill or make read-only.
 
 use std::io::Write;
 use std::path::PathBuf;
 use std::process::{Command, Stdio};
 
-/// A small file system of its own for a test; taken down when dropped.
+/// A small private tmpfs, unmounted when dropped.
 pub struct Mount {
     path: tempfile::TempDir,
 }
 
 impl Mount {
-    /// Makes one; `None`, with a printed line, where that is not allowed.
+    /// Mounts a tmpfs. Prints a `SKIP` line and returns `None` if mounting is not permitted.
     pub fn new(test: &str, options: &str) -> Option<Self> {
         let mount = Self {
             path: tempfile::tempdir().expect("a temporary directory"),
@@ -18,11 +18,11 @@ impl Mount {
         if mount.run("mount", &["-t", "tmpfs", "-o", options, "tmpfs"]) {
             return Some(mount);
         }
-        super::skip(test, "no right to mount a file system");
+        super::skip(test, "no permission to mount a file system");
         None
     }
 
-    /// Changes how it is mounted.
+    /// Remounts with `option`.
     pub fn remount(&self, option: &str) {
         let options = format!("remount,{option}");
         assert!(self.run("mount", &["-o", &options]), "remount {option}");
@@ -35,7 +35,7 @@ impl Mount {
         status.is_ok_and(|status| status.success())
     }
 
-    /// Takes all space but `spare` bytes; answers with the file that takes it.
+    /// Fills all but `spare` bytes of the file system and returns the path of the filler file.
     pub fn fill(&self, spare: u64) -> PathBuf {
         let path = self.path.path().join("filler");
         let mut file = std::fs::File::create(&path).expect("creates");
@@ -48,7 +48,7 @@ impl Mount {
         path
     }
 
-    /// A directory on it, which does not exist yet.
+    /// Returns a data directory path on the file system, without creating it.
     pub fn data(&self) -> PathBuf {
         self.path.path().join("data")
     }

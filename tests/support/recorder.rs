@@ -1,4 +1,4 @@
-//! Asks a server, within a bounded time, and writes down what became of it.
+//! Sends requests with a timeout and records their outcomes.
 
 use super::client::Client;
 use super::history::{Outcome, Recorded, Request, Response};
@@ -6,31 +6,31 @@ use kvtool::error::Error;
 use std::time::{Duration, Instant};
 use tonic::{Code, Status};
 
-/// How long an answer may take: kvtool's own limit for a request, and some more for a machine that
-/// has much to do.
+/// Timeout for a response: kvtool's own request timeout, plus slack for a busy machine.
 pub const ANSWER_LIMIT: Duration = Duration::from_secs(7 + 5);
 
-/// What was asked, and what became of it.
+/// A record of requests and their outcomes.
 #[derive(Default)]
 pub struct Recorder {
     pub recorded: Vec<Recorded>,
-    /// What got no answer in time, not even an error, and when it was asked.
+    /// Send time and name of each request that got neither a response nor an error in time.
     pub hung: Vec<(Instant, &'static str)>,
-    /// The longest wait for an answer, and to what.
+    /// Latency and name of the slowest request.
     pub longest: (Duration, &'static str),
-    /// The last request had no outcome because of another server than the one that was asked.
+    /// Whether the last request failed because the leader was lost, rather than the server it was
+    /// sent to.
     pub is_other_lost: bool,
 }
 
 impl Recorder {
-    /// Asks, waits and records.
+    /// Sends a request, waits for its outcome and records it.
     pub async fn ask(&mut self, client: &mut Client, request: Request) -> Outcome {
         let called = Instant::now();
-        let answer = self.within(what(&request), send(client, &request)).await;
-        let outcome = match answer {
-            Ok(answer) => Outcome::Answered(answer),
+        let response = self.within(what(&request), send(client, &request)).await;
+        let outcome = match response {
+            Ok(response) => Outcome::Answered(response),
             Err(status) if refused(&status) => Outcome::Refused,
-            // A read changes nothing, whatever became of it.
+            // A failed read has no effect, so it is not recorded.
             Err(_) if matches!(request, Request::Range(_)) => return Outcome::Unknown,
             Err(_) => Outcome::Unknown,
         };
@@ -43,23 +43,23 @@ impl Recorder {
         outcome
     }
 
-    /// Waits for an answer no longer than [`ANSWER_LIMIT`].
+    /// Waits for a response for at most `RESPONSE_TIMEOUT`.
     pub async fn within<T>(
         &mut self,
         what: &'static str,
-        answer: impl Future<Output = Result<T, Status>>,
+        response: impl Future<Output = Result<T, Status>>,
     ) -> Result<T, Status> {
         let called = Instant::now();
-        let answer = tokio::time::timeout(ANSWER_LIMIT, answer).await;
+        let response = tokio::time::timeout(ANSWER_LIMIT, response).await;
         self.longest = self.longest.max((called.elapsed(), what));
-        self.is_other_lost = matches!(&answer, Ok(Err(status)) if lost(status));
-        answer.unwrap_or_else(|_| {
+        self.is_other_lost = matches!(&response, Ok(Err(status)) if lost(status));
+        response.unwrap_or_else(|_| {
             self.hung.push((called, what));
-            Err(Status::deadline_exceeded("no answer in time"))
+            Err(Status::deadline_exceeded("no response in time"))
         })
     }
 
-    /// Adds what another has recorded.
+    /// Merges in another recorder's results.
     pub fn extend(&mut self, other: Self) {
         self.recorded.extend(other.recorded);
         self.hung.extend(other.hung);
@@ -67,7 +67,7 @@ impl Recorder {
     }
 }
 
-/// The name of a request.
+/// Returns the name of a request for messages.
 fn what(request: &Request) -> &'static str {
     match request {
         Request::Put(_) => "a put",
@@ -94,12 +94,12 @@ async fn send(client: &mut Client, request: &Request) -> Result<Response, Status
     })
 }
 
-/// Whether an error says that another server was lost, and not whether it did what was asked.
+/// Returns whether the error means that the leader was lost, leaving the outcome unknown.
 pub fn lost(status: &Status) -> bool {
     status.message() == Error::LeaderLost.to_string()
 }
 
-/// Whether an error says that nothing was done, and that the server lives.
+/// Returns whether the error means that a live server rejected the request without applying it.
 pub fn refused(status: &Status) -> bool {
     matches!(
         status.code(),

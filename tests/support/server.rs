@@ -1,4 +1,4 @@
-//! Servers as child processes: kvtool, or a real etcd beside it.
+//! Runs kvtool or a real etcd as a child process.
 
 use super::cluster::Cluster;
 pub use super::port::free_port;
@@ -11,28 +11,28 @@ use std::process::{Child, Command, ExitStatus, Stdio};
 use std::sync::{Arc, Condvar, Mutex};
 use std::time::{Duration, Instant};
 
-/// Lines of a server's log that are kept to be shown when a test fails.
+/// Number of log lines kept to be printed when a test fails.
 const LOG_LINES: usize = 4000;
 
 /// How long a server may take to become ready, or to stop.
 const PATIENCE: Duration = Duration::from_secs(60);
 
-/// A connect that is refused is tried again after this long, or at the next log line.
+/// A refused connection is retried after this interval, or at the next log line.
 const CONNECT_AGAIN: Duration = Duration::from_millis(20);
 
 /// An etcd binary found on this machine.
 #[derive(Debug, Clone)]
 pub struct Etcd {
-    /// Where it is.
+    /// Path of the binary.
     pub path: PathBuf,
     /// Major and minor version.
     pub version: (u32, u32),
-    /// Whether it waits for its disk: only where it is measured.
+    /// Whether fsync is enabled. Only needed for measurements.
     pub durable: bool,
 }
 
 impl Etcd {
-    /// The etcd named by `KVTOOL_TEST_ETCD`, else `etcd37` or `etcd` from the path.
+    /// Returns the etcd named by `KVTOOL_TEST_ETCD`, or else `etcd37` or `etcd` from `PATH`.
     pub fn find() -> Option<Self> {
         match std::env::var_os("KVTOOL_TEST_ETCD") {
             Some(path) => Self::at(&PathBuf::from(path)),
@@ -42,7 +42,7 @@ impl Etcd {
         }
     }
 
-    /// The etcd at `path`, when it runs.
+    /// Returns the etcd at `path`, or `None` if it does not run.
     pub fn at(path: &Path) -> Option<Self> {
         Some(Self {
             path: path.to_path_buf(),
@@ -52,7 +52,7 @@ impl Etcd {
     }
 }
 
-/// The first `major.minor` in what a program prints about itself; `None` when it does not run.
+/// Returns the first `major.minor` in a program's version output, or `None` if it does not run.
 pub fn version_of(program: &Path, argument: &str) -> Option<(u32, u32)> {
     let output = Command::new(program)
         .arg(argument)
@@ -66,7 +66,7 @@ pub fn version_of(program: &Path, argument: &str) -> Option<(u32, u32)> {
     })
 }
 
-/// What to run as a server.
+/// The server program to run.
 #[derive(Debug, Clone)]
 pub enum Program {
     /// The kvtool of this build.
@@ -76,8 +76,8 @@ pub enum Program {
 }
 
 impl Program {
-    /// The server under test: kvtool, or the etcd named by `KVTOOL_TEST_SUBJECT`, which puts a
-    /// real etcd in kvtool's place and so tests the tests.
+    /// Returns the server under test: kvtool, or the etcd named by `KVTOOL_TEST_SUBJECT`. Running
+    /// against a real etcd validates the tests themselves.
     pub fn subject() -> Self {
         match std::env::var_os("KVTOOL_TEST_SUBJECT") {
             Some(path) => Self::Etcd(
@@ -116,12 +116,12 @@ impl Program {
     }
 }
 
-/// Where kvtool keeps its data: `raft` (as if it were not set), `raft3`, `local` or `fdb`.
+/// Returns kvtool's backend from `KVTOOL_TEST_STORE`: `raft` (default), `raft3`, `local` or `fdb`.
 pub fn test_store() -> String {
     std::env::var("KVTOOL_TEST_STORE").unwrap_or_else(|_| "raft".to_owned())
 }
 
-/// The home of a kvtool's data. On FoundationDB each directory stands for an instance of its name.
+/// Adds the backend flags. On FoundationDB, the directory path serves as the instance name.
 fn home(command: &mut Command, data_dir: &Path) {
     match test_store().as_str() {
         "fdb" => {
@@ -144,12 +144,12 @@ fn home(command: &mut Command, data_dir: &Path) {
     }
 }
 
-/// A running server. Dropped, it is killed; its log is shown when the test is failing.
+/// A running server. Dropping it kills the process, and prints its log if the test is failing.
 pub struct Server {
     child: Child,
     log: Arc<Log>,
     address: SocketAddr,
-    /// Members of the same group, that live and die with this one.
+    /// Other members of the same cluster, which are started and killed with this one.
     others: Vec<Server>,
 }
 
@@ -162,7 +162,8 @@ impl Server {
     /// Starts a server on `port` and waits until it is ready.
     pub fn start_at(program: &Program, data_dir: &Path, port: u16, arguments: &[&str]) -> Self {
         let server = Self::spawn(program, data_dir, port, arguments);
-        // Both listen before they serve, so the log is believed and not the port.
+        // Both programs listen before they are ready, so wait for the log line rather than the
+        // port.
         let ready = match program {
             Program::Kvtool => "ready to serve client requests",
             Program::Etcd(_) => "serving client traffic",
@@ -171,7 +172,7 @@ impl Server {
         server
     }
 
-    /// Starts a server that is not expected to become ready.
+    /// Starts a server without waiting until it is ready.
     pub fn spawn(program: &Program, data_dir: &Path, port: u16, arguments: &[&str]) -> Self {
         let mut command = program.command(data_dir, port);
         command.args(arguments);
@@ -182,7 +183,7 @@ impl Server {
         server
     }
 
-    /// Starts a kvtool on a FoundationDB cluster; it may still have to become ready.
+    /// Starts kvtool on a FoundationDB cluster without waiting until it is ready.
     pub fn spawn_on(cluster: &Cluster, instance: &str, name: &str, port: u16) -> Self {
         let mut command = Command::new(env!("CARGO_BIN_EXE_kvtool"));
         let client = format!("http://127.0.0.1:{port}");
@@ -193,15 +194,15 @@ impl Server {
         Self::run(command, SocketAddr::from(([127, 0, 0, 1], port)))
     }
 
-    /// Runs a command that serves at an address, and waits until it listens there. A member may
-    /// still have to wait for others.
+    /// Runs a server command and waits until it listens at `address`. A member may not have a
+    /// quorum yet.
     pub fn launch(command: Command, address: SocketAddr) -> Self {
         let server = Self::run(command, address);
         assert!(server.ready(), "the server did not become ready");
         server
     }
 
-    /// Runs a command that serves at an address.
+    /// Runs a server command without waiting for it.
     pub fn run(mut command: Command, address: SocketAddr) -> Self {
         command
             .stdin(Stdio::null())
@@ -221,12 +222,12 @@ impl Server {
         }
     }
 
-    /// Waits until it listens, or has ended without.
+    /// Waits until the server listens. Returns false if it exits or times out first.
     pub fn ready(&self) -> bool {
         self.becomes(|| TcpStream::connect(self.address).is_ok())
     }
 
-    /// Waits until a text is in its log, or it has ended without.
+    /// Waits until `text` appears in the log. Returns false if the server exits or times out first.
     pub fn says(&self, text: &str) -> bool {
         self.becomes(|| self.log.contains(text))
     }
@@ -242,32 +243,32 @@ impl Server {
         true
     }
 
-    /// Where it serves, as a URL.
+    /// Returns the client URL.
     pub fn endpoint(&self) -> String {
         format!("http://{}", self.address)
     }
 
-    /// The port it serves on.
+    /// Returns the client port.
     pub fn port(&self) -> u16 {
         self.address.port()
     }
 
-    /// Its process id.
+    /// Returns the process id.
     pub fn pid(&self) -> u32 {
         self.child.id()
     }
 
-    /// What it has logged, as far as it is kept.
+    /// Returns the retained part of the log.
     pub fn log(&self) -> String {
         self.log.text()
     }
 
-    /// In how many of the kept lines of its log a text is.
+    /// Returns how often `text` occurs in the retained log.
     pub fn logged(&self, text: &str) -> usize {
         self.log().matches(text).count()
     }
 
-    /// Sends it a signal, such as `STOP`.
+    /// Sends the server a signal, such as `STOP`.
     pub fn signal(&self, signal: &str) {
         let pid = self.pid().to_string();
         let sent = Command::new("kill")
@@ -276,20 +277,20 @@ impl Server {
         assert!(sent.is_ok_and(|status| status.success()), "kill -{signal}");
     }
 
-    /// `kill -9`.
+    /// Kills the server with `kill -9`.
     pub fn kill(&mut self) {
         let _ = self.child.kill();
         let _ = self.child.wait();
         self.others.clear();
     }
 
-    /// Asks it to stop, as a service manager does, and waits for its end.
+    /// Sends `SIGTERM` and waits for the server to exit.
     pub fn terminate(&mut self) -> ExitStatus {
         self.signal("TERM");
         self.wait_exit()
     }
 
-    /// Waits until the process ends by itself.
+    /// Waits for the server to exit.
     pub fn wait_exit(&mut self) -> ExitStatus {
         let deadline = Instant::now() + PATIENCE;
         while !self.log.ended() {
@@ -302,7 +303,7 @@ impl Server {
         self.child.wait().expect("the child was not waited for")
     }
 
-    /// A line such as `VmRSS` of the process's memory, in KiB.
+    /// Returns a memory field of `/proc/PID/status`, such as `VmRSS`, in KiB.
     pub fn memory_kib(&self, field: &str) -> Option<u64> {
         let text = std::fs::read_to_string(format!("/proc/{}/status", self.pid())).ok()?;
         let line = text.lines().find(|line| line.starts_with(field))?;
@@ -320,7 +321,7 @@ impl Drop for Server {
     }
 }
 
-/// The last lines of both output streams of a process.
+/// The last lines of a process's stdout and stderr.
 #[derive(Default)]
 struct Log {
     state: Mutex<LogState>,
@@ -350,26 +351,26 @@ impl Log {
     }
 
     fn change(&self, change: impl FnOnce(&mut LogState)) {
-        change(&mut self.state.lock().expect("no holder panics"));
+        change(&mut self.state.lock().expect("the lock is not poisoned"));
         self.changed.notify_all();
     }
 
     fn wait_change(&self, timeout: Duration) {
-        let state = self.state.lock().expect("no holder panics");
+        let state = self.state.lock().expect("the lock is not poisoned");
         let _ = self.changed.wait_timeout(state, timeout);
     }
 
     fn contains(&self, text: &str) -> bool {
-        let state = self.state.lock().expect("no holder panics");
+        let state = self.state.lock().expect("the lock is not poisoned");
         state.lines.iter().any(|line| line.contains(text))
     }
 
     fn ended(&self) -> bool {
-        self.state.lock().expect("no holder panics").streams_ended == 2
+        self.state.lock().expect("the lock is not poisoned").streams_ended == 2
     }
 
     fn text(&self) -> String {
-        let state = self.state.lock().expect("no holder panics");
+        let state = self.state.lock().expect("the lock is not poisoned");
         Vec::from_iter(state.lines.iter().cloned()).join("\n")
     }
 }

@@ -1,4 +1,4 @@
-//! Holders of short leases: granted, given keys, kept alive for a while, and left.
+//! Clients that grant short leases, attach keys, keep them alive for a while and let them expire.
 
 use crate::support::client::Client;
 use crate::support::history::{Outcome, Recorded, Request};
@@ -9,29 +9,29 @@ use std::time::{Duration, Instant};
 use tokio::sync::watch;
 use tonic::Status;
 
-/// Seconds of a lease: from these to these.
+/// Minimum and maximum lease TTL in seconds.
 pub const TTL_SECONDS: (i64, i64) = (2, 5);
 
-/// Keys of a lease, and how often it is kept alive: up to this.
+/// Maximum number of keys and of keep-alives per lease.
 const MOST_KEYS: i64 = 3;
 const MOST_EXTENSIONS: i64 = 3;
 
-/// Servers count milliseconds, and leave out what is less.
+/// Rounding tolerance: servers truncate times to milliseconds.
 const CLOCK_GRAIN: Duration = Duration::from_millis(2);
 
-/// Pause between the steps of a tenant.
+/// Pause between steps.
 const PAUSE: Duration = Duration::from_millis(150);
 
-/// One tenant.
+/// A client that uses one short lease after another.
 pub struct Tenant {
     random: Random,
     recorder: Recorder,
-    /// Lease ids: each is used once.
+    /// The next lease id. Ids are never reused.
     next: i64,
 }
 
 impl Tenant {
-    /// A tenant of its own number.
+    /// Creates a lease holder. `number` must be unique, because it selects the range of lease ids.
     pub fn new(number: usize, seed: u64) -> Self {
         Self {
             random: Random::new(seed),
@@ -40,23 +40,23 @@ impl Tenant {
         }
     }
 
-    /// Lives until it is stopped; answers with what it asked and with the ends of its leases.
+    /// Runs until `stop` is set, and returns the recorded requests and lease expiries.
     pub async fn run(mut self, mut client: Client, mut stop: watch::Receiver<bool>) -> Recorder {
         while !*stop.borrow() {
             self.rent(&mut client).await;
             let stopped = stop.wait_for(|stop| *stop);
-            // Whether it has stopped, the loop asks.
+            // The loop condition checks `stop`, so the result is not needed.
             let _ = tokio::time::timeout(PAUSE, stopped).await;
         }
         self.recorder
     }
 
-    /// One lease, from the grant to where it is left to its end.
+    /// Grants one lease, uses it and leaves it to expire.
     async fn rent(&mut self, client: &mut Client) {
         let id = self.next;
         self.next += 1;
         let ttl = self.random.between(TTL_SECONDS.0, TTL_SECONDS.1);
-        let asked = Instant::now();
+        let requested = Instant::now();
         let grant = client.lease.lease_grant(LeaseGrantRequest { ttl, id });
         let granted = self.recorder.within("a grant", grant).await.is_ok();
         for number in 0..self.random.between(1, MOST_KEYS) {
@@ -71,22 +71,22 @@ impl Tenant {
                 break;
             }
         }
-        let mut extended = asked;
+        let mut extended = requested;
         for _ in 0..self.random.between(0, MOST_EXTENSIONS) {
             tokio::time::sleep(PAUSE).await;
             let called = Instant::now();
-            let answer = self.recorder.within("a keep-alive", keep_alive(client, id));
-            match answer.await {
+            let response = self.recorder.within("a keep-alive", keep_alive(client, id));
+            match response.await {
                 Ok(ttl) if ttl > 0 => extended = called,
                 _ => break,
             }
         }
-        // A grant without an answer may have been made at any later time.
+        // A grant that got no response may have taken effect at any later time.
         let least = Duration::from_secs(ttl as u64).saturating_sub(CLOCK_GRAIN);
         self.recorder.recorded.push(Recorded {
             request: Request::Revoke(LeaseRevokeRequest { id }),
             outcome: Outcome::Due,
-            called: if granted { extended + least } else { asked },
+            called: if granted { extended + least } else { requested },
             returned: Instant::now(),
         });
     }
@@ -94,7 +94,7 @@ impl Tenant {
 
 async fn keep_alive(client: &mut Client, id: i64) -> Result<i64, Status> {
     let requests = tokio_stream::iter([LeaseKeepAliveRequest { id }]);
-    let mut answers = client.lease.lease_keep_alive(requests).await?.into_inner();
-    let answer = answers.message().await?;
-    Ok(answer.map_or(0, |answer| answer.ttl))
+    let mut responses = client.lease.lease_keep_alive(requests).await?.into_inner();
+    let response = responses.message().await?;
+    Ok(response.map_or(0, |response| response.ttl))
 }

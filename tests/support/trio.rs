@@ -1,18 +1,18 @@
-//! The server under test as one of three members, with `KVTOOL_TEST_STORE=raft3`.
+//! Runs the server under test as one of three members (`KVTOOL_TEST_STORE=raft3`).
 
 use super::server::{Server, free_port};
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-/// Three members below one directory, whose ports for each other stay the same when they start again.
+/// Three members under one directory. Their peer ports stay the same across restarts.
 pub struct Trio {
     directory: PathBuf,
     peer_urls: Vec<String>,
 }
 
 impl Trio {
-    /// The one of this directory.
+    /// Returns the cluster in `directory`, allocating its peer ports on first use.
     pub fn at(directory: &Path) -> Self {
         let known = directory.join("peers");
         let text = std::fs::read_to_string(&known).unwrap_or_else(|_| {
@@ -27,7 +27,7 @@ impl Trio {
         }
     }
 
-    /// The flags of a member.
+    /// Returns the flags of a member.
     pub fn flags(&self, number: usize) -> Vec<String> {
         let member = |(number, url): (usize, &String)| format!("m{number}={url}");
         let all = Vec::from_iter(self.peer_urls.iter().enumerate().map(member));
@@ -42,7 +42,7 @@ impl Trio {
         .to_vec()
     }
 
-    /// Starts the two that are not under test, with these flags besides.
+    /// Starts the two members that are not under test, with additional `arguments`.
     pub fn start_others(&self, arguments: &[&str]) -> Vec<Server> {
         let start = |number| {
             let port = free_port();
