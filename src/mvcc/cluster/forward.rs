@@ -1,8 +1,8 @@
-//! Hands writes to the server that leads, so that one sequencer makes the batches of all.
+//! Forwards writes to the leader, so that one sequencer batches the writes of all servers.
 //!
-//! What is handed over is committed there as if a client of that server had asked for it. It is a
-//! matter of speed alone: a server whose leader is unknown, out of reach or unwilling writes by
-//! itself, and the guard of the state record keeps both right.
+//! The leader commits a forwarded request as if it came from its own client. Forwarding is only an
+//! optimization: if the leader is unknown, unreachable or refuses, a server commits its writes
+//! itself, and the guard on the state record keeps that correct.
 
 use super::registry;
 use super::tailer::Follower;
@@ -21,45 +21,49 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 use tokio::sync::{oneshot, watch};
 
-/// Pause before a leader that could not be reached, or takes no more, is called again.
+/// Pause before reconnecting to a leader that was unreachable or stopped accepting requests.
 const RETRY_PAUSE: Duration = Duration::from_millis(500);
-/// The longest such pause, where it cannot be reached again and again.
+/// Longest pause between repeated connection attempts.
 const RETRY_PAUSE_MAX: Duration = Duration::from_secs(8);
 
-/// An opening of this server before this one, that was killed, leads for less than this.
+/// Longer than a killed earlier process of this server can still appear to be the leader.
 const NAMESAKE_PATIENCE: Duration = Duration::from_secs(30);
 
-/// What became of a request that was handed over.
+/// The outcome of a forwarded request.
 #[derive(Debug)]
 pub enum Handover {
-    /// It was not queued and never will be.
+    /// The request was not queued and never will be.
     Refused,
-    /// No answer will come: whether it takes effect is unknown.
+    /// No response will arrive. The request may or may not be applied.
     Lost,
-    /// Its answer, and a state that is durable and as new as the answer.
+    /// The leader's response, and a durable state that is at least as new.
     Answered(Result<Response>, State),
 }
 
-/// Requests of one server that may be under way to the one that leads.
+/// Maximum number of forwarded requests that one server may have in flight.
 pub const UNDER_WAY_MAX: usize = 5000;
 
-/// A connection to the server that leads.
+/// A connection to the leader.
 pub trait Link: Send + Sync {
-    /// Hands a request over, at once; there may be [`UNDER_WAY_MAX`] of them. What becomes of it comes
-    /// later, or nothing if it is lost.
+    /// Forwards a request without waiting; up to [`UNDER_WAY_MAX`] may be in flight. The receiver
+    /// yields the outcome, or is closed if the request is lost.
     fn call(&self, call: Call) -> oneshot::Receiver<Handover>;
 
-    /// Completes when nothing new can be handed over any more.
+    /// Completes when the link accepts no more requests.
     fn closed(&self) -> BoxFuture<'_, ()>;
 }
 
-/// The link of this moment; `None` while this server's writes are its own matter.
+/// The current link to the leader, or `None` while this server commits its own writes.
 pub type Current = watch::Receiver<Option<Arc<dyn Link>>>;
 
-/// The way to other servers.
+/// Opens connections to other servers.
 pub trait Peers: fmt::Debug + Send + Sync {
-    /// Connects to a server that leads; the error says why that cannot be done now. What that server
-    /// relays, `follower` is to hear, before the answers that are as new, and in the end that it ends.
+    /// Connects to the leader. The link must pass each relayed batch to `tailer` before any
+    /// response that depends on it, and must notify `tailer` when the relay ends.
+    ///
+    /// # Errors
+    ///
+    /// Returns a description of why the connection failed.
     fn connect(
         &self,
         peer: PeerRecord,
@@ -67,15 +71,15 @@ pub trait Peers: fmt::Debug + Send + Sync {
     ) -> BoxFuture<'_, Result<Arc<dyn Link>, String>>;
 }
 
-/// The newest state that came with an answer.
+/// The newest state that was received with a response.
 pub struct Heard {
     newest: Mutex<State>,
-    /// That of the newest state, for who only wants to know whether it is news.
+    /// The sequence number of `newest`, for lock-free comparisons.
     sequence: AtomicU64,
 }
 
 impl Heard {
-    /// Begins with a state that is known otherwise.
+    /// Starts from a known state.
     pub fn new(state: State) -> Self {
         Self {
             newest: Mutex::new(state),
@@ -83,9 +87,9 @@ impl Heard {
         }
     }
 
-    /// Takes in one, unless it has heard of a newer one.
+    /// Records `state`, unless a newer one is already recorded.
     pub fn note(&self, state: State) {
-        // Answers come many with one state.
+        // Many responses carry the same state, so check before locking.
         if state.batch.sequence <= self.sequence.load(Ordering::Acquire) {
             return;
         }
@@ -96,7 +100,8 @@ impl Heard {
         }
     }
 
-    /// Gives up a state that never came, for `known`, unless it has heard of a newer one.
+    /// Replaces `missed`, a state that never reached this server, with `known`. Does nothing if a
+    /// newer state has been recorded.
     pub fn forget(&self, missed: &State, known: State) {
         let mut newest = self.newest.lock();
         if *newest == *missed {
@@ -105,7 +110,7 @@ impl Heard {
         }
     }
 
-    /// The newest, or `known` if that is newer.
+    /// Returns the newer of the recorded state and `known`.
     pub fn state(&self, known: State) -> State {
         match self.sequence.load(Ordering::Acquire) > known.batch.sequence {
             true => *self.newest.lock(),
@@ -114,16 +119,16 @@ impl Heard {
     }
 }
 
-/// Keeps a link to whoever leads, other than this server, `member_id`.
+/// Maintains a link to the leader whenever that is not this server, `member_id`.
 pub async fn connect_forever(
     mut job: Job,
     member_id: u64,
     peers: Arc<dyn Peers>,
-    follower: Arc<Follower>,
+    tailer: Arc<Follower>,
     links: watch::Sender<Option<Arc<dyn Link>>>,
 ) {
     let mut pause = RETRY_PAUSE;
-    let mut told = None;
+    let mut logged = None;
     loop {
         let leadership = *job.leadership.borrow_and_update();
         let other = leadership.leader.filter(|leader| *leader != member_id);
@@ -140,10 +145,10 @@ pub async fn connect_forever(
                 Err(_) => return,
             }
         };
-        match connect(&job, leader, &*peers, &follower).await {
+        match connect(&job, leader, &*peers, &tailer).await {
             Ok(link) => {
-                tracing::debug!(leader, "writes go to the server that leads");
-                (pause, told) = (RETRY_PAUSE, None);
+                tracing::debug!(leader, "forwarding writes to the leader");
+                (pause, logged) = (RETRY_PAUSE, None);
                 links.send_replace(Some(link.clone()));
                 let is_change = tokio::select! {
                     biased;
@@ -154,23 +159,24 @@ pub async fn connect_forever(
                     true => SUCCESSION_GRACE,
                     false => LOST_LEADER_GRACE,
                 };
-                // First, for this server judges keep-alives by itself from then on.
+                // Suspend expiry first, because this server evaluates keep-alives itself from now
+                // on.
                 follower.feed.clock.spare_leases(grace);
-                // Those who have called keep the link until they are answered.
+                // Requests in flight keep the link alive until their responses arrive.
                 links.send_replace(None);
-                follower.end_relay();
+                tailer.end_relay();
                 if is_change {
                     continue;
                 }
             }
             Err(reason) => {
-                if told.as_ref() != Some(&reason) {
+                if logged.as_ref() != Some(&reason) {
                     tracing::info!(
                         leader,
                         reason,
-                        "cannot hand writes to the server that leads"
+                        "cannot forward writes to the leader"
                     );
-                    told = Some(reason);
+                    logged = Some(reason);
                 }
                 pause = RETRY_PAUSE_MAX.min(2 * pause);
             }
@@ -185,23 +191,24 @@ pub async fn connect_forever(
     }
 }
 
-/// Says so when a server of this one's name leads until this has happened.
-async fn warn_of_namesake<T>(happened: impl Future<Output = T>) -> T {
-    let mut happened = pin!(happened);
-    if let Ok(happened) = tokio::time::timeout(NAMESAKE_PATIENCE, &mut happened).await {
-        return happened;
+/// Awaits `change`, and warns if a server with this server's name stays leader for too long.
+async fn warn_of_namesake<T>(change: impl Future<Output = T>) -> T {
+    let mut change = pin!(change);
+    if let Ok(change) = tokio::time::timeout(NAMESAKE_PATIENCE, &mut change).await {
+        return change;
     }
     tracing::warn!(
-        "another server has this one's name, so writes cannot be handed to it and get in each other's way: start each with a --name of its own"
+        "another server has the same name, so writes cannot be forwarded to it and will \
+         conflict; start each server with a unique --name"
     );
-    happened.await
+    change.await
 }
 
 async fn connect(
     job: &Job,
     leader: u64,
     peers: &dyn Peers,
-    follower: &Arc<Follower>,
+    tailer: &Arc<Follower>,
 ) -> Result<Arc<dyn Link>, String> {
     let found = async {
         let view = job.store.view(Consistency::Linearizable).await?;
@@ -209,15 +216,16 @@ async fn connect(
     };
     match found.await {
         Ok(Some(mut record)) => {
-            // Members know of each other where they are now, whatever their flags say.
+            // The Raft membership has the current peer URLs, which may differ from the leader's
+            // flags.
             if let Some(raft) = job.store.member()
                 && let Some(member) = raft.members().borrow().members.get(&leader)
             {
                 record.peer_urls.clone_from(&member.peer_urls);
             }
-            peers.connect(record, follower.clone()).await
+            peers.connect(record, tailer.clone()).await
         }
-        Ok(None) => Err("it has left no word where it is".to_owned()),
+        Ok(None) => Err("the leader has not registered its address".to_owned()),
         Err(error) => Err(error.to_string()),
     }
 }

@@ -1,7 +1,7 @@
-//! The servers that have an instance open, as they tell each other through the store.
+//! The registry, kept in the store, of the servers that have an instance open.
 //!
-//! Each opening writes one record under its member id and takes it back at the end. What a record
-//! says may be out of date: whoever uses it finds out by calling.
+//! A server writes a record under its member ID when it opens the instance, and removes it on
+//! close. A record may be stale, which shows only when connecting to it.
 
 use crate::error::{Error, Result};
 use crate::mvcc::keyspace::background::{Job, in_parting, pause_after};
@@ -15,28 +15,28 @@ use std::time::Duration;
 
 /// How often a server renews its record.
 const RENEWAL_INTERVAL: Duration = Duration::from_secs(300);
-/// Pause before it tries again: after a long time without the store, the others do not show it until then.
+/// Pause before a failed renewal is retried. After a long store outage, the server is missing from
+/// member lists until then.
 const RETRY_PAUSE: Duration = Duration::from_secs(1);
-/// A record that was not renewed for this long is of a server that was killed, or that serves what
-/// this store is a copy of. Clocks are compared here, and what a wrong one removes is written again
-/// at the next renewal.
+/// Age at which a record is stale: its server was killed, or this store is a copy of the one it
+/// serves. This compares wall clocks, but a wrongly removed record is restored by the next renewal.
 const STALE_AGE_MS: i64 = 900_000;
-/// Tries to write a record.
+/// Attempts to write a record.
 const MAX_ATTEMPTS: u32 = 10;
-/// Records looked at in one view.
+/// Limit on the records read per page.
 const PAGE: PageLimit = PageLimit {
     items: 1000,
     bytes: 1 << 20,
 };
 
-/// What one opening says of itself.
+/// This server's entry in the registry.
 #[derive(Clone)]
 pub struct Announcement {
-    /// Where it works.
+    /// The store and layout of the instance.
     pub job: Job,
-    /// The server.
+    /// This server's member ID.
     pub member_id: u64,
-    /// The record.
+    /// The record to register.
     pub record: PeerRecord,
 }
 
@@ -45,7 +45,7 @@ impl Announcement {
         self.job.layout.peer(self.member_id)
     }
 
-    /// Writes the record over whatever an earlier opening has left there.
+    /// Writes the record, replacing any left by an earlier open.
     pub async fn write(&self) -> Result<()> {
         let key = self.key();
         for _ in 0..MAX_ATTEMPTS {
@@ -55,20 +55,19 @@ impl Announcement {
             }
             match replace(&self.job, &key, found, Some(&self.record)).await {
                 Ok(()) => return Ok(()),
-                // Guarded by what was found, so an old try cannot come after a later one.
+                // The guard prevents a delayed attempt from overwriting a later one.
                 Err(ApplyError::Conflict | ApplyError::Unknown) => {}
                 Err(error) => return Err(error.into()),
             }
         }
         Err(Error::Store(StoreError::Unavailable(
-            "this server's record cannot be written".into(),
+            "could not write this server's registry record".into(),
         )))
     }
 
-    /// Renews the record from time to time, unless a later opening of its name has taken the
-    /// place.
+    /// Renews the record periodically, unless a later open under the same name has replaced it.
     pub async fn renew_forever(mut self) {
-        // The record is there.
+        // The record has just been written.
         let mut pause = RENEWAL_INTERVAL;
         loop {
             tokio::time::sleep(pause).await;
@@ -76,7 +75,7 @@ impl Announcement {
             pause = match self.renew().await {
                 Ok(()) => RENEWAL_INTERVAL,
                 Err(error) => {
-                    tracing::debug!(%error, "this server's record is renewed later");
+                    tracing::debug!(%error, "could not renew this server's registry record; retrying");
                     pause_after(&error, RETRY_PAUSE)
                 }
             };
@@ -92,7 +91,7 @@ impl Announcement {
         Ok(())
     }
 
-    /// Takes the record back.
+    /// Removes the record.
     pub async fn withdraw(&self) {
         let key = self.key();
         let withdrawn = async {
@@ -103,24 +102,26 @@ impl Announcement {
             Ok::<_, Error>(())
         };
         if let Err(error) = in_parting(withdrawn).await {
-            tracing::debug!(%error, "this server's record is left to be collected");
+            tracing::debug!(%error, "could not remove this server's registry record; leaving it to garbage \
+                 collection");
         }
     }
 
-    /// Whether a record is of this opening; `None` when there is no record.
+    /// Returns whether `record` was written by this open of the instance, or `None` if there is no
+    /// record.
     fn is_own(&self, record: Option<&Bytes>) -> Option<bool> {
         let record = PeerRecord::decode(record?.clone());
         Some(record.is_ok_and(|record| record.token == self.record.token))
     }
 }
 
-/// The record of one server.
+/// Returns a server's record.
 pub async fn find(view: &View, layout: &Layout, member_id: u64) -> Result<Option<PeerRecord>> {
     let record = view.get(&layout.peer(member_id)).await?;
     record.map(PeerRecord::decode).transpose()
 }
 
-/// All records, with their keys and as they stand there, in the order of member ids.
+/// Returns the keys and encoded values of all records, ordered by member ID.
 async fn records(view: &View, layout: &Layout) -> Result<Vec<(Bytes, Bytes)>> {
     let (mut from, end) = layout.peers();
     let mut records = Vec::new();
@@ -134,8 +135,8 @@ async fn records(view: &View, layout: &Layout) -> Result<Vec<(Bytes, Bytes)>> {
     }
 }
 
-/// The servers that have the instance open, and those that were killed lately: member ids and
-/// records.
+/// Returns the member IDs and records of the servers that have the instance open or were killed
+/// recently.
 pub async fn all(view: &View, layout: &Layout, now_ms: i64) -> Result<Vec<(u64, PeerRecord)>> {
     let mut peers = Vec::new();
     for (key, record) in records(view, layout).await? {
@@ -151,7 +152,7 @@ fn is_stale(record: &PeerRecord, now_ms: i64) -> bool {
     now_ms - record.written_ms >= STALE_AGE_MS
 }
 
-/// Removes records older than [`STALE_AGE_MS`]; answers how many.
+/// Removes records older than [`STALE_AGE_MS`]. Returns how many were removed.
 pub async fn collect_stale(job: &Job, now_ms: i64) -> Result<usize> {
     let view = job.store.view(Consistency::Linearizable).await?;
     let mut collected = 0;
@@ -161,7 +162,7 @@ pub async fn collect_stale(job: &Job, now_ms: i64) -> Result<usize> {
         }
         match replace(job, &key, Some(record), None).await {
             Ok(()) => collected += 1,
-            // It was renewed, or the next round looks again.
+            // Either the record was renewed, or the next run retries.
             Err(ApplyError::Conflict | ApplyError::Unknown) => {}
             Err(error) => return Err(error.into()),
         }
@@ -174,7 +175,7 @@ async fn get(job: &Job, key: &Bytes) -> Result<Option<Bytes>> {
     Ok(view.get(key).await?)
 }
 
-/// Writes or removes a record while it is still what was found.
+/// Writes or removes a record, provided that it still equals `found`.
 async fn replace(
     job: &Job,
     key: &Bytes,

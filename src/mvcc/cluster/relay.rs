@@ -1,7 +1,8 @@
-//! Committed batches, for the servers that hand their writes to this one: they need not read them
-//! from the store.
+//! Relays committed batches to the servers that forward their writes here, which saves them reading
+//! the store.
 //!
-//! Nothing depends on it. Who misses a batch, or comes later, reads the store as if there were none.
+//! This is only an optimization. A server that misses a batch or connects later reads it from the
+//! store.
 
 use crate::error::{Error, Result};
 use crate::mvcc::keyspace::{Change, Layout, Revision, State, Turn};
@@ -14,68 +15,69 @@ use prost::Message;
 use std::sync::{Arc, OnceLock};
 use tokio::sync::broadcast;
 
-/// Batches that wait for a server that lags; it misses the oldest.
+/// Number of batches buffered for a slow receiver, which misses the oldest ones.
 const WAITING_BATCHES: usize = 8;
-/// Batches of more bytes of records are left to be read from the store.
+/// Batches with more record bytes than this are not relayed, and must be read from the store.
 const BATCH_BYTES_MAX: usize = 1 << 20;
-/// Batches of no more bytes of records are told in full also where a summary would do: who begins to watch
-/// there then sees the next change at once.
+/// Batches up to this size are sent in full even if a summary would do, so that a new watcher on
+/// the receiver sees the next change immediately.
 const SMALL_BATCH_BYTES: usize = 4096;
 
-/// Where batches go. Clones are the same.
+/// Broadcasts committed batches. Clones share the same channel.
 #[derive(Clone)]
 pub struct Relay(broadcast::Sender<Arc<Report>>);
 
-/// A batch, as other servers are told of it.
+/// A batch in the form that is sent to other servers.
 pub struct Report {
     full: Told,
     summary: Option<Told>,
 }
 
-/// A message that is encoded once, when somebody is to get it.
+/// A message that is encoded once, on first use.
 struct Told {
     batch: v1::Batch,
     encoded: OnceLock<Bytes>,
 }
 
-/// A batch that another server has committed.
+/// A batch received from the server that committed it.
 pub struct Relayed {
-    /// The revision before it, or [`NOWHERE`] if its changes have to be read.
+    /// The revision before the batch, or [`NOWHERE`] if its changes must be read from the store.
     pub from: i64,
-    /// The state it left.
+    /// The state after the batch.
     pub state: State,
-    /// What is told of its changes.
+    /// The batch's changes, or a summary of them.
     pub news: News,
-    /// A version of the store that has it, where views can lag.
+    /// A store version that includes the batch, for stores whose views can lag.
     pub version: Option<i64>,
 }
 
-/// What is told of the changes of a batch.
+/// The contents of a relayed batch.
 #[derive(Debug, PartialEq, Eq)]
 pub enum News {
-    /// All of them.
+    /// All changes.
     Changes(Vec<(Revision, Change)>),
-    /// What a server goes on to know without them.
+    /// Just enough to keep the key counts and the size up to date.
     Summary {
-        /// Which keys came or went, in order.
+        /// Key creations and deletions, in order.
         turns: Vec<Turn>,
-        /// What the instance takes more, in bytes.
+        /// Growth of the instance in bytes.
         added_bytes: u64,
     },
 }
 
 impl Relay {
-    /// To nobody so far.
+    /// Creates a relay without subscribers.
     pub fn new() -> Self {
         Self(broadcast::Sender::new(WAITING_BATCHES))
     }
 
-    /// What is sent from now on.
+    /// Subscribes to all future batches.
     pub fn listen(&self) -> broadcast::Receiver<Arc<Report>> {
         self.0.subscribe()
     }
 
-    /// What is sent of a batch, which has these ops, once it is committed; `None` if nothing is.
+    /// Builds the report to send once a batch with these ops is committed. Returns `None` if there
+    /// are no subscribers.
     pub fn report(&self, layout: &Layout, batch: &Committed, ops: &[Op]) -> Option<Report> {
         if self.0.receiver_count() == 0 {
             return None;
@@ -94,41 +96,42 @@ impl Relay {
         if bytes > BATCH_BYTES_MAX {
             return Some(Report::unread(&batch.state));
         }
-        let told = v1::Batch {
+        let message = v1::Batch {
             from: batch.from,
             state: batch.state.encode(),
             ..v1::Batch::default()
         };
         let summary = (bytes > SMALL_BATCH_BYTES).then(|| v1::Batch {
             summary: Some(summary(batch)),
-            ..told.clone()
+            ..message.clone()
         });
         Some(Report {
-            full: Told::new(v1::Batch { records, ..told }),
+            full: Told::new(v1::Batch { records, ..message }),
             summary: summary.map(Told::new),
         })
     }
 
-    /// Says that another server has written this: what it changed has to be read.
+    /// Notifies subscribers of a state that another server committed. They must read its changes
+    /// from the store.
     pub fn nudge(&self, state: &State) {
         if self.0.receiver_count() > 0 {
             self.send(Report::unread(state), None);
         }
     }
 
-    /// Tells of a batch that is committed, with a version of the store that has it.
+    /// Sends a committed batch, along with a store version that includes it.
     pub fn send(&self, mut report: Report, version: Option<i64>) {
         report.full.batch.version = version;
         if let Some(summary) = &mut report.summary {
             summary.batch.version = version;
         }
-        // Whoever listened may have gone.
+        // The subscribers may have disconnected.
         let _ = self.0.send(Arc::new(report));
     }
 }
 
 impl Report {
-    /// What a batch that left this state has changed has to be read.
+    /// Returns a report that has only the new state. Its changes must be read from the store.
     fn unread(state: &State) -> Self {
         let batch = v1::Batch {
             from: NOWHERE,
@@ -141,7 +144,7 @@ impl Report {
         }
     }
 
-    /// For another server, which may have no use for more than a summary.
+    /// Returns the encoded batch, or its summary if there is one and `is_summary_enough` is set.
     pub fn encoded(&self, is_summary_enough: bool) -> Bytes {
         let summary = self.summary.as_ref().filter(|_| is_summary_enough);
         let Told { batch, encoded } = summary.unwrap_or(&self.full);
@@ -171,27 +174,27 @@ fn summary(batch: &Committed) -> v1::Summary {
 }
 
 impl Relayed {
-    /// What another server has sent.
+    /// Decodes a batch sent by another server.
     pub fn decode(layout: &Layout, batch: Bytes) -> Result<Self> {
-        let damaged = |detail| Error::CorruptRecord {
+        let corrupt = |detail| Error::CorruptRecord {
             subspace: char::from(APPENDED_SUBSPACE),
             detail,
         };
-        let batch = v1::Batch::decode(batch).map_err(|_| damaged("a relayed batch is no batch"))?;
+        let batch = v1::Batch::decode(batch).map_err(|_| corrupt("malformed relayed batch"))?;
         let (history, _) = layout.subspace(APPENDED_SUBSPACE);
         let change = |v1::Record { key, change }| {
             if !key.starts_with(&history) {
-                return Err(damaged("a relayed change is of something else"));
+                return Err(corrupt("relayed change is outside this instance's history"));
             }
             changes::decode(layout, &key, change)
         };
-        // What is kept of one must not keep all of them.
+        // Copy the key, so that it does not keep the whole message alive.
         let turn = |turn: v1::Turn| Turn {
             revision: turn.revision,
             key: Bytes::copy_from_slice(&turn.key),
             came: turn.came,
         };
-        let news = match batch.summary {
+        let payload = match batch.summary {
             Some(summary) => News::Summary {
                 turns: summary.turns.into_iter().map(turn).collect(),
                 added_bytes: summary.added_bytes,
@@ -204,7 +207,7 @@ impl Relayed {
         Ok(Self {
             from: batch.from,
             state: State::decode(batch.state)?,
-            news,
+            news: payload,
             version: batch.version,
         })
     }
@@ -256,10 +259,10 @@ mod tests {
         }
     }
 
-    /// What is sent to a server that listens while these ops are committed.
+    /// Returns the report that a subscriber receives when these ops are committed.
     fn report(layout: &Layout, batch: &Committed, ops: &[Op]) -> Arc<Report> {
         let relay = Relay::new();
-        assert!(relay.report(layout, batch, ops).is_none(), "nobody listens");
+        assert!(relay.report(layout, batch, ops).is_none(), "there are no subscribers yet");
         let mut listener = relay.listen();
         let report = relay.report(layout, batch, ops).unwrap();
         relay.send(report, Some(5));
@@ -271,7 +274,7 @@ mod tests {
     }
 
     #[test]
-    fn a_batch_comes_with_its_changes_and_nothing_else() {
+    fn only_history_records_are_relayed() {
         let layout = layout(1);
         let revision = Revision { main: 9, sub: 1 };
         let change = deletion("k");
@@ -284,32 +287,32 @@ mod tests {
     }
 
     #[test]
-    fn a_summary_is_sent_instead_where_that_is_enough_and_shorter() {
+    fn summary_is_sent_for_large_batch_if_accepted() {
         let layout = layout(1);
         let turns = vec![Turn {
             revision: 9,
             key: "k".into(),
             came: false,
         }];
-        let news = |key_bytes, is_summary_enough| {
+        let payload = |key_bytes, is_summary_enough| {
             let change = deletion(vec![b'k'; key_bytes]);
             let ops = [op(&layout, Revision::first_of(9), &change)];
             let report = report(&layout, &batch(turns.clone()), &ops);
-            let told = Relayed::decode(&layout, report.encoded(is_summary_enough)).unwrap();
-            assert_eq!((told.from, told.state, told.version), (8, state(), Some(5)));
-            told.news
+            let message = Relayed::decode(&layout, report.encoded(is_summary_enough)).unwrap();
+            assert_eq!((message.from, message.state, message.version), (8, state(), Some(5)));
+            message.news
         };
         let summary = News::Summary {
             turns: turns.clone(),
             added_bytes: 77,
         };
-        assert_eq!(news(SMALL_BATCH_BYTES, true), summary);
-        assert!(matches!(news(SMALL_BATCH_BYTES, false), News::Changes(_)));
-        assert!(matches!(news(1, true), News::Changes(_)));
+        assert_eq!(payload(SMALL_BATCH_BYTES, true), summary);
+        assert!(matches!(payload(SMALL_BATCH_BYTES, false), News::Changes(_)));
+        assert!(matches!(payload(1, true), News::Changes(_)));
     }
 
     #[test]
-    fn what_is_too_much_has_to_be_read() {
+    fn oversized_batch_is_relayed_without_changes() {
         let layout = layout(1);
         let change = deletion(vec![b'k'; BATCH_BYTES_MAX]);
         let ops = [op(&layout, Revision::first_of(9), &change)];
@@ -319,7 +322,7 @@ mod tests {
     }
 
     #[test]
-    fn changes_of_something_else_are_refused() {
+    fn changes_of_another_instance_are_rejected() {
         let ops = [op(&layout(1), Revision::first_of(9), &deletion("k"))];
         let batch = relayed(&layout(1), &ops);
         assert!(Relayed::decode(&layout(2), batch).is_err());
@@ -333,7 +336,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn damage_is_refused_or_read(at in any::<prop::sample::Index>(), byte: u8) {
+        fn corrupt_batch_does_not_panic(at in any::<prop::sample::Index>(), byte: u8) {
             let ops = [op(&layout(1), Revision::first_of(9), &deletion("k"))];
             let mut batch = relayed(&layout(1), &ops).to_vec();
             let at = at.index(batch.len());

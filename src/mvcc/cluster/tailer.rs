@@ -1,4 +1,4 @@
-//! Hears of what other servers have written.
+//! Tails the writes of other servers and publishes them locally.
 
 use super::relay::{News, Relay, Relayed};
 use crate::error::{Error, Result};
@@ -25,51 +25,53 @@ use std::time::Duration;
 use tokio::sync::{Notify, watch};
 use tokio::time::Instant;
 
-/// How long the feed may take to be told of what the store shows, by who brings all of it along: this
-/// server's own sequencer, or the server that leads.
+/// How long to wait for this server's sequencer or the leader's relay to publish a state that the
+/// store already shows. They have the batch in memory, which saves reading it.
 const TOLD_GRACE: Duration = Duration::from_millis(100);
-/// Pause before the store is asked again after it could not answer.
+/// Pause before the store is read again after an error.
 const RETRY_PAUSE: Duration = Duration::from_millis(100);
-/// How often this server looks for itself where the server that leads tells it of everything, which may not be
-/// heard any more and not be missed yet, and where somebody watches.
+/// Interval of fallback polls: while the leader relays batches, in case the relay fails silently,
+/// and while there are watchers.
 const LOOK_INTERVAL: Duration = Duration::from_millis(500);
-/// So long after somebody has read here it is still worth being told what changes; in tests of this crate
-/// hardly, so that they meet both.
+/// How long after the last read this server still wants full batches instead of summaries. Unit
+/// tests use a low value to exercise both.
 const READING: Duration = Duration::from_millis(if cfg!(test) { 10 } else { 5000 });
-/// No index of a log.
+/// Sentinel for "no log index".
 const NEVER: u64 = u64::MAX;
-/// No writer.
+/// Sentinel for "no writer".
 const NOBODY: u64 = u64::MAX;
-/// Changes of others that are read at once; behind more the cache begins anew.
+/// Maximum number of changes to read when catching up. Further behind, the cache is reset instead.
 const PULL_CHANGES_MAX: usize = 16 * 1024;
-/// Bytes of keys and values in them.
+/// Maximum size of the keys and values in those changes.
 const PULL_BYTES_MAX: usize = 32 << 20;
-/// How long they may be read for: longer than a view lasts they would be read in vain, again and again.
+/// Time limit for reading them. A read that outlasts its view would fail and be retried forever.
 const PULL_TIME: Duration = Duration::from_secs(2);
 
-/// Brings the feed up to what the store holds.
+/// Keeps the published state up to date with the store.
 pub struct Follower {
     job: Job,
     pub(crate) feed: Arc<Feed>,
     relay: Relay,
     pulling: tokio::sync::Mutex<()>,
-    /// Since when this server was alone when the feed was last brought up to the store, or [`NEVER`].
+    /// The log index since which this server was the only member when it last caught up with the
+    /// store, or [`NEVER`].
     alone_since: AtomicU64,
-    /// Whose batches are relayed to this server, or [`NOBODY`]'s.
+    /// The writer whose batches are being relayed to this server, or [`NOBODY`].
     relaying: AtomicU64,
-    /// One of them came that joins nothing.
+    /// Notified when the relay ends or skips a batch.
     missed: Notify,
-    /// How often the cache had been asked when that was last looked at, and when it last had been.
+    /// The cache's lookup count at the last check, and when it last changed.
     asked: Mutex<(u64, Instant)>,
     is_read: watch::Sender<bool>,
 }
 
 impl Follower {
-    /// Of an instance's feed. Who listens to the relay is told when there is something to be read.
-    pub fn new(job: Job, feed: Arc<Feed>, relay: Relay) -> Self {
+    /// Creates a tailer for an instance. Subscribers of `relay` are notified of the states that it
+    /// publishes.
+    pub fn new(job: Job, publisher: Arc<Feed>, relay: Relay) -> Self {
         Self {
             job,
-            feed,
+            feed: publisher,
             relay,
             pulling: tokio::sync::Mutex::default(),
             alone_since: AtomicU64::new(NEVER),
@@ -80,27 +82,28 @@ impl Follower {
         }
     }
 
-    /// Whether anybody watches here, or has read lately: else summaries are all that need be relayed.
+    /// Subscribes to whether this server has watchers or recent readers. Without them, the leader
+    /// only needs to relay summaries.
     pub fn is_read(&self) -> watch::Receiver<bool> {
         self.is_read.subscribe()
     }
 
-    /// Finds out whether that has changed.
+    /// Updates the value behind [`is_read`](Self::is_read).
     pub fn look_for_readers(&self) {
-        let asked = self.feed.cache.asked();
+        let lookups = self.feed.cache.asked();
         let mut last = self.asked.lock();
-        if last.0 != asked || self.feed.is_watched() {
-            *last = (asked, Instant::now());
+        if last.0 != lookups || self.feed.is_watched() {
+            *last = (lookups, Instant::now());
         }
         let is_read = last.1.elapsed() < READING;
         self.is_read
             .send_if_modified(|before| std::mem::replace(before, is_read) != is_read);
     }
 
-    /// Follows until the instance is over, and says why it is.
+    /// Tails the store until the instance is deleted or restored, and returns that error.
     pub async fn run(self: Arc<Self>) -> Error {
         loop {
-            // Before looking, so that what is written after the look ends the wait.
+            // Subscribe before reading, so that no write after the read is missed.
             let changed = match self.relaying() {
                 NOBODY => self.job.store.changed_elsewhere(&self.job.layout.state()),
                 _ => tokio::time::sleep(LOOK_INTERVAL).boxed(),
@@ -109,27 +112,28 @@ impl Follower {
                 Ok(_) => tokio::select! {
                     () = changed => {}
                     () = self.missed.notified() => {}
-                    // Should the store ever fail to tell, watchers wait no longer than this.
+                    // This limits the delay for watchers if the store ever fails to notify.
                     () = tokio::time::sleep(LOOK_INTERVAL), if self.feed.is_watched() => {}
                 },
                 Err(error @ (Error::InstanceDeleted | Error::InstanceRestored)) => return error,
                 Err(error) => {
-                    tracing::warn!(%error, "cannot follow other servers");
+                    tracing::warn!(%error, "could not read the writes of other servers");
                     tokio::time::sleep(pause_after(&error, RETRY_PAUSE)).await;
                 }
             }
         }
     }
 
-    /// The feed's state, where it has all that was acknowledged before: nobody but this server, which
-    /// tells of what it writes first, has written since the feed was brought up to the store.
+    /// Returns the published state if it is known to include every acknowledged write. That holds
+    /// if this server has been the only writer since it last caught up, because it publishes before
+    /// it responds.
     pub fn known(&self) -> Option<State> {
         let alone_since = self.alone_since()?;
         (self.alone_since.load(Ordering::Acquire) == alone_since).then(|| self.feed.state())
     }
 
-    /// Whether nobody else writes: reads are then answered by what the feed has told alone, once it was brought up
-    /// to the store.
+    /// Returns whether this server is the only writer. After catching up once, it can then serve
+    /// reads from the published state alone.
     pub fn is_alone(&self) -> bool {
         self.alone_since().is_some()
     }
@@ -138,8 +142,12 @@ impl Follower {
         self.job.store.progress()?.alone_since
     }
 
-    /// The newest state, with the feed brought to it or beyond: whoever reads the cache then
-    /// sees everything acknowledged before the call.
+    /// Returns the newest state, after publishing at least up to it. The cache then has every write
+    /// acknowledged before the call.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the store cannot be read, or the instance was deleted or restored.
     pub async fn look(&self) -> Result<State> {
         if let Some(state) = self.known() {
             return Ok(state);
@@ -151,19 +159,25 @@ impl Follower {
         Ok(state)
     }
 
-    /// The same, from the store in any case: for who has seen that there is more than the feed has.
+    /// Like [`look`](Self::look), but always reads the store. For callers that know the published
+    /// state to be stale.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the store cannot be read, or the instance was deleted or restored.
     pub async fn catch_up(&self) -> Result<State> {
         self.take(Consistency::Linearizable).await
     }
 
-    /// The state that the store shows, with the feed brought to it or beyond.
+    /// Reads the store's state and publishes at least up to it.
     async fn take(&self, consistency: Consistency) -> Result<State> {
-        // What the feed tells is durable, so a look that begins now sees it. Only a member of a group may lag.
-        let told = self.feed.state();
+        // The published state is durable, so a read that starts now sees it. Only a Raft member can
+        // lag.
+        let last_published = self.feed.state();
         let state = self.job.layout.state();
         let (view, record) = self.job.store.look(&state, consistency).await?;
         let state = read::decode_state(record)?;
-        if state.lacks(&told) && self.job.store.member().is_none() {
+        if state.lacks(&last_published) && self.job.store.member().is_none() {
             return Err(Error::InstanceRestored);
         }
         if self.has(&state) {
@@ -182,7 +196,7 @@ impl Follower {
         Ok(state)
     }
 
-    /// Whether somebody is to tell the feed of it.
+    /// Returns whether the local sequencer or the relay is expected to publish `state`.
     fn is_told(&self, state: &State) -> bool {
         let writer = state.batch.writer;
         writer == self.job.writer || writer == self.relaying()
@@ -192,19 +206,19 @@ impl Follower {
         self.relaying.load(Ordering::Relaxed)
     }
 
-    /// From now on this server looks for itself.
+    /// Stops relying on the relay and goes back to reading the store.
     pub fn end_relay(&self) {
         self.relaying.store(NOBODY, Ordering::Relaxed);
         self.missed.notify_one();
     }
 
-    /// Takes in a batch that the server which leads has committed, if all before it is known.
+    /// Publishes a batch relayed by the leader, if it directly follows the published state.
     pub fn hear(&self, batch: Bytes) {
         self.look_for_readers();
         let batch = match Relayed::decode(&self.job.layout, batch) {
             Ok(batch) => batch,
             Err(error) => {
-                tracing::warn!(%error, "the server that leads cannot be understood");
+                tracing::warn!(%error, "could not decode a batch relayed by the leader");
                 return;
             }
         };
@@ -230,7 +244,7 @@ impl Follower {
                 changes: Vec::new(),
                 intake: Intake::Untold,
                 turns,
-                // Who watches nevertheless reads them from the store.
+                // Any watchers read the events from the store.
                 commits: Vec::new(),
                 added_bytes,
             }),
@@ -238,25 +252,26 @@ impl Follower {
         self.relaying.store(writer, Ordering::Relaxed);
     }
 
-    /// Brings the feed to the state in a view or beyond.
+    /// Publishes at least up to `state`, which is the state of `view`.
     async fn advance(&self, view: &View, state: &State) -> Result<()> {
         if self.has(state) {
             return Ok(());
         }
-        let _alone = self.pulling.lock().await;
+        let _guard = self.pulling.lock().await;
         loop {
-            // The feed goes on meanwhile, and may come to what the view lacks.
+            // Others keep publishing, and may get ahead of the view.
             let known = self.feed.state();
             if state.batch.sequence <= known.batch.sequence {
                 return Ok(());
             }
-            let joins = self.check_joins(view, state, &known);
+            let rollback_check = self.check_joins(view, state, &known);
             let pull = self.pull(view, known.revision, state);
             let pull = tokio::time::timeout(PULL_TIME, pull);
             let last = writer_record::last(view, &self.job.layout, state.batch.writer);
-            let (joins, pulled, last) = tokio::join!(joins, pull, last);
-            joins?;
-            // A server that stood still may take itself for the leader, and what it writes next must not be behind.
+            let (rollback_check, pulled, last) = tokio::join!(rollback_check, pull, last);
+            rollback_check?;
+            // A server that was stalled may still consider itself the leader, and its next batch
+            // must not carry an old timestamp.
             if let Some(last) = last?
                 && last.leads
             {
@@ -266,17 +281,18 @@ impl Follower {
                 Some(changes) => self.committed(known.revision, *state, changes),
                 None => self.committed(NOWHERE, *state, Vec::new()),
             };
-            // What this server's own sequencer told of meanwhile is not told again.
+            // If the local sequencer published concurrently, start over so that nothing is
+            // published twice.
             if self.feed.publish_after(&known, batch) {
                 self.relay.nudge(state);
             }
         }
     }
 
-    /// Fails if the store was put back to an older state since a state was known here, and others have written more
-    /// than that since.
+    /// Fails if the store was rolled back to before `known`, even if other servers have since
+    /// written past it.
     async fn check_joins(&self, view: &View, state: &State, known: &State) -> Result<()> {
-        // Then the writer's record would name the state's own batch.
+        // The writer's record would only name the batch of `state` itself.
         if state.batch.writer == known.batch.writer {
             return Ok(());
         }
@@ -288,18 +304,23 @@ impl Follower {
         }
     }
 
-    /// Brings the feed to a view that is to be written over. Fails if the store was put back to an older state.
+    /// Publishes up to the state of a view on which a write will be based.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the store cannot be read or was rolled back to an older state.
     pub async fn bring(&self, view: &View, state: &State) -> Result<()> {
         if state.lacks(&self.feed.state()) {
-            // The view lags, and the guard will not hold; or the store was put back, and it would.
+            // Either the view lags and the guard will fail, or the store was rolled back and the
+            // guard would wrongly pass.
             self.catch_up().await?;
         }
         self.advance(view, state).await
     }
 
-    /// What the feed is told of that which led from a revision to a state.
+    /// Builds the batch to publish for the changes between revision `from` and `state`.
     fn committed(&self, from: i64, state: State, changes: Vec<(Revision, Change)>) -> Committed {
-        // Of users and roles it is only known how often they have changed.
+        // For users and roles, only the number of changes is known.
         let known = self.feed.state().auth.revision;
         let auth_changes = state.auth.revision.saturating_sub(known);
         let added = changes
@@ -312,13 +333,14 @@ impl Follower {
             from,
             commits: commits.flatten().unwrap_or_default(),
             turns: changes.iter().filter_map(|(at, it)| it.turn(*at)).collect(),
-            // Where it is nothing of these, leases may have ended: the size that was measured is not exact any more.
+            // Count at least one byte: leases may have been revoked, so the measured size is no
+            // longer exact.
             added_bytes: (auth_changes * CHANGE_BYTES + added.sum::<u64>()).max(1),
             changes: changes
                 .into_iter()
                 .map(|(_, it)| (it.key, it.put))
                 .collect(),
-            // Watchers are told what was there before.
+            // Watchers need previous versions, so cache every change.
             intake: match is_watched {
                 true => Intake::All,
                 false => Intake::Known,
@@ -330,7 +352,8 @@ impl Follower {
         state.batch.sequence <= self.feed.state().batch.sequence
     }
 
-    /// What happened after a revision; `None` when that is too much, or may be gone.
+    /// Reads the changes after revision `from`. Returns `None` if there are too many or some may
+    /// have been compacted.
     async fn pull(
         &self,
         view: &View,
@@ -341,8 +364,8 @@ impl Follower {
         if state.revision - from > PULL_CHANGES_MAX as i64 {
             return Ok(None);
         }
-        // Compaction takes superseded versions, also of revisions that can still be watched, and of the
-        // last one that it has looked at.
+        // Compaction deletes superseded versions, including those of revisions that can still be
+        // watched and of the last revision it processed.
         if from < state.compacted && !compaction::is_whole_from(view, layout, from).await? {
             return Ok(None);
         }
@@ -361,13 +384,14 @@ impl Follower {
         Ok(Some(pulled))
     }
 
-    /// What watchers see of the changes that followed a revision; `None` when that is not at hand:
-    /// a former version, or a value in pieces.
+    /// Builds the watch events for the changes after revision `from`. Returns `None` if a previous
+    /// version is not cached or a value is a blob.
     fn commits(&self, from: i64, changes: &[(Revision, Change)]) -> Option<Vec<Commit>> {
         let mut before = HashMap::new();
         let mut commits = Vec::new();
         for transaction in changes.chunk_by(|(one, _), (next, _)| one.main == next.main) {
-            // Events wait for slow clients, and what was read may hold a whole entry of a log in memory.
+            // Copy the changes: events wait for slow clients, and a slice could keep a whole log
+            // entry alive.
             let own = transaction.iter().map(|(at, it)| (*at, it.detached()));
             let transaction: Vec<_> = own.collect();
             let mut events = Vec::with_capacity(transaction.len());
@@ -379,15 +403,15 @@ impl Follower {
                     };
                     before.insert(change.key.clone(), known);
                 }
-                // A put behind a deletion in the same transaction replaces nothing.
+                // A put after a delete in the same transaction replaces nothing.
                 let replaced = change.replaced.and(before[&change.key].as_ref());
                 events.push(event(*revision, change, replaced)?);
             }
-            // All of a transaction sees what was before it.
-            let became = transaction
+            // Every event of a transaction shows the version from before the transaction.
+            let updated = transaction
                 .iter()
                 .map(|(_, it)| (it.key.clone(), it.put.clone()));
-            before.extend(became);
+            before.extend(updated);
             let revision = transaction[0].0.main;
             commits.push(Commit { revision, events });
         }

@@ -1,7 +1,7 @@
-//! What the background jobs of an instance share.
+//! Shared support for an instance's background tasks.
 //!
-//! Every server runs them all, and the one that leads acts. Two that both act do no harm, for
-//! what a job writes is guarded or can be repeated; the election only spares the double work.
+//! Every server runs all tasks, but only the leader acts. Two servers acting at once is harmless,
+//! because each write is guarded or idempotent. The election only avoids duplicate work.
 
 use crate::error::{Error, Result};
 use crate::mvcc::keyspace::Layout;
@@ -9,14 +9,15 @@ use crate::store::{BatchId, Leadership, Progress, Store, StoreError};
 use std::time::Duration;
 use tokio::sync::watch;
 
-/// How often a server whose leadership has run out looks whether it was renewed: that is no
-/// change which its store would tell of.
+/// How often a server whose leadership has lapsed checks whether it was renewed. The store sends no
+/// notification for a renewal.
 const RENEWAL_INTERVAL: Duration = Duration::from_millis(500);
 
-/// Pause after an error that seldom passes.
+/// Pause after an error that is unlikely to be transient.
 const LASTING_PAUSE: Duration = Duration::from_secs(5);
 
-/// How long a job waits after an error until it tries again, if that is `usual` after most.
+/// Returns how long a task should wait before retrying after `error`. For most errors this is
+/// `usual`.
 pub fn pause_after(error: &Error, usual: Duration) -> Duration {
     match error {
         Error::Store(StoreError::Fatal(_) | StoreError::Unreadable(_)) => LASTING_PAUSE,
@@ -24,34 +25,35 @@ pub fn pause_after(error: &Error, usual: Duration) -> Duration {
     }
 }
 
-/// How long each thing may take that a server that ends does for the next one only: it must end in
-/// time also where its store cannot be reached.
+/// Time limit for each optional shutdown step. A server must stop promptly even if its store is
+/// unreachable.
 const PARTING_TIMEOUT: Duration = Duration::from_millis(500);
 
-/// Does something that spares the next server work, and can be left out.
+/// Runs an optional shutdown step, which only saves work for the next server, under a short
+/// timeout.
 pub async fn in_parting(work: impl Future<Output = Result<()>>) -> Result<()> {
     let done = tokio::time::timeout(PARTING_TIMEOUT, work).await;
     done.unwrap_or(Err(Error::Timeout))
 }
 
-/// Where a job works, as whom, and whether it should.
+/// The context of a background task: its store, its writer ID and whether it should act.
 #[derive(Clone)]
 pub struct Job {
-    /// Where the keyspace is.
+    /// The store that holds the keyspace.
     pub store: Store,
-    /// Its layout.
+    /// The key layout of the instance.
     pub layout: Layout,
-    /// This opening of the instance, among all writers of it.
+    /// The writer ID of this open of the instance.
     pub writer: u64,
-    /// Who leads.
+    /// The current leader.
     pub leadership: watch::Receiver<Leadership>,
-    /// Whoever has it open does the jobs: it is a tenant's, which the member that leads the group may
-    /// not have open.
+    /// Whether every server that has the instance open runs its tasks. This is set for tenants,
+    /// which the Raft leader may not have open.
     pub is_everybodys: bool,
 }
 
 impl Job {
-    /// Names a batch that is not the sequencer's.
+    /// Returns the ID for a batch that bypasses the sequencer.
     pub fn batch_id(&self) -> BatchId {
         BatchId {
             writer: self.writer,
@@ -59,23 +61,24 @@ impl Job {
         }
     }
 
-    /// Whether this server is to act at this moment.
+    /// Returns whether this server should run background work now.
     pub fn leads(&self) -> bool {
         self.is_everybodys || self.leadership.borrow().leads()
     }
 
-    /// Whether other servers may have the instance open.
+    /// Returns whether other servers may have the instance open.
     pub fn has_company(&self) -> bool {
         let alone_since = |progress: Progress| progress.alone_since;
         self.store.is_shared() && self.store.progress().and_then(alone_since).is_none()
     }
 
-    /// Whether other servers have copies of the data, which may be whole where this one is damaged.
+    /// Returns whether other servers hold replicas, which may be intact where this copy is corrupt.
     pub fn has_replicas(&self) -> bool {
         self.store.member().is_some() && self.has_company()
     }
 
-    /// Waits until this server is to act; false when the store has gone.
+    /// Waits until this server should run background work. Returns `false` if the store was
+    /// dropped.
     pub async fn wait_to_lead(&mut self) -> bool {
         loop {
             let leadership = *self.leadership.borrow_and_update();

@@ -1,8 +1,9 @@
-//! Values too large for one record: written once, in pieces, and named by the records.
+//! Blobs: values too large for one record. A blob is written once, in chunks, and records refer to
+//! it by ID.
 //!
-//! A value that does not fit into a batch is *staged*: its pieces go in first, under a mark in
-//! `s`; the batch that makes it visible clears the mark. A mark that stays belongs to a write
-//! that never came to pass, and its pieces are collected.
+//! A value that does not fit in a batch is *staged*: its chunks are written first, with a marker in
+//! subspace `s`, and the batch that makes it visible clears the marker. A leftover marker belongs
+//! to a write that never committed, and its chunks are garbage-collected.
 
 use super::background::Job;
 use super::clock;
@@ -17,35 +18,38 @@ use std::collections::HashMap;
 use std::time::Duration;
 use tokio::time::Instant;
 
-/// Pieces read at a time.
+/// Page size for reading chunks.
 const PAGE: PageLimit = PageLimit {
     items: 64,
     bytes: 4 << 20,
 };
 
-/// How long a server must have known a mark before it takes the blob for an orphan: far above any request timeout,
-/// and less than the time between two looks.
+/// How long a server must have known a marker before it treats the blob as an orphan. Far above any
+/// request timeout, and below the garbage collection interval.
 const ORPHAN_AGE: Duration = Duration::from_secs(1800);
 
-/// Bits of a name that tell when it was given: milliseconds since 1970.
+/// Number of high bits of a blob ID that hold its creation time, in milliseconds since the Unix
+/// epoch.
 const NAME_TIME_BITS: u32 = 48;
 
-/// Names under which one value is tried to be staged.
+/// Attempts to stage a value, each under a new ID.
 const STAGE_ATTEMPTS: u32 = 5;
 
-/// A new name for a value. It begins with the time, so that pieces written about the same time lie
-/// together, and a store that keeps its keys in order need not move older ones for them.
+/// Returns a reference with a new blob ID for `value`.
+///
+/// IDs start with the time, so recent chunks are adjacent and an ordered store does not have to
+/// move older ones to insert them.
 pub fn name(value: &Bytes) -> BlobRef {
     let since_epoch_ms = u128::from(clock::now_ms().unsigned_abs());
-    let chance = rand::random::<u128>() >> NAME_TIME_BITS;
+    let random = rand::random::<u128>() >> NAME_TIME_BITS;
     BlobRef {
-        id: since_epoch_ms << (u128::BITS - NAME_TIME_BITS) | chance,
+        id: since_epoch_ms << (u128::BITS - NAME_TIME_BITS) | random,
         len_bytes: value.len() as u64,
     }
 }
 
-/// The name of a blob in a keyspace that is restored: it follows from the change that brings the
-/// value, and is below all that begin with a time of this century.
+/// Returns the blob reference for a restored value. Its ID is derived from the revision, and sorts
+/// before every time-based ID of this century.
 pub fn restored_name(at: Revision, value: &Bytes) -> BlobRef {
     let main = at.main.unsigned_abs();
     BlobRef {
@@ -54,7 +58,7 @@ pub fn restored_name(at: Revision, value: &Bytes) -> BlobRef {
     }
 }
 
-/// The ops that write a blob's pieces.
+/// Returns the ops that write a blob's chunks.
 pub fn pieces(layout: &Layout, blob: &BlobRef, value: &Bytes) -> impl Iterator<Item = Op> {
     (0..value.len())
         .step_by(BLOB_CHUNK_BYTES)
@@ -65,25 +69,25 @@ pub fn pieces(layout: &Layout, blob: &BlobRef, value: &Bytes) -> impl Iterator<I
         })
 }
 
-/// The op that removes a blob.
+/// Returns the op that removes a blob.
 pub fn clear(layout: &Layout, blob: &BlobRef) -> Op {
     let (start, end) = layout.blob_range(blob.id);
     Op::ClearRange(start, end)
 }
 
-/// The whole value.
+/// Reads a whole blob.
 pub async fn read(view: &View, layout: &Layout, blob: &BlobRef) -> Result<Bytes> {
     let corrupt = |detail| Error::CorruptRecord {
         subspace: 'b',
         detail,
     };
-    let len = usize::try_from(blob.len_bytes).map_err(|_| corrupt("a length beyond memory"))?;
+    let len = usize::try_from(blob.len_bytes).map_err(|_| corrupt("blob length exceeds the address space"))?;
     let (mut from, end) = layout.blob_range(blob.id);
     let mut value = BytesMut::new();
     loop {
         let page = view.scan(&from, &end, PAGE, Direction::Forward).await?;
-        for (_, piece) in &page.items {
-            value.extend_from_slice(piece);
+        for (_, chunk) in &page.items {
+            value.extend_from_slice(chunk);
         }
         match page.items.last() {
             Some((key, _)) if page.more => from = successor(key),
@@ -91,15 +95,15 @@ pub async fn read(view: &View, layout: &Layout, blob: &BlobRef) -> Result<Bytes>
         }
     }
     if value.len() != len {
-        return Err(corrupt("a piece is missing"));
+        return Err(corrupt("blob chunk is missing"));
     }
     Ok(value.freeze())
 }
 
-/// Writes the pieces of a value under a mark, in as many batches as they need.
+/// Writes a value's chunks and its marker, in as many batches as needed.
 ///
-/// After an unknown outcome it begins again under another name: were the mark written once more
-/// after the value became visible, the value would be collected.
+/// After an unknown outcome, it starts over with a new ID. Otherwise a delayed write could restore
+/// the marker after the value became visible, and the value would be garbage-collected.
 pub async fn stage(
     store: &Store,
     layout: &Layout,
@@ -129,15 +133,15 @@ async fn stage_as(
     let mark = StagedBlob { begun_ms: now_ms }.encode();
     let mut ops = vec![Op::Set(layout.staged(blob.id), mark)];
     let mut bytes = 0;
-    let room = store.limits().batch_bytes / 2;
-    for piece in pieces(layout, blob, value) {
-        if bytes + piece.size_bytes() > room {
+    let max_bytes = store.limits().batch_bytes / 2;
+    for chunk in pieces(layout, blob, value) {
+        if bytes + chunk.size_bytes() > max_bytes {
             let full = std::mem::take(&mut ops);
             store.apply(unguarded(id, full)).await?;
             bytes = 0;
         }
-        bytes += piece.size_bytes();
-        ops.push(piece);
+        bytes += chunk.size_bytes();
+        ops.push(chunk);
     }
     store.apply(unguarded(id, ops)).await
 }
@@ -150,13 +154,16 @@ fn unguarded(id: BatchId, ops: Vec<Op>) -> Batch {
     }
 }
 
-/// The blobs whose marks were found, and since when this server has known each. They are few, for each has megabytes in
-/// the store.
+/// The time at which this server first saw each marker, by blob ID. The map stays small, since each
+/// entry stands for megabytes in the store.
 pub type Marks = HashMap<u128, Instant>;
 
-/// Removes the blobs whose marks this server has known for [`ORPHAN_AGE`]; answers how many. What time a mark names is
-/// by the clock of another server, who may be about to make the blob visible: only one older than [`STALE_AGE_MS`] is
-/// enough by itself, for no server may have the keyspace open for long.
+/// Removes the blobs whose markers this server has known for [`ORPHAN_AGE`]. Returns how many were
+/// removed.
+///
+/// A marker's timestamp comes from the clock of another server, which may be about to commit the
+/// blob. So it is only trusted once it is older than [`STALE_AGE_MS`], which covers keyspaces that
+/// no server keeps open for long.
 pub async fn collect_orphans(job: &Job, marks: &mut Marks, now_ms: i64) -> Result<usize> {
     let layout = &job.layout;
     let (mut from, end) = layout.subspace(b's');
@@ -179,7 +186,7 @@ pub async fn collect_orphans(job: &Job, marks: &mut Marks, now_ms: i64) -> Resul
             let (start, end) = layout.blob_range(id);
             let ops = vec![Op::ClearRange(start, end), Op::Clear(key.clone())];
             match job.store.apply(unguarded(job.batch_id(), ops)).await {
-                // Removed or not, the next round looks again.
+                // If the blob was not removed, the next run finds it again.
                 Ok(()) | Err(ApplyError::Unknown) => collected += 1,
                 Err(error) => return Err(error.into()),
             }
@@ -200,7 +207,7 @@ mod tests {
     use tokio::sync::watch;
     use tokio::time::advance;
 
-    /// A server that leads, and a value of two pieces that was staged at 0 ms.
+    /// Stages a two-chunk value at time 0 and returns the job of a leader.
     async fn staged(memory: &Memory) -> Job {
         let job = Job {
             is_everybodys: false,
@@ -215,24 +222,24 @@ mod tests {
         job
     }
 
-    /// The clock of who writes it may be hours behind.
+    /// The writer's clock may be hours behind.
     #[tokio::test(start_paused = true)]
-    async fn a_value_that_is_being_written_is_no_orphan_though_its_mark_is_hours_old() {
+    async fn marker_with_old_timestamp_is_not_collected_immediately() {
         let memory = Memory::new();
         let job = staged(&memory).await;
         let mut marks = Marks::new();
-        for (collected, pieces) in [(0, 2), (0, 2), (1, 0)] {
+        for (collected, chunks) in [(0, 2), (0, 2), (1, 0)] {
             let orphans = collect_orphans(&job, &mut marks, STALE_AGE_MS - 1).await;
             assert_eq!(orphans.unwrap(), collected);
-            assert_eq!(keys(&memory, b'b').await.len(), pieces);
+            assert_eq!(keys(&memory, b'b').await.len(), chunks);
             advance(ORPHAN_AGE / 2).await;
         }
         assert!(keys(&memory, b's').await.is_empty());
     }
 
-    /// A tenant who comes now and then may never have his keyspace open for two looks.
+    /// An occasional tenant's keyspace may never stay open for two collection runs.
     #[tokio::test]
-    async fn what_was_left_a_day_ago_is_an_orphan_at_the_first_look() {
+    async fn day_old_marker_is_collected_on_first_run() {
         let memory = Memory::new();
         let job = staged(&memory).await;
         let orphans = collect_orphans(&job, &mut Marks::new(), STALE_AGE_MS).await;

@@ -1,4 +1,4 @@
-//! The wall clock, and the time of a keyspace.
+//! The wall clock, and the keyspace clock that lease deadlines refer to.
 
 use crate::mvcc::keyspace::WriterRecord;
 use parking_lot::Mutex;
@@ -8,30 +8,33 @@ use std::time::Duration;
 use std::time::{SystemTime, UNIX_EPOCH};
 use tokio::time::Instant;
 
-/// How long a batch is on its way, at most, in milliseconds; but while a store cannot be reached it may be longer.
+/// Assumed maximum time for a batch to commit, in milliseconds. It can be exceeded while the store
+/// is unreachable.
 const COMMIT_MS: i64 = 500;
-/// How often a server notes that it does not stand still.
+/// Interval of the ticks that are used to detect process stalls.
 const TICK: Duration = Duration::from_millis(500);
-/// One that has noted nothing for so long stood still, as a process does that is frozen.
+/// A gap between ticks of at least this length means that the process was stalled, for example
+/// frozen.
 const STANDSTILL_MIN: Duration = Duration::from_secs(2);
-/// How long no lease is over after that: whoever got no answer asks again.
+/// How long lease expiry is suspended after a stall, so that clients can retry their keep-alives.
 const STANDSTILL_GRACE: Duration = Duration::from_secs(3);
-/// So many batches in a row must say that a clock is ahead before it is believed: none of them was held up then.
+/// Number of consecutive batches that must show this clock to be ahead before it is set back. Fewer
+/// could simply have been delayed.
 const WITNESSES: usize = 3;
 
-/// Milliseconds since the Unix epoch, by this machine's wall clock.
+/// Returns the wall-clock time in milliseconds since the Unix epoch.
 #[cfg(not(test))]
 pub fn now_ms() -> i64 {
     let since_epoch = SystemTime::now().duration_since(UNIX_EPOCH);
     since_epoch.map_or(0, |elapsed| elapsed.as_millis() as i64)
 }
 
-/// Milliseconds since an epoch of the tests, whose clock Tokio may stop and turn.
+/// Returns the time in milliseconds on Tokio's clock, which tests can pause and advance.
 #[cfg(test)]
 pub fn now_ms() -> i64 {
     use std::sync::LazyLock;
 
-    /// Far enough from 0 for tests of times long past.
+    /// Large enough for tests that use times far in the past.
     const BEGIN_MS: i64 = 1_000_000_000_000;
     static BEGIN: LazyLock<std::time::Instant> = LazyLock::new(std::time::Instant::now);
     let begin = *BEGIN;
@@ -39,21 +42,22 @@ pub fn now_ms() -> i64 {
     BEGIN_MS + elapsed.as_millis() as i64
 }
 
-/// The time of a keyspace, by which its leases end.
+/// The keyspace clock, which determines when leases expire.
 ///
-/// It begins at the wall clock's and then goes on evenly, so that setting a machine's clock ends no lease. Servers
-/// of one keyspace agree on it, however far their wall clocks are apart: all go by the batches of the leader. Until
-/// it has seen one, a server goes by its own wall clock.
+/// It starts at the wall-clock time and then advances monotonically, so stepping the system clock
+/// expires no lease. The servers of a keyspace synchronize it to the timestamps in the leader's
+/// batches, however much their wall clocks differ. Until a server has seen such a batch, it relies
+/// on its own wall clock.
 #[derive(Debug)]
 pub struct Clock {
     begun: Instant,
-    /// What time it was then.
+    /// The keyspace time at `started`.
     begun_ms: AtomicI64,
-    /// By how much it is ahead at least, as the last batches have it.
+    /// Lower bounds on how far this clock is ahead, one per recent batch.
     ahead_ms: Mutex<Vec<i64>>,
-    /// Until when no lease is over.
+    /// The end of the current grace period, during which no lease expires.
     spared_until: Mutex<Instant>,
-    /// When it last ticked, where it does.
+    /// The time of the last tick, if stall detection is running.
     ticked: Mutex<Option<Instant>>,
 }
 
@@ -71,23 +75,23 @@ impl Default for Clock {
 }
 
 impl Clock {
-    /// Milliseconds since the Unix epoch, about.
+    /// Returns the keyspace time, in approximate milliseconds since the Unix epoch.
     pub fn now_ms(&self) -> i64 {
         self.begun_ms() + self.begun.elapsed().as_millis() as i64
     }
 
-    /// What time it was when this server opened the keyspace.
+    /// Returns the keyspace time at which this server opened the keyspace.
     pub fn begun_ms(&self) -> i64 {
         self.begun_ms.load(Ordering::Relaxed)
     }
 
-    /// For so long from now on no lease is over, whatever its deadline.
+    /// Suspends lease expiry for the given time.
     pub fn spare_leases(&self, time: Duration) {
         *self.spared_until.lock() = Instant::now() + time;
     }
 
-    /// Whether that is so at this moment. It is when this server has just stood still: what clients have asked
-    /// meanwhile it reads only now.
+    /// Returns whether lease expiry is suspended. Also suspends it after a stall, since keep-alives
+    /// sent during the stall are only now being read.
     pub fn spares_leases(&self) -> bool {
         let (now, mut until) = (Instant::now(), self.spared_until.lock());
         let mut ticked = self.ticked.lock();
@@ -98,7 +102,7 @@ impl Clock {
         now < *until
     }
 
-    /// Notes again and again that this server does not stand still.
+    /// Ticks periodically, so that a stall can be detected.
     pub async fn tick_forever(&self) {
         loop {
             self.spares_leases();
@@ -107,43 +111,46 @@ impl Clock {
         }
     }
 
-    /// What time it was at a moment that has been, for who judges whether a lease was over then.
+    /// Returns the keyspace time to compare lease deadlines with, for a request that was received
+    /// at `at`.
     pub fn judged_ms(&self, at: Instant) -> i64 {
         if self.spares_leases() {
-            // No lease has such a deadline but one that has begun to end.
+            // Only a lease that is already being revoked has deadline 0.
             return 0;
         }
-        // In this order it comes out no earlier than it was.
+        // Reading the clocks in this order errs towards a later time.
         let ago_ms = at.elapsed().as_millis() as i64;
         self.now_ms() - ago_ms
     }
 
-    /// Goes on where the clock of the last writer was: as far behind the wall clock, and never before its last batch.
+    /// Resumes from the last writer's clock: equally far behind the wall clock, but never before
+    /// its last batch.
     ///
-    /// One that was ahead is not followed. The last writer's wall clock may have been the wrong one, and leases may
-    /// end late but not early.
+    /// An offset ahead of the wall clock is not adopted. The last writer's wall clock may have been
+    /// wrong, and leases may expire late but never early.
     pub fn resume(&self, last: &WriterRecord) {
         let ahead_ms = last.time_ms.saturating_sub(last.written_ms);
         self.begun_ms.fetch_add(ahead_ms.min(0), Ordering::Relaxed);
         self.begun_ms.fetch_max(last.time_ms, Ordering::Relaxed);
     }
 
-    /// Moves it forward to a time that the leader's clock has shown, if it is behind that.
+    /// Moves the clock forward to a time seen on the leader's clock, if it is behind.
     pub fn advance(&self, time_ms: i64) {
         let begun_ms = time_ms - self.begun.elapsed().as_millis() as i64;
         self.begun_ms.fetch_max(begun_ms, Ordering::Relaxed);
     }
 
-    /// Whether a batch that was made at `time_ms`, at some moment between two, was made by another time than this.
+    /// Returns whether the timestamp `time_ms` is inconsistent with a batch committed between
+    /// `since_ms` and `until_ms` on this clock.
     pub fn contradicts(time_ms: i64, since_ms: i64, until_ms: i64) -> bool {
         !(since_ms - COMMIT_MS..=until_ms).contains(&time_ms)
     }
 
-    /// Hears of a batch that was made at `time_ms`, at some moment between two, which this clock has told. Moves it
-    /// no further than it must.
+    /// Adjusts the clock by the smallest amount that makes it consistent with a batch that has the
+    /// timestamp `time_ms` and was committed between `since_ms` and `until_ms` on this clock.
     ///
-    /// It is moved forward at once. What is written by a clock that is behind ends too early for others, so one is
-    /// set back only when several batches in a row say so.
+    /// The clock is moved forward immediately. It is set back only after several consecutive
+    /// batches agree, because deadlines written by a slow clock expire early on other servers.
     pub fn confine(&self, time_ms: i64, since_ms: i64, until_ms: i64) {
         let mut ahead_ms = self.ahead_ms.lock();
         ahead_ms.push(since_ms - time_ms - COMMIT_MS);
@@ -165,20 +172,20 @@ mod tests {
     use super::*;
 
     #[tokio::test(start_paused = true)]
-    async fn a_clock_is_moved_no_further_than_it_must() {
+    async fn synchronization_makes_minimal_adjustments() {
         let clock = Clock::default();
         let begin = clock.now_ms();
         for (time_ms, expected_ms) in [
-            // It may have been so.
+            // Consistent with the clock.
             (begin + 50, 0),
             (begin - COMMIT_MS, 0),
-            // It is behind.
+            // The clock is behind.
             (begin + 1100, 1100),
-            // It is ahead, unless these were held up.
+            // The clock is ahead, unless these batches were delayed.
             (begin - 5000, 1100),
             (begin - 5000, 1100),
             (begin - 3000, -3000 + COMMIT_MS),
-            // This was, for the next one was not.
+            // This batch was delayed, as the next one shows.
             (begin - 9000, -3000 + COMMIT_MS),
             (begin - 3000, -3000 + COMMIT_MS),
             (begin - 9000, -3000 + COMMIT_MS),
@@ -191,7 +198,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn no_lease_is_over_right_after_a_standstill() {
+    async fn expiry_is_suspended_after_a_stall() {
         let clock = Clock::default();
         tokio::select! {
             () = clock.tick_forever() => {}
@@ -205,7 +212,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn a_clock_goes_on_where_the_last_one_was() {
+    async fn clock_resumes_from_last_writer() {
         let clock = Clock::default();
         let begin = clock.now_ms();
         let mut last = WriterRecord {
@@ -219,7 +226,7 @@ mod tests {
         (last.written_ms, last.time_ms) = (1000, 5000);
         clock.resume(&last);
         assert_eq!(clock.now_ms(), begin - 750);
-        // The wall clock is behind what it was.
+        // The wall clock has been set back.
         (last.written_ms, last.time_ms) = (begin + 5000, begin + 5000);
         clock.resume(&last);
         assert_eq!(clock.now_ms(), begin + 5000);

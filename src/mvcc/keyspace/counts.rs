@@ -1,30 +1,30 @@
-//! The records of a checkpoint of the counts, to and from bytes.
+//! Encoding of the records that checkpoint the key counts.
 
 use super::records::{get_varint, put_varint};
 use super::truncated;
 use crate::error::Result;
 use bytes::{Buf, BufMut, Bytes, BytesMut};
 
-/// Where the checkpoint is that counts.
+/// Points to the current checkpoint of the key counts.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct CountsRecord {
-    /// The revision it is of.
+    /// The revision of the checkpoint.
     pub revision: i64,
-    /// The place of its pieces.
+    /// The ID under which its chunks are stored.
     pub token: u128,
-    /// How many they are.
+    /// The number of chunks.
     pub pieces: u32,
 }
 
-/// Some buckets of a checkpoint.
+/// One chunk of a checkpoint.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct CountsPiece {
-    /// Where each begins, and its keys.
+    /// The start key and key count of each bucket.
     pub buckets: Vec<(Bytes, usize)>,
 }
 
 impl CountsRecord {
-    /// The record for `m`.
+    /// Encodes the record for subspace `m`.
     pub fn encode(&self) -> Bytes {
         let mut out = BytesMut::with_capacity(28);
         out.put_i64(self.revision);
@@ -33,7 +33,11 @@ impl CountsRecord {
         out.freeze()
     }
 
-    /// Reads the record of `m`.
+    /// Decodes a record from subspace `m`.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the record has the wrong length.
     pub fn decode(mut record: Bytes) -> Result<Self> {
         if record.len() != 28 {
             return Err(truncated('m'));
@@ -47,10 +51,10 @@ impl CountsRecord {
 }
 
 impl CountsPiece {
-    /// The most bytes of a bucket beside its beginning.
+    /// Maximum encoded size of a bucket, excluding its start key.
     pub const BUCKET_BYTES_MAX: usize = 20;
 
-    /// The record for `n`.
+    /// Encodes the record for subspace `n`.
     pub fn encode(&self) -> Bytes {
         let mut out = BytesMut::new();
         for (start, keys) in &self.buckets {
@@ -61,7 +65,11 @@ impl CountsPiece {
         out.freeze()
     }
 
-    /// Reads a record of `n`.
+    /// Decodes a record from subspace `n`.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the record is malformed.
     pub fn decode(mut record: Bytes) -> Result<Self> {
         let mut buckets = Vec::new();
         while !record.is_empty() {
@@ -69,7 +77,7 @@ impl CountsPiece {
             if record.len() < length {
                 return Err(truncated('n'));
             }
-            // Few of its bytes are kept for long.
+            // Copy the key, so that it does not keep the whole record alive.
             let start = Bytes::copy_from_slice(&record.split_to(length));
             buckets.push((start, get_varint(&mut record, 'n')? as usize));
         }

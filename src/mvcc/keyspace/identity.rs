@@ -1,4 +1,5 @@
-//! Who an instance and this server of it are: as the store says, or random ids, made on first use.
+//! An instance's format version, cluster ID and member IDs. The IDs come from Raft, or are
+//! generated on first use.
 
 use crate::error::{Error, Result};
 use crate::mvcc::keyspace::{DENSE_FORMAT, FORMAT, Layout, PACKED_FORMAT, State};
@@ -8,40 +9,44 @@ use crate::mvcc::snapshot::settle;
 use crate::store::{ApplyError, Batch, BatchId, Consistency, Guard, Op, Store, StoreError, View};
 use bytes::Bytes;
 
-/// Tries to write a first record.
+/// Attempts to create a record.
 const MAX_ATTEMPTS: u32 = 10;
-/// The name of the format's metadata record.
+/// The metadata record that holds the format version.
 const META_FORMAT: &str = "format";
-/// The name of the record of [`dense_until`].
+/// The metadata record behind [`dense_until`].
 const META_DENSE_UNTIL: &str = "dense index";
-/// The name of the record of the cluster that a keyspace is copied from, until somebody opens it.
+/// The metadata record that names the cluster a keyspace is being copied from. It exists until the
+/// keyspace is first opened.
 pub const META_SOURCE: &str = "source";
-/// There while etcd's hash of a restored keyspace counts a record that is none of a key.
+/// A metadata record that exists while etcd's hash of a restored keyspace includes a record that
+/// belongs to no key.
 pub const META_BUMPED: &str = "bumped";
-/// In the place of the format, while a keyspace is being restored: a newer one to whoever knows
-/// nothing of that.
+/// The format version while a restore is in progress. Builds that do not know it reject it as a
+/// newer format.
 const UNFINISHED: u32 = u32::MAX;
-/// In the place of the format, while a keyspace is complete but for what the first who opens it
-/// adds: likewise.
+/// The format version of a restored keyspace that is complete except for the records added on first
+/// open. Also looks like a newer format to older builds.
 const RESTORED: u32 = u32::MAX - 1;
-/// Bytes of a member's name.
+/// Maximum length of a member name.
 const NAME_BYTES_MAX: usize = 255;
 
-/// What is the same for all servers of an instance, and what is one server's own.
+/// The IDs of an instance and of this server.
 pub struct Identity {
-    /// The id of the instance, or of the group that keeps it.
+    /// The ID of the instance, or of the Raft cluster that hosts it.
     pub cluster_id: u64,
-    /// The id of the server of that name.
+    /// The ID of this server.
     pub member_id: u64,
 }
 
-/// Reads who the server `name` of an instance is. What does not exist yet is made.
+/// Returns the identity of the server `name`, creating any missing records and upgrading the format
+/// if necessary.
 pub async fn establish(store: &Store, layout: &Layout, name: &str) -> Result<Identity> {
     if !(1..=NAME_BYTES_MAX).contains(&name.len()) {
         let length = name.len();
-        let sentence =
-            format!("a member name has 1 to {NAME_BYTES_MAX} bytes and this one has {length}");
-        return Err(StoreError::Fatal(sentence.into()).into());
+        let message =
+            format!("the member name (--name) must be 1 to {NAME_BYTES_MAX} bytes long, but is \
+                 {length}");
+        return Err(StoreError::Fatal(message.into()).into());
     }
     let first = || {
         let mut records = first_records(store, layout);
@@ -65,8 +70,9 @@ pub async fn establish(store: &Store, layout: &Layout, name: &str) -> Result<Ide
         (view, found) = (newer, number(record)?);
     }
     if found == UNFINISHED {
-        let sentence = "a restore into this keyspace is under way, or was cut off: wait for its end, or run it again";
-        return Err(StoreError::Unreadable(sentence.into()).into());
+        let message = "a restore into this keyspace is in progress or was interrupted; wait for it to \
+             finish or run it again";
+        return Err(StoreError::Unreadable(message.into()).into());
     }
     let supported = newest(store);
     if found > supported {
@@ -88,8 +94,8 @@ pub async fn establish(store: &Store, layout: &Layout, name: &str) -> Result<Ide
     })
 }
 
-/// The revision up to which every version may have a record in the index: such were written in
-/// [`DENSE_FORMAT`]. 0 in a keyspace that began later.
+/// Returns the revision up to which every version may have an index record, as in [`DENSE_FORMAT`].
+/// Returns 0 for a keyspace created in a later format.
 pub async fn dense_until(view: &View, layout: &Layout) -> Result<i64> {
     match view.get(&layout.meta(META_DENSE_UNTIL)).await? {
         None => Ok(0),
@@ -97,7 +103,7 @@ pub async fn dense_until(view: &View, layout: &Layout) -> Result<i64> {
     }
 }
 
-/// The format of what is written into a store from now on.
+/// Returns the format in which new data is written to `store`.
 fn newest(store: &Store) -> u32 {
     match store.packs() {
         true => PACKED_FORMAT,
@@ -105,8 +111,8 @@ fn newest(store: &Store) -> u32 {
     }
 }
 
-/// Makes a keyspace of an older format one of the newest: older kvtools would not find the versions
-/// that are written from now on.
+/// Marks a keyspace as having the newest format, because older builds would not find the versions
+/// written from now on.
 async fn upgrade(store: &Store, layout: &Layout, view: &View, older: u32) -> Result<()> {
     let mut ops = vec![format(layout, newest(store))];
     if older == DENSE_FORMAT {
@@ -120,13 +126,13 @@ async fn upgrade(store: &Store, layout: &Layout, view: &View, older: u32) -> Res
         ops,
     };
     match store.apply(batch).await {
-        // Whoever asked looks again.
+        // The caller reads the format again.
         Ok(()) | Err(ApplyError::Conflict | ApplyError::Unknown) => Ok(()),
         Err(error) => Err(error.into()),
     }
 }
 
-/// The records by which a keyspace is known for one, beside its state.
+/// Returns the ops that create a keyspace's format and cluster ID records.
 pub fn first_records(store: &Store, layout: &Layout) -> Vec<Op> {
     vec![
         format(layout, newest(store)),
@@ -134,12 +140,12 @@ pub fn first_records(store: &Store, layout: &Layout) -> Vec<Op> {
     ]
 }
 
-/// The record by which a keyspace is known for one that needs no more than to be settled.
+/// Returns the op that marks a keyspace as restored and awaiting its first open.
 pub fn restored(layout: &Layout) -> Op {
     format(layout, RESTORED)
 }
 
-/// The record by which a keyspace is known for one that is not complete.
+/// Returns the op that marks a keyspace as incomplete.
 pub fn unfinished(layout: &Layout) -> Op {
     format(layout, UNFINISHED)
 }
@@ -149,12 +155,12 @@ fn format(layout: &Layout, number: u32) -> Op {
     Op::Set(layout.meta(META_FORMAT), record)
 }
 
-/// Whether a view has a restored keyspace that nobody has settled.
+/// Returns whether the keyspace was restored and has not been opened since.
 pub async fn is_unsettled(view: &View, layout: &Layout) -> Result<bool> {
     has_format(view, layout, RESTORED).await
 }
 
-/// Whether a view has a part of one that is being restored, or was.
+/// Returns whether a restore of the keyspace is in progress or was interrupted.
 pub async fn is_unfinished(view: &View, layout: &Layout) -> Result<bool> {
     has_format(view, layout, UNFINISHED).await
 }
@@ -179,8 +185,8 @@ fn random_id() -> Bytes {
     Bytes::copy_from_slice(&rand::random::<u64>().to_be_bytes())
 }
 
-/// The record at `key`, and a view that holds it. While it is absent, `make` says what to write;
-/// of several servers that do so at once one is first, and all find its record.
+/// Returns the record at `key` and a view that contains it, applying the ops from `make` if it is
+/// missing. If several servers race, one wins and all read its record.
 pub async fn made_once(
     store: &Store,
     key: &Bytes,
@@ -200,13 +206,13 @@ pub async fn made_once(
             ops: make(),
         };
         match store.apply(batch).await {
-            // Whoever was first, the next turn reads it.
+            // The next iteration reads the record of whichever server won.
             Ok(()) | Err(ApplyError::Conflict | ApplyError::Unknown) => {}
             Err(error) => return Err(error.into()),
         }
     }
     Err(Error::Store(StoreError::Unavailable(
-        "the first records of the instance cannot be written".into(),
+        "could not write the instance's initial records".into(),
     )))
 }
 

@@ -1,4 +1,4 @@
-//! The keys of an instance's records, to and from bytes.
+//! Encoding of the store keys of an instance's records.
 
 use super::{Due, KeyRange, Revision, successor, truncated};
 use crate::error::{Error, Result};
@@ -12,12 +12,12 @@ pub struct Layout {
 }
 
 impl Layout {
-    /// The layout under an instance's prefix.
+    /// Creates the layout for an instance's prefix.
     pub fn new(prefix: Bytes) -> Self {
         Self { prefix }
     }
 
-    /// What all keys of the instance begin with.
+    /// Returns the prefix of all of the instance's keys.
     pub fn prefix(&self) -> &Bytes {
         &self.prefix
     }
@@ -33,12 +33,12 @@ impl Layout {
         out.put_u8(subspace);
     }
 
-    /// Bytes before the subspace's own part of a key.
+    /// Returns the length of the prefix plus the subspace byte.
     pub fn head_bytes(&self) -> usize {
         self.prefix.len() + 1
     }
 
-    /// All of a subspace, as `[start, end)`.
+    /// Returns the range `[start, end)` of a subspace.
     pub fn subspace(&self, subspace: u8) -> (Bytes, Bytes) {
         (
             self.key(subspace, 0).freeze(),
@@ -46,34 +46,38 @@ impl Layout {
         )
     }
 
-    /// A metadata key.
+    /// Returns the key of a metadata record.
     pub fn meta(&self, name: &str) -> Bytes {
         let mut out = self.key(b'm', name.len());
         out.put_slice(name.as_bytes());
         out.freeze()
     }
 
-    /// The key that servers hold to lead.
+    /// Returns the key used for leader election.
     pub fn leader(&self) -> Bytes {
         self.meta("leader")
     }
 
-    /// The key of the id of the server `name`.
+    /// Returns the key of the member ID of the server `name`.
     pub fn member(&self, name: &str) -> Bytes {
         self.meta(&format!("member/{name}"))
     }
 
-    /// The key of a server's [`PeerRecord`](super::PeerRecord).
+    /// Returns the key of a server's [`PeerRecord`](super::PeerRecord).
     pub fn peer(&self, member_id: u64) -> Bytes {
         self.meta(&format!("peer/{member_id:016x}"))
     }
 
-    /// The records of all servers, as `[start, end)`.
+    /// Returns the range `[start, end)` of all peer records.
     pub fn peers(&self) -> (Bytes, Bytes) {
         (self.meta("peer/"), self.meta("peer0"))
     }
 
-    /// The member id of a key in [`peers`](Self::peers).
+    /// Returns the member ID in a key from [`peers`](Self::peers).
+    ///
+    /// # Errors
+    ///
+    /// Fails if the key is malformed.
     pub fn peer_member(&self, store_key: &Bytes) -> Result<u64> {
         let hex = store_key.slice(self.meta("peer/").len()..);
         let id = std::str::from_utf8(&hex).ok();
@@ -81,25 +85,25 @@ impl Layout {
             .ok_or(truncated('m'))
     }
 
-    /// The key of [`State`].
+    /// Returns the key of the [`State`] record.
     pub fn state(&self) -> Bytes {
         Bytes::from([&self.prefix, STATE_KEY].concat())
     }
 
-    /// The key of the live version of a user key.
+    /// Returns the key of a user key's live version.
     pub fn current(&self, key: &[u8]) -> Bytes {
         let mut out = BytesMut::with_capacity(self.head_bytes() + key.len());
         self.put_current(key, &mut out);
         out.freeze()
     }
 
-    /// The same behind what is there.
+    /// Appends the key that [`current`](Self::current) returns to `out`.
     pub fn put_current(&self, key: &[u8], out: &mut BytesMut) {
         self.put_head(b'c', out);
         out.put_slice(key);
     }
 
-    /// The live versions of a range, as `[start, end)`.
+    /// Returns the range `[start, end)` of the live versions in `range`.
     pub fn current_range(&self, range: &KeyRange) -> (Bytes, Bytes) {
         match range {
             KeyRange::Point(key) => (self.current(key), self.current(&successor(key))),
@@ -108,31 +112,35 @@ impl Layout {
         }
     }
 
-    /// The user key of a store key in `c`.
+    /// Returns the user key in a store key from subspace `c`.
     pub fn user_key(&self, store_key: &Bytes) -> Bytes {
         store_key.slice(self.head_bytes()..)
     }
 
-    /// The key of a change.
+    /// Returns the key of a change in the history.
     pub fn history(&self, revision: Revision) -> Bytes {
         let mut out = BytesMut::with_capacity(self.head_bytes() + 12);
         self.put_history(revision, &mut out);
         out.freeze()
     }
 
-    /// The same behind what is there.
+    /// Appends the key that [`history`](Self::history) returns to `out`.
     pub fn put_history(&self, revision: Revision, out: &mut BytesMut) {
         self.put_head(APPENDED_SUBSPACE, out);
         out.put_i64(revision.main);
         out.put_u32(revision.sub);
     }
 
-    /// The revision of a store key in `h`.
+    /// Returns the revision in a store key from subspace `h`.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the key has the wrong length.
     pub fn history_revision(&self, store_key: &Bytes) -> Result<Revision> {
         revision_at(store_key.slice(self.head_bytes()..), 'h')
     }
 
-    /// The key of one version in the index.
+    /// Returns the index key of one version.
     pub fn index(&self, key: &[u8], revision: Revision) -> Bytes {
         let mut out = self.key(b'k', key.len() + 14);
         put_escaped(&mut out, key);
@@ -141,13 +149,13 @@ impl Layout {
         out.freeze()
     }
 
-    /// Bytes of the longest store key that a user key is part of: that in the index.
+    /// Returns the length of the longest store key that contains `key`, which is its index key.
     pub fn longest_bytes(&self, key: &[u8]) -> usize {
         let zeros = key.iter().filter(|byte| **byte == 0).count();
         self.head_bytes() + key.len() + zeros + 1 + 12
     }
 
-    /// The versions of a range, as `[start, end)`.
+    /// Returns the range `[start, end)` of the index entries in `range`.
     pub fn index_range(&self, range: &KeyRange) -> (Bytes, Bytes) {
         let at = |key: &[u8]| {
             let mut out = self.key(b'k', key.len() + 2);
@@ -161,7 +169,11 @@ impl Layout {
         }
     }
 
-    /// The user key and the revision of a store key in `k`.
+    /// Returns the user key and revision in a store key from subspace `k`.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the key is malformed.
     pub fn index_entry(&self, store_key: &Bytes) -> Result<(Bytes, Revision)> {
         let body = store_key.slice(self.head_bytes()..);
         let Some(split) = body.len().checked_sub(12) else {
@@ -171,7 +183,7 @@ impl Layout {
         Ok((unescape(body.slice(..split))?, revision))
     }
 
-    /// The key of one piece of a blob.
+    /// Returns the key of one chunk of a blob.
     pub fn blob(&self, id: u128, chunk: u32) -> Bytes {
         let mut out = self.key(b'b', 20);
         out.put_u128(id);
@@ -179,7 +191,7 @@ impl Layout {
         out.freeze()
     }
 
-    /// All pieces of a blob, as `[start, end)`.
+    /// Returns the range `[start, end)` of a blob's chunks.
     pub fn blob_range(&self, id: u128) -> (Bytes, Bytes) {
         let mut end = self.key(b'b', 21);
         end.put_u128(id);
@@ -188,14 +200,18 @@ impl Layout {
         (self.blob(id, 0), end.freeze())
     }
 
-    /// The mark of a blob being written.
+    /// Returns the key of a staged blob's marker.
     pub fn staged(&self, id: u128) -> Bytes {
         let mut out = self.key(b's', 16);
         out.put_u128(id);
         out.freeze()
     }
 
-    /// The blob id of a store key in `s`.
+    /// Returns the blob ID in a store key from subspace `s`.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the key has the wrong length.
     pub fn staged_id(&self, store_key: &Bytes) -> Result<u128> {
         let mut body = store_key.slice(self.head_bytes()..);
         if body.len() != 16 {
@@ -204,14 +220,18 @@ impl Layout {
         Ok(body.get_u128())
     }
 
-    /// The key of a lease.
+    /// Returns the key of a lease.
     pub fn lease(&self, id: i64) -> Bytes {
         let mut out = self.key(b'l', 8);
         out.put_i64(id);
         out.freeze()
     }
 
-    /// The lease id of a store key in `l`.
+    /// Returns the lease ID in a store key from subspace `l`.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the key has the wrong length.
     pub fn lease_id(&self, store_key: &Bytes) -> Result<i64> {
         let mut body = store_key.slice(self.head_bytes()..);
         if body.len() != 8 {
@@ -220,7 +240,7 @@ impl Layout {
         Ok(body.get_i64())
     }
 
-    /// The key that says when to look at a lease.
+    /// Returns the key that schedules a lease's expiry check.
     pub fn due(&self, due: Due) -> Bytes {
         let mut out = self.key(b'd', 16);
         out.put_i64(due.due_ms);
@@ -228,7 +248,11 @@ impl Layout {
         out.freeze()
     }
 
-    /// What a store key in `d` says.
+    /// Decodes a store key from subspace `d`.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the key has the wrong length.
     pub fn due_entry(&self, store_key: &Bytes) -> Result<Due> {
         let mut body = store_key.slice(self.head_bytes()..);
         if body.len() != 16 {
@@ -240,7 +264,7 @@ impl Layout {
         })
     }
 
-    /// The key that says that a user key hangs on a lease.
+    /// Returns the key that attaches a user key to a lease.
     pub fn attachment(&self, lease: i64, key: &[u8]) -> Bytes {
         let mut out = self.key(b'a', 8 + key.len());
         out.put_i64(lease);
@@ -248,9 +272,9 @@ impl Layout {
         out.freeze()
     }
 
-    /// The attachments of a lease, as `[start, end)`.
+    /// Returns the range `[start, end)` of a lease's attachments.
     pub fn attachment_range(&self, lease: i64) -> (Bytes, Bytes) {
-        // Negative ones are behind all others.
+        // Negative IDs sort after all others, so -1 is the last.
         let end = match lease {
             -1 => self.subspace(b'a').1,
             _ => self.attachment(lease.wrapping_add(1), &[]),
@@ -258,25 +282,25 @@ impl Layout {
         (self.attachment(lease, &[]), end)
     }
 
-    /// The user key of a store key in `a`.
+    /// Returns the user key in a store key from subspace `a`.
     pub fn attached_key(&self, store_key: &Bytes) -> Bytes {
         store_key.slice(self.head_bytes() + 8..)
     }
 
-    /// The key that names the checkpoint of the counts.
+    /// Returns the key that points to the current checkpoint of the key counts.
     pub fn counts(&self) -> Bytes {
         self.meta("counts")
     }
 
-    /// The key of one piece of a checkpoint.
-    pub fn counts_piece(&self, token: u128, piece: u32) -> Bytes {
+    /// Returns the key of one chunk of a checkpoint.
+    pub fn counts_piece(&self, token: u128, chunk: u32) -> Bytes {
         let mut out = self.key(b'n', 20);
         out.put_u128(token);
-        out.put_u32(piece);
+        out.put_u32(chunk);
         out.freeze()
     }
 
-    /// All pieces of a checkpoint, as `[start, end)`.
+    /// Returns the range `[start, end)` of a checkpoint's chunks.
     pub fn counts_pieces(&self, token: u128) -> (Bytes, Bytes) {
         let end = match token.checked_add(1) {
             Some(next) => self.counts_piece(next, 0),
@@ -285,17 +309,17 @@ impl Layout {
         (self.counts_piece(token, 0), end)
     }
 
-    /// The key of a user.
+    /// Returns the key of a user.
     pub fn user(&self, name: &str) -> Bytes {
         self.named(b'u', b'u', name)
     }
 
-    /// The key of a role.
+    /// Returns the key of a role.
     pub fn role(&self, name: &str) -> Bytes {
         self.named(b'u', b'r', name)
     }
 
-    /// The key of what tokens are signed with.
+    /// Returns the key of the secret that signs tokens.
     pub fn secret(&self) -> Bytes {
         self.named(b'u', b's', "")
     }
@@ -307,7 +331,7 @@ impl Layout {
         out.freeze()
     }
 
-    /// The key of a writer's record.
+    /// Returns the key of a writer record.
     pub fn writer(&self, writer: u64) -> Bytes {
         let mut out = self.key(b'w', 8);
         out.put_u64(writer);
@@ -325,8 +349,8 @@ fn revision_at(mut body: Bytes, subspace: char) -> Result<Revision> {
     })
 }
 
-/// `0` becomes `0 255` and the end is `0`: what follows, a revision, never begins with 255, so the
-/// versions of a key stay together and keys keep their order.
+/// Appends `key` with each `0` escaped as `0 255`, followed by a terminating `0`. The revision that
+/// follows never starts with 255, so keys keep their order and a key's versions stay adjacent.
 fn put_escaped(out: &mut BytesMut, key: &[u8]) {
     for part in key.split_inclusive(|byte| *byte == 0) {
         out.put_slice(part);
@@ -351,7 +375,7 @@ fn unescape(escaped: Bytes) -> Result<Bytes> {
         if *byte == 0 && rest.next() != Some(&0xff) {
             return Err(Error::CorruptRecord {
                 subspace: 'k',
-                detail: "a zero byte that is not escaped",
+                detail: "unescaped zero byte",
             });
         }
     }

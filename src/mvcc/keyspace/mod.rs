@@ -1,24 +1,24 @@
-//! Where an instance keeps what, and how its records are written.
+//! The storage format of an instance: its key layout and record encodings.
 //!
-//! An instance owns one key prefix. Behind it one byte names the subspace:
+//! An instance owns one key prefix. The byte after the prefix selects the subspace:
 //!
 //! | subspace | key | value |
 //! |---|---|---|
-//! | `m` | name | metadata: [`State`], format, ids, alarms, [`PeerRecord`]s, [`CountsRecord`] |
-//! | `c` | user key | [`Current`]: the live version, all that a latest read needs |
-//! | `h` | main, sub revision | [`Change`]: what that revision did |
-//! | `k` | escaped user key, main, sub revision | `1` put, `0` deletion: [`Change::index_record`] |
-//! | `b` | blob id, chunk number | a piece of a value over [`BLOB_THRESHOLD_BYTES`] |
-//! | `l` | lease id | [`LeaseRecord`] |
-//! | `d` | due time, lease id | empty: when to look whether the lease is over |
-//! | `a` | lease id, user key | empty: the key hangs on the lease |
-//! | `w` | writer | [`WriterRecord`]: the writer's last applied batch |
-//! | `s` | blob id | a blob being written; what stays behind is an orphan |
-//! | `u` | `u` user, `r` role, or `s` | a user, a role (`authpb`), or the secret of tokens |
-//! | `n` | token, piece number | [`CountsPiece`]: numbers of keys, see `mvcc/checkpoint.rs` |
+//! | `m` | name | metadata: [`State`], format, IDs, alarms, [`PeerRecord`]s, [`CountsRecord`] |
+//! | `c` | user key | [`Current`]: the live version, sufficient for reads at the current revision |
+//! | `h` | main, sub revision | [`Change`]: the change made at that revision |
+//! | `k` | escaped user key, main, sub revision | `1` put, `0` delete: [`Change::index_record`] |
+//! | `b` | blob ID, chunk number | a chunk of a value larger than [`BLOB_THRESHOLD_BYTES`] |
+//! | `l` | lease ID | [`LeaseRecord`] |
+//! | `d` | due time, lease ID | empty: schedules an expiry check |
+//! | `a` | lease ID, user key | empty: attaches the key to the lease |
+//! | `w` | writer ID | [`WriterRecord`]: the writer's last applied batch |
+//! | `s` | blob ID | marker of a staged blob; a leftover one identifies an orphan |
+//! | `u` | `u` user, `r` role, or `s` | a user, a role (`authpb`), or the token secret |
+//! | `n` | token, chunk number | [`CountsPiece`]: key counts, see `mvcc/count/checkpoint.rs` |
 //!
-//! Numbers in keys are big-endian and of fixed width, so that byte order is number order.
-//! Numbers in values are LEB128 varints.
+//! Numbers in keys are fixed-width and big-endian, so byte order matches numeric order. Numbers in
+//! values are LEB128 varints.
 
 pub(crate) mod arena;
 pub(crate) mod background;
@@ -42,22 +42,23 @@ use crate::error::Error;
 use crate::store::APPENDED_SUBSPACE;
 use bytes::{BufMut, Bytes, BytesMut};
 
-/// The newest record format this build reads and writes where the store does not [pack](crate::store::Store::packs).
+/// The newest record format of this build, for stores that do not
+/// [pack](crate::store::Store::packs) records.
 pub const FORMAT: u32 = 2;
 
-/// The same, but records of `h` may be packs.
+/// The newest record format for stores that pack. Records in `h` may be packs.
 pub const PACKED_FORMAT: u32 = 3;
 
-/// The format in which every version had a record in `k`.
+/// The old format in which every version had a record in `k`.
 pub const DENSE_FORMAT: u32 = 1;
 
-/// Values over this many bytes are stored once, as a blob that `c` and `h` refer to.
+/// Values larger than this are stored once, as a blob that `c` and `h` refer to.
 pub const BLOB_THRESHOLD_BYTES: usize = 64 * 1024;
 
-/// Bytes of one piece of a blob: below the smallest value limit of any store.
+/// Size of a blob chunk. It is below every store's value size limit.
 pub const BLOB_CHUNK_BYTES: usize = 64 * 1024;
 
-/// The subspaces of an instance, each with what it holds.
+/// The subspaces of an instance and their names.
 pub const SUBSPACES: [(u8, &str); 12] = [
     (b'm', "metadata"),
     (b'c', "current"),
@@ -73,22 +74,22 @@ pub const SUBSPACES: [(u8, &str); 12] = [
     (b'n', "counts"),
 ];
 
-/// A point in the history: the transaction, and the operation within it.
+/// A position in the history: a transaction and an operation within it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Revision {
     /// The transaction's revision.
     pub main: i64,
-    /// The operation's place within the transaction.
+    /// The index of the operation within the transaction.
     pub sub: u32,
 }
 
 impl Revision {
-    /// Below every operation of the transaction `main`.
+    /// Returns the position of the first operation of the transaction `main`.
     pub fn first_of(main: i64) -> Self {
         Self { main, sub: 0 }
     }
 
-    /// Behind this operation, and before all others behind it.
+    /// Returns the position immediately after this one.
     pub fn next(self) -> Self {
         Self {
             sub: self.sub + 1,
@@ -97,27 +98,28 @@ impl Revision {
     }
 }
 
-/// When to look whether a lease is over. Keep-alives leave it where it stands, so the lease may
-/// turn out to have time left.
+/// A scheduled expiry check for a lease. Keep-alives do not move it, so the lease may still have
+/// time left when it is due.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Due {
-    /// The time, in milliseconds since the Unix epoch.
+    /// The time of the check, in milliseconds since the Unix epoch.
     pub due_ms: i64,
-    /// The lease.
+    /// The lease ID.
     pub lease: i64,
 }
 
-/// The user keys a request means.
+/// The user keys that a request refers to.
 #[derive(Debug, Clone, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub enum KeyRange {
-    /// One key.
+    /// A single key.
     Point(Bytes),
-    /// From the first key up to, not including, the second; `None` has no end.
+    /// A half-open range. `None` means that it has no upper bound.
     Span(Bytes, Option<Bytes>),
 }
 
 impl KeyRange {
-    /// As etcd spells it: no `range_end` is one key, `"\0"` is everything from `key` on.
+    /// Interprets etcd's `key` and `range_end`: an empty `range_end` means one key, and `"\0"`
+    /// means all keys from `key` on.
     pub fn new(key: Bytes, range_end: Bytes) -> Self {
         match range_end.as_ref() {
             [] => Self::Point(key),
@@ -126,12 +128,12 @@ impl KeyRange {
         }
     }
 
-    /// Whether no key can be in it.
+    /// Returns whether the range cannot contain any key.
     pub fn is_empty(&self) -> bool {
         matches!(self, Self::Span(start, Some(end)) if end <= start)
     }
 
-    /// Whether `key` is in it.
+    /// Returns whether the range contains `key`.
     pub fn contains(&self, key: &[u8]) -> bool {
         match self {
             Self::Point(point) => point == key,
@@ -141,7 +143,8 @@ impl KeyRange {
         }
     }
 
-    /// The same with bytes of its own, to be kept: those of a request hold all that came with it.
+    /// Returns a deep copy for long-term storage. Slices of a request would keep its whole buffer
+    /// alive.
     pub fn detached(&self) -> Self {
         let own = |bytes: &Bytes| Bytes::copy_from_slice(bytes);
         match self {
@@ -150,14 +153,14 @@ impl KeyRange {
         }
     }
 
-    /// The first key it can hold.
+    /// Returns the smallest key in the range.
     pub fn start(&self) -> &Bytes {
         match self {
             Self::Point(key) | Self::Span(key, _) => key,
         }
     }
 
-    /// The first key beyond a span, if it ends.
+    /// Returns the exclusive end of a bounded span.
     pub fn end(&self) -> Option<&Bytes> {
         match self {
             Self::Point(_) => None,
@@ -166,7 +169,7 @@ impl KeyRange {
     }
 }
 
-/// The smallest key above `key`.
+/// Returns the smallest key greater than `key`.
 pub fn successor(key: &[u8]) -> Bytes {
     let mut out = BytesMut::with_capacity(key.len() + 1);
     out.put_slice(key);

@@ -1,27 +1,28 @@
-//! A server's record for the others.
+//! Encoding of the record with which a server registers itself.
 
 use super::records::{get_varint, put_varint};
 use super::truncated;
 use crate::error::{Error, Result};
 use bytes::{Buf, BufMut, Bytes, BytesMut};
 
-/// Where one server of the instance can be reached, and what it wants to be shown.
+/// The name and addresses of one server of the instance.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct PeerRecord {
-    /// What another server shows to prove that it reads the same store; new at each opening.
+    /// A secret that another server presents to prove that it reads the same store. Regenerated on
+    /// every open.
     pub token: u128,
-    /// When it was last written, in milliseconds since the Unix epoch.
+    /// When the record was last written, in milliseconds since the Unix epoch.
     pub written_ms: i64,
     /// The server's name.
     pub name: String,
-    /// Where it serves clients.
+    /// The advertised client URLs.
     pub client_urls: Vec<String>,
-    /// What it says of peer URLs.
+    /// The advertised peer URLs.
     pub peer_urls: Vec<String>,
 }
 
 impl PeerRecord {
-    /// The record for `m`.
+    /// Encodes the record for subspace `m`.
     pub fn encode(&self) -> Bytes {
         let mut out = BytesMut::new();
         out.put_u128(self.token);
@@ -36,7 +37,11 @@ impl PeerRecord {
         out.freeze()
     }
 
-    /// Reads the record of `m`.
+    /// Decodes a record from subspace `m`.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the record is malformed.
     pub fn decode(mut record: Bytes) -> Result<Self> {
         if record.len() < 24 {
             return Err(truncated('m'));
@@ -64,7 +69,7 @@ fn get_text(record: &mut Bytes) -> Result<String> {
     let text = record.split_to(bytes);
     String::from_utf8(text.into()).map_err(|_| Error::CorruptRecord {
         subspace: 'm',
-        detail: "a text that is not UTF-8",
+        detail: "invalid UTF-8",
     })
 }
 

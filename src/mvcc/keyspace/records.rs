@@ -1,4 +1,4 @@
-//! The values of an instance's records, to and from bytes.
+//! Encoding of the values of an instance's records.
 
 use super::{Revision, truncated};
 use crate::error::{Error, Result};
@@ -6,149 +6,152 @@ use crate::pb::mvccpb::KeyValue;
 use crate::store::BatchId;
 use bytes::{Buf, BufMut, Bytes, BytesMut};
 
-// What the first byte of a change says.
+// Flags in the first byte of a change.
 const IS_PUT: u8 = 1;
 const HAS_REPLACED: u8 = 2;
 const REPLACED_BLOB: u8 = 4;
-/// Of so many versions of a key one is in the index: an older one is found in no more steps than these
-/// from the next that is.
+/// Every `INDEX_STRIDE`-th version of a key is indexed. Any other version is at most this many
+/// steps back from a later indexed or live one.
 pub const INDEX_STRIDE: i64 = 8;
-/// Of a version beside its key and value, mostly.
+/// Typical encoded size of a version, excluding its key and value.
 const NUMBERS_BYTES: usize = 32;
-/// Of a [`State`] without users.
+/// Encoded size of a [`State`] without auth data.
 const STATE_BYTES: usize = 33;
 
-/// What the sequencer knows of the keyspace as a whole. Its record is the guard of every write,
-/// so it names the batch that wrote it: no two batches leave the same bytes.
+/// The global state of a keyspace. Its record guards every write, and includes the ID of the batch
+/// that wrote it so that no two batches produce the same bytes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct State {
-    /// The newest revision.
+    /// The current revision.
     pub revision: i64,
-    /// Revisions below this one are gone; -1 before the first compaction.
+    /// The compaction revision, or -1 before the first compaction.
     pub compacted: i64,
-    /// A NOSPACE alarm is raised.
+    /// Whether a NOSPACE alarm is active.
     pub no_space: bool,
-    /// A CORRUPT alarm is raised.
+    /// Whether a CORRUPT alarm is active.
     pub corrupt: bool,
-    /// Which users and roles there are, and whether they matter.
+    /// The version of the auth rules.
     pub auth: AuthState,
     /// The batch that wrote this record.
     pub batch: BatchId,
 }
 
-/// Names the rules of who may do what: as long as it is the same, they are.
+/// Identifies a version of the auth rules: equal states have equal rules.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct AuthState {
-    /// Callers must say who they are.
+    /// Whether authentication is enabled.
     pub enabled: bool,
-    /// Rises with every change, but for turning authentication on.
+    /// Increases with every auth change except enabling authentication.
     pub revision: u64,
 }
 
-/// A value, or where it is. Many are in memory: what few of them need is apart.
+/// A value, or a reference to it. Many of these are held in memory, so the rare large variant is
+/// boxed.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Value {
-    /// The bytes themselves.
+    /// A value stored in the record itself.
     Inline(Bytes),
-    /// Stored in `b`.
+    /// A blob stored in subspace `b`.
     Blob(BlobRef),
-    /// To be stored in `b` by a batch that is not committed yet.
+    /// A blob whose batch is not committed yet, together with its bytes.
     Fresh(Box<(BlobRef, Bytes)>),
 }
 
 const _: () = assert!(size_of::<Value>() == size_of::<Bytes>() + size_of::<u64>());
 
-/// A blob's name and length, side by side: else each value would have to lie as one of 16 bytes does.
+/// The ID and length of a blob. Packed, because the `u128` would otherwise force 16-byte alignment
+/// on every [`Value`].
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[repr(C, packed(8))]
 pub struct BlobRef {
-    /// Unique for ever.
+    /// An ID that is never reused.
     pub id: u128,
-    /// Bytes of the whole value.
+    /// The length of the whole value.
     pub len_bytes: u64,
 }
 
 /// The live version of a key.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Current {
-    /// When this life of the key began.
+    /// The revision at which the key was created.
     pub create_revision: i64,
-    /// When it was last written.
+    /// The revision at which the key was last modified.
     pub mod_revision: i64,
-    /// The place of that write within its transaction.
+    /// The index of that write within its transaction.
     pub sub: u32,
-    /// Writes in this life of the key.
+    /// The number of writes since the key was created.
     pub version: i64,
-    /// The lease it hangs on; 0 is none.
+    /// The attached lease, or 0 for none.
     pub lease: i64,
-    /// Its value.
+    /// The value.
     pub value: Value,
 }
 
-/// What one operation did to one key.
+/// A put or delete of one key.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Change {
     /// The key.
     pub key: Bytes,
-    /// What it became; `None` is deleted.
+    /// The new version, or `None` for a delete.
     pub put: Option<Current>,
-    /// The version it replaced; `None` when the key did not exist.
+    /// The replaced version, or `None` if the key did not exist.
     pub replaced: Option<Replaced>,
 }
 
-/// A key that came to be, or ceased to be.
+/// The creation or deletion of a key.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Turn {
-    /// The revision that did it.
+    /// The revision at which it happened.
     pub revision: i64,
     /// The key.
     pub key: Bytes,
-    /// It exists now, and did not before; else the other way round.
+    /// `true` if the key was created, `false` if it was deleted.
     pub came: bool,
 }
 
-/// The version a change replaced: what compaction deletes, and what a watcher sees as previous.
+/// A reference to the version that a change replaced. Compaction deletes that version, and watchers
+/// see it as `prev_kv`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Replaced {
-    /// Where its change stands in `h`.
+    /// The position of its change in subspace `h`.
     pub revision: Revision,
-    /// Its value is a blob.
+    /// Whether its value is a blob.
     pub is_blob: bool,
 }
 
-/// A lease as stored.
+/// The stored form of a lease.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct LeaseRecord {
-    /// Granted seconds.
+    /// The granted TTL.
     pub ttl_seconds: i64,
-    /// When it ends, in milliseconds since the Unix epoch.
+    /// The expiry time, in milliseconds since the Unix epoch.
     pub deadline_ms: i64,
-    /// Where its entry in `d` stands.
+    /// The time of its entry in subspace `d`.
     pub due_ms: i64,
 }
 
-/// Which batch of a writer was applied last.
+/// The last applied batch of a writer.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct WriterRecord {
-    /// The batch's number; 0 before the first.
+    /// The batch's sequence number, or 0 before the first batch.
     pub sequence: u64,
-    /// When the writer made that batch by its wall clock, in milliseconds since the Unix epoch.
+    /// The writer's wall-clock time for the batch, in milliseconds since the Unix epoch.
     pub written_ms: i64,
-    /// The same by the clock of the keyspace.
+    /// The keyspace time for the batch.
     pub time_ms: i64,
-    /// The writer led, so that others go by its clock.
+    /// Whether the writer was the leader, whose clock the other servers follow.
     pub leads: bool,
 }
 
-/// A blob whose pieces are still being written.
+/// The marker of a blob whose chunks are being written.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct StagedBlob {
-    /// When writing began, in milliseconds since the Unix epoch, by the writer's clock.
+    /// When staging started, in milliseconds since the Unix epoch on the writer's clock.
     pub begun_ms: i64,
 }
 
 impl Current {
-    /// Where its change stands in `h`.
+    /// Returns the position of this version's change in subspace `h`.
     pub fn revision(&self) -> Revision {
         Revision {
             main: self.mod_revision,
@@ -156,7 +159,7 @@ impl Current {
         }
     }
 
-    /// As what the change after it names it.
+    /// Returns the reference with which the next change refers to this version.
     pub fn as_replaced(&self) -> Replaced {
         Replaced {
             revision: self.revision(),
@@ -164,7 +167,8 @@ impl Current {
         }
     }
 
-    /// As clients see it; `value` is the value with blobs read.
+    /// Converts to the form that clients see. `value` is the full value, read from its blob if
+    /// necessary.
     pub fn to_key_value(&self, key: Bytes, value: Bytes) -> KeyValue {
         KeyValue {
             key,
@@ -176,28 +180,32 @@ impl Current {
         }
     }
 
-    /// The record for `c`.
+    /// Encodes the record for subspace `c`.
     pub fn encode(&self) -> Bytes {
         let mut out = BytesMut::with_capacity(NUMBERS_BYTES + self.value.inline_bytes());
         self.put(&mut out);
         out.freeze()
     }
 
-    /// The same behind what is there.
+    /// Appends the record for subspace `c` to `out`.
     pub fn put(&self, out: &mut BytesMut) {
         put_varint(out, self.mod_revision as u64);
         put_varint(out, u64::from(self.sub));
         self.encode_rest(out);
     }
 
-    /// Reads a record of `c`.
+    /// Decodes a record from subspace `c`.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the record is malformed.
     pub fn decode(mut record: Bytes) -> Result<Self> {
         let main = get_varint(&mut record, 'c')? as i64;
         let sub = get_varint(&mut record, 'c')? as u32;
         Self::decode_rest(Revision { main, sub }, record, 'c')
     }
 
-    /// What every record of a version has, beside the value.
+    /// Returns the numbers that every encoded version contains.
     fn numbers(&self) -> [u64; 3] {
         let age = self.mod_revision - self.create_revision;
         [age, self.version, self.lease].map(|number| number as u64)
@@ -253,7 +261,7 @@ impl Current {
 }
 
 impl Value {
-    /// The bytes, if they stand in the record itself.
+    /// Returns the bytes if they are stored in the record itself.
     pub fn inline(&self) -> Option<&Bytes> {
         match self {
             Value::Inline(bytes) => Some(bytes),
@@ -261,7 +269,7 @@ impl Value {
         }
     }
 
-    /// The bytes, if they are at hand.
+    /// Returns the bytes if they are in memory.
     pub fn bytes(&self) -> Option<&Bytes> {
         match self {
             Value::Inline(bytes) => Some(bytes),
@@ -270,7 +278,7 @@ impl Value {
         }
     }
 
-    /// The blob that has them.
+    /// Returns the blob that holds the value, if any.
     pub fn blob(&self) -> Option<BlobRef> {
         match self {
             Value::Inline(_) => None,
@@ -285,7 +293,8 @@ impl Value {
 }
 
 impl Change {
-    /// Its record for `k`, if it has one: what ends a life of its key has, and some versions.
+    /// Returns the change's record for subspace `k`. Only deletes and every [`INDEX_STRIDE`]-th
+    /// version have one.
     pub fn index_record(&self) -> Option<Bytes> {
         match &self.put {
             None => Some(Bytes::from_static(&[0])),
@@ -294,18 +303,18 @@ impl Change {
         }
     }
 
-    /// Whether the version it replaced may be in the index.
+    /// Returns whether the replaced version may be in the index.
     pub fn may_replace_indexed(&self) -> bool {
         let follows = |put: &Current| (put.version - 1) % INDEX_STRIDE == 0;
         self.put.as_ref().is_none_or(follows)
     }
 
-    /// Bytes of the value that stand in the record itself.
+    /// Returns the length of the inline value.
     pub fn value_bytes(&self) -> usize {
         self.put.as_ref().map_or(0, |put| put.value.inline_bytes())
     }
 
-    /// Whether the key came or went by it, at `revision`.
+    /// Returns the creation or deletion of the key, if this change at `revision` is one.
     pub fn turn(&self, revision: Revision) -> Option<Turn> {
         (self.put.is_some() != self.replaced.is_some()).then(|| Turn {
             revision: revision.main,
@@ -314,7 +323,8 @@ impl Change {
         })
     }
 
-    /// The same with bytes of its own, to be kept: those of a record may hold much else in memory.
+    /// Returns a deep copy for long-term storage. Slices of a record may keep a much larger buffer
+    /// alive.
     pub fn detached(&self) -> Self {
         let inline = self.put.as_ref().and_then(|put| put.value.inline());
         let inline = inline.map_or(&[][..], AsRef::as_ref);
@@ -327,7 +337,7 @@ impl Change {
         Self { key, put, ..*self }
     }
 
-    /// The record for `h`.
+    /// Encodes the record for subspace `h`.
     pub fn encode(&self) -> Bytes {
         let bytes = NUMBERS_BYTES + self.key.len() + self.value_bytes();
         let mut out = BytesMut::with_capacity(bytes);
@@ -335,7 +345,7 @@ impl Change {
         out.freeze()
     }
 
-    /// The same behind what is there.
+    /// Appends the record for subspace `h` to `out`.
     pub fn put(&self, out: &mut BytesMut) {
         let flags = [
             (IS_PUT, self.put.is_some()),
@@ -354,7 +364,11 @@ impl Change {
         }
     }
 
-    /// Reads the record of `h` that stands at `revision`.
+    /// Decodes the record at `revision` in subspace `h`.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the record is malformed.
     pub fn decode(revision: Revision, mut record: Bytes) -> Result<Self> {
         let flags = get_u8(&mut record, 'h')?;
         let key_len = get_varint(&mut record, 'h')? as usize;
@@ -381,7 +395,7 @@ impl Change {
 }
 
 impl State {
-    /// Before the first write: revision 1, nothing compacted.
+    /// Returns the state before the first write: revision 1, with nothing compacted.
     pub fn new(batch: BatchId) -> Self {
         Self {
             revision: 1,
@@ -393,16 +407,16 @@ impl State {
         }
     }
 
-    /// Whether it lacks what led to another state, as their numbers show: these never fall, and no two batches have the
-    /// same.
+    /// Returns whether this state is neither `other` nor a successor of it. Sequence numbers and
+    /// revisions never decrease, and no two batches share a sequence number.
     pub fn lacks(&self, other: &Self) -> bool {
         let is_later =
             self.batch.sequence > other.batch.sequence && self.revision >= other.revision;
         self.batch != other.batch && !is_later
     }
 
-    /// The record for `m`. It is as long as it was before there were users until there are some:
-    /// from then on, a kvtool that would not ask for them cannot read it.
+    /// Encodes the record for subspace `m`. The auth revision is appended only once auth is in use,
+    /// so a build that would not enforce auth can read the record until then, but not afterwards.
     pub fn encode(&self) -> Bytes {
         let mut out = BytesMut::with_capacity(STATE_BYTES + 8);
         out.put_i64(self.revision);
@@ -422,7 +436,11 @@ impl State {
         out.freeze()
     }
 
-    /// Reads the record of `m`.
+    /// Decodes the record from subspace `m`.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the record has the wrong length.
     pub fn decode(mut record: Bytes) -> Result<Self> {
         let has_auth = record.len() == STATE_BYTES + 8;
         if record.len() != STATE_BYTES && !has_auth {
@@ -452,7 +470,7 @@ impl State {
 }
 
 impl Default for AuthState {
-    /// Before the first user.
+    /// Returns the state before the first auth change.
     fn default() -> Self {
         Self {
             enabled: false,
@@ -462,7 +480,7 @@ impl Default for AuthState {
 }
 
 impl LeaseRecord {
-    /// The record for `l`.
+    /// Encodes the record for subspace `l`.
     pub fn encode(&self) -> Bytes {
         let mut out = BytesMut::with_capacity(24);
         out.put_i64(self.ttl_seconds);
@@ -471,7 +489,11 @@ impl LeaseRecord {
         out.freeze()
     }
 
-    /// Reads a record of `l`.
+    /// Decodes a record from subspace `l`.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the record has the wrong length.
     pub fn decode(mut record: Bytes) -> Result<Self> {
         if record.len() != 24 {
             return Err(truncated('l'));
@@ -485,7 +507,7 @@ impl LeaseRecord {
 }
 
 impl WriterRecord {
-    /// The record for `w`.
+    /// Encodes the record for subspace `w`.
     pub fn encode(&self) -> Bytes {
         let mut out = BytesMut::with_capacity(25);
         out.put_u64(self.sequence);
@@ -495,7 +517,12 @@ impl WriterRecord {
         out.freeze()
     }
 
-    /// Reads a record of `w`, also of programs that write fewer fields, or more behind these.
+    /// Decodes a record from subspace `w`. Records of other builds may have fewer or more trailing
+    /// fields.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the record is too short.
     pub fn decode(mut record: Bytes) -> Result<Self> {
         if record.len() < 16 {
             return Err(truncated('w'));
@@ -511,12 +538,16 @@ impl WriterRecord {
 }
 
 impl StagedBlob {
-    /// The record for `s`.
+    /// Encodes the record for subspace `s`.
     pub fn encode(&self) -> Bytes {
         Bytes::copy_from_slice(&self.begun_ms.to_be_bytes())
     }
 
-    /// Reads a record of `s`.
+    /// Decodes a record from subspace `s`.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the record has the wrong length.
     pub fn decode(mut record: Bytes) -> Result<Self> {
         if record.len() != 8 {
             return Err(truncated('s'));
@@ -553,7 +584,7 @@ pub(super) fn get_varint(record: &mut Bytes, subspace: char) -> Result<u64> {
     }
     Err(Error::CorruptRecord {
         subspace,
-        detail: "a number of more than 64 bits",
+        detail: "varint exceeds 64 bits",
     })
 }
 
@@ -562,9 +593,9 @@ pub(super) fn get_varint(record: &mut Bytes, subspace: char) -> Result<u64> {
 mod tests {
     use super::*;
 
-    /// The servers of a keyspace are upgraded one after the other.
+    /// During a rolling upgrade, servers of different versions share a keyspace.
     #[test]
-    fn a_writers_record_may_have_fewer_fields_or_more() {
+    fn writer_record_decodes_with_fewer_or_more_fields() {
         let record = WriterRecord {
             sequence: 1,
             written_ms: 2,

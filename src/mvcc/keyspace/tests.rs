@@ -7,7 +7,7 @@ fn layout() -> Layout {
 }
 
 #[test]
-fn guards_are_of_metadata_and_the_bulk_is_of_keys() {
+fn key_data_is_bulk_and_guarded_metadata_is_not() {
     let layout = layout();
     let is_bulk = |key: Bytes| is_bulk(&key[layout.prefix().len()..]);
     for key in [
@@ -26,7 +26,7 @@ fn guards_are_of_metadata_and_the_bulk_is_of_keys() {
 }
 
 #[test]
-fn a_lease_has_its_own_attachments_and_no_others() {
+fn attachment_range_covers_exactly_one_lease() {
     let layout = layout();
     let leases = [0, 1, i64::MAX, i64::MIN, -2, -1];
     for lease in leases {
@@ -38,7 +38,7 @@ fn a_lease_has_its_own_attachments_and_no_others() {
 }
 
 fn bytes() -> impl Strategy<Value = Bytes> {
-    // Few distinct bytes, so that keys are prefixes of one another and hold zeros.
+    // Use few distinct bytes, so that keys often contain zeros and are prefixes of each other.
     prop::collection::vec(
         prop_oneof![Just(0u8), Just(1), Just(0xff), any::<u8>()],
         0..12,
@@ -67,7 +67,7 @@ fn current() -> impl Strategy<Value = Current> {
 
 proptest! {
     #[test]
-    fn records_come_back_as_written(current in current(), key in bytes()) {
+    fn records_round_trip(current in current(), key in bytes()) {
         prop_assert_eq!(&Current::decode(current.encode()).unwrap(), &current);
         let at = current.revision();
         let replaced = Some(current.as_replaced());
@@ -80,7 +80,7 @@ proptest! {
     #[test]
     fn decoders_survive_any_bytes(record in prop::collection::vec(any::<u8>(), 0..64)) {
         let record = Bytes::from(record);
-        // Only a panic can fail this: any answer is allowed.
+        // Any result is acceptable; only a panic fails the test.
         let _ = Current::decode(record.clone());
         let _ = Change::decode(Revision::first_of(1), record.clone());
         let _ = State::decode(record.clone());
@@ -119,7 +119,7 @@ proptest! {
 }
 
 #[test]
-fn state_comes_back_as_written() {
+fn state_round_trips() {
     let state = State {
         revision: 9,
         compacted: -1,
@@ -135,7 +135,7 @@ fn state_comes_back_as_written() {
     assert_eq!(
         state.encode().len(),
         33,
-        "as it was before there were users"
+        "the encoding without auth must keep its original length"
     );
     let mut with_users = state;
     for enabled in [true, false] {
@@ -148,17 +148,17 @@ fn state_comes_back_as_written() {
 }
 
 #[test]
-fn counts_come_back_as_written() {
+fn count_records_round_trip() {
     let record = CountsRecord {
         revision: 7,
         token: u128::MAX - 1,
         pieces: 3,
     };
     assert_eq!(CountsRecord::decode(record.encode()).unwrap(), record);
-    let piece = CountsPiece {
+    let chunk = CountsPiece {
         buckets: vec![(Bytes::new(), 0), (Bytes::from_static(b"key"), usize::MAX)],
     };
-    assert_eq!(CountsPiece::decode(piece.encode()).unwrap(), piece);
+    assert_eq!(CountsPiece::decode(chunk.encode()).unwrap(), chunk);
     let layout = layout();
     let (start, end) = layout.counts_pieces(9);
     assert_eq!(start, layout.counts_piece(9, 0));
@@ -170,7 +170,7 @@ fn counts_come_back_as_written() {
 }
 
 #[test]
-fn a_servers_record_comes_back_as_written() {
+fn peer_record_round_trips() {
     let record = PeerRecord {
         token: u128::MAX - 1,
         written_ms: 7,

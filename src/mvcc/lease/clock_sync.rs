@@ -1,4 +1,4 @@
-//! Servers agree on the time by which leases end.
+//! Synchronizes the keyspace clocks of all servers, so that they agree on when leases expire.
 
 use crate::mvcc::keyspace::Due;
 use crate::mvcc::keyspace::background::Job;
@@ -13,38 +13,41 @@ use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::Instant;
 
-/// How often a server looks at the clock of each other one that writes.
+/// How often a server checks the clock of each other writing server.
 const CLOCK_INTERVAL: Duration = Duration::from_secs(1);
 
-/// Keeps all clocks of a keyspace with the leader's, who ends leases: the others go by the batches that he makes. Where
-/// one of them writes by another time, he makes a batch for him even if he has nothing to write.
-pub async fn keep_time_forever(job: Job, feed: Arc<Feed>, sequencer: Handle) {
-    /// No lease has it, so looking at it changes nothing, but in a batch.
+/// Keeps this server's keyspace clock in sync with the leader's, since the leader expires leases.
+///
+/// Other servers follow the timestamps in the leader's batches. If the leader sees a batch with an
+/// inconsistent timestamp, it commits a no-op batch for that server to synchronize to.
+pub async fn keep_time_forever(job: Job, publisher: Arc<Feed>, sequencer: Handle) {
+    /// Matches no lease, so checking it commits a batch without changing anything.
     const NOTHING_DUE: Due = Due {
         due_ms: 0,
         lease: 0,
     };
-    let (clock, mut states) = (&feed.clock, feed.states());
-    let (mut heard, mut since) = (HashSet::new(), Instant::now());
+    let (clock, mut states) = (&publisher.clock, publisher.states());
+    let (mut checked, mut since) = (HashSet::new(), Instant::now());
     while states.changed().await.is_ok() {
         let since_ms = clock.now_ms();
         let writer = states.borrow_and_update().batch.writer;
         let is_leader = job.leadership.borrow().is_leader;
         if writer == job.writer {
             if is_leader {
-                // The others hear of this one.
+                // The other servers can synchronize to this batch.
                 tokio::time::sleep(CLOCK_INTERVAL).await;
-                // What came meanwhile was made at any time.
+                // Skip batches that arrived during the sleep, because their commit times are not
+                // known.
                 states.borrow_and_update();
             }
             continue;
         }
         if since.elapsed() >= CLOCK_INTERVAL {
-            heard.clear();
+            checked.clear();
             since = Instant::now();
         }
-        // Whatever goes wrong, a later batch will do.
-        if heard.insert(writer)
+        // Errors are ignored, because any later batch works as well.
+        if checked.insert(writer)
             && let Ok(view) = job.store.view(Consistency::Linearizable).await
             && let Ok(Some(last)) = writer_record::last(&view, &job.layout, writer).await
         {

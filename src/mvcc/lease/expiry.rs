@@ -1,4 +1,4 @@
-//! The end of leases whose deadlines have passed: the server that leads looks for them.
+//! The leader's background task that revokes expired leases.
 
 use super::{LOST_LEADER_GRACE, MAX_EXPIRING_LEASES, SUCCESSION_GRACE, WHOLE_INTERVAL};
 use crate::error::{Error, Result};
@@ -15,60 +15,60 @@ use std::time::Duration;
 use tokio::sync::Notify;
 use tokio::time::Instant;
 
-/// Entries read at a time.
+/// Page size for scanning the expiry schedule.
 const PAGE: PageLimit = PageLimit {
     items: MAX_EXPIRING_LEASES,
     bytes: 1 << 20,
 };
-/// How often the leader looks for leases that other servers have granted: a fraction of
-/// [`MIN_TTL_SECONDS`](super::MIN_TTL_SECONDS), so that it sees each before it ends. So often it looks at those that
-/// are spared, too.
+/// How often the leader polls for leases granted by other servers. A fraction of
+/// [`MIN_TTL_SECONDS`](super::MIN_TTL_SECONDS), so that it sees every lease before it expires. Also
+/// the polling interval while expiry is suspended.
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
-/// A look begins so long before what the last one has found, in milliseconds: an entry may be written late, or by a
-/// clock that is behind.
+/// How far before the previous scan's position a scan starts, in milliseconds. An entry may be
+/// committed late, or by a server whose clock is behind.
 const LATE_MS: i64 = 10_000;
-/// Pause before an expiry that failed is tried again.
+/// Pause before a failed expiry is retried.
 const RETRY_PAUSE: Duration = Duration::from_millis(500);
-/// How long a store is out of reach, at least, before leases are spared for that. Keep-alives wait out what is shorter.
-/// So a store that fails now and then keeps no leases of clients that are gone.
+/// Minimum length of a store outage after which expiry is suspended. Keep-alives outlast shorter
+/// ones, and an intermittently failing store must not keep the leases of dead clients alive.
 const OUTAGE_MIN: Duration = Duration::from_secs(2);
 
-/// Revokes leases as their deadlines pass, while this server leads, and spares them after each succession. `granted`
-/// tells of leases that this server has granted.
-pub async fn expire_forever(job: Job, feed: Arc<Feed>, sequencer: Handle, granted: Arc<Notify>) {
+/// Revokes expired leases while this server is the leader, and suspends expiry after every leader
+/// change. `granted` is notified when this server grants a lease.
+pub async fn expire_forever(job: Job, publisher: Arc<Feed>, sequencer: Handle, granted: Arc<Notify>) {
     let (mut leadership, mut leader) = (job.leadership.clone(), None);
     loop {
-        let succession = async {
-            let is_another = |now: &Leadership| {
+        let leader_change = async {
+            let is_new_leader = |now: &Leadership| {
                 let before = std::mem::replace(&mut leader, now.leader);
                 leader.is_some() && leader != before && job.has_company()
             };
-            leadership.wait_for(is_another).await.is_ok()
+            leadership.wait_for(is_new_leader).await.is_ok()
         };
-        let expiry = Expiry::new(job.clone(), &feed.clock, &sequencer);
+        let expiry = Expiry::new(job.clone(), &publisher.clock, &sequencer);
         tokio::select! {
-            // Who has just begun to lead ends nothing before it has seen that.
+            // A new leader must see the leader change before it expires anything.
             biased;
-            true = succession => {}
+            true = leader_change => {}
             () = expiry.run(&granted) => return,
-            // Not where a server is alone: etcd, too, ends leases right after it stood still.
-            () = feed.clock.tick_forever(), if job.store.is_shared() => {}
+            // A standalone server does not detect stalls: etcd also expires leases right after one.
+            () = publisher.clock.tick_forever(), if job.store.is_shared() => {}
         }
-        // Also on servers that do not lead: they renew leases, too.
+        // This applies to every server, since non-leaders can renew leases too.
         feed.clock.spare_leases(SUCCESSION_GRACE);
     }
 }
 
-/// Looks for leases that are over, again and again.
+/// The state of the periodic scan for expired leases.
 struct Expiry<'a> {
     job: Job,
     clock: &'a Clock,
     sequencer: &'a Handle,
-    /// Where the next look begins.
+    /// Where the next scan starts.
     from: Due,
-    /// When one has last begun at the first entry of all.
+    /// When a scan last started at the very first entry.
     whole: Instant,
-    /// Since when the store has been out of reach, if it is.
+    /// When the current store outage began, if there is one.
     outage: Option<Instant>,
 }
 
@@ -84,7 +84,7 @@ impl<'a> Expiry<'a> {
         }
     }
 
-    /// Revokes leases as their deadlines pass, while this server leads, until the store has gone.
+    /// Revokes expired leases while this server is the leader, until the store is dropped.
     async fn run(mut self, granted: &Notify) {
         while self.job.wait_to_lead().await {
             if self.whole.elapsed() >= WHOLE_INTERVAL {
@@ -95,9 +95,9 @@ impl<'a> Expiry<'a> {
                 Ok(pause) => pause,
                 Err(Error::Stopped) => return,
                 Err(error) => {
-                    tracing::warn!(%error, "cannot look for leases that are over");
+                    tracing::warn!(%error, "could not scan for expired leases");
                     if let Error::Store(StoreError::Unavailable(_)) = error {
-                        // For keep-alives that come through before the next look.
+                        // Protect keep-alives that get through before the next scan.
                         let since = *self.outage.get_or_insert(begin);
                         self.spare_after_outage(since);
                     }
@@ -116,19 +116,23 @@ impl<'a> Expiry<'a> {
         }
     }
 
-    /// Spares leases for a moment if the store has been out of reach for long: their clients could not renew them.
+    /// Suspends expiry briefly after a long outage, during which clients could not renew their
+    /// leases.
     fn spare_after_outage(&self, since: Instant) {
         if since.elapsed() >= OUTAGE_MIN {
             self.clock.spare_leases(LOST_LEADER_GRACE);
         }
     }
 
-    /// Ends leases that are due, the first of them; answers when to look again, if there is a lease. The next look
-    /// begins shortly before the first that this one has found, but for damaged ones, or before its own time.
+    /// Expires one page of due leases. Returns the time until the next scan, or `None` if no lease
+    /// is scheduled.
+    ///
+    /// The next scan starts shortly before the first due lease that is not corrupt or, without one,
+    /// shortly before the current time.
     async fn look(&mut self) -> Result<Option<Duration>> {
         let view = self.job.store.view(Consistency::Linearizable).await?;
         if self.from.due_ms > self.clock.now_ms() {
-            // The clock has been set back since.
+            // The clock was set back since the last scan.
             self.from = shortly_before(self.clock.now_ms());
         }
         let start = self.job.layout.due(self.from);
@@ -157,14 +161,14 @@ impl<'a> Expiry<'a> {
         self.end(&due, now_ms).await.map(Some)
     }
 
-    /// Ends leases that were due at a time; answers when to look again.
+    /// Expires the leases that were due at `now_ms`. Returns the time until the next scan.
     async fn end(&mut self, due: &[Due], now_ms: i64) -> Result<Duration> {
         let expiries = due.iter().map(|entry| {
             let call = Call::of_server(Request::LeaseExpire(*entry));
             self.sequencer.submit(call)
         });
         let outcomes = join_all(expiries).await;
-        // When the first was due that the next look is to find again.
+        // `first_ms` is the due time of the first entry that the next scan must see again.
         let (mut pause, mut first_ms) = (Duration::ZERO, None);
         for (entry, outcome) in due.iter().zip(outcomes) {
             match outcome {
@@ -174,9 +178,10 @@ impl<'a> Expiry<'a> {
                 Ok(_) => {}
                 Err(Error::Stopped) => return Err(Error::Stopped),
                 Err(error) => {
-                    tracing::warn!(lease = entry.lease, %error, "cannot expire a lease");
+                    tracing::warn!(lease = entry.lease, %error, "could not expire lease");
                     pause = RETRY_PAUSE;
-                    // Writes wait while a disk fails to read it, so it is soon left to the next look at all leases.
+                    // Failing disk reads block all writes, so leave a corrupt lease to the next
+                    // full scan.
                     if error.is_lasting() {
                         continue;
                     }
@@ -185,7 +190,7 @@ impl<'a> Expiry<'a> {
             first_ms.get_or_insert(entry.due_ms);
         }
         self.from = match due.last() {
-            // All are damaged, and others may be due behind them.
+            // The whole page is corrupt, and more leases may be due after it.
             Some(last) if first_ms.is_none() && due.len() == MAX_EXPIRING_LEASES => *last,
             _ => shortly_before(first_ms.unwrap_or(now_ms)),
         };
@@ -193,7 +198,7 @@ impl<'a> Expiry<'a> {
     }
 }
 
-/// Where a look begins that is to find all that is due from a time on.
+/// Returns the start of a scan that must find every entry due at or after `time_ms`.
 fn shortly_before(time_ms: i64) -> Due {
     Due {
         due_ms: time_ms.saturating_sub(LATE_MS).max(0),

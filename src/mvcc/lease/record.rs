@@ -1,19 +1,19 @@
-//! The records of leases, and the entries that say when to look at them.
+//! Helpers for lease records and their scheduled expiry checks.
 
 use crate::error::Result;
 use crate::mvcc::keyspace::clock::now_ms;
 use crate::mvcc::keyspace::{Due, Layout, LeaseRecord, successor};
 use crate::store::{Direction, PageLimit, View};
 
-/// Of a lease whose time does not run yet: no entry says when to look at it.
+/// The `due_ms` of a lease whose TTL has not started. It has no expiry check.
 const UNDATED: i64 = i64::MIN;
-/// Leases read at a time.
+/// Page size for scanning leases.
 const PAGE: PageLimit = PageLimit {
     items: 1000,
     bytes: 1 << 20,
 };
 
-/// A lease whose time does not run yet; `deadline_ms` says how much it has left.
+/// Returns a lease whose TTL has not started. Its `deadline_ms` holds the remaining time.
 pub fn undated(ttl_seconds: i64, left_seconds: i64) -> LeaseRecord {
     LeaseRecord {
         ttl_seconds,
@@ -22,7 +22,8 @@ pub fn undated(ttl_seconds: i64, left_seconds: i64) -> LeaseRecord {
     }
 }
 
-/// The same with its time running from now on, and when to look at it; `None` if it runs already.
+/// Starts a lease's TTL now. Returns the updated lease and its expiry check, or `None` if it was
+/// already started.
 pub fn dated(id: i64, lease: LeaseRecord) -> Option<(LeaseRecord, Due)> {
     let deadline_ms = now_ms().saturating_add(lease.deadline_ms);
     let dated = LeaseRecord {
@@ -33,7 +34,7 @@ pub fn dated(id: i64, lease: LeaseRecord) -> Option<(LeaseRecord, Due)> {
     (lease.due_ms == UNDATED).then(|| (dated, due(id, &dated)))
 }
 
-/// The entry of a lease.
+/// Returns a lease's scheduled expiry check.
 pub fn due(id: i64, lease: &LeaseRecord) -> Due {
     Due {
         due_ms: lease.due_ms,
@@ -41,7 +42,7 @@ pub fn due(id: i64, lease: &LeaseRecord) -> Due {
     }
 }
 
-/// All leases of a view, in the order of their ids.
+/// Returns all leases in a view, ordered by ID.
 pub async fn all(view: &View, layout: &Layout) -> Result<Vec<(i64, LeaseRecord)>> {
     let (mut from, end) = layout.subspace(b'l');
     let mut leases = Vec::new();

@@ -1,4 +1,4 @@
-//! The instances of a store: which there are, and what each is allowed.
+//! The catalog of a store's instances and their limits.
 
 use super::limits::Overrides;
 use super::usage;
@@ -8,58 +8,75 @@ use crate::mvcc::read;
 use crate::store::{Consistency, Store};
 use futures_util::future::try_join_all;
 
-/// So many are looked at together.
+/// Number of instances that are read concurrently.
 const TOGETHER: usize = 64;
 
-/// One of them, as the store has it.
+/// The stored description of an instance.
 #[derive(Debug, Clone)]
 pub struct Entry {
-    /// Its name.
+    /// The instance's name.
     pub name: String,
-    /// What is said of it alone.
+    /// Its overrides of the default limits.
     pub overrides: Overrides,
-    /// Its newest revision; `None`: nobody has opened it yet.
+    /// Its current revision, or `None` if it has never been opened.
     pub revision: Option<i64>,
-    /// The bytes it takes, where the store can tell; else those it took when a server last closed it.
+    /// Its size: the store's estimate if available, and otherwise the size when a server last
+    /// closed it.
     pub size_bytes: Option<u64>,
-    /// Whether it is what the store has told now.
+    /// Whether `size_bytes` is a current estimate from the store.
     pub is_size_told: bool,
 }
 
-/// All of them, by name.
+/// Returns all instances, sorted by name.
+///
+/// # Errors
+///
+/// Fails if the store cannot be read.
 pub async fn list(store: &Store) -> Result<Vec<Entry>> {
     let mut found = store.instances().await?;
     found.sort_unstable();
     let mut entries = Vec::with_capacity(found.len());
-    for some in found.chunks(TOGETHER) {
-        let some = some
+    for chunk in found.chunks(TOGETHER) {
+        let chunk = chunk
             .iter()
             .map(|(name, prefix)| entry(store, name, Layout::new(prefix.clone())));
-        entries.extend(try_join_all(some).await?);
+        entries.extend(try_join_all(chunk).await?);
     }
     Ok(entries)
 }
 
-/// The one of a name.
+/// Returns the instance with the given name.
+///
+/// # Errors
+///
+/// Fails if it does not exist or the store cannot be read.
 pub async fn find(store: &Store, name: &str) -> Result<Entry> {
     entry(store, name, layout(store, name).await?).await
 }
 
-/// Makes one, of which this is said.
-pub async fn create(store: &Store, name: &str, said: Overrides) -> Result<Entry> {
+/// Creates an instance with the given overrides.
+///
+/// # Errors
+///
+/// Fails if it already exists or the store cannot be written.
+pub async fn create(store: &Store, name: &str, overrides: Overrides) -> Result<Entry> {
     match layout(store, name).await {
         Err(Error::InstanceNotFound) => {}
         Ok(_) => return Err(Error::InstanceExists),
         Err(error) => return Err(error),
     }
     let layout = Layout::new(store.instance_prefix(name).await?);
-    if said != Overrides::default() {
-        said.save(store, &layout).await?;
+    if overrides != Overrides::default() {
+        overrides.save(store, &layout).await?;
     }
     entry(store, name, layout).await
 }
 
-/// Deletes one; its keys are left to [`Store::sweep`].
+/// Deletes an instance. Its keys are removed later by [`Store::sweep`].
+///
+/// # Errors
+///
+/// Fails if it does not exist or the store cannot be written.
 pub async fn delete(store: &Store, name: &str) -> Result<()> {
     match store.remove_instance(name).await? {
         true => Ok(()),
@@ -67,7 +84,11 @@ pub async fn delete(store: &Store, name: &str) -> Result<()> {
     }
 }
 
-/// Changes what is said of one.
+/// Updates an instance's overrides.
+///
+/// # Errors
+///
+/// Fails if it does not exist or the store cannot be written.
 pub async fn allow(
     store: &Store,
     name: &str,
@@ -76,9 +97,9 @@ pub async fn allow(
     let layout = layout(store, name).await?;
     let view = store.view(Consistency::Linearizable).await?;
     let before = Overrides::load(&view, &layout).await?;
-    let said = change(before);
-    if said != before {
-        said.save(store, &layout).await?;
+    let overrides = change(before);
+    if overrides != before {
+        overrides.save(store, &layout).await?;
     }
     entry(store, name, layout).await
 }

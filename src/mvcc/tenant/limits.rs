@@ -1,5 +1,5 @@
-//! What one instance of a shared store is allowed: how large it may grow, and how much may be asked
-//! of it. Kept with the instance, so every server that has it open obeys.
+//! Size and rate limits of one instance in a shared store. They are stored with the instance, so
+//! every server that opens it enforces them.
 
 use crate::error::{Error, Result};
 use crate::mvcc::keyspace::Layout;
@@ -9,56 +9,57 @@ use bytes::{Buf, BufMut, Bytes, BytesMut};
 use std::time::Duration;
 use tokio::sync::watch;
 
-/// The metadata record.
+/// The metadata record that holds the overrides.
 pub const META: &str = "allowance";
-/// Bytes of that record.
+/// The length of that record.
 const RECORD_BYTES: usize = 24;
-/// Stands there for a bound that nobody has said. An older program takes it for one that nothing reaches.
+/// Encodes a limit that is not overridden. Older builds read it as a limit that is never reached.
 const UNSAID: u64 = u64::MAX;
-/// How soon a server obeys what was changed. One small read each time: to be told of changes would
-/// cost something with every batch.
+/// How often a server reloads the limits. Polling costs one small read, whereas change
+/// notifications would add a cost to every batch.
 const LOOK_INTERVAL: Duration = Duration::from_secs(1);
 
-/// Bounds of one instance; `None` is no bound.
+/// The limits of one instance. `None` means unlimited.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Allowance {
-    /// Bytes that its keys, values and their history may take.
+    /// Maximum size of the keys, values and history.
     pub size_bytes: Option<u64>,
-    /// Requests that one server admits in a second.
+    /// Maximum requests per second on each server.
     pub requests_per_second: Option<u64>,
-    /// Bytes of writes that one server admits in a second.
+    /// Maximum bytes written per second on each server.
     pub write_bytes_per_second: Option<u64>,
 }
 
-/// What is said of one instance alone, in place of a server's defaults. `None`: nobody has said it; 0 is no bound.
+/// One instance's overrides of a server's default limits. `None` keeps the default, and 0 means
+/// unlimited.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Overrides {
-    /// In place of [`Allowance::size_bytes`].
+    /// Overrides [`Allowance::size_bytes`].
     pub size_bytes: Option<u64>,
-    /// In place of [`Allowance::requests_per_second`].
+    /// Overrides [`Allowance::requests_per_second`].
     pub requests_per_second: Option<u64>,
-    /// In place of [`Allowance::write_bytes_per_second`].
+    /// Overrides [`Allowance::write_bytes_per_second`].
     pub write_bytes_per_second: Option<u64>,
 }
 
 impl Overrides {
-    /// What the instance is allowed, where `default` is what others are.
+    /// Returns the effective limits after applying these overrides to `default`.
     pub fn over(self, default: Allowance) -> Allowance {
-        let bound = |said: Option<u64>, default| match said {
+        let limit = |value: Option<u64>, default| match value {
             None => default,
-            Some(bound) => Some(bound).filter(|bound| *bound > 0),
+            Some(limit) => Some(limit).filter(|limit| *limit > 0),
         };
         Allowance {
-            size_bytes: bound(self.size_bytes, default.size_bytes),
-            requests_per_second: bound(self.requests_per_second, default.requests_per_second),
-            write_bytes_per_second: bound(
+            size_bytes: limit(self.size_bytes, default.size_bytes),
+            requests_per_second: limit(self.requests_per_second, default.requests_per_second),
+            write_bytes_per_second: limit(
                 self.write_bytes_per_second,
                 default.write_bytes_per_second,
             ),
         }
     }
 
-    /// The same, with what was said before where these say nothing.
+    /// Returns these overrides, with unset fields taken from `before`.
     pub fn or(self, before: Self) -> Self {
         Self {
             size_bytes: self.size_bytes.or(before.size_bytes),
@@ -73,36 +74,44 @@ impl Overrides {
         if record.len() != RECORD_BYTES {
             return Err(Error::CorruptRecord {
                 subspace: 'm',
-                detail: "an allowance of a wrong length",
+                detail: "tenant limits record has the wrong length",
             });
         }
-        let mut bound = || Some(record.get_u64()).filter(|bound| *bound != UNSAID);
+        let mut limit = || Some(record.get_u64()).filter(|limit| *limit != UNSAID);
         Ok(Self {
-            size_bytes: bound(),
-            requests_per_second: bound(),
-            write_bytes_per_second: bound(),
+            size_bytes: limit(),
+            requests_per_second: limit(),
+            write_bytes_per_second: limit(),
         })
     }
 
     fn encode(&self) -> Bytes {
         let mut out = BytesMut::with_capacity(RECORD_BYTES);
-        for bound in [
+        for limit in [
             self.size_bytes,
             self.requests_per_second,
             self.write_bytes_per_second,
         ] {
-            out.put_u64(bound.map_or(UNSAID, |bound| bound.min(UNSAID - 1)));
+            out.put_u64(limit.map_or(UNSAID, |limit| limit.min(UNSAID - 1)));
         }
         out.freeze()
     }
 
-    /// Those of the instance in a view.
+    /// Reads an instance's overrides from a view.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the record cannot be read or is corrupt.
     pub async fn load(view: &View, layout: &Layout) -> Result<Self> {
         let record = view.get(&layout.meta(META)).await?;
         record.map_or_else(|| Ok(Self::default()), Self::decode)
     }
 
-    /// Makes them those of the instance. Of two who do that at once, one is the last.
+    /// Stores these overrides for an instance. Of concurrent updates, the last one wins.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the store cannot be written.
     pub async fn save(&self, store: &Store, layout: &Layout) -> Result<()> {
         let batch = Batch {
             id: BatchId {
@@ -116,8 +125,8 @@ impl Overrides {
     }
 }
 
-/// Looks now and then what is allowed, and says so; what nobody has said is as by default.
-pub async fn follow_forever(job: Job, default: Allowance, allowance: watch::Sender<Allowance>) {
+/// Polls the instance's overrides and sends the effective limits to `limits`.
+pub async fn follow_forever(job: Job, default: Allowance, limits: watch::Sender<Allowance>) {
     let mut ticks = tokio::time::interval(LOOK_INTERVAL);
     loop {
         ticks.tick().await;
@@ -128,10 +137,10 @@ pub async fn follow_forever(job: Job, default: Allowance, allowance: watch::Send
         match found.await {
             Ok(found) => {
                 let found = found.over(default);
-                allowance.send_if_modified(|known| std::mem::replace(known, found) != found);
+                limits.send_if_modified(|known| std::mem::replace(known, found) != found);
             }
-            // What was allowed stays so.
-            Err(error) => tracing::debug!(%error, "cannot see what the instance is allowed"),
+            // Keep the previous limits.
+            Err(error) => tracing::debug!(%error, "could not reload the instance's limits"),
         }
     }
 }
@@ -142,7 +151,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn overrides_come_back_as_written() {
+    fn overrides_round_trip() {
         let some = Overrides {
             size_bytes: Some(1),
             requests_per_second: Some(0),
@@ -152,7 +161,7 @@ mod tests {
             assert_eq!(Overrides::decode(overrides.encode()).unwrap(), overrides);
         }
         assert!(Overrides::decode(Bytes::from_static(b"short")).is_err());
-        // The largest bound is one, too.
+        // The largest value must not be read back as unset.
         let most = Overrides {
             size_bytes: Some(u64::MAX),
             ..some

@@ -1,17 +1,17 @@
-//! The bound on what a keyspace may take.
+//! The space quota of a keyspace.
 //!
-//! To ask the store costs more than a write does, so what was admitted since is added to its last
-//! answer. That errs on the side of too much: before a write is refused, the store is asked again, unless the alarm
-//! is raised that refuses it anyway.
+//! Measuring the store costs more than a write, so admitted writes are added to the last
+//! measurement. This overestimates, so the store is measured again before a write is rejected,
+//! unless the NOSPACE alarm rejects it anyway.
 
 use parking_lot::Mutex;
 use std::time::Duration;
 use tokio::time::Instant;
 
-/// An answer of the store is believed for this long, as other servers may write, too.
+/// How long a measurement is trusted, since other servers may be writing too.
 const FRESH_FOR: Duration = Duration::from_secs(1);
 
-/// Admits writes while there is room.
+/// Admits writes while the keyspace is below its quota.
 #[derive(Debug)]
 pub struct Quota {
     bytes: u64,
@@ -21,12 +21,12 @@ pub struct Quota {
 #[derive(Debug)]
 struct Used {
     bytes: u64,
-    /// When the store was asked; `None`: never.
+    /// When the store was last measured, if ever.
     asked: Option<Instant>,
 }
 
 impl Quota {
-    /// A bound in bytes.
+    /// Creates a quota of `bytes`.
     pub fn new(bytes: u64) -> Self {
         let used = Used {
             bytes: 0,
@@ -38,31 +38,33 @@ impl Quota {
         }
     }
 
-    /// Admits what costs so much, if there is room for certain; else the store must be asked.
+    /// Admits a write of `cost` bytes if it is known to fit. On `false`, the caller must measure
+    /// the store.
     pub fn admit(&self, cost: u64) -> bool {
         let mut used = self.used.lock();
         used.is_fresh() && used.admit(cost, self.bytes)
     }
 
-    /// Whether there is no room for that by an answer that is still believed.
+    /// Returns whether a fresh measurement shows that `cost` bytes do not fit.
     pub fn refuses(&self, cost: u64) -> bool {
         let used = self.used.lock();
         used.is_fresh() && used.with(cost) >= self.bytes
     }
 
-    /// Lets all others go by the last answer while the store is asked anew, which may take a while.
+    /// Extends the validity of the last measurement, so that other writes proceed while a slow new
+    /// one runs.
     pub fn prolong(&self) {
         let mut used = self.used.lock();
         used.asked = used.asked.map(|_| Instant::now());
     }
 
-    /// Admits it if there is room by the last answer, when the store could not give another.
+    /// Admits a write by the last measurement, after a new one has failed.
     pub fn admit_unanswered(&self, cost: u64) -> bool {
         self.prolong();
         self.admit(cost)
     }
 
-    /// Admits it if there is room, now that the store has said what is used.
+    /// Records a new measurement and admits the write if it fits.
     pub fn admit_after(&self, used_bytes: u64, cost: u64) -> bool {
         let mut used = self.used.lock();
         *used = Used {
@@ -75,19 +77,19 @@ impl Quota {
 
 impl Used {
     fn is_fresh(&self) -> bool {
-        self.asked.is_some_and(|asked| asked.elapsed() < FRESH_FOR)
+        self.asked.is_some_and(|measured| measured.elapsed() < FRESH_FOR)
     }
 
     fn with(&self, cost: u64) -> u64 {
         self.bytes.saturating_add(cost)
     }
 
-    fn admit(&mut self, cost: u64, bound: u64) -> bool {
+    fn admit(&mut self, cost: u64, limit: u64) -> bool {
         let needed = self.with(cost);
-        if needed < bound {
+        if needed < limit {
             self.bytes = needed;
         }
-        needed < bound
+        needed < limit
     }
 }
 
@@ -96,9 +98,9 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_was_admitted_counts_until_the_store_says_more() {
+    fn admitted_writes_count_until_next_measurement() {
         let quota = Quota::new(100);
-        assert!(!quota.admit(1), "nobody has asked the store");
+        assert!(!quota.admit(1), "the store has not been measured yet");
         assert!(quota.admit_after(50, 30));
         assert!(!quota.admit(20));
         assert!(quota.admit(19));
@@ -107,9 +109,9 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn while_the_store_is_silent_its_last_answer_counts() {
+    async fn last_measurement_is_used_when_measuring_fails() {
         let quota = Quota::new(100);
-        assert!(!quota.admit_unanswered(1), "there is none");
+        assert!(!quota.admit_unanswered(1), "there is no earlier measurement");
         assert!(quota.admit_after(50, 30));
         tokio::time::sleep(FRESH_FOR).await;
         assert!(!quota.admit(1));

@@ -1,15 +1,14 @@
-//! Token buckets: how much is admitted in a second.
+//! Token-bucket rate limits.
 //!
-//! What was not used for a while may be used at once later, up to the allowance of one second. A
-//! request that is larger than that is admitted too, and those after it wait until it is made up
-//! for: else it could never be made.
+//! A bucket holds up to one second's worth of tokens. A larger request is admitted too, since it
+//! could otherwise never succeed. It leaves the bucket in debt, which later requests must wait out.
 
 use super::limits::Allowance;
 use parking_lot::Mutex;
 use tokio::sync::watch;
 use tokio::time::Instant;
 
-/// Admits requests, and the bytes they write.
+/// Limits the rate of requests and of written bytes.
 #[derive(Debug, Default)]
 pub struct Rates(Mutex<Buckets>);
 
@@ -19,17 +18,17 @@ struct Buckets {
     bytes: Bucket,
 }
 
-/// Counts the values that puts with `ignore_value` write again, which are known only where these are evaluated.
+/// Limits the bytes that puts with `ignore_value` rewrite, which are only known during evaluation.
 ///
-/// They have the rate of writes, in a bucket of their own: in that of [`Rates`] the bytes that a transaction brings
-/// could leave no room for those that it keeps, whenever it is asked.
+/// It uses the write rate, but a separate bucket. In the one of [`Rates`], a transaction's own
+/// bytes could use up the tokens for its rewritten values on every attempt.
 #[derive(Debug)]
 pub struct KeptValues {
     allowance: watch::Receiver<Allowance>,
     bucket: Mutex<Bucket>,
 }
 
-/// What may still be used; less than nothing after a large request. It begins full.
+/// A token bucket. It starts full, and its level is negative after a large request.
 #[derive(Debug, Clone, Copy, Default)]
 struct Bucket {
     level: f64,
@@ -37,45 +36,45 @@ struct Bucket {
 }
 
 impl Rates {
-    /// Admits a request that writes so many bytes, if the allowance has room for it now.
-    pub fn admit(&self, allowance: &Allowance, write_bytes: u64) -> bool {
-        // The way of most requests, without a lock or a look at the clock.
-        let is_free = allowance.requests_per_second.is_none()
-            && (allowance.write_bytes_per_second.is_none() || write_bytes == 0);
-        is_free || self.admit_at(allowance, write_bytes, Instant::now())
+    /// Admits a request that writes `write_bytes`, if the limits allow it now.
+    pub fn admit(&self, limits: &Allowance, write_bytes: u64) -> bool {
+        // Fast path for most requests: no lock and no clock read.
+        let is_unlimited = limits.requests_per_second.is_none()
+            && (limits.write_bytes_per_second.is_none() || write_bytes == 0);
+        is_unlimited || self.admit_at(limits, write_bytes, Instant::now())
     }
 
-    fn admit_at(&self, allowance: &Allowance, write_bytes: u64, now: Instant) -> bool {
-        let bytes_rate = allowance.write_bytes_per_second.filter(|_| write_bytes > 0);
+    fn admit_at(&self, limits: &Allowance, write_bytes: u64, now: Instant) -> bool {
+        let bytes_rate = limits.write_bytes_per_second.filter(|_| write_bytes > 0);
         let mut buckets = self.0.lock();
         let Buckets { requests, bytes } = &mut *buckets;
-        // Both or neither: what is refused uses nothing.
+        // Charge both buckets or neither, so that a rejected request uses no tokens.
         let mut wanted = [
-            (requests, allowance.requests_per_second, 1.0),
+            (requests, limits.requests_per_second, 1.0),
             (bytes, bytes_rate, write_bytes as f64),
         ];
-        let has_room = wanted
+        let has_tokens = wanted
             .iter_mut()
             .all(|(bucket, rate, _)| rate.is_none_or(|rate| bucket.has_room(rate as f64, now)));
-        if has_room {
+        if has_tokens {
             for (bucket, rate, amount) in wanted {
                 if rate.is_some() {
                     bucket.level -= amount;
                 }
             }
         }
-        has_room
+        has_tokens
     }
 }
 
 impl KeptValues {
-    /// Of an instance with this allowance.
-    pub fn new(allowance: watch::Receiver<Allowance>) -> Self {
+    /// Creates a limiter that follows an instance's limits.
+    pub fn new(limits: watch::Receiver<Allowance>) -> Self {
         let bucket = Mutex::default();
-        Self { allowance, bucket }
+        Self { allowance: limits, bucket }
     }
 
-    /// Bytes that may be written now.
+    /// Returns the number of bytes that may be rewritten now.
     pub fn room_bytes(&self) -> u64 {
         let Some(rate) = self.allowance.borrow().write_bytes_per_second else {
             return u64::MAX;
@@ -87,7 +86,7 @@ impl KeptValues {
         }
     }
 
-    /// So many were committed.
+    /// Charges for committed bytes.
     pub fn count(&self, bytes: u64) {
         if bytes > 0 && self.allowance.borrow().write_bytes_per_second.is_some() {
             self.bucket.lock().level -= bytes as f64;
@@ -112,30 +111,30 @@ mod tests {
     use std::time::Duration;
 
     #[test]
-    fn a_second_holds_what_is_allowed_and_a_large_request_is_made_up_for() {
-        let allowance = Allowance {
+    fn burst_is_one_second_and_large_request_goes_into_debt() {
+        let limits = Allowance {
             requests_per_second: Some(3),
             write_bytes_per_second: Some(100),
             ..Allowance::default()
         };
         let (rates, start) = (Rates::default(), Instant::now());
         let after = |ms| start + Duration::from_millis(ms);
-        let admitted = |at, bytes| rates.admit_at(&allowance, bytes, at);
-        // Three at once, and a third of a second later one more.
+        let admitted = |at, bytes| rates.admit_at(&limits, bytes, at);
+        // A burst of three, then one more after a third of a second.
         assert!((0..3).all(|_| admitted(start, 0)));
         assert!(!admitted(start, 0));
-        assert!(!admitted(start, 1), "of no use to the bytes");
+        assert!(!admitted(start, 1), "spare byte tokens must not bypass the request limit");
         assert!(admitted(after(333), 0));
         assert!(!admitted(after(333), 0));
-        // 300 bytes are three seconds' worth: two of them are to be waited for.
+        // 300 bytes are three seconds' worth, which leaves two seconds of debt.
         assert!(admitted(after(10_000), 300));
         assert!(!admitted(after(11_900), 1));
-        assert!(admitted(after(11_900), 0), "reads go on");
+        assert!(admitted(after(11_900), 0), "reads should not be limited by the write rate");
         assert!(admitted(after(12_100), 1));
     }
 
     #[test]
-    fn without_a_bound_all_is_admitted() {
+    fn everything_is_admitted_without_limits() {
         let rates = Rates::default();
         assert!((0..10_000).all(|_| rates.admit(&Allowance::default(), u64::MAX)));
     }

@@ -1,13 +1,15 @@
-//! How many bytes one instance takes in a store that it shares with others.
+//! Tracks the size of one instance in a store that it shares with others.
 //!
-//! A store of one disk knows what all of them take together. Of one alone it is found by adding up
-//! its keys and values, which reads all of it; where the store can tell without (FoundationDB
-//! estimates), it is asked. From then on what commits add is added, whichever server made them.
-//! That is hardly ever too little: overwritten versions count until compaction has
-//! deleted them, and what compaction deletes is seen when the size is next measured. So before a
-//! write is refused the size is measured again, for one of [`MEASURING_SHARE`] parts of the time; in
-//! between, what is refused is refused by an estimate, and no alarm is raised for it. It is also measured
-//! again when somebody asks for it after a compaction, for one of [`ASKING_SHARE`] parts of the time.
+//! A disk store knows only the total size. One instance is measured by scanning all its keys and
+//! values, unless the store can estimate it, as FoundationDB does. After that, the growth from
+//! every server's commits is added.
+//!
+//! This running total rarely underestimates: overwritten versions count until compaction has
+//! deleted them and the size is measured again. It is measured again:
+//!
+//! - before a write is rejected, using at most 1/[`MEASURING_SHARE`] of the time. In between,
+//!   writes are rejected by the estimate, without raising an alarm;
+//! - when the size is queried after a compaction, using at most 1/[`ASKING_SHARE`] of the time.
 
 use crate::error::{Error, Result};
 use crate::mvcc::keyspace::background::Job;
@@ -20,54 +22,56 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 use tokio::task::JoinSet;
 
-/// The metadata record of the size when the instance was last closed.
+/// The metadata record that holds the size when the instance was last closed.
 const META: &str = "size";
-/// The metadata record of the revision up to which compactions had deleted before that was measured. It is one of its
-/// own because older programs refuse a longer record of the size.
+/// The metadata record that holds the revision up to which compaction had deleted when the size was
+/// measured. It is separate because older builds reject a longer size record.
 const META_DELETED: &str = "size deleted";
-/// The part of the time that goes into measuring: one of so many.
+/// Measurements for writes take at most one part in this many of the time.
 const MEASURING_SHARE: u32 = 10;
-/// The same for those who only ask: they may ask for many instances, again and again.
+/// The corresponding limit for size queries, which may be repeated across many instances.
 const ASKING_SHARE: u32 = 100;
-/// How long somebody waits for that who can do with the sum: etcd's client waits for five seconds in all.
+/// How long a query waits for a measurement before it uses the running total. etcd's client times
+/// out after five seconds in total.
 const MEASURING_PATIENCE: Duration = Duration::from_secs(1);
-/// What the records of one change take beside its key and value: two revisions, and prefixes.
+/// Overhead of one change's records beyond its key and value: two revisions and the key prefixes.
 pub const CHANGE_BYTES: u64 = 96;
-/// What the records of one lease take: the lease, and when to look at it.
+/// Size of a lease's record and its expiry entry.
 pub const LEASE_BYTES: u64 = 64;
-/// Each change leaves its key in the index, in the history, and with the live version.
+/// Each change stores its key in the index, the history and the live version.
 const KEY_COPIES: u64 = 3;
-/// A value that is no blob is in the history and with the live version.
+/// An inline value is stored in the history and the live version.
 const VALUE_COPIES: u64 = 2;
 
 /// The size of one instance.
 #[derive(Debug, Default)]
 pub struct Size {
     sum: Arc<Mutex<Sum>>,
-    /// The task that measures it. Held by who waits for that: others would measure the same.
+    /// The running measurement. The lock is held while waiting for it, so that it is not started
+    /// twice.
     measuring: tokio::sync::Mutex<JoinSet<Result<u64>>>,
 }
 
 #[derive(Debug, Default)]
 struct Sum {
     known: Option<Known>,
-    /// What commits have added since somebody began to measure; `None` if nobody can tell.
+    /// Bytes added by commits since the last measurement started, or `None` if unknown.
     added: Option<u64>,
 }
 
 #[derive(Debug, Clone, Copy)]
 struct Known {
     bytes: u64,
-    /// When it was measured, and how long that took; `None`: a record told it.
+    /// When the size was measured and how long that took, or `None` if it was loaded from a record.
     measured: Option<(Instant, Duration)>,
-    /// It is what was measured, and nothing has been added since.
+    /// Whether `bytes` is a measurement with nothing added since.
     is_exact: bool,
-    /// The revision up to which compactions had deleted before that; -1: none.
+    /// The revision up to which compaction had deleted at the time of the measurement, or -1.
     deleted: i64,
 }
 
 impl Known {
-    /// Whether to measure it again would take more than one of so many parts of the time.
+    /// Returns whether measuring again now would use more than 1/`share` of the time.
     fn is_early(&self, share: u32) -> bool {
         let is_early = |(at, took): (Instant, Duration)| at.elapsed() < took * share;
         self.measured.is_some_and(is_early)
@@ -75,8 +79,8 @@ impl Known {
 }
 
 impl Size {
-    /// As the last server wrote it down, if nothing was written after that. Compactions have deleted what they had to
-    /// up to the revision `deleted`.
+    /// Loads the size saved by the last server, unless the instance was written since. `deleted` is
+    /// the revision up to which compaction has deleted.
     pub async fn load(view: &View, layout: &Layout, state: &State, deleted: i64) -> Result<Self> {
         let record = view.get(&layout.meta(META)).await?;
         let bytes = record.map(decode).transpose()?;
@@ -89,22 +93,23 @@ impl Size {
             bytes,
             measured: None,
             is_exact: false,
-            // An older program has left none, and not every instance is to be measured after an upgrade.
+            // Older builds did not save this. Assume that it is current, so that an upgrade does
+            // not trigger a measurement of every instance.
             deleted: before.unwrap_or(deleted),
         });
         Ok(size)
     }
 
-    /// Takes in what a commit has added.
+    /// Adds the growth from a committed batch.
     pub fn note(&self, batch: &Committed) {
         if batch.from == NOWHERE {
-            // What led there was not read.
+            // Changes were skipped, so the size is unknown.
             *self.sum.lock() = Sum::default();
         }
         self.add(batch.added_bytes);
     }
 
-    /// Takes in that so many bytes were added.
+    /// Adds `bytes` to the running total.
     pub fn add(&self, bytes: u64) {
         let mut sum = self.sum.lock();
         sum.added = sum.added.map(|added| added + bytes);
@@ -114,13 +119,13 @@ impl Size {
         }
     }
 
-    /// As far as it is known.
+    /// Returns the running total, if known.
     pub fn estimate(&self) -> Option<u64> {
         self.sum.lock().known.map(|known| known.bytes)
     }
 
-    /// The size as it is, if it may be measured now; else `None`. Compactions have deleted what they had to
-    /// up to the revision `deleted`.
+    /// Returns the measured size, or `None` if it is too early to measure again. `deleted` is the
+    /// revision up to which compaction has deleted.
     pub async fn measured(
         &self,
         store: &Store,
@@ -128,7 +133,7 @@ impl Size {
         deleted: i64,
     ) -> Result<Option<u64>> {
         let mut measuring = self.measuring.lock().await;
-        // Whoever has begun it may have given up.
+        // Wait for any measurement whose caller has cancelled.
         while measuring.join_next().await.is_some() {}
         if let Some(known) = self.sum.lock().known {
             if known.is_exact && known.deleted >= deleted {
@@ -139,17 +144,18 @@ impl Size {
             }
         }
         let (sum, store, prefix) = (self.sum.clone(), store.clone(), layout.prefix().clone());
-        // It may take longer than clients wait: begun anew for each of them, it would never come to its end.
+        // Spawn a task: measuring may take longer than clients wait, and would never finish if each
+        // one restarted it.
         measuring.spawn(measure(sum, store, prefix, deleted));
         match measuring.join_next().await {
             Some(Ok(measured)) => measured.map(Some),
-            // It has panicked, which was told.
+            // The task panicked, which has already been logged.
             _ => Err(Error::Stopped),
         }
     }
 
-    /// What it is known to be. It is measured if nothing is known, or if compactions have deleted something since it
-    /// was: then the sum does where that takes long or fails.
+    /// Returns the size. Measures it if it is unknown or compaction has deleted data since. In the
+    /// latter case, falls back to the running total if measuring is slow or fails.
     pub async fn get(&self, store: &Store, layout: &Layout, deleted: i64) -> Result<u64> {
         loop {
             let known = self.sum.lock().known;
@@ -173,8 +179,8 @@ impl Size {
         }
     }
 
-    /// Writes it down for the server that opens the instance next. Guarded by the state: of one that
-    /// was deleted, or that others have written to, nothing is said.
+    /// Saves the size for the next server that opens the instance. The write is guarded by `state`,
+    /// so nothing is saved if the instance was deleted or written since.
     pub async fn save(&self, job: &Job, state: &State) -> Result<()> {
         let known = self.sum.lock().known;
         let Some(Known { bytes, deleted, .. }) = known.filter(|_| job.leads()) else {
@@ -199,7 +205,7 @@ impl Size {
     }
 }
 
-/// Finds out what the keys with a prefix take, and notes it.
+/// Measures the keys under `prefix` and records the result.
 async fn measure(sum: Arc<Mutex<Sum>>, store: Store, prefix: Bytes, deleted: i64) -> Result<u64> {
     let began = Instant::now();
     sum.lock().added = Some(0);
@@ -209,25 +215,25 @@ async fn measure(sum: Arc<Mutex<Sum>>, store: Store, prefix: Bytes, deleted: i64
         None => store.size(&prefix).await?,
     };
     let mut sum = sum.lock();
-    // What was added meanwhile may have been found already: rather twice than never.
+    // Concurrent writes may be counted twice, which is better than missing them.
     let bytes = found + sum.added.unwrap_or_default();
-    sum.known = sum.added.map(|meanwhile| Known {
+    sum.known = sum.added.map(|added| Known {
         bytes,
         measured: Some((Instant::now(), began.elapsed())),
-        // What was deleted may be in an estimate for a while.
-        is_exact: meanwhile == 0 && estimated.is_none(),
+        // An estimate can include deleted data for a while.
+        is_exact: added == 0 && estimated.is_none(),
         deleted,
     });
     Ok(bytes)
 }
 
-/// The size that a view's record tells, of an instance that may be closed.
+/// Returns the saved size of an instance, which need not be open.
 pub async fn recorded(view: &View, layout: &Layout) -> Result<Option<u64>> {
     let record = view.get(&layout.meta(META)).await?;
     Ok(record.map(decode).transpose()?.map(|(bytes, _)| bytes))
 }
 
-/// The bytes that a change of a key to a version, or to none, adds.
+/// Returns the bytes added by a put of `key`, or by a delete if `put` is `None`.
 pub fn change_bytes(key: &[u8], put: Option<&Current>) -> u64 {
     let value = put.map_or(0, |put| match put.value.blob() {
         Some(blob) => blob.len_bytes,
@@ -247,7 +253,7 @@ fn decode(mut record: Bytes) -> Result<(u64, u64)> {
     if record.len() != 16 {
         return Err(Error::CorruptRecord {
             subspace: 'm',
-            detail: "a size of a wrong length",
+            detail: "size record has the wrong length",
         });
     }
     Ok((record.get_u64(), record.get_u64()))

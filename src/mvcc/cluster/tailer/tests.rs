@@ -18,7 +18,7 @@ fn state(revision: i64) -> State {
     }
 }
 
-/// A server that knows revision 1 of a store with five more, each the deletion of a key.
+/// Returns a tailer at revision 1 of a store that has five more revisions, each deleting a key.
 async fn behind(key_bytes: usize) -> Follower {
     let job = Job {
         store: Store::Memory(Memory::new()),
@@ -37,8 +37,8 @@ async fn behind(key_bytes: usize) -> Follower {
     let ops = (2..=6).map(|revision| Op::Set(at(revision), record.clone()));
     write(&job, ops.collect()).await;
     let (cache, hub) = (Cache::new(0, 1), Hub::new(state(1)));
-    let feed = Feed::new(Arc::new(cache), Arc::new(hub), Size::default());
-    Follower::new(job, Arc::new(feed), Relay::new())
+    let publisher = Feed::new(Arc::new(cache), Arc::new(hub), Size::default());
+    Follower::new(job, Arc::new(publisher), Relay::new())
 }
 
 async fn write(job: &Job, ops: Vec<Op>) {
@@ -50,94 +50,94 @@ async fn write(job: &Job, ops: Vec<Op>) {
     job.store.apply(batch).await.unwrap();
 }
 
-/// How many changes it reads to come to a state.
-async fn pulled(follower: &Follower, newest: State) -> Option<usize> {
-    let store = &follower.job.store;
+/// Returns how many changes the tailer reads to reach `newest`.
+async fn pulled(tailer: &Follower, newest: State) -> Option<usize> {
+    let store = &tailer.job.store;
     let view = store.view(Consistency::Linearizable).await.unwrap();
-    let pulled = follower.pull(&view, 1, &newest).await.unwrap();
+    let pulled = tailer.pull(&view, 1, &newest).await.unwrap();
     pulled.map(|changes| changes.len())
 }
 
 #[tokio::test]
-async fn too_many_bytes_are_not_read() {
-    let follower = behind(PULL_BYTES_MAX / 4).await;
-    assert_eq!(pulled(&follower, state(4)).await, Some(3));
-    assert_eq!(pulled(&follower, state(6)).await, None);
+async fn pull_gives_up_above_byte_limit() {
+    let tailer = behind(PULL_BYTES_MAX / 4).await;
+    assert_eq!(pulled(&tailer, state(4)).await, Some(3));
+    assert_eq!(pulled(&tailer, state(6)).await, None);
 }
 
 #[tokio::test(start_paused = true)]
-async fn what_takes_too_long_is_not_read() {
-    let follower = behind(1).await;
-    let slow = Faulty::new(follower.job.store.clone(), 0, Rates::default());
+async fn pull_gives_up_after_time_limit() {
+    let tailer = behind(1).await;
+    let slow = Faulty::new(tailer.job.store.clone(), 0, Rates::default());
     slow.slow_down(2 * PULL_TIME);
     let view = Store::Faulty(slow).view(Consistency::Linearizable).await;
     let begin = Instant::now();
-    follower.bring(&view.unwrap(), &state(6)).await.unwrap();
+    tailer.bring(&view.unwrap(), &state(6)).await.unwrap();
     assert!(begin.elapsed() < 2 * PULL_TIME);
-    assert_eq!(follower.feed.state(), state(6));
+    assert_eq!(tailer.feed.state(), state(6));
 }
 
-/// Else a tenant could exceed its bound through a server that was behind.
+/// Otherwise a tenant could exceed its size limit through a server that had fallen behind.
 #[tokio::test]
-async fn who_skips_changes_forgets_what_the_instance_takes() {
-    let follower = behind(1).await;
-    let (job, size) = (&follower.job, &follower.feed.size);
+async fn skipping_changes_resets_size_estimate() {
+    let tailer = behind(1).await;
+    let (job, size) = (&tailer.job, &tailer.feed.size);
     size.get(&job.store, &job.layout, 0).await.unwrap();
     assert!(size.estimate().is_some());
     let view = job.store.view(Consistency::Linearizable).await.unwrap();
     let newest = state(PULL_CHANGES_MAX as i64 + 2);
-    follower.bring(&view, &newest).await.unwrap();
+    tailer.bring(&view, &newest).await.unwrap();
     assert_eq!(size.estimate(), None);
 }
 
-/// Some may have been deleted, and the size that was measured before would still be taken for exact.
+/// Users may have been deleted, so the last measured size must not stay marked as exact.
 #[tokio::test]
-async fn that_users_have_changed_is_counted() {
-    let follower = behind(1).await;
+async fn auth_changes_count_towards_size() {
+    let tailer = behind(1).await;
     let mut newest = state(1);
     newest.auth.revision += 1;
-    let batch = follower.committed(1, newest, Vec::new());
+    let batch = tailer.committed(1, newest, Vec::new());
     assert!(batch.added_bytes >= CHANGE_BYTES);
 }
 
-/// A full instance would stay so, however many leases have ended.
+/// Otherwise a full instance would stay full, however many leases were revoked.
 #[tokio::test]
 async fn a_batch_without_changes_is_counted() {
-    let follower = behind(1).await;
-    let batch = follower.committed(1, state(2), Vec::new());
+    let tailer = behind(1).await;
+    let batch = tailer.committed(1, state(2), Vec::new());
     assert!(batch.added_bytes > 0);
 }
 
 #[tokio::test]
-async fn what_is_compacted_is_read_while_it_is_there() {
-    let follower = behind(1).await;
+async fn compacted_changes_are_read_until_deleted() {
+    let tailer = behind(1).await;
     let newest = State {
         compacted: 6,
         ..state(6)
     };
-    assert_eq!(pulled(&follower, newest).await, Some(5));
-    let deleted = compaction::finished(&follower.job.layout, 6);
-    write(&follower.job, vec![deleted]).await;
-    assert_eq!(pulled(&follower, newest).await, None);
+    assert_eq!(pulled(&tailer, newest).await, Some(5));
+    let deleted = compaction::finished(&tailer.job.layout, 6);
+    write(&tailer.job, vec![deleted]).await;
+    assert_eq!(pulled(&tailer, newest).await, None);
 }
 
 #[tokio::test]
-async fn it_follows_until_the_instance_is_deleted() {
-    let follower = Arc::new(behind(1).await);
-    let job = follower.job.clone();
+async fn tailer_runs_until_instance_is_deleted() {
+    let tailer = Arc::new(behind(1).await);
+    let job = tailer.job.clone();
     let key = job.layout.state();
     write(&job, vec![Op::Set(key.clone(), state(6).encode())]).await;
-    let mut following = Box::pin(follower.run());
+    let mut following = Box::pin(tailer.run());
     assert!(following.as_mut().now_or_never().is_none());
     write(&job, vec![Op::Clear(key)]).await;
     let ended = tokio::time::timeout(Duration::from_secs(10), following);
     assert_eq!(ended.await, Ok(Error::InstanceDeleted));
 }
 
-/// Else a client that does not read would keep much more in memory than it is to see.
+/// Otherwise a stalled client would pin much more memory than its events need.
 #[tokio::test]
-async fn events_keep_nothing_of_what_was_read() {
-    let follower = behind(1).await;
+async fn events_do_not_retain_read_buffers() {
+    let tailer = behind(1).await;
     let record = |main: i64| {
         let put = Current {
             create_revision: 2,
@@ -164,20 +164,20 @@ async fn events_keep_nothing_of_what_was_read() {
         (revision, Change::decode(revision, record.clone()).unwrap())
     };
     let changes: Vec<_> = (2..).zip(&records).map(read).collect();
-    let commits = follower.commits(1, &changes).unwrap();
+    let commits = tailer.commits(1, &changes).unwrap();
     drop(changes);
     assert!(records.iter().all(Bytes::is_unique));
     let prev_kv = commits[1].events[0].prev_kv.as_ref();
     assert_eq!(prev_kv.unwrap().value, "v");
 }
 
-/// It would join nothing, and the cache would forget all it knows.
+/// Such a batch would not follow the published state, and would reset the cache.
 #[tokio::test]
-async fn what_follows_an_older_state_is_not_told() {
-    let follower = behind(1).await;
-    let known = follower.feed.state();
-    let following = |newest| follower.committed(known.revision, newest, Vec::new());
-    assert!(follower.feed.publish_after(&known, following(state(2))));
-    assert!(!follower.feed.publish_after(&known, following(state(3))));
-    assert_eq!(follower.feed.state(), state(2));
+async fn batch_based_on_stale_state_is_not_published() {
+    let tailer = behind(1).await;
+    let known = tailer.feed.state();
+    let following = |newest| tailer.committed(known.revision, newest, Vec::new());
+    assert!(tailer.feed.publish_after(&known, following(state(2))));
+    assert!(!tailer.feed.publish_after(&known, following(state(3))));
+    assert_eq!(tailer.feed.state(), state(2));
 }

@@ -13,14 +13,14 @@ use futures_util::{FutureExt, StreamExt, stream};
 use std::pin::pin;
 use tokio::time::timeout;
 
-/// A hash of this cost takes seconds.
+/// A bcrypt cost at which hashing takes seconds.
 const SLOW: u32 = 17;
-/// Nothing here takes as long that hashes no password.
+/// Longer than any operation here that does not hash a password.
 const SOON: Duration = Duration::from_secs(2);
 
-async fn open(store: &Store, bcrypt_cost: u32, allowance: Allowance) -> Instance {
+async fn open(store: &Store, bcrypt_cost: u32, limits: Allowance) -> Instance {
     let options = Options {
-        allowance,
+        allowance: limits,
         auth: auth::Options {
             bcrypt_cost,
             ..auth::Options::default()
@@ -40,19 +40,19 @@ fn add(name: &str) -> Change {
 }
 
 #[tokio::test]
-async fn what_costs_something_is_counted() {
-    let allowance = Allowance {
+async fn expensive_requests_are_rate_limited() {
+    let limits = Allowance {
         requests_per_second: Some(1),
         ..Allowance::default()
     };
     let store = Store::Memory(Memory::new());
-    let instance = open(&store, SLOW, allowance).await;
+    let instance = open(&store, SLOW, limits).await;
     let caller = instance.unasked();
     let get = RangeRequest {
         key: "key".into(),
         ..RangeRequest::default()
     };
-    // Before each of them: a second brings the next one.
+    // Run this before each request, because the bucket refills every second.
     let exhaust = async || while caller.range(get.clone()).await.is_ok() {};
     let refused = async {
         exhaust().await;
@@ -62,8 +62,8 @@ async fn what_costs_something_is_counted() {
         exhaust().await;
         refused.push(caller.snapshot(String::new()).await.err());
         exhaust().await;
-        let asked = LeaseTimeToLiveRequest::default();
-        refused.push(caller.lease_time_to_live(asked).await.err());
+        let request = LeaseTimeToLiveRequest::default();
+        refused.push(caller.lease_time_to_live(request).await.err());
         exhaust().await;
         refused.push(caller.lease_leases(LeaseLeasesRequest {}).await.err());
         exhaust().await;
@@ -81,14 +81,14 @@ async fn what_costs_something_is_counted() {
         refused.push(caller.users().await.err());
         refused
     };
-    let refused = timeout(SOON, refused).await.expect("nothing is hashed");
+    let refused = timeout(SOON, refused).await.expect("no password should be hashed");
     assert_eq!(refused, vec![Some(Error::TooManyRequests); 11]);
     instance.close().await;
 }
 
-/// Each server has them in memory, too.
+/// Every server also keeps users and roles in memory.
 #[tokio::test]
-async fn users_and_roles_of_a_tenant_are_within_his_bounds() {
+async fn tenant_users_and_roles_count_against_limits() {
     const BOUND_BYTES: u64 = 64 << 10;
     let of_size = Allowance {
         size_bytes: Some(BOUND_BYTES),
@@ -99,10 +99,10 @@ async fn users_and_roles_of_a_tenant_are_within_his_bounds() {
         ..Allowance::default()
     };
     let refusals = [Error::NoSpace, Error::TooManyRequests];
-    for (allowance, expected) in [of_size, of_rate].into_iter().zip(refusals) {
+    for (limits, expected) in [of_size, of_rate].into_iter().zip(refusals) {
         let options = Options {
             is_tenant: true,
-            allowance,
+            allowance: limits,
             ..Options::default()
         };
         let opened = Instance::open(Store::Memory(Memory::new()), "test", options).await;
@@ -116,41 +116,41 @@ async fn users_and_roles_of_a_tenant_are_within_his_bounds() {
                 Ok(_) => added += 1,
                 Err(error) => break error,
             }
-            assert!(added * 4096 <= BOUND_BYTES, "there is no bound");
+            assert!(added * 4096 <= BOUND_BYTES, "the limit was not enforced");
         };
         assert_eq!(refusal, expected);
         let role = AuthRoleDeleteRequest { role: name(0) };
         let deleted = tenant.change_auth(Change::RoleDelete(role)).await;
-        deleted.expect("it makes room");
+        deleted.expect("deleting a role should be allowed");
         instance.close().await;
     }
 }
 
 #[tokio::test(start_paused = true)]
-async fn too_many_new_watchers_wait_and_are_not_refused() {
-    let allowance = Allowance {
+async fn rate_limited_watchers_wait_instead_of_failing() {
+    let limits = Allowance {
         requests_per_second: Some(1),
         ..Allowance::default()
     };
-    let instance = open(&Store::Memory(Memory::new()), 4, allowance).await;
+    let instance = open(&Store::Memory(Memory::new()), 4, limits).await;
     let create = RequestUnion::CreateRequest(WatchCreateRequest::default());
     let create = WatchRequest {
         request_union: Some(create),
     };
     let begin = tokio::time::Instant::now();
     let requests = stream::iter(vec![create; 4]);
-    let answers = instance.watch(Some(Credentials::default()), requests);
-    let answers = answers.map(|answer| answer.unwrap().into_response().unwrap());
-    let answers: Vec<_> = answers.take(4).collect().await;
-    let is_created = |answer: &WatchResponse| answer.created && !answer.canceled;
-    assert!(answers.iter().all(is_created));
+    let responses = instance.watch(Some(Credentials::default()), requests);
+    let responses = responses.map(|response| response.unwrap().into_response().unwrap());
+    let responses: Vec<_> = responses.take(4).collect().await;
+    let is_created = |response: &WatchResponse| response.created && !response.canceled;
+    assert!(responses.iter().all(is_created));
     assert!(begin.elapsed() >= Duration::from_secs(1));
     instance.close().await;
 }
 
-/// Else he could take all the memory of a server that others share.
+/// Otherwise a tenant could use all the memory of a shared server.
 #[tokio::test]
-async fn the_watchers_of_a_tenant_have_a_bound_in_bytes() {
+async fn tenant_watcher_memory_is_limited() {
     const KEY_BYTES: usize = 1 << 20;
     let options = Options {
         is_tenant: true,
@@ -165,14 +165,14 @@ async fn the_watchers_of_a_tenant_have_a_bound_in_bytes() {
         })),
     };
     let most = TENANT_WATCH_BYTES / KEY_BYTES;
-    // The second time there is room again.
+    // The second round checks that the memory was released.
     for _ in 0..2 {
-        let answers = instance.watch(None, stream::iter(vec![create.clone(); most]));
-        let mut answers = pin!(answers.map(|it| it.unwrap().into_response().unwrap()));
+        let responses = instance.watch(None, stream::iter(vec![create.clone(); most]));
+        let mut responses = pin!(responses.map(|it| it.unwrap().into_response().unwrap()));
         for _ in 1..most {
-            assert!(!answers.next().await.unwrap().canceled);
+            assert!(!responses.next().await.unwrap().canceled);
         }
-        let refusal = answers.next().await.unwrap().cancel_reason;
+        let refusal = responses.next().await.unwrap().cancel_reason;
         assert!(refusal.ends_with("too many requests"), "{refusal}");
         let streams = std::iter::repeat_with(|| instance.watch(None, stream::pending()));
         let mut streams: Vec<_> = streams.take(100).collect();
@@ -182,15 +182,15 @@ async fn the_watchers_of_a_tenant_have_a_bound_in_bytes() {
     instance.close().await;
 }
 
-/// A request of a few bytes would write a megabyte, as often as he likes.
+/// Otherwise a request of a few bytes could write a megabyte, at any rate.
 #[tokio::test(start_paused = true)]
-async fn values_that_are_kept_count_as_written() {
+async fn ignore_value_puts_count_against_write_rate() {
     const VALUE_BYTES: usize = 10_000;
-    let allowance = Allowance {
+    let limits = Allowance {
         write_bytes_per_second: Some(VALUE_BYTES as u64 * 5 / 2),
         ..Allowance::default()
     };
-    let instance = open(&Store::Memory(Memory::new()), 4, allowance).await;
+    let instance = open(&Store::Memory(Memory::new()), 4, limits).await;
     let tenant = instance.unasked();
     let put = |value_bytes| {
         tenant.put(PutRequest {
@@ -210,9 +210,9 @@ async fn values_that_are_kept_count_as_written() {
     instance.close().await;
 }
 
-/// As in etcd: the one with the least room decides.
+/// As in etcd, the member with the smallest quota decides.
 #[tokio::test]
-async fn a_server_that_others_have_filled_stops_them() {
+async fn quota_of_another_server_stops_writes() {
     let memory = Memory::shared();
     let one = Server::open(&memory, "one", LEADS).await;
     let options = Options {
@@ -227,14 +227,14 @@ async fn a_server_that_others_have_filled_stops_them() {
         ..PutRequest::default()
     };
     let refused = async { while one.instance.put(put()).await != Err(Error::NoSpace) {} };
-    timeout(FOREVER, refused).await.expect("it is full");
+    timeout(FOREVER, refused).await.expect("the quota should be exceeded");
     two.instance.close().await;
-    timeout(FOREVER, watching).await.expect("it ends").unwrap();
+    timeout(FOREVER, watching).await.expect("the task should stop").unwrap();
     one.instance.close().await;
 }
 
 #[tokio::test(start_paused = true)]
-async fn writes_go_on_while_the_store_is_asked_what_is_used() {
+async fn writes_continue_during_usage_measurement() {
     let faulty = Faulty::new(Store::Memory(Memory::new()), 0, Rates::default());
     let options = Options {
         quota_bytes: Some(1 << 20),
@@ -250,17 +250,17 @@ async fn writes_go_on_while_the_store_is_asked_what_is_used() {
     };
     put().await.unwrap();
     faulty.slow_down(2 * SOON);
-    // Longer than an answer is believed.
+    // Let the last measurement expire.
     tokio::time::sleep(SOON).await;
-    let mut asking = Box::pin(put());
-    assert!(asking.as_mut().now_or_never().is_none());
-    timeout(SOON, put()).await.expect("others go on").unwrap();
-    asking.await.unwrap();
+    let mut pending = Box::pin(put());
+    assert!(pending.as_mut().now_or_never().is_none());
+    timeout(SOON, put()).await.expect("other writes should proceed").unwrap();
+    pending.await.unwrap();
     instance.close().await;
 }
 
 #[tokio::test(start_paused = true)]
-async fn while_the_alarm_is_raised_an_answer_refuses_more_than_one_write() {
+async fn measurement_is_reused_while_alarm_is_raised() {
     let faulty = Faulty::new(Store::Memory(Memory::new()), 0, Rates::default());
     let options = Options {
         quota_bytes: Some(1),
@@ -277,7 +277,7 @@ async fn while_the_alarm_is_raised_an_answer_refuses_more_than_one_write() {
     assert_eq!(put().await, Err(Error::NoSpace));
     faulty.slow_down(2 * SOON);
     let refused = timeout(SOON, put()).await;
-    let refused = refused.expect("the store is not asked again");
+    let refused = refused.expect("the store should not be measured again");
     assert_eq!(refused, Err(Error::NoSpace));
     faulty.slow_down(Duration::ZERO);
     let disarm = AlarmRequest {
@@ -288,21 +288,21 @@ async fn while_the_alarm_is_raised_an_answer_refuses_more_than_one_write() {
     instance.alarm(disarm).await.unwrap();
     assert!(!instance.state().no_space);
     assert_eq!(put().await, Err(Error::NoSpace));
-    assert!(instance.state().no_space, "the store was not asked again");
+    assert!(instance.state().no_space, "the store should have been measured again");
     instance.close().await;
 }
 
-/// A client may have as many calls open as it likes.
+/// A client can have any number of calls open.
 #[tokio::test(start_paused = true)]
-async fn what_waits_until_the_size_is_known_is_bounded() {
+async fn requests_waiting_for_measurement_are_bounded() {
     const VALUE_BYTES: usize = 1 << 20;
     const WAITING_MAX: usize = 100;
     let faulty = Faulty::new(Store::Memory(Memory::new()), 0, Rates::default());
-    let allowance = Allowance {
+    let limits = Allowance {
         size_bytes: Some(1 << 30),
         ..Allowance::default()
     };
-    let instance = open(&Store::Faulty(faulty.clone()), 4, allowance).await;
+    let instance = open(&Store::Faulty(faulty.clone()), 4, limits).await;
     faulty.slow_down(SOON);
     let put = PutRequest {
         key: "key".into(),
@@ -311,28 +311,28 @@ async fn what_waits_until_the_size_is_known_is_bounded() {
     };
     let mut waiting = Vec::new();
     let refused = loop {
-        let mut asking = Box::pin(instance.put(put.clone()));
-        match asking.as_mut().now_or_never() {
-            Some(answer) => break answer.err(),
-            None => waiting.push(asking),
+        let mut pending = Box::pin(instance.put(put.clone()));
+        match pending.as_mut().now_or_never() {
+            Some(response) => break response.err(),
+            None => waiting.push(pending),
         }
-        assert!(waiting.len() < WAITING_MAX, "there is no bound");
+        assert!(waiting.len() < WAITING_MAX, "the backlog is unbounded");
     };
     assert_eq!(refused, Some(Error::TooManyRequests));
     let first = waiting.swap_remove(0);
-    first.await.expect("it has room");
+    first.await.expect("the first put should fit");
     drop(waiting);
     instance.close().await;
 }
 
 #[tokio::test]
-async fn who_may_not_add_users_has_no_password_hashed_and_raises_no_alarm() {
+async fn anonymous_caller_triggers_no_hashing_or_alarm() {
     let store = Store::Memory(Memory::new());
-    let allowance = Allowance {
+    let limits = Allowance {
         size_bytes: Some(1 << 20),
         ..Allowance::default()
     };
-    let instance = open(&store, 4, allowance).await;
+    let instance = open(&store, 4, limits).await;
     let grant = AuthUserGrantRoleRequest {
         user: "root".to_owned(),
         role: "root".to_owned(),
@@ -342,17 +342,17 @@ async fn who_may_not_add_users_has_no_password_hashed_and_raises_no_alarm() {
         instance.change_auth(change).await.unwrap();
     }
     instance.close().await;
-    let instance = open(&store, SLOW, allowance).await;
-    let nobody = instance.unasked();
+    let instance = open(&store, SLOW, limits).await;
+    let anonymous = instance.unasked();
     let large = PutRequest {
         key: "key".into(),
         value: vec![0; 1 << 20].into(),
         ..PutRequest::default()
     };
-    assert_eq!(nobody.put(large).await, Err(Error::UserEmpty));
+    assert_eq!(anonymous.put(large).await, Err(Error::UserEmpty));
     assert!(!instance.state().no_space);
-    let refused = timeout(SOON, nobody.change_auth(add("user"))).await;
-    let refused = refused.expect("nothing is hashed");
+    let refused = timeout(SOON, anonymous.change_auth(add("user"))).await;
+    let refused = refused.expect("no password should be hashed");
     assert_eq!(refused.err(), Some(Error::UserEmpty));
     instance.close().await;
 }

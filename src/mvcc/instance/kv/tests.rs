@@ -10,9 +10,9 @@ use bytes::Bytes;
 use futures_util::future::join_all;
 use std::time::Duration;
 
-/// A batch may bring new rules and new keys together, and the cache hears of it first.
+/// A batch can change rules and keys together, and the cache receives it first.
 #[tokio::test]
-async fn what_the_cache_knows_too_early_is_not_read_by_the_old_rules() {
+async fn unpublished_cache_data_is_not_read_under_old_rules() {
     let store = Store::Memory(Memory::new());
     let instance = Instance::open(store, "test", Options::default());
     let instance = instance.await.unwrap();
@@ -34,14 +34,14 @@ async fn what_the_cache_knows_too_early_is_not_read_by_the_old_rules() {
     for request in [&get, &list] {
         reader.range(request.clone()).await.unwrap();
     }
-    let Inner { feed, .. } = &*instance.inner;
-    let (revision, known) = feed.cache.newest(b"key").unwrap();
+    let Inner { feed: publisher, .. } = &*instance.inner;
+    let (revision, known) = publisher.cache.newest(b"key").unwrap();
     let mut secret = known.unwrap();
     secret.value = Value::Inline("secret".into());
     let changes = vec![(get.key.clone(), Some(secret))];
-    let cache = &feed.cache;
+    let cache = &publisher.cache;
     cache.apply(revision, revision + 1, changes, Vec::new(), Intake::All);
-    assert_eq!(feed.state().revision, revision);
+    assert_eq!(publisher.state().revision, revision);
     for request in [get, list] {
         let found = reader.range(request).await.unwrap();
         assert_eq!(found.kvs[0].value, "old");
@@ -49,13 +49,13 @@ async fn what_the_cache_knows_too_early_is_not_read_by_the_old_rules() {
     instance.close().await;
 }
 
-/// On FoundationDB they may be on different servers, one of which lags.
+/// On FoundationDB, keys and history can be on different storage servers, one of which lags.
 #[tokio::test]
-async fn keys_are_read_while_the_history_cannot_be() {
+async fn keys_are_readable_while_history_is_not() {
     let memory = Memory::shared();
     let one = Server::open(&memory, "one", LEADS).await;
     let two = Server::open(&memory, "two", FOLLOWS).await;
-    // Enough for the state and a key, but not for what the cache lacks.
+    // Two reads are enough for the state and a key, but not to catch up the cache.
     two.store.expire_after(2);
     one.put("key", "value", 0).await;
     let found = two.get("key").await.unwrap();
@@ -66,9 +66,9 @@ async fn keys_are_read_while_the_history_cannot_be() {
     }
 }
 
-/// Whoever is still connected keeps it.
+/// A connected client can keep the closed instance alive.
 #[tokio::test]
-async fn an_instance_that_is_closed_has_no_keys_in_memory() {
+async fn close_empties_the_cache() {
     let store = Store::Memory(Memory::new());
     let instance = Instance::open(store, "test", Options::default());
     let instance = instance.await.unwrap();
@@ -88,7 +88,7 @@ async fn an_instance_that_is_closed_has_no_keys_in_memory() {
     assert_eq!(kept(), 0);
 }
 
-/// A range may take longer than a view lasts.
+/// A range can take longer than the lifetime of a view.
 #[tokio::test]
 async fn a_transaction_that_only_reads_outlasts_its_view() {
     let faulty = Faulty::new(Store::Memory(Memory::new()), 0, Rates::default());
@@ -106,10 +106,10 @@ async fn a_transaction_that_only_reads_outlasts_its_view() {
     });
     let view = store.view(Consistency::Linearizable).await.unwrap();
     faulty.set_rates(Rates::default());
-    let Inner { layout, feed, .. } = &*instance.inner;
+    let Inner { layout, feed: publisher, .. } = &*instance.inner;
     while view.get(&layout.state()).await.is_ok() {}
-    let state = feed.state();
-    let base = Base::of_view(view, feed.clone(), layout.clone(), state);
+    let state = publisher.state();
+    let base = Base::of_view(view, publisher.clone(), layout.clone(), state);
     let list = request_op::Request::RequestRange(RangeRequest {
         key: "key".into(),
         range_end: "kez".into(),
@@ -121,18 +121,18 @@ async fn a_transaction_that_only_reads_outlasts_its_view() {
         }],
         ..TxnRequest::default()
     };
-    let mut scratch = Scratch::new(base, state);
-    let answer = instance.judged_txn(&mut scratch, &request).await.unwrap();
-    let Some(response_op::Response::ResponseRange(found)) = &answer.responses[0].response else {
-        panic!("{answer:?}");
+    let mut overlay = Scratch::new(base, state);
+    let response = instance.judged_txn(&mut overlay, &request).await.unwrap();
+    let Some(response_op::Response::ResponseRange(found)) = &response.responses[0].response else {
+        panic!("{response:?}");
     };
     assert_eq!(found.kvs[0].key, "key");
     instance.close().await;
 }
 
-/// Its view expires behind the first page, and what it has seen is compacted by then.
+/// The read's view expires after the first page, and its revision is compacted by then.
 #[tokio::test(start_paused = true)]
-async fn a_long_read_of_no_revision_is_not_told_of_a_compaction() {
+async fn long_read_of_current_revision_survives_compaction() {
     const KEYS: usize = 1500;
     const PAGE_TIME: Duration = Duration::from_secs(1);
     let Server { store, instance } = without_cache(&Memory::new()).await;
@@ -158,7 +158,7 @@ async fn a_long_read_of_no_revision_is_not_told_of_a_compaction() {
     };
     store.slow_down(PAGE_TIME);
     for is_txn in [false, true] {
-        // The state and one page.
+        // Allow reads of the state and one page.
         store.expire_after(2);
         let read = async {
             match is_txn {
@@ -192,7 +192,7 @@ async fn a_member_without_a_quorum_serves_what_it_has() {
     let instance = instance.await.unwrap();
     let put = PutRequest {
         key: "key".into(),
-        // The cache knows no values of this size.
+        // Values of this size are not cached.
         value: vec![b'v'; BLOB_THRESHOLD_BYTES + 1].into(),
         ..PutRequest::default()
     };
@@ -203,14 +203,14 @@ async fn a_member_without_a_quorum_serves_what_it_has() {
     let mut leadership = instance.leadership();
     let is_unknown = |now: &Leadership| !now.is_known();
     leadership.wait_for(is_unknown).await.unwrap();
-    // The leader had answered with a state that never came here.
+    // Simulate a response from the leader with a state that never reached this member.
     let Inner {
-        feed,
+        feed: publisher,
         sequencer,
-        census,
+        census: count_loader,
         ..
     } = &*instance.inner;
-    let mut ahead = feed.state();
+    let mut ahead = publisher.state();
     ahead.batch.sequence += 1;
     sequencer.see(ahead);
 
@@ -219,11 +219,11 @@ async fn a_member_without_a_quorum_serves_what_it_has() {
         serializable: true,
         ..RangeRequest::default()
     };
-    // An election may be over in a moment, and bring it.
+    // The member waits at first, since an election could still deliver that state.
     assert_eq!(instance.known_state(true), None);
     let found = instance.range(get.clone()).await.unwrap();
     assert_eq!(found.kvs[0].value, put.value);
-    assert_eq!(instance.known_state(true), Some(feed.state()));
+    assert_eq!(instance.known_state(true), Some(publisher.state()));
     instance.status().await.unwrap();
     let request = TxnRequest {
         success: vec![RequestOp {
@@ -231,17 +231,17 @@ async fn a_member_without_a_quorum_serves_what_it_has() {
         }],
         ..TxnRequest::default()
     };
-    let answer = instance.txn(request).await.unwrap();
-    let Some(response_op::Response::ResponseRange(found)) = &answer.responses[0].response else {
-        panic!("{answer:?}");
+    let response = instance.txn(request).await.unwrap();
+    let Some(response_op::Response::ResponseRange(found)) = &response.responses[0].response else {
+        panic!("{response:?}");
     };
     assert_eq!(found.kvs[0].value, put.value);
 
-    // It still knows how many keys there are, but not which.
-    let revision = feed.state().revision;
-    let cache = &feed.cache;
+    // The cache now has the key counts but not the keys.
+    let revision = publisher.state().revision;
+    let cache = &publisher.cache;
     cache.apply(revision, revision, Vec::new(), Vec::new(), Intake::Untold);
     let end = Bytes::from_static(b"kez");
-    let count = census.count(revision, &Bytes::new(), Some(&end)).await;
+    let count = count_loader.count(revision, &Bytes::new(), Some(&end)).await;
     assert_eq!(count, Ok(Some(1)));
 }

@@ -15,10 +15,10 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 use tokio::time::{Instant, sleep, timeout};
 
-/// So many that a read for each would take too long.
+/// Enough leases that one read for each would be too slow.
 const LEASES: i64 = 100;
 
-/// A put of alice's with a lease.
+/// Returns a put of one of alice's keys with lease `id`.
 fn leased(id: i64) -> PutRequest {
     PutRequest {
         key: format!("a{id}").into(),
@@ -27,7 +27,7 @@ fn leased(id: i64) -> PutRequest {
     }
 }
 
-/// A server with [`LEASES`] that have a key each, and its instance as alice has it.
+/// Returns a server with [`LEASES`] leases of one key each, and a handle that acts as alice.
 async fn with_leases() -> (Server, Instance) {
     let server = open(&Memory::new(), "one", true).await;
     set_up(&server.instance).await;
@@ -41,9 +41,9 @@ async fn with_leases() -> (Server, Instance) {
     (server, alice)
 }
 
-/// As with etcd, where an election takes longer than usual.
+/// etcd also raises the minimum TTL when the election timeout is longer.
 #[tokio::test]
-async fn no_lease_is_shorter_than_it_may_be() {
+async fn short_ttl_is_raised_to_minimum() {
     let options = Options {
         min_ttl_seconds: 8,
         ..Options::default()
@@ -57,19 +57,19 @@ async fn no_lease_is_shorter_than_it_may_be() {
     instance.close().await;
 }
 
-/// All clients have lost their leases at once, and every write waits behind theirs.
+/// When all clients lose their leases at once, every write waits behind the new grants.
 #[tokio::test(start_paused = true)]
-async fn many_new_leases_are_looked_up_together() {
+async fn lease_grants_are_prefetched_together() {
     let server = Server::open(&Memory::new(), "one", LEADS).await;
-    // A read for each lease would be too many.
+    // The view expires if each lease needs its own read.
     server.store.expire_after(10);
     let granted = join_all((0..LEASES).map(|_| server.grant(600))).await;
     assert_eq!(BTreeSet::from_iter(granted).len() as i64, LEASES);
 }
 
-/// Each time she needs a right to all of their keys.
+/// Each request needs a permission check on all keys of its lease.
 #[tokio::test(start_paused = true)]
-async fn who_uses_many_leases_waits_for_few_reads() {
+async fn requests_on_many_leases_need_few_reads() {
     let (server, alice) = with_leases().await;
     server.store.slow_down(Duration::from_millis(100));
     let begin = Instant::now();
@@ -87,9 +87,9 @@ async fn who_uses_many_leases_waits_for_few_reads() {
     assert!(begin.elapsed() < Duration::from_secs(5));
 }
 
-/// Each time she needs a right to all keys that hang on it, which are more than are read at first.
+/// Each put needs a permission check on all keys of the lease, which exceed the prefetched page.
 #[tokio::test(start_paused = true)]
-async fn who_puts_many_keys_on_one_lease_waits_for_few_reads() {
+async fn many_puts_on_one_lease_need_few_reads() {
     const READ_TIME: Duration = Duration::from_millis(10);
     let (server, alice) = with_leases().await;
     let put = |id| {
@@ -108,9 +108,9 @@ async fn who_puts_many_keys_on_one_lease_waits_for_few_reads() {
     }
 }
 
-/// All writes wait meanwhile, and she may ask for it again and again.
+/// The check blocks all writes, and a client can repeat the keep-alive at will.
 #[tokio::test(start_paused = true)]
-async fn who_keeps_a_lease_with_very_many_keys_waits_for_few_reads() {
+async fn keep_alive_of_large_lease_needs_few_reads() {
     const KEYS: i64 = 5000;
     const READ_TIME: Duration = Duration::from_millis(10);
     let (server, alice) = with_leases().await;
@@ -128,7 +128,8 @@ async fn who_keeps_a_lease_with_very_many_keys_waits_for_few_reads() {
     let begin = Instant::now();
     assert_eq!(renew().await.unwrap().ttl, 600);
     assert!(begin.elapsed() < 5 * READ_TIME);
-    // A key that is not hers counts wherever it stands, also where it comes or goes in the same batch.
+    // A key that alice may not write counts wherever it sorts, even if the same batch attaches or
+    // detaches it.
     for key in ["Z", "b"] {
         let (_, refused) = tokio::join!(server.put(key, "", 1), renew());
         assert_eq!(refused.err(), Some(Error::PermissionDenied));
@@ -138,23 +139,25 @@ async fn who_keeps_a_lease_with_very_many_keys_waits_for_few_reads() {
     }
 }
 
-/// Nobody else can have been asked to keep its leases alive, so they end in time also after a start.
+/// No other server can have received its keep-alives, so leases expire on time even after a
+/// restart.
 #[tokio::test]
-async fn who_is_alone_in_its_group_spares_no_leases() {
+async fn single_member_does_not_suspend_expiry() {
     let root = tempfile::tempdir().unwrap();
     let store = Store::Raft(alone(root.path()));
     let instance = Instance::open(store, "alone", Options::default()).await;
     let instance = instance.unwrap();
     assert!(instance.leadership().borrow().leader.is_some());
-    // Its jobs have had their first look when this is over.
+    // Let the background tasks run once.
     sleep(Duration::from_millis(1)).await;
     assert!(!instance.inner.feed.clock.spares_leases());
     instance.close().await;
 }
 
-/// The wall clock was set while the server ran, which its leases do not notice; then it is started again.
+/// The wall clock is stepped while the server runs, which must not affect leases even after a
+/// restart.
 #[tokio::test(start_paused = true)]
-async fn the_time_of_a_keyspace_goes_on_after_a_restart() {
+async fn keyspace_clock_resumes_after_restart() {
     const BEHIND_MS: i64 = 120_000;
     let store = Store::Memory(Memory::new());
     let open = || Instance::open(store.clone(), "timed", Options::default());
@@ -176,9 +179,9 @@ async fn the_time_of_a_keyspace_goes_on_after_a_restart() {
     second.close().await;
 }
 
-/// A cluster that recovers answers nobody for seconds, and the time of all leases goes on.
+/// A recovering cluster is unresponsive for seconds, while lease TTLs keep running.
 #[tokio::test(start_paused = true)]
-async fn a_lease_that_was_renewed_in_time_lives_on_however_late_that_is_evaluated() {
+async fn timely_keep_alive_succeeds_despite_late_evaluation() {
     let memory = Memory::shared();
     let server = Server::open(&memory, "one", FOLLOWS).await;
     let id = server.grant(2).await;
@@ -191,21 +194,21 @@ async fn a_lease_that_was_renewed_in_time_lives_on_however_late_that_is_evaluate
         unavailable: 1.0,
         ..Rates::default()
     });
-    // Its entry is due, and its deadline a second away.
-    let look = Call::of_server(Request::LeaseExpire(due.unwrap()));
-    let look = server.instance.inner.sequencer.submit(look);
+    // The expiry check is due, and the deadline is one second away.
+    let check = Call::of_server(Request::LeaseExpire(due.unwrap()));
+    let check = server.instance.inner.sequencer.submit(check);
     let recovery = async {
         sleep(Duration::from_secs(2)).await;
         server.store.set_rates(Rates::default());
     };
-    let (looked, ttl, ()) = tokio::join!(look, server.keep_alive(id), recovery);
-    assert!(matches!(looked, Ok(Response::LeaseExpire(false))));
+    let (checked, ttl, ()) = tokio::join!(check, server.keep_alive(id), recovery);
+    assert!(matches!(checked, Ok(Response::LeaseExpire(false))));
     assert_eq!(ttl, 2);
 }
 
-/// Its clock stood still with it, and it has not heard yet that another server leads.
+/// The server's clock stalled with it, and it has not seen the new leader yet.
 #[tokio::test(start_paused = true)]
-async fn a_server_that_stood_still_grants_no_lease_that_is_over() {
+async fn stalled_server_does_not_grant_expired_lease() {
     let memory = Memory::shared();
     let frozen = Server::open(&memory, "one", LEADS).await;
     let leader = Server::open(&memory, "two", LEADS).await;
@@ -220,24 +223,24 @@ async fn a_server_that_stood_still_grants_no_lease_that_is_over() {
     assert_eq!(leader.keep_alive(id).await, 15);
 }
 
-/// A view lasts for five seconds on FoundationDB, and every read takes a while.
+/// On FoundationDB a view lasts five seconds, and every read takes time.
 #[tokio::test(start_paused = true)]
-async fn who_lists_many_leases_waits_for_few_reads() {
+async fn listing_many_leases_needs_few_reads() {
     let (server, alice) = with_leases().await;
     server.store.slow_down(Duration::from_millis(100));
     let view_time = Duration::from_secs(5);
     let list = || timeout(view_time, alice.lease_leases(LeaseLeasesRequest {}));
-    let listed = list().await.expect("the view lasts").unwrap();
+    let listed = list().await.expect("the list should finish within one view").unwrap();
     assert_eq!(listed.leases.len() as i64, LEASES);
-    // She may not read this one.
+    // Alice may not read this key.
     server.put("z", "", 1).await;
-    let refused = list().await.expect("the view lasts");
+    let refused = list().await.expect("the list should finish within one view");
     assert_eq!(refused.err(), Some(Error::PermissionDenied));
 }
 
-/// The wall clocks of two servers are minutes apart: whoever leads next must not end what is alive.
+/// The wall clocks differ by minutes, and the next leader must not expire live leases.
 #[tokio::test(start_paused = true)]
-async fn servers_whose_clocks_differ_agree_on_when_a_lease_ends() {
+async fn servers_with_skewed_clocks_agree_on_lease_ttl() {
     const TTL_SECONDS: i64 = 60;
     let memory = Memory::shared();
     let leader = Server::open(&memory, "one", LEADS).await;
@@ -246,42 +249,42 @@ async fn servers_whose_clocks_differ_agree_on_when_a_lease_ends() {
         id: 1,
     };
     leader.instance.lease_grant(lease).await.unwrap();
-    for apart_ms in [300_000, -300_000] {
+    for skew_ms in [300_000, -300_000] {
         let other = Server::open(&memory, "two", FOLLOWS).await;
         let clock = &other.instance.inner.feed.clock;
         let now_ms = clock.now_ms();
-        clock.confine(now_ms + apart_ms, now_ms, now_ms);
+        clock.confine(now_ms + skew_ms, now_ms, now_ms);
         let agreed = async {
             loop {
                 let alive = LeaseKeepAliveRequest { id: 1 };
                 leader.instance.lease_keep_alive(alive).await.unwrap();
-                let asked = LeaseTimeToLiveRequest { id: 1, keys: false };
-                let left = other.instance.lease_time_to_live(asked).await.unwrap().ttl;
+                let request = LeaseTimeToLiveRequest { id: 1, keys: false };
+                let left = other.instance.lease_time_to_live(request).await.unwrap().ttl;
                 if (TTL_SECONDS - 1..=TTL_SECONDS).contains(&left) {
                     break;
                 }
                 sleep(Duration::from_secs(1)).await;
             }
         };
-        timeout(FOREVER, agreed).await.expect("they agree");
+        timeout(FOREVER, agreed).await.expect("the clocks should converge");
         other.instance.close().await;
     }
     leader.instance.close().await;
 }
 
-/// The leader writes nothing, and another server's clock is wrong.
+/// The leader has no writes of its own, and another server's clock is wrong.
 #[tokio::test(start_paused = true)]
-async fn servers_go_by_the_time_of_the_leader_alone() {
+async fn servers_follow_only_the_leaders_clock() {
     const NEAR_MS: u64 = 1000;
     let memory = Memory::shared();
     let leader = Server::open(&memory, "one", LEADS).await;
     let right = Server::open(&memory, "two", FOLLOWS).await;
     let wrong = Server::open(&memory, "three", FOLLOWS).await;
     let now_ms = |server: &Server| server.instance.inner.feed.clock.now_ms();
-    for apart_ms in [300_000, -300_000] {
+    for skew_ms in [300_000, -300_000] {
         let begun_ms = now_ms(&wrong);
         let clock = &wrong.instance.inner.feed.clock;
-        clock.confine(begun_ms + apart_ms, begun_ms, begun_ms);
+        clock.confine(begun_ms + skew_ms, begun_ms, begun_ms);
         let agreed = async {
             while now_ms(&wrong).abs_diff(now_ms(&leader)) > NEAR_MS {
                 wrong.put("a", "wrong", 0).await;
@@ -290,7 +293,7 @@ async fn servers_go_by_the_time_of_the_leader_alone() {
                 assert!(now_ms(&right).abs_diff(now_ms(&leader)) <= NEAR_MS);
             }
         };
-        timeout(FOREVER, agreed).await.expect("they agree");
+        timeout(FOREVER, agreed).await.expect("the clocks should converge");
     }
     for server in [leader, right, wrong] {
         server.instance.close().await;

@@ -22,10 +22,10 @@ async fn open(store: &Store) -> Instance {
 }
 
 #[tokio::test]
-async fn the_sum_is_not_too_small_and_is_kept() {
+async fn estimate_is_an_upper_bound_and_survives_reopen() {
     let store = Store::Memory(Memory::new());
     let instance = open(&store).await;
-    assert_eq!(instance.size_estimate(), None, "nobody has asked");
+    assert_eq!(instance.size_estimate(), None, "the size has not been measured yet");
     instance.status().await.unwrap();
     let prefix = store.instance_prefix("test").await.unwrap();
     let put = async |key: usize, bytes: usize| {
@@ -61,13 +61,13 @@ async fn the_sum_is_not_too_small_and_is_kept() {
     assert_eq!(
         instance.size_estimate(),
         Some(sum),
-        "as it was written down"
+        "the saved size should be loaded"
     );
     put_elsewhere(&store, &instance).await;
     instance.close().await;
 }
 
-/// One that may take 64 KiB.
+/// Opens an instance with a size limit of 64 KiB.
 async fn open_bounded() -> Instance {
     let options = Options {
         is_tenant: true,
@@ -81,16 +81,16 @@ async fn open_bounded() -> Instance {
     opened.unwrap()
 }
 
-/// What a compaction deletes makes room, also where the size was measured before it had deleted that.
+/// This must hold even if the size was measured before the compaction deleted anything.
 #[tokio::test]
-async fn a_compaction_makes_room() {
+async fn compaction_frees_space() {
     let instance = open_bounded().await;
     let put = || PutRequest {
         key: "key".into(),
         value: vec![7; 4096].into(),
         ..PutRequest::default()
     };
-    // Refused by what was measured, for that alone raises the alarm.
+    // Only a rejection based on a measurement raises the alarm.
     while !instance.state().no_space {
         let _ = instance.put(put()).await;
     }
@@ -107,16 +107,16 @@ async fn a_compaction_makes_room() {
     instance.alarm(disarm).await.unwrap();
     let deadline = Instant::now() + Duration::from_secs(10);
     while instance.put(put()).await.is_err() {
-        assert!(!instance.state().no_space, "refused by the old number");
-        assert!(Instant::now() < deadline, "it stays full");
+        assert!(!instance.state().no_space, "rejected by a stale measurement");
+        assert!(Instant::now() < deadline, "the instance stayed full");
         tokio::time::sleep(Duration::from_millis(10)).await;
     }
     instance.close().await;
 }
 
-/// Without a bound no write is refused, before which alone it would be measured again.
+/// Without a limit, no write is ever rejected, so only a query can trigger a new measurement.
 #[tokio::test]
-async fn what_a_compaction_has_deleted_is_taken_off_for_who_asks() {
+async fn reported_size_drops_after_compaction() {
     let instance = open(&Store::Memory(Memory::new())).await;
     let used = async || instance.status().await.unwrap().usage.live_bytes;
     used().await;
@@ -135,19 +135,19 @@ async fn what_a_compaction_has_deleted_is_taken_off_for_who_asks() {
     };
     instance.compact(compact).await.unwrap();
     let less = async {
-        // It is not measured again at once.
+        // The size is not measured again immediately.
         while used().await >= before {
             tokio::task::yield_now().await;
         }
     };
     let less = tokio::time::timeout(FOREVER, less).await;
-    less.expect("it only rises");
+    less.expect("the size should drop");
     instance.close().await;
 }
 
-/// Or it would be measured again after each opening.
+/// Otherwise the size would be measured again after every open.
 #[tokio::test]
-async fn what_was_deleted_before_it_was_measured_is_kept() {
+async fn deleted_revision_is_saved_with_size() {
     let store = Store::Memory(Memory::new());
     let instance = open(&store).await;
     for _ in 0..2 {
@@ -172,12 +172,12 @@ async fn what_was_deleted_before_it_was_measured_is_kept() {
     assert_eq!(known.deleted, compact.revision);
 }
 
-/// Whoever watches over many instances would have them read all the time.
+/// Otherwise monitoring many instances would keep scanning them.
 #[tokio::test]
-async fn who_only_asks_has_it_measured_seldom() {
+async fn queries_rarely_trigger_measurement() {
     const TOOK: Duration = Duration::from_secs(1);
     let (store, layout) = (Store::Memory(Memory::new()), Layout::new("i".into()));
-    for (ago, answer) in [(TOOK * ASKING_SHARE / 2, 7), (TOOK * ASKING_SHARE, 0)] {
+    for (ago, expected) in [(TOOK * ASKING_SHARE / 2, 7), (TOOK * ASKING_SHARE, 0)] {
         let size = Size::default();
         size.sum.lock().known = Some(Known {
             bytes: 7,
@@ -185,13 +185,13 @@ async fn who_only_asks_has_it_measured_seldom() {
             is_exact: false,
             deleted: -1,
         });
-        assert_eq!(size.get(&store, &layout, 0).await, Ok(answer));
+        assert_eq!(size.get(&store, &layout, 0).await, Ok(expected));
     }
 }
 
-/// Else nobody could ask for the status of a large instance after a compaction.
+/// Otherwise the status of a large instance would time out after a compaction.
 #[tokio::test(start_paused = true)]
-async fn the_sum_does_while_it_is_measured_again() {
+async fn estimate_is_returned_during_slow_measurement() {
     let faulty = Faulty::new(Store::Memory(Memory::new()), 0, Rates::default());
     faulty.slow_down(2 * MEASURING_PATIENCE);
     let (store, layout) = (Store::Faulty(faulty), Layout::new("i".into()));
@@ -207,9 +207,9 @@ async fn the_sum_does_while_it_is_measured_again() {
     assert_eq!(size.get(&store, &layout, 0).await, Ok(0));
 }
 
-/// Also where the size was measured before that.
+/// This must hold even if the size was measured before the deletion.
 #[tokio::test]
-async fn a_deletion_of_roles_makes_room() {
+async fn deleting_roles_frees_space() {
     let instance = open_bounded().await;
     let name = |number: u64| format!("{number:04096}");
     let add = |number| {
@@ -217,7 +217,7 @@ async fn a_deletion_of_roles_makes_room() {
         instance.change_auth(Change::RoleAdd(role))
     };
     let mut added = 0;
-    // Refused by what was measured, for that alone raises the alarm.
+    // Only a rejection based on a measurement raises the alarm.
     while !instance.state().no_space {
         added += u64::from(add(added).await.is_ok());
     }
@@ -225,19 +225,19 @@ async fn a_deletion_of_roles_makes_room() {
     let deleted = instance.change_auth(Change::RoleDelete(role)).await;
     deleted.unwrap();
     let again = async {
-        // It is not measured again at once.
+        // The size is not measured again immediately.
         while add(0).await.is_err() {
             tokio::task::yield_now().await;
         }
     };
     let again = tokio::time::timeout(FOREVER, again).await;
-    again.expect("it stays full");
+    again.expect("space should be freed");
     instance.close().await;
 }
 
-/// However small they are, he may make any number of them.
+/// Leases are small, but a tenant could create any number of them.
 #[tokio::test]
-async fn leases_take_room_and_leave_it() {
+async fn leases_use_and_free_space() {
     const LEASES_MAX: usize = 200;
     let instance = open_bounded().await;
     let put = PutRequest {
@@ -245,16 +245,16 @@ async fn leases_take_room_and_leave_it() {
         value: vec![7; 30 << 10].into(),
         ..PutRequest::default()
     };
-    instance.put(put).await.expect("it leaves room for a few");
+    instance.put(put).await.expect("the put should fit");
     let grant = async || {
         let lease = LeaseGrantRequest { ttl: 3600, id: 0 };
         instance.lease_grant(lease).await
     };
     let mut granted = Vec::new();
-    // Refused by what was measured, for that alone raises the alarm.
+    // Only a rejection based on a measurement raises the alarm.
     while !instance.state().no_space {
         granted.extend(grant().await);
-        assert!(granted.len() < LEASES_MAX, "there is no bound");
+        assert!(granted.len() < LEASES_MAX, "the size limit was not enforced");
     }
     for lease in granted.iter().take(20) {
         let revoke = LeaseRevokeRequest { id: lease.id };
@@ -267,20 +267,21 @@ async fn leases_take_room_and_leave_it() {
     };
     instance.alarm(disarm).await.unwrap();
     let again = async {
-        // It is not measured again at once.
+        // The size is not measured again immediately.
         while grant().await.is_err() {
-            assert!(!instance.state().no_space, "refused by the old number");
+            assert!(!instance.state().no_space, "rejected by a stale measurement");
             tokio::task::yield_now().await;
         }
     };
     let again = tokio::time::timeout(FOREVER, again).await;
-    again.expect("it stays full");
+    again.expect("space should be freed");
     instance.close().await;
 }
 
-/// Or an instance would take no writes any more that takes longer to measure than its clients wait.
+/// Otherwise an instance that takes longer to measure than its clients wait would never accept
+/// writes again.
 #[tokio::test(start_paused = true)]
-async fn measuring_goes_on_when_whoever_asked_gives_up() {
+async fn measurement_continues_after_caller_cancels() {
     const PATIENCE: Duration = Duration::from_secs(5);
     let faulty = Faulty::new(Store::Memory(Memory::new()), 0, Rates::default());
     faulty.slow_down(PATIENCE * 3 / 2);
@@ -291,9 +292,9 @@ async fn measuring_goes_on_when_whoever_asked_gives_up() {
     assert_eq!(ask().await, Ok(Ok(Some(0))));
 }
 
-/// It may come from before a compaction that is over.
+/// The store's estimate may predate a finished compaction.
 #[tokio::test]
-async fn an_estimate_is_asked_for_again() {
+async fn store_estimate_is_refreshed() {
     let faulty = Faulty::new(Store::Memory(Memory::new()), 0, Rates::default());
     let (store, layout) = (
         Store::Faulty(faulty.clone()),
@@ -304,7 +305,7 @@ async fn an_estimate_is_asked_for_again() {
     assert_eq!(size.measured(&store, &layout, 0).await, Ok(Some(2)));
     faulty.estimate(1);
     let again = loop {
-        // Not at once, or it would do nothing else.
+        // Measurements are throttled, so this takes a few tries.
         if let Some(bytes) = size.measured(&store, &layout, 0).await.unwrap() {
             break bytes;
         }
@@ -312,14 +313,14 @@ async fn an_estimate_is_asked_for_again() {
     assert_eq!(again, 1);
 }
 
-/// What is written while nobody counts is not overlooked: the record is not believed then.
+/// Checks that the saved size is ignored if the instance was written after it was saved.
 async fn put_elsewhere(store: &Store, instance: &Instance) {
     let request = PutRequest {
         key: "later".into(),
         ..PutRequest::default()
     };
     instance.put(request).await.unwrap();
-    // As after a crash: the one that is open has written nothing down.
+    // The open instance has not saved its size, as after a crash.
     let other = open(store).await;
     assert_eq!(other.size_estimate(), None);
     other.close().await;

@@ -398,7 +398,7 @@ impl Sequencer {
             }
             Err(ApplyError::Unknown) => {
                 self.context.stats.unknown.add(1);
-                tracing::debug!(attempt.sequence, "commit outcome is unknown");
+                tracing::debug!(attempt.sequence, "the outcome of a batch is unknown");
                 self.unsettled.push(attempt);
                 Ok(Step::Wait)
             }
