@@ -45,7 +45,7 @@ pub const UNDER_WAY_MAX: usize = 5000;
 
 /// A connection to the leader.
 pub trait Link: Send + Sync {
-    /// Forwards a request without waiting; up to [`UNDER_WAY_MAX`] may be in flight. The receiver
+    /// Forwards a request without waiting; up to [`MAX_IN_FLIGHT`] may be in flight. The receiver
     /// yields the outcome, or is closed if the request is lost.
     fn call(&self, call: Call) -> oneshot::Receiver<Handover>;
 

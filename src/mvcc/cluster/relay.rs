@@ -41,7 +41,7 @@ struct Told {
 
 /// A batch received from the server that committed it.
 pub struct Relayed {
-    /// The revision before the batch, or [`NOWHERE`] if its changes must be read from the store.
+    /// The revision before the batch, or [`NO_REVISION`] if its changes must be read from the store.
     pub from: i64,
     /// The state after the batch.
     pub state: State,

@@ -56,7 +56,7 @@ pub struct Follower {
     /// The log index since which this server was the only member when it last caught up with the
     /// store, or [`NEVER`].
     alone_since: AtomicU64,
-    /// The writer whose batches are being relayed to this server, or [`NOBODY`].
+    /// The writer whose batches are being relayed to this server, or [`NO_WRITER`].
     relaying: AtomicU64,
     /// Notified when the relay ends or skips a batch.
     missed: Notify,

@@ -15,7 +15,7 @@
 //! | `w` | writer ID | [`WriterRecord`]: the writer's last applied batch |
 //! | `s` | blob ID | marker of a staged blob; a leftover one identifies an orphan |
 //! | `u` | `u` user, `r` role, or `s` | a user, a role (`authpb`), or the token secret |
-//! | `n` | token, chunk number | [`CountsPiece`]: key counts, see `mvcc/count/checkpoint.rs` |
+//! | `n` | token, chunk number | [`CountsChunk`]: key counts, see `mvcc/count/checkpoint.rs` |
 //!
 //! Numbers in keys are fixed-width and big-endian, so byte order matches numeric order. Numbers in
 //! values are LEB128 varints.

@@ -185,7 +185,7 @@ async fn delete_attached(overlay: &mut Scratch, lease: i64, key: &Bytes) -> Resu
     Ok(true)
 }
 
-/// Like [`expire`], but postpones a lease by [`WHOLE_INTERVAL`] if corruption prevents deleting any
+/// Like [`expire`], but postpones a lease by [`FULL_SCAN_INTERVAL`] if corruption prevents deleting any
 /// of its keys. The failing disk reads would otherwise block all writes beyond their timeout.
 ///
 /// If there are replicas, it fails instead, so that one of them takes over.

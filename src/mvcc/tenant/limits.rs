@@ -34,11 +34,11 @@ pub struct Allowance {
 /// unlimited.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Overrides {
-    /// Overrides [`Allowance::size_bytes`].
+    /// Overrides [`TenantLimits::size_bytes`].
     pub size_bytes: Option<u64>,
-    /// Overrides [`Allowance::requests_per_second`].
+    /// Overrides [`TenantLimits::requests_per_second`].
     pub requests_per_second: Option<u64>,
-    /// Overrides [`Allowance::write_bytes_per_second`].
+    /// Overrides [`TenantLimits::write_bytes_per_second`].
     pub write_bytes_per_second: Option<u64>,
 }
 

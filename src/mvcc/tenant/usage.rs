@@ -9,7 +9,7 @@
 //!
 //! - before a write is rejected, using at most 1/[`MEASURING_SHARE`] of the time. In between,
 //!   writes are rejected by the estimate, without raising an alarm;
-//! - when the size is queried after a compaction, using at most 1/[`ASKING_SHARE`] of the time.
+//! - when the size is queried after a compaction, using at most 1/[`QUERY_SHARE`] of the time.
 
 use crate::error::{Error, Result};
 use crate::mvcc::keyspace::background::Job;

@@ -7,7 +7,7 @@
 
 use std::time::Duration;
 
-/// Linger time as a fraction of the commit latency, when at least [`CROWD`] requests are expected.
+/// Linger time as a fraction of the commit latency, when at least [`MANY_REQUESTS`] requests are expected.
 const PATIENCE: f64 = 0.75;
 /// The fraction used for fewer requests, where waiting mostly adds latency, and after a wait that
 /// did not pay off.

@@ -20,7 +20,7 @@ pub const NOWHERE: i64 = -1;
 pub struct Committed {
     /// The state after the batch.
     pub state: State,
-    /// The revision before the batch, or [`NOWHERE`].
+    /// The revision before the batch, or [`NO_REVISION`].
     pub from: i64,
     /// The new version of each changed key, or `None` if it was deleted.
     pub changes: Vec<(Bytes, Option<Current>)>,
@@ -37,7 +37,7 @@ pub struct Committed {
 /// Distributes committed batches. Several tasks may publish concurrently; each batch is published
 /// once.
 pub struct Feed {
-    /// Live key versions as of [`Feed::state`] or, briefly during a publish, a newer revision.
+    /// Live key versions as of [`Publisher::state`] or, briefly during a publish, a newer revision.
     pub cache: Arc<Cache>,
     /// Cached auth rules.
     pub rules: Shelf,

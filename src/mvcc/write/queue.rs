@@ -28,7 +28,7 @@ use tokio::time::{Instant, Sleep, sleep_until, timeout, timeout_at};
 
 /// Maximum number of queued requests from one server's clients. As in etcd, further requests are
 /// rejected; keep-alives wait instead. Another server can have as many forwarded requests in
-/// flight: see [`forward::UNDER_WAY_MAX`].
+/// flight: see [`forward::MAX_IN_FLIGHT`].
 const MAX_QUEUED_REQUESTS: usize = 5000;
 /// Maximum total size of queued requests. Further requests wait in the backlog.
 const MAX_QUEUED_BYTES: usize = 256 << 20;
