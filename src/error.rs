@@ -42,9 +42,7 @@ pub enum Error {
     #[error("etcdserver: request is too large")]
     RequestTooLarge,
     /// The role, which is stored as one record, would exceed the store's record size limit.
-    #[error(
-        "the permissions of role {role:?} exceed {max} bytes: split them across several roles"
-    )]
+    #[error("the permissions of role {role:?} exceed {max} bytes: split them across several roles")]
     RoleTooLarge {
         /// The name of the role.
         role: String,
@@ -608,7 +606,10 @@ mod tests {
         for error in unnamed {
             let sent = Status::from(error.clone());
             let relayed = Status::from(relay(&error));
-            assert_eq!((relayed.code(), relayed.message()), (sent.code(), sent.message()));
+            assert_eq!(
+                (relayed.code(), relayed.message()),
+                (sent.code(), sent.message())
+            );
         }
     }
 

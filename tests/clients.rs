@@ -189,7 +189,9 @@ fn python_clients() {
     let list = sources("python").join("requirements.txt");
     let python = install_dir.join("bin/python");
     let install = || {
-        run(Command::new("python3").args(["-m", "venv"]).arg(&install_dir))?;
+        run(Command::new("python3")
+            .args(["-m", "venv"])
+            .arg(&install_dir))?;
         let mut pip = Command::new(&python);
         pip.args(["-m", "pip", "install", "-qq", "--requirement"]);
         run(pip.arg(&list))
@@ -218,10 +220,18 @@ fn the_javascript_client() {
         npm.args(["ci", "--ignore-scripts", "--no-audit", "--no-fund"]);
         run(npm.current_dir(&install_dir))
     };
-    if installed(name, &install_dir, &directory.join("package-lock.json"), install) {
+    if installed(
+        name,
+        &install_dir,
+        &directory.join("package-lock.json"),
+        install,
+    ) {
         // Node resolves modules relative to the script.
         copy("session.js");
-        converse(Command::new("node").arg(install_dir.join("session.js")), name);
+        converse(
+            Command::new("node").arg(install_dir.join("session.js")),
+            name,
+        );
     }
 }
 

@@ -208,7 +208,10 @@ async fn events(mut client: Client) -> HashMap<String, i64> {
     let (mut found, mut last) = (HashMap::new(), 1);
     while last < newest {
         let response = tokio::time::timeout(PATIENCE, responses.message()).await;
-        let response = response.expect("in time").expect("watches").expect("goes on");
+        let response = response
+            .expect("in time")
+            .expect("watches")
+            .expect("goes on");
         for event in response.events {
             let kv = event.kv.expect("a key");
             assert_eq!(kv.mod_revision, last + 1, "revisions are dense");
@@ -293,7 +296,10 @@ async fn run(instance: &str, count: usize, faults: &[Blow]) {
         longest = longest.max(result.longest);
         written.extend(result.keys);
     }
-    let unknown = written.iter().filter(|(_, result)| result.is_none()).count();
+    let unknown = written
+        .iter()
+        .filter(|(_, result)| result.is_none())
+        .count();
     let via = HashSet::<_>::from_iter(written.iter().map(|(key, _)| key.clone()));
     for number in 0..count {
         let found = events(servers.client(number).await).await;

@@ -58,9 +58,7 @@ impl Group {
     /// Starts a member, which may exit immediately.
     fn open(&mut self, member: usize, state: &str) {
         let members = NAMES.iter().zip(&self.peer_urls);
-        let cluster: Vec<_> = members
-            .map(|(name, url)| format!("{name}={url}"))
-            .collect();
+        let cluster: Vec<_> = members.map(|(name, url)| format!("{name}={url}")).collect();
         let peer_url = &self.peer_urls[member];
         let arguments = [
             "--name",
@@ -279,7 +277,12 @@ fn a_member_whose_disk_is_lost_is_replaced() {
         let disable = client.as_root(AuthDisableRequest {}).await;
         client.auth.auth_disable(disable).await.unwrap();
     });
-    let is_promoted = |cluster: &Group| cluster.run(&["member", "promote", &new_id]).status.success();
+    let is_promoted = |cluster: &Group| {
+        cluster
+            .run(&["member", "promote", &new_id])
+            .status
+            .success()
+    };
     cluster.wait(is_promoted);
     cluster.refused(
         &["member", "promote", &new_id],
@@ -424,7 +427,12 @@ fn force_new_cluster_recovers_from_one_member() {
     cluster.open(0, "new");
     cluster.wait(|cluster| cluster.leader() == Some(0));
     assert_eq!(cluster.members().len(), 1);
-    cluster.json(&["member", "add", "--peer-urls", &cluster.peer_urls[1].clone()]);
+    cluster.json(&[
+        "member",
+        "add",
+        "--peer-urls",
+        &cluster.peer_urls[1].clone(),
+    ]);
 }
 
 /// Liveness probes must pass while a member waits for a quorum, because members may be started one

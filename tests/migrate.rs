@@ -168,7 +168,10 @@ async fn auth_is_migrated_and_other_clusters_are_refused() {
     let (done, output) = migrate(&source.endpoint(), &backend);
     assert!(!done && output.contains("--anew"), "{output}");
     let from_scratch = [&backend[..], &["--anew"]].concat();
-    assert_eq!(migrated(&source.endpoint(), &from_scratch)["revision"], newest);
+    assert_eq!(
+        migrated(&source.endpoint(), &from_scratch)["revision"],
+        newest
+    );
 
     client.enable_auth().await;
     let as_root = [&backend[..], &["--user", "root:secret"]].concat();

@@ -585,7 +585,11 @@ async fn peer_tls_checks_common_name_hostname_address_and_crl() {
         cluster.kill(2);
     }
     let called = flags(7, "stranger", &["localhost"]);
-    start_with(&mut cluster, 2, &showing(called, &flags(6, "member", &hosts)));
+    start_with(
+        &mut cluster,
+        2,
+        &showing(called, &flags(6, "member", &hosts)),
+    );
     let third = cluster.client(2).await;
     assert_eq!(get(&third, "key").await.expect("there"), "2");
     // With SAN verification off, a certificate that does not match the peer's address is accepted.
@@ -613,7 +617,10 @@ async fn peer_auto_tls_uses_self_signed_certificates() {
         assert!(made.exists(), "{}", made.display());
     }
     // Plaintext connections are not served.
-    let address = cluster.peer_url(0).trim_start_matches("https://").to_owned();
+    let address = cluster
+        .peer_url(0)
+        .trim_start_matches("https://")
+        .to_owned();
     let mut stream = TcpStream::connect(&address).expect("it listens");
     stream
         .write_all(b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n")

@@ -261,7 +261,10 @@ async fn cluster_starts_from_restored_members() {
     let other = ["--instance=other", "--data-dir", text(cluster.directory(0))];
     kvtool(&[&["snapshot", "restore", text(&file)], &other[..]].concat());
     let (restored, output) = restore_member(&file, &cluster, 0);
-    assert!(!restored && output.contains("take a new directory"), "{output}");
+    assert!(
+        !restored && output.contains("take a new directory"),
+        "{output}"
+    );
     std::fs::remove_dir_all(cluster.directory(0)).expect("it was made");
     for number in 0..3 {
         let restored = restore_member(&file, &cluster, number);
@@ -272,17 +275,28 @@ async fn cluster_starts_from_restored_members() {
     cluster.start_all();
     for number in 0..3 {
         drop(cluster.client(number).await);
-        assert_same(&told(&cluster.endpoint(number)).await, &expected, "a member");
+        assert_same(
+            &told(&cluster.endpoint(number)).await,
+            &expected,
+            "a member",
+        );
     }
     let first = hash(&cluster, 0).await;
-    assert_eq!([hash(&cluster, 1).await, hash(&cluster, 2).await], [first; 2]);
+    assert_eq!(
+        [hash(&cluster, 1).await, hash(&cluster, 2).await],
+        [first; 2]
+    );
     // A member that lost its disk rejoins and receives the restored data.
     cluster.wipe(1);
     cluster.add_anew(1).await;
     let command = cluster.joining(1);
     cluster.start_as(1, command);
     drop(cluster.client(1).await);
-    assert_same(&told(&cluster.endpoint(1)).await, &expected, "the replacement member");
+    assert_same(
+        &told(&cluster.endpoint(1)).await,
+        &expected,
+        "the replacement member",
+    );
     assert_eq!(hash(&cluster, 1).await, hash(&cluster, 0).await);
 }
 
@@ -409,7 +423,11 @@ async fn what_etcd_saves_is_the_same_in_kvtool() {
     let (file, expected) = saved(&Program::Etcd(etcd), directory.path()).await;
     let backend = path("kvtool");
     let backend = ["--data-dir", text(&backend)];
-    assert_same(&told_by_restored(&file, &backend).await, &expected, "kvtool");
+    assert_same(
+        &told_by_restored(&file, &backend).await,
+        &expected,
+        "kvtool",
+    );
 
     // A revision bump with `--mark-compacted` hides the history but keeps the live keys.
     let bumped = path("bumped");

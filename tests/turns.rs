@@ -230,7 +230,10 @@ fn revision_of_unlock(response: tonic::Response<UnlockResponse>) -> Option<i64> 
 }
 
 fn without_ids(response: CampaignResponse) -> (Option<i64>, Option<LeaderKey>) {
-    (response.header.map(|header| header.revision), response.leader)
+    (
+        response.header.map(|header| header.revision),
+        response.leader,
+    )
 }
 
 fn leader_of(response: LeaderResponse) -> (Option<i64>, Option<KeyValue>) {
@@ -272,7 +275,10 @@ async fn locks_and_elections_match_etcd() {
         has_line("without its lease: Unknown mutex: session is expired"),
         "{found:#?}"
     );
-    assert!(has_line("no leader: Unknown election: no leader"), "{found:#?}");
+    assert!(
+        has_line("no leader: Unknown election: no leader"),
+        "{found:#?}"
+    );
     match Etcd::find().filter(|etcd| etcd.version >= (3, 7)) {
         None => skip("locks_and_elections_match_etcd", "no etcd to compare with"),
         Some(etcd) => assert_eq!(found, said(&Program::Etcd(etcd)).await),

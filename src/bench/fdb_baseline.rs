@@ -255,7 +255,11 @@ async fn in_directory<T>(
                 }
             },
             Err(DirectoryError::FdbError(error)) => error,
-            Err(error) => return Err(anyhow!("cannot change the benchmark's FoundationDB directory: {error:?}")),
+            Err(error) => {
+                return Err(anyhow!(
+                    "cannot change the benchmark's FoundationDB directory: {error:?}"
+                ));
+            }
         };
         transaction = transaction.on_error(error).await?;
     }

@@ -166,7 +166,13 @@ impl Wire {
         let (interval, ping_timeout) = (endpoint.keepalive_time, endpoint.keepalive_timeout);
         // As in etcdctl, an interval of 0 disables keepalive pings.
         if let Some(pings) = pings.filter(|_| !interval.is_zero()) {
-            tokio::spawn(keep_alive(driving, pings, unfinished.clone(), interval, ping_timeout));
+            tokio::spawn(keep_alive(
+                driving,
+                pings,
+                unfinished.clone(),
+                interval,
+                ping_timeout,
+            ));
         }
         Ok(Self {
             requests,

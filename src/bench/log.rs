@@ -69,7 +69,10 @@ fn keep(file: &File, mut records: mpsc::Receiver<Record>) {
         }
         if let Err(error) = append(file, &bytes, &mut at) {
             // Ignore write errors: the terminal may be gone.
-            let _ = writeln!(io::stderr(), "cannot write the bare server's log: {error:#}");
+            let _ = writeln!(
+                io::stderr(),
+                "cannot write the bare server's log: {error:#}"
+            );
             return;
         }
         bytes.clear();

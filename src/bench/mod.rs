@@ -347,7 +347,9 @@ async fn measure(
             ratio.server,
             ratio
                 .throughput
-                .map_or("an unknown fraction".to_owned(), |ratio| format!("{ratio:.2}x")),
+                .map_or("an unknown fraction".to_owned(), |ratio| format!(
+                    "{ratio:.2}x"
+                )),
             ratio.against
         ),
         None => Ok(()),

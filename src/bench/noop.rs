@@ -256,11 +256,11 @@ impl Noop {
         let waits = self.0.kept.is_some() || self.0.watching.load(Ordering::Relaxed) > 0;
         match waits {
             true => Either::Right(work.boxed()),
-            false => {
-                Either::Left(ready(work.now_or_never().unwrap_or_else(|| {
-                    Err(Status::unavailable("a watcher was created during the request"))
-                })))
-            }
+            false => Either::Left(ready(work.now_or_never().unwrap_or_else(|| {
+                Err(Status::unavailable(
+                    "a watcher was created during the request",
+                ))
+            }))),
         }
     }
 

@@ -57,7 +57,10 @@ pub async fn check(client: &Client, data: &Data) -> Result<()> {
         ..RangeRequest::default()
     };
     let response = client.kv.clone().range(client.request(request)).await;
-    let found = response.context("cannot count the keys")?.into_inner().count;
+    let found = response
+        .context("cannot count the keys")?
+        .into_inner()
+        .count;
     if found >= data.keys.count() as i64 {
         return Ok(());
     }

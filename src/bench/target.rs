@@ -189,7 +189,9 @@ fn processes(flag: &str, specs: &[String]) -> Result<Vec<(String, u32)>, UsageEr
         .iter()
         .map(|spec| {
             pid(spec).ok_or_else(|| {
-                UsageError::new(format!("{flag} {spec}: expected NAME=PID, such as etcd=1234"))
+                UsageError::new(format!(
+                    "{flag} {spec}: expected NAME=PID, such as etcd=1234"
+                ))
             })
         })
         .collect()

@@ -309,7 +309,9 @@ async fn watch(mut stream: WatchStream, run: Rc<Run>, fanout: Arc<Fanout>) {
                 arrived(&response, &run, &fanout);
                 continue;
             }
-            Ok(Some(response)) => format!("the server canceled a watch: {}", response.cancel_reason),
+            Ok(Some(response)) => {
+                format!("the server canceled a watch: {}", response.cancel_reason)
+            }
             Ok(None) => "the server closed a watch stream".to_owned(),
             Err(status) => format!("a watch stream failed: {}", status.message()),
         };

@@ -130,7 +130,9 @@ impl<F: Write + Seek> Writer<F> {
             return Err(io::ErrorKind::FileTooLarge.into());
         }
         let Some((name, mut tree)) = self.open.take() else {
-            return Err(io::Error::other("a record was added before the first bucket"));
+            return Err(io::Error::other(
+                "a record was added before the first bucket",
+            ));
         };
         let put = self.add(&mut tree, 0, LEAF, 0, key, value);
         self.open = Some((name, tree));

@@ -46,8 +46,10 @@ fn seconds_per(unit: &str) -> Option<f64> {
 }
 
 fn expected(text: &str) -> String {
-    format!("{text} is not a duration: expected a number and a unit, such as 300ms, 5s, 1m30s or \
-         2h")
+    format!(
+        "{text} is not a duration: expected a number and a unit, such as 300ms, 5s, 1m30s or \
+         2h"
+    )
 }
 
 #[cfg(test)]

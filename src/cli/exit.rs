@@ -108,10 +108,14 @@ pub fn status_sentence(status: &Status) -> String {
         );
     }
     if timed_out(status) {
-        return "request timed out: the server is busy or unresponsive; see --command-timeout".to_owned();
+        return "request timed out: the server is busy or unresponsive; see --command-timeout"
+            .to_owned();
     }
     match status.code() {
-        Code::Unimplemented => format!("the server does not support this request: {}", status.message()),
+        Code::Unimplemented => format!(
+            "the server does not support this request: {}",
+            status.message()
+        ),
         _ if status.message().ends_with("user name is empty") => {
             format!(
                 "the server requires authentication: use --user ({})",

@@ -157,7 +157,9 @@ impl ClientArgs {
             .filter(|text| !text.is_empty())
             .collect();
         if endpoints.is_empty() {
-            return Err(UsageError::new("--endpoints is empty: give at least one server address").into());
+            return Err(
+                UsageError::new("--endpoints is empty: give at least one server address").into(),
+            );
         }
         endpoints.iter().map(|text| self.endpoint(text)).collect()
     }

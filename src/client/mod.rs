@@ -184,7 +184,8 @@ impl Dialer {
                     status.leader != 0 && !status.is_learner
                 }
                 Err(status) if is_passing(&status) => {
-                    return Err(status).with_context(|| format!("{} is unavailable", endpoint.url()));
+                    return Err(status)
+                        .with_context(|| format!("{} is unavailable", endpoint.url()));
                 }
                 // A permanent error still shows that the server is responsive.
                 Err(_) => true,

@@ -193,7 +193,9 @@ impl<'a> Scan<'a> {
                     let (seen, revision) = (self.seen, self.revision());
                     let context = match seen {
                         0 => format!("cannot read at revision {revision}"),
-                        _ => format!("scan incomplete: stopped after {seen} keys at revision {revision}"),
+                        _ => format!(
+                            "scan incomplete: stopped after {seen} keys at revision {revision}"
+                        ),
                     };
                     return Err(status).context(context);
                 }

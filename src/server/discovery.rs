@@ -50,8 +50,7 @@ impl Registry {
             return Err(UsageError::new(problem).into());
         }
         if config.listen.is_empty() {
-            let problem =
-                "discovery requires a peer listener: add --listen-peer-urls";
+            let problem = "discovery requires a peer listener: add --listen-peer-urls";
             return Err(UsageError::new(problem).into());
         }
         let urls = texts(&config.advertised);
@@ -141,7 +140,8 @@ impl Registry {
     async fn changed(&self, client: &Client, revision: i64) -> Result<()> {
         let range = KeyRange::prefix(self.key("members/").as_bytes());
         let mut watch = client.watch.clone();
-        let (_requests, mut responses) = watch::stream(&mut watch, &range, revision + 1, false).await?;
+        let (_requests, mut responses) =
+            watch::stream(&mut watch, &range, revision + 1, false).await?;
         loop {
             match responses.message().await? {
                 None => return Err(Status::unavailable("the watch stream closed").into()),

@@ -59,7 +59,9 @@ pub(super) async fn open(
         let opened = Raft::open(&path, &options, transport).map_err(Error::from);
         opened.with_context(|| format!("cannot open the data directory {}", path.display()))
     });
-    let raft = opened.await.context("the task opening the data directory failed")??;
+    let raft = opened
+        .await
+        .context("the task opening the data directory failed")??;
     tracing::debug!(
         member = format!("{:x}", raft.id()),
         cluster = format!("{:x}", raft.members().borrow().cluster_id),
@@ -143,7 +145,11 @@ pub(crate) fn found_alone(name: &str, config: &Group) -> (u64, Members) {
 /// Bootstraps a cluster from a snapshot. The cluster ID depends on the snapshot digest `state`, so
 /// members restored from different data cannot join each other.
 pub(crate) fn found_with_state(initial_members: &Founders, state: u64) -> (u64, Members) {
-    let (id, mut cluster) = found(&initial_members.name, &initial_members.initial, &initial_members.token);
+    let (id, mut cluster) = found(
+        &initial_members.name,
+        &initial_members.initial,
+        &initial_members.token,
+    );
     cluster.cluster_id = cluster_id(cluster.members.keys().copied().chain([state]));
     (id, cluster)
 }

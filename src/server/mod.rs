@@ -223,10 +223,7 @@ impl Serving<'_> {
         for (listeners, what) in [
             (&ports.http, "serving HTTP client requests"),
             (&ports.watched, "serving metrics and health checks"),
-            (
-                &ports.control,
-                "serving instance administration requests",
-            ),
+            (&ports.control, "serving instance administration requests"),
         ] {
             if !listeners.is_empty() {
                 tracing::info!(urls = urls(listeners), "{what}");
@@ -306,8 +303,7 @@ impl Serving<'_> {
 /// Fails if the keyspace differs from that of another member. Unreachable members are skipped.
 async fn check_keyspace(instance: &Instance, others: &Others) -> Result<()> {
     let compared = instance.compare(others).await;
-    let compared =
-        compared.context("--initial-corrupt-check cannot compare the members")?;
+    let compared = compared.context("--initial-corrupt-check cannot compare the members")?;
     match compared.is_alike() {
         true => Ok(()),
         false => Err(Error::Store(StoreError::Unreadable(
@@ -459,7 +455,11 @@ pub(crate) async fn open_store(backend: Home, blocks: BlockCache) -> Result<Stor
         let opened = Local::open(&path, blocks).map_err(Error::from);
         opened.with_context(|| format!("cannot open the data directory {}", path.display()))
     });
-    Ok(Store::Local(opened.await.context("the task opening the data directory failed")??))
+    Ok(Store::Local(
+        opened
+            .await
+            .context("the task opening the data directory failed")??,
+    ))
 }
 
 /// Listeners for SIGTERM and SIGINT.

@@ -120,7 +120,10 @@ impl std::fmt::Display for Task {
             Self::Move { partition, to } => write!(f, "moving partition {partition} to {to}"),
             Self::Keep { group, .. } => write!(f, "restoring the partition ownership of {group}"),
             Self::Clear { partition, group } => {
-                write!(f, "deleting the leftover keys of partition {partition} from {group}")
+                write!(
+                    f,
+                    "deleting the leftover keys of partition {partition} from {group}"
+                )
             }
         }
     }
@@ -303,7 +306,9 @@ impl Configuration {
     pub fn merged(&self, id: u64) -> Result<Self> {
         let index = self.place(id)?;
         let next = self.partitions.get(index + 1);
-        let next = next.ok_or(Error::Refused("that is the last partition: there is no next one to merge with"))?;
+        let next = next.ok_or(Error::Refused(
+            "that is the last partition: there is no next one to merge with",
+        ))?;
         if next.group != self.partitions[index].group {
             return Err(Error::Refused(
                 "the next partition is in another group: move one of them first",

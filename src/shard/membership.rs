@@ -36,7 +36,9 @@ impl<K: Keyspace> Operator<K> {
         let before = state(&self.recognize(&group, force).await?);
         let joined = |known: &Configuration| match state(known) == before {
             true => known.joined(name, endpoints.clone()),
-            false => Err(Error::Refused("the group was changed concurrently: try again")),
+            false => Err(Error::Refused(
+                "the group was changed concurrently: try again",
+            )),
         };
         self.order(joined).await
     }
@@ -133,8 +135,7 @@ impl<K: Keyspace> Operator<K> {
                 };
             }
             let next = known.next_move(Some(name));
-            let (id, to) =
-                next.ok_or(Error::Refused("no other group can take its partitions"))?;
+            let (id, to) = next.ok_or(Error::Refused("no other group can take its partitions"))?;
             self.relocate(id, &to).await?;
         }
     }

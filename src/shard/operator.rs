@@ -321,7 +321,9 @@ impl<K: Keyspace> Operator<K> {
             } else if heartbeat.is_some() && last.1.elapsed() > GONE_AFTER {
                 match self.resume().await {
                     Ok(task) => tracing::info!(?task, "finished an abandoned partition change"),
-                    Err(error) => tracing::warn!(%error, "cannot finish an abandoned partition change"),
+                    Err(error) => {
+                        tracing::warn!(%error, "cannot finish an abandoned partition change")
+                    }
                 }
                 last.1 = Instant::now();
             }
@@ -477,7 +479,7 @@ impl<K: Keyspace> Operator<K> {
         if revision == 0 || source.record.revision != revision {
             // Either the copy is starting, or the source was restored from a backup since it
             // started. A canceled move may have left keys behind.
-            taking.clear(&keys).await?;
+            destination.clear(&keys).await?;
             revision = newest(&from).await?;
             let serves = put(&fence, known.claim(partition.since), 0);
             source.renew(revision, vec![serves]).await?;

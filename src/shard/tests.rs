@@ -479,7 +479,7 @@ async fn append_is_not_repeated_after_its_marker_expires() {
     let router = network.router();
     router.write(put("")).await.unwrap();
     // Every request is applied, but its response is lost.
-    room.faults.lock().2 = 3..4;
+    network.faults.lock().2 = 3..4;
     network.set_faults(1);
     let mut appending = Box::pin(router.write(Write::Append("word".into(), "word".into())));
     while network.names("a", data_range(b"w", None)).await.is_empty() {

@@ -76,9 +76,11 @@ pub fn check_name(name: &str) -> Result<(), StoreError> {
     if !(1..=NAME_BYTES_MAX).contains(&name.len()) {
         let length = name.len();
         return Err(StoreError::Fatal(
-            format!("an instance name must be 1 to {NAME_BYTES_MAX} bytes long, but this one has \
-                 {length}")
-                .into(),
+            format!(
+                "an instance name must be 1 to {NAME_BYTES_MAX} bytes long, but this one has \
+                 {length}"
+            )
+            .into(),
         ));
     }
     Ok(())
@@ -96,7 +98,8 @@ pub async fn prefix(store: &Store, name: &str) -> Result<Bytes, StoreError> {
         }
     }
     Err(StoreError::Unavailable(
-        format!("cannot allocate a prefix for instance {name} after {ATTEMPTS_MAX} attempts").into(),
+        format!("cannot allocate a prefix for instance {name} after {ATTEMPTS_MAX} attempts")
+            .into(),
     ))
 }
 

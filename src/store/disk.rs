@@ -47,8 +47,10 @@ pub fn check_room(disk: &StatVfs, bytes: u64) -> io::Result<()> {
     let needed = bytes.saturating_add(nearly_full_bytes(disk) / 2 * 3);
     if free < needed {
         let [needed, free] = [needed, free].map(|bytes| bytes >> 20);
-        let message = format!("not enough disk space: {needed} MiB must be free, but only {free} MiB are \
-             available");
+        let message = format!(
+            "not enough disk space: {needed} MiB must be free, but only {free} MiB are \
+             available"
+        );
         return Err(io::Error::other(message));
     }
     Ok(())

@@ -157,7 +157,11 @@ async fn compact_older_than_needs_a_sample_of_that_age() {
             succeeded(compact);
         }
         let files = fs::read_dir(state_dir.join("kvtool")).unwrap();
-        assert_eq!(files.count(), 4, "each combination of endpoints and certificate has its own state file");
+        assert_eq!(
+            files.count(),
+            4,
+            "each combination of endpoints and certificate has its own state file"
+        );
     }
 }
 

@@ -76,7 +76,8 @@ async fn move_leader_without_a_leader_is_unavailable() {
     let left = cluster.leader(&[0, 1]).await;
     cluster.kill(1 - left);
     let endpoint = cluster.endpoint(left);
-    let subcommand = |args: &[&str]| command("kvtool", &[args, &["--endpoints", &endpoint]].concat());
+    let subcommand =
+        |args: &[&str]| command("kvtool", &[args, &["--endpoints", &endpoint]].concat());
     while !succeeded(subcommand(&["status"])).contains("no leader") {
         tokio::time::sleep(std::time::Duration::from_millis(50)).await;
     }
@@ -174,7 +175,8 @@ async fn token_may_expire_while_a_subcommand_runs() {
     let running = subcommands.map(|args| {
         let mut subcommand = command("kvtool", &[args, &login].concat());
         // A script may export these for its other commands. They must not interfere with the flags.
-        subcommand.env("KVTOOL_PASSWORD", "another's")
+        subcommand
+            .env("KVTOOL_PASSWORD", "another's")
             .env("KVTOOL_INSECURE_SKIP_TLS_VERIFY", "1");
         piped(subcommand)
     });

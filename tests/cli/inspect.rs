@@ -244,7 +244,11 @@ async fn raw_shows_a_directory_that_no_server_has_open() {
     ];
     let (_, _, error) = failed(command("kvtool", &missing));
     assert!(error.contains("no instance three"), "{error}");
-    assert_eq!(raw(&["--data-dir", directory]), all, "inspecting must not create an instance");
+    assert_eq!(
+        raw(&["--data-dir", directory]),
+        all,
+        "inspecting must not create an instance"
+    );
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -266,5 +270,9 @@ async fn raw_shows_the_instances_of_a_cluster() {
     let missing = ["inspect-keyspace", "--raw", "--instance", "two"];
     let (_, _, error) = failed(command("kvtool", &[&missing[..], &args].concat()));
     assert!(error.contains("no instance two"), "{error}");
-    assert_eq!(raw(&args).len(), 1, "inspecting must not create an instance");
+    assert_eq!(
+        raw(&args).len(),
+        1,
+        "inspecting must not create an instance"
+    );
 }

@@ -185,7 +185,10 @@ async fn world_readable_directory_logs_a_warning() {
         let open = Permissions::from_mode(0o755);
         std::fs::set_permissions(directory.path(), open).expect("it is ours");
         if chown(directory.path(), owner, None).is_err() {
-            support::skip("crash disk open to others", "only root can change the owner");
+            support::skip(
+                "crash disk open to others",
+                "only root can change the owner",
+            );
             continue;
         }
         let server = Server::start(&Program::Kvtool, directory.path(), &[]);

@@ -44,7 +44,11 @@ async fn expired(responses: &mut Streaming<WatchResponse>, id: i64) {
     let key = format!("leased/{id}");
     let deleted = async {
         loop {
-            let response = responses.message().await.expect("watches").expect("watches");
+            let response = responses
+                .message()
+                .await
+                .expect("watches")
+                .expect("watches");
             let keys = response.events.iter().filter_map(|event| event.kv.as_ref());
             if keys.into_iter().any(|kv| kv.key == key) {
                 return;

@@ -165,7 +165,8 @@ impl Side {
             Ok(Some(bytes)) => {
                 let response = DynamicMessage::decode(method.output(), &bytes[..]).unwrap();
                 let options = prost_reflect::SerializeOptions::new().use_proto_field_name(true);
-                let response = response.serialize_with_options(serde_json::value::Serializer, &options);
+                let response =
+                    response.serialize_with_options(serde_json::value::Serializer, &options);
                 Outcome::of(&response.unwrap())
             }
         }

@@ -84,7 +84,11 @@ async fn ask_all(target: &mut Side, case: &Case) -> Vec<Told> {
     for caller in denied {
         results.push(ask(target, case, caller).await);
     }
-    assert_eq!(target.state().await, before, "{case:?} has changed something");
+    assert_eq!(
+        target.state().await,
+        before,
+        "{case:?} has changed something"
+    );
     for caller in allowed {
         results.push(ask(target, case, caller).await);
     }

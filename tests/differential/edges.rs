@@ -117,7 +117,8 @@ async fn empty_store_matches_etcd() {
         let id = 100 + ttl.max(-2);
         pair.same(Operation::Grant(LeaseGrantRequest { ttl, id }))
             .await;
-        pair.same(Operation::Revoke(LeaseRevokeRequest { id })).await;
+        pair.same(Operation::Revoke(LeaseRevokeRequest { id }))
+            .await;
     }
     for mut client in pair.clients().await {
         let grant = LeaseGrantRequest { ttl: 100, id: 0 };
@@ -333,7 +334,10 @@ impl Messages {
                 }
             }
         });
-        Self { requests, responses }
+        Self {
+            requests,
+            responses,
+        }
     }
 
     async fn ask(&self, union: RequestUnion) {
@@ -503,5 +507,8 @@ async fn watch_fragments_match_etcd() {
     }
     assert!(seen[0] == seen[1], "the events differ");
     assert!(seen[0][0] == seen[0][1], "fragments lost something");
-    support::note("differential fragments", "fragmented and unfragmented events match");
+    support::note(
+        "differential fragments",
+        "fragmented and unfragmented events match",
+    );
 }

@@ -264,9 +264,7 @@ impl Side {
                 .ok_or_else(|| Status::internal("an empty chunk"))?;
             let is_full = limit > 0 && whole.kvs.len() >= limit;
             if is_full || whole.header.is_some() || whole.count != 0 || whole.more {
-                return Err(Status::internal(
-                    "a chunk after the final one",
-                ));
+                return Err(Status::internal("a chunk after the final one"));
             }
             whole.kvs.extend(chunk.kvs);
             whole.header = chunk.header;

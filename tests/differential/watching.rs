@@ -372,7 +372,11 @@ impl Stream {
                     .into_inner();
                 while let Some(mut response) = responses.message().await? {
                     mask(&mut response.header);
-                    reader.state.lock().expect("the lock is not poisoned").take(response);
+                    reader
+                        .state
+                        .lock()
+                        .expect("the lock is not poisoned")
+                        .take(response);
                     reader.changed.notify_one();
                 }
                 Ok::<_, Status>(())
@@ -435,7 +439,9 @@ impl Stream {
             match self.until_within(PROGRESS_AGAIN, response).await? {
                 Some(response) if response == revision => return Ok(()),
                 Some(response) if response > revision => {
-                    return Err(format!("progress {response}, but the store is at {revision}"));
+                    return Err(format!(
+                        "progress {response}, but the store is at {revision}"
+                    ));
                 }
                 // No response, or a late response to an earlier request.
                 _ => {}
@@ -489,7 +495,10 @@ impl State {
             return Err(format!("revision {first} again or split: {response:#?}"));
         }
         if first <= seen.bookmark {
-            return Err(format!("below the bookmark {}: {response:#?}", seen.bookmark));
+            return Err(format!(
+                "below the bookmark {}: {response:#?}",
+                seen.bookmark
+            ));
         }
         let ordered = response
             .events

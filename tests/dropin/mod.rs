@@ -192,7 +192,11 @@ async fn flags_variables_and_log_format_match_etcd() {
     // Plain HTTP is served only on `--listen-client-http-urls`.
     for (port, has_http) in [(http, true), (clients, false)] {
         let response = support::client::get(port, "/health").await;
-        assert_eq!(response.contains(r#""health":"true""#), has_http, "{response}");
+        assert_eq!(
+            response.contains(r#""health":"true""#),
+            has_http,
+            "{response}"
+        );
         // CORS allows all origins, which is etcd's default.
         let is_open = response.contains("access-control-allow-origin: *");
         assert_eq!(is_open, has_http, "{response}");
@@ -338,7 +342,10 @@ fn invalid_arguments_get_etcd_exit_codes() {
             let (found, text) = run(bare(&real.path, directory.path()));
             assert_eq!(found, Some(code), "etcd {args:?}: {text}");
             // For other exit codes, etcd reports the error in its log instead.
-            assert!(code != 2 || text.contains(expected), "etcd {args:?}: {text}");
+            assert!(
+                code != 2 || text.contains(expected),
+                "etcd {args:?}: {text}"
+            );
         }
     }
 }

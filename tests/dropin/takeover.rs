@@ -201,7 +201,10 @@ async fn an_etcd_that_was_stopped_is_taken_over() {
     let refusal = node.refusal();
     assert!(refusal.contains("stop it with SIGTERM"), "{refusal}");
     let (restored, output) = node.restore();
-    assert!(!restored && output.contains("stop it with SIGTERM"), "{output}");
+    assert!(
+        !restored && output.contains("stop it with SIGTERM"),
+        "{output}"
+    );
     node.theirs(&program.path).stop();
     let (restored, output) = node.restore();
     assert!(restored && output.contains("restored 2 keys"), "{output}");

@@ -47,7 +47,10 @@ fn both(test: &str, directory: &Path) -> Option<[(Server, Side); 2]> {
 async fn compare(ours: &mut Side, theirs: &mut Side, request: &Asked) -> side::Answered {
     let (found, expected) = tokio::join!(ours.ask(request), theirs.ask(request));
     let (found, expected) = side::comparable(found, expected);
-    assert_eq!(found, expected, "left is kvtool, right is etcd; {request:#?}");
+    assert_eq!(
+        found, expected,
+        "left is kvtool, right is etcd; {request:#?}"
+    );
     expected
 }
 

@@ -187,7 +187,10 @@ pub fn comparable(mut ours: Answered, mut theirs: Answered) -> (Answered, Answer
     });
     if is_parsers {
         let ours_message = message(&mut ours);
-        assert!(ours_message.is_some_and(|ours_message| ours_message.is_string()), "{ours:?}");
+        assert!(
+            ours_message.is_some_and(|ours_message| ours_message.is_string()),
+            "{ours:?}"
+        );
         message(&mut theirs);
     }
     (ours, theirs)

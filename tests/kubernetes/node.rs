@@ -117,7 +117,10 @@ impl Node {
         if line.trim() == "made" {
             return Some(node);
         }
-        skip(test, "no permission to create mount namespaces, or no util-linux");
+        skip(
+            test,
+            "no permission to create mount namespaces, or no util-linux",
+        );
         None
     }
 

@@ -110,7 +110,10 @@ impl Watching {
         ask(&requests, watching).await;
         let request = requiring_leader(ReceiverStream::new(receiver));
         let responses = client.watch.watch(request).await.unwrap().into_inner();
-        Self { requests, responses }
+        Self {
+            requests,
+            responses,
+        }
     }
 
     async fn next(&mut self) -> WatchResponse {
@@ -296,7 +299,11 @@ async fn asks(program: &Program) {
         (found.kvs[0].version, found.kvs[0].value.as_ref()),
         (1, &b"0"[..])
     );
-    assert!(txn(&mut client, claim_compaction(1, pinned)).await.succeeded);
+    assert!(
+        txn(&mut client, claim_compaction(1, pinned))
+            .await
+            .succeeded
+    );
     let compact = CompactionRequest {
         revision: pinned,
         physical: false,

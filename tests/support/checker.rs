@@ -235,7 +235,9 @@ impl<'a> Search<'a> {
                 Ok(Step::Arrived) => return Ok(self),
                 Ok(Step::Ambiguous(candidates)) => {
                     let mut candidates = candidates.into_iter();
-                    let first = candidates.next().expect("an ambiguous step has at least one candidate");
+                    let first = candidates
+                        .next()
+                        .expect("an ambiguous step has at least one candidate");
                     others.extend(candidates.map(|candidate| (self.clone(), candidate)));
                     self.claim(first);
                 }
@@ -275,7 +277,9 @@ impl<'a> Search<'a> {
             }
             let kvs = changed.iter().filter_map(|event| event.kv.as_ref());
             if let Some(kv) = kvs.into_iter().find(|kv| self.ended.contains(&kv.lease)) {
-                return Err(format!("key attached to a lease that had already ended: {kv:?}"));
+                return Err(format!(
+                    "key attached to a lease that had already ended: {kv:?}"
+                ));
             }
             let explains = |open: &Open| {
                 open.may_explain(next, changed)

@@ -88,7 +88,10 @@ impl<S: Site> Drill<S> {
     /// Waits for a drill slot, creates the deployment and starts the load. Returns `None` if the
     /// deployment cannot be created on this machine.
     pub async fn begin(test: &'static str, site: impl Future<Output = Option<S>>) -> Option<Self> {
-        let permit = DRILLS.acquire().await.expect("the semaphore is never closed");
+        let permit = DRILLS
+            .acquire()
+            .await
+            .expect("the semaphore is never closed");
         let site = site.await?;
         let seed = support::env_number("KVTOOL_FAULT_SEED", Random::fresh_seed());
         let mut random = Random::new(seed);

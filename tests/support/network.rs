@@ -50,7 +50,10 @@ impl Networks {
         if line.trim() != "made" {
             drop(stdin);
             let _ = supervisor.wait();
-            super::skip(test, "no permission to create network namespaces, or no iproute2");
+            super::skip(
+                test,
+                "no permission to create network namespaces, or no iproute2",
+            );
             return None;
         }
         Some(Self {

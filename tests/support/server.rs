@@ -366,7 +366,11 @@ impl Log {
     }
 
     fn ended(&self) -> bool {
-        self.state.lock().expect("the lock is not poisoned").streams_ended == 2
+        self.state
+            .lock()
+            .expect("the lock is not poisoned")
+            .streams_ended
+            == 2
     }
 
     fn text(&self) -> String {

@@ -88,7 +88,9 @@ async fn cancelled_delete_still_completes() {
     let begun = control.delete(delete_tenant()).now_or_never();
     assert!(begun.is_none(), "the deletion should still be pending");
     let gone = async { while tenancy.store.size(&tenancy.prefix).await != Ok(0) {} };
-    timeout(PATIENCE, gone).await.expect("the keys should be deleted");
+    timeout(PATIENCE, gone)
+        .await
+        .expect("the keys should be deleted");
     assert_eq!(*tenancy.seen.lock(), [(true, true), (false, true)]);
     control.own.close().await;
 }

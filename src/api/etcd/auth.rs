@@ -13,7 +13,9 @@ pub struct Auth {
 impl Auth {
     /// Creates the service.
     pub fn new(authenticator: Door) -> Self {
-        Self { door: authenticator }
+        Self {
+            door: authenticator,
+        }
     }
 }
 

@@ -14,7 +14,9 @@ pub struct Cluster {
 impl Cluster {
     /// Creates the service.
     pub fn new(authenticator: Door) -> Self {
-        Self { door: authenticator }
+        Self {
+            door: authenticator,
+        }
     }
 }
 

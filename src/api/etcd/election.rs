@@ -32,7 +32,10 @@ pub struct Election {
 impl Election {
     /// Creates the service. Waiting calls end when the server shuts down.
     pub fn new(authenticator: Door, stopping: Stopping) -> Self {
-        Self { door: authenticator, stopping }
+        Self {
+            door: authenticator,
+            stopping,
+        }
     }
 }
 

@@ -40,7 +40,9 @@ pub struct Kv {
 impl Kv {
     /// Creates the service.
     pub fn new(authenticator: Door) -> Self {
-        Self { door: authenticator }
+        Self {
+            door: authenticator,
+        }
     }
 }
 

@@ -28,7 +28,10 @@ pub struct Lease {
 impl Lease {
     /// Creates the service. Its streams end when the server shuts down.
     pub fn new(authenticator: Door, stopping: Stopping) -> Self {
-        Self { door: authenticator, stopping }
+        Self {
+            door: authenticator,
+            stopping,
+        }
     }
 }
 
@@ -136,7 +139,10 @@ mod tests {
         let before = batches();
         let responses = leases.lease_keep_alive(Request::new(requests)).await;
         let responses = responses.unwrap().into_inner();
-        let renewed: Vec<_> = responses.map(|response| response.unwrap().id).collect().await;
+        let renewed: Vec<_> = responses
+            .map(|response| response.unwrap().id)
+            .collect()
+            .await;
         assert_eq!(renewed, Vec::from_iter(1..=LEASES));
         assert!(batches() - before < 50, "{}", batches() - before);
         instance.close().await;

@@ -21,11 +21,18 @@ pub struct Lock {
 impl Lock {
     /// Creates the service. Waiting calls end when the server shuts down.
     pub fn new(authenticator: Door, stopping: Stopping) -> Self {
-        Self { door: authenticator, stopping }
+        Self {
+            door: authenticator,
+            stopping,
+        }
     }
 }
 
-async fn lock(authenticator: &Door, instance: &Instance, request: LockRequest) -> Result<LockResponse> {
+async fn lock(
+    authenticator: &Door,
+    instance: &Instance,
+    request: LockRequest,
+) -> Result<LockResponse> {
     let lease = waiters::lease(instance, request.lease).await?;
     let (key, prefix) = (
         waiters::key(&request.name, lease),

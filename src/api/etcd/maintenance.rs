@@ -39,7 +39,10 @@ pub struct Maintenance {
 impl Maintenance {
     /// Creates the service.
     pub fn new(authenticator: Door, version: EtcdVersion) -> Self {
-        Self { door: authenticator, version }
+        Self {
+            door: authenticator,
+            version,
+        }
     }
 }
 

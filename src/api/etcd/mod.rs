@@ -89,7 +89,10 @@ pub fn routes(
             ElectionServer,
             election::Election::new(authenticator.clone(), stopping.clone())
         ))
-        .add_service(limited!(ClusterServer, cluster::Cluster::new(authenticator.clone())))
+        .add_service(limited!(
+            ClusterServer,
+            cluster::Cluster::new(authenticator.clone())
+        ))
         .add_service(limited!(
             MaintenanceServer,
             maintenance::Maintenance::new(authenticator.clone(), version)

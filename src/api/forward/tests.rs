@@ -313,7 +313,10 @@ async fn invalid_token_is_rejected() {
         (&other.url, opening(&other)),
     ] {
         let refused = dial(&Dialer::default(), url, token).await.unwrap_err();
-        assert_eq!(refused, "server rejected the upgrade (412 Precondition Failed)");
+        assert_eq!(
+            refused,
+            "server rejected the upgrade (412 Precondition Failed)"
+        );
     }
     let let_in = dial(&Dialer::default(), &leader.url, opening(&leader)).await;
     assert!(let_in.is_ok());

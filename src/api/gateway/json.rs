@@ -286,7 +286,9 @@ mod tests {
         assert_eq!(medium.unwrap().len(), around + SHORT_BYTES_MAX);
         let all = MEDIUM.acquire_many(MEDIUM_MAX as u32).await.unwrap();
         assert!(response(SHORT_BYTES_MAX).now_or_never().is_none());
-        let short = response(1).now_or_never().expect("a small message needs no permit");
+        let short = response(1)
+            .now_or_never()
+            .expect("a small message needs no permit");
         assert_eq!(short.unwrap(), br#"{"token":"a"}"#);
         drop((others, all));
         assert_eq!(long.await.unwrap().len(), around + MEDIUM_BYTES_MAX);

@@ -54,7 +54,9 @@ pub(super) fn error(status: &Status) -> Response<Body> {
     let mut response = with_type(http_status(status.code()), JSON, shown(status));
     let message = HeaderValue::from_str(status.message());
     if let (Code::Unauthenticated, Ok(message)) = (status.code(), message) {
-        response.headers_mut().insert(header::WWW_AUTHENTICATE, message);
+        response
+            .headers_mut()
+            .insert(header::WWW_AUTHENTICATE, message);
     }
     response
 }

@@ -89,7 +89,11 @@ fn server(page: &mut Page, instance: &Instance, now: &Observation, stats: &Stats
 
 fn operations(page: &mut Page, now: &Observation, stats: &Stats) {
     for (name, help, counter) in [
-        ("etcd_mvcc_range_total", "Number of range requests.", &stats.ranges),
+        (
+            "etcd_mvcc_range_total",
+            "Number of range requests.",
+            &stats.ranges,
+        ),
         ("etcd_mvcc_put_total", "Number of puts.", &stats.puts),
         (
             "etcd_mvcc_delete_total",
@@ -110,7 +114,11 @@ fn operations(page: &mut Page, now: &Observation, stats: &Stats) {
         now.state.revision,
     );
     if let Some(keys) = now.keys {
-        page.gauge("etcd_debugging_mvcc_keys_total", "Number of live keys.", keys);
+        page.gauge(
+            "etcd_debugging_mvcc_keys_total",
+            "Number of live keys.",
+            keys,
+        );
     }
     page.gauge(
         "etcd_debugging_mvcc_compact_revision",

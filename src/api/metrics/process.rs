@@ -25,7 +25,11 @@ pub fn write(page: &mut Page, started: SystemTime) {
     }
     let status = fs::read_to_string("/proc/self/status").unwrap_or_default();
     if let Some(bytes) = memory_bytes(&status, "VmRSS:") {
-        page.gauge("process_resident_memory_bytes", "Resident memory in bytes.", bytes);
+        page.gauge(
+            "process_resident_memory_bytes",
+            "Resident memory in bytes.",
+            bytes,
+        );
     }
     if let Some(bytes) = memory_bytes(&status, "VmSize:") {
         page.gauge(

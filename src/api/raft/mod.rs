@@ -69,7 +69,10 @@ impl Route {
         let ids = [(CLUSTER, self.cluster_id), (FROM, self.from), (TO, self.to)];
         for (name, id) in ids {
             let id = format!("{id:x}").parse();
-            headers.insert(name, id.expect("hexadecimal digits are a valid header value"));
+            headers.insert(
+                name,
+                id.expect("hexadecimal digits are a valid header value"),
+            );
         }
     }
 

@@ -67,7 +67,10 @@ impl Service {
         } else {
             return Ok(route);
         };
-        tracing::warn!(from = format!("{from:x}"), "rejected peer request: {refusal}");
+        tracing::warn!(
+            from = format!("{from:x}"),
+            "rejected peer request: {refusal}"
+        );
         Err(Status::failed_precondition(refusal))
     }
 }
@@ -177,11 +180,7 @@ async fn take(
     };
     if let Err(status) = &ended {
         let from = format!("{:x}", route.from);
-        tracing::debug!(
-            from,
-            error = status.message(),
-            "peer stream ended"
-        );
+        tracing::debug!(from, error = status.message(), "peer stream ended");
     }
     ended
 }
@@ -194,9 +193,6 @@ fn message_of(route: Route, bytes: &[u8]) -> Option<Message> {
 
 fn senseless(route: Route) -> Status {
     let from = format!("{:x}", route.from);
-    tracing::warn!(
-        from,
-        "closing peer stream: malformed Raft message"
-    );
+    tracing::warn!(from, "closing peer stream: malformed Raft message");
     Status::invalid_argument("what was sent is no message of the protocol")
 }

@@ -292,8 +292,10 @@ async fn members_find_each_other_and_write() {
         cluster.works(&round.to_string()).await;
     }
     // Larger than the frame batching threshold.
-    trio.works(&"x".repeat(3 << 20)).await;
-    let known = describe(&Dialer::default(), &cluster.urls[1]).await.unwrap();
+    cluster.works(&"x".repeat(3 << 20)).await;
+    let known = describe(&Dialer::default(), &cluster.urls[1])
+        .await
+        .unwrap();
     assert_eq!(known, *cluster.members[0].0.members().borrow());
 }
 
@@ -387,9 +389,17 @@ async fn leader_change_aborts_snapshot_transfer() {
     assert_eq!(busy.code(), Code::Unavailable);
     let ids = [leader.id(), other.id()];
     let successor = cluster.members.iter().map(|(raft, _)| raft);
-    let successor = { successor }.find(|raft| !ids.contains(&raft.id())).unwrap();
+    let successor = { successor }
+        .find(|raft| !ids.contains(&raft.id()))
+        .unwrap();
     // On a busy machine the other follower may be elected first.
-    while !cluster.leader().await.transfer(successor.id()).await.unwrap() {}
+    while !cluster
+        .leader()
+        .await
+        .transfer(successor.id())
+        .await
+        .unwrap()
+    {}
     sending.refusal().await;
     Sending::begin(url, successor, &other).await.unwrap();
 }
@@ -476,7 +486,10 @@ async fn member_replies_to_unknown_peers() {
     let (_store, membership) = watch::channel(Members::default());
     let following = network.follow(1, Members::default(), membership);
     let is_removed = tokio::time::timeout(FOREVER, following).await;
-    assert!(is_removed.unwrap(), "the peer should have reported the removal");
+    assert!(
+        is_removed.unwrap(),
+        "the peer should have reported the removal"
+    );
 }
 
 /// A wiped member starts as an initial member if it cannot reach a peer first. It must not vote,

@@ -43,7 +43,9 @@ impl Ciphers {
     pub fn at_most(mut self, version: &str) -> Result<Self, NoCipher> {
         self.without_tls13 = !version.is_empty() && !is_tls13(version)?;
         if self.without_tls12 && self.without_tls13 {
-            return Err(NoCipher("the maximum TLS version is below the minimum".to_owned()));
+            return Err(NoCipher(
+                "the maximum TLS version is below the minimum".to_owned(),
+            ));
         }
         Ok(self)
     }
@@ -63,13 +65,18 @@ impl Ciphers {
                 false => name.to_owned(),
             };
             if !known.contains(&name) {
-                return Err(NoCipher(format!("unsupported cipher suite {name}; supported suites: {}", known.join(", "))));
+                return Err(NoCipher(format!(
+                    "unsupported cipher suite {name}; supported suites: {}",
+                    known.join(", ")
+                )));
             }
             self.suites.push(name);
         }
         let has_older = all().any(|suite| suite.tls13().is_none() && self.has(&suite));
         if self.without_tls13 && !has_older {
-            return Err(NoCipher("TLS 1.3 is disabled and none of the cipher suites is for TLS 1.2".to_owned()));
+            return Err(NoCipher(
+                "TLS 1.3 is disabled and none of the cipher suites is for TLS 1.2".to_owned(),
+            ));
         }
         Ok(self)
     }
@@ -101,7 +108,9 @@ fn is_tls13(version: &str) -> Result<bool, NoCipher> {
     match version {
         "TLS1.2" => Ok(false),
         "TLS1.3" => Ok(true),
-        _ => Err(NoCipher("the TLS version must be TLS1.2 or TLS1.3".to_owned())),
+        _ => Err(NoCipher(
+            "the TLS version must be TLS1.2 or TLS1.3".to_owned(),
+        )),
     }
 }
 

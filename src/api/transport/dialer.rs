@@ -74,7 +74,8 @@ impl Files {
             key: read(&self.key)?,
         };
         let authorities = self.authorities.clone().or_else(tls::system_authorities);
-        let authorities = authorities.ok_or("no trusted CA file is configured and no system CA bundle was found")?;
+        let authorities = authorities
+            .ok_or("no trusted CA file is configured and no system CA bundle was found")?;
         Ok((tls::Trust::Authorities(read(&authorities)?), identity))
     }
 }
@@ -83,7 +84,11 @@ impl Trust {
     /// Builds the TLS client for these settings.
     fn encryption(&self) -> Result<Encryption, String> {
         let (trust, identity) = match self {
-            Self::Nobody => return Err("the URL requires TLS, but no TLS settings are configured for it".to_owned()),
+            Self::Nobody => {
+                return Err(
+                    "the URL requires TLS, but no TLS settings are configured for it".to_owned(),
+                );
+            }
             Self::Signed(files) => {
                 let (trust, identity) = files.read()?;
                 (trust, Some(identity))

@@ -148,7 +148,10 @@ impl Listener {
         let copy = SockRef::from(listener).try_clone().ok()?;
         let socket = Socket::Tcp(TcpListener::from_std(copy.into()).ok()?, *address);
         let tls_mode = self.spoken.clone();
-        Some(Self { socket, spoken: tls_mode })
+        Some(Self {
+            socket,
+            spoken: tls_mode,
+        })
     }
 
     /// Returns the bound address, including the port chosen for port 0, or `None` for a Unix
@@ -369,7 +372,11 @@ async fn open(
             let first = timeout(OPENING_TIMEOUT, stream.begins_with_tls());
             match first.await {
                 Ok(begins_with_tls) => begins_with_tls.then_some(tls),
-                Err(_) => return tracing::debug!("closing connection: timed out waiting for the first byte"),
+                Err(_) => {
+                    return tracing::debug!(
+                        "closing connection: timed out waiting for the first byte"
+                    );
+                }
             }
         }
     };

@@ -166,10 +166,7 @@ mod tests {
             "",
         ];
         assert_eq!(lines[2], lease);
-        assert_eq!(
-            lines[5][1..4],
-            ["total after cleanup", "", "2.0 MiB"]
-        );
+        assert_eq!(lines[5][1..4], ["total after cleanup", "", "2.0 MiB"]);
         assert_eq!(lines[5][4], "-");
         assert!(text.ends_with("~: memory use had not stabilized"));
     }

@@ -46,7 +46,8 @@ impl Session for CatchUpSession {
         let start = newest.saturating_sub(self.revisions - 1);
         // Revision 1 is the empty store and has no events.
         if start < 2 {
-            let message = "the server has too few revisions: lower --revisions, or write more first";
+            let message =
+                "the server has too few revisions: lower --revisions, or write more first";
             return Err(Status::out_of_range(message));
         }
         let create = WatchCreateRequest {

@@ -72,9 +72,7 @@ impl LeaseSession {
         let response = stream.answers.message().await?.ok_or_else(ended)?;
         self.keep_alives = Some(stream);
         if response.ttl <= 0 {
-            return Err(Status::not_found(
-                "the lease expired before its keep-alive",
-            ));
+            return Err(Status::not_found("the lease expired before its keep-alive"));
         }
         Ok(())
     }

@@ -149,7 +149,10 @@ pub fn revision_after(response: &TxnResponse) -> i64 {
     if response.succeeded {
         return response.header.as_ref().map_or(0, |header| header.revision);
     }
-    let first = response.responses.first().and_then(|op| op.response.as_ref());
+    let first = response
+        .responses
+        .first()
+        .and_then(|op| op.response.as_ref());
     match first {
         Some(Response::ResponseRange(range)) => range.kvs.first().map_or(0, |kv| kv.mod_revision),
         _ => 0,

@@ -50,7 +50,9 @@ pub fn files() -> io::Result<Vec<(String, Vec<u8>)>> {
 fn man_pages(command: &Command, files: &mut Vec<(String, Vec<u8>)>) -> io::Result<()> {
     let (name, page) = man_page(command.clone())?;
     files.push((format!("man/{name}"), page));
-    let mut subcommands = command.get_subcommands().filter(|subcommand| !subcommand.is_hide_set());
+    let mut subcommands = command
+        .get_subcommands()
+        .filter(|subcommand| !subcommand.is_hide_set());
     subcommands.try_for_each(|subcommand| man_pages(subcommand, files))
 }
 

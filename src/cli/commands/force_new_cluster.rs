@@ -57,7 +57,8 @@ struct Report {
 pub(crate) fn run(args: &ForceArgs) -> Result<()> {
     let forced = force_new_cluster(&args.data_dir, args.dry_run).map_err(Error::from);
     let forced = forced.context("no new cluster was created")?;
-    let forced = forced.context("this member has no other members to remove: nothing was changed")?;
+    let forced =
+        forced.context("this member has no other members to remove: nothing was changed")?;
     args.output.print(&Report::of(forced, args.dry_run), draw)
 }
 

@@ -286,7 +286,8 @@ impl Common {
     async fn connect(&self) -> Result<InstancesClient<Channel>> {
         let url = &self.control_url;
         if !url.is_private() {
-            let message = format!("{url} is not a control URL: use unix://PATH or http://127.0.0.1:PORT");
+            let message =
+                format!("{url} is not a control URL: use unix://PATH or http://127.0.0.1:PORT");
             return Err(UsageError::new(message).into());
         }
         let connected = match Endpoint::from_shared(url.to_string()) {

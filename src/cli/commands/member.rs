@@ -149,7 +149,8 @@ struct Moved {
 /// Parses a hexadecimal member ID.
 fn id(text: &str) -> Result<u64, String> {
     let digits = text.trim_start_matches("0x");
-    u64::from_str_radix(digits, 16).map_err(|_| "a member ID must be a hexadecimal number".to_owned())
+    u64::from_str_radix(digits, 16)
+        .map_err(|_| "a member ID must be a hexadecimal number".to_owned())
 }
 
 fn hexadecimal(id: u64) -> String {
@@ -296,7 +297,8 @@ pub(crate) async fn move_leader(args: MoveLeaderArgs) -> Result<()> {
             from: hexadecimal(member_id),
             to: hexadecimal(to),
         };
-        let render = |moved: &Moved| format!("leadership moved from {} to {}", moved.from, moved.to);
+        let render =
+            |moved: &Moved| format!("leadership moved from {} to {}", moved.from, moved.to);
         return common.output.print(&moved, render);
     }
     Err(last_error.unwrap_or_else(|| {

@@ -149,8 +149,10 @@ fn draw(report: &Report) -> String {
     };
     let left = match source_revision - revision {
         0 => String::new(),
-        left => format!("\n{left} revisions were written during the copy: run the command again to copy \
-             them"),
+        left => format!(
+            "\n{left} revisions were written during the copy: run the command again to copy \
+             them"
+        ),
     };
     format!(
         "copied {changes} changes and {leases} leases, up to revision {revision}{compared}{left}"
@@ -363,8 +365,8 @@ async fn compare_hashes(source: &mut Client, mirror: &Mirror<'_>) -> Result<bool
     }
     match mirror.hash(response.compact_revision).await? == response.hash {
         true => Ok(true),
-        false => {
-            Err(damaged("the copy differs from its server: start again with an empty target").into())
-        }
+        false => Err(
+            damaged("the copy differs from its server: start again with an empty target").into(),
+        ),
     }
 }

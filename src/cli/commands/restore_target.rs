@@ -73,7 +73,8 @@ impl Target {
     pub async fn open(backend: Home, instance: String) -> Result<Self> {
         let (directory, temp_dir) = (backend.directory().map(Path::to_owned), backend.scratch());
         let etcd = match &directory {
-            Some(path) => etcd_digest(path).context("cannot inspect the etcd database next to the data directory")?,
+            Some(path) => etcd_digest(path)
+                .context("cannot inspect the etcd database next to the data directory")?,
             None => None,
         };
         let store = server::open_store(backend, BlockCache::default()).await?;

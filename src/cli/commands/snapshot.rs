@@ -178,7 +178,9 @@ pub(super) async fn download(client: &Client, file: File) -> Result<()> {
         .clone()
         .max_decoding_message_size(MESSAGE_LIMIT_BYTES);
     let response = maintenance.snapshot(SnapshotRequest {}).await;
-    let blobs = response.context("the snapshot request failed")?.into_inner();
+    let blobs = response
+        .context("the snapshot request failed")?
+        .into_inner();
     let mut written = file.try_clone()?;
     // Leave free space, because the server may use the same disk.
     receive(blobs, Modest(file)).await?;
@@ -198,8 +200,13 @@ async fn receive(
     mut blobs: impl Stream<Item = Result<SnapshotResponse, tonic::Status>> + Unpin,
     mut file: impl Write,
 ) -> Result<()> {
-    while let Some(message) = blobs.try_next().await.context("the snapshot stream was cut off")? {
-        file.write_all(&message.blob).context("cannot write the snapshot")?;
+    while let Some(message) = blobs
+        .try_next()
+        .await
+        .context("the snapshot stream was cut off")?
+    {
+        file.write_all(&message.blob)
+            .context("cannot write the snapshot")?;
         // Yield, or a stream that is always ready would keep interrupts from being noticed.
         tokio::task::yield_now().await;
     }

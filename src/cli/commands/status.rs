@@ -80,15 +80,18 @@ pub(crate) async fn run(args: StatusArgs) -> Result<()> {
     let unreachable = rows.iter().filter(|row| row.status.is_none()).count();
     if unreachable > 0 {
         let all = rows.len();
-        return Err(
-            ConnectError::new(format!("{unreachable} of {all} endpoints returned no status")).into(),
-        );
+        return Err(ConnectError::new(format!(
+            "{unreachable} of {all} endpoints returned no status"
+        ))
+        .into());
     }
     let is_healthy = |row: &&Row| row.status.as_ref().is_some_and(|it| it.errors.is_empty());
     let unhealthy = rows.len() - rows.iter().filter(is_healthy).count();
     if args.check && unhealthy > 0 {
         let all = rows.len();
-        return Err(ConnectError::new(format!("{unhealthy} of {all} endpoints are unhealthy")).into());
+        return Err(
+            ConnectError::new(format!("{unhealthy} of {all} endpoints are unhealthy")).into(),
+        );
     }
     Ok(())
 }

@@ -171,11 +171,7 @@ const MOOT: &[(&str, Kind, &str)] = &[
     ("backend-batch-limit", Kind::Signed, DISK),
     ("bootstrap-defrag-threshold-megabytes", Kind::Unsigned, DISK),
     ("unsafe-no-fsync", Kind::Switch, EVERY_WRITE),
-    (
-        "pre-vote",
-        Kind::Switch,
-        "pre-vote is always enabled",
-    ),
+    ("pre-vote", Kind::Switch, "pre-vote is always enabled"),
     (
         "raft-read-timeout",
         Kind::Duration,
@@ -191,7 +187,11 @@ const MOOT: &[(&str, Kind, &str)] = &[
         Kind::Duration,
         "client pings are not rate-limited",
     ),
-    ("socket-reuse-port", Kind::Switch, "sharing a port is not supported"),
+    (
+        "socket-reuse-port",
+        Kind::Switch,
+        "sharing a port is not supported",
+    ),
     (
         "socket-reuse-address",
         Kind::Switch,

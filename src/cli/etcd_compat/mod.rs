@@ -90,7 +90,11 @@ pub(crate) fn main(args: impl IntoIterator<Item = String>) -> ExitCode {
         Err(error) => {
             eprintln!("{error}\n{USAGE}");
             let is_positional = matches!(error, Invalid::NoFlag(_));
-            return ExitCode::from(if is_positional { EXIT_FAILURE } else { EXIT_USAGE });
+            return ExitCode::from(if is_positional {
+                EXIT_FAILURE
+            } else {
+                EXIT_USAGE
+            });
         }
     };
     let is_given = |name| {
@@ -165,7 +169,8 @@ fn help() -> String {
         };
         lines += &format!("  --{name} {description}\n");
     }
-    lines + "\nFor settings that etcd lacks, use the KVTOOL_ variables described in `kvtool \
+    lines
+        + "\nFor settings that etcd lacks, use the KVTOOL_ variables described in `kvtool \
          serve --help`.\n"
 }
 

@@ -6,7 +6,10 @@ fn help_describes_every_flag() {
     for name in flags::all() {
         let start = format!("  --{name} ");
         let description = help.lines().find_map(|line| line.strip_prefix(&start));
-        assert!(description.is_some_and(|description| !description.is_empty()), "{name}");
+        assert!(
+            description.is_some_and(|description| !description.is_empty()),
+            "{name}"
+        );
     }
     for (gate, _) in flags::GATES {
         assert!(help.contains(gate), "{gate}");
@@ -127,7 +130,10 @@ fn advertises_a_routable_address_when_listening_on_all_interfaces() {
     };
     let default = "--advertise-client-urls=http://localhost:2379";
     let everywhere = "--listen-client-urls=http://0.0.0.0:1";
-    assert_eq!(advertised_url(&[everywhere, default]), format!("http://{own}:1"));
+    assert_eq!(
+        advertised_url(&[everywhere, default]),
+        format!("http://{own}:1")
+    );
     assert_eq!(advertised_url(&[default]), "http://localhost:2379");
     let given = advertised_url(&[everywhere, "--advertise-client-urls=http://a:1"]);
     assert_eq!(given, "http://a:1");

@@ -81,8 +81,10 @@ fn calls_from(layers: &Layers, advertised: &[HostUrl]) -> Result<Option<IpAddr>,
     let mut addresses = advertised.iter().filter_map(address);
     let found = addresses.find(|it| !it.is_loopback() && !it.is_unspecified());
     if found.is_none() {
-        tracing::warn!("--set-member-localaddr is ignored: --initial-advertise-peer-urls has no \
-             non-loopback IP address");
+        tracing::warn!(
+            "--set-member-localaddr is ignored: --initial-advertise-peer-urls has no \
+             non-loopback IP address"
+        );
     }
     Ok(found)
 }
@@ -199,10 +201,7 @@ impl Founders {
             initial,
             token: parse(layers.get("initial-cluster-token"), filled)?,
         };
-        Ok((
-            members,
-            listed.err().map(|problem| cluster.refuse(problem)),
-        ))
+        Ok((members, listed.err().map(|problem| cluster.refuse(problem))))
     }
 }
 
@@ -234,7 +233,8 @@ impl Group {
         // flags.
         let unlisted = unlisted.filter(|_| !(joins && initial.contains_key(name)));
         if initial.len() > 1 && listen.is_empty() {
-            let problem = "a cluster of several members needs a peer listener: add --listen-peer-urls";
+            let problem =
+                "a cluster of several members needs a peer listener: add --listen-peer-urls";
             return Err(layers.get("initial-cluster").refuse(problem));
         }
         let mut others = advertised.iter().chain(initial.values().flatten());
@@ -301,7 +301,8 @@ impl Group {
 
 /// Parses comma-separated `name=url` pairs. A member with several URLs appears once for each.
 fn initial_cluster(text: &str) -> Result<BTreeMap<String, Vec<HostUrl>>, String> {
-    const FORM: &str = "expected a list such as name=http://10.0.0.1:2380,other=http://10.0.0.2:2380";
+    const FORM: &str =
+        "expected a list such as name=http://10.0.0.1:2380,other=http://10.0.0.2:2380";
     let mut members = BTreeMap::<_, Vec<HostUrl>>::new();
     let mut seen = BTreeSet::new();
     let parts = text.split(',').map(str::trim);
@@ -361,7 +362,9 @@ fn times(layers: &Layers) -> Result<(Duration, usize), UsageError> {
         )));
     }
     if timeout > ELECTION_TIMEOUT_MAX {
-        return Err(election.refuse(format!("too long: the maximum is {ELECTION_TIMEOUT_MAX} ms")));
+        return Err(election.refuse(format!(
+            "too long: the maximum is {ELECTION_TIMEOUT_MAX} ms"
+        )));
     }
     let heartbeats = timeout / heartbeat;
     Ok((

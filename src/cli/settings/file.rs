@@ -103,7 +103,9 @@ fn flat(text: &str) -> Result<Vec<(String, Value)>, String> {
     let top = match serde_yaml::from_str(text) {
         Ok(Value::Null) => Mapping::new(),
         Ok(Value::Mapping(mapping)) => mapping,
-        Ok(_) => return Err("not a mapping of settings: expected lines such as 'name: a'".to_owned()),
+        Ok(_) => {
+            return Err("not a mapping of settings: expected lines such as 'name: a'".to_owned());
+        }
         Err(error) => return Err(format!("not valid YAML: {error}")),
     };
     let mut flat = Vec::new();
@@ -229,7 +231,10 @@ mod tests {
             ("name: a\nname: b", "not valid YAML"),
             ("name:", "must be one value"),
             ("listen-client-urls: [a, b]", "must be one value"),
-            ("client-transport-security: x", "must contain indented settings"),
+            (
+                "client-transport-security: x",
+                "must contain indented settings",
+            ),
             (
                 "client-transport-security: {name: x}",
                 "unknown setting 'client-transport-security.name'",

@@ -272,7 +272,9 @@ fn positive(time: Duration) -> Result<Duration, String> {
 fn request_bytes(text: &str) -> Result<usize, String> {
     let bytes = at_least_one::<usize>(text)?;
     if bytes > REQUEST_BYTES_MAX {
-        return Err(format!("exceeds the gRPC limit of {REQUEST_BYTES_MAX} bytes"));
+        return Err(format!(
+            "exceeds the gRPC limit of {REQUEST_BYTES_MAX} bytes"
+        ));
     }
     Ok(bytes)
 }

@@ -314,8 +314,14 @@ fn invalid_settings_get_specific_errors() {
             &["--store=local", "--initial-cluster=default=http://a:1"],
             "requires --store raft",
         ),
-        (&["--store", "memory", "--data-dir", "d"], "remove this setting"),
-        (&["--store", "fdb", "--data-dir", "d"], "remove this setting"),
+        (
+            &["--store", "memory", "--data-dir", "d"],
+            "remove this setting",
+        ),
+        (
+            &["--store", "fdb", "--data-dir", "d"],
+            "remove this setting",
+        ),
         (&["--fdb-cluster-file", "f"], "requires --store fdb"),
         (
             &[

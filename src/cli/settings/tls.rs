@@ -127,9 +127,9 @@ fn ciphers(layers: &Layers) -> Result<tls::Ciphers, UsageError> {
 /// Returns the options for the self-signed certificate that `setting` requests.
 fn self_signed(layers: &Layers, side: Side, setting: &Setting) -> Result<tls::Options, UsageError> {
     if ["fdb", "memory"].contains(&layers.get("store").text.as_str()) {
-        return Err(
-            setting.refuse("requires a data directory to store the certificate: use --store raft or local")
-        );
+        return Err(setting.refuse(
+            "requires a data directory to store the certificate: use --store raft or local",
+        ));
     }
     let (urls, issued) = match side {
         Side::Client => (&CLIENT_URLS[..], &CLIENT_ISSUED[..]),

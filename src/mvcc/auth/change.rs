@@ -63,8 +63,9 @@ impl Rules {
             Change::RoleRevokePermission(it) => {
                 let role = self.role(&it.role)?;
                 let before = role.key_permission.len();
-                let is_other =
-                    |existing: &Permission| existing.key != it.key || existing.range_end != it.range_end;
+                let is_other = |existing: &Permission| {
+                    existing.key != it.key || existing.range_end != it.range_end
+                };
                 role.key_permission.retain(is_other);
                 if role.key_permission.len() == before {
                     return Err(Error::PermissionNotGranted);

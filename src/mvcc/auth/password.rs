@@ -145,7 +145,8 @@ mod tests {
     #[tokio::test]
     async fn login_flood_for_one_user_does_not_block_others() {
         let passwords = Passwords::new(COST);
-        let has_other_queue = |name: &String| !Arc::ptr_eq(passwords.queue(name), passwords.queue("root"));
+        let has_other_queue =
+            |name: &String| !Arc::ptr_eq(passwords.queue(name), passwords.queue("root"));
         let other = (0..).map(|number| number.to_string()).find(has_other_queue);
         let other = other.unwrap();
         // Each hash blocks until the test releases it.
@@ -162,6 +163,9 @@ mod tests {
         assert!((&mut login).now_or_never().is_none());
         done.send(()).unwrap();
         let login = timeout(FOREVER, login).await;
-        assert_eq!(login.expect("the other user's login should run next"), Ok(()));
+        assert_eq!(
+            login.expect("the other user's login should run next"),
+            Ok(())
+        );
     }
 }

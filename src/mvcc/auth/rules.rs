@@ -419,7 +419,9 @@ mod tests {
         let mut left = Box::pin(cache.load(state, &view, &layout));
         assert!(left.as_mut().now_or_never().is_none());
         let others = timeout(SOON, cache.load(state, &view, &layout)).await;
-        others.expect("another caller should complete the load").unwrap();
+        others
+            .expect("another caller should complete the load")
+            .unwrap();
     }
 
     /// Thousands of users may share a role with a megabyte of keys.

@@ -385,7 +385,11 @@ impl Contents {
                     return None;
                 }
                 let segment = segment.items.clone();
-                snapshot.parts.push_back(Part { stretch: segment, from, to });
+                snapshot.parts.push_back(Part {
+                    stretch: segment,
+                    from,
+                    to,
+                });
             }
             snapshot.count += to - from;
             if is_last {

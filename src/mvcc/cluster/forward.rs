@@ -161,7 +161,7 @@ pub async fn connect_forever(
                 };
                 // Suspend expiry first, because this server evaluates keep-alives itself from now
                 // on.
-                follower.feed.clock.spare_leases(grace);
+                tailer.feed.clock.spare_leases(grace);
                 // Requests in flight keep the link alive until their responses arrive.
                 links.send_replace(None);
                 tailer.end_relay();
@@ -171,11 +171,7 @@ pub async fn connect_forever(
             }
             Err(reason) => {
                 if logged.as_ref() != Some(&reason) {
-                    tracing::info!(
-                        leader,
-                        reason,
-                        "cannot forward writes to the leader"
-                    );
+                    tracing::info!(leader, reason, "cannot forward writes to the leader");
                     logged = Some(reason);
                 }
                 pause = RETRY_PAUSE_MAX.min(2 * pause);

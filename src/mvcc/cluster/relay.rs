@@ -262,7 +262,10 @@ mod tests {
     /// Returns the report that a subscriber receives when these ops are committed.
     fn report(layout: &Layout, batch: &Committed, ops: &[Op]) -> Arc<Report> {
         let relay = Relay::new();
-        assert!(relay.report(layout, batch, ops).is_none(), "there are no subscribers yet");
+        assert!(
+            relay.report(layout, batch, ops).is_none(),
+            "there are no subscribers yet"
+        );
         let mut listener = relay.listen();
         let report = relay.report(layout, batch, ops).unwrap();
         relay.send(report, Some(5));
@@ -299,7 +302,10 @@ mod tests {
             let ops = [op(&layout, Revision::first_of(9), &change)];
             let report = report(&layout, &batch(turns.clone()), &ops);
             let message = Relayed::decode(&layout, report.encoded(is_summary_enough)).unwrap();
-            assert_eq!((message.from, message.state, message.version), (8, state(), Some(5)));
+            assert_eq!(
+                (message.from, message.state, message.version),
+                (8, state(), Some(5))
+            );
             message.news
         };
         let summary = News::Summary {
@@ -307,7 +313,10 @@ mod tests {
             added_bytes: 77,
         };
         assert_eq!(payload(SMALL_BATCH_BYTES, true), summary);
-        assert!(matches!(payload(SMALL_BATCH_BYTES, false), News::Changes(_)));
+        assert!(matches!(
+            payload(SMALL_BATCH_BYTES, false),
+            News::Changes(_)
+        ));
         assert!(matches!(payload(1, true), News::Changes(_)));
     }
 

@@ -191,7 +191,7 @@ impl Census {
         let is_read = tailer.is_read();
         if !*is_read.borrow() {
             // A reader may have arrived since the last batch.
-            follower.look_for_readers();
+            tailer.look_for_readers();
         }
         *is_read.borrow()
     }

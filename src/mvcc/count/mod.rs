@@ -171,7 +171,9 @@ impl Counts {
     /// Returns the first bucket boundary in `from..=to`.
     pub fn boundary(&self, from: &[u8], to: &[u8]) -> Option<&Bytes> {
         let position = self.starts.partition_point(|start| start < from);
-        self.starts.get(position).filter(|start| start.as_ref() <= to)
+        self.starts
+            .get(position)
+            .filter(|start| start.as_ref() <= to)
     }
 
     /// Sums the buckets from the boundary `from` up to `end`. Returns `None` if `from` is not a
@@ -327,7 +329,10 @@ impl Counts {
     fn split(&mut self, bucket: usize, key: &[u8], below: Option<usize>) {
         let keys = self.keys[bucket];
         let above = keys.zip(below).map(|(keys, below)| {
-            debug_assert!(below <= keys, "part of a bucket has more keys than the bucket");
+            debug_assert!(
+                below <= keys,
+                "part of a bucket has more keys than the bucket"
+            );
             keys.checked_sub(below)
         });
         let (below, above) = match above.flatten() {

@@ -183,7 +183,11 @@ impl Instance {
         if self.fits(cost, limit) {
             return Ok(());
         }
-        match publisher.size.measured(store, layout, self.deleted()).await? {
+        match publisher
+            .size
+            .measured(store, layout, self.deleted())
+            .await?
+        {
             Some(used) if used.saturating_add(cost) < limit => Ok(()),
             Some(used) => self.refuse_space(&exceeded(used)).await,
             // Another request measured the size while this one was waiting.

@@ -170,7 +170,10 @@ impl Instance {
         // A Raft member's local data is just as recent, and can be read without a quorum.
         let is_member = self.inner.store.member().is_some();
         let (view, state) = self.view(is_member).await?;
-        publisher.rules.load(state.auth, &view, &self.inner.layout).await
+        publisher
+            .rules
+            .load(state.auth, &view, &self.inner.layout)
+            .await
     }
 
     /// Returns the rules at the state of a view, or `None` if the caller is unrestricted.
@@ -232,7 +235,9 @@ impl Instance {
             };
             match known.await {
                 Ok(known) => return known,
-                Err(error) => tracing::debug!(%error, "could not authenticate a watch request; retrying"),
+                Err(error) => {
+                    tracing::debug!(%error, "could not authenticate a watch request; retrying")
+                }
             }
             sleep(RECOGNITION_PAUSE).await;
         }

@@ -108,7 +108,9 @@ impl Instance {
     /// Validates and rate-limits a read, and decides where to serve it from.
     fn admit_read(&self, request: &RangeRequest) -> Result<Admitted> {
         txn::check_range(request)?;
-        let Inner { feed: publisher, .. } = &*self.inner;
+        let Inner {
+            feed: publisher, ..
+        } = &*self.inner;
         self.inner.stats.ranges.add(1);
         self.check_token()?;
         self.check_rate(0)?;
@@ -162,7 +164,9 @@ impl Instance {
 
     /// Serves a single-key read from the cache, if the key is cached.
     fn known(&self, request: &RangeRequest, rules: AuthState) -> Option<Result<RangeResponse>> {
-        let Inner { feed: publisher, .. } = &*self.inner;
+        let Inner {
+            feed: publisher, ..
+        } = &*self.inner;
         if !read::is_get(request) {
             return None;
         }
@@ -194,7 +198,11 @@ impl Instance {
         request: &RangeRequest,
         rules: Option<AuthState>,
     ) -> Result<(Cursor<'static>, i64)> {
-        let Inner { layout, feed: publisher, .. } = &*self.inner;
+        let Inner {
+            layout,
+            feed: publisher,
+            ..
+        } = &*self.inner;
         let range = KeyRange::new(request.key.clone(), request.range_end.clone());
         let wanted = read::items_wanted(request);
         if let Some(rules) = rules {
@@ -226,8 +234,14 @@ impl Instance {
         range: KeyRange,
         wanted: usize,
     ) -> Result<(Cursor<'static>, i64)> {
-        let Inner { layout, feed: publisher, .. } = &*self.inner;
-        let fill = self.is_newest(request).then(|| publisher.cache.fill(&range));
+        let Inner {
+            layout,
+            feed: publisher,
+            ..
+        } = &*self.inner;
+        let fill = self
+            .is_newest(request)
+            .then(|| publisher.cache.fill(&range));
         let (view, state) = self.view(request.serializable).await?;
         if let Some(rules) = self.rules_at(&view, &state).await? {
             rules.check(&self.caller, Need::Read, &request.key, &request.range_end)?;

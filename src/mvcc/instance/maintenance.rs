@@ -410,10 +410,14 @@ mod tests {
         let first = take(&one).await.unwrap();
         let _second = take(&one).await.unwrap();
         assert_eq!(take(&one).await.err(), Some(Error::TooManySnapshots));
-        let _third = take(&other).await.expect("one instance should not use up all permits");
+        let _third = take(&other)
+            .await
+            .expect("one instance should not use up all permits");
         assert_eq!(take(&other).await.err(), Some(Error::TooManySnapshots));
         drop(first);
-        take(&other).await.expect("dropping a snapshot should release its permit");
+        take(&other)
+            .await
+            .expect("dropping a snapshot should release its permit");
         one.close().await;
         other.close().await;
     }

@@ -26,7 +26,9 @@ pub(super) async fn publish(store: Store, name: String, client_urls: Vec<String>
     };
     let is_known = |members: &raft::Members| {
         let own = members.members.get(&attributes.id);
-        own.is_some_and(|own| own.name == attributes.name && own.client_urls == attributes.client_urls)
+        own.is_some_and(|own| {
+            own.name == attributes.name && own.client_urls == attributes.client_urls
+        })
     };
     while !is_known(&raft.members().borrow()) {
         match raft.change(Change::Publish(attributes.clone())).await {
@@ -127,9 +129,7 @@ impl Instance {
         let is_local_only = own.is_some_and(|own| are_local(&own.peer_urls));
         // An unreachable voter would count against the quorum, but a learner does not.
         let is_remote_voter = !is_learner && !are_local(&peer_urls);
-        if self.inner.options.advertised.peer_urls.is_empty()
-            || is_local_only && is_remote_voter
-        {
+        if self.inner.options.advertised.peer_urls.is_empty() || is_local_only && is_remote_voter {
             return Err(Error::OutOfReach);
         }
         let now_seconds = u64::try_from(clock::now_ms() / 1000).unwrap_or_default();
@@ -194,7 +194,13 @@ impl Instance {
             return Err(Error::NotLeader);
         }
         let is_voter = |member: &raft::Member| !member.is_learner;
-        if !raft.members().borrow().members.get(&to).is_some_and(is_voter) {
+        if !raft
+            .members()
+            .borrow()
+            .members
+            .get(&to)
+            .is_some_and(is_voter)
+        {
             return Err(Error::BadLeaderTransferee);
         }
         let moved = raft.transfer(to).await;

@@ -133,7 +133,8 @@ impl Instance {
         let complete = compaction::complete(&view, &layout).await?;
         let size = Size::load(&view, &layout, &state, complete).await?;
         let overrides = Overrides::load(&view, &layout).await?;
-        let (limits_sender, tenant_limits) = state_watch::channel(overrides.over(options.allowance));
+        let (limits_sender, tenant_limits) =
+            state_watch::channel(overrides.over(options.allowance));
 
         let hub = Arc::new(Hub::new(state));
         let cache = Arc::new(Cache::new(options.cache_bytes, state.revision));

@@ -49,7 +49,9 @@ mod tests {
         let kept = arena.make(|block| block.put_slice(&THING));
         let _ = arena.make(|block| block.put_slice(&THING));
         drop(arena);
-        let block = kept.try_into_mut().expect("the block should have no other owner");
+        let block = kept
+            .try_into_mut()
+            .expect("the block should have no other owner");
         assert!(block.capacity() <= PIECE_BYTES_MIN, "{}", block.capacity());
     }
 

@@ -81,7 +81,8 @@ pub async fn read(view: &View, layout: &Layout, blob: &BlobRef) -> Result<Bytes>
         subspace: 'b',
         detail,
     };
-    let len = usize::try_from(blob.len_bytes).map_err(|_| corrupt("blob length exceeds the address space"))?;
+    let len = usize::try_from(blob.len_bytes)
+        .map_err(|_| corrupt("blob length exceeds the address space"))?;
     let (mut from, end) = layout.blob_range(blob.id);
     let mut value = BytesMut::new();
     loop {

@@ -43,9 +43,10 @@ pub struct Identity {
 pub async fn establish(store: &Store, layout: &Layout, name: &str) -> Result<Identity> {
     if !(1..=NAME_BYTES_MAX).contains(&name.len()) {
         let length = name.len();
-        let message =
-            format!("the member name (--name) must be 1 to {NAME_BYTES_MAX} bytes long, but is \
-                 {length}");
+        let message = format!(
+            "the member name (--name) must be 1 to {NAME_BYTES_MAX} bytes long, but is \
+                 {length}"
+        );
         return Err(StoreError::Fatal(message.into()).into());
     }
     let first = || {

@@ -35,7 +35,12 @@ const OUTAGE_MIN: Duration = Duration::from_secs(2);
 
 /// Revokes expired leases while this server is the leader, and suspends expiry after every leader
 /// change. `granted` is notified when this server grants a lease.
-pub async fn expire_forever(job: Job, publisher: Arc<Feed>, sequencer: Handle, granted: Arc<Notify>) {
+pub async fn expire_forever(
+    job: Job,
+    publisher: Arc<Feed>,
+    sequencer: Handle,
+    granted: Arc<Notify>,
+) {
     let (mut leadership, mut leader) = (job.leadership.clone(), None);
     loop {
         let leader_change = async {
@@ -55,7 +60,7 @@ pub async fn expire_forever(job: Job, publisher: Arc<Feed>, sequencer: Handle, g
             () = publisher.clock.tick_forever(), if job.store.is_shared() => {}
         }
         // This applies to every server, since non-leaders can renew leases too.
-        feed.clock.spare_leases(SUCCESSION_GRACE);
+        publisher.clock.spare_leases(SUCCESSION_GRACE);
     }
 }
 

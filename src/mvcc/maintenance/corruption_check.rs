@@ -51,8 +51,9 @@ impl Comparison {
     /// Combines the hash of member `id` with those of `others` that have the same revision and
     /// compacted revision.
     pub fn new(id: u64, own: Told, others: &[(u64, Option<Told>)]) -> Self {
-        let is_same =
-            |reported: &Told| (reported.revision, reported.compacted) == (own.revision, own.compacted);
+        let is_same = |reported: &Told| {
+            (reported.revision, reported.compacted) == (own.revision, own.compacted)
+        };
         let same = others
             .iter()
             .filter_map(|(id, reported)| Some((*id, reported.filter(is_same)?.hash)));
@@ -233,7 +234,10 @@ mod tests {
     #[test]
     fn member_that_differs_from_the_majority_is_reported() {
         let compare = |others: &[(u64, Told)]| {
-            let others: Vec<_> = others.iter().map(|(id, reported)| (*id, Some(*reported))).collect();
+            let others: Vec<_> = others
+                .iter()
+                .map(|(id, reported)| (*id, Some(*reported)))
+                .collect();
             Comparison::new(1, told(5), &others)
         };
         let compared = |others: &[(u64, Told)]| compare(others).odd_ones();

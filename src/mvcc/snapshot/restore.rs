@@ -113,14 +113,20 @@ pub async fn restore(
     while let Some((alarm, _)) = alarms.next().await? {
         raised.push(AlarmMember::decode(alarm).map_err(|_| damaged("invalid alarm record"))?);
     }
-    loader.set(layout.meta(alarm::META), alarm::encode(&raised))
+    loader
+        .set(layout.meta(alarm::META), alarm::encode(&raised))
         .await?;
     let auth = rules(&mut loader, &layout, &database).await?;
     let mut compacted = -1;
     let mut meta = records(bucket::META);
     while let Some((key, value)) = meta.next().await? {
         if key == SCHEDULED_COMPACTION || key == FINISHED_COMPACTION {
-            compacted = compacted.max(revision(&value).ok_or(damaged("invalid compaction revision"))?.0.main);
+            compacted = compacted.max(
+                revision(&value)
+                    .ok_or(damaged("invalid compaction revision"))?
+                    .0
+                    .main,
+            );
         }
     }
     let newest = loader.newest.max(compacted);
@@ -420,7 +426,8 @@ mod tests {
         };
         let record = Bytes::from(stored.encode_to_vec());
         let stored = KeyValue::decode(record.clone()).unwrap();
-        loader.change(Revision::first_of(2), stored, false)
+        loader
+            .change(Revision::first_of(2), stored, false)
             .await
             .unwrap();
         assert_eq!(loader.live.len(), 1);

@@ -77,7 +77,8 @@ impl Quota {
 
 impl Used {
     fn is_fresh(&self) -> bool {
-        self.asked.is_some_and(|measured| measured.elapsed() < FRESH_FOR)
+        self.asked
+            .is_some_and(|measured| measured.elapsed() < FRESH_FOR)
     }
 
     fn with(&self, cost: u64) -> u64 {
@@ -111,7 +112,10 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn last_measurement_is_used_when_measuring_fails() {
         let quota = Quota::new(100);
-        assert!(!quota.admit_unanswered(1), "there is no earlier measurement");
+        assert!(
+            !quota.admit_unanswered(1),
+            "there is no earlier measurement"
+        );
         assert!(quota.admit_after(50, 30));
         tokio::time::sleep(FRESH_FOR).await;
         assert!(!quota.admit(1));

@@ -71,7 +71,10 @@ impl KeptValues {
     /// Creates a limiter that follows an instance's limits.
     pub fn new(limits: watch::Receiver<Allowance>) -> Self {
         let bucket = Mutex::default();
-        Self { allowance: limits, bucket }
+        Self {
+            allowance: limits,
+            bucket,
+        }
     }
 
     /// Returns the number of bytes that may be rewritten now.
@@ -123,13 +126,19 @@ mod tests {
         // A burst of three, then one more after a third of a second.
         assert!((0..3).all(|_| admitted(start, 0)));
         assert!(!admitted(start, 0));
-        assert!(!admitted(start, 1), "spare byte tokens must not bypass the request limit");
+        assert!(
+            !admitted(start, 1),
+            "spare byte tokens must not bypass the request limit"
+        );
         assert!(admitted(after(333), 0));
         assert!(!admitted(after(333), 0));
         // 300 bytes are three seconds' worth, which leaves two seconds of debt.
         assert!(admitted(after(10_000), 300));
         assert!(!admitted(after(11_900), 1));
-        assert!(admitted(after(11_900), 0), "reads should not be limited by the write rate");
+        assert!(
+            admitted(after(11_900), 0),
+            "reads should not be limited by the write rate"
+        );
         assert!(admitted(after(12_100), 1));
     }
 

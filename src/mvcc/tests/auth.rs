@@ -103,7 +103,11 @@ pub(crate) async fn log_in(
     })
 }
 
-async fn put(instance: &Instance, credentials: &Credentials, key: &'static str) -> Result<i64, Error> {
+async fn put(
+    instance: &Instance,
+    credentials: &Credentials,
+    key: &'static str,
+) -> Result<i64, Error> {
     let request = PutRequest {
         key: key.into(),
         ..Default::default()
@@ -112,12 +116,21 @@ async fn put(instance: &Instance, credentials: &Credentials, key: &'static str) 
     Ok(response.header.unwrap().revision)
 }
 
-async fn get(instance: &Instance, credentials: &Credentials, key: &'static str) -> Result<i64, Error> {
+async fn get(
+    instance: &Instance,
+    credentials: &Credentials,
+    key: &'static str,
+) -> Result<i64, Error> {
     let request = RangeRequest {
         key: key.into(),
         ..Default::default()
     };
-    Ok(instance.admit(credentials).await?.range(request).await?.count)
+    Ok(instance
+        .admit(credentials)
+        .await?
+        .range(request)
+        .await?
+        .count)
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

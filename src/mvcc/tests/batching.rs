@@ -98,7 +98,10 @@ async fn send(instance: &Instance, txn: TxnRequest) -> Done {
         }
         _ => {
             let txn_response = instance.txn(txn.clone()).await.unwrap();
-            return Done { asked: txn, answered: txn_response };
+            return Done {
+                asked: txn,
+                answered: txn_response,
+            };
         }
     };
     let txn_response = TxnResponse {
@@ -108,7 +111,10 @@ async fn send(instance: &Instance, txn: TxnRequest) -> Done {
             response: Some(response),
         }],
     };
-    Done { asked: txn, answered: txn_response }
+    Done {
+        asked: txn,
+        answered: txn_response,
+    }
 }
 
 /// Returns the mod revision that a client learns from a response.

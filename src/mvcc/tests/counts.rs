@@ -182,7 +182,8 @@ impl Server {
         while let Some(chunk) = chunks.next().await {
             let chunk = chunk?;
             response.kvs.extend(chunk.kvs);
-            (response.header, response.count, response.more) = (chunk.header, chunk.count, chunk.more);
+            (response.header, response.count, response.more) =
+                (chunk.header, chunk.count, chunk.more);
         }
         Ok(response)
     }

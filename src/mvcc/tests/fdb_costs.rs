@@ -165,7 +165,10 @@ async fn put_writes_at_most_two_records_and_its_value_twice() {
                 bytes / puts,
                 values as f64 / puts as f64,
             );
-            assert!(puts == 1 || batches < puts / 2, "concurrent puts share batches");
+            assert!(
+                puts == 1 || batches < puts / 2,
+                "concurrent puts share batches"
+            );
             let of_history = match length {
                 0..1000 => puts.div_ceil(CHANGES_PER_PACK) + batches - 1,
                 _ => puts,

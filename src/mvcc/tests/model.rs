@@ -410,7 +410,11 @@ fn ways(ops: &[RequestOp]) -> Vec<Vec<Placed>> {
         let placed: Vec<_> = placed.collect();
         all = all
             .iter()
-            .flat_map(|path| placed.iter().map(|end| [path.clone(), end.clone()].concat()))
+            .flat_map(|path| {
+                placed
+                    .iter()
+                    .map(|end| [path.clone(), end.clone()].concat())
+            })
             .collect();
     }
     all

@@ -186,7 +186,10 @@ impl Cohort {
                 let compacted = (!expired.is_empty()).then_some(oldest);
                 (self.distribute(&commits, next, &expired), compacted)
             }
-            Ok(Page::Compacted { oldest, whole_from: complete_from }) => {
+            Ok(Page::Compacted {
+                oldest,
+                whole_from: complete_from,
+            }) => {
                 let step = |watcher: Laggard| {
                     let is_whole = complete_from <= Revision::first_of(watcher.cursor);
                     match watcher.is_owed && !is_whole {

@@ -159,7 +159,10 @@ impl History {
             let complete_from = complete_from.min(Revision::first_of(state.compacted));
             if complete_from > Revision::first_of(span.from) {
                 let oldest = state.compacted;
-                return Ok(Page::Compacted { oldest, whole_from: complete_from });
+                return Ok(Page::Compacted {
+                    oldest,
+                    whole_from: complete_from,
+                });
             }
         }
         let readable = Span {
@@ -278,7 +281,9 @@ impl History {
             let alike = rest.iter().take(REVISION_LOADS_AT_ONCE);
             let alike = alike.take_while(|one| one.revision.main == main).count();
             let batch = &rest[..alike.max(LOADS_AT_ONCE).min(rest.len())];
-            let before = self.before(view, span, state, &first_changes, batch).await?;
+            let before = self
+                .before(view, span, state, &first_changes, batch)
+                .await?;
             for (one, before) in batch.iter().zip(before) {
                 let revision = one.revision.main;
                 if bytes >= PAGE_BYTES && revision != last {

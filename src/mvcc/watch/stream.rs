@@ -214,7 +214,8 @@ impl Session {
             return reject(&Error::Compacted.to_string());
         }
         let bytes = WATCHER_BYTES + create.key.len() + create.range_end.len();
-        let memory = permitted.and_then(|()| self.context.hold(bytes).ok_or(Error::TooManyRequests));
+        let memory =
+            permitted.and_then(|()| self.context.hold(bytes).ok_or(Error::TooManyRequests));
         let memory = match memory {
             Ok(memory) => memory,
             Err(error) => {

@@ -110,7 +110,9 @@ impl Evaluation {
                     prefetched += 1;
                 }
                 self.scratch.prefetch(keys, leases).await?;
-                self.scratch.prefetch_attached(&to_authorize, &revoked).await?;
+                self.scratch
+                    .prefetch_attached(&to_authorize, &revoked)
+                    .await?;
             }
             let now = Instant::now();
             started.get_or_insert(now);
@@ -206,7 +208,9 @@ impl<'a> Ahead<'a> {
                 break;
             }
             let Evaluation {
-                scratch: overlay, answers, ..
+                scratch: overlay,
+                answers,
+                ..
             } = &mut self.evaluation;
             overlay.add_staged(pending.staged.iter().cloned());
             // All of the request's keys are loaded, so the future should complete immediately.

@@ -157,7 +157,9 @@ impl Candidacy {
                     publish(&sender, leadership);
                 }
                 Ok(Err(StoreError::Fatal(_))) => return,
-                Ok(Err(error)) => tracing::debug!(%error, "cannot read or update the leader record"),
+                Ok(Err(error)) => {
+                    tracing::debug!(%error, "cannot read or update the leader record")
+                }
                 Err(_) => tracing::debug!("timed out reading or updating the leader record"),
             }
             if sender.borrow().is_leader && !sender.borrow().leads() {

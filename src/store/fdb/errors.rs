@@ -103,8 +103,10 @@ pub(super) fn open(error: FdbError, name: &Name) -> StoreError {
             format!("{name} is not of the form DESCRIPTION:ID@HOST:PORT,...")
         }
         (BAD_CONNECTION_STRING, Name::File(_)) => {
-            format!("{name} is not a valid cluster file: expected one line of the form \
-                 DESCRIPTION:ID@HOST:PORT,...")
+            format!(
+                "{name} is not a valid cluster file: expected one line of the form \
+                 DESCRIPTION:ID@HOST:PORT,..."
+            )
         }
         (code, _) => sentence(error.message(), code),
     };

@@ -82,7 +82,8 @@ impl Fdb {
             }
         }
         Err(StoreError::Unavailable(
-            format!("cannot create the directory of instance {name} after {ATTEMPTS} attempts").into(),
+            format!("cannot create the directory of instance {name} after {ATTEMPTS} attempts")
+                .into(),
         ))
     }
 

@@ -386,9 +386,7 @@ impl Shared {
 fn refused(error: FdbError) -> ApplyError {
     match errors::read(error) {
         StoreError::ViewExpired | StoreError::Unavailable(_) => ApplyError::Conflict,
-        StoreError::Fatal(message) | StoreError::Unreadable(message) => {
-            ApplyError::Fatal(message)
-        }
+        StoreError::Fatal(message) | StoreError::Unreadable(message) => ApplyError::Fatal(message),
     }
 }
 

@@ -144,7 +144,10 @@ fn check_paths(options: &Options) -> Result<(), StoreError> {
         if let Some(path) = path
             && !path.is_dir()
         {
-            return Err(fatal(format!("{flag} {} is not a directory", path.display())));
+            return Err(fatal(format!(
+                "{flag} {} is not a directory",
+                path.display()
+            )));
         }
     }
     Ok(())

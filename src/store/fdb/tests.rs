@@ -95,7 +95,10 @@ async fn cached_guard_expires_while_the_commit_is_throttled() {
     let known = writing.seen_at;
     assert!(known.is_some());
     store.0.guards.age(TRANSACTION_TIMEOUT);
-    let held_up = store.0.commit(Mode::Direct, &next, known, Packing::Plain).await;
+    let held_up = store
+        .0
+        .commit(Mode::Direct, &next, known, Packing::Plain)
+        .await;
     assert_eq!(held_up, Err(ApplyError::Conflict));
 }
 
@@ -564,7 +567,10 @@ async fn invalid_cluster_settings_give_clear_errors() {
         "{message}"
     );
     let message = refusal(file("words", "these are words\n")).await;
-    assert!(message.contains("words is not a valid cluster file"), "{message}");
+    assert!(
+        message.contains("words is not a valid cluster file"),
+        "{message}"
+    );
     // Port 9 is the discard service, so nothing responds there.
     let message = refusal(file("dead", "test:test@127.0.0.1:9\n")).await;
     assert!(message.contains("did not respond within 5 s"), "{message}");

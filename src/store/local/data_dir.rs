@@ -146,8 +146,9 @@ impl Home {
 
     /// Locks a directory that already holds a store.
     pub(super) fn claim_existing(path: &Path) -> Result<Self, StoreError> {
-        let missing =
-            || StoreError::Fatal(format!("{} does not contain a kvtool store", path.display()).into());
+        let missing = || {
+            StoreError::Fatal(format!("{} does not contain a kvtool store", path.display()).into())
+        };
         if !path.is_dir() || format(path)?.is_none() {
             return Err(missing());
         }

@@ -123,8 +123,10 @@ impl Engine {
             return Ok(());
         }
         let directory = self.home.path().display();
-        let message = format!("{directory} belongs to a cluster member and cannot be opened as a standalone \
-             store");
+        let message = format!(
+            "{directory} belongs to a cluster member and cannot be opened as a standalone \
+             store"
+        );
         Err(StoreError::Fatal(message.into()))
     }
 
@@ -342,7 +344,10 @@ impl Engine {
     /// Closes this engine and opens the committed staged state in its place.
     pub(super) fn replace(self) -> Result<Self, StoreError> {
         let Self {
-            tree, blocks, home: dir, ..
+            tree,
+            blocks,
+            home: dir,
+            ..
         } = self;
         let closed = tree.close();
         closed.map_err(|error| errors::engine(dir.path(), "closing the previous state", &error))?;

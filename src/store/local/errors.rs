@@ -27,8 +27,10 @@ pub(super) fn io(directory: &Path, doing: &str, error: &io::Error) -> StoreError
              kvtool read and write access"
         ),
         ErrorKind::NotADirectory | ErrorKind::AlreadyExists => {
-            format!("{directory} is not a directory (while {doing}): specify another data \
-                 directory")
+            format!(
+                "{directory} is not a directory (while {doing}): specify another data \
+                 directory"
+            )
         }
         // These errors result from reading a truncated, empty or missing file.
         ErrorKind::UnexpectedEof
@@ -76,8 +78,11 @@ pub(super) fn reading(directory: &Path, error: &fjall::Error) -> StoreError {
 pub(super) fn in_use(directory: &Path) -> StoreError {
     let directory = directory.display();
     StoreError::Fatal(
-        format!("another kvtool process is using {directory}: stop it, or specify another data \
-             directory").into(),
+        format!(
+            "another kvtool process is using {directory}: stop it, or specify another data \
+             directory"
+        )
+        .into(),
     )
 }
 
@@ -92,8 +97,7 @@ pub(super) fn not_made(directory: &Path, error: &io::Error) -> StoreError {
 }
 
 fn corrupted(directory: impl std::fmt::Display, cause: impl std::fmt::Display) -> StoreError {
-    let message =
-        format!("the data in {directory} is corrupt ({cause}): restore it from a backup");
+    let message = format!("the data in {directory} is corrupt ({cause}): restore it from a backup");
     StoreError::Unreadable(message.into())
 }
 

@@ -127,7 +127,8 @@ impl Shared {
         let _reclaiming = self.reclaiming.lock();
         self.engine().map_err(StoreError::Fatal)?.prefer(staged)?;
         let mut held = self.engine.write();
-        let replaced = std::mem::replace(&mut *held, Err("a Raft snapshot is being installed".into()));
+        let replaced =
+            std::mem::replace(&mut *held, Err("a Raft snapshot is being installed".into()));
         let mut engine = replaced.map_err(StoreError::Fatal)?;
         let engine = loop {
             match Arc::try_unwrap(engine) {

@@ -24,20 +24,23 @@ impl Home {
         let Options { id, founders, .. } = options;
         let is_alone = founders.len() == 1 && founders[0].id == *id;
         if !is_alone && !engine.is_empty() {
-            let message =
-                "the data directory is not empty: start it as a single-member cluster, then \
+            let message = "the data directory is not empty: start it as a single-member cluster, then \
                  add the other members";
             return Err(StoreError::Fatal(message.into()));
         }
         // A directory that has a log is opened without a member ID, so it cannot be initialized
         // here.
         if *id == 0 {
-            return Err(unreadable("the data directory is only partly initialized: empty it"));
+            return Err(unreadable(
+                "the data directory is only partly initialized: empty it",
+            ));
         }
         if let Some((log, votes)) = wal.group(GROUP)?
             && (log.last_index() > log.cut().0 || votes != HardState::default())
         {
-            return Err(unreadable("the data directory has a Raft log, but its state is missing"));
+            return Err(unreadable(
+                "the data directory has a Raft log, but its state is missing",
+            ));
         }
         let mut point = Point::default();
         if !founders.is_empty() {
@@ -110,7 +113,8 @@ impl Home {
 /// catch up to it before serving reads.
 fn reach(engine: &Engine) -> Result<u64, StoreError> {
     let record = engine.reach();
-    let record = record.map_err(|error| engine.fault("reading the highest applied index", &error))?;
+    let record =
+        record.map_err(|error| engine.fault("reading the highest applied index", &error))?;
     let point = record.as_deref().and_then(wal::decode_point);
     Ok(point.map_or(0, |point| point.index))
 }

@@ -558,7 +558,9 @@ impl Driver {
             self.is_full.swap(is_cluster_full, Ordering::Relaxed),
             is_cluster_full,
         ) {
-            (false, true) => tracing::warn!("no quorum has free disk space; rejecting writes that add data"),
+            (false, true) => {
+                tracing::warn!("no quorum has free disk space; rejecting writes that add data")
+            }
             (true, false) => tracing::info!("a quorum has free disk space again; accepting writes"),
             _ => {}
         }

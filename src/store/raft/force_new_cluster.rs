@@ -82,7 +82,9 @@ pub fn force_new_cluster(path: &Path, dry_run: bool) -> Result<Option<Survivor>,
         if known.was_removed(id) {
             return Err(StoreError::Fatal(removed(id)));
         }
-        return Err(unreadable("the member has not received the cluster's state yet"));
+        return Err(unreadable(
+            "the member has not received the cluster's state yet",
+        ));
     };
     if known.members.len() == 1 {
         return Ok(None);

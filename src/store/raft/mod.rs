@@ -242,7 +242,9 @@ impl Raft {
         let beginning = path.join(BEGINNING);
         let failed = |error: io::Error| {
             let directory = path.display();
-            StoreError::Fatal(format!("cannot initialize the data directory {directory}: {error}").into())
+            StoreError::Fatal(
+                format!("cannot initialize the data directory {directory}: {error}").into(),
+            )
         };
         if !path.join(LOG).exists() {
             let marked = File::create(&beginning).and_then(|_| sync_directory(path));
@@ -538,7 +540,9 @@ impl Raft {
         let is_new = |begin: u64| progress.applied <= begin;
         let reason = if self.has_added_nobody() {
             if progress.alone_since.is_none() {
-                return Err("the Raft log may contain member additions that are not applied yet".to_owned());
+                return Err(
+                    "the Raft log may contain member additions that are not applied yet".to_owned(),
+                );
             }
             let reason = founded_again(self.id);
             // Without the marker, each restart would serve clients until a peer connects. If this

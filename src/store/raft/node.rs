@@ -469,7 +469,10 @@ impl<L: Log> Core<L> {
             ProgressState::Snapshot => Some(progress.pending_snapshot.max(progress.matched)),
             _ => (self.is_heard(*id, 1) || self.restoring.contains(id)).then_some(progress.matched),
         });
-        needed_after.min().filter(|_| self.is_leader()).unwrap_or(u64::MAX)
+        needed_after
+            .min()
+            .filter(|_| self.is_leader())
+            .unwrap_or(u64::MAX)
     }
 
     /// Returns whether the log after `index` should be kept while disk space allows, because a peer

@@ -86,7 +86,10 @@ mod tests {
     #[test]
     fn messages_over_the_byte_limit_are_dropped() {
         let (sender, mut receiver) = message_queue(8);
-        assert!(sender.send(message(2 * BYTES_MAX)), "an empty queue accepts an oversized message");
+        assert!(
+            sender.send(message(2 * BYTES_MAX)),
+            "an empty queue accepts an oversized message"
+        );
         assert!(!sender.send(message(0)));
         assert!(receiver.try_recv().is_some());
         assert!(sender.send(message(BYTES_MAX / 2)));

@@ -74,8 +74,10 @@ fn fault(doing: &str, error: &raft_engine::Error) -> StoreError {
              kvtool; no acknowledged write is lost"
         ),
         false => {
-            format!("the Raft log failed while {doing} ({text}): repair the disk and restart \
-                 kvtool")
+            format!(
+                "the Raft log failed while {doing} ({text}): repair the disk and restart \
+                 kvtool"
+            )
         }
     };
     StoreError::Fatal(message.into())
@@ -152,7 +154,11 @@ impl Wal {
             return Ok(None);
         };
         let number = |bytes: Option<&[u8]>| Some(u64::from_be_bytes(bytes?.try_into().ok()?));
-        let corrupt = || StoreError::Unreadable("the Raft log is corrupt: remove the member and add it again".into());
+        let corrupt = || {
+            StoreError::Unreadable(
+                "the Raft log is corrupt: remove the member and add it again".into(),
+            )
+        };
         let index = number(cut.get(..8)).ok_or_else(corrupt)?;
         let term = number(cut.get(8..)).ok_or_else(corrupt)?;
         let owner = self.0.get(group, OWNER_KEY);
@@ -189,7 +195,9 @@ impl Wal {
             .and_then(|()| self.0.write(&mut batch, true));
         begun.map_err(|error| fault("being initialized", &error))?;
         let begun = self.group(group)?;
-        begun.ok_or_else(|| StoreError::Unreadable("the Raft log is missing after it was initialized".into()))
+        begun.ok_or_else(|| {
+            StoreError::Unreadable("the Raft log is missing after it was initialized".into())
+        })
     }
 
     /// Durably records that force-new-cluster is about to apply the log up to `index`.

@@ -60,7 +60,10 @@ mod tests {
         }
         versions.count("3.6", true);
         let counts: Vec<_> = versions.get().collect();
-        assert_eq!(counts, [(UNKNOWN, [2, 0]), ("3.7", [2, 0]), ("3.6", [1, 1])]);
+        assert_eq!(
+            counts,
+            [(UNKNOWN, [2, 0]), ("3.7", [2, 0]), ("3.6", [1, 1])]
+        );
         for number in 0..VERSIONS_MAX {
             versions.count(&format!("4.{number}"), true);
         }

@@ -49,7 +49,7 @@ fn wake_up_triggers_another_round_or_wakes_task() {
         let is_late = wake_ups >= ROUNDS_MAX;
         assert_eq!(woken.0.load(Ordering::Relaxed), usize::from(is_late));
         // The task is woken once, whether the wake-up came in the last round or afterwards.
-        ring.wake_by_ref();
+        waker.wake_by_ref();
         assert_eq!(woken.0.load(Ordering::Relaxed), 1);
     }
 }

@@ -217,7 +217,7 @@ impl CompactArgs {
         let has_last = has_mark(client, last).await?;
         if !has_last {
             // The samples belong to another keyspace, or to history that a restore has discarded.
-            notes.forget_below(i64::MAX);
+            samples.forget_below(i64::MAX);
         }
         samples.record(seconds, now.revision);
         let target = samples.older_than(seconds, age);
@@ -261,9 +261,9 @@ async fn leave_mark(client: &mut Client, has_last: bool) -> Result<Option<i64>> 
     match client.lease.lease_grant(request).await {
         Ok(granted) => Ok(Some(granted.into_inner().id)),
         Err(status) if has_last && status.code() == Code::ResourceExhausted => Ok(None),
-        Err(status) => {
-            Err(status).context("cannot create a marker lease for the next run (--keep-last does not need one)")
-        }
+        Err(status) => Err(status).context(
+            "cannot create a marker lease for the next run (--keep-last does not need one)",
+        ),
     }
 }
 
@@ -283,7 +283,11 @@ async fn now(client: &mut Client) -> Result<Now> {
 
 /// Returns the database size after a possibly slow operation. A failure does not undo that
 /// operation, so the error is stored in `size_result` and reported later.
-async fn size_after(dialer: &Dialer, client: &Client, size_result: &mut Result<()>) -> Option<Size> {
+async fn size_after(
+    dialer: &Dialer,
+    client: &Client,
+    size_result: &mut Result<()>,
+) -> Option<Size> {
     let queries = async {
         let mut client = dialer.connect_again(client).await?;
         now(&mut client).await
@@ -368,8 +372,10 @@ fn draw(report: &Report) -> String {
             format!("compacted to revision {target} of {revision} in {seconds:.1} s")
         }
         Outcome::Compacted => {
-            format!("compaction to revision {target} of {revision} accepted; deletion continues \
-                 in the background")
+            format!(
+                "compaction to revision {target} of {revision} accepted; deletion continues \
+                 in the background"
+            )
         }
         Outcome::AlreadyCompacted => format!("already compacted to revision {target} or later"),
         Outcome::NothingToDo => {

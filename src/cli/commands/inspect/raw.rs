@@ -59,9 +59,7 @@ impl RawArgs {
     pub fn is_wanted(&self) -> Result<bool, UsageError> {
         match self.raw || self.fdb == FdbArgs::default() {
             true => Ok(self.raw),
-            false => Err(UsageError::new(
-                "the FoundationDB flags require --raw",
-            )),
+            false => Err(UsageError::new("the FoundationDB flags require --raw")),
         }
     }
 }
@@ -100,9 +98,10 @@ pub async fn run(args: RawArgs, output: &OutputArgs) -> Result<()> {
 
 async fn open(backend: Home) -> Result<Store> {
     match backend {
-        Home::Memory => {
-            Err(UsageError::new("the memory store cannot be read directly: query the server without --raw").into())
-        }
+        Home::Memory => Err(UsageError::new(
+            "the memory store cannot be read directly: query the server without --raw",
+        )
+        .into()),
         Home::Fdb(options) => {
             let opened = Fdb::open(&options).await.map_err(Error::from);
             Ok(Store::Fdb(
@@ -114,7 +113,11 @@ async fn open(backend: Home) -> Result<Store> {
                 let opened = Local::open_read_only(&path).map_err(Error::from);
                 opened.with_context(|| format!("cannot read the data directory {}", path.display()))
             });
-            Ok(Store::Local(opened.await.context("the task opening the data directory failed")??))
+            Ok(Store::Local(
+                opened
+                    .await
+                    .context("the task opening the data directory failed")??,
+            ))
         }
     }
 }

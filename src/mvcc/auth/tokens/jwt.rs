@@ -33,9 +33,7 @@ pub enum TokenError {
     #[error("priv-key is not a valid private key for this sign-method")]
     PrivateKey,
     /// The public key is not valid for the signing method.
-    #[error(
-        "pub-key must be a PEM public key or certificate for this sign-method"
-    )]
+    #[error("pub-key must be a PEM public key or certificate for this sign-method")]
     PublicKey,
     /// The public key does not match the private key.
     #[error("pub-key does not match priv-key")]

@@ -239,7 +239,7 @@ async fn checkpoints_of_several_servers_do_not_mix() {
     second.unwrap();
     assert_eq!(fixture.restored().await, Some(KEYS));
     // The next checkpoint deletes the chunks of the save that lost the race.
-    world.put(KEYS..KEYS + 1).await;
+    fixture.put(KEYS..KEYS + 1).await;
     let whole = fixture.pieces().await.len();
     fixture.save().await;
     assert!(fixture.pieces().await.len() <= whole);
@@ -317,7 +317,10 @@ async fn cache_is_warmed_only_after_a_read() {
     loader.work(&mut cold).await.unwrap();
     assert!(cold.is_some());
     assert_eq!(publisher.cache.coverage().items, 0);
-    publisher.cache.get(b"k", publisher.state().revision).unwrap();
+    publisher
+        .cache
+        .get(b"k", publisher.state().revision)
+        .unwrap();
     loader.work(&mut cold).await.unwrap();
     assert_eq!((cold, publisher.cache.coverage().items), (None, KEYS));
 }

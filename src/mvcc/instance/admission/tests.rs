@@ -81,7 +81,9 @@ async fn expensive_requests_are_rate_limited() {
         refused.push(caller.users().await.err());
         refused
     };
-    let refused = timeout(SOON, refused).await.expect("no password should be hashed");
+    let refused = timeout(SOON, refused)
+        .await
+        .expect("no password should be hashed");
     assert_eq!(refused, vec![Some(Error::TooManyRequests); 11]);
     instance.close().await;
 }
@@ -227,9 +229,14 @@ async fn quota_of_another_server_stops_writes() {
         ..PutRequest::default()
     };
     let refused = async { while one.instance.put(put()).await != Err(Error::NoSpace) {} };
-    timeout(FOREVER, refused).await.expect("the quota should be exceeded");
+    timeout(FOREVER, refused)
+        .await
+        .expect("the quota should be exceeded");
     two.instance.close().await;
-    timeout(FOREVER, watching).await.expect("the task should stop").unwrap();
+    timeout(FOREVER, watching)
+        .await
+        .expect("the task should stop")
+        .unwrap();
     one.instance.close().await;
 }
 
@@ -254,7 +261,10 @@ async fn writes_continue_during_usage_measurement() {
     tokio::time::sleep(SOON).await;
     let mut pending = Box::pin(put());
     assert!(pending.as_mut().now_or_never().is_none());
-    timeout(SOON, put()).await.expect("other writes should proceed").unwrap();
+    timeout(SOON, put())
+        .await
+        .expect("other writes should proceed")
+        .unwrap();
     pending.await.unwrap();
     instance.close().await;
 }
@@ -288,7 +298,10 @@ async fn measurement_is_reused_while_alarm_is_raised() {
     instance.alarm(disarm).await.unwrap();
     assert!(!instance.state().no_space);
     assert_eq!(put().await, Err(Error::NoSpace));
-    assert!(instance.state().no_space, "the store should have been measured again");
+    assert!(
+        instance.state().no_space,
+        "the store should have been measured again"
+    );
     instance.close().await;
 }
 

@@ -34,7 +34,9 @@ async fn unpublished_cache_data_is_not_read_under_old_rules() {
     for request in [&get, &list] {
         reader.range(request.clone()).await.unwrap();
     }
-    let Inner { feed: publisher, .. } = &*instance.inner;
+    let Inner {
+        feed: publisher, ..
+    } = &*instance.inner;
     let (revision, known) = publisher.cache.newest(b"key").unwrap();
     let mut secret = known.unwrap();
     secret.value = Value::Inline("secret".into());
@@ -106,7 +108,11 @@ async fn a_transaction_that_only_reads_outlasts_its_view() {
     });
     let view = store.view(Consistency::Linearizable).await.unwrap();
     faulty.set_rates(Rates::default());
-    let Inner { layout, feed: publisher, .. } = &*instance.inner;
+    let Inner {
+        layout,
+        feed: publisher,
+        ..
+    } = &*instance.inner;
     while view.get(&layout.state()).await.is_ok() {}
     let state = publisher.state();
     let base = Base::of_view(view, publisher.clone(), layout.clone(), state);
@@ -242,6 +248,8 @@ async fn a_member_without_a_quorum_serves_what_it_has() {
     let cache = &publisher.cache;
     cache.apply(revision, revision, Vec::new(), Vec::new(), Intake::Untold);
     let end = Bytes::from_static(b"kez");
-    let count = count_loader.count(revision, &Bytes::new(), Some(&end)).await;
+    let count = count_loader
+        .count(revision, &Bytes::new(), Some(&end))
+        .await;
     assert_eq!(count, Ok(Some(1)));
 }

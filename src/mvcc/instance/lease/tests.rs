@@ -230,11 +230,16 @@ async fn listing_many_leases_needs_few_reads() {
     server.store.slow_down(Duration::from_millis(100));
     let view_time = Duration::from_secs(5);
     let list = || timeout(view_time, alice.lease_leases(LeaseLeasesRequest {}));
-    let listed = list().await.expect("the list should finish within one view").unwrap();
+    let listed = list()
+        .await
+        .expect("the list should finish within one view")
+        .unwrap();
     assert_eq!(listed.leases.len() as i64, LEASES);
     // Alice may not read this key.
     server.put("z", "", 1).await;
-    let refused = list().await.expect("the list should finish within one view");
+    let refused = list()
+        .await
+        .expect("the list should finish within one view");
     assert_eq!(refused.err(), Some(Error::PermissionDenied));
 }
 
@@ -259,14 +264,21 @@ async fn servers_with_skewed_clocks_agree_on_lease_ttl() {
                 let alive = LeaseKeepAliveRequest { id: 1 };
                 leader.instance.lease_keep_alive(alive).await.unwrap();
                 let request = LeaseTimeToLiveRequest { id: 1, keys: false };
-                let left = other.instance.lease_time_to_live(request).await.unwrap().ttl;
+                let left = other
+                    .instance
+                    .lease_time_to_live(request)
+                    .await
+                    .unwrap()
+                    .ttl;
                 if (TTL_SECONDS - 1..=TTL_SECONDS).contains(&left) {
                     break;
                 }
                 sleep(Duration::from_secs(1)).await;
             }
         };
-        timeout(FOREVER, agreed).await.expect("the clocks should converge");
+        timeout(FOREVER, agreed)
+            .await
+            .expect("the clocks should converge");
         other.instance.close().await;
     }
     leader.instance.close().await;
@@ -293,7 +305,9 @@ async fn servers_follow_only_the_leaders_clock() {
                 assert!(now_ms(&right).abs_diff(now_ms(&leader)) <= NEAR_MS);
             }
         };
-        timeout(FOREVER, agreed).await.expect("the clocks should converge");
+        timeout(FOREVER, agreed)
+            .await
+            .expect("the clocks should converge");
     }
     for server in [leader, right, wrong] {
         server.instance.close().await;

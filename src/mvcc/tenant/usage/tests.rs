@@ -25,7 +25,11 @@ async fn open(store: &Store) -> Instance {
 async fn estimate_is_an_upper_bound_and_survives_reopen() {
     let store = Store::Memory(Memory::new());
     let instance = open(&store).await;
-    assert_eq!(instance.size_estimate(), None, "the size has not been measured yet");
+    assert_eq!(
+        instance.size_estimate(),
+        None,
+        "the size has not been measured yet"
+    );
     instance.status().await.unwrap();
     let prefix = store.instance_prefix("test").await.unwrap();
     let put = async |key: usize, bytes: usize| {
@@ -107,7 +111,10 @@ async fn compaction_frees_space() {
     instance.alarm(disarm).await.unwrap();
     let deadline = Instant::now() + Duration::from_secs(10);
     while instance.put(put()).await.is_err() {
-        assert!(!instance.state().no_space, "rejected by a stale measurement");
+        assert!(
+            !instance.state().no_space,
+            "rejected by a stale measurement"
+        );
         assert!(Instant::now() < deadline, "the instance stayed full");
         tokio::time::sleep(Duration::from_millis(10)).await;
     }
@@ -254,7 +261,10 @@ async fn leases_use_and_free_space() {
     // Only a rejection based on a measurement raises the alarm.
     while !instance.state().no_space {
         granted.extend(grant().await);
-        assert!(granted.len() < LEASES_MAX, "the size limit was not enforced");
+        assert!(
+            granted.len() < LEASES_MAX,
+            "the size limit was not enforced"
+        );
     }
     for lease in granted.iter().take(20) {
         let revoke = LeaseRevokeRequest { id: lease.id };
@@ -269,7 +279,10 @@ async fn leases_use_and_free_space() {
     let again = async {
         // The size is not measured again immediately.
         while grant().await.is_err() {
-            assert!(!instance.state().no_space, "rejected by a stale measurement");
+            assert!(
+                !instance.state().no_space,
+                "rejected by a stale measurement"
+            );
             tokio::task::yield_now().await;
         }
     };

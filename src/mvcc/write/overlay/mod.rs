@@ -356,8 +356,7 @@ impl Scratch {
             .clone()
             .map(|current| (key.clone(), current));
         let is_blob = |(_, current): &Item| matches!(current.value, Value::Blob(_));
-        (!found.as_ref().is_some_and(is_blob))
-            .then(|| Snapshot::point(self.state.revision, found))
+        (!found.as_ref().is_some_and(is_blob)).then(|| Snapshot::point(self.state.revision, found))
     }
 
     /// Returns a cursor that can yield the first `wanted` items of `range` and its total count.

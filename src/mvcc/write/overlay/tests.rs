@@ -42,7 +42,10 @@ fn scratch(keys: u32) -> Scratch {
     let (cache, hub) = (Cache::new(0, state.revision), Hub::new(state));
     let publisher = Feed::new(Arc::new(cache), Arc::new(hub), Size::default());
     let view = View::Memory(store.view().unwrap());
-    Scratch::new(Base::of_view(view, Arc::new(publisher), layout, state), state)
+    Scratch::new(
+        Base::of_view(view, Arc::new(publisher), layout, state),
+        state,
+    )
 }
 
 /// Later requests in a batch must see the changes of earlier ones.

@@ -168,10 +168,11 @@ impl Sequencer {
         let evaluated = self.take_evaluated();
         let publisher = &self.context.feed;
         let state = publisher.state();
-        let mut speculation = (publisher.cache.is_enabled() && self.unsettled.is_empty()).then(|| {
-            let evaluation = evaluated.unwrap_or_else(|| self.context.cached(state));
-            Ahead::new(evaluation, &publisher.cache, state.revision, &[])
-        });
+        let mut speculation =
+            (publisher.cache.is_enabled() && self.unsettled.is_empty()).then(|| {
+                let evaluation = evaluated.unwrap_or_else(|| self.context.cached(state));
+                Ahead::new(evaluation, &publisher.cache, state.revision, &[])
+            });
         let mut received = Vec::new();
         loop {
             if let Some(speculation) = &mut speculation {
@@ -265,8 +266,9 @@ impl Sequencer {
         receiver: &mut Receiver,
         base_kind: Over,
     ) -> Result<Step> {
-        let is_lagging =
-            base_kind == Over::Known && self.context.follower.is_some() && self.unsettled.is_empty();
+        let is_lagging = base_kind == Over::Known
+            && self.context.follower.is_some()
+            && self.unsettled.is_empty();
         let mut evaluation = if let Some(evaluation) = self.take_evaluated() {
             evaluation
         } else if self.unsettled.is_empty() && base_kind != Over::View {
@@ -277,7 +279,10 @@ impl Sequencer {
             if !self.unsettled.is_empty() {
                 match unknown_outcome::look(job, &view, &mut self.unsettled).await? {
                     Looked::Applied(attempt) => {
-                        tracing::debug!(attempt.sequence, "a batch with an unknown outcome was applied");
+                        tracing::debug!(
+                            attempt.sequence,
+                            "a batch with an unknown outcome was applied"
+                        );
                         self.settled(*attempt, waiting).tell(&self.context);
                         return Ok(Step::Done);
                     }
@@ -549,7 +554,11 @@ impl Sequencer {
     /// Removes the writer record after the queue has been closed and drained.
     async fn end(self) {
         if self.unsettled.is_empty() {
-            let Context { job, feed: publisher, .. } = &self.context;
+            let Context {
+                job,
+                feed: publisher,
+                ..
+            } = &self.context;
             let last = publisher.state().batch;
             let saved = (last.writer == job.writer).then(|| WriterRecord {
                 sequence: last.sequence,
@@ -577,7 +586,11 @@ impl Sequencer {
 }
 
 /// Receives between one and `limit` requests. Returns `None` once the queue is closed and empty.
-async fn receive(receiver: &mut Receiver, received: &mut Vec<Pending>, limit: usize) -> Option<usize> {
+async fn receive(
+    receiver: &mut Receiver,
+    received: &mut Vec<Pending>,
+    limit: usize,
+) -> Option<usize> {
     let count = receiver.recv_many(received, limit).await;
     received.iter_mut().for_each(Pending::leave_queue);
     (count > 0).then_some(count)

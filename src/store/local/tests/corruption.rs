@@ -94,10 +94,7 @@ async fn corrupt_data_is_never_served() {
                 Err(StoreError::Unreadable(message)) => {
                     noticed += 1;
                     assert!(message.contains("corrupt"), "{case}: {message}");
-                    assert!(
-                        message.contains(copy.path().to_str().unwrap()),
-                        "{message}"
-                    );
+                    assert!(message.contains(copy.path().to_str().unwrap()), "{message}");
                 }
                 Err(error) => panic!("{case}: {error}"),
             }

@@ -232,12 +232,18 @@ fn resource_exhaustion_on_read_is_transient() {
     let of_system = |code| reading(std::io::Error::from_raw_os_error(code));
     for code in [libc::ENFILE, libc::EMFILE] {
         let converted = of_system(code);
-        assert!(matches!(converted, StoreError::Unavailable(_)), "{converted}");
+        assert!(
+            matches!(converted, StoreError::Unavailable(_)),
+            "{converted}"
+        );
     }
     let converted = of_system(libc::EIO);
     assert!(matches!(converted, StoreError::Fatal(_)), "{converted}");
     let converted = reading(std::io::ErrorKind::UnexpectedEof.into());
-    assert!(matches!(converted, StoreError::Unreadable(_)), "{converted}");
+    assert!(
+        matches!(converted, StoreError::Unreadable(_)),
+        "{converted}"
+    );
 }
 
 /// Prints why a test is skipped, bypassing the test runner's output capture.
@@ -293,10 +299,7 @@ async fn check_failed(disk: &SmallDisk, store: Local, message: Arc<str>, acknowl
         write(&store, 0, 1).await,
         Err(ApplyError::Fatal(message.clone()))
     );
-    assert_eq!(
-        store.view().err(),
-        Some(StoreError::Fatal(message.clone()))
-    );
+    assert_eq!(store.view().err(), Some(StoreError::Fatal(message.clone())));
     assert_eq!(store.usage(), Err(StoreError::Fatal(message.clone())));
     assert_eq!(
         store.reclaim().await,

@@ -123,7 +123,10 @@ async fn directory_cannot_be_opened_twice() {
     let directory = tempfile::tempdir().unwrap();
     let store = open_and_write(directory.path(), 0..1).await;
     let message = refusal(directory.path());
-    assert!(message.contains("another kvtool process is using"), "{message}");
+    assert!(
+        message.contains("another kvtool process is using"),
+        "{message}"
+    );
     assert!(
         message.contains(directory.path().to_str().unwrap()),
         "{message}"
@@ -205,7 +208,10 @@ fn foreign_directories_are_rejected_unchanged() {
     assert!(message.contains("db --skip-hash-check"), "{message}");
     fs::create_dir(etcds.path().join(TAKEN_OVER)).unwrap();
     let message = refusal(etcds.path());
-    assert!(message.ends_with("/kvtool; specify that directory"), "{message}");
+    assert!(
+        message.ends_with("/kvtool; specify that directory"),
+        "{message}"
+    );
     for below in [file.clone(), file.join("below")] {
         let message = refusal(&below);
         assert!(message.contains("is not a directory"), "{message}");

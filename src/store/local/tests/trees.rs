@@ -560,7 +560,8 @@ fn defragmentation_needs_few_compactions() {
     for file in 0..FILES {
         // One of the two values in each blob file will be deleted.
         let large = [0, 1].map(|offset| (key(b'a', 2 * file + offset), noise(file, LARGE)));
-        let small = [0, 1, 2, 3].map(|offset| (key(b'b', 4 * file + offset), noise(offset, LARGE / 2)));
+        let small =
+            [0, 1, 2, 3].map(|offset| (key(b'b', 4 * file + offset), noise(offset, LARGE / 2)));
         let written = large.into_iter().chain(small);
         let written = written.map(|(key, value)| (key, Some(value)));
         tree.write(written.collect(), true).unwrap();

@@ -82,7 +82,9 @@ pub(in super::super) fn spare_bytes(path: &Path, merged_bytes: u64) -> io::Resul
     let needed = merged_bytes + reserve;
     free.checked_sub(needed).ok_or_else(|| {
         let [needed, free] = [needed, free].map(|bytes| bytes >> 20);
-        let cause = format!("{needed} MiB of free disk space are needed, but only {free} MiB are available");
+        let cause = format!(
+            "{needed} MiB of free disk space are needed, but only {free} MiB are available"
+        );
         io::Error::new(ErrorKind::StorageFull, cause)
     })
 }

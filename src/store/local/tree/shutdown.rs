@@ -38,7 +38,9 @@ impl Factory for Ending {
 impl CompactionFilter for Ending {
     fn filter_item(&mut self, _: ItemAccessor<'_>, _: &Context) -> lsm_tree::Result<Verdict> {
         match self.has_begun() {
-            true => Err(io::Error::new(ErrorKind::Interrupted, "the compaction was cancelled").into()),
+            true => {
+                Err(io::Error::new(ErrorKind::Interrupted, "the compaction was cancelled").into())
+            }
             false => Ok(Verdict::Keep),
         }
     }

@@ -40,7 +40,7 @@ impl Views {
     pub(super) fn write(&self, changes: ChangeSet, seqno: SeqNo, notify: impl FnOnce()) {
         let mut open = self.0.lock();
         // The lock is held throughout, so a new view sees all of the changes or none.
-notify();
+        notify();
         let newest_view = open.count.keys().next_back().copied();
         open.memtables[0].write(changes, seqno, newest_view);
         open.visible = open.visible.max(seqno + 1);

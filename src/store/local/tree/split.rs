@@ -56,9 +56,7 @@ impl Side {
             Some((first, after)) if start >= &first[..] && end <= &after[..] => Self::Appended,
             Some((first, _)) if end <= &first[..] => Self::Rest,
             // The range ends before the next instance's keys.
-            Some((_, after)) if start >= &after[..] && end.get(..4) == start.get(..4) => {
-                Self::Rest
-            }
+            Some((_, after)) if start >= &after[..] && end.get(..4) == start.get(..4) => Self::Rest,
             _ => Self::Either,
         }
     }

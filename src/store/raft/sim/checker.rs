@@ -71,7 +71,10 @@ fn change_members(map: &mut Map, roles: &ConfState, context: &Bytes) {
     let record = map.get(&key).cloned().unwrap_or_default();
     let before = Members::decode(record).expect("written by a member");
     let mut members = before.clone();
-    members.change(roles, Member::decode(context.clone()).expect("proposed here"));
+    members.change(
+        roles,
+        Member::decode(context.clone()).expect("proposed here"),
+    );
     let all = roles.voters.iter().chain(&roles.voters_outgoing);
     let all = all.chain(&roles.learners).chain(&roles.learners_next);
     let all: BTreeSet<u64> = all.copied().collect();

@@ -301,7 +301,10 @@ async fn log_replay_repairs_partly_flushed_state() {
     }
     fs::copy(path.join("data/reach"), crashed.join("data/reach")).unwrap();
     let error = Local::open_read_only(&crashed).err().unwrap().to_string();
-    assert!(error.contains("open it once with `kvtool serve`"), "{error}");
+    assert!(
+        error.contains("open it once with `kvtool serve`"),
+        "{error}"
+    );
     let raft = alone(&crashed);
     let view = raft.view(Consistency::Serializable).await.unwrap();
     assert_eq!(view.get(b"a").unwrap().unwrap(), "20");
@@ -372,7 +375,10 @@ async fn log_is_compacted_after_state_is_durable() {
     copy(&old, &path.join("data"));
     let refused = Raft::open(&path, &options(1, 1), Arc::new(Nobody));
     let message = refused.err().unwrap().to_string();
-    assert!(message.contains("starts after the applied index"), "{message}");
+    assert!(
+        message.contains("starts after the applied index"),
+        "{message}"
+    );
 }
 
 /// No single run fills a memtable, but together the runs write more than one log file.

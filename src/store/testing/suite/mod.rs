@@ -261,7 +261,7 @@ impl Writer {
         let batch = self.space.batch(Some(guard), ops);
         let applied = match work {
             Work::Prune(..) => store.apply(batch).await,
-            _ => store.apply_with(batch, super::Packing::Packed).await,
+            _ => store.apply_with(batch, crate::store::Packing::Packed).await,
         };
         match applied {
             Ok(()) => Ok(true),

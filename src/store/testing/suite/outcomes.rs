@@ -310,7 +310,10 @@ async fn views_while_reclaiming(space: &Space) {
                 let again = space.scan(&view, range, NO_LIMIT, Direction::Forward).await;
                 let values = first.items.iter().map(|(_, value)| value);
                 let values: BTreeSet<_> = values.collect();
-                assert!(values.len() <= 1, "the view contains a partial batch: {values:?}");
+                assert!(
+                    values.len() <= 1,
+                    "the view contains a partial batch: {values:?}"
+                );
                 assert!(first == again, "a view has changed");
             }
         })
