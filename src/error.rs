@@ -584,6 +584,23 @@ pub fn exit_code(code: Code) -> u8 {
     }
 }
 
+/// Invalid flags or arguments. No request was sent.
+#[derive(Debug, Clone, thiserror::Error)]
+#[error("{0}")]
+pub struct UsageError(String);
+
+impl UsageError {
+    /// Creates a usage error with this message.
+    pub fn new(message: impl Into<String>) -> Self {
+        Self(message.into())
+    }
+}
+
+/// The command received SIGINT or SIGTERM, or lost its terminal.
+#[derive(Debug, thiserror::Error)]
+#[error("interrupted")]
+pub struct Interrupted;
+
 #[cfg(test)]
 mod tests {
     use super::*;

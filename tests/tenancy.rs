@@ -3,9 +3,12 @@
 #![allow(clippy::unwrap_used)]
 
 use bytes::Bytes;
+use kvtool::api::limits::Limits;
 use kvtool::api::metrics::Metrics;
-use kvtool::api::server::{self, Limits, Ports};
-use kvtool::api::tenant::{Origin, Tenancy};
+use kvtool::api::origin::Origin;
+use kvtool::api::server;
+use kvtool::api::server::Ports;
+use kvtool::api::tenant::Tenancy;
 use kvtool::api::transport::listener::Listener;
 use kvtool::error::Error;
 use kvtool::mvcc::{Instance, Options};

@@ -15,14 +15,19 @@
 //! - `metrics`: the Prometheus metrics page.
 
 pub mod control;
+pub mod dispatch;
 pub mod etcd;
 pub mod forward;
 pub mod gateway;
 pub mod grpc;
+pub(crate) mod limits;
 pub mod metrics;
+pub(crate) mod origin;
 pub mod probes;
 pub mod raft;
 pub mod server;
+pub(crate) mod shutdown;
 pub mod tenant;
 pub mod tls;
 pub mod transport;
+pub mod version;

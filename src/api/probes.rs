@@ -1,8 +1,8 @@
 //! Health, version and metrics over plain HTTP, with etcd's paths, statuses and bodies.
 
-use super::etcd::version::EtcdVersion;
 use super::metrics::{self, CONTENT_TYPE, Metrics, descriptors_max};
 use super::tenant::Tenancy;
+use super::version::EtcdVersion;
 use crate::error::{Error, Result};
 use crate::mvcc::Instance;
 use crate::pb::etcdserverpb::{AlarmType, RangeRequest};

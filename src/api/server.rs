@@ -1,14 +1,16 @@
 //! Serves instances on their listeners until shutdown.
 
-use super::etcd::version::EtcdVersion;
+use super::dispatch::middleware::{Front, Maker};
+use super::dispatch::router::Services;
 use super::gateway::{Gateway, Web};
 use super::grpc::health::Health;
-use super::grpc::middleware::{Front, Maker};
-use super::grpc::router::Services;
+use super::limits::Limits;
 use super::metrics::Metrics;
+use super::shutdown::{SHUTDOWN_GRACE, Stopping};
 use super::tenant::{Shares, Tenancy};
 use super::transport::listener::{Listener, connections};
 use super::transport::{Answers, Transport};
+use super::version::EtcdVersion;
 use super::{control, etcd, forward, probes};
 use crate::mvcc::Instance;
 use crate::pb::health::health_server::HealthServer;
@@ -22,8 +24,6 @@ use tokio::sync::watch;
 use tonic::codec::CompressionEncoding;
 use tonic::service::Routes;
 
-/// How long in-flight requests may run after shutdown begins.
-pub const SHUTDOWN_GRACE: Duration = Duration::from_secs(5);
 /// Delay before startup probes are served. Most servers are ready sooner, so no probe is cut off
 /// when the real endpoints take over.
 const ATTENDED_AFTER: Duration = Duration::from_secs(2);
@@ -44,21 +44,6 @@ pub struct Ports {
     pub control: Vec<Listener>,
     /// Plain HTTP settings for the client and HTTP ports.
     pub web: Web,
-}
-
-/// Request and connection limits of a server.
-#[derive(Debug, Clone, Copy)]
-pub struct Limits {
-    /// Maximum encoded size of a request.
-    pub max_request_bytes: usize,
-    /// Maximum number of concurrent calls on one connection.
-    pub max_concurrent_streams: u32,
-    /// Maximum number of open connections.
-    pub max_connections: usize,
-    /// Interval between pings on an idle connection. `None` disables pings.
-    pub keepalive_interval: Option<Duration>,
-    /// How long to wait for a ping acknowledgement before closing the connection.
-    pub keepalive_timeout: Duration,
 }
 
 /// Serves the instances of `tenancy` on `ports` until `shutdown` completes. `metrics` holds the
@@ -216,34 +201,11 @@ fn grpc(instance: &Instance, version: EtcdVersion, limits: &Limits, stopping: &S
     etcd::routes(instance, version, limits.max_request_bytes, stopping).add_service(health)
 }
 
-/// Shutdown signal for streams that would otherwise never end.
-#[derive(Clone)]
-pub struct Stopping(watch::Receiver<bool>);
-
-impl Stopping {
-    /// Returns the signal together with the sender that triggers it.
-    pub(super) fn new() -> (watch::Sender<bool>, Self) {
-        let (stop, stopping) = watch::channel(false);
-        (stop, Self(stopping))
-    }
-
-    /// Returns whether the server is shutting down.
-    pub fn is_stopping(&self) -> bool {
-        *self.0.borrow()
-    }
-
-    /// Completes when shutdown begins.
-    pub async fn wait(&self) {
-        // An error means that `run` has returned, so the server has stopped.
-        let _ = self.0.clone().wait_for(|stopping| *stopping).await;
-    }
-}
-
 #[cfg(test)]
 #[allow(clippy::unwrap_used)]
 mod tests {
     use super::*;
-    use crate::api::tenant::Origin;
+    use crate::api::origin::Origin;
     use crate::error::Result;
     use crate::mvcc::Options;
     use crate::store::{Store, memory::Memory};

@@ -1,9 +1,9 @@
 //! The flags shared by all workloads, before validation.
 
-use crate::cli::duration;
-use crate::cli::output::OutputArgs;
-use crate::cli::settings::FdbArgs;
 use crate::client::endpoint::ClientArgs;
+use crate::output::OutputArgs;
+use crate::server::settings::FdbArgs;
+use crate::units::duration;
 use clap::{Args, ValueEnum};
 use std::time::Duration;
 

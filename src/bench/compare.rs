@@ -6,11 +6,14 @@ use super::runner::Prepared;
 use super::stats::{Interval, Summary, ratio};
 use super::stop::Stop;
 use super::target::{Side, Sides};
-use crate::cli::output::{bytes, or_dash, round, table};
+use crate::output::{bytes, or_dash, round, table};
 use anyhow::Result;
-use rand::{SeedableRng, rngs::SmallRng, seq::SliceRandom};
+use rand::SeedableRng;
+use rand::rngs::SmallRng;
+use rand::seq::SliceRandom;
 use serde::Serialize;
-use std::{collections::BTreeMap, sync::Arc};
+use std::collections::BTreeMap;
+use std::sync::Arc;
 
 /// All runs of one workload, with their summaries.
 #[derive(Debug, Serialize)]

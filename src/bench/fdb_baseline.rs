@@ -8,20 +8,17 @@ use super::keys::Keys;
 use super::plan::Data;
 use super::stop::Stop;
 use super::workload::{PutIf, Versions, Writer};
-use crate::{
-    cli::exit::Interrupted,
-    mvcc::keyspace::{Layout, Revision},
-    store::fdb::{Connection, Options},
-};
+use crate::error::Interrupted;
+use crate::mvcc::keyspace::{Layout, Revision};
+use crate::store::fdb::{Connection, Options};
 use anyhow::{Context, Result, anyhow};
 use bytes::{BufMut, Bytes, BytesMut};
-use foundationdb::{
-    FdbError, RangeOption, Transaction,
-    directory::{Directory, DirectoryError, DirectoryLayer},
-    options::MutationType,
-};
+use foundationdb::directory::{Directory, DirectoryError, DirectoryLayer};
+use foundationdb::options::MutationType;
+use foundationdb::{FdbError, RangeOption, Transaction};
 use futures_util::{StreamExt, TryStreamExt, stream};
-use rand::{SeedableRng, rngs::SmallRng};
+use rand::SeedableRng;
+use rand::rngs::SmallRng;
 use std::sync::Arc;
 use tonic::Status;
 

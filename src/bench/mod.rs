@@ -37,9 +37,8 @@ mod watch;
 mod worker;
 mod workload;
 
-use crate::cli::exit::{Interrupted, UsageError};
-use crate::cli::hangup;
-use crate::server::Signals;
+use crate::error::{Interrupted, UsageError};
+use crate::server::signals::{Signals, hangup};
 use crate::store::fdb;
 use anyhow::{Result, bail};
 use args::CommonArgs;

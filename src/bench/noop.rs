@@ -3,54 +3,47 @@
 //! It decodes every request and sends a response of realistic size from preallocated data, but
 //! stores nothing. The bare variant also stores writes in a hash table and a log.
 
-use super::{
-    keys::{Keys, Values},
-    log::Log,
-    plan::CONNECTIONS_MAX,
-};
-use crate::api::grpc::router::{KeyService, Services};
+use super::keys::{Keys, Values};
+use super::log::Log;
+use super::plan::CONNECTIONS_MAX;
+use crate::api::dispatch::router::Services;
+use crate::api::grpc::key_service::KeyService;
 use crate::api::grpc::unary::{Asker, Keys as KeyMethods};
 use crate::api::transport::Transport;
 use crate::api::transport::listener::{Listener, connections};
-use crate::cli::settings::{Layers, RawSettings, Settings};
 use crate::mvcc::Ranged;
-use crate::pb::{
-    etcdserverpb::{
-        CompactionRequest, CompactionResponse, DeleteRangeRequest, DeleteRangeResponse,
-        LeaseGrantRequest, LeaseGrantResponse, LeaseKeepAliveRequest, LeaseKeepAliveResponse,
-        LeaseLeasesRequest, LeaseLeasesResponse, LeaseRevokeRequest, LeaseRevokeResponse,
-        LeaseTimeToLiveRequest, LeaseTimeToLiveResponse, PutRequest, PutResponse, RangeRequest,
-        RangeResponse, RangeStreamResponse, ResponseHeader, ResponseOp, TxnRequest, TxnResponse,
-        WatchCreateRequest, WatchRequest, WatchResponse,
-        kv_server::Kv,
-        lease_server::{Lease, LeaseServer},
-        request_op,
-        response_op::Response as Op,
-        watch_request::RequestUnion,
-        watch_server::{Watch, WatchServer},
-    },
-    mvccpb::{Event, KeyValue},
+use crate::pb::etcdserverpb::kv_server::Kv;
+use crate::pb::etcdserverpb::lease_server::{Lease, LeaseServer};
+use crate::pb::etcdserverpb::response_op::Response as Op;
+use crate::pb::etcdserverpb::watch_request::RequestUnion;
+use crate::pb::etcdserverpb::watch_server::{Watch, WatchServer};
+use crate::pb::etcdserverpb::{
+    CompactionRequest, CompactionResponse, DeleteRangeRequest, DeleteRangeResponse,
+    LeaseGrantRequest, LeaseGrantResponse, LeaseKeepAliveRequest, LeaseKeepAliveResponse,
+    LeaseLeasesRequest, LeaseLeasesResponse, LeaseRevokeRequest, LeaseRevokeResponse,
+    LeaseTimeToLiveRequest, LeaseTimeToLiveResponse, PutRequest, PutResponse, RangeRequest,
+    RangeResponse, RangeStreamResponse, ResponseHeader, ResponseOp, TxnRequest, TxnResponse,
+    WatchCreateRequest, WatchRequest, WatchResponse, request_op,
 };
+use crate::pb::mvccpb::{Event, KeyValue};
+use crate::server::settings::{Layers, RawSettings, Settings};
 use anyhow::{Context, Result};
 use bytes::Bytes;
 use clap::Args;
-use futures_util::{
-    FutureExt,
-    future::{Either, ready},
-};
+use futures_util::FutureExt;
+use futures_util::future::{Either, ready};
 use parking_lot::{Mutex, RwLock};
-use rand::{SeedableRng, rngs::SmallRng};
-use std::{
-    collections::HashMap,
-    io::Write,
-    pin::Pin,
-    sync::{
-        Arc,
-        atomic::{AtomicI64, AtomicUsize, Ordering},
-    },
-};
-use tokio::{io::AsyncReadExt, sync::mpsc};
-use tokio_stream::{Stream, StreamExt, wrappers::ReceiverStream};
+use rand::SeedableRng;
+use rand::rngs::SmallRng;
+use std::collections::HashMap;
+use std::io::Write;
+use std::pin::Pin;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicI64, AtomicUsize, Ordering};
+use tokio::io::AsyncReadExt;
+use tokio::sync::mpsc;
+use tokio_stream::wrappers::ReceiverStream;
+use tokio_stream::{Stream, StreamExt};
 use tonic::service::Routes;
 use tonic::{Request, Response, Result as Answer, Status, Streaming};
 

@@ -1,13 +1,13 @@
 //! The validated parameters of a run.
 
-use super::{
-    args::{DataArgs, LoadArgs},
-    keys::{Keys, Values, index_digits},
-    watch::STAMP_BYTES,
-};
-use crate::cli::exit::UsageError;
+use super::args::{DataArgs, LoadArgs};
+use super::keys::{Keys, Values, index_digits};
+use super::watch::STAMP_BYTES;
+use crate::error::UsageError;
 use serde::Serialize;
-use std::{sync::Arc, thread, time::Duration};
+use std::sync::Arc;
+use std::thread;
+use std::time::Duration;
 
 /// The limit on the total size of all keys in memory.
 const KEY_BLOCK_BYTES_MAX: u64 = 1 << 30;

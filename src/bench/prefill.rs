@@ -1,14 +1,16 @@
 //! Bulk writes that populate the key space before a run or for a memory measurement.
 
-use super::{plan::Data, stop::Stop};
-use crate::cli::exit::{Interrupted, UsageError};
+use super::plan::Data;
+use super::stop::Stop;
 use crate::client::Client;
+use crate::error::{Interrupted, UsageError};
 use crate::pb::etcdserverpb::request_op::Request;
 use crate::pb::etcdserverpb::{PutRequest, RangeRequest, RequestOp, TxnRequest};
 use anyhow::{Context, Result};
 use bytes::Bytes;
 use futures_util::{StreamExt, TryStreamExt, stream};
-use rand::{SeedableRng, rngs::SmallRng};
+use rand::SeedableRng;
+use rand::rngs::SmallRng;
 
 /// Transactions stay below etcd's default limits of 128 operations and 1.5 MiB.
 const TXN_PUTS: u64 = 64;

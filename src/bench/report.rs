@@ -1,15 +1,14 @@
 //! The results of one run, as structured data and as text.
 
-use super::{
-    plan::{Limit, Plan, Workload},
-    process::Usage,
-    runner::Measured,
-};
-use crate::cli::output::{bytes, round, table};
+use super::plan::{Limit, Plan, Workload};
+use super::process::Usage;
+use super::runner::Measured;
+use crate::output::{bytes, round, table};
 use anyhow::{Result, bail};
 use hdrhistogram::Histogram;
 use serde::Serialize;
-use std::{fmt::Write, time::Duration};
+use std::fmt::Write;
+use std::time::Duration;
 
 /// The maximum length of a histogram bar.
 const BAR_CHARS: u64 = 40;

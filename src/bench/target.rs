@@ -1,20 +1,17 @@
 //! The servers that a run measures.
 
-use super::{
-    args::{SideArgs, Target},
-    plan::{Plan, Workload},
-};
-use crate::cli::exit::UsageError;
+use super::args::{SideArgs, Target};
+use super::plan::{Plan, Workload};
 use crate::client::endpoint::ClientArgs;
+use crate::error::UsageError;
 use crate::store::fdb;
 use anyhow::{Context, Result};
 use clap::ValueEnum;
-use std::{process::Stdio, time::Duration};
-use tokio::{
-    io::{AsyncBufReadExt, BufReader},
-    process::{Child, Command},
-    time::timeout,
-};
+use std::process::Stdio;
+use std::time::Duration;
+use tokio::io::{AsyncBufReadExt, BufReader};
+use tokio::process::{Child, Command};
+use tokio::time::timeout;
 
 /// The no-op server generates its keys before listening, which takes a second or two per million.
 const NOOP_START_TIMEOUT: Duration = Duration::from_secs(60);

@@ -13,23 +13,17 @@ use super::workload::{
     Seat, Session, TxnPutSession, Versions,
 };
 use super::{fdb_baseline, watch};
-use crate::cli::exit::status_sentence;
 use crate::client::Dialer;
+use crate::client::errors::status_sentence;
 use anyhow::{Result, bail};
-use std::{
-    cell::{Cell, RefCell},
-    ops::Range,
-    rc::Rc,
-    sync::{
-        Arc,
-        atomic::{AtomicU64, Ordering},
-    },
-    time::{Duration, Instant},
-};
-use tokio::{
-    sync::{mpsc, watch as signal},
-    task::{LocalSet, spawn_local},
-};
+use std::cell::{Cell, RefCell};
+use std::ops::Range;
+use std::rc::Rc;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::{Duration, Instant};
+use tokio::sync::{mpsc, watch as signal};
+use tokio::task::{LocalSet, spawn_local};
 use tonic::Status;
 
 /// How long to wait for outstanding responses after the run ends.

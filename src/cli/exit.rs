@@ -1,13 +1,13 @@
 //! Error reporting for commands: the message on stderr and the exit code.
 
-use crate::client::endpoint::chain;
+use crate::client::errors::{broken_connection, sentence, timed_out};
 use crate::client::{ConnectError, is_too_many};
-use crate::error::{self, EXIT_FAILURE, EXIT_INTERRUPTED, EXIT_UNAVAILABLE, EXIT_USAGE};
-use std::{
-    error::Error as StdError,
-    io::{self, Write},
-    process::ExitCode,
+use crate::error::{
+    self, EXIT_FAILURE, EXIT_INTERRUPTED, EXIT_UNAVAILABLE, EXIT_USAGE, Interrupted, UsageError,
 };
+use std::error::Error as StdError;
+use std::io::{self, Write};
+use std::process::ExitCode;
 use tonic::{Code, Status, TimeoutExpired};
 
 /// The exit code section of the help.
@@ -20,23 +20,6 @@ Exit codes:
   4    request rejected: compacted, not found, permission denied or unsupported
   5    the data is corrupt or has a newer format
   130  interrupted";
-
-/// Invalid flags or arguments. No request was sent.
-#[derive(Debug, Clone, thiserror::Error)]
-#[error("{0}")]
-pub struct UsageError(String);
-
-impl UsageError {
-    /// Creates a usage error with this message.
-    pub fn new(message: impl Into<String>) -> Self {
-        Self(message.into())
-    }
-}
-
-/// The command received SIGINT or SIGTERM, or lost its terminal.
-#[derive(Debug, thiserror::Error)]
-#[error("interrupted")]
-pub struct Interrupted;
 
 /// Prints the error, if any, and returns the exit code.
 pub(crate) fn report(result: anyhow::Result<()>) -> ExitCode {
@@ -83,80 +66,11 @@ fn code_of(cause: &(dyn StdError + 'static)) -> Option<u8> {
     cause.is::<Interrupted>().then_some(EXIT_INTERRUPTED)
 }
 
-/// Returns all causes on one line. A gRPC status contributes only its message.
-pub(crate) fn sentence(error: &anyhow::Error) -> String {
-    let mut parts: Vec<String> = Vec::new();
-    for cause in error.chain() {
-        if let Some(status) = cause.downcast_ref::<Status>() {
-            parts.push(status_sentence(status));
-            break;
-        }
-        parts.push(cause.to_string());
-    }
-    parts.join(": ")
-}
-
-/// Returns a human-readable message for a gRPC status.
-pub fn status_sentence(status: &Status) -> String {
-    if broken_connection(status) {
-        let cause = status
-            .source()
-            .map_or_else(|| status.message().to_owned(), chain);
-        return format!(
-            "the connection broke ({cause}): check that the server is running and whether it \
-             expects https"
-        );
-    }
-    if timed_out(status) {
-        return "request timed out: the server is busy or unresponsive; see --command-timeout"
-            .to_owned();
-    }
-    match status.code() {
-        Code::Unimplemented => format!(
-            "the server does not support this request: {}",
-            status.message()
-        ),
-        _ if status.message().ends_with("user name is empty") => {
-            format!(
-                "the server requires authentication: use --user ({})",
-                status.message()
-            )
-        }
-        code if status.message().is_empty() => format!("the server returned {code}"),
-        _ => status.message().to_owned(),
-    }
-}
-
-/// Returns whether a retry, later or on another server, may succeed.
-pub fn is_passing(status: &Status) -> bool {
-    status.code() == Code::Unavailable || broken_connection(status) || timed_out(status)
-}
-
-/// Returns whether the status is a transport failure rather than a server response.
-fn broken_connection(status: &Status) -> bool {
-    // A status sent by the server has no source error.
-    status.source().is_some() && !timed_out(status)
-}
-
-/// Returns whether the request timed out. tonic reports a local deadline as Cancelled. If the
-/// deadline expires on the server first, etcd resets the stream with CANCEL.
-fn timed_out(status: &Status) -> bool {
-    let mut cause = status.source();
-    while let Some(error) = cause {
-        let http2 = error.downcast_ref::<h2::Error>();
-        let is_cancelled = http2.is_some_and(|it| it.reason() == Some(h2::Reason::CANCEL));
-        if error.is::<TimeoutExpired>() || is_cancelled {
-            return true;
-        }
-        cause = error.source();
-    }
-    status.code() == Code::DeadlineExceeded
-}
-
 #[cfg(test)]
 #[allow(clippy::unwrap_used)]
 mod tests {
     use super::*;
+    use crate::client::errors::status_sentence;
     use anyhow::{Context, anyhow};
 
     fn code(error: impl Into<anyhow::Error>) -> u8 {

@@ -1,36 +1,26 @@
 //! The command line: the clap command tree and the program entry points.
 
 pub mod commands;
-pub mod duration;
 mod etcd_compat;
 pub mod exit;
-mod limit;
-pub mod output;
-pub mod settings;
 
 use crate::bench;
-use crate::error::EXIT_INTERRUPTED;
-use crate::server;
-use crate::server::Signals;
+use crate::error::{EXIT_INTERRUPTED, Interrupted};
+use crate::server::signals::{Signals, hangup};
 use anyhow::{Context, Result};
 use clap::{Arg, Command, CommandFactory, FromArgMatches, Parser, Subcommand};
-use commands::compact;
-use commands::completions;
-use commands::dump;
-use commands::force_new_cluster;
-use commands::inspect;
-use commands::instance;
-use commands::member;
-use commands::migrate;
-use commands::shard;
-use commands::snapshot;
-use commands::status;
-use exit::Interrupted;
+use commands::{
+    compact, completions, dump, force_new_cluster, inspect, instance, member, migrate, serve,
+    shard, snapshot, status,
+};
 use futures_util::future::OptionFuture;
 use std::ffi::{OsStr, OsString};
-use std::{fs, future::Future, path::Path, process::ExitCode, time::Duration};
+use std::future::Future;
+use std::path::Path;
+use std::process::ExitCode;
+use std::time::Duration;
 use tokio::runtime::Runtime;
-use tokio::signal::unix::{Signal, SignalKind, signal};
+use tokio::signal::unix::Signal;
 
 /// The allocator of all binaries. With the system allocator, writes from many clients take a
 /// quarter more CPU time (ADR 8).
@@ -50,7 +40,7 @@ pub struct Cli {
 
 #[derive(Debug, Subcommand)]
 enum Verb {
-    Serve(Box<server::ServeArgs>),
+    Serve(Box<serve::ServeArgs>),
     Status(status::StatusArgs),
     Dump(dump::DumpArgs),
     Compact(compact::CompactArgs),
@@ -126,7 +116,7 @@ fn run(Cli { subcommand }: Cli) -> Result<()> {
     let is_server = matches!(subcommand, Verb::Serve(_));
     let outcome = runtime.block_on(async {
         match subcommand {
-            Verb::Serve(args) => server::run(*args).await,
+            Verb::Serve(args) => serve::run(*args).await,
             Verb::Status(args) => interruptible(status::run(args)).await,
             Verb::Dump(args) => interruptible(dump::run(args)).await,
             Verb::Compact(args) => interruptible(compact::run(args)).await,
@@ -179,19 +169,6 @@ async fn interrupted<T>(grace: Duration) -> Result<T> {
     });
     signalled.await.context("cannot wait for signals")?;
     Err(Interrupted.into())
-}
-
-/// Listens for SIGHUP. Returns `None` if the signal is ignored, as under `nohup`.
-pub(crate) fn hangup() -> Result<Option<Signal>> {
-    let status = fs::read_to_string("/proc/self/status").unwrap_or_default();
-    let ignored = status
-        .lines()
-        .find_map(|line| line.strip_prefix("SigIgn:"))
-        .and_then(|signals| u64::from_str_radix(signals.trim(), 16).ok());
-    // SIGHUP is signal 1, so it has the lowest bit.
-    let is_handled = ignored.is_some_and(|signals| signals & 1 == 0);
-    let listener = is_handled.then(|| signal(SignalKind::hangup()));
-    listener.transpose().context("cannot listen for signals")
 }
 
 #[cfg(test)]

@@ -1,27 +1,23 @@
 //! Client connection flags and the transport built from them.
 
+use super::host_url::HostUrl;
 use crate::api::tls::{Encryption, HTTP2, Identity, Trust, system_authorities};
 use crate::api::transport::dialer;
 use crate::api::transport::listener::Place;
-use crate::cli::duration;
-use crate::cli::exit::UsageError;
-use crate::cli::settings::HostUrl;
+use crate::error::UsageError;
+use crate::units::duration;
 use anyhow::{Context, Result};
-use clap::{Args, builder::BoolishValueParser};
+use clap::Args;
+use clap::builder::BoolishValueParser;
 use hyper_util::rt::TokioIo;
-use std::{
-    env,
-    error::Error,
-    ffi::OsStr,
-    fmt, fs,
-    io::{self, IsTerminal},
-    path::{Path, PathBuf},
-    time::Duration,
-};
-use tokio::{
-    io::{AsyncRead, AsyncWrite},
-    net::UnixStream,
-};
+use std::error::Error;
+use std::ffi::OsStr;
+use std::io::IsTerminal;
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+use std::{env, fmt, fs, io};
+use tokio::io::{AsyncRead, AsyncWrite};
+use tokio::net::UnixStream;
 use tonic::codegen::http::uri::Scheme;
 use tonic::transport::{Channel, Endpoint as Transport, Uri};
 

@@ -1,30 +1,35 @@
 //! A gRPC client for kvtool and etcd servers.
 
 pub mod endpoint;
+pub(crate) mod errors;
+pub mod host_url;
 pub mod scan;
 pub(crate) mod shard;
 #[cfg(test)]
 pub(crate) mod testing;
 pub(crate) mod watch;
 
-use crate::cli::exit::{is_passing, sentence};
 use crate::error::Error;
-use crate::pb::etcdserverpb::{
-    AuthenticateRequest, RangeRequest, ResponseHeader, StatusRequest, auth_client::AuthClient,
-    cluster_client::ClusterClient, kv_client::KvClient, lease_client::LeaseClient,
-    maintenance_client::MaintenanceClient, watch_client::WatchClient,
-};
+use crate::pb::etcdserverpb::auth_client::AuthClient;
+use crate::pb::etcdserverpb::cluster_client::ClusterClient;
+use crate::pb::etcdserverpb::kv_client::KvClient;
+use crate::pb::etcdserverpb::lease_client::LeaseClient;
+use crate::pb::etcdserverpb::maintenance_client::MaintenanceClient;
+use crate::pb::etcdserverpb::watch_client::WatchClient;
+use crate::pb::etcdserverpb::{AuthenticateRequest, RangeRequest, ResponseHeader, StatusRequest};
 use anyhow::{Context, Result};
 use bytes::Bytes;
 use endpoint::{ClientArgs, Endpoint};
-use futures_util::{FutureExt, StreamExt, future::ready, stream::FuturesUnordered};
+use errors::{is_passing, sentence};
+use futures_util::future::ready;
+use futures_util::stream::FuturesUnordered;
+use futures_util::{FutureExt, StreamExt};
 use std::time::Duration;
-use tonic::{
-    Request, Status,
-    metadata::{Ascii, MetadataValue},
-    service::{Interceptor, interceptor::InterceptedService},
-    transport::Channel,
-};
+use tonic::metadata::{Ascii, MetadataValue};
+use tonic::service::Interceptor;
+use tonic::service::interceptor::InterceptedService;
+use tonic::transport::Channel;
+use tonic::{Request, Status};
 
 /// The maximum size of a received message. It is gRPC's own limit, so only the server restricts
 /// response sizes.

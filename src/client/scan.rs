@@ -1,18 +1,14 @@
 //! Scans a key range at one revision in constant memory, reconnecting as needed.
 
+use super::errors::{is_passing, status_sentence};
 use super::{Client, ConnectError, Dialer, header};
-use crate::cli::exit::{is_passing, status_sentence};
 use crate::error::Error;
-use crate::pb::{
-    etcdserverpb::{RangeRequest, RangeStreamResponse},
-    mvccpb::KeyValue,
-};
+use crate::pb::etcdserverpb::{RangeRequest, RangeStreamResponse};
+use crate::pb::mvccpb::KeyValue;
 use anyhow::{Context, Result};
 use bytes::Bytes;
-use std::{
-    io::{self, Write},
-    time::Duration,
-};
+use std::io::{self, Write};
+use std::time::Duration;
 use tonic::{Code, Status, Streaming};
 
 /// The response size that the page size adapts to.

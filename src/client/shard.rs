@@ -1,9 +1,9 @@
 //! A shard keyspace accessed over gRPC.
 
 use super::endpoint::ClientArgs;
+use super::errors::{is_passing, sentence, status_sentence};
 use super::scan::wants_new_login;
 use super::{Client, ConnectError, Dialer};
-use crate::cli::exit::{is_passing, sentence, status_sentence};
 use crate::error::Error;
 use crate::pb::etcdserverpb::{LeaseGrantRequest, LeaseRevokeRequest, TxnRequest, TxnResponse};
 use crate::shard::{Fault, Keyspace};

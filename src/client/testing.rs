@@ -2,16 +2,18 @@
 #![allow(clippy::unwrap_used)]
 
 use super::endpoint::ClientArgs;
+use crate::api::limits::Limits;
 use crate::api::metrics::Metrics;
-use crate::api::server::{self, Limits, Ports};
+use crate::api::server::{self, Ports};
 use crate::api::transport::listener::Listener;
-use crate::mvcc::auth::{self, Change, Jwt, TokenOptions};
-use crate::mvcc::{Instance, Options};
+use crate::mvcc::auth::{Change, Jwt, TokenOptions};
+use crate::mvcc::{Instance, Options, auth};
 use crate::pb::etcdserverpb::{
     AuthEnableRequest, AuthUserAddRequest, AuthUserChangePasswordRequest, AuthUserGrantRoleRequest,
     PutRequest,
 };
-use crate::store::{Store, memory::Memory};
+use crate::store::Store;
+use crate::store::memory::Memory;
 use clap::Parser;
 use std::future::pending;
 use std::sync::Arc;

@@ -12,13 +12,16 @@
 
 pub mod auth;
 mod cache;
-pub mod cluster;
+mod cluster;
+mod commit;
 mod count;
 pub mod instance;
 pub mod keyspace;
 mod lease;
-pub mod maintenance;
+mod maintenance;
 pub(crate) mod offload;
+mod overlay;
+mod publish;
 mod read;
 pub mod snapshot;
 pub mod stats;
@@ -28,14 +31,14 @@ pub mod tenant;
 mod tests;
 mod txn;
 pub mod watch;
-mod write;
+pub mod write;
 
 pub use cache::Coverage;
-pub use cluster::relay::Report;
-pub use cluster::tailer::Follower;
 pub use instance::{Advertised, Instance, InstanceStatus, Observation, Options, SnapshotFile};
 pub use maintenance::compaction::AutoCompaction;
 pub use offload::apart;
+pub use publish::relay::Report;
+pub use publish::tailer::Follower;
 pub use read::encoded_range::{ANSWER_BYTES_MAX, Listing, PIECE_BYTES, Ranged};
 pub use read::may_take_long;
 pub use tenant::limits::{Allowance, Overrides};

@@ -1,6 +1,5 @@
 //! Per-instance counters and histograms for requests and batches.
 
-use super::cluster::forward::Handover;
 use crate::stats::{Counter, Histogram};
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
@@ -168,15 +167,6 @@ impl Stats {
             if count > 0 {
                 counter.add(count);
             }
-        }
-    }
-
-    /// Counts the outcome of a forwarded request.
-    pub fn count_handover(&self, outcome: &Handover) {
-        match outcome {
-            Handover::Answered(..) => self.forwarded.add(1),
-            Handover::Refused => self.forwards_refused.add(1),
-            Handover::Lost => self.forwards_lost.add(1),
         }
     }
 

@@ -4,13 +4,13 @@
 //! The operator writes the expected cluster size. Each member registers its name and peer URLs, and
 //! waits until that many have registered. The first to register bootstrap the cluster.
 
+use super::settings::Group;
 use super::texts;
-use crate::cli::exit::{UsageError, sentence};
-use crate::cli::settings::Group;
 use crate::client::endpoint::ClientArgs;
+use crate::client::errors::sentence;
 use crate::client::scan::KeyRange;
-use crate::client::watch;
-use crate::client::{Client, ConnectError, Dialer};
+use crate::client::{Client, ConnectError, Dialer, watch};
+use crate::error::UsageError;
 use crate::pb::etcdserverpb::{PutRequest, RangeRequest};
 use crate::pb::mvccpb::KeyValue;
 use crate::store::raft::{Raft, member_id};

@@ -1,14 +1,15 @@
 //! Server logging: filtering, formatting and destinations.
 
-use crate::cli::settings::{Log, Output};
+use super::settings::{Log, Output};
 use anyhow::{Context, Result};
 use serde_json::{Map, Value};
-use std::fmt::{self, Debug};
+use std::fmt::Debug;
 use std::fs::{File, OpenOptions};
-use std::io::{self, IsTerminal, Write};
+use std::io::{IsTerminal, Write};
 use std::path::Path;
 use std::sync::Arc;
 use std::time::SystemTime;
+use std::{fmt, io};
 use tracing::field::{Field, Visit};
 use tracing::{Event, Metadata, Subscriber};
 use tracing_subscriber::EnvFilter;

@@ -1,13 +1,12 @@
 //! Starts a Raft member by bootstrapping, joining or restarting.
 
+use super::settings::{Founders, Group, HostUrl};
 use super::texts;
 use crate::api::raft::{Network, PeerPort, Traffic, describe};
 use crate::api::tls;
 use crate::api::transport::dialer::Dialer;
 use crate::api::transport::listener::Listener;
-use crate::cli::exit::UsageError;
-use crate::cli::settings::{Founders, Group, HostUrl};
-use crate::error::Error;
+use crate::error::{Error, UsageError};
 use crate::store::local::BlockCache;
 use crate::store::raft::{Member, Members, Options, Raft, already_started, cluster_id, member_id};
 use anyhow::{Context, Result, bail};

@@ -1,96 +1,47 @@
 //! `kvtool serve`: server startup and shutdown.
 
 pub(crate) mod discovery;
+pub(crate) mod file_limit;
 pub(crate) mod logging;
 pub(super) mod member;
+pub mod settings;
+pub(crate) mod signals;
+pub(crate) mod systemd;
 pub(crate) mod takeover;
 
-use crate::cli::exit::UsageError;
+use crate::error::UsageError;
+use file_limit::raise_connection_limit;
+use signals::Signals;
+use systemd::{extend_start, notify_init};
 use takeover::restore_id;
 
 use crate::api::forward::Links;
 use crate::api::metrics::Metrics;
 use crate::api::raft::{Others, PEER_CONNECTIONS_MAX, PeerPort};
-use crate::api::server::{self, Ports};
+use crate::api::server::Ports;
 use crate::api::tenant::Certified;
-use crate::api::tls::{self, Tls};
+use crate::api::tls::Tls;
 use crate::api::transport::listener::Listener;
-use crate::cli::settings::{Home, HostUrl, Layers, Log, RawSettings, Settings, Tenants};
-use crate::error::{EXIT_INTERRUPTED, Error};
-use crate::mvcc::maintenance::corruption_check::Audit;
+use crate::api::{server, tls};
+use crate::error::Error;
+use crate::mvcc::instance::corruption_check::Audit;
 use crate::mvcc::{Advertised, Instance, Options};
+use crate::store::fdb::Fdb;
 use crate::store::local::{BlockCache, Local, OPEN_FILES_MAX, make_directory};
-use crate::store::{Store, StoreError, fdb, fdb::Fdb, memory::Memory};
+use crate::store::memory::Memory;
+use crate::store::{Store, StoreError, fdb};
 use anyhow::{Context, Result, anyhow};
 use clap::Args;
 use discovery::Registry;
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
-use std::env;
-use std::ffi::OsStr;
-use std::io::{self, Write};
-use std::os::linux::net::SocketAddrExt;
-use std::os::unix::ffi::OsStrExt;
-use std::os::unix::net::{SocketAddr, UnixDatagram};
-use std::path::PathBuf;
+use settings::{Home, HostUrl, Settings, Tenants};
 use std::pin::{Pin, pin};
 use std::sync::Arc;
 use std::time::Duration;
-use tokio::signal::unix::{Signal, SignalKind, signal};
 use tokio::sync::oneshot;
 
 /// The delay between attempts to open the keyspace.
 const OPEN_PAUSE: Duration = Duration::from_millis(500);
-
-/// File descriptors reserved for internal use, as in etcd, in addition to those for store tables
-/// and peers.
-const RESERVED_DESCRIPTORS: usize = 150;
-
-/// How far each notification extends systemd's start timeout during a slow start.
-const START_EXTENSION: Duration = Duration::from_secs(60);
-const START_EXTENSION_PAUSE: Duration = Duration::from_secs(20);
-
-/// Run an etcd v3 server
-///
-/// Every setting can be given as a flag (--data-dir), an environment variable (KVTOOL_DATA_DIR) or
-/// a config file key (data-dir). Flags override the environment, which overrides the config file.
-#[derive(Debug, Args)]
-#[command(after_help = "\
-Examples:
-  kvtool serve
-  kvtool serve --data-dir /var/lib/kvtool --listen-client-urls http://0.0.0.0:2379 \\
-      --advertise-client-urls http://10.0.0.5:2379
-  kvtool serve --config-file kvtool.yaml --print-config
-  kvtool serve --name a --listen-peer-urls http://10.0.0.5:2380 \\
-      --initial-cluster a=http://10.0.0.5:2380,b=http://10.0.0.6:2380,c=http://10.0.0.7:2380
-
-On SIGTERM or SIGINT, the server stops accepting requests, gives requests in progress five seconds
-to finish, and closes the data directory. A second signal exits immediately. No acknowledged write
-is lost in either case.")]
-pub struct ServeArgs {
-    #[command(flatten)]
-    settings: RawSettings,
-    /// YAML config file whose keys are the flag names
-    #[arg(long, env = "KVTOOL_CONFIG_FILE", value_name = "FILE", value_hint = clap::ValueHint::FilePath)]
-    config_file: Option<PathBuf>,
-    /// Print the effective settings as YAML and exit
-    ///
-    /// A comment after each setting shows where its value came from.
-    #[arg(long)]
-    print_config: bool,
-}
-
-/// Runs `kvtool serve`.
-pub async fn run(args: ServeArgs) -> Result<()> {
-    let layers = Layers::of_process(&args.settings, args.config_file.as_deref())?;
-    let log = Log::validate(&layers)?;
-    if args.print_config {
-        Settings::validate(&layers)?;
-        let written = io::stdout().write_all(layers.to_yaml().as_bytes());
-        return written.context("cannot write");
-    }
-    logging::start(&log)?;
-    serve(&Settings::validate(&layers)?, None).await
-}
 
 /// Serves until SIGTERM or SIGINT arrives or the store fails. With a `registry`, a new member first
 /// discovers the other initial members.
@@ -316,35 +267,6 @@ async fn check_keyspace(instance: &Instance, others: &Others) -> Result<()> {
     }
 }
 
-/// Awaits a slow startup step while extending systemd's start timeout.
-pub(crate) async fn extend_start<T>(work: impl Future<Output = T>) -> T {
-    let mut work = pin!(work);
-    let extension = format!("EXTEND_TIMEOUT_USEC={}", START_EXTENSION.as_micros());
-    loop {
-        notify_init(&extension);
-        if let Ok(done) = tokio::time::timeout(START_EXTENSION_PAUSE, &mut work).await {
-            return done;
-        }
-    }
-}
-
-/// Sends a state notification to systemd, if it started this server as a `Type=notify` service.
-fn notify_init(state: &str) {
-    let Some(path) = env::var_os("NOTIFY_SOCKET") else {
-        return;
-    };
-    let path = path.as_encoded_bytes();
-    let address = match path.strip_prefix(b"@") {
-        Some(name) => SocketAddr::from_abstract_name(name),
-        None => SocketAddr::from_pathname(OsStr::from_bytes(path)),
-    };
-    let sent = address
-        .and_then(|address| UnixDatagram::unbound()?.send_to_addr(state.as_bytes(), &address));
-    if let Err(error) = sent {
-        tracing::warn!(%error, state, "failed to notify the init system");
-    }
-}
-
 /// Returns whether a retry may succeed.
 fn is_passing(error: &Error) -> bool {
     matches!(
@@ -462,41 +384,6 @@ pub(crate) async fn open_store(backend: Home, blocks: BlockCache) -> Result<Stor
     ))
 }
 
-/// Listeners for SIGTERM and SIGINT.
-pub(crate) struct Signals {
-    terminate: Signal,
-    interrupt: Signal,
-}
-
-impl Signals {
-    /// Installs the signal handlers.
-    pub(crate) fn listen() -> Result<Self> {
-        let listen = |kind| signal(kind).context("cannot listen for signals");
-        Ok(Self {
-            terminate: listen(SignalKind::terminate())?,
-            interrupt: listen(SignalKind::interrupt())?,
-        })
-    }
-
-    /// Waits for the next signal.
-    pub(crate) async fn next(&mut self) {
-        tokio::select! {
-            _ = self.terminate.recv() => {}
-            _ = self.interrupt.recv() => {}
-        }
-    }
-
-    /// Waits for the first signal. A second signal exits the process immediately.
-    pub(crate) async fn first(mut self) {
-        self.next().await;
-        tracing::info!("shutting down; send a second signal to exit immediately");
-        tokio::spawn(async move {
-            self.next().await;
-            std::process::exit(i32::from(EXIT_INTERRUPTED));
-        });
-    }
-}
-
 /// Aborts the process on any panic. Otherwise tokio would keep serving with part of the server in
 /// an unknown state.
 fn abort_on_panic() {
@@ -505,56 +392,4 @@ fn abort_on_panic() {
         print(panic);
         std::process::abort();
     }));
-}
-
-/// Raises the open file limit to the hard limit and returns it. `None` means unlimited.
-pub(crate) fn raise_file_limit() -> Option<u64> {
-    let limit = getrlimit(Resource::Nofile);
-    let raised = Rlimit {
-        current: limit.maximum,
-        maximum: limit.maximum,
-    };
-    match setrlimit(Resource::Nofile, raised) {
-        Ok(()) => limit.maximum,
-        Err(_) => limit.current,
-    }
-}
-
-/// Raises the open file limit and returns the maximum number of client connections.
-fn raise_connection_limit(settings: &Settings) -> usize {
-    let current = raise_file_limit();
-    let tables = match settings.home {
-        Home::Raft(_) | Home::Local(_) => OPEN_FILES_MAX,
-        Home::Fdb(_) | Home::Memory => 0,
-    };
-    let members = match &settings.group {
-        Some(cluster) if !cluster.listen.is_empty() => PEER_CONNECTIONS_MAX,
-        _ => 0,
-    };
-    let files = current.and_then(|files| usize::try_from(files).ok());
-    files.map_or(usize::MAX, |files| left_for_clients(files, tables, members))
-}
-
-/// Returns how many descriptors remain for clients after reserving some for store tables and peers.
-fn left_for_clients(files: usize, tables: usize, members: usize) -> usize {
-    let left = files.saturating_sub(RESERVED_DESCRIPTORS + tables.min(files / 4));
-    // With a low limit, clients still get half, because peers rarely use their whole share.
-    (left - members.min(left / 2)).max(1)
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    /// A store fails if it runs out of file descriptors.
-    #[test]
-    fn clients_leave_descriptors_for_tables_and_members() {
-        let left = |files| left_for_clients(files, OPEN_FILES_MAX, PEER_CONNECTIONS_MAX);
-        let kept = RESERVED_DESCRIPTORS + OPEN_FILES_MAX + PEER_CONNECTIONS_MAX;
-        for files in [4096, 1 << 20] {
-            assert_eq!(left(files), files - kept);
-        }
-        assert!(left(1024) > 256);
-        assert_eq!(left(0), 1);
-    }
 }

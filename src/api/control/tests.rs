@@ -1,9 +1,10 @@
 use super::*;
-use crate::api::tenant::Origin;
+use crate::api::origin::Origin;
 use crate::mvcc::Options;
 use crate::pb::kvtool::control::v1::instances_server::Instances;
+use crate::store::Store;
+use crate::store::memory::Memory;
 use crate::store::testing::faulty::{Faulty, Rates};
-use crate::store::{Store, memory::Memory};
 use bytes::Bytes;
 use futures_util::FutureExt;
 use futures_util::future::BoxFuture;

@@ -1,7 +1,7 @@
 //! Authenticates requests and returns an instance handle restricted to the caller's permissions.
 
 use crate::api::grpc::unary::Asker;
-use crate::api::tenant::Origin;
+use crate::api::origin::Origin;
 use crate::error::Error;
 use crate::mvcc::auth::Credentials;
 use crate::mvcc::{Instance, WatchAnswer};
@@ -10,7 +10,8 @@ use crate::store::Leadership;
 use futures_util::Stream;
 use std::sync::Arc;
 use tokio::sync::watch;
-use tonic::codegen::http::{HeaderMap, HeaderName, header::AUTHORIZATION};
+use tonic::codegen::http::header::AUTHORIZATION;
+use tonic::codegen::http::{HeaderMap, HeaderName};
 use tonic::metadata::MetadataMap;
 use tonic::{Extensions, Request, Status};
 

@@ -2,9 +2,8 @@
 //! proclaimed value.
 
 use super::authenticate::Door;
-use super::until;
-use super::waiters;
-use crate::api::server::Stopping;
+use super::{until, waiters};
+use crate::api::shutdown::Stopping;
 use crate::error::{Error, Result};
 use crate::mvcc::Instance;
 use crate::pb::etcdserverpb::range_request::SortOrder;

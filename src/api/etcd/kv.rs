@@ -1,8 +1,8 @@
 //! `etcdserverpb.KV`.
 
 use super::authenticate::Door;
-use super::range_body;
 use crate::api::grpc::unary::{Asker, Keys};
+use crate::api::transport::range_body;
 use crate::error::{self, Error};
 use crate::mvcc::{Instance, Ranged, apart, may_take_long};
 use crate::pb::etcdserverpb::*;

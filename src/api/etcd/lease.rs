@@ -2,8 +2,8 @@
 
 use super::authenticate::{Door, credentials};
 use super::{ending, until};
-use crate::api::grpc::middleware::in_etcd_words;
-use crate::api::server::Stopping;
+use crate::api::grpc::conventions::in_etcd_words;
+use crate::api::shutdown::Stopping;
 use crate::error::Error;
 use crate::pb::etcdserverpb::*;
 use futures_util::StreamExt;

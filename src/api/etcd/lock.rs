@@ -2,7 +2,7 @@
 
 use super::authenticate::Door;
 use super::waiters;
-use crate::api::server::Stopping;
+use crate::api::shutdown::Stopping;
 use crate::error::{Error, Result};
 use crate::mvcc::Instance;
 use crate::pb::etcdserverpb::TxnRequest;

@@ -1,7 +1,7 @@
 //! `etcdserverpb.Maintenance`.
 
 use super::authenticate::Door;
-use super::version::EtcdVersion;
+use crate::api::version::EtcdVersion;
 use crate::error::Error;
 use crate::mvcc::SnapshotFile;
 use crate::pb::etcdserverpb::downgrade_request::DowngradeAction;

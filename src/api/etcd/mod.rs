@@ -9,20 +9,19 @@ pub mod kv;
 mod lease;
 mod lock;
 mod maintenance;
-pub mod range_body;
-pub mod version;
 mod waiters;
 mod watch;
 
-use super::grpc::middleware::requires_leader;
-use super::grpc::router::KeyService;
-use super::server::Stopping;
+use super::grpc::conventions::requires_leader;
+use super::grpc::key_service::KeyService;
+use super::shutdown::Stopping;
+use super::version::EtcdVersion;
 use crate::error::Error;
 use crate::mvcc::{ANSWER_BYTES_MAX, Instance};
-use crate::pb::etcdserverpb::{
-    auth_server::AuthServer, cluster_server::ClusterServer, lease_server::LeaseServer,
-    maintenance_server::MaintenanceServer,
-};
+use crate::pb::etcdserverpb::auth_server::AuthServer;
+use crate::pb::etcdserverpb::cluster_server::ClusterServer;
+use crate::pb::etcdserverpb::lease_server::LeaseServer;
+use crate::pb::etcdserverpb::maintenance_server::MaintenanceServer;
 use crate::pb::v3electionpb::election_server::ElectionServer;
 use crate::pb::v3lockpb::lock_server::LockServer;
 use crate::store::Leadership;
@@ -36,7 +35,6 @@ use tonic::codec::CompressionEncoding;
 use tonic::codegen::BoxStream;
 use tonic::metadata::MetadataMap;
 use tonic::service::Routes;
-use version::EtcdVersion;
 
 /// How far a request may exceed `--max-request-bytes` before the transport rejects it.
 ///

@@ -39,7 +39,7 @@ pub(super) fn failed(error: Error) -> Status {
 }
 
 /// Returns the prefix of all contender keys for a name.
-pub(super) fn prefix(name: &[u8]) -> Bytes {
+pub(crate) fn prefix(name: &[u8]) -> Bytes {
     [name, b"/"].concat().into()
 }
 

@@ -5,8 +5,8 @@
 
 use super::authenticate::{Door, credentials};
 use super::{ending, until};
-use crate::api::grpc::middleware::in_etcd_words;
-use crate::api::server::Stopping;
+use crate::api::grpc::conventions::in_etcd_words;
+use crate::api::shutdown::Stopping;
 use crate::error::Error;
 use crate::mvcc::WatchAnswer;
 use crate::pb::etcdserverpb::*;
@@ -16,8 +16,7 @@ use std::convert::Infallible;
 use std::task::{Context, Poll};
 use tokio::sync::oneshot;
 use tonic::body::Body;
-use tonic::codec::CompressionEncoding;
-use tonic::codec::{Codec, EncodeBuf, Encoder};
+use tonic::codec::{Codec, CompressionEncoding, EncodeBuf, Encoder};
 use tonic::codegen::{BoxFuture, BoxStream, Service, StdError, http};
 use tonic::server::{Grpc, NamedService, StreamingService};
 use tonic::{Request, Response, Status, Streaming};

@@ -2,7 +2,7 @@
 
 use super::framing::{Inbox, Outflow};
 use super::{BEAT, PATH, PROTOCOL, TOKEN, wire};
-use crate::api::server::Stopping;
+use crate::api::shutdown::Stopping;
 use crate::mvcc::{ANSWER_BYTES_MAX, Instance, Places, Queued, Report, Taken};
 use crate::pb::kvtool::peer::v1::{self, Answer, Answers, answer, request};
 use axum::Router;
@@ -319,8 +319,8 @@ async fn next(relayed: &mut Option<broadcast::Receiver<Arc<Report>>>) -> Option<
 mod tests {
     use super::*;
     use crate::mvcc::Options;
-    use crate::mvcc::cluster::forward::{Call, Request, Response};
     use crate::mvcc::keyspace::Layout;
+    use crate::mvcc::write::forward::{Call, Request, Response};
     use crate::pb::etcdserverpb::{DeleteRangeResponse, PutRequest};
     use crate::pb::mvccpb::KeyValue;
     use crate::store::Store;

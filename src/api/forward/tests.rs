@@ -3,13 +3,14 @@
 use super::Links;
 use super::client::dial;
 use crate::api::gateway::{Access, Allowed, Web};
+use crate::api::limits::Limits;
 use crate::api::metrics::Metrics;
-use crate::api::server::{self, Limits, Ports};
+use crate::api::server::{self, Ports};
 use crate::api::transport::dialer::Dialer;
 use crate::api::transport::listener::Listener;
 use crate::error::Error;
-use crate::mvcc::cluster::forward::{Link, Peers};
 use crate::mvcc::keyspace::PeerRecord;
+use crate::mvcc::write::forward::{Link, Peers};
 use crate::mvcc::{Advertised, Follower, Instance, Options, WatchAnswer};
 use crate::pb::etcdserverpb::watch_request::RequestUnion;
 use crate::pb::etcdserverpb::{

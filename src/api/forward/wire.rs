@@ -3,8 +3,8 @@
 use crate::error::{Error, Result};
 use crate::mvcc::ANSWER_BYTES_MAX;
 use crate::mvcc::auth::{AuthChange, Caller};
-use crate::mvcc::cluster::forward::{Call, Handover, Request, Response};
 use crate::mvcc::keyspace::State;
+use crate::mvcc::write::forward::{Call, Handover, Request, Response};
 use crate::pb::kvtool::peer::v1::caller::Who;
 use crate::pb::kvtool::peer::v1::{self, Answer, Failure, Refusal, User, answer, request};
 use tonic::{Code, Status};

@@ -14,14 +14,13 @@ mod websocket;
 
 pub use cors::{Access, Allowed, host};
 
+use super::dispatch::middleware::Front;
 use super::etcd::REQUEST_OVERHEAD_BYTES;
 use super::forward;
-use super::grpc::call_metrics;
-use super::grpc::call_metrics::Answered;
-use super::grpc::middleware::Front;
-use super::grpc::unary::{Answer, is_grpc};
-use super::tenant::Origin;
+use super::grpc::call_metrics::{self, Answered};
+use super::origin::Origin;
 use super::transport::http2::Inflow;
+use super::transport::unary_body::{Answer, is_grpc};
 use crate::api::transport::{Answers, timeout, within};
 use bytes::Bytes;
 use codec::Encoded;
@@ -35,9 +34,9 @@ use std::task::{Context, Poll};
 use tokio::sync::oneshot;
 use tonic::body::Body;
 use tonic::client::Grpc;
-use tonic::codegen::Service;
 use tonic::codegen::http::request::Parts;
-use tonic::codegen::http::{self, Request, Response, Uri, header};
+use tonic::codegen::http::{Request, Response, Uri, header};
+use tonic::codegen::{Service, http};
 use tonic::{Extensions, Status};
 
 /// The path prefix of the gateway. `OLD_ROOT` is the prefix that etcd 3.3 used.

@@ -2,8 +2,9 @@
 //! and boxing would dominate their cost.
 
 use super::call_metrics::Call;
-use crate::api::etcd::range_body::Listed;
-use crate::api::tenant::Origin;
+use crate::api::origin::Origin;
+use crate::api::transport::range_body::Listed;
+use crate::api::transport::unary_body::{Answer, is_grpc};
 use crate::error::Error;
 use crate::mvcc::{ANSWER_BYTES_MAX, Ranged, apart};
 use crate::pb::etcdserverpb::{
@@ -17,9 +18,9 @@ use http_body::{Body, Frame};
 use prost::Message;
 use std::convert::Infallible;
 use std::future::poll_fn;
-use std::pin::{Pin, pin};
+use std::pin::pin;
 use std::sync::Arc;
-use std::task::{Context, Poll};
+use std::task::Poll;
 use tonic::Status;
 use tonic::codegen::StdError;
 use tonic::codegen::http::header::CONTENT_TYPE;
@@ -32,14 +33,6 @@ const PREFIX_BYTES: usize = 5;
 const SHORT_ITEMS: usize = 1000;
 /// Header that names the message compression, which the fast path does not support.
 static ENCODING: HeaderName = HeaderName::from_static("grpc-encoding");
-/// The `grpc-status` of a successful call.
-const OK: &str = "0";
-
-/// Returns whether the content type is gRPC.
-pub(crate) fn is_grpc(headers: &HeaderMap) -> bool {
-    let content_type = headers.get(CONTENT_TYPE);
-    content_type.is_some_and(|value| value.as_bytes().starts_with(b"application/grpc"))
-}
 
 /// The methods that have a fast path.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -331,68 +324,6 @@ fn announced_bytes(mut begun: &[u8], bytes_max: usize) -> Result<Option<usize>, 
     Ok(Some(PREFIX_BYTES + length))
 }
 
-/// The body of a fast path response.
-#[derive(Default)]
-pub(crate) enum Answer {
-    /// A prefixed message, followed by the OK trailers.
-    Message(Bytes),
-    /// Only the OK trailers remain.
-    Status,
-    /// A message that is encoded as it is sent.
-    Listed(Box<Listed>),
-    /// Nothing remains to be sent, or the status is in the headers.
-    #[default]
-    Over,
-}
-
-impl Answer {
-    fn bytes(&self) -> usize {
-        match self {
-            Self::Message(message) => message.len(),
-            Self::Listed(listed) => listed.left_bytes(),
-            Self::Status | Self::Over => 0,
-        }
-    }
-}
-
-/// Returns the trailers of a successful call.
-pub(crate) fn well() -> HeaderMap {
-    let mut trailers = HeaderMap::with_capacity(1);
-    trailers.insert(Status::GRPC_STATUS, HeaderValue::from_static(OK));
-    trailers
-}
-
-impl Body for Answer {
-    type Data = Bytes;
-    type Error = Infallible;
-
-    fn poll_frame(
-        mut self: Pin<&mut Self>,
-        context: &mut Context<'_>,
-    ) -> Poll<Option<Result<Frame<Bytes>, Infallible>>> {
-        let (frame, rest) = match std::mem::take(&mut *self) {
-            Self::Message(message) => (Frame::data(message), Self::Status),
-            Self::Status => (Frame::trailers(well()), Self::Over),
-            Self::Listed(mut listed) => {
-                let polled = Pin::new(&mut *listed).poll_frame(context);
-                *self = Self::Listed(listed);
-                return polled;
-            }
-            Self::Over => return Poll::Ready(None),
-        };
-        *self = rest;
-        Poll::Ready(Some(Ok(frame)))
-    }
-
-    fn is_end_stream(&self) -> bool {
-        match self {
-            Self::Listed(listed) => listed.is_end_stream(),
-            Self::Over => true,
-            Self::Message(_) | Self::Status => false,
-        }
-    }
-}
-
 #[cfg(test)]
 #[allow(clippy::unwrap_used)]
 mod tests {
@@ -400,6 +331,8 @@ mod tests {
     use futures_util::FutureExt;
     use proptest::prelude::*;
     use std::collections::VecDeque;
+    use std::pin::Pin;
+    use std::task::Context;
     use tonic::Code;
 
     const BYTES_MAX: usize = 100;

@@ -5,6 +5,7 @@
 //! module, which renders the page on request.
 
 mod keyspace;
+pub(crate) mod peer_stats;
 mod peers;
 mod process;
 mod tenants;
@@ -13,12 +14,12 @@ mod text;
 pub use process::descriptors_max;
 pub use text::CONTENT_TYPE;
 
-use super::etcd::version::EtcdVersion;
 use super::grpc::call_metrics::{CODES, Calls};
-use super::raft::Traffic;
+use super::version::EtcdVersion;
 use crate::mvcc::Instance;
 use crate::pb::etcdserverpb::DowngradeInfo;
 use crate::stats::Counter;
+use peer_stats::Traffic;
 use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 use text::Page;

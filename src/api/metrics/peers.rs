@@ -1,7 +1,7 @@
 //! Peer traffic metrics, under etcd's names.
 
+use super::peer_stats::{Exchange, Traffic};
 use super::text::Page;
-use crate::api::raft::{Exchange, Traffic};
 use crate::stats::Counter;
 use std::sync::Arc;
 

@@ -2,9 +2,9 @@
 
 use super::Route;
 use crate::api::transport::dialer::Dialer;
-use crate::mvcc::maintenance::corruption_check;
-use crate::mvcc::maintenance::corruption_check::Told;
-use crate::pb::kvtool::raft::v1::{HashRequest, raft_client::RaftClient};
+use crate::mvcc::instance::corruption_check::{self, Told};
+use crate::pb::kvtool::raft::v1::HashRequest;
+use crate::pb::kvtool::raft::v1::raft_client::RaftClient;
 use crate::store::raft::{Member, Members, Raft};
 use futures_util::future::{BoxFuture, join_all};
 use std::time::Duration;

@@ -2,12 +2,12 @@
 
 use super::service::service;
 use super::{Network, Traffic};
-use crate::api::forward;
 use crate::api::forward::Taking;
-use crate::api::probes;
-use crate::api::server::{Limits, SHUTDOWN_GRACE, Stopping};
+use crate::api::limits::Limits;
+use crate::api::shutdown::{SHUTDOWN_GRACE, Stopping};
 use crate::api::transport::Transport;
 use crate::api::transport::listener::{Listener, connections};
+use crate::api::{forward, probes};
 use crate::mvcc::Instance;
 use crate::store::raft::Raft;
 use std::future::pending;

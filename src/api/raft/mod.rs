@@ -17,7 +17,6 @@
 mod corruption_check;
 mod listener;
 mod network;
-mod peer_stats;
 mod service;
 mod snapshot;
 mod stream;
@@ -26,10 +25,10 @@ mod stream;
 mod tests;
 mod wire;
 
+pub use super::metrics::peer_stats::{Exchange, Traffic};
 pub use corruption_check::Others;
 pub use listener::{PEER_CONNECTIONS_MAX, PeerPort};
 pub use network::{Network, describe};
-pub use peer_stats::{Exchange, Traffic};
 
 use std::time::Duration;
 use tonic::metadata::MetadataMap;

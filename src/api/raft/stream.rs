@@ -6,10 +6,11 @@
 //! limited by message count and size. Messages that do not fit, or are queued when a stream breaks,
 //! are dropped; Raft resends what it needs.
 
-use super::peer_stats::Exchange;
 use super::{FRAME_BYTES, FRAME_BYTES_MAX, PEER_URLS, Route, STARTED, removal, snapshot};
+use crate::api::metrics::peer_stats::Exchange;
 use crate::api::transport::dialer::{CONNECT_TIMEOUT, Dialer, failure};
-use crate::pb::kvtool::raft::v1::{DescribeRequest, End, Frame, raft_client::RaftClient};
+use crate::pb::kvtool::raft::v1::raft_client::RaftClient;
+use crate::pb::kvtool::raft::v1::{DescribeRequest, End, Frame};
 use crate::store::raft::eraftpb::{Message, MessageType};
 use crate::store::raft::{Members, MessageReceiver, MessageSender, Outgoing, message_queue};
 use bytes::Bytes;
@@ -71,7 +72,7 @@ impl Load {
 
 impl Link {
     /// Opens a link to the member at `urls`. `members` supplies this member's own URLs.
-    pub(super) fn open(
+    pub(crate) fn open(
         dialer: Dialer,
         route: Route,
         urls: Vec<String>,

@@ -1,7 +1,8 @@
 //! One instance per client certificate, opened on the first call and closed when idle.
 
-use super::{Origin, Taken, Tenancy};
+use super::Tenancy;
 use crate::api::forward::Taking;
+use crate::api::origin::{Origin, Taken};
 use crate::api::tls::Shown;
 use crate::error::{Error, Result};
 use crate::mvcc::{Allowance, Instance, Options};

@@ -6,66 +6,13 @@ mod connection_limit;
 pub use by_certificate::{Certified, Rule};
 pub(crate) use connection_limit::Shares;
 
-use super::tls::Shown;
+use super::origin::Origin;
 use crate::error::{Error, Result};
 use crate::mvcc::{Allowance, Instance};
 use futures_util::FutureExt;
 use futures_util::future::{BoxFuture, ready};
 use parking_lot::Mutex;
-use std::net::SocketAddr;
-use std::sync::Arc;
 use tokio::sync::watch;
-
-/// The properties of a connection that are known before its first request.
-#[derive(Debug, Default, Clone)]
-pub struct Origin {
-    /// The local address, or `None` for a Unix socket.
-    pub listener: Option<SocketAddr>,
-    /// The remote address, or `None` for a Unix socket.
-    pub peer: Option<SocketAddr>,
-    /// Whether the connection uses TLS.
-    pub encrypted: bool,
-    /// The user name from the client certificate, if certificates identify users.
-    pub certified: Option<Arc<str>>,
-    /// The names in the client certificate, if one was required.
-    pub shown: Option<Arc<Shown>>,
-    /// The instance that the connection is bound to.
-    pub seat: Seat,
-}
-
-/// Binds a connection to an instance and keeps that instance open.
-///
-/// If the instance is deleted, the connection binds again on its next request.
-#[derive(Clone, Default)]
-pub struct Seat(Arc<Mutex<Option<Taken>>>);
-
-/// An instance and the reference that keeps it open.
-type Taken = (Instance, Arc<()>);
-
-impl Seat {
-    /// Returns the bound instance, unless it has failed or closed.
-    fn instance(&self) -> Option<Instance> {
-        let binding = self.0.lock();
-        let instance = binding.as_ref().map(|(instance, _)| instance);
-        instance.filter(|instance| !instance.is_over()).cloned()
-    }
-
-    /// Binds the connection to `instance`. Concurrent requests all get the instance that was bound
-    /// first.
-    fn take(&self, instance: Instance, held: Arc<()>) -> Instance {
-        let mut binding = self.0.lock();
-        match binding.as_ref() {
-            Some((taken, _)) if !taken.is_over() => taken.clone(),
-            _ => binding.insert((instance, held)).0.clone(),
-        }
-    }
-}
-
-impl std::fmt::Debug for Seat {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("TenantBinding").finish_non_exhaustive()
-    }
-}
 
 /// Selects an instance for each connection. A connection can access only that instance.
 pub trait Tenancy: Send + Sync + 'static {

@@ -2,7 +2,7 @@
 
 use super::response_writer::Calling;
 use super::write_buffer::{Underway, gathered};
-use crate::api::server::Limits;
+use crate::api::limits::Limits;
 use bytes::Bytes;
 use futures_util::stream::FuturesUnordered;
 use futures_util::task::AtomicWaker;

@@ -1,7 +1,7 @@
 //! Listeners on TCP ports and Unix sockets, with TLS and a connection limit.
 
 use super::authority::Opening;
-use crate::api::tenant::Origin;
+use crate::api::origin::Origin;
 use crate::api::tls::{Rejected, Shown, Side, Tls};
 use futures_util::Stream;
 use socket2::{SockRef, TcpKeepalive};

@@ -8,12 +8,13 @@ pub mod dialer;
 mod drain;
 pub(crate) mod http2;
 pub mod listener;
+pub mod range_body;
 mod response_writer;
+pub(crate) mod unary_body;
 pub(crate) mod write_buffer;
 
-use super::grpc::unary::{Answer, is_grpc};
-use super::server::Limits;
-use super::tenant::Origin;
+use super::limits::Limits;
+use super::origin::Origin;
 use bytes::Bytes;
 use futures_util::future::{Either, Ready};
 use futures_util::{FutureExt, Stream, StreamExt};
@@ -35,6 +36,7 @@ use tonic::body::Body;
 use tonic::codegen::http::{HeaderMap, Request, Response};
 use tonic::codegen::{Service, StdError};
 use tonic::service::Routes;
+use unary_body::{Answer, is_grpc};
 
 /// Idle timeout of an HTTP/1.1 connection between requests and while reading later headers. It is
 /// longer than clients keep pooled connections.

@@ -1,7 +1,9 @@
 //! The results of `bench memory`, as structured data and as text.
 
-use super::{super::machine::Machine, Thing, steady::Resting};
-use crate::cli::output::bytes;
+use super::super::machine::Machine;
+use super::Thing;
+use super::steady::Resting;
+use crate::output::bytes;
 use comfy_table::{Table, presets};
 use serde::Serialize;
 

@@ -1,12 +1,12 @@
 //! `kvtool dump`: streams a key range at one revision.
 
-use crate::cli::exit::UsageError;
-use crate::cli::output::encoding::Encoding;
-use crate::cli::output::progress;
-use crate::cli::output::records::{Printer, RecordFormat};
 use crate::client::Dialer;
 use crate::client::endpoint::ClientArgs;
 use crate::client::scan::{KeyRange, PAGE_KEYS_MAX, Scan, ScanRequest};
+use crate::error::UsageError;
+use crate::output::encoding::Encoding;
+use crate::output::progress;
+use crate::output::records::{Printer, RecordFormat};
 use anyhow::{Context, Result};
 use clap::Args;
 use std::io::{self, BufWriter};

@@ -1,7 +1,7 @@
 //! `kvtool force-new-cluster`: turns a surviving member into a single-member cluster.
 
-use crate::cli::output::OutputArgs;
 use crate::error::Error;
+use crate::output::OutputArgs;
 use crate::store::raft::{Survivor, force_new_cluster};
 use anyhow::{Context, Result};
 use clap::Args;

@@ -1,16 +1,17 @@
 //! `kvtool instance`: manages the instances of a multi-tenant server.
 
-use crate::cli::exit::{UsageError, is_passing};
-use crate::cli::output::encoding::{NAME_CHARS_MAX, printable};
-use crate::cli::output::{OutputArgs, bytes, or_dash, table};
-use crate::cli::settings::HostUrl;
-use crate::cli::{duration, limit};
 use crate::client::ConnectError;
 use crate::client::endpoint::chain;
+use crate::client::errors::is_passing;
+use crate::error::UsageError;
+use crate::output::encoding::{NAME_CHARS_MAX, printable};
+use crate::output::{OutputArgs, bytes, or_dash, table};
+use crate::pb::kvtool::control::v1::instances_client::InstancesClient;
 use crate::pb::kvtool::control::v1::{
     self, AllowRequest, Allowance, CreateRequest, DeleteRequest, ListRequest,
-    instances_client::InstancesClient,
 };
+use crate::server::settings::HostUrl;
+use crate::units::{duration, limit};
 use anyhow::{Context, Result};
 use clap::{Args, Subcommand};
 use serde::Serialize;
@@ -367,7 +368,7 @@ fn draw(report: &Report) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::cli::exit::sentence;
+    use crate::client::errors::sentence;
 
     /// A user who wrongly retried a deletion could delete a new instance with the same name.
     #[test]

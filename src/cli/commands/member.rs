@@ -1,11 +1,10 @@
 //! `kvtool member` and `kvtool move-leader`: membership changes and leadership transfer.
 
-use crate::cli::exit::UsageError;
-use crate::cli::output::encoding::{NAME_CHARS_MAX, printable};
-use crate::cli::output::{OutputArgs, or_dash, table};
 use crate::client::endpoint::{ClientArgs, Endpoint};
 use crate::client::{Client, Dialer};
-use crate::error::Error;
+use crate::error::{Error, UsageError};
+use crate::output::encoding::{NAME_CHARS_MAX, printable};
+use crate::output::{OutputArgs, or_dash, table};
 use crate::pb::etcdserverpb::{
     Member, MemberAddRequest, MemberListRequest, MemberPromoteRequest, MemberRemoveRequest,
     MemberUpdateRequest, MoveLeaderRequest, StatusRequest, StatusResponse,

@@ -4,8 +4,6 @@ use super::restore_target::{Target, TargetArgs};
 use super::snapshot::{REMOVAL_GRACE, damaged, database, download};
 use crate::bolt::Database;
 use crate::cli::interrupted;
-use crate::cli::output::OutputArgs;
-use crate::cli::output::progress;
 use crate::client::endpoint::ClientArgs;
 use crate::client::scan::KeyRange;
 use crate::client::watch::{Follow, Step};
@@ -13,6 +11,7 @@ use crate::client::{Client, Dialer, header, is_compacted, is_too_many};
 use crate::error::Error;
 use crate::mvcc::keyspace::Layout;
 use crate::mvcc::snapshot::{Bump, Lease, Mirror, has_copy, restore};
+use crate::output::{OutputArgs, progress};
 use crate::pb::etcdserverpb::{
     AlarmRequest, AuthStatusRequest, HashKvRequest, LeaseLeasesRequest, LeaseStatus,
     LeaseTimeToLiveRequest, ResponseHeader,

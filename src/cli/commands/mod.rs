@@ -9,6 +9,7 @@ pub(crate) mod instance;
 pub(crate) mod member;
 pub(crate) mod migrate;
 mod restore_target;
+pub(crate) mod serve;
 pub(crate) mod shard;
 pub(crate) mod snapshot;
 pub(crate) mod status;

@@ -1,9 +1,8 @@
 //! The target of a restore or migration: a store that no server has opened yet.
 
-use crate::cli::exit::UsageError;
-use crate::cli::settings::{FdbArgs, Home};
-use crate::error::Error;
+use crate::error::{Error, UsageError};
 use crate::server;
+use crate::server::settings::{FdbArgs, Home};
 use crate::server::takeover::{etcd_digest, note_restored};
 use crate::store::Store;
 use crate::store::disk::check_room;

@@ -2,17 +2,16 @@
 
 use super::restore_target::{Target, TargetArgs};
 use crate::bolt::{BoltError, Database};
-use crate::cli::exit::UsageError;
-use crate::cli::output::OutputArgs;
-use crate::cli::settings::{Founders, FoundersArgs, Home};
 use crate::cli::{interrupted, interruptible};
 use crate::client::endpoint::ClientArgs;
 use crate::client::{Client, MESSAGE_LIMIT_BYTES};
-use crate::error::Error;
+use crate::error::{Error, UsageError};
 use crate::mvcc::snapshot::{Bump, Modest, Restored, has_copy, restore};
+use crate::output::OutputArgs;
 use crate::pb::etcdserverpb::{SnapshotRequest, SnapshotResponse};
 use crate::pb::mvccpb::KeyValue;
 use crate::server::member;
+use crate::server::settings::{Founders, FoundersArgs, Home};
 use crate::server::takeover::{check_room_in, hold_stopped};
 use crate::store::StoreError;
 use crate::store::raft::found_with_state;
@@ -446,7 +445,7 @@ pub(crate) fn damaged(what: &str) -> Error {
 mod tests {
     use super::*;
     use crate::bolt::Writer;
-    use crate::cli::exit::Interrupted;
+    use crate::error::Interrupted;
     use clap::FromArgMatches;
     use futures_util::{FutureExt, stream};
     use std::fs;

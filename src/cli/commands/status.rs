@@ -1,9 +1,9 @@
 //! `kvtool status`: reports the status of each endpoint.
 
-use crate::cli::exit::status_sentence;
-use crate::cli::output::{OutputArgs, bytes, or_dash, round, table};
 use crate::client::endpoint::{ClientArgs, Endpoint};
+use crate::client::errors::status_sentence;
 use crate::client::{ConnectError, Dialer};
+use crate::output::{OutputArgs, bytes, or_dash, round, table};
 use crate::pb::etcdserverpb::{AlarmRequest, AlarmType, StatusRequest};
 use anyhow::Result;
 use clap::Args;

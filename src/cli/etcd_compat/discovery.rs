@@ -1,9 +1,9 @@
 //! etcd's `--discovery-*` flags.
 
 use super::flags::{DISCOVERY, DISCOVERY_ENDPOINTS, DISCOVERY_TOKEN};
-use crate::cli::duration;
 use crate::client::endpoint::ClientArgs;
 use crate::server::discovery::Registry;
+use crate::units::duration;
 use anyhow::{Result, anyhow, bail};
 use std::collections::BTreeMap;
 use std::path::PathBuf;

@@ -1,6 +1,6 @@
 //! Validates flag values as etcd does, with the error messages of Go's `flag` package.
 
-use crate::cli::duration;
+use crate::units::duration;
 use std::num::IntErrorKind;
 use std::ops::RangeInclusive;
 

@@ -1,7 +1,7 @@
 //! etcd's flags, classified as supported, ignored or rejected, and a parser that matches etcd's.
 
 use super::flag_type::{Kind, truth_in_file};
-use crate::cli::settings::raw::{ALIASES, DEFAULTS};
+use crate::server::settings::raw::{ALIASES, DEFAULTS};
 
 /// Prefixes of the settings that have no etcd flag. They are read from `KVTOOL_` variables.
 const OWN: [&str; 10] = [

@@ -8,17 +8,15 @@ mod discovery;
 mod flag_type;
 mod flags;
 
-use super::duration;
-use super::settings::layers::{from_environment, variable, variables};
-use super::settings::{
-    GROUP_FLAGS, Home, Layers, Log, Settings, Source, WATCH_PROGRESS_INTERVAL_MIN, file,
-};
 use crate::error::{EXIT_FAILURE, EXIT_USAGE, Error};
 use crate::mvcc::auth::COSTS;
-use crate::server;
-use crate::server::logging;
-use crate::server::takeover;
+use crate::server::settings::layers::{from_environment, variable, variables};
+use crate::server::settings::{
+    GROUP_FLAGS, Home, Layers, Log, Settings, Source, WATCH_PROGRESS_INTERVAL_MIN, file,
+};
+use crate::server::{self, logging, takeover};
 use crate::store::raft::{Raft, force_new_cluster};
+use crate::units::duration;
 use anyhow::{Result, anyhow};
 use discovery::Discovery;
 use flags::{Invalid, Meaning};

@@ -3,7 +3,6 @@
 use super::rules::{ROOT, Rules, has_role};
 use super::{Change, password};
 use crate::error::{Error, Result};
-use crate::mvcc::write::overlay::Scratch;
 use crate::pb::authpb::{Permission, Role, User, UserAddOptions};
 use crate::pb::etcdserverpb::*;
 use bytes::Bytes;
@@ -12,28 +11,9 @@ use std::sync::Arc;
 /// The length of the token signing secret.
 const SECRET_BYTES: usize = 32;
 
-/// Applies an auth change as part of a batch.
-///
-/// # Errors
-///
-/// Fails with etcd's error if the change is invalid, or if the rules cannot be read.
-pub async fn change(overlay: &mut Scratch, change: &Change) -> Result<()> {
-    let previous = overlay.rules().await?;
-    let mut rules = Rules::clone(&previous);
-    if !rules.change(change)? {
-        return Ok(());
-    }
-    if !matches!(change, Change::Enable(_)) {
-        rules.state.revision += 1;
-    }
-    rules.grant();
-    overlay.set_rules(&previous, rules);
-    Ok(())
-}
-
 impl Rules {
     /// Applies a change and returns whether it modified anything.
-    fn change(&mut self, change: &Change) -> Result<bool> {
+    pub(crate) fn change(&mut self, change: &Change) -> Result<bool> {
         match change {
             Change::Enable(_) => return self.enable(),
             Change::Disable(_) => return Ok(std::mem::replace(&mut self.state.enabled, false)),

@@ -14,13 +14,12 @@
 //! and reloads them when the state refers to different ones.
 
 mod change;
-pub mod check;
 mod password;
 mod ranges;
 mod rules;
 mod tokens;
 
-pub use change::{change, new_secret};
+pub use change::new_secret;
 pub use password::{COSTS, Passwords};
 pub use rules::{Need, Rules, Shelf, has_role};
 pub use tokens::{Jwt, TokenError, TokenOptions, Tokens};

@@ -162,7 +162,7 @@ impl Rules {
     }
 
     /// Rebuilds each user's permissions after users or roles have changed.
-    pub(super) fn grant(&mut self) {
+    pub(crate) fn grant(&mut self) {
         let ranges = |role: &Role, wanted: Type| {
             let permissions = role.key_permission.iter();
             // An unknown type grants nothing.

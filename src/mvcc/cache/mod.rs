@@ -19,9 +19,9 @@ pub use snapshot::{Part, Snapshot};
 
 use super::count::checkpoint::Checkpoint;
 use super::count::{Count, Counts};
+use super::keyspace::lookup::Item;
 use crate::error::Result;
 use crate::mvcc::keyspace::{Current, KeyRange, Turn};
-use crate::mvcc::read::Item;
 use crate::stats::Counter;
 use bytes::Bytes;
 use contents::{Contents, Missed};

@@ -4,7 +4,7 @@
 //! array of integers, those bytes occupy a few CPU cache lines, whereas each full key comparison
 //! touches two.
 
-use crate::mvcc::read::Item;
+use crate::mvcc::keyspace::lookup::Item;
 
 /// The length of a head: the bytes of a key that follow the common prefix.
 const HEAD_BYTES: usize = size_of::<u64>();

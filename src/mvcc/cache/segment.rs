@@ -1,8 +1,8 @@
 //! A segment: the cached items of one contiguous key range.
 
 use super::prefix_index::Heads;
+use crate::mvcc::keyspace::lookup::Item;
 use crate::mvcc::keyspace::{Current, Value};
-use crate::mvcc::read::Item;
 use bytes::Bytes;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};

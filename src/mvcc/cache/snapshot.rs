@@ -1,6 +1,6 @@
 //! An immutable snapshot of a cached range, held by a reader.
 
-use crate::mvcc::read::Item;
+use crate::mvcc::keyspace::lookup::Item;
 use std::collections::VecDeque;
 use std::sync::Arc;
 

@@ -1,6 +1,4 @@
-//! Cooperation between the servers that share a keyspace.
+//! The records by which the servers that share a keyspace know of each other.
 
-pub mod forward;
 pub(crate) mod registry;
-pub(crate) mod relay;
-pub(crate) mod tailer;
+pub(crate) mod writer_record;

@@ -13,10 +13,9 @@
 //! because a reader's view is rarely at the latest revision.
 
 pub(crate) mod checkpoint;
-pub(crate) mod loader;
 
+use super::keyspace::lookup::Item;
 use crate::mvcc::keyspace::{KeyRange, Turn};
-use crate::mvcc::read::Item;
 use bytes::Bytes;
 use checkpoint::Checkpoint;
 use std::collections::VecDeque;

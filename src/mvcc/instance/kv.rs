@@ -2,17 +2,18 @@
 
 use super::{Inner, Instance, mismatched};
 use crate::error::{Error, Result};
-use crate::mvcc::auth::{Need, check};
-use crate::mvcc::keyspace::{AuthState, KeyRange, State};
+use crate::mvcc::auth::Need;
+use crate::mvcc::keyspace::{AuthState, KeyRange, State, lookup};
 use crate::mvcc::maintenance::compaction;
 use crate::mvcc::offload::apart;
+use crate::mvcc::overlay::Scratch;
+use crate::mvcc::overlay::base::Base;
+use crate::mvcc::read::Cursor;
 use crate::mvcc::read::encoded_range::{Listing, Ranged};
 use crate::mvcc::read::range_stream::RangeChunks;
-use crate::mvcc::read::{self, Cursor};
-use crate::mvcc::txn;
-use crate::mvcc::write::base::Base;
-use crate::mvcc::write::overlay::Scratch;
+use crate::mvcc::write::authorize;
 use crate::mvcc::write::request::{Request, Response};
+use crate::mvcc::{read, txn};
 use crate::pb::etcdserverpb::*;
 use crate::store::{Consistency, StoreError};
 use futures_util::future::{Either, ready};
@@ -246,7 +247,7 @@ impl Instance {
         if let Some(rules) = self.rules_at(&view, &state).await? {
             rules.check(&self.caller, Need::Read, &request.key, &request.range_end)?;
         }
-        read::check_revision(request.revision, &state)?;
+        lookup::check_revision(request.revision, &state)?;
         let store = self.inner.store.clone();
         let cursor = Cursor::open(store, layout.clone(), view, &state, range, request.revision);
         let count_loader = self.inner.census.clone();
@@ -408,7 +409,7 @@ impl Instance {
 
     async fn judged_txn(&self, overlay: &mut Scratch, request: &TxnRequest) -> Result<TxnResponse> {
         overlay.lasting = Some(self.inner.store.clone());
-        check::check_reads(overlay, &self.caller, request).await?;
+        authorize::check_reads(overlay, &self.caller, request).await?;
         let result = txn::txn(overlay, request).await?;
         overlay.check_answers()?;
         Ok(result)

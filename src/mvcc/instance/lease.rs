@@ -4,10 +4,9 @@ use super::{Instance, mismatched};
 use crate::error::Result;
 use crate::mvcc::auth::{Need, Rules};
 use crate::mvcc::keyspace::{LeaseRecord, successor};
-use crate::mvcc::lease;
 use crate::mvcc::tenant::usage::LEASE_BYTES;
-use crate::mvcc::write::overlay;
 use crate::mvcc::write::request::{Request, Response};
+use crate::mvcc::{lease, overlay};
 use crate::pb::etcdserverpb::*;
 use crate::store::{Direction, PageLimit, View};
 

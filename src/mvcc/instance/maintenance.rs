@@ -1,16 +1,15 @@
 //! The Maintenance API: alarms, downgrades, hashes, snapshots and status.
 
-use super::{Inner, Instance, mismatched};
+use super::corruption_check::{Comparison, Told};
+use super::{Inner, Instance, corruption_check, mismatched};
 use crate::error::{Error, Result};
-use crate::mvcc::keyspace::Layout;
-use crate::mvcc::maintenance::corruption_check;
-use crate::mvcc::maintenance::corruption_check::{Comparison, Told};
-use crate::mvcc::maintenance::hash;
+use crate::mvcc::keyspace::{Layout, lookup};
 use crate::mvcc::maintenance::hash::Hashing;
-use crate::mvcc::maintenance::{alarm, compaction, downgrade};
+use crate::mvcc::maintenance::{compaction, hash};
 use crate::mvcc::read::pinned::Views;
+use crate::mvcc::snapshot;
+use crate::mvcc::write::apply::{alarm, downgrade};
 use crate::mvcc::write::request::{Call, Request, Response};
-use crate::mvcc::{read, snapshot};
 use crate::pb::etcdserverpb::alarm_request::AlarmAction;
 use crate::pb::etcdserverpb::downgrade_request::DowngradeAction;
 use crate::pb::etcdserverpb::*;
@@ -364,7 +363,7 @@ impl Instance {
 
 /// Starts a hash at a revision, or at the current one for 0.
 async fn begin_hash(views: &Views<'_>, layout: &Layout, revision: i64) -> Result<Hashing> {
-    let state = read::state(&views.view, layout).await?;
+    let state = lookup::state(&views.view, layout).await?;
     let revision = match revision {
         0 => state.revision,
         revision => revision,

@@ -2,46 +2,44 @@
 
 mod admission;
 mod auth;
+pub mod corruption_check;
 mod kv;
 mod lease;
 mod maintenance;
 mod members;
 mod observe;
+pub(crate) mod open;
 mod options;
 
 pub use maintenance::{InstanceStatus, SnapshotFile};
 pub use observe::Observation;
 pub use options::{Advertised, Options};
 
-use super::cluster::forward;
 use super::cluster::registry::Announcement;
-use super::cluster::relay::{Relay, Report};
-use super::cluster::tailer::Follower;
-use super::count::loader::Census;
+use super::cluster::writer_record;
 use super::keyspace::background::{Job, in_parting};
-use super::keyspace::{clock, identity};
-use super::maintenance::compaction;
+use super::keyspace::{clock, identity, lookup, retention};
 use super::maintenance::compaction::Deletion;
 use super::maintenance::hash::Remembered;
-use super::maintenance::{corruption_check, gc};
+use super::maintenance::{compaction, gc};
+use super::publish::Feed;
+use super::publish::relay::{Relay, Report};
+use super::publish::tailer::Follower;
+use super::read::count_loader::Census;
 use super::read::read_index::ReadIndex;
-use super::tenant::limits;
-use super::tenant::limits::{Allowance, Overrides};
+use super::tenant::limits::{self, Allowance, Overrides};
 use super::tenant::quota::Quota;
 use super::tenant::rate_limit::{KeptValues, Rates};
 use super::tenant::usage::Size;
-use super::write::publish::Feed;
-use super::write::queue;
 use super::write::queue::{Handle, Places, Taken};
 use super::write::request::Response;
-use super::write::sequencer;
-use super::write::writer_record;
+use super::write::{forward, queue, sequencer};
 use crate::error::{Error, Result};
 use crate::mvcc::auth::{Caller, Credentials, Passwords, Tokens};
 use crate::mvcc::cache::Cache;
 use crate::mvcc::keyspace::{Layout, PeerRecord, State};
-use crate::mvcc::lease::{expire_forever, keep_time_forever};
-use crate::mvcc::read;
+use crate::mvcc::maintenance::clock_sync::keep_time_forever;
+use crate::mvcc::maintenance::lease_expiry::expire_forever;
 use crate::mvcc::stats::Stats;
 use crate::mvcc::watch::{self, Hub, WatchAnswer, WatchContext};
 use crate::pb::etcdserverpb::*;
@@ -129,8 +127,8 @@ impl Instance {
     pub async fn open(store: Store, name: &str, options: Options) -> Result<Self> {
         let (layout, identity) = enter(&store, name, &options.name).await?;
         let writer = writer_record::register(&store, &layout, clock::now_ms()).await?;
-        let (view, state) = read::look(&store, &layout, Consistency::Linearizable).await?;
-        let complete = compaction::complete(&view, &layout).await?;
+        let (view, state) = lookup::look(&store, &layout, Consistency::Linearizable).await?;
+        let complete = retention::complete(&view, &layout).await?;
         let size = Size::load(&view, &layout, &state, complete).await?;
         let overrides = Overrides::load(&view, &layout).await?;
         let (limits_sender, tenant_limits) =
@@ -382,7 +380,8 @@ impl Instance {
         } else {
             Consistency::Linearizable
         };
-        let (view, state) = read::look(&self.inner.store, &self.inner.layout, consistency).await?;
+        let (view, state) =
+            lookup::look(&self.inner.store, &self.inner.layout, consistency).await?;
         self.inner.sequencer.see(state);
         self.inner.read_index.told(&state).await;
         Ok((view, state))
@@ -583,10 +582,10 @@ impl Instance {
 ///
 /// The instance can be deleted before its first records are written, and later writes under that
 /// prefix would be lost. So the name is looked up again afterwards.
-async fn enter(store: &Store, name: &str, member: &str) -> Result<(Layout, identity::Identity)> {
+async fn enter(store: &Store, name: &str, member: &str) -> Result<(Layout, open::Identity)> {
     for _ in 0..ENTER_ATTEMPTS {
         let layout = Layout::new(store.instance_prefix(name).await?);
-        let identity = match identity::establish(store, &layout, member).await {
+        let identity = match open::establish(store, &layout, member).await {
             Err(Error::InstanceDeleted) => continue,
             established => established?,
         };

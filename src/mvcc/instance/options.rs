@@ -1,10 +1,10 @@
 //! Configuration of an instance.
 
+use super::corruption_check::Audit;
 use crate::mvcc::auth;
-use crate::mvcc::cluster::forward::Peers;
 use crate::mvcc::maintenance::compaction::AutoCompaction;
-use crate::mvcc::maintenance::corruption_check::Audit;
 use crate::mvcc::tenant::limits::Allowance;
+use crate::mvcc::write::forward::Peers;
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;

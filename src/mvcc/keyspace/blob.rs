@@ -9,7 +9,7 @@ use super::background::Job;
 use super::clock;
 use crate::error::{Error, Result};
 use crate::mvcc::keyspace::{BLOB_CHUNK_BYTES, BlobRef, Layout, Revision, StagedBlob, successor};
-use crate::mvcc::write::writer_record::STALE_AGE_MS;
+
 use crate::store::{
     ApplyError, Batch, BatchId, Consistency, Direction, Op, PageLimit, Store, View,
 };
@@ -198,6 +198,9 @@ pub async fn collect_orphans(job: &Job, marks: &mut Marks, now_ms: i64) -> Resul
         }
     }
 }
+
+/// Age after which a writer record is considered abandoned.
+pub const STALE_AGE_MS: i64 = 24 * 3_600_000;
 
 #[cfg(test)]
 #[allow(clippy::unwrap_used)]

@@ -23,12 +23,15 @@
 pub(crate) mod arena;
 pub(crate) mod background;
 pub(crate) mod blob;
+pub(crate) mod changes;
 pub(crate) mod clock;
 mod counts;
 pub(crate) mod identity;
 mod layout;
+pub(crate) mod lookup;
 mod peer;
 mod records;
+pub(crate) mod retention;
 
 pub use counts::{CountsPiece, CountsRecord};
 pub use layout::Layout;

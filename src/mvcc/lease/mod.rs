@@ -13,15 +13,11 @@
 //!   the server is alone, the first leader after startup;
 //! - after a long store outage.
 
-mod clock_sync;
-mod expiry;
 mod record;
 
-pub use clock_sync::keep_time_forever;
-pub use expiry::expire_forever;
 pub use record::{all, dated, undated};
 
-use super::write::overlay::Scratch;
+use super::overlay::Scratch;
 use crate::error::{Error, Result};
 use crate::mvcc::keyspace::{Due, LeaseRecord};
 use crate::pb::etcdserverpb::{

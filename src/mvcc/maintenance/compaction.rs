@@ -11,18 +11,14 @@
 use crate::error::{Error, Result};
 use crate::mvcc::keyspace::background::{Job, pause_after};
 use crate::mvcc::keyspace::clock::now_ms;
-use crate::mvcc::keyspace::{Change, Layout, Replaced, Revision};
-use crate::mvcc::keyspace::{blob, identity};
-use crate::mvcc::read;
-use crate::mvcc::read::changes;
-use crate::mvcc::write::overlay::Scratch;
-use crate::mvcc::write::publish::Feed;
+use crate::mvcc::keyspace::retention::{
+    Holders, META_PROGRESS, META_TARGET, PAGE, Progress, complete, next, released,
+};
+use crate::mvcc::keyspace::{Change, Layout, Replaced, Revision, blob, changes, identity, lookup};
+use crate::mvcc::publish::Feed;
 use crate::mvcc::write::queue::Handle;
 use crate::mvcc::write::request::{Call, Request};
-use crate::store::{
-    ApplyError, Batch, BatchId, Consistency, Direction, Guard, Op, PageLimit, Store, StoreError,
-    View,
-};
+use crate::store::{ApplyError, Batch, Consistency, Direction, Op, PageLimit, StoreError, View};
 use bytes::{Buf, BufMut, Bytes, BytesMut};
 use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
@@ -30,20 +26,9 @@ use std::time::Duration;
 use tokio::sync::watch;
 use tokio::time::Instant;
 
-/// The metadata record with the deletion progress.
-const META_PROGRESS: &str = "compaction progress";
-/// The metadata record with the target revision of the last deletion batch.
-const META_TARGET: &str = "compaction target";
-/// The prefix of hold records. Each has the time of the hold's last renewal, in Unix milliseconds.
-const META_HELD: &str = "compaction held/";
 /// The metadata record that maps times to revisions. Each sample is a keyspace clock time in Unix
 /// milliseconds and the latest revision at that time.
 const META_SAMPLES: &str = "compaction samples";
-/// The changes examined for one deletion batch.
-const PAGE: PageLimit = PageLimit {
-    items: 1000,
-    bytes: 1 << 20,
-};
 /// The limits of a lookahead. The item limit is small in unit tests so that they reach it.
 const AHEAD: PageLimit = PageLimit {
     items: if cfg!(test) { 10 } else { 64 * 1024 },
@@ -65,10 +50,6 @@ pub(crate) const DELETION_DELAY: Duration =
 const FOLLOW_INTERVAL: Duration = Duration::from_millis(500);
 /// How long the leader may make no progress before requests waiting on other servers fail.
 pub(crate) const STALLED: Duration = Duration::from_secs(120);
-/// How long deletion waits after it sees a new or renewed [hold].
-const HELD: Duration = Duration::from_secs(15);
-/// Attempts to write a hold while deletion keeps changing the progress record.
-const HOLD_ATTEMPTS: usize = 100;
 /// Delay before a failed batch is retried.
 const RETRY_PAUSE: Duration = Duration::from_millis(500);
 
@@ -94,152 +75,6 @@ pub enum AutoCompaction {
     Periodic(Duration),
     /// Keep only this many of the latest revisions.
     Revisions(i64),
-}
-
-/// Sets the compacted revision and returns the latest revision.
-pub fn begin(overlay: &mut Scratch, revision: i64) -> Result<i64> {
-    if revision <= overlay.state.compacted {
-        return Err(Error::Compacted);
-    }
-    if revision > overlay.state.revision {
-        return Err(Error::FutureRevision);
-    }
-    overlay.state.compacted = revision;
-    Ok(overlay.state.revision)
-}
-
-/// The progress of deletion.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-struct Progress {
-    /// Compaction is complete up to this revision.
-    complete: i64,
-    /// The next change to examine. The next compaction examines this one's last revision again,
-    /// because a tombstone at the compacted revision is kept until then.
-    next: Revision,
-}
-
-impl Progress {
-    /// The progress before the first compaction.
-    const START: Self = Self {
-        complete: -1,
-        next: Revision { main: 0, sub: 0 },
-    };
-
-    async fn load(view: &View, layout: &Layout) -> Result<Option<Self>> {
-        let Some(mut record) = view.get(&layout.meta(META_PROGRESS)).await? else {
-            return Ok(None);
-        };
-        if record.len() != 20 {
-            return Err(Error::CorruptRecord {
-                subspace: 'm',
-                detail: "the compaction progress record has an invalid length",
-            });
-        }
-        Ok(Some(Self {
-            complete: record.get_i64(),
-            next: Revision {
-                main: record.get_i64(),
-                sub: record.get_u32(),
-            },
-        }))
-    }
-
-    fn encode(&self) -> Bytes {
-        let mut out = BytesMut::with_capacity(20);
-        out.put_i64(self.complete);
-        out.put_i64(self.next.main);
-        out.put_u32(self.next.sub);
-        out.freeze()
-    }
-
-    fn write(&self, layout: &Layout) -> Op {
-        Op::Set(layout.meta(META_PROGRESS), self.encode())
-    }
-
-    /// Returns a guard that holds only while the progress record equals `stored`.
-    fn guard(stored: Option<Self>, layout: &Layout) -> Guard {
-        Guard {
-            key: layout.meta(META_PROGRESS),
-            expected: stored.map(|progress| progress.encode()),
-        }
-    }
-}
-
-/// Returns the write of the initial progress record. If the record could be absent, a deletion
-/// batch would still pass its guard after the instance is removed.
-pub fn none(layout: &Layout) -> Op {
-    Progress::START.write(layout)
-}
-
-/// Returns the revision up to which superseded versions have been deleted.
-pub async fn complete(view: &View, layout: &Layout) -> Result<i64> {
-    let progress = Progress::load(view, layout).await?;
-    Ok(progress.unwrap_or(Progress::START).complete)
-}
-
-/// Returns the first change whose predecessor may still have to be deleted.
-pub async fn next(view: &View, layout: &Layout) -> Result<Revision> {
-    let progress = Progress::load(view, layout).await?;
-    Ok(progress.unwrap_or(Progress::START).next)
-}
-
-/// Pauses deletion for a while, so that the history can be read across several views. `holder` is
-/// an ID chosen by the caller. Compaction requests are still accepted.
-pub async fn hold(store: &Store, layout: &Layout, holder: u64) -> Result<()> {
-    for _ in 0..HOLD_ATTEMPTS {
-        let now = Bytes::copy_from_slice(&now_ms().to_be_bytes());
-        let view = store.view(Consistency::Linearizable).await?;
-        let before = match Progress::load(&view, layout).await {
-            Ok(Some(before)) => before,
-            Ok(None) => return Ok(()),
-            Err(Error::Store(StoreError::ViewExpired)) => continue,
-            Err(error) => return Err(error),
-        };
-        let batch = Batch {
-            id: BatchId::NOBODY,
-            guard: Some(Progress::guard(Some(before), layout)),
-            ops: vec![Op::Set(held(layout, holder), now)],
-        };
-        match store.apply(batch).await {
-            Ok(()) => return Ok(()),
-            Err(ApplyError::Conflict | ApplyError::Unknown) => {}
-            Err(error) => return Err(error.into()),
-        }
-    }
-    let message = "cannot pause compaction: its progress keeps changing";
-    Err(StoreError::Unavailable(message.into()).into())
-}
-
-/// Releases a [hold].
-pub async fn release(store: &Store, layout: &Layout, holder: u64) -> Result<()> {
-    let batch = Batch {
-        id: BatchId::NOBODY,
-        guard: None,
-        ops: vec![Op::Clear(held(layout, holder))],
-    };
-    Ok(store.apply(batch).await?)
-}
-
-fn held(layout: &Layout, holder: u64) -> Bytes {
-    layout.meta(&format!("{META_HELD}{holder:016x}"))
-}
-
-/// The hold records, each with the time this server first saw its current value. The timestamps in
-/// the records are ignored because they come from other servers' clocks.
-pub(crate) type Holders = HashMap<(Bytes, Bytes), Instant>;
-
-/// Returns the operations that remove expired holds, or `None` if a hold is still active.
-async fn released(view: &View, layout: &Layout, holders: &mut Holders) -> Result<Option<Vec<Op>>> {
-    let (start, end) = (held(layout, 0), held(layout, u64::MAX));
-    let found = view.scan(&start, &end, PAGE, Direction::Forward).await?;
-    let known = std::mem::take(holders);
-    holders.extend(found.items.into_iter().map(|record| {
-        let since = known.get(&record).copied();
-        (record, since.unwrap_or_else(Instant::now))
-    }));
-    let is_held = holders.values().any(|since| since.elapsed() < HELD);
-    let clear = |(key, _): &(Bytes, Bytes)| Op::Clear(key.clone());
-    Ok((!is_held).then(|| holders.keys().map(clear).collect()))
 }
 
 /// The set of changes that upcoming changes replace. On a store that
@@ -297,11 +132,6 @@ pub fn finished(layout: &Layout, revision: i64) -> Op {
         next: Revision::first_of(revision),
     };
     progress.write(layout)
-}
-
-/// Returns whether the history from `revision` on is still complete.
-pub async fn is_whole_from(view: &View, layout: &Layout, revision: i64) -> Result<bool> {
-    Ok(next(view, layout).await? <= Revision::first_of(revision))
 }
 
 /// The status of physical deletion.
@@ -624,7 +454,7 @@ async fn compact_old(
 async fn older_than(job: &Job, publisher: &Feed, age: Duration, is_tenant: bool) -> Result<i64> {
     let Job { store, layout, .. } = job;
     let key = layout.meta(META_SAMPLES);
-    let (view, state) = read::look(store, layout, Consistency::Linearizable).await?;
+    let (view, state) = lookup::look(store, layout, Consistency::Linearizable).await?;
     let record = view.get(&key).await?.unwrap_or_default();
     let (now_ms, age_ms) = (publisher.clock.now_ms(), age.as_millis() as i64);
     let since_ms = match is_tenant {

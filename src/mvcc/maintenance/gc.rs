@@ -1,10 +1,9 @@
 //! Garbage collection of data left behind by servers that stopped in the middle of an operation.
 
 use crate::error::{Error, Result};
-use crate::mvcc::cluster::registry;
+use crate::mvcc::cluster::{registry, writer_record};
 use crate::mvcc::keyspace::background::Job;
 use crate::mvcc::keyspace::{blob, clock};
-use crate::mvcc::write::writer_record;
 use std::time::Duration;
 
 /// The interval between collections.

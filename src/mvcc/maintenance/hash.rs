@@ -1,9 +1,7 @@
 //! Keyspace hashes, used to compare members.
 
 use crate::error::Result;
-use crate::mvcc::keyspace::{Change, Layout, Revision, successor};
-use crate::mvcc::read;
-use crate::mvcc::read::changes;
+use crate::mvcc::keyspace::{Change, Layout, Revision, changes, lookup, successor};
 use crate::pb::mvccpb::KeyValue;
 use crate::store::{Direction, PageLimit, View};
 use bytes::{BufMut, Bytes, BytesMut};
@@ -150,7 +148,7 @@ impl Hashing {
                     // Yield here too, because one page can refer to gigabytes of blobs.
                     tokio::task::yield_now().await;
                 }
-                let value = read::value(view, layout, &put.value).await?;
+                let value = lookup::value(view, layout, &put.value).await?;
                 put.to_key_value(change.key, value)
             }
             None => {

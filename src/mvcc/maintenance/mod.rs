@@ -1,8 +1,7 @@
-//! Compaction, alarms, hashes and other maintenance of a keyspace.
+//! Background jobs (compaction, lease expiry, garbage collection) and keyspace hashes.
 
-pub(crate) mod alarm;
+pub(crate) mod clock_sync;
 pub(crate) mod compaction;
-pub mod corruption_check;
-pub(crate) mod downgrade;
 pub(crate) mod gc;
 pub(crate) mod hash;
+pub(crate) mod lease_expiry;

@@ -1,9 +1,9 @@
 //! Iterates over the keys of a range at the latest or an older revision.
 
-use super::{Item, current, look, missing_change, value};
+use super::count_loader::Census;
 use crate::error::{Error, Result};
 use crate::mvcc::cache::{Fill, Snapshot};
-use crate::mvcc::count::loader::Census;
+use crate::mvcc::keyspace::lookup::{Item, current, look, missing_change, value};
 use crate::mvcc::keyspace::{Change, Current, KeyRange, Layout, Revision, State, Value, successor};
 use crate::store::{Consistency, Direction, PageLimit, Store, StoreError, View};
 use bytes::Bytes;

@@ -2,14 +2,13 @@
 
 use crate::mvcc::cache::{Part, Snapshot};
 use crate::mvcc::keyspace::Current;
-use crate::mvcc::read::{self, Item};
+use crate::mvcc::keyspace::lookup::Item;
+use crate::mvcc::read;
 use crate::pb::etcdserverpb::range_request::SortTarget;
 use crate::pb::etcdserverpb::{RangeRequest, RangeResponse, ResponseHeader};
 use bytes::{BufMut, Bytes, BytesMut};
-use prost::Message;
-use prost::encoding::{
-    self, WireType, encode_key, encode_varint, encoded_len_varint, int64, key_len,
-};
+use prost::encoding::{WireType, encode_key, encode_varint, encoded_len_varint, int64, key_len};
+use prost::{Message, encoding};
 use std::collections::VecDeque;
 use std::hint::black_box;
 

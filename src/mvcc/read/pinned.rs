@@ -1,9 +1,7 @@
 //! History reads that outlive a single store view.
 
 use crate::error::{Error, Result};
-use crate::mvcc::keyspace::{Layout, Revision, State};
-use crate::mvcc::maintenance::compaction;
-use crate::mvcc::read;
+use crate::mvcc::keyspace::{Layout, Revision, State, lookup, retention};
 use crate::store::{Consistency, Store, StoreError, View};
 use std::time::Duration;
 use tokio::time::Instant;
@@ -24,7 +22,7 @@ const OUTAGE_PAUSE: Duration = Duration::from_millis(500);
 /// A sequence of views with no history lost between them.
 ///
 /// A compaction between two views could remove records that the read needs, including key
-/// deletions. Compaction is therefore [on hold](compaction::hold) from the second view on.
+/// deletions. Compaction is therefore [on hold](retention::hold) from the second view on.
 pub struct Views<'a> {
     store: &'a Store,
     layout: &'a Layout,
@@ -98,7 +96,7 @@ impl<'a> Views<'a> {
 
     /// Puts compaction on hold and returns a new view with its state and compaction progress.
     async fn open(&self) -> Result<(View, State, Revision)> {
-        compaction::hold(self.store, self.layout, self.holder).await?;
+        retention::hold(self.store, self.layout, self.holder).await?;
         let view = self.store.view(Consistency::Linearizable).await?;
         look(self.store, self.layout, view).await
     }
@@ -118,7 +116,7 @@ impl<'a> Views<'a> {
     /// Releases the compaction hold.
     pub async fn end(self) {
         if self.views > 1
-            && let Err(error) = compaction::release(self.store, self.layout, self.holder).await
+            && let Err(error) = retention::release(self.store, self.layout, self.holder).await
         {
             tracing::debug!(%error, "failed to release the compaction hold; compaction resumes when it expires");
         }
@@ -129,7 +127,7 @@ impl<'a> Views<'a> {
 /// expired.
 async fn look(store: &Store, layout: &Layout, mut view: View) -> Result<(View, State, Revision)> {
     for _ in 0..EXPIRED_MAX {
-        let found = tokio::try_join!(read::state(&view, layout), compaction::next(&view, layout));
+        let found = tokio::try_join!(lookup::state(&view, layout), retention::next(&view, layout));
         match found {
             Err(Error::Store(StoreError::ViewExpired)) => {
                 view = store.view(Consistency::Linearizable).await?;

@@ -1,7 +1,8 @@
 //! Streams a range response in chunks, using constant memory.
 
 use crate::error::Result;
-use crate::mvcc::read::{self, Cursor, Item};
+use crate::mvcc::keyspace::lookup::Item;
+use crate::mvcc::read::{self, Cursor};
 use crate::pb::etcdserverpb::range_request::SortTarget;
 use crate::pb::etcdserverpb::{RangeRequest, RangeResponse, ResponseHeader};
 use crate::pb::mvccpb::KeyValue;

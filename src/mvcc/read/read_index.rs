@@ -2,10 +2,10 @@
 //! read.
 
 use crate::error::{Error, Result};
-use crate::mvcc::cluster::tailer::Follower;
 use crate::mvcc::keyspace::State;
+use crate::mvcc::publish::Feed;
+use crate::mvcc::publish::tailer::Follower;
 use crate::mvcc::stats::Stats;
-use crate::mvcc::write::publish::Feed;
 use parking_lot::Mutex;
 use std::sync::Arc;
 use std::time::Duration;
@@ -118,12 +118,12 @@ impl ReadIndex {
 mod tests {
     use super::*;
     use crate::mvcc::cache::{Cache, Intake};
-    use crate::mvcc::cluster::relay::Relay;
+    use crate::mvcc::commit::Committed;
     use crate::mvcc::keyspace::Layout;
     use crate::mvcc::keyspace::background::Job;
+    use crate::mvcc::publish::relay::Relay;
     use crate::mvcc::tenant::usage::Size;
     use crate::mvcc::watch::Hub;
-    use crate::mvcc::write::publish::Committed;
     use crate::store::raft::tests::alone;
     use crate::store::{Batch, BatchId, Op, Store};
     use bytes::Bytes;

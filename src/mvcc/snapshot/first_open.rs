@@ -9,10 +9,8 @@
 
 use crate::error::Result;
 use crate::mvcc::auth::new_secret;
-use crate::mvcc::keyspace::identity;
-use crate::mvcc::keyspace::{Layout, LeaseRecord, State, successor};
-use crate::mvcc::maintenance::compaction;
-use crate::mvcc::{lease, read};
+use crate::mvcc::keyspace::{Layout, LeaseRecord, State, identity, lookup, retention, successor};
+use crate::mvcc::lease;
 use crate::store::{
     ApplyError, Batch, BatchId, Consistency, Direction, Guard, Op, PageLimit, Store,
 };
@@ -36,7 +34,7 @@ const SETTLED: BatchId = BatchId {
 ///
 /// Fails if the store cannot be read or written, or a record is corrupt.
 pub async fn settle(store: &Store, layout: &Layout) -> Result<()> {
-    let (view, state) = read::look(store, layout, Consistency::Linearizable).await?;
+    let (view, state) = lookup::look(store, layout, Consistency::Linearizable).await?;
     if !identity::is_unsettled(&view, layout).await? {
         return Ok(());
     }
@@ -73,7 +71,7 @@ pub async fn settle(store: &Store, layout: &Layout) -> Result<()> {
         }
     }
     let mut last = identity::first_records(store, layout);
-    last.push(compaction::none(layout));
+    last.push(retention::none(layout));
     // Tokens issued by the source cluster must not be valid here.
     last.push(Op::Set(layout.secret(), new_secret()));
     last.push(Op::Clear(layout.meta(identity::META_SOURCE)));

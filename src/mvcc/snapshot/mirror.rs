@@ -9,14 +9,14 @@ use super::loader::Filling;
 use super::restore::{check_key, check_roles, rules};
 use crate::bolt::Database;
 use crate::error::{Error, Result};
-use crate::mvcc::keyspace::identity;
-use crate::mvcc::keyspace::{Current, Layout, Revision, State};
-use crate::mvcc::maintenance::alarm;
+use crate::mvcc::keyspace::{Current, Layout, Revision, State, identity, lookup};
+use crate::mvcc::lease;
 use crate::mvcc::maintenance::hash::Hashing;
 use crate::mvcc::tenant::limits::Overrides;
-use crate::mvcc::{lease, read};
+use crate::mvcc::write::apply::alarm;
 use crate::pb::etcdserverpb::AlarmMember;
-use crate::pb::mvccpb::{Event, event::EventType};
+use crate::pb::mvccpb::Event;
+use crate::pb::mvccpb::event::EventType;
 use crate::store::{Consistency, Op, Store, StoreError};
 use bytes::Bytes;
 use std::collections::HashSet;
@@ -100,7 +100,7 @@ impl<'a> Mirror<'a> {
     /// Fails if the keyspace is a copy of another cluster, a server has opened it, or the store
     /// fails.
     pub async fn open(store: &'a Store, layout: &'a Layout, source: u64) -> Result<Self> {
-        let (view, state) = read::look(store, layout, Consistency::Linearizable).await?;
+        let (view, state) = lookup::look(store, layout, Consistency::Linearizable).await?;
         if !identity::is_unsettled(&view, layout).await? {
             return Err(refused(
                 "a server has opened this keyspace and may have written to it, so it cannot \
@@ -179,11 +179,11 @@ impl<'a> Mirror<'a> {
     /// cannot be read.
     pub async fn check(&self, Event { r#type, kv, .. }: Event) -> Result<()> {
         let kv = kv.ok_or(damaged("event without a key"))?;
-        let (view, _) = read::look(self.store, self.layout, Consistency::Linearizable).await?;
+        let (view, _) = lookup::look(self.store, self.layout, Consistency::Linearizable).await?;
         let found = match view.get(&self.layout.current(&kv.key)).await? {
             Some(record) => {
                 let current = Current::decode(record)?;
-                let value = read::value(&view, self.layout, &current.value).await?;
+                let value = lookup::value(&view, self.layout, &current.value).await?;
                 Some(current.to_key_value(kv.key.clone(), value))
             }
             None => None,
@@ -252,7 +252,8 @@ impl<'a> Mirror<'a> {
         let keys: Vec<_> = keys.collect::<HashSet<_>>().into_iter().collect();
         self.filling.live.clear();
         for keys in keys.chunks(KEYS_AT_ONCE) {
-            let (view, _) = read::look(self.store, self.layout, Consistency::Linearizable).await?;
+            let (view, _) =
+                lookup::look(self.store, self.layout, Consistency::Linearizable).await?;
             let records: Vec<_> = keys.iter().map(|key| self.layout.current(key)).collect();
             for (key, record) in keys.iter().zip(view.get_many(&records).await?) {
                 if let Some(record) = record {
@@ -316,7 +317,8 @@ impl<'a> Mirror<'a> {
         let beginning = Revision::first_of(0);
         let mut hashing = Hashing::new(self.layout, self.state.revision, compacted, beginning);
         loop {
-            let (view, _) = read::look(self.store, self.layout, Consistency::Linearizable).await?;
+            let (view, _) =
+                lookup::look(self.store, self.layout, Consistency::Linearizable).await?;
             match hashing.go_on(&view, self.layout).await {
                 // Hashing resumes in a new view.
                 Err(Error::Store(StoreError::ViewExpired)) => {}
@@ -470,7 +472,7 @@ mod tests {
         assert_eq!(has_copy(&store, NAME).await, Ok(false));
         let layout = restored(&store).await;
         assert_eq!(has_copy(&store, NAME).await, Ok(true));
-        let (_, state) = read::look(&store, &layout, Consistency::Linearizable)
+        let (_, state) = lookup::look(&store, &layout, Consistency::Linearizable)
             .await
             .unwrap();
         let mut loader = Filling::new(&store, &layout, Some(&state));

@@ -3,10 +3,10 @@
 use super::*;
 use crate::bolt::Writer;
 use crate::error::Result;
-use crate::mvcc::keyspace::{Change, Layout, Revision, State, successor};
-use crate::mvcc::maintenance::alarm;
+use crate::mvcc::keyspace::{Change, Layout, Revision, State, lookup, successor};
+use crate::mvcc::lease;
 use crate::mvcc::read::pinned::Views;
-use crate::mvcc::{lease, read};
+use crate::mvcc::write::apply::alarm;
 use crate::pb::mvccpb::KeyValue;
 use crate::store::disk::check_room;
 use crate::store::{Consistency, Direction, PageLimit, Store, View};
@@ -153,7 +153,7 @@ impl Changes {
                             // blobs.
                             tokio::task::yield_now().await;
                         }
-                        let value = read::value(view, layout, &put.value).await?;
+                        let value = lookup::value(view, layout, &put.value).await?;
                         put.to_key_value(change.key, value)
                     }
                     None => KeyValue {

@@ -3,8 +3,7 @@
 use super::limits::Overrides;
 use super::usage;
 use crate::error::{Error, Result};
-use crate::mvcc::keyspace::Layout;
-use crate::mvcc::read;
+use crate::mvcc::keyspace::{Layout, lookup};
 use crate::store::{Consistency, Store};
 use futures_util::future::try_join_all;
 
@@ -114,7 +113,7 @@ async fn entry(store: &Store, name: &str, layout: Layout) -> Result<Entry> {
     let estimated = store.estimated_size(layout.prefix()).await?;
     let is_opened = view.get(&layout.state()).await?.is_some();
     let revision = match is_opened {
-        true => Some(read::state(&view, &layout).await?.revision),
+        true => Some(lookup::state(&view, &layout).await?.revision),
         false => None,
     };
     Ok(Entry {

@@ -12,9 +12,9 @@
 //! - when the size is queried after a compaction, using at most 1/[`QUERY_SHARE`] of the time.
 
 use crate::error::{Error, Result};
+use crate::mvcc::commit::{Committed, NOWHERE};
 use crate::mvcc::keyspace::background::Job;
 use crate::mvcc::keyspace::{Current, Layout, State};
-use crate::mvcc::write::publish::{Committed, NOWHERE};
 use crate::store::{ApplyError, Batch, Guard, Op, Store, View};
 use bytes::{Buf, BufMut, Bytes, BytesMut};
 use parking_lot::Mutex;

@@ -3,12 +3,14 @@
 
 use super::servers::FOREVER;
 use crate::error::Error;
-use crate::mvcc::keyspace::{KeyRange, Layout};
-use crate::mvcc::read::{self, Cursor, Item};
+use crate::mvcc::keyspace::lookup::Item;
+use crate::mvcc::keyspace::{KeyRange, Layout, lookup};
+use crate::mvcc::read::Cursor;
 use crate::mvcc::{Instance, Options};
 use crate::pb::etcdserverpb::watch_request::RequestUnion;
 use crate::pb::etcdserverpb::*;
-use crate::store::fdb::{Fdb, cluster::Cluster};
+use crate::store::fdb::Fdb;
+use crate::store::fdb::cluster::Cluster;
 use crate::store::memory::Memory;
 use crate::store::testing::faulty::{Faulty, Rates};
 use crate::store::{Consistency, Store};
@@ -63,8 +65,8 @@ impl Server {
     /// Returns all keys of a range at a revision, read directly from the store.
     async fn walk(&self, range: KeyRange, revision: i64) -> Result<Vec<Item>, Error> {
         let view = self.store.view(Consistency::Linearizable).await?;
-        let state = read::state(&view, &self.layout).await?;
-        read::check_revision(revision, &state)?;
+        let state = lookup::state(&view, &self.layout).await?;
+        lookup::check_revision(revision, &state)?;
         let (store, layout) = (self.store.clone(), self.layout.clone());
         let mut cursor = Cursor::open(store, layout, view, &state, range, revision);
         let mut items = Vec::new();

@@ -3,11 +3,10 @@
 use super::servers::{FOLLOWS, FOREVER, LEADS, Server, at, keys, layout, put};
 use crate::error::Error;
 use crate::mvcc::auth::Change;
-use crate::mvcc::cluster::forward::{Call, Handover, Link, Peers};
 use crate::mvcc::cluster::registry;
-use crate::mvcc::keyspace::PeerRecord;
-use crate::mvcc::keyspace::clock;
+use crate::mvcc::keyspace::{PeerRecord, clock};
 use crate::mvcc::tenant::usage::LEASE_BYTES;
+use crate::mvcc::write::forward::{Call, Handover, Link, Peers};
 use crate::mvcc::write::queue::{Places, Taken};
 use crate::mvcc::{Advertised, Follower, Instance, Options, Overrides};
 use crate::pb::etcdserverpb::alarm_request::AlarmAction;

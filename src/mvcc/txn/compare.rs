@@ -2,7 +2,7 @@
 
 use crate::error::Result;
 use crate::mvcc::keyspace::{Current, KeyRange};
-use crate::mvcc::write::overlay::Scratch;
+use crate::mvcc::overlay::Scratch;
 use crate::pb::etcdserverpb::Compare;
 use crate::pb::etcdserverpb::compare::{CompareResult, CompareTarget, TargetUnion};
 use crate::pb::mvccpb::KeyValue;

@@ -6,10 +6,10 @@
 mod compare;
 mod write_set;
 
-use super::write::overlay::Scratch;
+use super::keyspace::lookup::check_revision;
+use super::overlay::Scratch;
 use crate::error::{Error, Result};
 use crate::mvcc::keyspace::{Current, KeyRange, Layout, State};
-use crate::mvcc::read::check_revision;
 use crate::pb::etcdserverpb::range_request::{SortOrder, SortTarget};
 use crate::pb::etcdserverpb::request_op::Request;
 use crate::pb::etcdserverpb::response_op::Response;

@@ -3,10 +3,9 @@
 use super::Commit;
 use super::selector::{Groups, Wanted};
 use crate::error::{Error, Result};
-use crate::mvcc::keyspace::{Change, Current, Layout, Revision, State, successor};
-use crate::mvcc::maintenance::compaction;
-use crate::mvcc::read;
-use crate::mvcc::read::changes;
+use crate::mvcc::keyspace::{
+    Change, Current, Layout, Revision, State, changes, lookup, retention, successor,
+};
 use crate::pb::mvccpb::event::EventType;
 use crate::pb::mvccpb::{Event, KeyValue};
 use crate::store::{Consistency, Direction, PageLimit, Store, StoreError, View};
@@ -155,7 +154,7 @@ impl History {
         let (view, state) = &self.look(consistency).await?;
         if span.from < state.compacted {
             // Compaction keeps the changes at the compacted revision itself.
-            let complete_from = compaction::next(view, &self.layout).await?;
+            let complete_from = retention::next(view, &self.layout).await?;
             let complete_from = complete_from.min(Revision::first_of(state.compacted));
             if complete_from > Revision::first_of(span.from) {
                 let oldest = state.compacted;
@@ -199,7 +198,7 @@ impl History {
     /// Opens a view and returns it with its keyspace state, waiting for a lagging store.
     async fn look(&self, consistency: Consistency) -> Result<(View, State)> {
         let (view, record) = self.store.look(&self.layout.state(), consistency).await?;
-        Ok((view, read::decode_state(record)?))
+        Ok((view, lookup::decode_state(record)?))
     }
 
     /// Returns the watched changes in `span`, in whole revisions, and the next revision to read.
@@ -411,10 +410,10 @@ impl History {
         key: &Bytes,
         version: &Current,
     ) -> Result<KeyValue> {
-        let value = match read::value(view, &self.layout, &version.value).await {
+        let value = match lookup::value(view, &self.layout, &version.value).await {
             Err(Error::Store(StoreError::ViewExpired)) => {
                 let view = self.view_again(span, state).await?;
-                match read::value(&view, &self.layout, &version.value).await {
+                match lookup::value(&view, &self.layout, &version.value).await {
                     // Compaction may have deleted the blob. Restart the page to find the affected
                     // watchers.
                     Err(Error::CorruptRecord { .. }) if span.from <= state.compacted => {

@@ -1,13 +1,13 @@
 //! Batch evaluation. Requests are evaluated in arrival order, and each sees the effects of the
 //! earlier ones.
 
-use super::base::Base;
-use super::overlay::Scratch;
 use super::queue::Pending;
 use super::request::{Request, Response};
 use crate::error::{Error, Result};
 use crate::mvcc::cache::Cache;
 use crate::mvcc::keyspace::{Current, State};
+use crate::mvcc::overlay::base::Base;
+use crate::mvcc::overlay::{KEYS_AT_ONCE, Scratch};
 use bytes::Bytes;
 use foldhash::{HashMap, HashSet};
 use futures_util::FutureExt;
@@ -16,9 +16,6 @@ use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::Instant;
 
-/// Number of keys at which a prefetch stops adding requests; enough for a full batch of puts. A
-/// prefetch also loads the values, and those of all queued transactions might not fit in memory.
-pub const KEYS_AT_ONCE: usize = 1024;
 /// Evaluation time after which a batch takes no more requests, so that slow requests complete one
 /// by one.
 const EVALUATION_TIME: Duration = Duration::from_millis(100);

@@ -9,12 +9,11 @@
 //! 5. `publish` passes the committed batch to the cache and the watchers, and then the clients get
 //!    their responses.
 
-pub(crate) mod base;
+pub(crate) mod apply;
+pub mod authorize;
 pub(crate) mod batch;
+pub mod forward;
 mod linger;
-pub(crate) mod overlay;
-pub(crate) mod publish;
 pub(crate) mod queue;
 pub(crate) mod request;
 pub(crate) mod sequencer;
-pub(crate) mod writer_record;

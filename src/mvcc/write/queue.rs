@@ -5,14 +5,12 @@
 //! in a bounded backlog. Beyond these limits requests are rejected, except for lease keep-alives,
 //! which wait.
 
-use super::overlay::Staged;
+use super::forward::{self, Handover, Heard};
 use super::request::{Call, Request, Response};
 use crate::error::{Error, Result};
-use crate::mvcc::cluster::forward;
-use crate::mvcc::cluster::forward::{Handover, Heard};
-use crate::mvcc::keyspace::State;
 use crate::mvcc::keyspace::background::Job;
-use crate::mvcc::keyspace::{blob, clock};
+use crate::mvcc::keyspace::{State, blob, clock};
+use crate::mvcc::overlay::Staged;
 use crate::mvcc::stats::Stats;
 use futures_util::FutureExt;
 use futures_util::future::{BoxFuture, Either, ready};

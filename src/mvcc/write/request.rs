@@ -1,10 +1,11 @@
 //! The requests that the sequencer executes, and their responses.
 
-use super::overlay::Scratch;
+use super::apply::{alarm, auth_change, compaction, downgrade};
+use super::authorize;
 use crate::error::{Error, Result};
-use crate::mvcc::auth::{self, Caller, Change, check};
+use crate::mvcc::auth::{Caller, Change};
 use crate::mvcc::keyspace::Due;
-use crate::mvcc::maintenance::{alarm, compaction, downgrade};
+use crate::mvcc::overlay::Scratch;
 use crate::mvcc::{lease, txn};
 use crate::pb::etcdserverpb::*;
 use bytes::Bytes;
@@ -110,7 +111,7 @@ impl Call {
     /// changes.
     pub async fn evaluate(&self, overlay: &mut Scratch) -> Result<Response> {
         self.request.check_alarms(overlay)?;
-        check::check(overlay, &self.caller, &self.request).await?;
+        authorize::check(overlay, &self.caller, &self.request).await?;
         self.request.evaluate(overlay, self.since).await
     }
 }
@@ -237,7 +238,7 @@ impl Request {
                 Response::Downgrade(overlay.state.revision)
             }
             Request::Auth(change) => {
-                auth::change(overlay, change).await?;
+                auth_change::change(overlay, change).await?;
                 Response::Auth(overlay.state.revision)
             }
         })

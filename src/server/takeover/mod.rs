@@ -5,8 +5,9 @@
 
 mod wal;
 
+use super::settings::Home;
+use super::systemd;
 use crate::bolt::{BoltError, Database};
-use crate::cli::settings::Home;
 use crate::error::Error;
 use crate::mvcc::keyspace::BLOB_THRESHOLD_BYTES;
 use crate::mvcc::snapshot::{Bump, restore};
@@ -27,11 +28,12 @@ use rustix::fs::{FlockOperation, StatVfs, flock, statvfs};
 use rustix::io::Errno;
 use serde::{Deserialize, Serialize};
 use std::collections::HashMap;
-use std::fs::{self, File};
-use std::io::{self, ErrorKind, Read, Write};
+use std::fs::File;
+use std::io::{ErrorKind, Read, Write};
 use std::os::unix::fs::FileExt;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
+use std::{fs, io};
 use wal::Log;
 
 /// The subdirectory that holds all of etcd's data.
@@ -103,7 +105,7 @@ pub(crate) async fn home(
         );
     }
     let taking = take_over(given, log, instance, alone, is_to_be_alone, quota);
-    let taken = server::extend_start(taking).await;
+    let taken = systemd::extend_start(taking).await;
     taken.with_context(|| format!("cannot take over the etcd in {}", given.display()))?;
     Ok(own)
 }

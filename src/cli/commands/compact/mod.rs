@@ -2,10 +2,10 @@
 
 mod samples;
 
-use crate::cli::output::{OutputArgs, bytes, or_dash, progress, round, table};
 use crate::client::endpoint::{ClientArgs, Endpoint};
 use crate::client::{Client, Dialer, is_compacted, is_learner};
 use crate::error::Error;
+use crate::output::{OutputArgs, bytes, or_dash, progress, round, table};
 use crate::pb::etcdserverpb::{
     CompactionRequest, DefragmentRequest, LeaseGrantRequest, LeaseRevokeRequest,
     LeaseTimeToLiveRequest, StatusRequest,
@@ -15,10 +15,8 @@ use clap::Args;
 use futures_util::future::join_all;
 use samples::{Samples, default_file};
 use serde::Serialize;
-use std::{
-    path::PathBuf,
-    time::{Duration, Instant, SystemTime, UNIX_EPOCH},
-};
+use std::path::PathBuf;
+use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 use tonic::{Code, Request, Status};
 
 /// The TTL of a run's marker lease, long enough for monthly runs.
@@ -63,7 +61,7 @@ pub struct CompactArgs {
     #[arg(long, group = "target", value_name = "REVISIONS", value_parser = clap::value_parser!(i64).range(0..))]
     keep_last: Option<i64>,
     /// Keep revisions newer than this duration
-    #[arg(long, group = "target", value_name = "DURATION", value_parser = crate::cli::duration::parse)]
+    #[arg(long, group = "target", value_name = "DURATION", value_parser = crate::units::duration::parse)]
     older_than: Option<Duration>,
     /// State file for --older-than
     ///

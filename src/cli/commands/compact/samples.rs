@@ -8,16 +8,14 @@
 //! marker is missing, the samples belong to another keyspace, or to history that a restore has
 //! discarded.
 
-use crate::cli::exit::UsageError;
 use crate::client::endpoint::Endpoint;
+use crate::error::UsageError;
 use anyhow::{Context, Result};
 use serde::{Deserialize, Serialize};
-use std::{
-    fs::{self, File},
-    io::{ErrorKind, Write},
-    path::{Path, PathBuf},
-    time::Duration,
-};
+use std::fs::{self, File};
+use std::io::{ErrorKind, Write};
+use std::path::{Path, PathBuf};
+use std::time::Duration;
 
 /// Enough for one sample per minute for over two days. Above this, every other sample is dropped.
 const SAMPLES_MAX: usize = 4096;

@@ -3,17 +3,18 @@
 mod prefixes;
 mod raw;
 
-use crate::cli::output::encoding::{Name, printable};
-use crate::cli::output::{OutputArgs, bytes, progress, table};
 use crate::client::endpoint::ClientArgs;
 use crate::client::scan::{KeyRange, PAGE_KEYS_MAX, Scan, ScanRequest};
 use crate::client::watch::{Follow, Step};
 use crate::client::{Client, Dialer};
+use crate::output::encoding::{Name, printable};
+use crate::output::{OutputArgs, bytes, progress, table};
 use anyhow::{Result, bail};
 use clap::{Args, ValueEnum};
 use prefixes::{Group, Groups, Largest, Naming};
 use serde::Serialize;
-use std::{cmp::Reverse, time::Duration};
+use std::cmp::Reverse;
+use std::time::Duration;
 
 const PREFIX_CHARS_MAX: usize = 60;
 
@@ -139,7 +140,7 @@ fn separator(text: &str) -> Result<u8, String> {
 }
 
 fn some_time(text: &str) -> Result<Duration, String> {
-    match crate::cli::duration::parse(text)? {
+    match crate::units::duration::parse(text)? {
         Duration::ZERO => Err("the duration must be greater than 0".to_owned()),
         length => Ok(length),
     }

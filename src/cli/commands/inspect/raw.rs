@@ -1,17 +1,12 @@
 //! `kvtool inspect-keyspace --raw`: reports the size of each subspace of an instance in the store.
 
-use crate::cli::{
-    exit::UsageError,
-    output::{OutputArgs, bytes, or_dash, table},
-    settings::{FdbArgs, Home},
-};
-use crate::error::Error;
+use crate::error::{Error, UsageError};
 use crate::mvcc::keyspace::{Layout, SUBSPACES, successor};
-use crate::store::{
-    Consistency, Direction, PageLimit, Store, StoreError,
-    fdb::{self, Fdb},
-    local::Local,
-};
+use crate::output::{OutputArgs, bytes, or_dash, table};
+use crate::server::settings::{FdbArgs, Home};
+use crate::store::fdb::Fdb;
+use crate::store::local::Local;
+use crate::store::{Consistency, Direction, PageLimit, Store, StoreError, fdb};
 use anyhow::{Context, Result, bail};
 use clap::Args;
 use serde::Serialize;

@@ -2,11 +2,11 @@
 
 use crate::api::gateway::host;
 use crate::api::transport::listener::Place;
-use crate::cli::exit::UsageError;
-use crate::cli::settings::HostUrl;
 use crate::client::shard::Remote;
-use crate::error::Error;
-use crate::server::{Signals, raise_file_limit};
+use crate::error::{Error, UsageError};
+use crate::server::file_limit::raise_file_limit;
+use crate::server::settings::HostUrl;
+use crate::server::signals::Signals;
 use crate::shard::{self, Operator, Router, Write};
 use anyhow::{Context, Result};
 use axum::extract::{DefaultBodyLimit, Json, Path, Request, State};

@@ -4,13 +4,13 @@ mod gateway;
 
 use super::member::Common;
 use crate::cli::interruptible;
-use crate::cli::output::encoding::printable;
-use crate::cli::output::{or_dash, table};
-use crate::cli::settings::{HostUrl, Log, Output};
 use crate::client::endpoint::ClientArgs;
 use crate::client::shard::Remote;
 use crate::error::Error;
+use crate::output::encoding::printable;
+use crate::output::{or_dash, table};
 use crate::server::logging;
+use crate::server::settings::{HostUrl, Log, Output};
 use crate::shard::{Change, Configuration, Operator, Router, Write};
 use anyhow::{Context, Result};
 use bytes::Bytes;

@@ -1,8 +1,8 @@
 use super::*;
 use crate::mvcc::auth::Change;
-use crate::mvcc::keyspace::BLOB_THRESHOLD_BYTES;
+use crate::mvcc::keyspace::{BLOB_THRESHOLD_BYTES, lookup};
 use crate::mvcc::tests::servers::FOREVER;
-use crate::mvcc::{Allowance, Instance, Options, read};
+use crate::mvcc::{Allowance, Instance, Options};
 use crate::pb::etcdserverpb::alarm_request::AlarmAction;
 use crate::pb::etcdserverpb::{
     AlarmRequest, AlarmType, AuthRoleAddRequest, AuthRoleDeleteRequest, CompactionRequest,
@@ -172,7 +172,7 @@ async fn deleted_revision_is_saved_with_size() {
     instance.status().await.unwrap();
     instance.close().await;
     let layout = Layout::new(store.instance_prefix("test").await.unwrap());
-    let looked = read::look(&store, &layout, Consistency::Linearizable).await;
+    let looked = lookup::look(&store, &layout, Consistency::Linearizable).await;
     let (view, state) = looked.unwrap();
     let size = Size::load(&view, &layout, &state, -1).await.unwrap();
     let known = size.sum.lock().known.unwrap();

@@ -1,9 +1,9 @@
 //! Tests of what compaction deletes and which server deletes it.
 
 use super::*;
-use crate::mvcc::keyspace::{BlobRef, Change, Current, Replaced, Revision, Value};
-use crate::mvcc::maintenance::compaction;
-use crate::mvcc::maintenance::compaction::{AutoCompaction, Holders};
+use crate::mvcc::keyspace::retention::Holders;
+use crate::mvcc::keyspace::{BlobRef, Change, Current, Replaced, Revision, Value, retention};
+use crate::mvcc::maintenance::compaction::{self, AutoCompaction};
 use crate::store::testing::faulty::ZOMBIE_CALLS_MAX;
 
 #[tokio::test(start_paused = true)]
@@ -119,7 +119,7 @@ async fn delayed_write_of_former_leader_does_not_undo_compaction() {
     timeout(FOREVER, &mut compaction).await.unwrap();
     for _ in 0..ZOMBIE_CALLS_MAX {
         let view = former.store.view(Consistency::Linearizable).await.unwrap();
-        assert_eq!(compaction::complete(&view, &layout).await.unwrap(), 2501);
+        assert_eq!(retention::complete(&view, &layout).await.unwrap(), 2501);
     }
 }
 
@@ -137,7 +137,7 @@ async fn deleting(memory: &Memory) -> Job {
 /// Returns the revision at which the next deletion starts.
 async fn next(job: &Job) -> Revision {
     let view = job.store.view(Consistency::Linearizable).await.unwrap();
-    compaction::next(&view, &job.layout).await.unwrap()
+    retention::next(&view, &job.layout).await.unwrap()
 }
 
 #[tokio::test(start_paused = true)]
@@ -210,14 +210,14 @@ async fn held_compaction_deletes_nothing_until_released() {
     let compaction = server.compact(5);
     tokio::pin!(compaction);
     for _ in 0..10 {
-        compaction::hold(&store, &layout, 1).await.unwrap();
+        retention::hold(&store, &layout, 1).await.unwrap();
         let waiting = timeout(Duration::from_secs(10), &mut compaction).await;
         assert!(waiting.is_err());
         let view = store.view(Consistency::Linearizable).await.unwrap();
-        assert_eq!(compaction::complete(&view, &layout).await.unwrap(), -1);
+        assert_eq!(retention::complete(&view, &layout).await.unwrap(), -1);
     }
-    compaction::hold(&store, &layout, 2).await.unwrap();
-    compaction::release(&store, &layout, 2).await.unwrap();
+    retention::hold(&store, &layout, 2).await.unwrap();
+    retention::release(&store, &layout, 2).await.unwrap();
     let ended = timeout(Duration::from_secs(10), &mut compaction).await;
     ended.unwrap();
     let view = store.view(Consistency::Linearizable).await.unwrap();

@@ -10,12 +10,11 @@ mod compaction;
 mod leases;
 
 use crate::error::Error;
+use crate::mvcc::cluster::writer_record;
 use crate::mvcc::keyspace::background::Job;
-use crate::mvcc::keyspace::clock;
-use crate::mvcc::keyspace::{Layout, Revision};
+use crate::mvcc::keyspace::{Layout, Revision, clock};
+use crate::mvcc::overlay::KEYS_AT_ONCE;
 use crate::mvcc::tenant::catalog;
-use crate::mvcc::write::batch::KEYS_AT_ONCE;
-use crate::mvcc::write::writer_record;
 use crate::mvcc::{Instance, Options};
 use crate::pb::etcdserverpb::compare::{CompareResult, CompareTarget, TargetUnion};
 use crate::pb::etcdserverpb::request_op::Request;

@@ -3,14 +3,13 @@
 use super::Context;
 use crate::error::Result;
 use crate::mvcc::cache::Intake;
-use crate::mvcc::cluster::relay::Report;
-use crate::mvcc::keyspace::State;
-use crate::mvcc::keyspace::clock;
+use crate::mvcc::cluster::writer_record;
+use crate::mvcc::commit::Committed;
+use crate::mvcc::keyspace::{State, clock};
+use crate::mvcc::overlay::Scratch;
+use crate::mvcc::publish::relay::Report;
 use crate::mvcc::stats::Tally;
-use crate::mvcc::write::overlay::Scratch;
-use crate::mvcc::write::publish::Committed;
 use crate::mvcc::write::request::Response;
-use crate::mvcc::write::writer_record;
 use crate::store::{Batch, BatchId, Guard, Op};
 
 /// The responses and notifications to deliver if a batch commits.

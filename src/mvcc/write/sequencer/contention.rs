@@ -1,7 +1,7 @@
 //! Backoff for servers that write to the store concurrently. Only one batch can follow a given
 //! state, so the others conflict.
 
-use crate::mvcc::cluster::forward;
+use crate::mvcc::write::forward;
 use crate::mvcc::write::queue::Pending;
 use std::collections::VecDeque;
 use std::time::Duration;

@@ -1,17 +1,16 @@
 //! The sequencer's dependencies, and how it starts an evaluation.
 
 use crate::error::{Error, Result};
-use crate::mvcc::cluster::forward;
-use crate::mvcc::cluster::relay::Relay;
-use crate::mvcc::cluster::tailer::Follower;
-use crate::mvcc::keyspace::State;
 use crate::mvcc::keyspace::background::Job;
-use crate::mvcc::read;
+use crate::mvcc::keyspace::{State, lookup};
+use crate::mvcc::overlay::base::Base;
+use crate::mvcc::publish::Feed;
+use crate::mvcc::publish::relay::Relay;
+use crate::mvcc::publish::tailer::Follower;
 use crate::mvcc::stats::Stats;
 use crate::mvcc::tenant::rate_limit::KeptValues;
-use crate::mvcc::write::base::Base;
 use crate::mvcc::write::batch::Evaluation;
-use crate::mvcc::write::publish::Feed;
+use crate::mvcc::write::forward;
 use crate::store::{Consistency, View};
 use std::sync::Arc;
 use tokio::sync::{Notify, watch};
@@ -70,7 +69,7 @@ impl Context {
     /// are published in order.
     pub async fn base_of(&self, view: View) -> Result<Evaluation> {
         let layout = &self.job.layout;
-        let state = read::state(&view, layout).await?;
+        let state = lookup::state(&view, layout).await?;
         if let Some(tailer) = &self.follower {
             tailer.bring(&view, &state).await?;
         }

@@ -23,17 +23,15 @@ pub use context::Context;
 
 use super::batch::{Ahead, Evaluation, Room};
 use super::linger::Pace;
-use super::publish::Committed;
 use super::queue::{Pending, Receiver};
 use super::request::{Request, Response};
-use super::writer_record;
 use crate::error::{Error, Result};
 use crate::mvcc::auth::Change;
-use crate::mvcc::keyspace::WriterRecord;
+use crate::mvcc::cluster::writer_record;
+use crate::mvcc::commit::Committed;
 use crate::mvcc::keyspace::background::Job;
-use crate::mvcc::keyspace::clock;
+use crate::mvcc::keyspace::{WriterRecord, clock, lookup};
 use crate::mvcc::lease::LOST_LEADER_GRACE;
-use crate::mvcc::read;
 use crate::store::{ApplyError, BatchId, Consistency, Packing, StoreError};
 use attempt::Attempt;
 use contention::Rivals;
@@ -332,7 +330,7 @@ impl Sequencer {
                 Err(error) if error.is_lasting() && !self.context.job.has_replicas() => {
                     let Job { store, layout, .. } = &self.context.job;
                     // If this read fails too, the whole store has failed, not just some keys.
-                    read::look(store, layout, Consistency::Linearizable).await?;
+                    lookup::look(store, layout, Consistency::Linearizable).await?;
                     if self.narrow_down(evaluation.answers.len(), waiting) {
                         self.aside.refuse(waiting, error);
                     }

@@ -2,9 +2,9 @@
 
 use super::attempt::Attempt;
 use crate::error::Result;
+use crate::mvcc::cluster::writer_record;
 use crate::mvcc::keyspace::background::Job;
-use crate::mvcc::read;
-use crate::mvcc::write::writer_record;
+use crate::mvcc::keyspace::lookup;
 use crate::store::View;
 
 /// What the writer record shows about the unresolved attempts.
@@ -29,7 +29,7 @@ pub async fn look(job: &Job, view: &View, unresolved: &mut Vec<Attempt>) -> Resu
     }
     // Drop attempts whose guard can no longer match. A server that keeps losing conflicts would
     // never fence them with a commit of its own.
-    let state = read::state(view, &job.layout).await?;
+    let state = lookup::state(view, &job.layout).await?;
     unresolved.retain(|attempt| attempt.before == state);
     Ok(Looked::NotYet)
 }

@@ -1,0 +1,319 @@
+//! Checks and error translation that apply to every gRPC call.
+
+use super::router::Services;
+use crate::api::grpc::call_metrics::{Answered, Call, Calls, Received, UNKNOWN};
+use crate::api::grpc::conventions::{in_etcd_words, requires_leader};
+use crate::api::grpc::unary::Method;
+use crate::api::grpc::{call_metrics, unary};
+use crate::api::origin::Origin;
+use crate::api::tenant::Tenancy;
+use crate::api::transport::Answers;
+use crate::api::transport::http2::Inflow;
+use crate::api::transport::unary_body::{Answer as UnaryAnswer, is_grpc};
+use crate::api::{forward, probes};
+use crate::error::Error;
+use crate::mvcc::Instance;
+use crate::store::Leadership;
+use futures_util::FutureExt;
+use futures_util::future::{BoxFuture, Either, Join, Map, Ready, join, ready};
+use parking_lot::RwLock;
+use std::collections::HashMap;
+use std::convert::Infallible;
+use std::sync::{Arc, Weak};
+use std::task::{Context, Poll};
+use tokio::sync::watch;
+use tonic::body::Body;
+use tonic::codegen::Service;
+use tonic::codegen::http::header::ORIGIN;
+use tonic::codegen::http::{HeaderMap, HeaderName, Request, Response, StatusCode, Version};
+use tonic::{Code, Status};
+
+/// Header in which a client sends its API version.
+static CLIENT_API_VERSION: HeaderName = HeaderName::from_static("client-api-version");
+/// The methods that a learner serves. Ranges must also be serializable, which `etcd/kv.rs` checks
+/// after decoding.
+const SERVED_BY_LEARNERS: [&str; 3] = [
+    "/etcdserverpb.KV/Range",
+    "/etcdserverpb.Maintenance/Status",
+    "/etcdserverpb.Maintenance/Snapshot",
+];
+
+type Answer<B = Body> = Result<Response<B>, Infallible>;
+/// A pending service response, paired with the call that it completes.
+type Served<F> = Map<Join<F, Ready<Option<Call>>>, fn((Answer, Option<Call>)) -> Answer<Answered>>;
+/// A pending response or an immediate rejection.
+type Answering =
+    Either<Ready<Answer<Answered>>, Served<<Services as Service<Request<Received>>>::Future>>;
+
+/// Builds the services of an instance.
+pub type Maker = Box<dyn Fn(&Instance) -> Services + Send + Sync>;
+
+/// Routes each call to the services of its connection's instance. It applies etcd's metadata checks
+/// before the call and converts transport errors to etcd's afterwards.
+#[derive(Clone)]
+pub struct Front {
+    shared: Arc<Shared>,
+    /// The tenant of the previous call on this connection.
+    last: Option<Arc<Tenant>>,
+}
+
+struct Shared {
+    tenancy: Arc<dyn Tenancy>,
+    calls: Arc<Calls>,
+    maker: Maker,
+    /// The services built so far, keyed by the ID of each open of an instance.
+    tenants: RwLock<HashMap<u128, Arc<Tenant>>>,
+}
+
+/// An instance and its services.
+struct Tenant {
+    services: Services,
+    instance: Instance,
+}
+
+impl Front {
+    /// Creates middleware that selects instances through `tenancy` and counts calls in `calls`.
+    pub fn new(tenancy: Arc<dyn Tenancy>, calls: Arc<Calls>, maker: Maker) -> Self {
+        let closed = tenancy.closed();
+        let shared = Arc::new(Shared {
+            tenancy,
+            calls,
+            maker,
+            tenants: RwLock::default(),
+        });
+        tokio::spawn(forget_closed(Arc::downgrade(&shared), closed));
+        Self { shared, last: None }
+    }
+
+    /// Returns the instance of a connection, opening it if necessary.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the connection maps to no instance or the instance cannot be opened.
+    pub async fn instance(&self, origin: &Origin) -> Result<Instance, Error> {
+        match self.shared.tenancy.instance(origin)? {
+            Some(instance) => Ok(instance),
+            None => self.shared.tenancy.enter(origin).await,
+        }
+    }
+
+    /// Returns the services of `instance` and caches them for the next call.
+    fn tenant(&mut self, instance: Instance) -> Arc<Tenant> {
+        let opening = instance.opening();
+        match &self.last {
+            Some(last) if last.instance.opening() == opening => last.clone(),
+            _ => self.last.insert(self.shared.tenant(instance)).clone(),
+        }
+    }
+
+    /// Returns whether the connection is bound to an instance. If so, `self.last` holds that
+    /// instance afterwards.
+    fn is_seated(&mut self, origin: &Origin) -> bool {
+        let tenancy = &self.shared.tenancy;
+        if let Some(last) = &self.last
+            && tenancy.stays(origin, &last.instance)
+        {
+            return true;
+        }
+        let Ok(Some(instance)) = tenancy.instance(origin) else {
+            return false;
+        };
+        self.tenant(instance);
+        true
+    }
+
+    /// Checks a call and passes it to the services of `instance`.
+    fn answer(&mut self, instance: Result<Instance, Error>, request: Request<Body>) -> Answering {
+        let path = request.uri().path();
+        let origin = request.extensions().get::<Arc<Origin>>();
+        let client = origin.and_then(|origin| origin.peer);
+        let call = self.shared.calls.begin(path, client);
+        let checked = instance.and_then(|instance| {
+            let tenant = self.tenant(instance);
+            // `call` is `None` for plain HTTP and for unknown methods.
+            tenant.check(call.as_ref(), path, request.headers())?;
+            if call.is_some() && is_of_page(&request) {
+                return Err(Error::PermissionDenied);
+            }
+            Ok(tenant)
+        });
+        match checked {
+            Err(error) => {
+                let refusal = match call.is_some() || is_grpc(request.headers()) {
+                    true => Status::from(error).into_http(),
+                    false => probes::refusal(error).map(Body::new),
+                };
+                Either::Left(ready(Ok(call_metrics::answered(refusal, call))))
+            }
+            Ok(tenant) => {
+                let mut services = tenant.services.clone();
+                let responding = services.call(call_metrics::received(request, call.as_ref()));
+                Either::Right(join(responding, ready(call)).map(end))
+            }
+        }
+    }
+}
+
+impl Shared {
+    /// Returns the services of `instance`, building them on first use.
+    fn tenant(&self, instance: Instance) -> Arc<Tenant> {
+        let opening = instance.opening();
+        if let Some(tenant) = self.tenants.read().get(&opening) {
+            return tenant.clone();
+        }
+        let services = (self.maker)(&instance);
+        let made = Arc::new(Tenant { services, instance });
+        let mut tenants = self.tenants.write();
+        // Do not cache a closed instance: its only close notification may already have been
+        // handled.
+        if made.instance.is_closed() {
+            return made;
+        }
+        tenants.entry(opening).or_insert(made).clone()
+    }
+}
+
+/// Drops closed instances. While a reference remains, the server stays a candidate in the
+/// instance's election and its cache uses memory.
+async fn forget_closed(front: Weak<Shared>, mut closed: watch::Receiver<()>) {
+    while closed.changed().await.is_ok()
+        && let Some(front) = front.upgrade()
+    {
+        let mut tenants = front.tenants.write();
+        tenants.retain(|_, tenant| !tenant.instance.is_closed());
+    }
+}
+
+impl Tenant {
+    /// Rejects a call that is not allowed on this instance.
+    fn check(&self, call: Option<&Call>, path: &str, metadata: &HeaderMap) -> Result<(), Error> {
+        check_learner(path, call.is_some() && self.instance.is_learner())?;
+        let version = client_version(metadata)?;
+        if let Some(call) = call {
+            call.identify(version);
+        }
+        check_leader(metadata, || *self.instance.leadership().borrow())
+    }
+}
+
+impl Answers for Front {
+    type Body = Answered;
+
+    fn short(
+        &mut self,
+        request: Request<Inflow>,
+        origin: &Arc<Origin>,
+    ) -> Either<impl Future<Output = Response<UnaryAnswer>> + Send + 'static + use<>, Request<Inflow>>
+    {
+        // Leave all other cases to the general path, which can wait and report errors.
+        if !self.is_seated(origin) {
+            return Either::Right(request);
+        }
+        let last = self.last.as_ref();
+        let keys = last.and_then(|last| Some((last, last.services.keys()?)));
+        let (Some(method), Some((tenant, keys))) = (Method::of(&request), keys) else {
+            return Either::Right(request);
+        };
+        let path = request.uri().path();
+        let call = self.shared.calls.begin(path, origin.peer);
+        Either::Left(match tenant.check(call.as_ref(), path, request.headers()) {
+            Err(error) => Either::Left(ready(unary::refusal(error.into(), call))),
+            Ok(()) => Either::Right(keys.answer(method, request, origin.clone(), call)),
+        })
+    }
+}
+
+/// Rejects a gRPC call that a learner does not serve.
+fn check_learner(path: &str, is_learner: bool) -> Result<(), Error> {
+    match is_learner && !SERVED_BY_LEARNERS.contains(&path) {
+        true => Err(Error::NotSupportedForLearner),
+        false => Ok(()),
+    }
+}
+
+/// Returns whether a web page is calling a gRPC method directly.
+///
+/// Browsers let a page send non-gRPC content types to any origin, and the services would execute
+/// them. With DNS rebinding a page can also send the gRPC content type, but only over HTTP/1.
+fn is_of_page<B>(request: &Request<B>) -> bool {
+    let headers = request.headers();
+    let is_grpc = request.version() == Version::HTTP_2 && is_grpc(headers);
+    !is_grpc && headers.contains_key(ORIGIN)
+}
+
+/// Returns the client's API version.
+fn client_version(metadata: &HeaderMap) -> Result<&str, Error> {
+    let version = metadata.get(&CLIENT_API_VERSION);
+    let version = version.map_or(UNKNOWN.as_bytes(), |version| version.as_bytes());
+    std::str::from_utf8(version).map_err(|_| Error::InvalidClientApiVersion)
+}
+
+/// Rejects a call that requires a leader if none is known.
+fn check_leader(
+    metadata: &HeaderMap,
+    leadership: impl FnOnce() -> Leadership,
+) -> Result<(), Error> {
+    match requires_leader(metadata) && !leadership().is_known() {
+        true => Err(Error::NoLeader),
+        false => Ok(()),
+    }
+}
+
+impl Service<Request<Body>> for Front {
+    type Response = Response<Answered>;
+    type Error = Infallible;
+    type Future = Either<Answering, BoxFuture<'static, Answer<Answered>>>;
+
+    fn poll_ready(&mut self, _: &mut Context<'_>) -> Poll<Result<(), Infallible>> {
+        // Routes are always ready.
+        Poll::Ready(Ok(()))
+    }
+
+    fn call(&mut self, request: Request<Body>) -> Self::Future {
+        // The transport attaches an origin to every request.
+        let origin = request.extensions().get::<Arc<Origin>>();
+        let known = origin.ok_or(Error::Stopped).and_then(|origin| {
+            let instance = self.shared.tenancy.instance(origin)?;
+            Ok((instance, origin.clone()))
+        });
+        let (mut front, origin) = match known {
+            Ok((Some(instance), _)) => return Either::Left(self.answer(Ok(instance), request)),
+            Err(error) => return Either::Left(self.answer(Err(error), request)),
+            // Another server is looking for the leader. Its certificate does not identify a tenant.
+            Ok((None, _)) if request.uri().path() == forward::PATH => {
+                let mut refusal = Response::new(Body::empty());
+                *refusal.status_mut() = StatusCode::PRECONDITION_FAILED;
+                let refusal = call_metrics::answered(refusal, None);
+                return Either::Left(Either::Left(ready(Ok(refusal))));
+            }
+            Ok((None, origin)) => (self.clone(), origin),
+        };
+        let entering = async move {
+            let instance = front.shared.tenancy.enter(&origin).await;
+            front.answer(instance, request).await
+        };
+        Either::Right(entering.boxed())
+    }
+}
+
+fn end((response, call): (Answer, Option<Call>)) -> Answer<Answered> {
+    response.map(|response| call_metrics::answered(mend(response), call))
+}
+
+/// Rewrites the status of a trailers-only error response to match etcd.
+fn mend(response: Response<Body>) -> Response<Body> {
+    let code = response.headers().get(Status::GRPC_STATUS);
+    // Only these two codes carry messages generated by tonic; see `to_etcd_status`.
+    let candidates = [Code::OutOfRange, Code::Unimplemented];
+    if !code.is_some_and(|code| candidates.contains(&Code::from_bytes(code.as_bytes()))) {
+        return response;
+    }
+    match Status::from_header_map(response.headers()) {
+        Some(status) => in_etcd_words(status).into_http(),
+        None => response,
+    }
+}
+
+#[cfg(test)]
+#[allow(clippy::unwrap_used)]
+mod tests;

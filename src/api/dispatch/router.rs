@@ -1,0 +1,112 @@
+//! Routes calls to the services of one instance.
+
+use crate::api::etcd::kv;
+use crate::api::grpc::key_service::KeyService;
+use crate::api::grpc::unary::{Keys, Method};
+use crate::api::origin::Origin;
+use crate::api::transport::http2::Inflow;
+use crate::api::transport::unary_body::Answer;
+use crate::api::transport::{Answers, range_body};
+use crate::pb::etcdserverpb::kv_server::{Kv, SERVICE_NAME};
+use bytes::Bytes;
+use futures_util::TryFutureExt;
+use futures_util::future::{Either, MapOk};
+use std::convert::Infallible;
+use std::sync::Arc;
+use std::task::{Context, Poll};
+use tonic::body::Body;
+use tonic::codec::CompressionEncoding;
+use tonic::codegen::http::{Request, Response};
+use tonic::codegen::{BoxFuture, Service, StdError};
+use tonic::service::Routes;
+
+/// The services of one instance.
+pub struct Services<K: Kv = kv::Kv> {
+    keys: Option<KeyService<K>>,
+    rest: Routes,
+}
+
+impl<K: Kv> Services<K> {
+    /// Combines the KV service with the remaining routes.
+    pub fn new(keys: KeyService<K>, rest: impl Into<Routes>) -> Self {
+        Self {
+            keys: Some(keys),
+            ..Self::from(rest.into())
+        }
+    }
+
+    /// Returns the KV service, if there is one.
+    pub(crate) fn keys(&self) -> Option<&KeyService<K>> {
+        self.keys.as_ref()
+    }
+}
+
+impl<K: Kv + Keys> Answers for Services<K> {
+    type Body = Body;
+
+    fn short(
+        &mut self,
+        request: Request<Inflow>,
+        origin: &Arc<Origin>,
+    ) -> Either<impl Future<Output = Response<Answer>> + Send + 'static + use<K>, Request<Inflow>>
+    {
+        match (Method::of(&request), &self.keys) {
+            (Some(method), Some(keys)) => {
+                Either::Left(keys.answer(method, request, origin.clone(), None))
+            }
+            _ => Either::Right(request),
+        }
+    }
+}
+
+impl<K: Kv> Clone for Services<K> {
+    fn clone(&self) -> Self {
+        Self {
+            keys: self.keys.clone(),
+            rest: self.rest.clone(),
+        }
+    }
+}
+
+impl<K: Kv> From<Routes> for Services<K> {
+    fn from(routes: Routes) -> Self {
+        Self {
+            keys: None,
+            rest: routes.prepare(),
+        }
+    }
+}
+
+impl<K: Kv, B> Service<Request<B>> for Services<K>
+where
+    B: http_body::Body<Data = Bytes> + Send + 'static,
+    B::Error: Into<StdError> + Send,
+{
+    type Response = Response<Body>;
+    type Error = Infallible;
+    type Future = Either<
+        MapOk<BoxFuture<Response<Body>, Infallible>, fn(Response<Body>) -> Response<Body>>,
+        <Routes as Service<Request<B>>>::Future,
+    >;
+
+    fn poll_ready(&mut self, _: &mut Context<'_>) -> Poll<Result<(), Infallible>> {
+        // All inner services are always ready.
+        Poll::Ready(Ok(()))
+    }
+
+    fn call(&mut self, request: Request<B>) -> Self::Future {
+        match &mut self.keys {
+            Some(keys) if service(request.uri().path()) == Some(SERVICE_NAME) => {
+                Either::Left(keys.server.call(request).map_ok(range_body::unfold))
+            }
+            _ => Either::Right(self.rest.call(request)),
+        }
+    }
+}
+
+/// Returns the service name in a gRPC path.
+fn service(path: &str) -> Option<&str> {
+    path.strip_prefix('/')?
+        .split_once('/')
+        .map(|(name, _)| name)
+}

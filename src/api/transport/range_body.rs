@@ -1,0 +1,98 @@
+//! Range responses that are encoded while they are sent.
+//!
+//! A tonic service returns a message that is encoded in one step. To avoid that, the service
+//! returns an empty message with the real response in an extension, and [`unfold`] substitutes it.
+
+use super::unary_body::well;
+use crate::mvcc::{Listing, PIECE_BYTES, Ranged};
+use crate::pb::etcdserverpb::RangeResponse;
+use bytes::{BufMut, Bytes, BytesMut};
+use http_body::Frame;
+use std::convert::Infallible;
+use std::pin::Pin;
+use std::task::{Context, Poll};
+use tonic::body::Body;
+use tonic::codegen::http::Response;
+
+/// Size of the gRPC message prefix: the compression flag and the length.
+const HEAD_BYTES: usize = 5;
+/// Buffer size for one chunk, with slack because the last key-value pair overshoots the chunk size.
+const ROOM_BYTES: usize = PIECE_BYTES + 4 * 1024;
+
+/// Converts a range result to the response that the service returns.
+pub fn response(ranged: Ranged) -> tonic::Response<RangeResponse> {
+    match ranged {
+        Ranged::Whole(response) => tonic::Response::new(response),
+        Ranged::Listing(range) => {
+            let mut response = tonic::Response::new(RangeResponse::default());
+            response.extensions_mut().insert(range);
+            response
+        }
+    }
+}
+
+/// Replaces the empty placeholder body with the streamed range, if the response carries one.
+pub fn unfold(mut response: Response<Body>) -> Response<Body> {
+    let range = response.extensions_mut().remove::<Listing>();
+    match range {
+        Some(range) => response.map(|_| Body::new(Listed::new(range))),
+        None => response,
+    }
+}
+
+/// The body of a streamed range response.
+pub enum Listed {
+    /// Nothing has been sent yet.
+    Begin(Listing),
+    /// Part of the message has been sent.
+    Rest(Listing),
+    /// The entire message has been sent.
+    Over,
+}
+
+impl Listed {
+    /// Creates a body that sends the given range.
+    pub fn new(range: Listing) -> Self {
+        Self::Begin(range)
+    }
+
+    /// Returns the number of bytes that remain to be sent.
+    pub fn left_bytes(&self) -> usize {
+        match self {
+            Self::Begin(range) => HEAD_BYTES + range.left_bytes(),
+            Self::Rest(range) => range.left_bytes(),
+            Self::Over => 0,
+        }
+    }
+}
+
+impl http_body::Body for Listed {
+    type Data = Bytes;
+    type Error = Infallible;
+
+    fn poll_frame(
+        mut self: Pin<&mut Self>,
+        _: &mut Context<'_>,
+    ) -> Poll<Option<Result<Frame<Bytes>, Infallible>>> {
+        let (mut range, is_first) = match std::mem::replace(&mut *self, Self::Over) {
+            Self::Begin(range) => (range, true),
+            Self::Rest(range) => (range, false),
+            Self::Over => return Poll::Ready(None),
+        };
+        let room_bytes = (HEAD_BYTES + range.left_bytes()).min(ROOM_BYTES);
+        let mut chunk = BytesMut::with_capacity(room_bytes);
+        if is_first {
+            chunk.put_u8(0);
+            chunk.put_u32(range.left_bytes() as u32);
+        }
+        if range.encode_piece(&mut chunk) {
+            *self = Self::Rest(range);
+            return Poll::Ready(Some(Ok(Frame::data(chunk.freeze()))));
+        }
+        Poll::Ready(Some(Ok(Frame::trailers(well()))))
+    }
+
+    fn is_end_stream(&self) -> bool {
+        matches!(self, Self::Over)
+    }
+}

@@ -1,0 +1,125 @@
+//! The writer record, which lets a writer find out whether its batches were applied.
+//!
+//! Each time an instance is opened, it gets a new writer with a random ID, so only that writer
+//! updates the record. The record is created on open. If a writer finds it missing, it was
+//! garbage-collected, and the outcome of that writer's batches can no longer be determined.
+
+use crate::error::{Error, Result};
+use crate::mvcc::keyspace::background::{Job, in_parting};
+use crate::mvcc::keyspace::blob::STALE_AGE_MS;
+use crate::mvcc::keyspace::identity::made_once;
+use crate::mvcc::keyspace::{Layout, WriterRecord, successor};
+use crate::store::{
+    ApplyError, Batch, BatchId, Consistency, Direction, Guard, Op, PageLimit, Store, View,
+};
+
+/// The metadata record in which the most recent writer saves its writer record on shutdown.
+const META_CLOCK: &str = "clock";
+/// Limit on the records scanned per view.
+const PAGE: PageLimit = PageLimit {
+    items: 1000,
+    bytes: 1 << 20,
+};
+
+/// Creates the record of a new writer and returns its random ID.
+pub async fn register(store: &Store, layout: &Layout, now_ms: i64) -> Result<u64> {
+    let writer = rand::random();
+    let key = layout.writer(writer);
+    let none_yet = BatchId {
+        writer,
+        sequence: 0,
+    };
+    let mark = || vec![mark(layout, none_yet, now_ms, now_ms, false)];
+    made_once(store, &key, mark).await?;
+    Ok(writer)
+}
+
+/// Returns the op that records batch `id` as its writer's latest, along with the wall-clock time,
+/// the keyspace time and whether the writer is the leader.
+pub fn mark(layout: &Layout, id: BatchId, written_ms: i64, time_ms: i64, is_leader: bool) -> Op {
+    let record = WriterRecord {
+        sequence: id.sequence,
+        written_ms,
+        time_ms,
+        leads: is_leader,
+    };
+    Op::Set(layout.writer(id.writer), record.encode())
+}
+
+/// Returns the record of a writer's last applied batch, or `None` if it was garbage-collected.
+pub async fn last(view: &View, layout: &Layout, writer: u64) -> Result<Option<WriterRecord>> {
+    let record = view.get(&layout.writer(writer)).await?;
+    record.map(WriterRecord::decode).transpose()
+}
+
+/// Like [`last`], but falls back to the record saved on a clean shutdown. Either one gives the
+/// keyspace time.
+pub async fn last_known(view: &View, layout: &Layout, writer: u64) -> Result<Option<WriterRecord>> {
+    if let Some(last) = last(view, layout, writer).await? {
+        return Ok(Some(last));
+    }
+    let saved = view.get(&layout.meta(META_CLOCK)).await?;
+    saved.map(WriterRecord::decode).transpose()
+}
+
+/// Removes the record of a writer that is shutting down and has no batch with an unknown outcome.
+/// The most recent writer passes `saved`, from which the next one resumes the keyspace clock.
+pub async fn forget(store: &Store, layout: &Layout, writer: u64, saved: Option<WriterRecord>) {
+    let saved = saved.map(|saved| Op::Set(layout.meta(META_CLOCK), saved.encode()));
+    let batch = Batch {
+        id: BatchId {
+            writer,
+            sequence: 0,
+        },
+        guard: None,
+        ops: saved
+            .into_iter()
+            .chain([Op::Clear(layout.writer(writer))])
+            .collect(),
+    };
+    let removal = async { Ok(store.apply(batch).await?) };
+    if let Err(error) = in_parting(removal).await {
+        tracing::debug!(%error, "could not remove the writer record; leaving it to garbage collection");
+    }
+}
+
+/// Removes other writers' records that are older than [`STALE_AGE_MS`]. Returns how many were
+/// removed.
+pub async fn collect_stale(job: &Job, now_ms: i64) -> Result<usize> {
+    let own = job.layout.writer(job.writer);
+    let (mut from, end) = job.layout.subspace(b'w');
+    let mut collected = 0;
+    loop {
+        let view = job.store.view(Consistency::Linearizable).await?;
+        let page = view.scan(&from, &end, PAGE, Direction::Forward).await?;
+        for (key, record) in &page.items {
+            let written_ms = WriterRecord::decode(record.clone())?.written_ms;
+            if *key == own || now_ms - written_ms < STALE_AGE_MS {
+                continue;
+            }
+            if !job.leads() {
+                return Ok(collected);
+            }
+            let batch = Batch {
+                id: job.batch_id(),
+                // If the writer has updated its record since the scan, it may need it to resolve a
+                // commit.
+                guard: Some(Guard {
+                    key: key.clone(),
+                    expected: Some(record.clone()),
+                }),
+                ops: vec![Op::Clear(key.clone())],
+            };
+            match job.store.apply(batch).await {
+                Ok(()) => collected += 1,
+                // Either the writer is alive, or the next run retries.
+                Err(ApplyError::Conflict | ApplyError::Unknown) => {}
+                Err(error) => return Err(Error::from(error)),
+            }
+        }
+        match page.items.last() {
+            Some((key, _)) if page.more => from = successor(key),
+            _ => return Ok(collected),
+        }
+    }
+}

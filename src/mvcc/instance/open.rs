@@ -1,0 +1,100 @@
+//! Prepares a keyspace when a server opens it: first records, format upgrades and ids.
+
+use crate::error::{Error, Result};
+use crate::mvcc::keyspace::identity::{
+    MAX_ATTEMPTS, META_DENSE_UNTIL, META_FORMAT, RESTORED, UNFINISHED, first_records, fixed,
+    format, made_once, newest, number, of_format, random_id,
+};
+use crate::mvcc::keyspace::{DENSE_FORMAT, Layout, State, lookup, retention};
+use crate::mvcc::snapshot::settle;
+use crate::store::{ApplyError, Batch, BatchId, Op, Store, StoreError, View};
+use bytes::Bytes;
+
+/// Maximum length of a member name.
+const NAME_BYTES_MAX: usize = 255;
+
+/// The IDs of an instance and of this server.
+pub struct Identity {
+    /// The ID of the instance, or of the Raft cluster that hosts it.
+    pub cluster_id: u64,
+    /// The ID of this server.
+    pub member_id: u64,
+}
+
+/// Returns the identity of the server `name`, creating any missing records and upgrading the format
+/// if necessary.
+pub async fn establish(store: &Store, layout: &Layout, name: &str) -> Result<Identity> {
+    if !(1..=NAME_BYTES_MAX).contains(&name.len()) {
+        let length = name.len();
+        let message = format!(
+            "the member name (--name) must be 1 to {NAME_BYTES_MAX} bytes long, but is \
+                 {length}"
+        );
+        return Err(StoreError::Fatal(message.into()).into());
+    }
+    let first = || {
+        let mut records = first_records(store, layout);
+        records.push(Op::Set(
+            layout.state(),
+            State::new(BatchId::NOBODY).encode(),
+        ));
+        records.push(retention::none(layout));
+        records
+    };
+    let key = layout.meta(META_FORMAT);
+    let (mut view, record) = made_once(store, &key, first).await?;
+    let mut found = number(record)?;
+    for _ in 0..MAX_ATTEMPTS {
+        match found {
+            RESTORED => settle(store, layout).await?,
+            older if older < newest(store) => upgrade(store, layout, &view, older).await?,
+            _ => break,
+        }
+        let (newer, record) = made_once(store, &key, first).await?;
+        (view, found) = (newer, number(record)?);
+    }
+    if found == UNFINISHED {
+        let message = "a restore into this keyspace is in progress or was interrupted; wait for it to \
+             finish or run it again";
+        return Err(StoreError::Unreadable(message.into()).into());
+    }
+    let supported = newest(store);
+    if found > supported {
+        return Err(Error::NewerFormat { found, supported });
+    }
+    if let Some(member) = store.member() {
+        return Ok(Identity {
+            cluster_id: member.cluster_id(),
+            member_id: member.id(),
+        });
+    }
+    let cluster_id = view.get(&layout.meta("cluster")).await?.unwrap_or_default();
+    let member_key = layout.member(name);
+    let first_record = || vec![Op::Set(member_key.clone(), random_id())];
+    let (_, member_id) = made_once(store, &member_key, first_record).await?;
+    Ok(Identity {
+        cluster_id: fixed(cluster_id, "cluster id").map(u64::from_be_bytes)?,
+        member_id: fixed(member_id, "member id").map(u64::from_be_bytes)?,
+    })
+}
+
+/// Marks a keyspace as having the newest format, because older builds would not find the versions
+/// written from now on.
+async fn upgrade(store: &Store, layout: &Layout, view: &View, older: u32) -> Result<()> {
+    let mut ops = vec![format(layout, newest(store))];
+    if older == DENSE_FORMAT {
+        let revision = lookup::state(view, layout).await?.revision;
+        let until = Bytes::copy_from_slice(&revision.to_be_bytes());
+        ops.push(Op::Set(layout.meta(META_DENSE_UNTIL), until));
+    }
+    let batch = Batch {
+        id: BatchId::NOBODY,
+        guard: Some(of_format(layout, older)),
+        ops,
+    };
+    match store.apply(batch).await {
+        // The caller reads the format again.
+        Ok(()) | Err(ApplyError::Conflict | ApplyError::Unknown) => Ok(()),
+        Err(error) => Err(error.into()),
+    }
+}

@@ -1,0 +1,63 @@
+//! Synchronizes the keyspace clocks of all servers, so that they agree on when leases expire.
+
+use crate::mvcc::cluster::writer_record;
+use crate::mvcc::keyspace::Due;
+use crate::mvcc::keyspace::background::Job;
+use crate::mvcc::keyspace::clock::Clock;
+use crate::mvcc::publish::Feed;
+use crate::mvcc::write::queue::Handle;
+use crate::mvcc::write::request::{Call, Request};
+use crate::store::Consistency;
+use std::collections::HashSet;
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::time::Instant;
+
+/// How often a server checks the clock of each other writing server.
+const CLOCK_INTERVAL: Duration = Duration::from_secs(1);
+
+/// Keeps this server's keyspace clock in sync with the leader's, since the leader expires leases.
+///
+/// Other servers follow the timestamps in the leader's batches. If the leader sees a batch with an
+/// inconsistent timestamp, it commits a no-op batch for that server to synchronize to.
+pub async fn keep_time_forever(job: Job, publisher: Arc<Feed>, sequencer: Handle) {
+    /// Matches no lease, so checking it commits a batch without changing anything.
+    const NOTHING_DUE: Due = Due {
+        due_ms: 0,
+        lease: 0,
+    };
+    let (clock, mut states) = (&publisher.clock, publisher.states());
+    let (mut checked, mut since) = (HashSet::new(), Instant::now());
+    while states.changed().await.is_ok() {
+        let since_ms = clock.now_ms();
+        let writer = states.borrow_and_update().batch.writer;
+        let is_leader = job.leadership.borrow().is_leader;
+        if writer == job.writer {
+            if is_leader {
+                // The other servers can synchronize to this batch.
+                tokio::time::sleep(CLOCK_INTERVAL).await;
+                // Skip batches that arrived during the sleep, because their commit times are not
+                // known.
+                states.borrow_and_update();
+            }
+            continue;
+        }
+        if since.elapsed() >= CLOCK_INTERVAL {
+            checked.clear();
+            since = Instant::now();
+        }
+        // Errors are ignored, because any later batch works as well.
+        if checked.insert(writer)
+            && let Ok(view) = job.store.view(Consistency::Linearizable).await
+            && let Ok(Some(last)) = writer_record::last(&view, &job.layout, writer).await
+        {
+            let until_ms = clock.now_ms();
+            if !is_leader && (last.leads || job.is_everybodys) {
+                clock.confine(last.time_ms, since_ms, until_ms);
+            } else if is_leader && Clock::contradicts(last.time_ms, since_ms, until_ms) {
+                let batch = Call::of_server(Request::LeaseExpire(NOTHING_DUE));
+                let _ = sequencer.submit(batch).await;
+            }
+        }
+    }
+}

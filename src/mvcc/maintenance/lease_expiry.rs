@@ -1,0 +1,214 @@
+//! The leader's background task that revokes expired leases.
+
+use crate::error::{Error, Result};
+use crate::mvcc::keyspace::Due;
+use crate::mvcc::keyspace::background::{Job, pause_after};
+use crate::mvcc::keyspace::clock::Clock;
+use crate::mvcc::lease::{
+    LOST_LEADER_GRACE, MAX_EXPIRING_LEASES, SUCCESSION_GRACE, WHOLE_INTERVAL,
+};
+use crate::mvcc::publish::Feed;
+use crate::mvcc::write::queue::Handle;
+use crate::mvcc::write::request::{Call, Request, Response};
+use crate::store::{Consistency, Direction, Leadership, PageLimit, StoreError};
+use futures_util::future::join_all;
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::sync::Notify;
+use tokio::time::Instant;
+
+/// Page size for scanning the expiry schedule.
+const PAGE: PageLimit = PageLimit {
+    items: MAX_EXPIRING_LEASES,
+    bytes: 1 << 20,
+};
+/// How often the leader polls for leases granted by other servers. A fraction of
+/// [`MIN_TTL_SECONDS`](crate::mvcc::lease::MIN_TTL_SECONDS), so that it sees every lease before it expires. Also
+/// the polling interval while expiry is suspended.
+const POLL_INTERVAL: Duration = Duration::from_millis(500);
+/// How far before the previous scan's position a scan starts, in milliseconds. An entry may be
+/// committed late, or by a server whose clock is behind.
+const LATE_MS: i64 = 10_000;
+/// Pause before a failed expiry is retried.
+const RETRY_PAUSE: Duration = Duration::from_millis(500);
+/// Minimum length of a store outage after which expiry is suspended. Keep-alives outlast shorter
+/// ones, and an intermittently failing store must not keep the leases of dead clients alive.
+const OUTAGE_MIN: Duration = Duration::from_secs(2);
+
+/// Revokes expired leases while this server is the leader, and suspends expiry after every leader
+/// change. `granted` is notified when this server grants a lease.
+pub async fn expire_forever(
+    job: Job,
+    publisher: Arc<Feed>,
+    sequencer: Handle,
+    granted: Arc<Notify>,
+) {
+    let (mut leadership, mut leader) = (job.leadership.clone(), None);
+    loop {
+        let leader_change = async {
+            let is_new_leader = |now: &Leadership| {
+                let before = std::mem::replace(&mut leader, now.leader);
+                leader.is_some() && leader != before && job.has_company()
+            };
+            leadership.wait_for(is_new_leader).await.is_ok()
+        };
+        let expiry = Expiry::new(job.clone(), &publisher.clock, &sequencer);
+        tokio::select! {
+            // A new leader must see the leader change before it expires anything.
+            biased;
+            true = leader_change => {}
+            () = expiry.run(&granted) => return,
+            // A standalone server does not detect stalls: etcd also expires leases right after one.
+            () = publisher.clock.tick_forever(), if job.store.is_shared() => {}
+        }
+        // This applies to every server, since non-leaders can renew leases too.
+        publisher.clock.spare_leases(SUCCESSION_GRACE);
+    }
+}
+
+/// The state of the periodic scan for expired leases.
+struct Expiry<'a> {
+    job: Job,
+    clock: &'a Clock,
+    sequencer: &'a Handle,
+    /// Where the next scan starts.
+    from: Due,
+    /// When a scan last started at the very first entry.
+    whole: Instant,
+    /// When the current store outage began, if there is one.
+    outage: Option<Instant>,
+}
+
+impl<'a> Expiry<'a> {
+    fn new(job: Job, clock: &'a Clock, sequencer: &'a Handle) -> Self {
+        Self {
+            job,
+            clock,
+            sequencer,
+            from: shortly_before(0),
+            whole: Instant::now(),
+            outage: None,
+        }
+    }
+
+    /// Revokes expired leases while this server is the leader, until the store is dropped.
+    async fn run(mut self, granted: &Notify) {
+        while self.job.wait_to_lead().await {
+            if self.whole.elapsed() >= WHOLE_INTERVAL {
+                (self.from, self.whole) = (shortly_before(0), Instant::now());
+            }
+            let begin = Instant::now();
+            let pause = match self.look().await {
+                Ok(pause) => pause,
+                Err(Error::Stopped) => return,
+                Err(error) => {
+                    tracing::warn!(%error, "could not scan for expired leases");
+                    if let Error::Store(StoreError::Unavailable(_)) = error {
+                        // Protect keep-alives that get through before the next scan.
+                        let since = *self.outage.get_or_insert(begin);
+                        self.spare_after_outage(since);
+                    }
+                    Some(pause_after(&error, RETRY_PAUSE))
+                }
+            };
+            let pause = if self.job.store.is_shared() {
+                Some(pause.map_or(POLL_INTERVAL, |pause| pause.min(POLL_INTERVAL)))
+            } else {
+                pause
+            };
+            tokio::select! {
+                () = granted.notified() => {}
+                () = tokio::time::sleep(pause.unwrap_or_default()), if pause.is_some() => {}
+            }
+        }
+    }
+
+    /// Suspends expiry briefly after a long outage, during which clients could not renew their
+    /// leases.
+    fn spare_after_outage(&self, since: Instant) {
+        if since.elapsed() >= OUTAGE_MIN {
+            self.clock.spare_leases(LOST_LEADER_GRACE);
+        }
+    }
+
+    /// Expires one page of due leases. Returns the time until the next scan, or `None` if no lease
+    /// is scheduled.
+    ///
+    /// The next scan starts shortly before the first due lease that is not corrupt or, without one,
+    /// shortly before the current time.
+    async fn look(&mut self) -> Result<Option<Duration>> {
+        let view = self.job.store.view(Consistency::Linearizable).await?;
+        if self.from.due_ms > self.clock.now_ms() {
+            // The clock was set back since the last scan.
+            self.from = shortly_before(self.clock.now_ms());
+        }
+        let start = self.job.layout.due(self.from);
+        let (_, end) = self.job.layout.subspace(b'd');
+        let page = view.scan(&start, &end, PAGE, Direction::Forward).await?;
+        if let Some(since) = self.outage.take() {
+            self.spare_after_outage(since);
+        }
+        let (now_ms, mut due) = (self.clock.now_ms(), Vec::new());
+        let mut next = None;
+        for (key, _) in &page.items {
+            let entry = self.job.layout.due_entry(key)?;
+            if entry.due_ms > now_ms {
+                next = Some(Duration::from_millis(entry.due_ms.abs_diff(now_ms)));
+                break;
+            }
+            due.push(entry);
+        }
+        self.from = shortly_before(due.first().map_or(now_ms, |first| first.due_ms));
+        if due.is_empty() || !self.job.leads() {
+            return Ok(next);
+        }
+        if self.clock.spares_leases() {
+            return Ok(Some(POLL_INTERVAL));
+        }
+        self.end(&due, now_ms).await.map(Some)
+    }
+
+    /// Expires the leases that were due at `now_ms`. Returns the time until the next scan.
+    async fn end(&mut self, due: &[Due], now_ms: i64) -> Result<Duration> {
+        let expiries = due.iter().map(|entry| {
+            let call = Call::of_server(Request::LeaseExpire(*entry));
+            self.sequencer.submit(call)
+        });
+        let outcomes = join_all(expiries).await;
+        // `first_ms` is the due time of the first entry that the next scan must see again.
+        let (mut pause, mut first_ms) = (Duration::ZERO, None);
+        for (entry, outcome) in due.iter().zip(outcomes) {
+            match outcome {
+                Ok(Response::LeaseExpire(true)) => {
+                    tracing::debug!(lease = entry.lease, "lease expired");
+                }
+                Ok(_) => {}
+                Err(Error::Stopped) => return Err(Error::Stopped),
+                Err(error) => {
+                    tracing::warn!(lease = entry.lease, %error, "could not expire lease");
+                    pause = RETRY_PAUSE;
+                    // Failing disk reads block all writes, so leave a corrupt lease to the next
+                    // full scan.
+                    if error.is_lasting() {
+                        continue;
+                    }
+                }
+            }
+            first_ms.get_or_insert(entry.due_ms);
+        }
+        self.from = match due.last() {
+            // The whole page is corrupt, and more leases may be due after it.
+            Some(last) if first_ms.is_none() && due.len() == MAX_EXPIRING_LEASES => *last,
+            _ => shortly_before(first_ms.unwrap_or(now_ms)),
+        };
+        Ok(pause)
+    }
+}
+
+/// Returns the start of a scan that must find every entry due at or after `time_ms`.
+fn shortly_before(time_ms: i64) -> Due {
+    Due {
+        due_ms: time_ms.saturating_sub(LATE_MS).max(0),
+        lease: 0,
+    }
+}

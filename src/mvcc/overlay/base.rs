@@ -1,0 +1,139 @@
+//! The read-only state beneath an overlay, served from the cache or from a view of the store.
+
+use crate::error::Result;
+use crate::mvcc::auth::Rules;
+use crate::mvcc::cache::Snapshot;
+use crate::mvcc::keyspace::clock::Clock;
+use crate::mvcc::keyspace::{Current, KeyRange, Layout, State, lookup};
+use crate::mvcc::publish::Feed;
+use crate::store::{Consistency, Store, StoreError, View};
+use bytes::Bytes;
+use std::sync::{Arc, OnceLock};
+use tokio::sync::OnceCell;
+use tokio::time::Instant;
+
+/// The keyspace at one state. Reads fail with `ViewExpired` once that state is no longer available.
+pub struct Base {
+    /// The key layout of the instance.
+    pub layout: Layout,
+    /// The consistency of the view that is opened on demand. A view at any other state is rejected.
+    pub consistency: Consistency,
+    state: State,
+    feed: Arc<Feed>,
+    /// The store to read on a cache miss, or `None` if the cache is not used.
+    cached: Option<Store>,
+    view: OnceCell<View>,
+    /// When the first attempt to open `view` started.
+    opening: OnceLock<Instant>,
+}
+
+impl Base {
+    /// Creates a base that reads only from `view`.
+    pub fn of_view(view: View, publisher: Arc<Feed>, layout: Layout, state: State) -> Self {
+        Self {
+            layout,
+            consistency: Consistency::Linearizable,
+            state,
+            feed: publisher,
+            cached: None,
+            view: OnceCell::new_with(Some(view)),
+            opening: OnceLock::new(),
+        }
+    }
+
+    /// Creates a base that reads from the cache, which must be at `state`, and falls back to the
+    /// store.
+    pub fn cached(store: Store, publisher: Arc<Feed>, layout: Layout, state: State) -> Self {
+        Self {
+            layout,
+            consistency: Consistency::Linearizable,
+            state,
+            feed: publisher,
+            cached: Some(store),
+            view: OnceCell::new(),
+            opening: OnceLock::new(),
+        }
+    }
+
+    /// Returns whether the instance has any watchers. Watchers that start later read the events
+    /// from the store.
+    pub fn is_watched(&self) -> bool {
+        self.feed.is_watched()
+    }
+
+    /// Returns the clock that lease deadlines refer to.
+    pub fn clock(&self) -> &Clock {
+        &self.feed.clock
+    }
+
+    /// Returns a view at this state, opening it on first use.
+    pub async fn view(&self) -> Result<&View> {
+        let open = || async {
+            let Some(store) = &self.cached else {
+                return Err(StoreError::ViewExpired.into());
+            };
+            self.opening.get_or_init(Instant::now);
+            let view = store.view(self.consistency).await?;
+            if lookup::state(&view, &self.layout).await? != self.state {
+                return Err(StoreError::ViewExpired.into());
+            }
+            Ok(view)
+        };
+        self.view.get_or_try_init(open).await
+    }
+
+    /// Returns the end of the time spent reading. This is now, unless a view is still being opened
+    /// or failed to open: that time is the store's delay and is not counted.
+    pub fn read_until(&self) -> Instant {
+        let opening = self.opening.get().filter(|_| !self.view.initialized());
+        opening.copied().unwrap_or_else(Instant::now)
+    }
+
+    /// Returns whether a view is open and the cache is still at this state. If so, a failed read
+    /// was caused by the keys it read.
+    pub fn is_readable(&self) -> bool {
+        self.view.initialized() && self.known(&[]).is_ok()
+    }
+
+    /// Returns the live version of a key.
+    pub async fn current(&self, key: &[u8]) -> Result<Option<Current>> {
+        if self.cached.is_some()
+            && let Some(known) = self.feed.cache.get(key, self.state.revision)?
+        {
+            return Ok(known);
+        }
+        lookup::current(self.view().await?, &self.layout, key).await
+    }
+
+    /// Looks up `keys` in the cache. An outer `None` is a cache miss; an inner `None` means that
+    /// the key does not exist.
+    pub fn known(&self, keys: &[Bytes]) -> Result<Vec<Option<Option<Current>>>> {
+        match &self.cached {
+            Some(_) => self.feed.cache.get_many(keys, self.state.revision),
+            None => Ok(vec![None; keys.len()]),
+        }
+    }
+
+    /// Returns the first `limit` items of a range, if the cache covers it.
+    pub fn snapshot(&self, range: &KeyRange, limit: usize) -> Result<Option<Snapshot>> {
+        match &self.cached {
+            Some(_) => {
+                let cache = &self.feed.cache;
+                cache.snapshot_at(range, limit, self.state.revision)
+            }
+            None => Ok(None),
+        }
+    }
+
+    /// Returns the auth rules.
+    pub async fn rules(&self) -> Result<Arc<Rules>> {
+        let state = self.state.auth;
+        match self.feed.rules.get(state) {
+            Some(rules) => Ok(rules),
+            None => {
+                let view = self.view().await?;
+                self.feed.rules.load(state, view, &self.layout).await
+            }
+        }
+    }
+}

@@ -1,0 +1,254 @@
+//! Leases and their attached keys, including the batch's uncommitted changes.
+
+use super::{KEYS_AT_ONCE, Scratch};
+use crate::error::Result;
+use crate::mvcc::keyspace::{Due, Layout, LeaseRecord, successor};
+use crate::mvcc::tenant::usage::LEASE_BYTES;
+use crate::store::{Direction, Op, PageLimit, View};
+use bytes::Bytes;
+use foldhash::HashSet;
+use futures_util::future::try_join_all;
+
+/// Page size for scanning a lease's attached keys.
+const PAGE: PageLimit = PageLimit {
+    items: 1000,
+    bytes: 1 << 20,
+};
+
+/// Page size per lease when many leases are prefetched together. Most leases have no more keys than
+/// this.
+const FEW: PageLimit = PageLimit {
+    items: 16,
+    bytes: 16 << 10,
+};
+
+/// Limit on the attached keys that a batch caches for larger leases. Every put on such a lease
+/// needs them for its permission check.
+const ATTACHED_BYTES_MAX: usize = 16 << 20;
+
+impl Scratch {
+    /// Returns a lease, if it exists.
+    pub async fn lease(&mut self, id: i64) -> Result<Option<LeaseRecord>> {
+        if let Some(known) = self.leases.get(&id) {
+            return Ok(*known);
+        }
+        let record = self.base.view().await?.get(&self.layout.lease(id)).await?;
+        let found = record.map(LeaseRecord::decode).transpose()?;
+        self.leases.insert(id, found);
+        Ok(found)
+    }
+
+    /// Creates or updates a lease (`Some`), or deletes it (`None`).
+    pub fn set_lease(&mut self, id: i64, lease: Option<LeaseRecord>) {
+        let key = self.layout.lease(id);
+        self.push(match &lease {
+            Some(lease) => Op::Set(key, lease.encode()),
+            None => Op::Clear(key),
+        });
+        let before = self.leases.insert(id, lease).flatten();
+        // A renewal uses no more space. A deletion is counted too, for the reason given in
+        // `set_rules`.
+        if before.is_some() != lease.is_some() {
+            self.added_bytes += LEASE_BYTES;
+        }
+    }
+
+    /// Schedules an expiry check for a lease.
+    pub fn set_due(&mut self, due: Due) {
+        self.push(Op::Set(self.layout.due(due), Bytes::new()));
+    }
+
+    /// Cancels a scheduled expiry check.
+    pub fn clear_due(&mut self, due: Due) {
+        self.push(Op::Clear(self.layout.due(due)));
+    }
+
+    /// Returns the keys attached to a lease, in ascending order.
+    pub async fn attached_keys(&mut self, lease: i64) -> Result<Vec<Bytes>> {
+        let first = (lease, Bytes::new());
+        let mut keys = match self.attached.get(&first) {
+            Some((keys, false)) => keys.clone(),
+            _ => attached_keys(self.base.view().await?, &self.layout, lease).await?,
+        };
+        for ((id, key), attached) in self.attachments.range(first..) {
+            if *id != lease {
+                break;
+            }
+            match (keys.binary_search(key), attached) {
+                (Err(index), true) => keys.insert(index, key.clone()),
+                (Ok(index), false) => {
+                    keys.remove(index);
+                }
+                _ => {}
+            }
+        }
+        Ok(keys)
+    }
+
+    /// Returns the first key at or after `from` that is attached to a lease.
+    pub async fn next_attached(&mut self, lease: i64, from: &Bytes) -> Result<Option<Bytes>> {
+        let mut existing = self.next_hung(lease, from.clone()).await?;
+        while let Some(key) = &existing
+            && self.attachments.get(&(lease, key.clone())) == Some(&false)
+        {
+            existing = self.next_hung(lease, successor(key)).await?;
+        }
+        let changed = self.attachments.range((lease, from.clone())..);
+        let mut changed = changed.take_while(|((id, _), _)| *id == lease);
+        let added = changed.find(|(_, attached)| **attached);
+        let added = added.map(|((_, key), _)| key.clone());
+        Ok(existing.into_iter().chain(added).min())
+    }
+
+    /// Like [`next_attached`](Self::next_attached), but ignores this batch's changes. Pages are
+    /// cached for later requests on the same lease.
+    async fn next_hung(&mut self, lease: i64, from: Bytes) -> Result<Option<Bytes>> {
+        let at = (lease, from);
+        if let Some(((id, _), (keys, more))) = self.attached.range(..=&at).next_back()
+            && *id == lease
+        {
+            let next = keys.get(keys.partition_point(|key| *key < at.1));
+            if next.is_some() || !more {
+                return Ok(next.cloned());
+            }
+        }
+        self.check_deadline()?;
+        let view = self.base.view().await?;
+        let (keys, more) = first_attached(view, &self.layout, lease, &at.1, PAGE).await?;
+        let next = keys.first().cloned();
+        let bytes = keys.iter().map(|key| size_of::<Bytes>() + key.len());
+        let kept_bytes = self.attached_bytes + at.1.len() + bytes.sum::<usize>();
+        if kept_bytes <= ATTACHED_BYTES_MAX {
+            self.attached_bytes = kept_bytes;
+            self.attached.insert(at, (keys, more));
+        }
+        Ok(next)
+    }
+
+    /// Returns the first page of keys that were attached to a lease before this batch, or `None` if
+    /// they all fit in one page.
+    pub async fn first_attached(
+        &mut self,
+        lease: i64,
+        page: PageLimit,
+    ) -> Result<Option<Vec<Bytes>>> {
+        // A longer cached list might not fit in one page.
+        let first = (lease, Bytes::new());
+        if let Some((keys, false)) = self.attached.get(&first)
+            && keys.len() <= FEW.items
+        {
+            return Ok(None);
+        }
+        let view = self.base.view().await?;
+        let (keys, more) = first_attached(view, &self.layout, lease, &[], page).await?;
+        if more {
+            return Ok(Some(keys));
+        }
+        self.attached.insert(first, (keys, false));
+        Ok(None)
+    }
+
+    /// Prefetches the attached keys of already loaded leases concurrently, to avoid a round trip
+    /// per lease.
+    ///
+    /// This covers the leases in `to_authorize`, whose keys are needed for permission checks, and
+    /// those that are in `revoked` or have expired. The keys of the latter are about to be deleted,
+    /// so their live versions are prefetched too.
+    pub async fn prefetch_attached(
+        &mut self,
+        to_authorize: &HashSet<i64>,
+        revoked: &HashSet<i64>,
+    ) -> Result<()> {
+        let now_ms = self.clock().now_ms();
+        // Pairs of a lease ID and whether the lease is about to be revoked.
+        let mut wanted = Vec::new();
+        for (id, lease) in &self.leases {
+            let Some(lease) = lease.filter(|_| !self.attached.contains_key(&(*id, Bytes::new())))
+            else {
+                continue;
+            };
+            // An expired lease with corrupt keys may have been rescheduled for later.
+            let is_expired = lease.deadline_ms.max(lease.due_ms) <= now_ms;
+            let is_revoked = is_expired || revoked.contains(id);
+            if is_revoked || to_authorize.contains(id) {
+                wanted.push((*id, is_revoked));
+            }
+        }
+        if wanted.is_empty() {
+            return Ok(());
+        }
+        let (view, layout) = (self.base.view().await?, &self.layout);
+        let pages = wanted
+            .iter()
+            .map(|(id, _)| first_attached(view, layout, *id, &[], FEW));
+        let pages = try_join_all(pages).await?;
+        let mut revoked_keys = Vec::new();
+        for ((id, is_revoked), (keys, more)) in wanted.into_iter().zip(pages) {
+            if is_revoked {
+                let remaining = KEYS_AT_ONCE - revoked_keys.len();
+                revoked_keys.extend(keys.iter().take(remaining).cloned());
+            }
+            self.attached.insert((id, Bytes::new()), (keys, more));
+        }
+        self.prefetch_ending(revoked_keys).await
+    }
+
+    /// Prefetches keys that are about to be deleted with their lease.
+    ///
+    /// If any of them is corrupt, the caller reads them one by one, and this batch stops
+    /// prefetching such keys because a failing disk read can be slow.
+    pub async fn prefetch_ending(&mut self, keys: Vec<Bytes>) -> Result<()> {
+        if self.is_ending_damaged {
+            return Ok(());
+        }
+        match self.prefetch(keys, Vec::new()).await {
+            Err(error) if error.is_lasting() => {
+                self.is_ending_damaged = true;
+                Ok(())
+            }
+            read => read,
+        }
+    }
+
+    pub(super) fn move_lease(&mut self, key: &Bytes, from: i64, to: i64) {
+        if from == to {
+            return;
+        }
+        if from != 0 {
+            self.attachments.insert((from, key.clone()), false);
+        }
+        if to != 0 {
+            self.attachments.insert((to, key.clone()), true);
+        }
+    }
+}
+
+/// Returns one page of the keys attached to a lease, starting at `from`, and whether there are
+/// more.
+async fn first_attached(
+    view: &View,
+    layout: &Layout,
+    lease: i64,
+    from: &[u8],
+    page: PageLimit,
+) -> Result<(Vec<Bytes>, bool)> {
+    let start = layout.attachment(lease, from);
+    let (_, end) = layout.attachment_range(lease);
+    let page = view.scan(&start, &end, page, Direction::Forward).await?;
+    let keys = page.items.iter().map(|(key, _)| layout.attached_key(key));
+    Ok((keys.collect(), page.more))
+}
+
+/// Returns the keys attached to a lease in `view`, in ascending order.
+pub async fn attached_keys(view: &View, layout: &Layout, lease: i64) -> Result<Vec<Bytes>> {
+    let (mut from, end) = layout.attachment_range(lease);
+    let mut keys = Vec::new();
+    loop {
+        let page = view.scan(&from, &end, PAGE, Direction::Forward).await?;
+        keys.extend(page.items.iter().map(|(key, _)| layout.attached_key(key)));
+        match page.items.last() {
+            Some((key, _)) if page.more => from = successor(key),
+            _ => return Ok(keys),
+        }
+    }
+}

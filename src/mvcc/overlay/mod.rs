@@ -1,0 +1,688 @@
+//! The write overlay: the keyspace as it will be once the batch under construction is committed.
+
+pub(crate) mod base;
+mod leases;
+
+pub use leases::attached_keys;
+
+use super::keyspace::lookup::{self, Item};
+use crate::error::{Error, Result};
+use crate::mvcc::auth::Rules;
+use crate::mvcc::cache::Snapshot;
+use crate::mvcc::keyspace::arena::Pieces;
+use crate::mvcc::keyspace::clock::Clock;
+use crate::mvcc::keyspace::{
+    BLOB_THRESHOLD_BYTES, BlobRef, Change, Current, KeyRange, Layout, LeaseRecord, Revision, State,
+    Turn, Value, blob,
+};
+use crate::mvcc::read::{self, Cursor, Overlay};
+use crate::mvcc::stats::Tally;
+use crate::mvcc::tenant::usage::change_bytes;
+use crate::mvcc::watch::{Commit, event_bytes};
+use crate::pb::etcdserverpb::{RangeRequest, RangeResponse};
+use crate::pb::mvccpb::event::EventType;
+use crate::pb::mvccpb::{Event, KeyValue};
+use crate::store::{Op, Store, StoreError};
+use base::Base;
+use bytes::Bytes;
+use foldhash::{HashMap, HashMapExt};
+use futures_util::FutureExt;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+use tokio::task::coop::consume_budget;
+use tokio::time::Instant;
+
+/// Initial capacity of the key map: the number of requests that a batch lingers for.
+const KEYS_EXPECTED: usize = 128;
+
+/// Limit on the events that a batch keeps in memory. Above it, watchers read the events from the
+/// store.
+const EVENTS_BYTES_MAX: usize = 32 << 20;
+
+/// Limit on the memory used by a batch's responses. A small transaction can read the same keys many
+/// times.
+const ANSWERS_BYTES_MAX: usize = 256 << 20;
+
+/// A large value whose chunks were written to the store before its request was queued.
+#[derive(Debug, Clone)]
+pub struct Staged {
+    /// The value, sharing its buffer with the request.
+    pub value: Bytes,
+    /// The location of the chunks.
+    pub blob: BlobRef,
+}
+
+/// Uncommitted changes on top of a [`Base`], and the store ops that will commit them.
+pub struct Scratch {
+    base: Base,
+    layout: Layout,
+    /// The state including all changes so far.
+    pub state: State,
+    /// Operation counts so far.
+    pub tally: Tally,
+    /// If set, a range that outlives its view resumes from this store at the same revision. Only
+    /// for read-only use.
+    pub lasting: Option<Store>,
+    /// The time after which the current request may not start another read. `None` if it blocks no
+    /// other requests.
+    pub deadline: Option<Instant>,
+    /// The store's limit on the size of a batch's ops.
+    pub batch_bytes: usize,
+    /// Budget for the bytes that puts with `ignore_value` rewrite. Once it is spent, further such
+    /// puts are rejected.
+    pub kept_bytes_max: u64,
+    /// Whether other servers hold replicas, which may be intact where this copy is corrupt.
+    pub has_replicas: bool,
+    /// The changed keys.
+    keys: Overlay,
+    /// The current version of every key that was read or changed.
+    known: HashMap<Bytes, Option<Current>>,
+    /// Key creations and deletions, in revision order.
+    turns: Vec<Turn>,
+    leases: HashMap<i64, Option<LeaseRecord>>,
+    /// Cached pages of the keys that were attached to leases before this batch. Maps a lease and a
+    /// start key to the page and whether more keys follow.
+    attached: BTreeMap<(i64, Bytes), (Vec<Bytes>, bool)>,
+    /// Approximate size of the cached pages of large leases.
+    attached_bytes: usize,
+    /// Whether prefetching the keys of a revoked lease hit corrupt data.
+    is_ending_damaged: bool,
+    /// The auth rules, if the batch has changed them.
+    rules: Option<Arc<Rules>>,
+    /// Keys that the batch attached to (`true`) or detached from (`false`) a lease.
+    attachments: BTreeMap<(i64, Bytes), bool>,
+    /// Staged values, and whether a put has used each.
+    staged: Vec<(Staged, bool)>,
+    ops: Vec<Op>,
+    ops_bytes: usize,
+    /// Approximate size of the live records, whose ops are only built in [`finish`](Self::finish).
+    live_bytes: usize,
+    /// Approximate size of the key-value pairs in the responses.
+    answer_bytes: usize,
+    /// The arena from which store keys and records are allocated.
+    pieces: Pieces,
+    added_bytes: u64,
+    /// The revision of the base.
+    from: i64,
+    /// Number of changes in the current transaction.
+    written: u32,
+    /// Whether events are being collected for watchers.
+    is_watched: bool,
+    commits: Vec<Commit>,
+    /// Events of the current transaction.
+    events: Vec<Event>,
+    /// Index in `events` of each key's first event. Built only once the transaction writes a key
+    /// twice.
+    first_events: HashMap<Bytes, usize>,
+    /// Total size of the batch's events.
+    events_bytes: usize,
+}
+
+/// The result of a finished batch.
+pub struct Outcome {
+    /// The state to commit.
+    pub state: State,
+    /// The ops to commit, except the one that writes the state record.
+    pub ops: Vec<Op>,
+    /// The new version of each changed key, or `None` if it was deleted.
+    pub changes: Vec<(Bytes, Option<Current>)>,
+    /// Key creations and deletions, in revision order.
+    pub turns: Vec<Turn>,
+    /// Events for watchers. Empty if there were no watchers or the events were too large.
+    pub commits: Vec<Commit>,
+    /// Growth of the instance in bytes.
+    pub added_bytes: u64,
+}
+
+impl Scratch {
+    /// Creates an empty overlay over `base`, which must be at `state`.
+    pub fn new(base: Base, state: State) -> Self {
+        Self {
+            layout: base.layout.clone(),
+            is_watched: base.is_watched(),
+            base,
+            from: state.revision,
+            state,
+            tally: Tally::default(),
+            lasting: None,
+            deadline: None,
+            batch_bytes: usize::MAX,
+            kept_bytes_max: u64::MAX,
+            has_replicas: false,
+            keys: Overlay::new(),
+            known: HashMap::with_capacity(KEYS_EXPECTED),
+            turns: Vec::new(),
+            leases: HashMap::new(),
+            attached: BTreeMap::new(),
+            attached_bytes: 0,
+            is_ending_damaged: false,
+            rules: None,
+            attachments: BTreeMap::new(),
+            staged: Vec::new(),
+            ops: Vec::new(),
+            ops_bytes: 0,
+            live_bytes: 0,
+            answer_bytes: 0,
+            pieces: Pieces::new(),
+            added_bytes: 0,
+            written: 0,
+            commits: Vec::new(),
+            events: Vec::new(),
+            first_events: HashMap::new(),
+            events_bytes: 0,
+        }
+    }
+
+    /// Returns the clock that lease deadlines refer to.
+    pub fn clock(&self) -> &Clock {
+        self.base.clock()
+    }
+
+    /// See [`Base::read_until`].
+    pub fn read_until(&self) -> Instant {
+        self.base.read_until()
+    }
+
+    /// See [`Base::is_readable`].
+    pub fn is_readable(&self) -> bool {
+        self.base.is_readable()
+    }
+
+    /// Loads keys and leases that upcoming requests will need, in a single read.
+    pub async fn prefetch(&mut self, keys: Vec<Bytes>, mut leases: Vec<i64>) -> Result<()> {
+        // Do not reload known leases: the batch may have changed them.
+        leases.retain(|id| !self.leases.contains_key(id));
+        let mut missing = BTreeSet::new();
+        for (key, known) in keys.iter().zip(self.base.known(&keys)?) {
+            match known {
+                _ if self.knows(key) => {}
+                Some(found) => self.learn(key.clone(), found),
+                None => {
+                    missing.insert(key.clone());
+                }
+            }
+        }
+        if missing.is_empty() && leases.is_empty() {
+            return Ok(());
+        }
+        let store_keys: Vec<Bytes> = missing
+            .iter()
+            .map(|key| self.layout.current(key))
+            .chain(leases.iter().map(|id| self.layout.lease(*id)))
+            .collect();
+        let view = self.base.view().await?;
+        let mut records = view.get_many(&store_keys).await?.into_iter();
+        for (key, record) in missing.into_iter().zip(records.by_ref()) {
+            let found = record.map(Current::decode).transpose()?;
+            self.learn(key, found);
+        }
+        for (id, record) in leases.into_iter().zip(records) {
+            let found = record.map(LeaseRecord::decode).transpose()?;
+            self.leases.insert(id, found);
+        }
+        Ok(())
+    }
+
+    /// Returns whether `key` is available without a read.
+    pub fn knows(&self, key: &Bytes) -> bool {
+        self.known.contains_key(key)
+    }
+
+    /// Records the version that `key` had before the batch.
+    pub fn learn(&mut self, key: Bytes, found: Option<Current>) {
+        self.known.insert(key, found);
+    }
+
+    /// Drops keys that were read but not changed, to free their values. They can be read again.
+    pub fn forget_unchanged(&mut self) {
+        let is_changed = |current: &Current| current.mod_revision > self.from;
+        self.known
+            .retain(|_, found| found.as_ref().is_none_or(is_changed));
+    }
+
+    /// Registers values whose chunks are already in the store.
+    pub fn add_staged(&mut self, staged: impl IntoIterator<Item = Staged>) {
+        self.staged
+            .extend(staged.into_iter().map(|staged| (staged, false)));
+    }
+
+    /// Returns the approximate size of the batch's ops and responses so far.
+    pub fn bytes(&self) -> usize {
+        self.ops_bytes + self.live_bytes + self.answer_bytes
+    }
+
+    /// Returns whether the batch is already certain to be rejected as too large.
+    ///
+    /// Its requests will then be retried in smaller batches or rejected. The responses computed
+    /// here are discarded, so evaluation can stop early.
+    pub fn is_too_large(&self) -> bool {
+        self.ops_bytes > self.batch_bytes || self.answer_bytes > ANSWERS_BYTES_MAX
+    }
+
+    /// Fails if the responses use too much memory.
+    pub fn check_answers(&self) -> Result<()> {
+        let (bytes, max) = (self.answer_bytes, ANSWERS_BYTES_MAX);
+        match bytes > max {
+            true => Err(Error::AnswerTooLarge { bytes, max }),
+            false => Ok(()),
+        }
+    }
+
+    /// Returns whether a read at `revision` would need uncommitted changes.
+    pub fn is_ahead_of(&self, revision: i64) -> bool {
+        revision > self.from && self.state.revision > self.from
+    }
+
+    /// Returns the revision that reads see. Once the current transaction has written, this is its
+    /// own revision.
+    pub fn read_revision(&self) -> i64 {
+        self.state.revision + i64::from(self.written > 0)
+    }
+
+    /// Returns the live version of a key.
+    pub async fn get(&mut self, key: &Bytes) -> Result<Option<Current>> {
+        if let Some(known) = self.known.get(key) {
+            return Ok(known.clone());
+        }
+        let found = self.base.current(key).await?;
+        self.learn(key.clone(), found.clone());
+        Ok(found)
+    }
+
+    /// Returns the bytes of a value, reading its chunks if necessary.
+    pub async fn value(&self, value: &Value) -> Result<Bytes> {
+        match value.bytes() {
+            Some(bytes) => Ok(bytes.clone()),
+            None => {
+                self.check_deadline()?;
+                lookup::value(self.base.view().await?, &self.layout, value).await
+            }
+        }
+    }
+
+    /// Fails with `ViewExpired` if the current request has been reading for too long, as it would
+    /// on FoundationDB.
+    pub fn check_deadline(&self) -> Result<()> {
+        match self.deadline {
+            Some(deadline) if deadline <= Instant::now() => Err(StoreError::ViewExpired.into()),
+            _ => Ok(()),
+        }
+    }
+
+    /// Converts a key's live version to the form that clients see.
+    async fn key_value(&self, key: &Bytes, current: &Current) -> Result<KeyValue> {
+        let value = self.value(&current.value).await?;
+        Ok(current.to_key_value(key.clone(), value))
+    }
+
+    /// Returns the `prev_kv` for a response and counts its size.
+    pub async fn prev_kv(&mut self, key: &Bytes, before: &Current) -> Result<KeyValue> {
+        let prev_kv = self.key_value(key, before).await?;
+        self.answer_bytes += key_value_bytes(&prev_kv);
+        Ok(prev_kv)
+    }
+
+    /// Returns a copy of the uncommitted changes within `range`.
+    pub fn changed(&self, range: &KeyRange) -> Overlay {
+        let tail = self.keys.range::<Bytes, _>(range.start()..);
+        let changed = tail.take_while(|(key, _)| range.contains(key));
+        changed
+            .map(|(key, change)| (key.clone(), change.clone()))
+            .collect()
+    }
+
+    /// Returns a cursor over the live keys in `range`, given the result of
+    /// [`changed`](Self::changed). It does not see later changes.
+    pub async fn items<'a>(&self, range: KeyRange, changed: &'a Overlay) -> Result<Cursor<'a>> {
+        self.cursor(changed, range, 0, usize::MAX).await
+    }
+
+    /// Executes a range request. The caller must have validated its revision.
+    pub async fn range(&mut self, request: &RangeRequest) -> Result<RangeResponse> {
+        let range = KeyRange::new(request.key.clone(), request.range_end.clone());
+        let wanted = read::items_wanted(request);
+        let cursor = self.cursor(&self.keys, range, request.revision, wanted);
+        let cursor = cursor.await?;
+        let response = read::range(cursor, request, self.read_revision()).await?;
+        self.answer_bytes += response.kvs.iter().map(key_value_bytes).sum::<usize>();
+        Ok(response)
+    }
+
+    /// Returns a snapshot of a single-key range, if the key is loaded and its value is not a blob.
+    fn point(&self, range: &KeyRange) -> Option<Snapshot> {
+        let KeyRange::Point(key) = range else {
+            return None;
+        };
+        let found = self
+            .known
+            .get(key)?
+            .clone()
+            .map(|current| (key.clone(), current));
+        let is_blob = |(_, current): &Item| matches!(current.value, Value::Blob(_));
+        (!found.as_ref().is_some_and(is_blob)).then(|| Snapshot::point(self.state.revision, found))
+    }
+
+    /// Returns a cursor that can yield the first `wanted` items of `range` and its total count.
+    async fn cursor<'a>(
+        &self,
+        overlay: &'a Overlay,
+        range: KeyRange,
+        revision: i64,
+        wanted: usize,
+    ) -> Result<Cursor<'a>> {
+        let layout = self.layout.clone();
+        if revision <= 0
+            && let Some(snapshot) = self.point(&range)
+        {
+            return Ok(Cursor::cached(layout, snapshot, None, range));
+        }
+        self.check_deadline()?;
+        // A transaction can have very many ranges, and short ones never yield on their own.
+        consume_budget().await;
+        // The cache's counts exclude uncommitted changes, so with any changes the whole range has
+        // to be scanned.
+        let is_changed = !overlay.is_empty();
+        let limit = if is_changed { usize::MAX } else { wanted };
+        if revision <= 0
+            && let Some(snapshot) = self.base.snapshot(&range, limit)?
+        {
+            let overlay = is_changed.then_some(overlay);
+            let cursor = Cursor::cached(layout, snapshot, overlay, range);
+            return Ok(cursor.until(self.deadline));
+        }
+        let view = self.base.view().await?.clone();
+        if let Some(store) = self.lasting.clone() {
+            let state = &self.state;
+            return Ok(Cursor::open(store, layout, view, state, range, revision));
+        }
+        let cursor = Cursor::over(layout, view, overlay, &self.state, range, revision);
+        Ok(cursor.until(self.deadline))
+    }
+
+    /// Copies a key and value for use in an event. Events are retained, and slices of a request
+    /// would keep its whole buffer alive. Large values are not copied.
+    fn detached(&self, key: Bytes, value: Bytes) -> (Bytes, Bytes) {
+        if !self.is_watched || value.len() > BLOB_THRESHOLD_BYTES {
+            return (key, value);
+        }
+        let mut own = Bytes::from([&key[..], &value[..]].concat());
+        (own.split_to(key.len()), own)
+    }
+
+    /// Writes a key and returns its previous version.
+    pub async fn put(&mut self, key: Bytes, value: Bytes, lease: i64) -> Result<Option<Current>> {
+        let (key, value) = self.detached(key, value);
+        let before = self.get(&key).await?;
+        let revision = self.next_revision();
+        let put = Current {
+            create_revision: before
+                .as_ref()
+                .map_or(revision.main, |before| before.create_revision),
+            mod_revision: revision.main,
+            sub: revision.sub,
+            version: before.as_ref().map_or(1, |before| before.version + 1),
+            lease,
+            value: self.store_value(&value),
+        };
+        self.move_lease(
+            &key,
+            before.as_ref().map_or(0, |before| before.lease),
+            lease,
+        );
+        if self.is_watched {
+            let event = Event {
+                r#type: EventType::Put.into(),
+                kv: Some(put.to_key_value(key.clone(), value)),
+                prev_kv: self.seen_before(&key, before.as_ref()).await?,
+            };
+            self.tell(event);
+        }
+        self.record(revision, key, Some(put), before.as_ref());
+        Ok(before)
+    }
+
+    /// Deletes a live key.
+    pub async fn delete(&mut self, key: Bytes, before: &Current) -> Result<()> {
+        // Copy the key: the batch retains it, and a slice would keep the whole page it was read
+        // from alive.
+        let key = Bytes::copy_from_slice(&key);
+        let revision = self.next_revision();
+        if self.is_watched {
+            let event = Event {
+                r#type: EventType::Delete.into(),
+                kv: Some(KeyValue {
+                    key: key.clone(),
+                    mod_revision: revision.main,
+                    ..Default::default()
+                }),
+                prev_kv: self.seen_before(&key, Some(before)).await?,
+            };
+            self.tell(event);
+        }
+        // Make changes only after every read that can fail, so that a corrupt key is left
+        // untouched.
+        self.move_lease(&key, before.lease, 0);
+        self.record(revision, key, None, Some(before));
+        Ok(())
+    }
+
+    fn tell(&mut self, event: Event) {
+        self.events_bytes += event_bytes(&event);
+        if self.events_bytes > EVENTS_BYTES_MAX {
+            self.is_watched = false;
+            self.commits = Vec::new();
+            self.events = Vec::new();
+            self.first_events = HashMap::new();
+            return;
+        }
+        if !self.first_events.is_empty()
+            && let Some(kv) = &event.kv
+        {
+            let first = self.first_events.entry(kv.key.clone());
+            first.or_insert(self.events.len());
+        }
+        // Most transactions have a single event, and events are large.
+        if self.events.is_empty() {
+            self.events.reserve_exact(1);
+        }
+        self.events.push(event);
+    }
+
+    /// Returns the `prev_kv` for a watch event. This is the version before the transaction, even if
+    /// the transaction has already written the key.
+    async fn seen_before(
+        &mut self,
+        key: &Bytes,
+        before: Option<&Current>,
+    ) -> Result<Option<KeyValue>> {
+        let Some(before) = before else {
+            return Ok(None);
+        };
+        if before.mod_revision <= self.state.revision {
+            return Ok(Some(self.key_value(key, before).await?));
+        }
+        if self.first_events.is_empty() {
+            // Iterate in reverse, so that each key's first event ends up in the map.
+            let events = self.events.iter().enumerate().rev();
+            let keyed = events.filter_map(|(index, event)| event.kv.as_ref().zip(Some(index)));
+            self.first_events = keyed.map(|(kv, index)| (kv.key.clone(), index)).collect();
+        }
+        let first = self.first_events.get(key);
+        Ok(first.and_then(|first| self.events[*first].prev_kv.clone()))
+    }
+
+    /// Ends the current transaction. The revision advances only if it changed something.
+    pub fn end_transaction(&mut self) {
+        self.tally.end_transaction();
+        if self.written == 0 {
+            return;
+        }
+        self.written = 0;
+        self.state.revision += 1;
+        if self.is_watched {
+            self.commits.push(Commit {
+                revision: self.state.revision,
+                events: std::mem::take(&mut self.events),
+            });
+            self.first_events.clear();
+        }
+    }
+
+    /// Returns the auth rules.
+    pub async fn rules(&self) -> Result<Arc<Rules>> {
+        match &self.rules {
+            Some(rules) => Ok(rules.clone()),
+            None => self.base.rules().await,
+        }
+    }
+
+    /// Replaces the auth rules.
+    pub fn set_rules(&mut self, previous: &Rules, rules: Rules) {
+        for op in rules.ops(previous, &self.layout.clone()) {
+            // Count deletions too. Otherwise the last measured size would still be considered
+            // exact.
+            self.added_bytes += op.size_bytes() as u64;
+            self.push(op);
+        }
+        self.state.auth = rules.state;
+        self.rules = Some(Arc::new(rules));
+    }
+
+    /// Reads a metadata record.
+    pub async fn meta(&self, name: &str) -> Result<Option<Bytes>> {
+        let key = self.layout.meta(name);
+        let written = self.ops.iter().rev().find_map(|op| match op {
+            Op::Set(at, value) if *at == key => Some(value.clone()),
+            _ => None,
+        });
+        match written {
+            Some(value) => Ok(Some(value)),
+            None => Ok(self.base.view().await?.get(&key).await?),
+        }
+    }
+
+    /// Writes a metadata record.
+    pub fn set_meta(&mut self, name: &str, value: Bytes) {
+        let key = self.layout.meta(name);
+        self.push(Op::Set(key, value));
+    }
+
+    /// Returns whether there is nothing to commit. `before` is the state that the overlay started
+    /// from.
+    pub fn is_unchanged(&self, before: &State) -> bool {
+        // Staged chunks that no request used must be removed.
+        let has_unused_chunks = !self.staged.is_empty();
+        self.ops.is_empty() && self.keys.is_empty() && !has_unused_chunks && self.state == *before
+    }
+
+    /// Finishes the batch and builds its remaining ops.
+    pub fn finish(mut self) -> Outcome {
+        let changes: Vec<_> = std::mem::take(&mut self.keys).into_iter().collect();
+        for (key, change) in &changes {
+            let layout = &self.layout;
+            let at = self.pieces.make(|buffer| layout.put_current(key, buffer));
+            let op = match change {
+                Some(current) => Op::Set(at, self.pieces.make(|buffer| current.put(buffer))),
+                None => Op::Clear(at),
+            };
+            self.push(op);
+        }
+        for ((lease, key), attached) in std::mem::take(&mut self.attachments) {
+            let at = self.layout.attachment(lease, &key);
+            self.push(if attached {
+                Op::Set(at, Bytes::new())
+            } else {
+                Op::Clear(at)
+            });
+        }
+        for (staged, used) in std::mem::take(&mut self.staged) {
+            self.push(Op::Clear(self.layout.staged(staged.blob.id)));
+            if !used {
+                self.push(blob::clear(&self.layout, &staged.blob));
+            }
+        }
+        Outcome {
+            state: self.state,
+            ops: self.ops,
+            changes,
+            turns: self.turns,
+            commits: self.commits,
+            added_bytes: self.added_bytes,
+        }
+    }
+
+    fn next_revision(&self) -> Revision {
+        Revision {
+            main: self.state.revision + 1,
+            sub: self.written,
+        }
+    }
+
+    fn record(
+        &mut self,
+        revision: Revision,
+        key: Bytes,
+        put: Option<Current>,
+        before: Option<&Current>,
+    ) {
+        self.written += 1;
+        self.added_bytes += change_bytes(&key, put.as_ref());
+        let change = Change {
+            key,
+            put,
+            replaced: before.map(Current::as_replaced),
+        };
+        self.turns.extend(change.turn(revision));
+        let layout = &self.layout;
+        let at = self
+            .pieces
+            .make(|buffer| layout.put_history(revision, buffer));
+        let record = self.pieces.make(|buffer| change.put(buffer));
+        self.push(Op::Set(at, record));
+        if let Some(record) = change.index_record() {
+            self.push(Op::Set(self.layout.index(&change.key, revision), record));
+        }
+        // The live record, written at the end of the batch, holds a second copy of the value.
+        self.live_bytes += change.key.len() + change.value_bytes();
+        self.known.insert(change.key.clone(), change.put.clone());
+        self.keys.insert(change.key, change.put);
+    }
+
+    fn store_value(&mut self, value: &Bytes) -> Value {
+        if value.len() <= BLOB_THRESHOLD_BYTES {
+            return Value::Inline(value.clone());
+        }
+        // A staged value shares its buffer with the request, so its address identifies it.
+        let staged = self.staged.iter_mut().find(|(staged, used)| {
+            !used && staged.value.as_ptr() == value.as_ptr() && staged.value.len() == value.len()
+        });
+        if let Some((staged, used)) = staged {
+            *used = true;
+            return Value::Fresh(Box::new((staged.blob, value.clone())));
+        }
+        let blob = blob::name(value);
+        let layout = self.layout.clone();
+        for chunk in blob::pieces(&layout, &blob, value) {
+            self.push(chunk);
+        }
+        Value::Fresh(Box::new((blob, value.clone())))
+    }
+
+    fn push(&mut self, op: Op) {
+        self.ops_bytes += op.size_bytes();
+        self.ops.push(op);
+    }
+}
+
+/// Returns the memory used by a key-value pair in a response.
+fn key_value_bytes(kv: &KeyValue) -> usize {
+    size_of::<KeyValue>() + kv.key.len() + kv.value.len()
+}
+
+/// Number of keys at which a prefetch stops adding requests; enough for a full batch of puts. A
+/// prefetch also loads the values, and those of all queued transactions might not fit in memory.
+pub const KEYS_AT_ONCE: usize = 1024;
+
+#[cfg(test)]
+#[allow(clippy::unwrap_used)]
+mod tests;

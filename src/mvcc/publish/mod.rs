@@ -1,0 +1,95 @@
+//! Publishes committed batches, in order, to the cache and the watchers.
+
+pub(crate) mod relay;
+pub(crate) mod tailer;
+
+use super::commit::Committed;
+use crate::mvcc::auth::Shelf;
+use crate::mvcc::cache::Cache;
+use crate::mvcc::keyspace::State;
+use crate::mvcc::keyspace::clock::Clock;
+use crate::mvcc::tenant::usage::Size;
+use crate::mvcc::watch::Hub;
+use parking_lot::Mutex;
+use std::sync::Arc;
+use tokio::sync::watch;
+
+/// Distributes committed batches. Several tasks may publish concurrently; each batch is published
+/// once.
+pub struct Feed {
+    /// Live key versions as of [`Publisher::state`] or, briefly during a publish, a newer revision.
+    pub cache: Arc<Cache>,
+    /// Cached auth rules.
+    pub rules: Shelf,
+    /// Storage used by the instance.
+    pub size: Size,
+    /// The clock that lease deadlines refer to.
+    pub clock: Clock,
+    hub: Arc<Hub>,
+    order: Mutex<()>,
+}
+
+impl Feed {
+    /// Creates a publisher. The cache, the hub and the size must all be at the same state.
+    pub fn new(cache: Arc<Cache>, hub: Arc<Hub>, size: Size) -> Self {
+        Self {
+            cache,
+            rules: Shelf::default(),
+            size,
+            clock: Clock::default(),
+            hub,
+            order: Mutex::new(()),
+        }
+    }
+
+    /// Publishes a batch, unless it or a newer one has already been published.
+    pub fn publish(&self, batch: Committed) {
+        let _order = self.order.lock();
+        self.tell(batch);
+    }
+
+    /// Publishes a batch only if `known` is still the latest published state. Returns whether it
+    /// was.
+    pub fn publish_after(&self, known: &State, batch: Committed) -> bool {
+        let _order = self.order.lock();
+        let is_last = self.state() == *known;
+        if is_last {
+            self.tell(batch);
+        }
+        is_last
+    }
+
+    fn tell(&self, batch: Committed) {
+        if batch.state.batch.sequence <= self.hub.state().batch.sequence {
+            return;
+        }
+        self.size.note(&batch);
+        // Update the cache first, so that a task woken by the new state finds it in the cache.
+        let Committed {
+            from,
+            state,
+            changes,
+            turns,
+            intake,
+            ..
+        } = batch;
+        self.cache
+            .apply(from, state.revision, changes, turns, intake);
+        self.hub.publish(state, batch.commits);
+    }
+
+    /// Returns whether the instance has any watchers.
+    pub fn is_watched(&self) -> bool {
+        self.hub.is_watched()
+    }
+
+    /// Returns the latest published state.
+    pub fn state(&self) -> State {
+        self.hub.state()
+    }
+
+    /// Subscribes to the latest published state.
+    pub fn states(&self) -> watch::Receiver<State> {
+        self.hub.states()
+    }
+}

@@ -1,0 +1,355 @@
+//! Relays committed batches to the servers that forward their writes here, which saves them reading
+//! the store.
+//!
+//! This is only an optimization. A server that misses a batch or connects later reads it from the
+//! store.
+
+use crate::error::{Error, Result};
+use crate::mvcc::commit::{Committed, NOWHERE};
+use crate::mvcc::keyspace::{Change, Layout, Revision, State, Turn, changes};
+use crate::pb::kvtool::peer::v1;
+use crate::store::{APPENDED_SUBSPACE, Op};
+use bytes::Bytes;
+use prost::Message;
+use std::sync::{Arc, OnceLock};
+use tokio::sync::broadcast;
+
+/// Number of batches buffered for a slow receiver, which misses the oldest ones.
+const WAITING_BATCHES: usize = 8;
+/// Batches with more record bytes than this are not relayed, and must be read from the store.
+const BATCH_BYTES_MAX: usize = 1 << 20;
+/// Batches up to this size are sent in full even if a summary would do, so that a new watcher on
+/// the receiver sees the next change immediately.
+const SMALL_BATCH_BYTES: usize = 4096;
+
+/// Broadcasts committed batches. Clones share the same channel.
+#[derive(Clone)]
+pub struct Relay(broadcast::Sender<Arc<Report>>);
+
+/// A batch in the form that is sent to other servers.
+pub struct Report {
+    full: Told,
+    summary: Option<Told>,
+}
+
+/// A message that is encoded once, on first use.
+struct Told {
+    batch: v1::Batch,
+    encoded: OnceLock<Bytes>,
+}
+
+/// A batch received from the server that committed it.
+pub struct Relayed {
+    /// The revision before the batch, or [`NO_REVISION`] if its changes must be read from the store.
+    pub from: i64,
+    /// The state after the batch.
+    pub state: State,
+    /// The batch's changes, or a summary of them.
+    pub news: News,
+    /// A store version that includes the batch, for stores whose views can lag.
+    pub version: Option<i64>,
+}
+
+/// The contents of a relayed batch.
+#[derive(Debug, PartialEq, Eq)]
+pub enum News {
+    /// All changes.
+    Changes(Vec<(Revision, Change)>),
+    /// Just enough to keep the key counts and the size up to date.
+    Summary {
+        /// Key creations and deletions, in order.
+        turns: Vec<Turn>,
+        /// Growth of the instance in bytes.
+        added_bytes: u64,
+    },
+}
+
+impl Relay {
+    /// Creates a relay without subscribers.
+    pub fn new() -> Self {
+        Self(broadcast::Sender::new(WAITING_BATCHES))
+    }
+
+    /// Subscribes to all future batches.
+    pub fn listen(&self) -> broadcast::Receiver<Arc<Report>> {
+        self.0.subscribe()
+    }
+
+    /// Builds the report to send once a batch with these ops is committed. Returns `None` if there
+    /// are no subscribers.
+    pub fn report(&self, layout: &Layout, batch: &Committed, ops: &[Op]) -> Option<Report> {
+        if self.0.receiver_count() == 0 {
+            return None;
+        }
+        let (history, _) = layout.subspace(APPENDED_SUBSPACE);
+        let record = |op: &Op| match op {
+            Op::Set(key, change) if key.starts_with(&history) => Some(v1::Record {
+                key: key.clone(),
+                change: change.clone(),
+            }),
+            _ => None,
+        };
+        let records: Vec<_> = ops.iter().filter_map(record).collect();
+        let size = |record: &v1::Record| record.key.len() + record.change.len();
+        let bytes: usize = records.iter().map(size).sum();
+        if bytes > BATCH_BYTES_MAX {
+            return Some(Report::unread(&batch.state));
+        }
+        let message = v1::Batch {
+            from: batch.from,
+            state: batch.state.encode(),
+            ..v1::Batch::default()
+        };
+        let summary = (bytes > SMALL_BATCH_BYTES).then(|| v1::Batch {
+            summary: Some(summary(batch)),
+            ..message.clone()
+        });
+        Some(Report {
+            full: Told::new(v1::Batch { records, ..message }),
+            summary: summary.map(Told::new),
+        })
+    }
+
+    /// Notifies subscribers of a state that another server committed. They must read its changes
+    /// from the store.
+    pub fn nudge(&self, state: &State) {
+        if self.0.receiver_count() > 0 {
+            self.send(Report::unread(state), None);
+        }
+    }
+
+    /// Sends a committed batch, along with a store version that includes it.
+    pub fn send(&self, mut report: Report, version: Option<i64>) {
+        report.full.batch.version = version;
+        if let Some(summary) = &mut report.summary {
+            summary.batch.version = version;
+        }
+        // The subscribers may have disconnected.
+        let _ = self.0.send(Arc::new(report));
+    }
+}
+
+impl Report {
+    /// Returns a report that has only the new state. Its changes must be read from the store.
+    fn unread(state: &State) -> Self {
+        let batch = v1::Batch {
+            from: NOWHERE,
+            state: state.encode(),
+            ..v1::Batch::default()
+        };
+        Self {
+            full: Told::new(batch),
+            summary: None,
+        }
+    }
+
+    /// Returns the encoded batch, or its summary if there is one and `is_summary_enough` is set.
+    pub fn encoded(&self, is_summary_enough: bool) -> Bytes {
+        let summary = self.summary.as_ref().filter(|_| is_summary_enough);
+        let Told { batch, encoded } = summary.unwrap_or(&self.full);
+        encoded.get_or_init(|| batch.encode_to_vec().into()).clone()
+    }
+}
+
+impl Told {
+    fn new(batch: v1::Batch) -> Self {
+        Self {
+            batch,
+            encoded: OnceLock::new(),
+        }
+    }
+}
+
+fn summary(batch: &Committed) -> v1::Summary {
+    let turn = |turn: &Turn| v1::Turn {
+        revision: turn.revision,
+        key: turn.key.clone(),
+        came: turn.came,
+    };
+    v1::Summary {
+        turns: batch.turns.iter().map(turn).collect(),
+        added_bytes: batch.added_bytes,
+    }
+}
+
+impl Relayed {
+    /// Decodes a batch sent by another server.
+    pub fn decode(layout: &Layout, batch: Bytes) -> Result<Self> {
+        let corrupt = |detail| Error::CorruptRecord {
+            subspace: char::from(APPENDED_SUBSPACE),
+            detail,
+        };
+        let batch = v1::Batch::decode(batch).map_err(|_| corrupt("malformed relayed batch"))?;
+        let (history, _) = layout.subspace(APPENDED_SUBSPACE);
+        let change = |v1::Record { key, change }| {
+            if !key.starts_with(&history) {
+                return Err(corrupt("relayed change is outside this instance's history"));
+            }
+            changes::decode(layout, &key, change)
+        };
+        // Copy the key, so that it does not keep the whole message alive.
+        let turn = |turn: v1::Turn| Turn {
+            revision: turn.revision,
+            key: Bytes::copy_from_slice(&turn.key),
+            came: turn.came,
+        };
+        let payload = match batch.summary {
+            Some(summary) => News::Summary {
+                turns: summary.turns.into_iter().map(turn).collect(),
+                added_bytes: summary.added_bytes,
+            },
+            None => {
+                let changes = batch.records.into_iter().map(change);
+                News::Changes(changes.collect::<Result<_>>()?)
+            }
+        };
+        Ok(Self {
+            from: batch.from,
+            state: State::decode(batch.state)?,
+            news: payload,
+            version: batch.version,
+        })
+    }
+}
+
+#[cfg(test)]
+#[allow(clippy::unwrap_used)]
+mod tests {
+    use super::*;
+    use crate::mvcc::cache::Intake;
+    use crate::store::BatchId;
+    use proptest::prelude::*;
+
+    fn layout(instance: u8) -> Layout {
+        Layout::new(vec![instance].into())
+    }
+
+    fn state() -> State {
+        State {
+            revision: 9,
+            ..State::new(BatchId {
+                writer: 3,
+                sequence: 7,
+            })
+        }
+    }
+
+    fn deletion(key: impl Into<Bytes>) -> Change {
+        Change {
+            key: key.into(),
+            put: None,
+            replaced: None,
+        }
+    }
+
+    fn op(layout: &Layout, revision: Revision, change: &Change) -> Op {
+        Op::Set(layout.history(revision), change.encode())
+    }
+
+    fn batch(turns: Vec<Turn>) -> Committed {
+        Committed {
+            state: state(),
+            from: 8,
+            changes: Vec::new(),
+            intake: Intake::All,
+            turns,
+            commits: Vec::new(),
+            added_bytes: 77,
+        }
+    }
+
+    /// Returns the report that a subscriber receives when these ops are committed.
+    fn report(layout: &Layout, batch: &Committed, ops: &[Op]) -> Arc<Report> {
+        let relay = Relay::new();
+        assert!(
+            relay.report(layout, batch, ops).is_none(),
+            "there are no subscribers yet"
+        );
+        let mut listener = relay.listen();
+        let report = relay.report(layout, batch, ops).unwrap();
+        relay.send(report, Some(5));
+        listener.try_recv().unwrap()
+    }
+
+    fn relayed(layout: &Layout, ops: &[Op]) -> Bytes {
+        report(layout, &batch(Vec::new()), ops).encoded(false)
+    }
+
+    #[test]
+    fn only_history_records_are_relayed() {
+        let layout = layout(1);
+        let revision = Revision { main: 9, sub: 1 };
+        let change = deletion("k");
+        let other = Op::Set(layout.current(b"k"), Bytes::from_static(b"x"));
+        let batch = relayed(&layout, &[other, op(&layout, revision, &change)]);
+        let batch = Relayed::decode(&layout, batch).unwrap();
+        assert_eq!((batch.from, batch.version), (8, Some(5)));
+        assert_eq!(batch.state, state());
+        assert_eq!(batch.news, News::Changes(vec![(revision, change)]));
+    }
+
+    #[test]
+    fn summary_is_sent_for_large_batch_if_accepted() {
+        let layout = layout(1);
+        let turns = vec![Turn {
+            revision: 9,
+            key: "k".into(),
+            came: false,
+        }];
+        let payload = |key_bytes, is_summary_enough| {
+            let change = deletion(vec![b'k'; key_bytes]);
+            let ops = [op(&layout, Revision::first_of(9), &change)];
+            let report = report(&layout, &batch(turns.clone()), &ops);
+            let message = Relayed::decode(&layout, report.encoded(is_summary_enough)).unwrap();
+            assert_eq!(
+                (message.from, message.state, message.version),
+                (8, state(), Some(5))
+            );
+            message.news
+        };
+        let summary = News::Summary {
+            turns: turns.clone(),
+            added_bytes: 77,
+        };
+        assert_eq!(payload(SMALL_BATCH_BYTES, true), summary);
+        assert!(matches!(
+            payload(SMALL_BATCH_BYTES, false),
+            News::Changes(_)
+        ));
+        assert!(matches!(payload(1, true), News::Changes(_)));
+    }
+
+    #[test]
+    fn oversized_batch_is_relayed_without_changes() {
+        let layout = layout(1);
+        let change = deletion(vec![b'k'; BATCH_BYTES_MAX]);
+        let ops = [op(&layout, Revision::first_of(9), &change)];
+        let batch = Relayed::decode(&layout, relayed(&layout, &ops)).unwrap();
+        assert_eq!((batch.from, batch.state), (NOWHERE, state()));
+        assert_eq!(batch.news, News::Changes(Vec::new()));
+    }
+
+    #[test]
+    fn changes_of_another_instance_are_rejected() {
+        let ops = [op(&layout(1), Revision::first_of(9), &deletion("k"))];
+        let batch = relayed(&layout(1), &ops);
+        assert!(Relayed::decode(&layout(2), batch).is_err());
+        let short = v1::Batch {
+            state: state().encode(),
+            records: vec![v1::Record::default()],
+            ..v1::Batch::default()
+        };
+        assert!(Relayed::decode(&layout(1), short.encode_to_vec().into()).is_err());
+    }
+
+    proptest! {
+        #[test]
+        fn corrupt_batch_does_not_panic(at in any::<prop::sample::Index>(), byte: u8) {
+            let ops = [op(&layout(1), Revision::first_of(9), &deletion("k"))];
+            let mut batch = relayed(&layout(1), &ops).to_vec();
+            let at = at.index(batch.len());
+            batch[at] = byte;
+            let _ = Relayed::decode(&layout(1), batch.into());
+        }
+    }
+}

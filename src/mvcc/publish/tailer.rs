@@ -1,0 +1,449 @@
+//! Tails the writes of other servers and publishes them locally.
+
+use super::Feed;
+use super::relay::{News, Relay, Relayed};
+use crate::error::{Error, Result};
+use crate::mvcc::cache::Intake;
+use crate::mvcc::cluster::writer_record;
+use crate::mvcc::commit::{Committed, NOWHERE};
+use crate::mvcc::keyspace::background::{Job, pause_after};
+use crate::mvcc::keyspace::{Change, Current, Revision, State, changes, lookup, retention};
+use crate::mvcc::tenant::usage::{CHANGE_BYTES, change_bytes};
+use crate::mvcc::watch::Commit;
+use crate::pb::mvccpb::event::EventType;
+use crate::pb::mvccpb::{Event, KeyValue};
+use crate::store::{Consistency, View};
+use bytes::Bytes;
+use futures_util::FutureExt;
+use parking_lot::Mutex;
+use std::collections::HashMap;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::Duration;
+use tokio::sync::{Notify, watch};
+use tokio::time::Instant;
+
+/// How long to wait for this server's sequencer or the leader's relay to publish a state that the
+/// store already shows. They have the batch in memory, which saves reading it.
+const TOLD_GRACE: Duration = Duration::from_millis(100);
+/// Pause before the store is read again after an error.
+const RETRY_PAUSE: Duration = Duration::from_millis(100);
+/// Interval of fallback polls: while the leader relays batches, in case the relay fails silently,
+/// and while there are watchers.
+const LOOK_INTERVAL: Duration = Duration::from_millis(500);
+/// How long after the last read this server still wants full batches instead of summaries. Unit
+/// tests use a low value to exercise both.
+const READING: Duration = Duration::from_millis(if cfg!(test) { 10 } else { 5000 });
+/// Sentinel for "no log index".
+const NEVER: u64 = u64::MAX;
+/// Sentinel for "no writer".
+const NOBODY: u64 = u64::MAX;
+/// Maximum number of changes to read when catching up. Further behind, the cache is reset instead.
+const PULL_CHANGES_MAX: usize = 16 * 1024;
+/// Maximum size of the keys and values in those changes.
+const PULL_BYTES_MAX: usize = 32 << 20;
+/// Time limit for reading them. A read that outlasts its view would fail and be retried forever.
+const PULL_TIME: Duration = Duration::from_secs(2);
+
+/// Keeps the published state up to date with the store.
+pub struct Follower {
+    job: Job,
+    pub(crate) feed: Arc<Feed>,
+    relay: Relay,
+    pulling: tokio::sync::Mutex<()>,
+    /// The log index since which this server was the only member when it last caught up with the
+    /// store, or [`NEVER`].
+    alone_since: AtomicU64,
+    /// The writer whose batches are being relayed to this server, or [`NO_WRITER`].
+    relaying: AtomicU64,
+    /// Notified when the relay ends or skips a batch.
+    missed: Notify,
+    /// The cache's lookup count at the last check, and when it last changed.
+    asked: Mutex<(u64, Instant)>,
+    is_read: watch::Sender<bool>,
+}
+
+impl Follower {
+    /// Creates a tailer for an instance. Subscribers of `relay` are notified of the states that it
+    /// publishes.
+    pub fn new(job: Job, publisher: Arc<Feed>, relay: Relay) -> Self {
+        Self {
+            job,
+            feed: publisher,
+            relay,
+            pulling: tokio::sync::Mutex::default(),
+            alone_since: AtomicU64::new(NEVER),
+            relaying: AtomicU64::new(NOBODY),
+            missed: Notify::new(),
+            asked: Mutex::new((0, Instant::now())),
+            is_read: watch::Sender::new(true),
+        }
+    }
+
+    /// Subscribes to whether this server has watchers or recent readers. Without them, the leader
+    /// only needs to relay summaries.
+    pub fn is_read(&self) -> watch::Receiver<bool> {
+        self.is_read.subscribe()
+    }
+
+    /// Updates the value behind [`is_read`](Self::is_read).
+    pub fn look_for_readers(&self) {
+        let lookups = self.feed.cache.asked();
+        let mut last = self.asked.lock();
+        if last.0 != lookups || self.feed.is_watched() {
+            *last = (lookups, Instant::now());
+        }
+        let is_read = last.1.elapsed() < READING;
+        self.is_read
+            .send_if_modified(|before| std::mem::replace(before, is_read) != is_read);
+    }
+
+    /// Tails the store until the instance is deleted or restored, and returns that error.
+    pub async fn run(self: Arc<Self>) -> Error {
+        loop {
+            // Subscribe before reading, so that no write after the read is missed.
+            let changed = match self.relaying() {
+                NOBODY => self.job.store.changed_elsewhere(&self.job.layout.state()),
+                _ => tokio::time::sleep(LOOK_INTERVAL).boxed(),
+            };
+            match self.take(Consistency::Serializable).await {
+                Ok(_) => tokio::select! {
+                    () = changed => {}
+                    () = self.missed.notified() => {}
+                    // This limits the delay for watchers if the store ever fails to notify.
+                    () = tokio::time::sleep(LOOK_INTERVAL), if self.feed.is_watched() => {}
+                },
+                Err(error @ (Error::InstanceDeleted | Error::InstanceRestored)) => return error,
+                Err(error) => {
+                    tracing::warn!(%error, "could not read the writes of other servers");
+                    tokio::time::sleep(pause_after(&error, RETRY_PAUSE)).await;
+                }
+            }
+        }
+    }
+
+    /// Returns the published state if it is known to include every acknowledged write. That holds
+    /// if this server has been the only writer since it last caught up, because it publishes before
+    /// it responds.
+    pub fn known(&self) -> Option<State> {
+        let alone_since = self.alone_since()?;
+        (self.alone_since.load(Ordering::Acquire) == alone_since).then(|| self.feed.state())
+    }
+
+    /// Returns whether this server is the only writer. After catching up once, it can then serve
+    /// reads from the published state alone.
+    pub fn is_alone(&self) -> bool {
+        self.alone_since().is_some()
+    }
+
+    fn alone_since(&self) -> Option<u64> {
+        self.job.store.progress()?.alone_since
+    }
+
+    /// Returns the newest state, after publishing at least up to it. The cache then has every write
+    /// acknowledged before the call.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the store cannot be read, or the instance was deleted or restored.
+    pub async fn look(&self) -> Result<State> {
+        if let Some(state) = self.known() {
+            return Ok(state);
+        }
+        let alone_since = self.alone_since();
+        let state = self.catch_up().await?;
+        let alone_since = alone_since.unwrap_or(NEVER);
+        self.alone_since.store(alone_since, Ordering::Release);
+        Ok(state)
+    }
+
+    /// Like [`look`](Self::look), but always reads the store. For callers that know the published
+    /// state to be stale.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the store cannot be read, or the instance was deleted or restored.
+    pub async fn catch_up(&self) -> Result<State> {
+        self.take(Consistency::Linearizable).await
+    }
+
+    /// Reads the store's state and publishes at least up to it.
+    async fn take(&self, consistency: Consistency) -> Result<State> {
+        // The published state is durable, so a read that starts now sees it. Only a Raft member can
+        // lag.
+        let last_published = self.feed.state();
+        let state = self.job.layout.state();
+        let (view, record) = self.job.store.look(&state, consistency).await?;
+        let state = lookup::decode_state(record)?;
+        if state.lacks(&last_published) && self.job.store.member().is_none() {
+            return Err(Error::InstanceRestored);
+        }
+        if self.has(&state) {
+            return Ok(state);
+        }
+        if self.is_told(&state) {
+            let mut states = self.feed.states();
+            let published =
+                states.wait_for(|published| published.batch.sequence >= state.batch.sequence);
+            if let Ok(Ok(_)) = tokio::time::timeout(TOLD_GRACE, published).await {
+                return Ok(state);
+            }
+            self.end_relay();
+        }
+        self.advance(&view, &state).await?;
+        Ok(state)
+    }
+
+    /// Returns whether the local sequencer or the relay is expected to publish `state`.
+    fn is_told(&self, state: &State) -> bool {
+        let writer = state.batch.writer;
+        writer == self.job.writer || writer == self.relaying()
+    }
+
+    fn relaying(&self) -> u64 {
+        self.relaying.load(Ordering::Relaxed)
+    }
+
+    /// Stops relying on the relay and goes back to reading the store.
+    pub fn end_relay(&self) {
+        self.relaying.store(NOBODY, Ordering::Relaxed);
+        self.missed.notify_one();
+    }
+
+    /// Publishes a batch relayed by the leader, if it directly follows the published state.
+    pub fn hear(&self, batch: Bytes) {
+        self.look_for_readers();
+        let batch = match Relayed::decode(&self.job.layout, batch) {
+            Ok(batch) => batch,
+            Err(error) => {
+                tracing::warn!(%error, "could not decode a batch relayed by the leader");
+                return;
+            }
+        };
+        if self.has(&batch.state) {
+            return;
+        }
+        if batch.from != self.feed.state().revision {
+            self.end_relay();
+            return;
+        }
+        if let Some(version) = batch.version {
+            self.job.store.note_version(version);
+        }
+        let writer = batch.state.batch.writer;
+        match batch.news {
+            News::Changes(changes) => {
+                let batch = self.committed(batch.from, batch.state, changes);
+                self.feed.publish(batch);
+            }
+            News::Summary { turns, added_bytes } => self.feed.publish(Committed {
+                state: batch.state,
+                from: batch.from,
+                changes: Vec::new(),
+                intake: Intake::Untold,
+                turns,
+                // Any watchers read the events from the store.
+                commits: Vec::new(),
+                added_bytes,
+            }),
+        }
+        self.relaying.store(writer, Ordering::Relaxed);
+    }
+
+    /// Publishes at least up to `state`, which is the state of `view`.
+    async fn advance(&self, view: &View, state: &State) -> Result<()> {
+        if self.has(state) {
+            return Ok(());
+        }
+        let _guard = self.pulling.lock().await;
+        loop {
+            // Others keep publishing, and may get ahead of the view.
+            let known = self.feed.state();
+            if state.batch.sequence <= known.batch.sequence {
+                return Ok(());
+            }
+            let rollback_check = self.check_joins(view, state, &known);
+            let pull = self.pull(view, known.revision, state);
+            let pull = tokio::time::timeout(PULL_TIME, pull);
+            let last = writer_record::last(view, &self.job.layout, state.batch.writer);
+            let (rollback_check, pulled, last) = tokio::join!(rollback_check, pull, last);
+            rollback_check?;
+            // A server that was stalled may still consider itself the leader, and its next batch
+            // must not carry an old timestamp.
+            if let Some(last) = last?
+                && last.leads
+            {
+                self.feed.clock.advance(last.time_ms);
+            }
+            let batch = match pulled.unwrap_or(Ok(None))? {
+                Some(changes) => self.committed(known.revision, *state, changes),
+                None => self.committed(NOWHERE, *state, Vec::new()),
+            };
+            // If the local sequencer published concurrently, start over so that nothing is
+            // published twice.
+            if self.feed.publish_after(&known, batch) {
+                self.relay.nudge(state);
+            }
+        }
+    }
+
+    /// Fails if the store was rolled back to before `known`, even if other servers have since
+    /// written past it.
+    async fn check_joins(&self, view: &View, state: &State, known: &State) -> Result<()> {
+        // The writer's record would only name the batch of `state` itself.
+        if state.batch.writer == known.batch.writer {
+            return Ok(());
+        }
+        let last = writer_record::last(view, &self.job.layout, known.batch.writer).await?;
+        let is_undone = last.is_some_and(|last| last.sequence < known.batch.sequence);
+        match is_undone || state.lacks(known) {
+            true => Err(Error::InstanceRestored),
+            false => Ok(()),
+        }
+    }
+
+    /// Publishes up to the state of a view on which a write will be based.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the store cannot be read or was rolled back to an older state.
+    pub async fn bring(&self, view: &View, state: &State) -> Result<()> {
+        if state.lacks(&self.feed.state()) {
+            // Either the view lags and the guard will fail, or the store was rolled back and the
+            // guard would wrongly pass.
+            self.catch_up().await?;
+        }
+        self.advance(view, state).await
+    }
+
+    /// Builds the batch to publish for the changes between revision `from` and `state`.
+    fn committed(&self, from: i64, state: State, changes: Vec<(Revision, Change)>) -> Committed {
+        // For users and roles, only the number of changes is known.
+        let known = self.feed.state().auth.revision;
+        let auth_changes = state.auth.revision.saturating_sub(known);
+        let added = changes
+            .iter()
+            .map(|(_, it)| change_bytes(&it.key, it.put.as_ref()));
+        let is_watched = self.feed.is_watched();
+        let commits = is_watched.then(|| self.commits(from, &changes));
+        Committed {
+            state,
+            from,
+            commits: commits.flatten().unwrap_or_default(),
+            turns: changes.iter().filter_map(|(at, it)| it.turn(*at)).collect(),
+            // Count at least one byte: leases may have been revoked, so the measured size is no
+            // longer exact.
+            added_bytes: (auth_changes * CHANGE_BYTES + added.sum::<u64>()).max(1),
+            changes: changes
+                .into_iter()
+                .map(|(_, it)| (it.key, it.put))
+                .collect(),
+            // Watchers need previous versions, so cache every change.
+            intake: match is_watched {
+                true => Intake::All,
+                false => Intake::Known,
+            },
+        }
+    }
+
+    fn has(&self, state: &State) -> bool {
+        state.batch.sequence <= self.feed.state().batch.sequence
+    }
+
+    /// Reads the changes after revision `from`. Returns `None` if there are too many or some may
+    /// have been compacted.
+    async fn pull(
+        &self,
+        view: &View,
+        from: i64,
+        state: &State,
+    ) -> Result<Option<Vec<(Revision, Change)>>> {
+        let layout = &self.job.layout;
+        if state.revision - from > PULL_CHANGES_MAX as i64 {
+            return Ok(None);
+        }
+        // Compaction deletes superseded versions, including those of revisions that can still be
+        // watched and of the last revision it processed.
+        if from < state.compacted && !retention::is_whole_from(view, layout, from).await? {
+            return Ok(None);
+        }
+        let mut next = Some(changes::after(layout, from));
+        let (mut pulled, mut bytes) = (Vec::new(), 0);
+        while let Some(start) = next {
+            let page = changes::page(view, layout, &start, state.revision).await?;
+            let sizes = page.0.iter().map(|(_, it)| it.key.len() + it.value_bytes());
+            bytes += sizes.sum::<usize>();
+            pulled.extend(page.0);
+            next = page.1;
+            if pulled.len() > PULL_CHANGES_MAX || bytes > PULL_BYTES_MAX {
+                return Ok(None);
+            }
+        }
+        Ok(Some(pulled))
+    }
+
+    /// Builds the watch events for the changes after revision `from`. Returns `None` if a previous
+    /// version is not cached or a value is a blob.
+    fn commits(&self, from: i64, changes: &[(Revision, Change)]) -> Option<Vec<Commit>> {
+        let mut before = HashMap::new();
+        let mut commits = Vec::new();
+        for transaction in changes.chunk_by(|(one, _), (next, _)| one.main == next.main) {
+            // Copy the changes: events wait for slow clients, and a slice could keep a whole log
+            // entry alive.
+            let own = transaction.iter().map(|(at, it)| (*at, it.detached()));
+            let transaction: Vec<_> = own.collect();
+            let mut events = Vec::with_capacity(transaction.len());
+            for (revision, change) in &transaction {
+                if !before.contains_key(&change.key) {
+                    let known = match change.replaced {
+                        None => None,
+                        Some(_) => self.feed.cache.get(&change.key, from).ok()??,
+                    };
+                    before.insert(change.key.clone(), known);
+                }
+                // A put after a delete in the same transaction replaces nothing.
+                let replaced = change.replaced.and(before[&change.key].as_ref());
+                events.push(event(*revision, change, replaced)?);
+            }
+            // Every event of a transaction shows the version from before the transaction.
+            let updated = transaction
+                .iter()
+                .map(|(_, it)| (it.key.clone(), it.put.clone()));
+            before.extend(updated);
+            let revision = transaction[0].0.main;
+            commits.push(Commit { revision, events });
+        }
+        Some(commits)
+    }
+}
+
+fn event(revision: Revision, change: &Change, before: Option<&Current>) -> Option<Event> {
+    let visible = |current: &Current| {
+        let value = current.value.inline()?;
+        Some(current.to_key_value(change.key.clone(), value.clone()))
+    };
+    let (kind, kv) = match &change.put {
+        Some(put) => (EventType::Put, visible(put)?),
+        None => {
+            let kv = KeyValue {
+                key: change.key.clone(),
+                mod_revision: revision.main,
+                ..KeyValue::default()
+            };
+            (EventType::Delete, kv)
+        }
+    };
+    let prev_kv = match before {
+        Some(before) => Some(visible(before)?),
+        None => None,
+    };
+    Some(Event {
+        r#type: kind.into(),
+        kv: Some(kv),
+        prev_kv,
+    })
+}
+
+#[cfg(test)]
+#[allow(clippy::unwrap_used)]
+mod tests;

@@ -1,0 +1,343 @@
+//! Loads missing items and key counts from the store into the cache.
+
+use crate::error::{Error, Result};
+use crate::mvcc::cache::{Cache, Fill};
+use crate::mvcc::count::{Count, Counts, checkpoint};
+use crate::mvcc::keyspace::background::Job;
+use crate::mvcc::keyspace::{KeyRange, changes, lookup};
+use crate::mvcc::publish::Feed;
+use crate::mvcc::publish::tailer::Follower;
+use crate::mvcc::read::Cursor;
+use crate::store::{Consistency, StoreError};
+use bytes::Bytes;
+use std::pin::pin;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicI64, Ordering};
+use std::time::Duration;
+use tokio::sync::Semaphore;
+
+/// Pages read per view, which takes a fraction of a view's lifetime.
+const PAGES: usize = 16;
+/// Delay before retrying a failed store read.
+const RETRY_PAUSE: Duration = Duration::from_millis(100);
+/// Maximum number of requests that load counts concurrently. Further requests wait.
+const READERS_MAX: usize = 16;
+/// Attempts to make a range countable while other tasks change the buckets.
+const ATTEMPTS: usize = 3;
+/// How long to wait for a revision seen in a view to be published.
+const PUBLISH_GRACE: Duration = Duration::from_millis(100);
+/// How often the loader checks for work without being notified.
+const INTERVAL: Duration = Duration::from_secs(5);
+/// A checkpoint is due after this many revisions, or an eighth of the key count if that is larger.
+/// This limits the history replayed at startup.
+const CHECKPOINT_REVISIONS: i64 = 64 * 1024;
+/// A checkpoint is ignored if it is behind by more revisions than both this and the key count,
+/// because recounting is then no slower than replaying.
+const REPLAY_REVISIONS: i64 = 4 * CHECKPOINT_REVISIONS;
+
+/// Reads the store to fill an instance's cache and key counts.
+pub struct Census {
+    job: Job,
+    feed: Arc<Feed>,
+    /// Tails the changes of other servers, if there are any.
+    follower: Option<Arc<Follower>>,
+    readers: Semaphore,
+    /// The revision of the last checkpoint that this server read or wrote.
+    checkpoint: AtomicI64,
+}
+
+impl Census {
+    /// Creates a loader for the cache of `publisher`.
+    pub fn new(job: Job, publisher: Arc<Feed>, tailer: Option<Arc<Follower>>) -> Self {
+        Self {
+            job,
+            feed: publisher,
+            follower: tailer,
+            readers: Semaphore::new(READERS_MAX),
+            checkpoint: AtomicI64::new(0),
+        }
+    }
+
+    fn cache(&self) -> &Arc<Cache> {
+        &self.feed.cache
+    }
+
+    /// Returns the first bucket boundary in `from..=to`.
+    pub fn boundary(&self, from: &[u8], to: &[u8]) -> Option<Bytes> {
+        self.cache().boundary(from, to)
+    }
+
+    /// Counts the keys from a [`boundary`](Self::boundary) up to `end` at `revision`, loading
+    /// missing counts from the store. Returns `None` if the caller must scan the range instead.
+    pub async fn count(
+        &self,
+        revision: i64,
+        from: &Bytes,
+        end: Option<&Bytes>,
+    ) -> Result<Option<usize>> {
+        if !self.reach(revision).await {
+            return Ok(None);
+        }
+        let mut permit = None;
+        for _ in 0..=ATTEMPTS {
+            match self.cache().count(revision, from, end) {
+                Count::Known(count) => return Ok(Some(count)),
+                Count::Unknowable => return Ok(None),
+                // Check again after getting a permit, because its last holder may have loaded the
+                // same range.
+                Count::Missing(_) if permit.is_none() => {
+                    permit = self.readers.acquire().await.ok();
+                }
+                Count::Missing(ranges) => {
+                    for range in ranges {
+                        match self.read(range).await {
+                            Err(Error::Store(
+                                StoreError::ViewExpired | StoreError::Unavailable(_),
+                            )) => return Ok(None),
+                            read => read?,
+                        }
+                    }
+                }
+            }
+        }
+        Ok(None)
+    }
+
+    /// Warms the cache after the instance is opened, then keeps the counts and their checkpoint
+    /// complete. Runs in the background while requests are served.
+    pub async fn run(self: Arc<Self>) {
+        let mut cold = Some(KeyRange::Span(Bytes::new(), None));
+        loop {
+            let round = async {
+                self.work(&mut cold).await?;
+                self.idle().await
+            };
+            match round.await {
+                Ok(()) => {}
+                Err(
+                    error @ (Error::CorruptRecord { .. }
+                    | Error::Store(StoreError::Fatal(_) | StoreError::Unreadable(_))),
+                ) => return tracing::warn!(%error, "stopped loading key counts"),
+                Err(error) => {
+                    tracing::debug!(%error, "failed to load key counts; retrying");
+                    tokio::time::sleep(RETRY_PAUSE).await;
+                }
+            }
+        }
+    }
+
+    /// Waits until there may be work to do, and reads ahead after cache misses in the meantime.
+    async fn idle(&self) -> Result<()> {
+        let mut interval = pin!(tokio::time::sleep(INTERVAL));
+        loop {
+            tokio::select! {
+                () = self.cache().doubts.notified() => return Ok(()),
+                () = &mut interval => return Ok(()),
+                () = self.cache().missed.notified() => self.read_on().await?,
+            }
+        }
+    }
+
+    async fn read_on(&self) -> Result<()> {
+        let Some(range) = self.cache().take_missed() else {
+            return Ok(());
+        };
+        let fill = self.cache().fill(&range);
+        if fill.is_of_items() {
+            self.read_some(range, fill, 1).await?;
+        }
+        Ok(())
+    }
+
+    /// Performs pending work. `cold` is the range not yet loaded into the cache.
+    async fn work(&self, cold: &mut Option<KeyRange>) -> Result<()> {
+        if self.cache().unknown().is_some() {
+            self.restore().await?;
+        }
+        while let Some(range) = cold.clone().filter(|_| self.is_read()) {
+            // Loading more would evict other items.
+            if self.cache().is_nearly_full() {
+                *cold = None;
+                break;
+            }
+            let fill = self.cache().fill(&range);
+            *cold = self.read_some(range, fill, PAGES).await?;
+        }
+        // Only the leader counts. The other servers read its checkpoint.
+        while let Some(range) = self.cache().unknown().filter(|_| self.job.leads()) {
+            self.read(range).await?;
+        }
+        while let Some(range) = self.cache().large() {
+            self.read(range).await?;
+        }
+        let (revision, keys) = self.cache().total();
+        let keys = keys.unwrap_or(0) as i64;
+        let last = self.checkpoint.load(Ordering::Relaxed);
+        let is_first = last == 0 && keys >= CHECKPOINT_REVISIONS;
+        if is_first || revision - last >= CHECKPOINT_REVISIONS.max(keys / 8) {
+            self.save().await?;
+        }
+        Ok(())
+    }
+
+    /// Returns whether the cache will keep preloaded items. On a server without readers, the next
+    /// batch summary clears them.
+    fn is_read(&self) -> bool {
+        let Some(tailer) = &self.follower else {
+            return true;
+        };
+        let is_read = tailer.is_read();
+        if !*is_read.borrow() {
+            // A reader may have arrived since the last batch.
+            tailer.look_for_readers();
+        }
+        *is_read.borrow()
+    }
+
+    /// Initializes the counts from the checkpoint and the history after it, if both are available.
+    async fn restore(&self) -> Result<()> {
+        let Job { store, layout, .. } = &self.job;
+        let (mut view, mut state) = lookup::look(store, layout, Consistency::Linearizable).await?;
+        let checkpoint = match checkpoint::load(&view, layout, &state).await {
+            Ok(Some(checkpoint)) => checkpoint,
+            Ok(None) => return Ok(()),
+            Err(error @ Error::CorruptRecord { .. }) => {
+                tracing::warn!(%error, "ignoring corrupt key count checkpoint");
+                return Ok(());
+            }
+            Err(error) => return Err(error),
+        };
+        let began = checkpoint.revision;
+        let keys: usize = checkpoint.buckets.iter().map(|(_, keys)| keys).sum();
+        if state.revision - began > REPLAY_REVISIONS.max(keys as i64) {
+            return Ok(());
+        }
+        let mut counts = Counts::restored(checkpoint);
+        let mut next = changes::after(layout, began);
+        // Compaction deletes the history below its revision.
+        while state.compacted <= began {
+            match changes::page(&view, layout, &next, state.revision).await {
+                Ok((changes, more)) => {
+                    let turns = changes.iter().filter_map(|(at, it)| it.turn(*at));
+                    turns.for_each(|turn| {
+                        counts.turn(turn);
+                    });
+                    if let Some(more) = more {
+                        next = more;
+                        continue;
+                    }
+                    next = changes::after(layout, state.revision);
+                    counts.advance(state.revision);
+                    if self.reach(state.revision).await && self.cache().adopt(&mut counts) {
+                        self.checkpoint.fetch_max(began, Ordering::Relaxed);
+                        return Ok(());
+                    }
+                }
+                // The changes replayed so far remain valid.
+                Err(Error::Store(StoreError::ViewExpired | StoreError::Unavailable(_))) => {
+                    tokio::time::sleep(RETRY_PAUSE).await;
+                }
+                Err(error) => return Err(error),
+            }
+            match lookup::look(store, layout, Consistency::Linearizable).await {
+                // Retry with the previous view. If it has expired, the loop ends up here again.
+                Err(Error::Store(StoreError::ViewExpired | StoreError::Unavailable(_))) => {
+                    tokio::time::sleep(RETRY_PAUSE).await;
+                }
+                opened => (view, state) = opened?,
+            }
+        }
+        Ok(())
+    }
+
+    /// Writes a checkpoint if this server is the leader and its counts are newer than the last
+    /// checkpoint.
+    pub async fn save(&self) -> Result<()> {
+        let checkpoint = || self.cache().checkpoint();
+        let Some(checkpoint) = self.job.leads().then(checkpoint).flatten() else {
+            return Ok(());
+        };
+        let revision = checkpoint.revision;
+        if revision <= self.checkpoint.load(Ordering::Relaxed) {
+            return Ok(());
+        }
+        let view = self.job.store.view(Consistency::Linearizable).await?;
+        if checkpoint::save(&self.job, &view, checkpoint).await? {
+            self.checkpoint.fetch_max(revision, Ordering::Relaxed);
+        }
+        Ok(())
+    }
+
+    /// Waits until all buckets are counted and none is too large.
+    #[cfg(test)]
+    pub async fn settled(&self) {
+        while self.cache().unknown().is_some() || self.cache().large().is_some() {
+            tokio::time::sleep(Duration::from_millis(1)).await;
+        }
+    }
+
+    /// Counts a range, using as many views as needed.
+    async fn read(&self, range: KeyRange) -> Result<()> {
+        let mut left = Some(range);
+        while let Some(range) = left.take() {
+            left = self
+                .read_some(range, self.cache().fill_counts(), PAGES)
+                .await?;
+        }
+        Ok(())
+    }
+
+    /// Reads up to `pages` pages of a range within one view, and returns the unread remainder.
+    async fn read_some(
+        &self,
+        range: KeyRange,
+        fill: Fill,
+        pages: usize,
+    ) -> Result<Option<KeyRange>> {
+        let (store, layout) = (self.job.store.clone(), self.job.layout.clone());
+        // Results are applied as of the view's revision, so a stale view is sufficient and needs no
+        // quorum.
+        let view = store.view(Consistency::Serializable).await?;
+        let state = lookup::state(&view, &layout).await?;
+        // The cache ignores data that is newer than its own revision.
+        if !self.reach(state.revision).await {
+            return Err(StoreError::ViewExpired.into());
+        }
+        let mut left = Some(range.clone());
+        let mut cursor = Cursor::open(store, layout, view, &state, range, 0).filling(Some(fill));
+        for _ in 0..pages {
+            if cursor.next_page().await?.is_none() {
+                return Ok(None);
+            }
+            if !cursor.is_filling() {
+                break;
+            }
+            left = cursor.rest().cloned();
+            // Give priority to other tasks on this thread.
+            tokio::task::yield_now().await;
+        }
+        Ok(left)
+    }
+
+    /// Waits for the cache to reach a revision seen in a view. Returns whether it did.
+    async fn reach(&self, revision: i64) -> bool {
+        let mut states = self.feed.states();
+        if states.borrow().revision >= revision {
+            return true;
+        }
+        if let Some(tailer) = &self.follower
+            && tailer.look().await.is_err()
+        {
+            return false;
+        }
+        let reached = states.wait_for(|state| state.revision >= revision);
+        matches!(
+            tokio::time::timeout(PUBLISH_GRACE, reached).await,
+            Ok(Ok(_))
+        )
+    }
+}
+
+#[cfg(test)]
+#[allow(clippy::unwrap_used)]
+mod tests;

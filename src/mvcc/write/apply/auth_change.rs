@@ -1,0 +1,24 @@
+//! Applies a change of users, roles or permissions to the overlay.
+
+use crate::error::Result;
+use crate::mvcc::auth::{Change, Rules};
+use crate::mvcc::overlay::Scratch;
+
+/// Applies an auth change as part of a batch.
+///
+/// # Errors
+///
+/// Fails with etcd's error if the change is invalid, or if the rules cannot be read.
+pub async fn change(overlay: &mut Scratch, change: &Change) -> Result<()> {
+    let previous = overlay.rules().await?;
+    let mut rules = Rules::clone(&previous);
+    if !rules.change(change)? {
+        return Ok(());
+    }
+    if !matches!(change, Change::Enable(_)) {
+        rules.state.revision += 1;
+    }
+    rules.grant();
+    overlay.set_rules(&previous, rules);
+    Ok(())
+}

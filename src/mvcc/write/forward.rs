@@ -1,0 +1,239 @@
+//! Forwards writes to the leader, so that one sequencer batches the writes of all servers.
+//!
+//! The leader commits a forwarded request as if it came from its own client. Forwarding is only an
+//! optimization: if the leader is unknown, unreachable or refuses, a server commits its writes
+//! itself, and the guard on the state record keeps that correct.
+
+use crate::error::Result;
+use crate::mvcc::cluster::registry;
+use crate::mvcc::keyspace::background::Job;
+use crate::mvcc::keyspace::{PeerRecord, State};
+use crate::mvcc::lease::{LOST_LEADER_GRACE, SUCCESSION_GRACE};
+use crate::mvcc::publish::tailer::Follower;
+use crate::mvcc::stats::Stats;
+pub use crate::mvcc::write::request::{Call, Request, Response};
+use crate::store::Consistency;
+use futures_util::future::BoxFuture;
+use parking_lot::Mutex;
+use std::fmt;
+use std::pin::pin;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::Duration;
+use tokio::sync::{oneshot, watch};
+
+/// Pause before reconnecting to a leader that was unreachable or stopped accepting requests.
+const RETRY_PAUSE: Duration = Duration::from_millis(500);
+/// Longest pause between repeated connection attempts.
+const RETRY_PAUSE_MAX: Duration = Duration::from_secs(8);
+
+/// Longer than a killed earlier process of this server can still appear to be the leader.
+const NAMESAKE_PATIENCE: Duration = Duration::from_secs(30);
+
+/// The outcome of a forwarded request.
+#[derive(Debug)]
+pub enum Handover {
+    /// The request was not queued and never will be.
+    Refused,
+    /// No response will arrive. The request may or may not be applied.
+    Lost,
+    /// The leader's response, and a durable state that is at least as new.
+    Answered(Result<Response>, State),
+}
+
+impl Stats {
+    /// Counts the outcome of a forwarded request.
+    pub fn count_handover(&self, outcome: &Handover) {
+        match outcome {
+            Handover::Answered(..) => self.forwarded.add(1),
+            Handover::Refused => self.forwards_refused.add(1),
+            Handover::Lost => self.forwards_lost.add(1),
+        }
+    }
+}
+
+/// Maximum number of forwarded requests that one server may have in flight.
+pub const UNDER_WAY_MAX: usize = 5000;
+
+/// A connection to the leader.
+pub trait Link: Send + Sync {
+    /// Forwards a request without waiting; up to [`MAX_IN_FLIGHT`] may be in flight. The receiver
+    /// yields the outcome, or is closed if the request is lost.
+    fn call(&self, call: Call) -> oneshot::Receiver<Handover>;
+
+    /// Completes when the link accepts no more requests.
+    fn closed(&self) -> BoxFuture<'_, ()>;
+}
+
+/// The current link to the leader, or `None` while this server commits its own writes.
+pub type Current = watch::Receiver<Option<Arc<dyn Link>>>;
+
+/// Opens connections to other servers.
+pub trait Peers: fmt::Debug + Send + Sync {
+    /// Connects to the leader. The link must pass each relayed batch to `tailer` before any
+    /// response that depends on it, and must notify `tailer` when the relay ends.
+    ///
+    /// # Errors
+    ///
+    /// Returns a description of why the connection failed.
+    fn connect(
+        &self,
+        peer: PeerRecord,
+        follower: Arc<Follower>,
+    ) -> BoxFuture<'_, Result<Arc<dyn Link>, String>>;
+}
+
+/// The newest state that was received with a response.
+pub struct Heard {
+    newest: Mutex<State>,
+    /// The sequence number of `newest`, for lock-free comparisons.
+    sequence: AtomicU64,
+}
+
+impl Heard {
+    /// Starts from a known state.
+    pub fn new(state: State) -> Self {
+        Self {
+            newest: Mutex::new(state),
+            sequence: AtomicU64::new(state.batch.sequence),
+        }
+    }
+
+    /// Records `state`, unless a newer one is already recorded.
+    pub fn note(&self, state: State) {
+        // Many responses carry the same state, so check before locking.
+        if state.batch.sequence <= self.sequence.load(Ordering::Acquire) {
+            return;
+        }
+        let mut newest = self.newest.lock();
+        if state.batch.sequence > newest.batch.sequence {
+            *newest = state;
+            self.sequence.store(state.batch.sequence, Ordering::Release);
+        }
+    }
+
+    /// Replaces `missed`, a state that never reached this server, with `known`. Does nothing if a
+    /// newer state has been recorded.
+    pub fn forget(&self, missed: &State, known: State) {
+        let mut newest = self.newest.lock();
+        if *newest == *missed {
+            *newest = known;
+            self.sequence.store(known.batch.sequence, Ordering::Release);
+        }
+    }
+
+    /// Returns the newer of the recorded state and `known`.
+    pub fn state(&self, known: State) -> State {
+        match self.sequence.load(Ordering::Acquire) > known.batch.sequence {
+            true => *self.newest.lock(),
+            false => known,
+        }
+    }
+}
+
+/// Maintains a link to the leader whenever that is not this server, `member_id`.
+pub async fn connect_forever(
+    mut job: Job,
+    member_id: u64,
+    peers: Arc<dyn Peers>,
+    tailer: Arc<Follower>,
+    links: watch::Sender<Option<Arc<dyn Link>>>,
+) {
+    let mut pause = RETRY_PAUSE;
+    let mut logged = None;
+    loop {
+        let leadership = *job.leadership.borrow_and_update();
+        let other = leadership.leader.filter(|leader| *leader != member_id);
+        let Some(leader) = other.filter(|_| !leadership.is_leader && leadership.is_heard) else {
+            let changed = job.leadership.changed();
+            let changed = match leadership.leader {
+                Some(leader) if leader == member_id && !leadership.is_leader => {
+                    warn_of_namesake(changed).await
+                }
+                _ => changed.await,
+            };
+            match changed {
+                Ok(()) => continue,
+                Err(_) => return,
+            }
+        };
+        match connect(&job, leader, &*peers, &tailer).await {
+            Ok(link) => {
+                tracing::debug!(leader, "forwarding writes to the leader");
+                (pause, logged) = (RETRY_PAUSE, None);
+                links.send_replace(Some(link.clone()));
+                let is_change = tokio::select! {
+                    biased;
+                    changed = job.leadership.changed() => changed.is_ok(),
+                    () = link.closed() => false,
+                };
+                let grace = match is_change {
+                    true => SUCCESSION_GRACE,
+                    false => LOST_LEADER_GRACE,
+                };
+                // Suspend expiry first, because this server evaluates keep-alives itself from now
+                // on.
+                tailer.feed.clock.spare_leases(grace);
+                // Requests in flight keep the link alive until their responses arrive.
+                links.send_replace(None);
+                tailer.end_relay();
+                if is_change {
+                    continue;
+                }
+            }
+            Err(reason) => {
+                if logged.as_ref() != Some(&reason) {
+                    tracing::info!(leader, reason, "cannot forward writes to the leader");
+                    logged = Some(reason);
+                }
+                pause = RETRY_PAUSE_MAX.min(2 * pause);
+            }
+        }
+        tokio::select! {
+            changed = job.leadership.changed() => match changed {
+                Ok(()) => pause = RETRY_PAUSE,
+                Err(_) => return,
+            },
+            () = tokio::time::sleep(pause) => {}
+        }
+    }
+}
+
+/// Awaits `change`, and warns if a server with this server's name stays leader for too long.
+async fn warn_of_namesake<T>(change: impl Future<Output = T>) -> T {
+    let mut change = pin!(change);
+    if let Ok(change) = tokio::time::timeout(NAMESAKE_PATIENCE, &mut change).await {
+        return change;
+    }
+    tracing::warn!(
+        "another server has the same name, so writes cannot be forwarded to it and will \
+         conflict; start each server with a unique --name"
+    );
+    change.await
+}
+
+async fn connect(
+    job: &Job,
+    leader: u64,
+    peers: &dyn Peers,
+    tailer: &Arc<Follower>,
+) -> Result<Arc<dyn Link>, String> {
+    let found = async {
+        let view = job.store.view(Consistency::Linearizable).await?;
+        registry::find(&view, &job.layout, leader).await
+    };
+    match found.await {
+        Ok(Some(mut record)) => {
+            // The Raft membership has the current peer URLs, which may differ from the leader's
+            // flags.
+            if let Some(raft) = job.store.member()
+                && let Some(member) = raft.members().borrow().members.get(&leader)
+            {
+                record.peer_urls.clone_from(&member.peer_urls);
+            }
+            peers.connect(record, tailer.clone()).await
+        }
+        Ok(None) => Err("the leader has not registered its address".to_owned()),
+        Err(error) => Err(error.to_string()),
+    }
+}

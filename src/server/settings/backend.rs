@@ -1,0 +1,104 @@
+//! Storage backend selection.
+
+use super::fdb::foundationdb;
+use super::layers::{Layers, Source};
+use super::{FdbArgs, RawSettings, filled, parse};
+use crate::error::UsageError;
+use crate::store::fdb;
+use std::env;
+use std::path::{Path, PathBuf};
+
+/// The storage backend.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum Home {
+    /// A data directory replicated with Raft.
+    Raft(PathBuf),
+    /// A data directory without replication.
+    Local(PathBuf),
+    /// A FoundationDB cluster.
+    Fdb(Box<fdb::Options>),
+    /// This process's memory.
+    Memory,
+}
+
+impl Home {
+    /// Returns the data directory, if the backend has one.
+    pub fn directory(&self) -> Option<&Path> {
+        match self {
+            Home::Raft(path) | Home::Local(path) => Some(path),
+            Home::Fdb(_) | Home::Memory => None,
+        }
+    }
+
+    /// Returns the directory for large temporary files. The data directory is preferred, because
+    /// the system's temporary directory may be in memory.
+    pub fn scratch(&self) -> PathBuf {
+        self.directory().map_or_else(env::temp_dir, Path::to_owned)
+    }
+
+    /// Validates the backend flags and their environment variables, for subcommands that take no
+    /// other server settings.
+    ///
+    /// # Errors
+    ///
+    /// Fails if a value is invalid or does not apply to the selected backend.
+    pub fn given(
+        store: Option<String>,
+        data_dir: Option<String>,
+        fdb: FdbArgs,
+    ) -> Result<Self, UsageError> {
+        let flags = RawSettings::of_home(store, data_dir, fdb);
+        home(&Layers::of_process(&flags, None)?)
+    }
+}
+
+/// Key prefixes of the settings that apply only to the Raft backend.
+pub const GROUP_FLAGS: [&str; 11] = [
+    "corrupt-check-time",
+    "compact-hash-check-",
+    "initial-corrupt-check",
+    "set-member-localaddr",
+    "strict-reconfig-check",
+    "max-learners",
+    "listen-peer-urls",
+    "initial-cluster",
+    "heartbeat-interval",
+    "election-timeout",
+    "peer-",
+];
+
+pub(super) fn home(layers: &Layers) -> Result<Home, UsageError> {
+    let directory = layers.get("data-dir");
+    let store = layers.get("store");
+    if !["raft", "local", "fdb", "memory"].contains(&store.text.as_str()) {
+        return Err(store.refuse("the store must be raft, local, fdb or memory"));
+    }
+    if !["raft", "local"].contains(&store.text.as_str())
+        && directory.source != Source::Default
+        && !directory.is_default()
+    {
+        let problem = format!(
+            "--store {} has no data directory: remove this setting",
+            store.text
+        );
+        return Err(directory.refuse(problem));
+    }
+    if store.text != "fdb"
+        && let Some(setting) = layers.asked_for("fdb-")
+    {
+        return Err(setting.refuse("requires --store fdb: add that flag or remove this setting"));
+    }
+    if store.text != "raft"
+        && let Some(setting) = GROUP_FLAGS
+            .iter()
+            .find_map(|prefix| layers.asked_for(prefix))
+    {
+        return Err(setting.refuse("requires --store raft: add that flag or remove this setting"));
+    }
+    match store.text.as_str() {
+        "raft" => parse(directory, filled).map(|path| Home::Raft(path.into())),
+        "local" => parse(directory, filled).map(|path| Home::Local(path.into())),
+        "fdb" => foundationdb(layers).map(|options| Home::Fdb(Box::new(options))),
+        _ => Ok(Home::Memory),
+    }
+}

@@ -1,0 +1,374 @@
+//! Settings of the Raft cluster that a member bootstraps or joins.
+
+use super::layers::{Layers, variable};
+use super::{
+    HostUrl, RawSettings, at_least_one, duration, filled, listen_urls, parse, positive, tls_files,
+    values,
+};
+use crate::api::tls::{self, Side};
+use crate::api::transport::listener::Place;
+use crate::error::UsageError;
+use crate::store::raft::Policy;
+use clap::Args;
+use std::collections::{BTreeMap, BTreeSet, HashSet};
+use std::net::IpAddr;
+use std::path::PathBuf;
+use std::time::Duration;
+
+/// The maximum election timeout in milliseconds, as in etcd.
+const ELECTION_TIMEOUT_MAX: u64 = 50_000;
+/// The minimum election timeout in heartbeats, as in etcd.
+const HEARTBEATS_MIN: u64 = 5;
+/// The default advertised peer URL, as in etcd.
+const PEER_URL: &str = "http://localhost:2380";
+
+/// The validated cluster settings of a Raft member.
+#[derive(Debug, Clone)]
+pub struct Group {
+    /// Peer listen URLs. May be empty.
+    pub listen: Vec<HostUrl>,
+    /// Advertised peer URLs. Never empty.
+    pub advertised: Vec<HostUrl>,
+    /// The names and peer URLs of the initial members, including this one.
+    pub initial: BTreeMap<String, Vec<HostUrl>>,
+    /// The error to report if this member does not match `initial`. It is deferred because a member
+    /// with existing data reads the membership from its data directory.
+    pub unlisted: Option<UsageError>,
+    /// Distinguishes clusters that have the same initial members.
+    pub token: String,
+    /// Whether this member joins an existing cluster to which it has been added.
+    pub joins: bool,
+    /// The Raft heartbeat interval.
+    pub heartbeat: Duration,
+    /// The election timeout, in heartbeats.
+    pub election_heartbeats: usize,
+    /// The restrictions on membership changes.
+    pub policy: Policy,
+    /// When corruption checks run.
+    pub audit: Audit,
+    /// The source address of outgoing peer connections, if one is required.
+    pub calls_from: Option<IpAddr>,
+    /// TLS options, if peers use TLS.
+    pub tls: Option<tls::Options>,
+    /// The certificate and key for outgoing peer connections, if they differ from those in `tls`.
+    pub calls_as: Option<(PathBuf, PathBuf)>,
+}
+
+/// Returns the certificate and key files for outgoing peer connections.
+fn calls_as(layers: &Layers) -> Result<Option<(PathBuf, PathBuf)>, UsageError> {
+    let certificate = layers.get("peer-client-cert-file");
+    let key = layers.get("peer-client-key-file");
+    match (certificate.text.as_str(), key.text.as_str()) {
+        ("", "") => Ok(None),
+        (_, "") => {
+            let problem = "a certificate needs its key: add --peer-client-key-file";
+            Err(certificate.refuse(problem))
+        }
+        ("", _) => Err(key.refuse("a key needs its certificate: add --peer-client-cert-file")),
+        (certificate, key) => Ok(Some((certificate.into(), key.into()))),
+    }
+}
+
+/// Returns the source address for peer connections: the first routable advertised IP address.
+fn calls_from(layers: &Layers, advertised: &[HostUrl]) -> Result<Option<IpAddr>, UsageError> {
+    if !parse(layers.get("set-member-localaddr"), str::parse::<bool>)? {
+        return Ok(None);
+    }
+    let address = |url: &HostUrl| match &url.place {
+        Place::Tcp { host, .. } => host.parse::<IpAddr>().ok(),
+        Place::Unix(_) => None,
+    };
+    let mut addresses = advertised.iter().filter_map(address);
+    let found = addresses.find(|it| !it.is_loopback() && !it.is_unspecified());
+    if found.is_none() {
+        tracing::warn!(
+            "--set-member-localaddr is ignored: --initial-advertise-peer-urls has no \
+             non-loopback IP address"
+        );
+    }
+    Ok(found)
+}
+
+/// The schedule of corruption checks, which compare the members' keyspaces.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub struct Audit {
+    /// The interval of periodic checks.
+    pub every: Option<Duration>,
+    /// The interval of checks that run only if there has been a compaction.
+    pub after_compactions: Option<Duration>,
+    /// Whether to check before serving clients.
+    pub at_start: bool,
+}
+
+impl Audit {
+    fn validate(layers: &Layers) -> Result<Self, UsageError> {
+        let every = parse(layers.get("corrupt-check-time"), duration::parse)?;
+        let after = parse(layers.get("compact-hash-check-time"), |text| {
+            duration::parse(text).and_then(positive)
+        })?;
+        let is_after = parse(layers.get("compact-hash-check-enabled"), str::parse::<bool>)?;
+        Ok(Self {
+            every: Some(every).filter(|time| !time.is_zero()),
+            after_compactions: is_after.then_some(after),
+            at_start: parse(layers.get("initial-corrupt-check"), str::parse)?,
+        })
+    }
+}
+
+/// The bootstrap configuration of a cluster, as given to one member.
+#[derive(Debug, Clone)]
+pub struct Founders {
+    /// The name of this member.
+    pub name: String,
+    /// The names and peer URLs of all initial members.
+    pub initial: BTreeMap<String, Vec<HostUrl>>,
+    /// Distinguishes clusters that have the same initial members.
+    pub token: String,
+}
+
+/// Flags for bootstrapping a cluster from a snapshot.
+#[derive(Debug, Clone, Args)]
+#[command(next_help_heading = "Cluster")]
+pub struct FoundersArgs {
+    /// Name of the member to restore [default: default]
+    #[arg(long, requires = "initial_cluster")]
+    pub(super) name: Option<String>,
+    /// Members of the new cluster, as NAME=URL,...
+    ///
+    /// The list includes this member. By default, the server that starts on the directory forms a
+    /// single-member cluster.
+    #[arg(long, value_name = "MEMBERS", env = "KVTOOL_INITIAL_CLUSTER")]
+    pub(super) initial_cluster: Option<String>,
+    /// Peer URLs of this member [default: http://localhost:2380]
+    #[arg(long, value_name = "URLS", requires = "initial_cluster")]
+    pub(super) initial_advertise_peer_urls: Option<String>,
+    /// Unique token for the new cluster [default: etcd-cluster]
+    ///
+    /// Distinguishes clusters that are bootstrapped with the same members.
+    #[arg(long, value_name = "TOKEN", requires = "initial_cluster")]
+    pub(super) initial_cluster_token: Option<String>,
+}
+
+impl FoundersArgs {
+    /// Returns whether flags request a cluster. The environment does not count, because it may be
+    /// meant for a server on this machine.
+    pub fn are_flags(&self) -> bool {
+        let members = self.initial_cluster.as_ref();
+        let variable = std::env::var(variable("initial-cluster")).ok();
+        let others = [
+            &self.name,
+            &self.initial_advertise_peer_urls,
+            &self.initial_cluster_token,
+        ];
+        members.is_some() && members != variable.as_ref() || others.into_iter().any(Option::is_some)
+    }
+}
+
+impl Founders {
+    /// Validates the flags and environment variables. Returns `None` if no cluster is requested.
+    ///
+    /// # Errors
+    ///
+    /// Fails if a value is invalid or this member is not in the list.
+    pub fn given(args: FoundersArgs) -> Result<Option<Self>, UsageError> {
+        if args.initial_cluster.is_none() {
+            return Ok(None);
+        }
+        let layers = Layers::of_process(&RawSettings::of_founders(args), None)?;
+        let name = parse(layers.get("name"), filled)?;
+        let mut advertised = parse(layers.get("initial-advertise-peer-urls"), values::urls)?;
+        if advertised.is_empty() {
+            advertised = values::urls(PEER_URL).unwrap_or_default();
+        }
+        let (members, unlisted) = Self::validate(&layers, &name, &advertised)?;
+        unlisted.map_or(Ok(Some(members)), Err)
+    }
+
+    /// Returns the initial members, and a deferred error if the member `name` does not match them.
+    fn validate(
+        layers: &Layers,
+        name: &str,
+        advertised: &[HostUrl],
+    ) -> Result<(Self, Option<UsageError>), UsageError> {
+        let cluster = layers.get("initial-cluster");
+        let mut initial = parse(cluster, initial_cluster)?;
+        if initial.is_empty() {
+            initial.insert(name.to_owned(), advertised.to_vec());
+        }
+        let listed = check_own(&initial, name, advertised);
+        let members = Self {
+            name: name.to_owned(),
+            initial,
+            token: parse(layers.get("initial-cluster-token"), filled)?,
+        };
+        Ok((members, listed.err().map(|problem| cluster.refuse(problem))))
+    }
+}
+
+impl Group {
+    /// Validates the cluster settings of the member `name`.
+    pub(super) fn validate(
+        layers: &Layers,
+        name: &str,
+        seen: &mut HashSet<Place>,
+    ) -> Result<Self, UsageError> {
+        let listening = layers.get("listen-peer-urls");
+        let listen = listen_urls(listening, seen)?;
+        let advertising = layers.get("initial-advertise-peer-urls");
+        let mut advertised = parse(advertising, values::urls)?;
+        if advertised.is_empty() {
+            advertised = match listen.is_empty() {
+                true => values::urls(PEER_URL).unwrap_or_default(),
+                false => listen.clone(),
+            };
+        }
+        let joins = parse(layers.get("initial-cluster-state"), |state| match state {
+            "new" => Ok(false),
+            "existing" => Ok(true),
+            _ => Err("the cluster state must be new or existing"),
+        })?;
+        let (members, unlisted) = Founders::validate(layers, name, &advertised)?;
+        let Founders { initial, token, .. } = members;
+        // As in etcd, a joining member uses the URLs that it was added with, regardless of its
+        // flags.
+        let unlisted = unlisted.filter(|_| !(joins && initial.contains_key(name)));
+        if initial.len() > 1 && listen.is_empty() {
+            let problem =
+                "a cluster of several members needs a peer listener: add --listen-peer-urls";
+            return Err(layers.get("initial-cluster").refuse(problem));
+        }
+        let mut others = advertised.iter().chain(initial.values().flatten());
+        // Behind a proxy that terminates TLS, outgoing peer connections still need certificates.
+        let is_encrypted = listen.iter().any(|url| url.tls)
+            || !layers.get("peer-cert-file").text.is_empty() && others.any(|url| url.tls);
+        let tls = tls_files(layers, Side::Peer, is_encrypted.then_some(listening))?;
+        let (heartbeat, election_heartbeats) = times(layers)?;
+        Ok(Self {
+            listen,
+            initial,
+            unlisted,
+            token,
+            joins,
+            heartbeat,
+            election_heartbeats,
+            policy: Policy {
+                is_strict: parse(layers.get("strict-reconfig-check"), str::parse)?,
+                learners_max: parse(layers.get("max-learners"), at_least_one::<u16>)?.into(),
+            },
+            audit: Audit::validate(layers)?,
+            calls_from: calls_from(layers, &advertised)?,
+            tls,
+            advertised,
+            calls_as: calls_as(layers)?,
+        })
+    }
+
+    /// Returns the minimum lease TTL in seconds. As in etcd, it outlasts an election, so that
+    /// clients can keep leases alive across a leader change.
+    pub fn min_ttl_seconds(&self) -> i64 {
+        let heartbeats = 3 * self.election_heartbeats / 2;
+        let time = self.heartbeat * heartbeats as u32;
+        time.as_secs_f64().ceil() as i64
+    }
+
+    /// Returns this configuration with `name` as the only initial member.
+    pub fn alone(&self, name: &str) -> Self {
+        Self {
+            initial: BTreeMap::from([(name.to_owned(), self.advertised.clone())]),
+            unlisted: None,
+            joins: false,
+            ..self.clone()
+        }
+    }
+
+    /// Returns this configuration with other initial members, in `--initial-cluster` syntax, and
+    /// another token.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the list is malformed or does not match the member `name`.
+    pub fn founded_by(&self, name: &str, members: &str, token: &str) -> Result<Self, String> {
+        let initial = initial_cluster(members)?;
+        check_own(&initial, name, &self.advertised)?;
+        Ok(Self {
+            initial,
+            unlisted: None,
+            token: token.to_owned(),
+            ..self.clone()
+        })
+    }
+}
+
+/// Parses comma-separated `name=url` pairs. A member with several URLs appears once for each.
+fn initial_cluster(text: &str) -> Result<BTreeMap<String, Vec<HostUrl>>, String> {
+    const FORM: &str =
+        "expected a list such as name=http://10.0.0.1:2380,other=http://10.0.0.2:2380";
+    let mut members = BTreeMap::<_, Vec<HostUrl>>::new();
+    let mut seen = BTreeSet::new();
+    let parts = text.split(',').map(str::trim);
+    // As in etcd, a trailing comma is allowed.
+    for part in parts.filter(|part| !part.is_empty()) {
+        let (name, url) = part.split_once('=').ok_or(FORM)?;
+        if name.is_empty() {
+            return Err(FORM.to_owned());
+        }
+        let url: HostUrl = url.parse()?;
+        if !seen.insert(url.to_string()) {
+            return Err(format!("{url} is given twice"));
+        }
+        members.entry(name.to_owned()).or_default().push(url);
+    }
+    // Reject a list of only commas, as left by unset variables: each member would bootstrap its own
+    // cluster.
+    if members.is_empty() && !text.is_empty() {
+        return Err(FORM.to_owned());
+    }
+    Ok(members)
+}
+
+/// Checks that the member `name` is listed with its advertised URLs.
+fn check_own(
+    initial: &BTreeMap<String, Vec<HostUrl>>,
+    name: &str,
+    advertised: &[HostUrl],
+) -> Result<(), String> {
+    let texts = |urls: &[HostUrl]| urls.iter().map(HostUrl::to_string).collect::<BTreeSet<_>>();
+    let Some(listed) = initial.get(name) else {
+        return Err(format!("this member is not in the list: add {name}=URL"));
+    };
+    if texts(listed) != texts(advertised) {
+        let said = Vec::from_iter(texts(advertised)).join(",");
+        return Err(format!(
+            "the URLs of {name} differ from --initial-advertise-peer-urls, {said}: they must \
+             match, and member names must be unique"
+        ));
+    }
+    Ok(())
+}
+
+/// Returns the heartbeat interval, and the election timeout in heartbeats.
+fn times(layers: &Layers) -> Result<(Duration, usize), UsageError> {
+    let milliseconds = |text: &str| match text.parse::<u64>() {
+        Ok(time) if time > 0 => Ok(time),
+        _ => Err("expected 1 or more milliseconds"),
+    };
+    let heartbeat = parse(layers.get("heartbeat-interval"), milliseconds)?;
+    let election = layers.get("election-timeout");
+    let timeout = parse(election, milliseconds)?;
+    if timeout < heartbeat.saturating_mul(HEARTBEATS_MIN) {
+        return Err(election.refuse(format!(
+            "must be at least {HEARTBEATS_MIN} heartbeats, and --heartbeat-interval is \
+             {heartbeat} ms"
+        )));
+    }
+    if timeout > ELECTION_TIMEOUT_MAX {
+        return Err(election.refuse(format!(
+            "too long: the maximum is {ELECTION_TIMEOUT_MAX} ms"
+        )));
+    }
+    let heartbeats = timeout / heartbeat;
+    Ok((
+        Duration::from_millis(heartbeat),
+        usize::try_from(heartbeats).unwrap_or(usize::MAX),
+    ))
+}

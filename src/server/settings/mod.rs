@@ -1,0 +1,361 @@
+//! Server settings, merged from flags, the environment and the config file, and then validated.
+
+mod backend;
+mod cluster;
+mod fdb;
+pub(crate) mod file;
+pub(crate) mod layers;
+mod log;
+pub(crate) mod raw;
+mod tls;
+mod tokens;
+mod values;
+
+pub use crate::client::host_url::HostUrl;
+pub use backend::{GROUP_FLAGS, Home};
+pub use cluster::{Founders, FoundersArgs, Group};
+pub use fdb::FdbArgs;
+pub use layers::{Layers, Source};
+pub use log::{Log, Output};
+pub use raw::RawSettings;
+
+use crate::api::etcd::REQUEST_OVERHEAD_BYTES;
+use crate::api::gateway::{Access, Web};
+use crate::api::limits::Limits;
+use crate::api::tenant::Rule;
+use crate::api::tls::{Options as TlsOptions, Side};
+use crate::api::transport::listener::Place;
+use crate::api::version::EtcdVersion;
+use crate::error::UsageError;
+use crate::mvcc::{Allowance, Options, auth};
+use crate::store::local::BlockCache;
+use crate::units::{duration, limit};
+use backend::home;
+use layers::Setting;
+use std::collections::HashSet;
+use std::fmt::Display;
+use std::str::FromStr;
+use std::time::Duration;
+use tls::tls_files;
+
+/// The shortest interval between watch progress notifications, as in etcd.
+pub(crate) const WATCH_PROGRESS_INTERVAL_MIN: Duration = Duration::from_millis(100);
+/// The largest message that every gRPC implementation supports, minus etcd's request overhead.
+const REQUEST_BYTES_MAX: usize = i32::MAX as usize - REQUEST_OVERHEAD_BYTES;
+/// etcd's request timeout: five seconds plus two election timeouts of one second.
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(7);
+
+/// Multi-tenancy settings, used when each connection selects its own instance.
+#[derive(Debug, Clone, Copy)]
+pub struct Tenants {
+    /// How a client certificate maps to an instance.
+    pub rule: Rule,
+    /// The maximum number of open instances.
+    pub open_max: usize,
+    /// The limits of instances that have none of their own.
+    pub allowance: Allowance,
+}
+
+/// The validated, mutually consistent settings of a server.
+#[derive(Debug, Clone)]
+pub struct Settings {
+    /// The storage backend.
+    pub home: Home,
+    /// The block cache of a disk backend.
+    pub blocks: BlockCache,
+    /// The cluster configuration, for the Raft backend.
+    pub group: Option<Group>,
+    /// The instance to serve.
+    pub instance: String,
+    /// Multi-tenancy settings, if `--instance-from` is set.
+    pub tenants: Option<Tenants>,
+    /// Keyspace options.
+    pub options: Options,
+    /// Client listen URLs. Never empty.
+    pub listen: Vec<HostUrl>,
+    /// HTTP listen URLs. If there are any, the client URLs serve only gRPC.
+    pub listen_http: Vec<HostUrl>,
+    /// Listen URLs for metrics and health checks.
+    pub listen_metrics: Vec<HostUrl>,
+    /// Listen URLs for instance administration.
+    pub listen_control: Vec<HostUrl>,
+    /// Gateway and access settings for HTTP clients.
+    pub web: Web,
+    /// Advertised client URLs. If empty, the listen URLs are advertised.
+    pub client_urls: Vec<HostUrl>,
+    /// Advertised peer URLs.
+    pub peer_urls: Vec<HostUrl>,
+    /// Whether writes are forwarded to the leader.
+    pub forward_writes: bool,
+    /// TLS options, if any listener uses TLS.
+    pub tls: Option<TlsOptions>,
+    /// The maximum number of concurrent streams per connection.
+    pub max_concurrent_streams: u32,
+    /// The ping interval on idle connections. `None` disables pings.
+    pub keepalive_interval: Option<Duration>,
+    /// How long to wait for a ping response before closing the connection.
+    pub keepalive_timeout: Duration,
+    /// Unary requests that take longer than this are logged.
+    pub slow_after: Duration,
+    /// The etcd version reported to clients.
+    pub version: EtcdVersion,
+}
+
+impl Settings {
+    /// Validates all settings except those of [`Log`]. Logs warnings about ignored settings, so
+    /// logging should be set up first.
+    ///
+    /// # Errors
+    ///
+    /// Fails if a setting is invalid. The error names the setting, its source and the fix.
+    pub fn validate(layers: &Layers) -> Result<Self, UsageError> {
+        let clients = layers.get("listen-client-urls");
+        let mut seen = HashSet::new();
+        let listen = client_urls(clients, &mut seen)?;
+        if listen.is_empty() {
+            return Err(clients.refuse("at least one URL is required"));
+        }
+        let https = layers.get("listen-client-http-urls");
+        let listen_http = client_urls(https, &mut seen)?;
+        let metrics = layers.get("listen-metrics-urls");
+        let listen_metrics = listen_urls(metrics, &mut seen)?;
+        let control = layers.get("listen-control-urls");
+        let listen_control = listen_urls(control, &mut seen)?;
+        if let Some(open) = listen_control.iter().find(|url| !url.is_private()) {
+            return Err(control.refuse(format!(
+                "any client that can reach {open} could delete instances: use unix://PATH or \
+                 http://127.0.0.1:PORT"
+            )));
+        }
+        let listening = [
+            (clients, &listen),
+            (https, &listen_http),
+            (metrics, &listen_metrics),
+        ];
+        let encrypted = listening
+            .into_iter()
+            .find(|(_, urls)| urls.iter().any(|url| url.tls))
+            .map(|(setting, _)| setting);
+        let keepalive_interval = parse(layers.get("grpc-keepalive-interval"), duration::parse)?;
+        let keepalive_timeout = parse(layers.get("grpc-keepalive-timeout"), duration::parse)?;
+        // As in etcd, pings are disabled if either value is 0.
+        let has_pings = !keepalive_interval.is_zero() && !keepalive_timeout.is_zero();
+        let mode = layers.get("auto-compaction-mode");
+        let backend = home(layers)?;
+        let name = parse(layers.get("name"), filled)?;
+        let cluster = match backend {
+            Home::Raft(_) => Some(Group::validate(layers, &name, &mut seen)?),
+            _ => None,
+        };
+        let min_ttl_seconds = cluster.as_ref().map_or(0, Group::min_ttl_seconds);
+        let tls = tls_files(layers, Side::Client, encrypted)?;
+        let cache_bytes = parse(layers.get("cache-bytes"), values::cache_bytes)?;
+        let (blocks, cache_bytes) = match backend {
+            Home::Raft(_) | Home::Local(_) => BlockCache::divide(cache_bytes),
+            Home::Fdb(_) | Home::Memory => (BlockCache::default(), cache_bytes),
+        };
+        Ok(Self {
+            home: backend,
+            blocks,
+            group: cluster,
+            instance: parse(layers.get("instance"), filled)?,
+            tenants: tenants(layers, tls.as_ref())?,
+            options: Options {
+                name,
+                max_txn_ops: parse(layers.get("max-txn-ops"), at_least_one)?,
+                max_request_bytes: parse(layers.get("max-request-bytes"), request_bytes)?,
+                watch_progress_interval: parse(
+                    layers.get("watch-progress-notify-interval"),
+                    watch_progress_interval,
+                )?,
+                auto_compaction: parse(layers.get("auto-compaction-retention"), |retention| {
+                    values::auto_compaction(&mode.text, retention)
+                })?,
+                request_timeout: REQUEST_TIMEOUT,
+                min_ttl_seconds,
+                quota_bytes: parse(layers.get("quota-backend-bytes"), quota_bytes)?,
+                cache_bytes,
+                auth: auth::Options {
+                    tokens: parse(layers.get("auth-token"), |text| {
+                        tokens::tokens(text, &layers.get("auth-token-ttl").text)
+                    })?,
+                    bcrypt_cost: parse(layers.get("bcrypt-cost"), bcrypt_cost)?,
+                },
+                ..Options::default()
+            },
+            tls,
+            listen,
+            listen_http,
+            listen_metrics,
+            listen_control,
+            web: Web {
+                gateway: parse(layers.get("enable-grpc-gateway"), str::parse)?,
+                access: Access {
+                    origins: parse(layers.get("cors"), values::origins)?,
+                    hosts: parse(layers.get("host-whitelist"), values::hosts)?,
+                },
+            },
+            client_urls: parse(layers.get("advertise-client-urls"), values::urls)?,
+            peer_urls: parse(layers.get("initial-advertise-peer-urls"), values::urls)?,
+            forward_writes: parse(layers.get("forward-writes"), str::parse)?,
+            max_concurrent_streams: parse(layers.get("max-concurrent-streams"), streams)?,
+            keepalive_interval: has_pings.then_some(keepalive_interval),
+            keepalive_timeout,
+            slow_after: parse(
+                layers.get("warning-unary-request-duration"),
+                duration::parse,
+            )?,
+            version: parse(layers.get("etcd-version"), str::parse::<EtcdVersion>)?,
+        })
+    }
+
+    /// Returns the server limits, with at most `max_connections` open connections.
+    pub fn limits(&self, max_connections: usize) -> Limits {
+        Limits {
+            max_request_bytes: self.options.max_request_bytes,
+            max_concurrent_streams: self.max_concurrent_streams,
+            max_connections,
+            keepalive_interval: self.keepalive_interval,
+            keepalive_timeout: self.keepalive_timeout,
+        }
+    }
+}
+
+fn parse<T, E: Display>(
+    setting: &Setting,
+    parse: impl FnOnce(&str) -> Result<T, E>,
+) -> Result<T, UsageError> {
+    parse(&setting.text).map_err(|problem| setting.refuse(problem))
+}
+
+fn filled(text: &str) -> Result<String, &'static str> {
+    match text {
+        "" => Err("must not be empty"),
+        name => Ok(name.to_owned()),
+    }
+}
+
+fn at_least_one<T: FromStr + PartialOrd + From<u8>>(text: &str) -> Result<T, &'static str> {
+    let number: Option<T> = text.parse().ok();
+    number
+        .filter(|number| *number >= T::from(1))
+        .ok_or("not a number in range: expected an integer of 1 or more")
+}
+
+/// Parses a stream limit. As in etcd, 0 means unlimited.
+fn streams(text: &str) -> Result<u32, &'static str> {
+    match text.parse::<u32>() {
+        Ok(0) => Ok(u32::MAX),
+        number => number.map_err(|_| "not a number from 0 to 4294967295"),
+    }
+}
+
+fn bcrypt_cost(text: &str) -> Result<u32, String> {
+    let cost = text.parse().ok().filter(|cost| auth::COSTS.contains(cost));
+    cost.ok_or_else(|| {
+        format!(
+            "not a number from {} to {}",
+            auth::COSTS.start(),
+            auth::COSTS.end()
+        )
+    })
+}
+
+fn positive(time: Duration) -> Result<Duration, String> {
+    if time.is_zero() {
+        return Err("the duration must be greater than 0".to_owned());
+    }
+    Ok(time)
+}
+
+fn request_bytes(text: &str) -> Result<usize, String> {
+    let bytes = at_least_one::<usize>(text)?;
+    if bytes > REQUEST_BYTES_MAX {
+        return Err(format!(
+            "exceeds the gRPC limit of {REQUEST_BYTES_MAX} bytes"
+        ));
+    }
+    Ok(bytes)
+}
+
+fn quota_bytes(text: &str) -> Result<Option<u64>, &'static str> {
+    let bytes: i64 = text.parse().map_err(|_| "not a number of bytes")?;
+    Ok(u64::try_from(bytes).ok().filter(|bytes| *bytes > 0))
+}
+
+fn watch_progress_interval(text: &str) -> Result<Duration, String> {
+    let interval = duration::parse(text)?;
+    if interval < WATCH_PROGRESS_INTERVAL_MIN {
+        return Err("the interval must be 100ms or longer".to_owned());
+    }
+    Ok(interval)
+}
+
+/// Parses listen URLs, rejects addresses already in `seen`, and adds the new ones to it.
+fn listen_urls(setting: &Setting, seen: &mut HashSet<Place>) -> Result<Vec<HostUrl>, UsageError> {
+    let urls = parse(setting, values::urls)?;
+    check_listen_urls(setting, &urls, seen)?;
+    Ok(urls)
+}
+
+/// Like [`listen_urls`], but lets a TLS URL and a plaintext URL share a port.
+fn client_urls(setting: &Setting, seen: &mut HashSet<Place>) -> Result<Vec<HostUrl>, UsageError> {
+    let urls = parse(setting, values::urls)?;
+    let mut ports: Vec<HostUrl> = Vec::new();
+    for url in &urls {
+        if ports.contains(url) || !ports.iter().any(|other| other.shares_port(url)) {
+            ports.push(url.clone());
+        }
+    }
+    check_listen_urls(setting, &ports, seen)?;
+    Ok(urls)
+}
+
+fn check_listen_urls(
+    setting: &Setting,
+    urls: &[HostUrl],
+    seen: &mut HashSet<Place>,
+) -> Result<(), UsageError> {
+    for url in urls {
+        if !url.is_local() {
+            return Err(setting.refuse(format!(
+                "{url} has a host name: use an IP address of this machine, or 0.0.0.0 for \
+                 all interfaces"
+            )));
+        }
+        // Port 0 selects a free port, so it may be repeated.
+        let is_any = matches!(url.place, Place::Tcp { port: 0, .. });
+        if !is_any && !seen.insert(url.place.clone()) {
+            return Err(setting.refuse(format!("{url} is given twice")));
+        }
+    }
+    Ok(())
+}
+
+/// Returns the multi-tenancy settings, or `None` if all connections use one instance.
+fn tenants(layers: &Layers, tls: Option<&TlsOptions>) -> Result<Option<Tenants>, UsageError> {
+    let setting = layers.get("instance-from");
+    if setting.text.is_empty() {
+        return Ok(None);
+    }
+    if tls.is_none_or(|tls| tls.authorities.is_none()) {
+        let problem = "requires client certificates: listen on https and add --trusted-ca-file";
+        return Err(setting.refuse(problem));
+    }
+    let bound = |key, parser: fn(&str) -> Result<u64, String>| {
+        let bound = parse(layers.get(key), parser)?;
+        Ok::<_, UsageError>(Some(bound).filter(|bound| *bound > 0))
+    };
+    Ok(Some(Tenants {
+        rule: parse(setting, str::parse)?,
+        open_max: parse(layers.get("instances-max"), at_least_one)?,
+        allowance: Allowance {
+            size_bytes: bound("instances-size", limit::size)?,
+            requests_per_second: bound("instances-requests", limit::count)?,
+            write_bytes_per_second: bound("instances-write-bytes", limit::size)?,
+        },
+    }))
+}
+
+#[cfg(test)]
+mod tests;

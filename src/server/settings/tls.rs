@@ -1,0 +1,197 @@
+//! TLS settings: server certificates and client verification.
+//!
+//! Peer settings have the prefix `peer-`. Client settings have no prefix.
+
+use super::layers::{Layers, Setting};
+use super::{at_least_one, parse, values};
+use crate::api::tls::{self, Side};
+use crate::api::transport::listener::Place;
+use crate::error::UsageError;
+use crate::store::local::CERTIFICATES;
+use std::path::PathBuf;
+
+/// Copied from etcd.
+const NO_METRICS_CERTIFICATE: &str =
+    "client TLS key/cert (--cert-file, --key-file) must be provided for metrics secure url";
+
+/// Returns the TLS options for one side. `encrypted` is the setting that has an https URL, if any.
+///
+/// Without one, TLS settings are ignored with a warning, as in etcd, so that they can stay in place
+/// behind a proxy that terminates TLS.
+pub(super) fn tls_files(
+    layers: &Layers,
+    side: Side,
+    encrypted: Option<&Setting>,
+) -> Result<Option<tls::Options>, UsageError> {
+    let prefix = match side {
+        Side::Client => "",
+        Side::Peer => "peer-",
+    };
+    let setting = |key: &str| layers.get(&format!("{prefix}{key}"));
+    let given = |key| Some(setting(key)).filter(|setting| !setting.text.is_empty());
+    let wanted = |key| {
+        let is_wanted = parse(setting(key), str::parse::<bool>)?;
+        Ok::<_, UsageError>(is_wanted.then(|| setting(key)))
+    };
+    let certificate = given("cert-file");
+    let key = given("key-file");
+    let authorities = given("trusted-ca-file");
+    let certified = wanted("client-cert-auth")?;
+    let own = wanted("auto-tls")?;
+    let Some(encrypted) = encrypted else {
+        let issued = match side {
+            Side::Client => &CLIENT_ISSUED[..],
+            Side::Peer => &PEER_ISSUED[..],
+        };
+        let issued = issued.iter().map(|key| layers.get(key));
+        let issued = issued.filter(|setting| !setting.text.is_empty());
+        for setting in issued.chain(certified).chain(own) {
+            tracing::warn!(
+                setting = setting.key,
+                "ignoring TLS setting: no {side} URL uses https, so traffic is not encrypted"
+            );
+        }
+        return Ok(None);
+    };
+    if let (Some(certified), None) = (certified, authorities) {
+        return Err(certified.refuse(format!(
+            "requires a CA to verify certificates: add --{prefix}trusted-ca-file"
+        )));
+    }
+    if let Some(own) = own {
+        return self_signed(layers, side, own).map(Some);
+    }
+    match (certificate, key) {
+        (Some(certificate), Some(key)) => Ok(Some(tls::Options {
+            side,
+            certificate: certificate.text.clone().into(),
+            key: key.text.clone().into(),
+            authorities: authorities.map(|setting| setting.text.clone().into()),
+            names_users: certified.is_some(),
+            ..strictness(layers, prefix, authorities.is_some())?
+        })),
+        (Some(one), None) => Err(one.refuse(format!(
+            "a certificate needs its key: add --{prefix}key-file"
+        ))),
+        (None, Some(one)) => Err(one.refuse(format!(
+            "a key needs its certificate: add --{prefix}cert-file"
+        ))),
+        (None, None) => Err(encrypted.refuse(match encrypted.key {
+            "listen-metrics-urls" => NO_METRICS_CERTIFICATE.to_owned(),
+            _ => format!("https needs --{prefix}cert-file and --{prefix}key-file"),
+        })),
+    }
+}
+
+/// Returns the options that restrict accepted certificates, TLS versions and ciphers.
+fn strictness(
+    layers: &Layers,
+    prefix: &str,
+    requires_certificate: bool,
+) -> Result<tls::Options, UsageError> {
+    let side = if prefix.is_empty() { "client-" } else { prefix };
+    let list = |key: &str| -> Result<Vec<String>, UsageError> {
+        let setting = layers.get(key);
+        if !setting.text.is_empty() && !requires_certificate {
+            return Err(setting.refuse(format!(
+                "requires client certificates: add --{prefix}trusted-ca-file"
+            )));
+        }
+        let names = setting.text.split(',').filter(|name| !name.is_empty());
+        Ok(names.map(str::to_owned).collect())
+    };
+    let revoked = list(&format!("{side}crl-file"))?.join(",");
+    let mut options = tls::Options {
+        revoked: Some(revoked)
+            .filter(|path| !path.is_empty())
+            .map(PathBuf::from),
+        allowed_hosts: list(&format!("{side}cert-allowed-hostname"))?,
+        ciphers: ciphers(layers)?,
+        ..tls::Options::default()
+    };
+    if !prefix.is_empty() {
+        options.allowed_names = list(&format!("{side}cert-allowed-cn"))?;
+        let skip = layers.get(&format!("{prefix}skip-client-san-verification"));
+        options.is_for_caller = !parse(skip, str::parse::<bool>)?;
+    }
+    Ok(options)
+}
+
+fn ciphers(layers: &Layers) -> Result<tls::Ciphers, UsageError> {
+    let ciphers = tls::Ciphers::default();
+    let ciphers = parse(layers.get("tls-min-version"), |it| ciphers.at_least(it))?;
+    let ciphers = parse(layers.get("tls-max-version"), |it| ciphers.at_most(it))?;
+    parse(layers.get("cipher-suites"), |it| ciphers.only(it))
+}
+
+/// Returns the options for the self-signed certificate that `setting` requests.
+fn self_signed(layers: &Layers, side: Side, setting: &Setting) -> Result<tls::Options, UsageError> {
+    if ["fdb", "memory"].contains(&layers.get("store").text.as_str()) {
+        return Err(setting.refuse(
+            "requires a data directory to store the certificate: use --store raft or local",
+        ));
+    }
+    let (urls, issued) = match side {
+        Side::Client => (&CLIENT_URLS[..], &CLIENT_ISSUED[..]),
+        Side::Peer => (&PEER_URLS[..], &PEER_ISSUED[..]),
+    };
+    let mut issued = issued.iter().map(|key| layers.get(key));
+    if let Some(given) = issued.find(|given| !given.text.is_empty()) {
+        return Err(given.refuse(format!(
+            "conflicts with --{}, which generates a certificate and does not verify clients: \
+             set only one of them",
+            setting.key
+        )));
+    }
+    let mut hosts = Vec::new();
+    for url in urls
+        .iter()
+        .flat_map(|key| values::urls(&layers.get(key).text).unwrap_or_default())
+    {
+        if let Place::Tcp { host, .. } = url.place
+            && !hosts.contains(&host)
+        {
+            hosts.push(host);
+        }
+    }
+    let directory = PathBuf::from(&layers.get("data-dir").text);
+    let directory = directory.join(CERTIFICATES).join(side.to_string());
+    let years = parse(layers.get("self-signed-cert-validity"), at_least_one)?;
+    Ok(tls::Options {
+        side,
+        certificate: directory.join("cert.pem"),
+        key: directory.join("key.pem"),
+        self_signed: Some((hosts, years)),
+        ciphers: ciphers(layers)?,
+        ..tls::Options::default()
+    })
+}
+
+/// The settings whose hosts a self-signed client certificate covers.
+const CLIENT_URLS: [&str; 3] = [
+    "listen-client-urls",
+    "listen-metrics-urls",
+    "advertise-client-urls",
+];
+
+const PEER_URLS: [&str; 2] = ["listen-peer-urls", "initial-advertise-peer-urls"];
+
+/// The settings for CA-issued certificates, which conflict with a self-signed certificate.
+const CLIENT_ISSUED: [&str; 5] = [
+    "cert-file",
+    "key-file",
+    "trusted-ca-file",
+    "client-crl-file",
+    "client-cert-allowed-hostname",
+];
+
+const PEER_ISSUED: [&str; 8] = [
+    "peer-cert-file",
+    "peer-key-file",
+    "peer-trusted-ca-file",
+    "peer-client-cert-file",
+    "peer-client-key-file",
+    "peer-crl-file",
+    "peer-cert-allowed-cn",
+    "peer-cert-allowed-hostname",
+];

@@ -1,0 +1,4 @@
+//! Parses durations and limits as people write them in flags and files.
+
+pub mod duration;
+pub(crate) mod limit;
