@@ -22,12 +22,12 @@ pub fn stripe() -> usize {
 
 /// A striped, monotonic counter.
 #[derive(Debug, Default)]
-pub struct Counter([Line; STRIPES]);
+pub struct Counter([PaddedAtomic; STRIPES]);
 
 /// An atomic padded to its own cache line.
 #[derive(Debug, Default)]
 #[repr(align(64))]
-struct Line(AtomicU64);
+struct PaddedAtomic(AtomicU64);
 
 impl Counter {
     /// Increments the counter.

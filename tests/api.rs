@@ -1,7 +1,7 @@
 //! Tests an in-process server, backed by memory or FoundationDB, through gRPC and plain HTTP.
 #![allow(clippy::unwrap_used)]
 
-use crate::support::authority::Authority;
+use crate::support::authority::CertificateAuthority;
 use crate::support::cluster::Cluster;
 use crate::support::server::test_store;
 use bytes::Bytes;
@@ -566,7 +566,7 @@ async fn connection_over_the_limit_waits_for_a_free_slot() {
 
 #[tokio::test]
 async fn a_tls_port_serves_grpc_and_http_to_clients_with_a_certificate() {
-    let authority = Authority::new();
+    let authority = CertificateAuthority::new();
     let authority_pem = authority.pem();
     let directory = tempfile::tempdir().unwrap();
     let files = authority.issue_files(directory.path());

@@ -488,7 +488,7 @@ fn the_suite_shows_the_rows_before_one_that_fails() {
     assert_eq!(rows[0]["row"], "watch-1000");
 }
 
-const THINGS: [&str; 8] = [
+const RESOURCES: [&str; 8] = [
     "connection",
     "stream",
     "watcher-own-key",
@@ -553,7 +553,7 @@ fn memory_measures_every_resource_and_cleans_up() {
         .iter()
         .map(|it| it["thing"].as_str().unwrap())
         .collect();
-    assert_eq!(things, THINGS);
+    assert_eq!(things, RESOURCES);
     let counts: Vec<_> = costs
         .iter()
         .map(|it| it["count"].as_u64().unwrap())
@@ -697,7 +697,7 @@ fn unreachable_server_exits_with_3() {
 #[test]
 fn signal_stops_a_run_and_prints_partial_results() {
     for signal in ["-INT", "-TERM", "-HUP"] {
-        let output = interrupted(signal, underway("--duration 1h"));
+        let output = interrupted(signal, start_run("--duration 1h"));
         let error = text(&output.stderr);
         assert_eq!(output.status.code(), Some(130), "{signal}: {error}");
         let report: Value = serde_json::from_slice(&output.stdout).unwrap();
@@ -708,7 +708,7 @@ fn signal_stops_a_run_and_prints_partial_results() {
 
 #[test]
 fn run_stopped_during_warmup_reports_no_target_summary() {
-    let output = interrupted("-INT", underway("--warmup 1h --name a --compare noop,b"));
+    let output = interrupted("-INT", start_run("--warmup 1h --name a --compare noop,b"));
     assert_eq!(output.status.code(), Some(130));
     let comparison: Value = serde_json::from_slice(&output.stdout).unwrap();
     assert_eq!(comparison["runs"].as_array().unwrap().len(), 1);
@@ -718,7 +718,7 @@ fn run_stopped_during_warmup_reports_no_target_summary() {
 #[test]
 fn results_are_printed_when_a_monitored_process_exits() {
     let mut other = Command::new("sleep").arg("1h").spawn().unwrap();
-    let run = underway(&format!("--duration 1h --watch-pid other={}", other.id()));
+    let run = start_run(&format!("--duration 1h --watch-pid other={}", other.id()));
     other.kill().unwrap();
     other.wait().unwrap();
     let output = interrupted("-INT", run);
@@ -733,7 +733,7 @@ fn results_are_printed_when_a_monitored_process_exits() {
 fn results_are_printed_when_a_compared_server_is_lost() {
     let data = tempfile::tempdir().unwrap();
     let mut server = Server::start(&Program::Kvtool, data.path(), &[]);
-    let run = underway(&format!(
+    let run = start_run(&format!(
         "--duration 2s --compare 127.0.0.1:{},lost",
         server.port()
     ));
@@ -755,7 +755,7 @@ fn interrupted(signal: &str, run: Child) -> Output {
 }
 
 /// Starts a put benchmark against the no-op server and waits until it is sending requests.
-fn underway(flags: &str) -> Child {
+fn start_run(flags: &str) -> Child {
     // The test runner's parent may ignore SIGHUP, which children inherit.
     let child = Command::new("env")
         .args(["--default-signal=HUP", env!("CARGO_BIN_EXE_kvtool")])

@@ -14,7 +14,7 @@ use std::process::{Command, Stdio};
 /// The oldest Java version that can run the session from source.
 const JAVA: (u32, u32) = (17, 0);
 /// Keeps password hashing fast, since it is not under test.
-const CHEAP: &str = "--bcrypt-cost=4";
+const MIN_BCRYPT_COST: &str = "--bcrypt-cost=4";
 
 /// Returns the source directory of a session program.
 fn sources(name: &str) -> PathBuf {
@@ -84,11 +84,11 @@ fn build(command: &mut Command) {
 }
 
 /// Runs a session to completion, restarting the server when it requests that.
-fn converse(session: &mut Command, name: &str) {
+fn run_session(session: &mut Command, name: &str) {
     let directory = tempfile::tempdir().expect("a temporary directory");
     let port = free_port();
     let subject = Program::subject();
-    let mut server = Server::start_at(&subject, directory.path(), port, &[CHEAP]);
+    let mut server = Server::start_at(&subject, directory.path(), port, &[MIN_BCRYPT_COST]);
     let mut session = session
         .arg(server.endpoint())
         .stdin(Stdio::piped())
@@ -107,7 +107,7 @@ fn converse(session: &mut Command, name: &str) {
     for line in stdout.lines().map_while(Result::ok) {
         if line == "restart" {
             server.kill();
-            server = Server::start_at(&subject, directory.path(), port, &[CHEAP]);
+            server = Server::start_at(&subject, directory.path(), port, &[MIN_BCRYPT_COST]);
             stdin.write_all(b"\n").expect("it waits for this line");
         } else {
             parts.push(line);
@@ -140,7 +140,7 @@ fn the_official_go_client() {
     let mut compile = Command::new("go");
     compile.args(["build", "-o"]).arg(&program).arg(".");
     build(compile.current_dir(&directory));
-    converse(&mut Command::new(program), name);
+    run_session(&mut Command::new(program), name);
 }
 
 /// Returns whether `protoc` and its well-known protos, which are packaged separately, are
@@ -176,7 +176,7 @@ fn the_etcd_client_crate() {
     let target = target();
     build(cargo("build").arg("--target-dir").arg(&target));
     let program = target.join("debug/kvtool-client-session");
-    converse(&mut Command::new(program), name);
+    run_session(&mut Command::new(program), name);
 }
 
 #[test]
@@ -198,7 +198,7 @@ fn python_clients() {
     };
     if installed(name, &install_dir, &list, install) {
         let program = sources("python").join("session.py");
-        converse(Command::new(&python).arg(program), name);
+        run_session(Command::new(&python).arg(program), name);
     }
 }
 
@@ -228,7 +228,7 @@ fn the_javascript_client() {
     ) {
         // Node resolves modules relative to the script.
         copy("session.js");
-        converse(
+        run_session(
             Command::new("node").arg(install_dir.join("session.js")),
             name,
         );
@@ -255,6 +255,6 @@ fn the_java_client() {
     if installed(name, &install_dir, &list, install) {
         let mut session = Command::new("java");
         session.arg("--class-path").arg(install_dir.join("*"));
-        converse(session.arg(sources("java").join("Session.java")), name);
+        run_session(session.arg(sources("java").join("Session.java")), name);
     }
 }

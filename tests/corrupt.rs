@@ -2,7 +2,7 @@
 //! rejected until it is replaced.
 
 use crate::support::client::{Client, get};
-use crate::support::group::Group;
+use crate::support::group::RaftCluster;
 use crate::support::keyspace;
 use crate::support::server::Server;
 use axum::Router;
@@ -20,31 +20,31 @@ use tonic::Code;
 use tonic::service::Routes;
 
 /// Upper bound for any wait in these tests.
-const PATIENCE: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(60);
 /// Pause between checks of a condition.
-const LOOK_AGAIN: Duration = Duration::from_millis(100);
-const WHOLE: &[u8] = b"what was written";
-const DAMAGED: &[u8] = b"what was misread";
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
+const INTACT: &[u8] = b"what was written";
+const CORRUPTED: &[u8] = b"what was misread";
 
 fn put(key: &str) -> PutRequest {
     PutRequest {
         key: key.to_owned().into(),
-        value: WHOLE.into(),
+        value: INTACT.into(),
         ..PutRequest::default()
     }
 }
 
 /// Corrupts the values of a stopped member by writing directly to its LSM trees. Returns the number
 /// of records changed.
-fn damage(directory: &Path) -> usize {
+fn corrupt(directory: &Path) -> usize {
     let trees = ["data", "data/appended"];
     trees
-        .map(|tree| damage_tree(&directory.join(tree)))
+        .map(|tree| corrupt_tree(&directory.join(tree)))
         .iter()
         .sum()
 }
 
-fn damage_tree(directory: &Path) -> usize {
+fn corrupt_tree(directory: &Path) -> usize {
     let seqno = SequenceNumberCounter::default();
     // The tree only opens with the configuration that the member uses.
     let config = Config::new(directory, seqno.clone(), seqno.clone())
@@ -54,10 +54,10 @@ fn damage_tree(directory: &Path) -> usize {
     let mut damaged = Vec::new();
     for item in tree.iter(SeqNo::MAX, None) {
         let (key, record) = item.into_inner().expect("it can be read");
-        let index = record.windows(WHOLE.len()).position(|part| part == WHOLE);
+        let index = record.windows(INTACT.len()).position(|part| part == INTACT);
         if let Some(index) = index {
             let mut record = record.to_vec();
-            record[index..index + DAMAGED.len()].copy_from_slice(DAMAGED);
+            record[index..index + CORRUPTED.len()].copy_from_slice(CORRUPTED);
             damaged.push((key, record));
         }
     }
@@ -81,18 +81,18 @@ async fn raised(client: &Client) -> Vec<AlarmMember> {
             if !raised.is_empty() {
                 return raised;
             }
-            tokio::time::sleep(LOOK_AGAIN).await;
+            tokio::time::sleep(POLL_INTERVAL).await;
         }
     };
-    tokio::time::timeout(PATIENCE, waited)
+    tokio::time::timeout(TIMEOUT, waited)
         .await
         .expect("an alarm")
 }
 
 /// Starts three members and writes three keys, then stops and corrupts a follower. Returns the
 /// cluster and the follower's index and id.
-async fn damaged_group(flags: &[&str]) -> (Group, usize, u64) {
-    let mut cluster = Group::new(3, flags);
+async fn corrupted_cluster(flags: &[&str]) -> (RaftCluster, usize, u64) {
+    let mut cluster = RaftCluster::new(3, flags);
     cluster.start_all();
     let client = cluster.client(0).await;
     for key in ["a", "b", "c"] {
@@ -114,13 +114,13 @@ async fn damaged_group(flags: &[&str]) -> (Group, usize, u64) {
         .map_or(0, |header| header.member_id);
     assert!(cluster.server(victim).terminate().success());
     // Each key has a current record and a history record.
-    assert!(damage(cluster.directory(victim)) >= 6);
+    assert!(corrupt(cluster.directory(victim)) >= 6);
     (cluster, victim, id)
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn corrupt_member_raises_an_alarm_that_blocks_writes() {
-    let (mut cluster, victim, id) = damaged_group(&["--corrupt-check-time=500ms"]).await;
+    let (mut cluster, victim, id) = corrupted_cluster(&["--corrupt-check-time=500ms"]).await;
     let other = (victim + 1) % 3;
     let client = cluster.client(other).await;
     assert!(alarms(&client).await.is_empty());
@@ -153,7 +153,7 @@ async fn corrupt_member_raises_an_alarm_that_blocks_writes() {
         .alarm(cleared)
         .await
         .expect("cleared");
-    cluster.add_anew(victim).await;
+    cluster.replace_member(victim).await;
     let command = cluster.joining(victim);
     cluster.start_as(victim, command);
     drop(cluster.client(victim).await);
@@ -163,7 +163,7 @@ async fn corrupt_member_raises_an_alarm_that_blocks_writes() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn corrupt_member_fails_the_initial_check() {
-    let (mut cluster, victim, _) = damaged_group(&["--initial-corrupt-check"]).await;
+    let (mut cluster, victim, _) = corrupted_cluster(&["--initial-corrupt-check"]).await;
     // Do not wait for the port, because the member may exit first.
     let port = cluster.server(victim).port();
     let mut server = Server::run(cluster.command(victim), ([127, 0, 0, 1], port).into());
@@ -176,7 +176,7 @@ async fn corrupt_member_fails_the_initial_check() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn member_can_stop_during_the_initial_check() {
-    let mut cluster = Group::new(3, &["--initial-corrupt-check"]);
+    let mut cluster = RaftCluster::new(3, &["--initial-corrupt-check"]);
     // The third member is a stub that never responds to hash requests.
     let asked = Arc::new(Semaphore::new(0));
     let counted = asked.clone();
@@ -191,7 +191,7 @@ async fn member_can_stop_during_the_initial_check() {
     tokio::spawn(serving.serve_with_incoming(TcpListenerStream::new(listener)));
     cluster.start(0);
     cluster.start(1);
-    let both_wait = tokio::time::timeout(PATIENCE, asked.acquire_many(2)).await;
+    let both_wait = tokio::time::timeout(TIMEOUT, asked.acquire_many(2)).await;
     assert!(both_wait.is_ok(), "the members did not request a hash");
     assert!(cluster.server(0).terminate().success());
 }
@@ -202,7 +202,7 @@ async fn corrupt_member_is_detected_after_a_compaction() {
         "--compact-hash-check-enabled",
         "--compact-hash-check-time=500ms",
     ];
-    let (mut cluster, victim, id) = damaged_group(&flags).await;
+    let (mut cluster, victim, id) = corrupted_cluster(&flags).await;
     cluster.start(victim);
     // Hashes are compared only a few times after a compaction, so all members must be serving
     // first.

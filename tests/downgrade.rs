@@ -9,10 +9,10 @@ use std::path::Path;
 use std::time::{Duration, Instant};
 
 /// Timeout for etcd to determine its cluster version.
-const PATIENCE: Duration = Duration::from_secs(20);
+const TIMEOUT: Duration = Duration::from_secs(20);
 const PAUSE: Duration = Duration::from_millis(100);
 
-async fn said(client: &mut Client, action: DowngradeAction, version: &str) -> String {
+async fn downgrade(client: &mut Client, action: DowngradeAction, version: &str) -> String {
     let request = DowngradeRequest {
         action: action.into(),
         version: version.to_owned(),
@@ -27,7 +27,7 @@ async fn said(client: &mut Client, action: DowngradeAction, version: &str) -> St
     }
 }
 
-async fn shown(client: &mut Client) -> String {
+async fn downgrade_info(client: &mut Client) -> String {
     let status = client.maintenance.status(StatusRequest {}).await;
     format!(
         "{:?}",
@@ -37,8 +37,8 @@ async fn shown(client: &mut Client) -> String {
 
 /// Waits until the cluster version is `wanted`, which takes etcd a few seconds, and returns the
 /// reported storage versions.
-async fn lowered(server: &Server, client: &mut Client, wanted: &str) -> String {
-    let deadline = Instant::now() + PATIENCE;
+async fn wait_for_version(server: &Server, client: &mut Client, wanted: &str) -> String {
+    let deadline = Instant::now() + TIMEOUT;
     loop {
         let status = client.maintenance.status(StatusRequest {}).await;
         let stored = status.expect("a status").into_inner().storage_version;
@@ -54,16 +54,19 @@ async fn lowered(server: &Server, client: &mut Client, wanted: &str) -> String {
 }
 
 /// Runs the whole sequence of calls and returns their results in order.
-async fn all(program: &Program, directory: &Path) -> Vec<String> {
+async fn transcript(program: &Program, directory: &Path) -> Vec<String> {
     use DowngradeAction::{Cancel, Enable, Validate};
     let server = Server::start(program, directory, &[]);
     let mut client = Client::connect(&server.endpoint()).await.expect("a server");
-    let deadline = Instant::now() + PATIENCE;
-    while !said(&mut client, Validate, "3.6").await.starts_with("3.7 ") {
+    let deadline = Instant::now() + TIMEOUT;
+    while !downgrade(&mut client, Validate, "3.6")
+        .await
+        .starts_with("3.7 ")
+    {
         assert!(
             Instant::now() < deadline,
             "{}",
-            said(&mut client, Validate, "3.6").await
+            downgrade(&mut client, Validate, "3.6").await
         );
         tokio::time::sleep(PAUSE).await;
     }
@@ -71,27 +74,27 @@ async fn all(program: &Program, directory: &Path) -> Vec<String> {
     for version in [
         "", "3", "v3.6", "3.6.x", "3.8.0", "3.7.0", "3.5.0", "4.6.0", "3.6.4",
     ] {
-        all.push(said(&mut client, Validate, version).await);
+        all.push(downgrade(&mut client, Validate, version).await);
     }
-    all.push(said(&mut client, Enable, "3.5.0").await);
-    all.push(said(&mut client, Cancel, "").await);
-    all.push(shown(&mut client).await);
-    all.push(said(&mut client, Enable, "3.6.0").await);
-    all.push(shown(&mut client).await);
-    all.push(lowered(&server, &mut client, "3.6.0").await);
-    all.push(said(&mut client, Enable, "3.6.0").await);
-    all.push(said(&mut client, Validate, "3.6.0").await);
-    all.push(said(&mut client, Enable, "3.5.0").await);
-    all.push(said(&mut client, Cancel, "3.6.0").await);
-    all.push(lowered(&server, &mut client, "3.7.0").await);
-    all.push(shown(&mut client).await);
+    all.push(downgrade(&mut client, Enable, "3.5.0").await);
+    all.push(downgrade(&mut client, Cancel, "").await);
+    all.push(downgrade_info(&mut client).await);
+    all.push(downgrade(&mut client, Enable, "3.6.0").await);
+    all.push(downgrade_info(&mut client).await);
+    all.push(wait_for_version(&server, &mut client, "3.6.0").await);
+    all.push(downgrade(&mut client, Enable, "3.6.0").await);
+    all.push(downgrade(&mut client, Validate, "3.6.0").await);
+    all.push(downgrade(&mut client, Enable, "3.5.0").await);
+    all.push(downgrade(&mut client, Cancel, "3.6.0").await);
+    all.push(wait_for_version(&server, &mut client, "3.7.0").await);
+    all.push(downgrade_info(&mut client).await);
     all
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 1)]
 async fn downgrade_enable_and_cancel_match_etcd() {
     let directory = tempfile::tempdir().expect("a temporary directory");
-    let found = all(&Program::Kvtool, &directory.path().join("kvtool")).await;
+    let found = transcript(&Program::Kvtool, &directory.path().join("kvtool")).await;
     assert_eq!(
         found.last(),
         Some(&"Some(DowngradeInfo { enabled: false, target_version: \"\" })".to_owned())
@@ -99,7 +102,7 @@ async fn downgrade_enable_and_cancel_match_etcd() {
     match Etcd::find().filter(|etcd| etcd.version >= (3, 7)) {
         None => skip("a_downgrade", "no etcd to compare with"),
         Some(etcd) => {
-            let theirs = all(&Program::Etcd(etcd), &directory.path().join("etcd")).await;
+            let theirs = transcript(&Program::Etcd(etcd), &directory.path().join("etcd")).await;
             assert_eq!(found, theirs);
         }
     }
@@ -114,12 +117,12 @@ async fn downgrade_survives_a_restart() {
         let start = || Server::start(&Program::Kvtool, &path, &[&flag]);
         let mut server = start();
         let mut client = Client::connect(&server.endpoint()).await.expect("a server");
-        let enabled = said(&mut client, DowngradeAction::Enable, "3.6").await;
+        let enabled = downgrade(&mut client, DowngradeAction::Enable, "3.6").await;
         assert!(enabled.starts_with("3.7 "), "{enabled}");
         assert!(server.terminate().success());
         let server = start();
         let mut client = Client::connect(&server.endpoint()).await.expect("a server");
-        let shown = shown(&mut client).await;
+        let shown = downgrade_info(&mut client).await;
         assert!(
             shown.contains("enabled: true, target_version: \"3.6.0\""),
             "{shown}"

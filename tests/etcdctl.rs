@@ -17,7 +17,7 @@ use std::sync::mpsc;
 use std::time::Duration;
 
 /// Timeout for one command.
-const PATIENCE: Duration = Duration::from_secs(20);
+const TIMEOUT: Duration = Duration::from_secs(20);
 
 /// The expected output of a step on any server.
 enum Expect {
@@ -341,7 +341,7 @@ fn first_lines(stdout: impl std::io::Read + Send + 'static, count: usize) -> Str
     });
     let mut text = String::new();
     for _ in 0..count {
-        match lines.recv_timeout(PATIENCE) {
+        match lines.recv_timeout(TIMEOUT) {
             Ok(line) => text += &format!("{line}\n"),
             Err(_) => panic!("{count} lines were expected, this came: {text}"),
         }

@@ -1,7 +1,7 @@
 //! Tests connecting to a TLS-only FoundationDB cluster with valid, missing and untrusted
 //! certificates, peer verification rules and nonexistent files.
 
-use crate::support::authority::Authority;
+use crate::support::authority::CertificateAuthority;
 use crate::support::client::Client;
 use crate::support::cluster::{Cluster, Tls};
 use crate::support::server::{Server, free_port};
@@ -43,8 +43,8 @@ fn refusal(cluster: &Cluster, tls: &[OsString]) -> (Option<i32>, String) {
 #[tokio::test]
 async fn tls_cluster_is_reachable_only_with_valid_certificates() {
     let directories = [(); 2].map(|()| tempfile::tempdir().expect("a temporary directory"));
-    let own = Authority::new().issue_files(directories[0].path());
-    let foreign = Authority::new().issue_files(directories[1].path());
+    let own = CertificateAuthority::new().issue_files(directories[0].path());
+    let foreign = CertificateAuthority::new().issue_files(directories[1].path());
     let Some(cluster) = Cluster::encrypted("FoundationDB over TLS", &own) else {
         return;
     };

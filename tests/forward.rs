@@ -22,14 +22,14 @@ const DEFAULT_ROUNDS: usize = 4;
 /// Writers per server.
 const WRITERS: usize = 8;
 /// Upper bound for any wait in these tests.
-const PATIENCE: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(60);
 
 /// Pause before polling a server again that reports no leader, or an outdated one.
-const ELECTION_LOOK: Duration = Duration::from_millis(100);
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 /// A fault injected into the leader.
 #[derive(Debug, Clone, Copy)]
-enum Blow {
+enum Fault {
     /// `kill -9`.
     Kill,
     /// Frozen until another server is the leader, then resumed.
@@ -96,11 +96,11 @@ impl Servers {
             loop {
                 match self.leader(via).await {
                     Some(leader) if is_wanted(leader) => return leader,
-                    _ => tokio::time::sleep(ELECTION_LOOK).await,
+                    _ => tokio::time::sleep(POLL_INTERVAL).await,
                 }
             }
         };
-        tokio::time::timeout(PATIENCE, found).await.ok()
+        tokio::time::timeout(TIMEOUT, found).await.ok()
     }
 
     /// Returns the number of forwarded writes that got a response, over all servers.
@@ -207,7 +207,7 @@ async fn events(mut client: Client) -> HashMap<String, i64> {
     let mut responses = responses.into_inner();
     let (mut found, mut last) = (HashMap::new(), 1);
     while last < newest {
-        let response = tokio::time::timeout(PATIENCE, responses.message()).await;
+        let response = tokio::time::timeout(TIMEOUT, responses.message()).await;
         let response = response
             .expect("in time")
             .expect("watches")
@@ -224,7 +224,7 @@ async fn events(mut client: Client) -> HashMap<String, i64> {
     found
 }
 
-async fn run(instance: &str, count: usize, faults: &[Blow]) {
+async fn run(instance: &str, count: usize, faults: &[Fault]) {
     let Some(cluster) = Cluster::get(instance) else {
         return;
     };
@@ -249,7 +249,7 @@ async fn run(instance: &str, count: usize, faults: &[Blow]) {
     }
     for round in 0..rounds {
         let enough = completed.load(Ordering::Relaxed) + random.between(200, 2000) as usize;
-        let done = tokio::time::timeout(PATIENCE, async {
+        let done = tokio::time::timeout(TIMEOUT, async {
             while completed.load(Ordering::Relaxed) < enough {
                 tokio::time::sleep(Duration::from_millis(5)).await;
             }
@@ -260,15 +260,15 @@ async fn run(instance: &str, count: usize, faults: &[Blow]) {
         let leader = leader.expect("a leader is elected");
         let fault = random.pick(faults);
         match fault {
-            Blow::Kill => servers.running[leader].as_mut().expect("it runs").kill(),
-            Blow::Stop => {
+            Fault::Kill => servers.running[leader].as_mut().expect("it runs").kill(),
+            Fault::Stop => {
                 let status = servers.running[leader]
                     .as_mut()
                     .expect("it runs")
                     .terminate();
                 assert!(status.success(), "{status}");
             }
-            Blow::Freeze => {
+            Fault::Freeze => {
                 servers.signal(leader, "STOP");
                 let other = (leader + 1) % count;
                 let noticed = servers.led_by(other, |found| found != leader).await;
@@ -277,14 +277,14 @@ async fn run(instance: &str, count: usize, faults: &[Blow]) {
             }
         }
         support::note(instance, &format!("round {round}: {fault:?} of s{leader}"));
-        if !matches!(fault, Blow::Freeze) {
+        if !matches!(fault, Fault::Freeze) {
             servers.start_one(leader);
         }
     }
     let before = servers.forwarded().await;
-    let resumed = tokio::time::timeout(PATIENCE, async {
+    let resumed = tokio::time::timeout(TIMEOUT, async {
         while servers.forwarded().await <= before {
-            tokio::time::sleep(ELECTION_LOOK).await;
+            tokio::time::sleep(POLL_INTERVAL).await;
         }
     });
     resumed.await.expect("writes are forwarded to the leader");
@@ -320,12 +320,17 @@ async fn run(instance: &str, count: usize, faults: &[Blow]) {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn two_servers_survive_a_killed_leader() {
-    run("forward two", 2, &[Blow::Kill]).await;
+    run("forward two", 2, &[Fault::Kill]).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn three_servers_survive_a_killed_frozen_or_stopped_leader() {
-    run("forward three", 3, &[Blow::Kill, Blow::Freeze, Blow::Stop]).await;
+    run(
+        "forward three",
+        3,
+        &[Fault::Kill, Fault::Freeze, Fault::Stop],
+    )
+    .await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -27,6 +27,7 @@ mod million;
 mod quota;
 mod raft;
 mod raft_faults;
+mod released;
 mod serve;
 mod shard;
 mod snapshots;

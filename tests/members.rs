@@ -16,11 +16,11 @@ use std::time::{Duration, Instant};
 use tonic::{Code, Status};
 
 /// Upper bound for any wait in these tests.
-const PATIENCE: Duration = Duration::from_secs(30);
+const TIMEOUT: Duration = Duration::from_secs(30);
 const NAMES: [&str; 3] = ["a", "b", "c"];
 
 /// A three-member cluster on loopback.
-struct Group {
+struct TestCluster {
     root: tempfile::TempDir,
     flags: &'static [&'static str],
     client_ports: [u16; 3],
@@ -28,7 +28,7 @@ struct Group {
     servers: [Option<Server>; 3],
 }
 
-impl Group {
+impl TestCluster {
     /// Starts three members with additional `flags`.
     fn start(flags: &'static [&'static str]) -> Self {
         let ports = || std::array::from_fn::<u16, 3, _>(|_| free_port());
@@ -116,7 +116,7 @@ impl Group {
             let error = String::from_utf8_lossy(&output.stderr).into_owned();
             (!error.contains("unhealthy cluster")).then_some((output, error))
         };
-        let deadline = Instant::now() + PATIENCE;
+        let deadline = Instant::now() + TIMEOUT;
         let (output, error) = loop {
             match is_healthy(self) {
                 Some(outcome) => break outcome,
@@ -203,7 +203,7 @@ impl Group {
     }
 
     fn wait(&self, mut holds: impl FnMut(&Self) -> bool) {
-        let deadline = Instant::now() + PATIENCE;
+        let deadline = Instant::now() + TIMEOUT;
         while !holds(self) {
             assert!(Instant::now() < deadline, "{:?}", self.members());
             std::thread::sleep(Duration::from_millis(100));
@@ -219,7 +219,7 @@ fn list(value: &Value) -> Vec<Value> {
 /// initially a learner.
 #[test]
 fn a_member_whose_disk_is_lost_is_replaced() {
-    let mut cluster = Group::start(&[]);
+    let mut cluster = TestCluster::start(&[]);
     let leader = cluster.elected();
     // Prefer member 0, the first endpoint, so that subcommands must fail over to a voter.
     let lost = usize::from(leader == 0);
@@ -277,7 +277,7 @@ fn a_member_whose_disk_is_lost_is_replaced() {
         let disable = client.as_root(AuthDisableRequest {}).await;
         client.auth.auth_disable(disable).await.unwrap();
     });
-    let is_promoted = |cluster: &Group| {
+    let is_promoted = |cluster: &TestCluster| {
         cluster
             .run(&["member", "promote", &new_id])
             .status
@@ -298,7 +298,7 @@ fn a_member_whose_disk_is_lost_is_replaced() {
 #[test]
 fn removed_member_exits() {
     // Allow removals without waiting for the members to be stably connected.
-    let mut cluster = Group::start(&["--strict-reconfig-check=false"]);
+    let mut cluster = TestCluster::start(&["--strict-reconfig-check=false"]);
     let leader = cluster.elected();
     for (round, member) in [(leader + 1) % 3, leader].into_iter().enumerate() {
         let id = cluster.id(member);
@@ -319,7 +319,7 @@ fn removed_member_exits() {
 /// A member that was down during its removal finds out when it starts.
 #[test]
 fn member_removed_while_down_exits_on_start() {
-    let mut cluster = Group::start(&[]);
+    let mut cluster = TestCluster::start(&[]);
     let absent = (cluster.elected() + 1) % 3;
     let id = cluster.id(absent);
     cluster.server(absent).kill();
@@ -393,7 +393,7 @@ fn move_leader_skips_a_failing_endpoint() {
 /// Two of three members are lost permanently, and the third continues with its own data.
 #[test]
 fn force_new_cluster_recovers_from_one_member() {
-    let mut cluster = Group::start(&[]);
+    let mut cluster = TestCluster::start(&[]);
     let id = cluster.id(0);
     cluster.lose(1);
     cluster.lose(2);
@@ -439,7 +439,7 @@ fn force_new_cluster_recovers_from_one_member() {
 /// at a time.
 #[tokio::test]
 async fn member_without_quorum_is_live_but_not_ready() {
-    const PATIENCE: Duration = Duration::from_secs(30);
+    const TIMEOUT: Duration = Duration::from_secs(30);
     let directory = tempfile::tempdir().expect("a temporary directory");
     let [watched, peer, other, client] = [(); 4].map(|()| free_port());
     let url = |port: u16| format!("http://127.0.0.1:{port}");
@@ -456,7 +456,7 @@ async fn member_without_quorum_is_live_but_not_ready() {
     let _server = Server::launch(command, ([127, 0, 0, 1], watched).into());
     let wait_for_response = async |path: &str, wanted: &str| {
         let waited = async { while !get(watched, path).await.contains(wanted) {} };
-        let waited = tokio::time::timeout(PATIENCE, waited).await;
+        let waited = tokio::time::timeout(TIMEOUT, waited).await;
         waited.unwrap_or_else(|_| panic!("{path} has no {wanted}"));
     };
     wait_for_response("/livez", " 200 ").await;

@@ -4,7 +4,7 @@
 
 use crate::support::client::Client;
 use crate::support::cluster::Cluster;
-use crate::support::group::Group;
+use crate::support::group::RaftCluster;
 use crate::support::server::{Etcd, Program, Server, free_port};
 use crate::support::skip;
 use kvtool::pb::etcdserverpb::compare::{CompareResult, CompareTarget, TargetUnion};
@@ -18,9 +18,9 @@ use std::time::{Duration, Instant};
 use tonic::Code;
 
 /// Upper bound for any wait in these tests.
-const PATIENCE: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(60);
 /// Pause between polls of a metric.
-const LOOK_AGAIN: Duration = Duration::from_millis(10);
+const POLL_INTERVAL: Duration = Duration::from_millis(10);
 
 /// The increments that [`script`] causes in the metrics that both servers have.
 const ADDED: &[(&str, f64)] = &[
@@ -82,12 +82,12 @@ const CALLED: &[Called] = &[
 
 /// Returns the body of a `GET`, asserting that the status is 200.
 fn get(address: SocketAddr, path: &str) -> String {
-    let (status, body) = ask(address, path);
+    let (status, body) = http_get(address, path);
     assert_eq!(status, "200 OK", "{path}: {body}");
     body
 }
 
-fn ask(address: SocketAddr, path: &str) -> (String, String) {
+fn http_get(address: SocketAddr, path: &str) -> (String, String) {
     let mut stream = TcpStream::connect(address).unwrap();
     // Use HTTP/1.0, so that the response is not chunked.
     write!(stream, "GET {path} HTTP/1.0\r\nhost: a\r\n\r\n").unwrap();
@@ -115,8 +115,8 @@ impl Page {
             if page.types.contains_key("etcd_debugging_mvcc_keys_total") {
                 return page;
             }
-            assert!(begin.elapsed() < PATIENCE, "the keys are not counted");
-            std::thread::sleep(LOOK_AGAIN);
+            assert!(begin.elapsed() < TIMEOUT, "the keys are not counted");
+            std::thread::sleep(POLL_INTERVAL);
         }
     }
 
@@ -343,8 +343,8 @@ async fn settled(address: SocketAddr) -> Page {
         if page.sample(&last) == 1.0 {
             return page;
         }
-        assert!(begin.elapsed() < PATIENCE, "{last} stays 0");
-        tokio::time::sleep(LOOK_AGAIN).await;
+        assert!(begin.elapsed() < TIMEOUT, "{last} stays 0");
+        tokio::time::sleep(POLL_INTERVAL).await;
     }
 }
 
@@ -484,7 +484,7 @@ fn urls_for_metrics_serve_metrics_and_health_and_nothing_else() {
     let clients = SocketAddr::from(([127, 0, 0, 1], server.port()));
     let watched = SocketAddr::from(([127, 0, 0, 1], port));
     assert_eq!(get(watched, "/health"), get(clients, "/health"));
-    assert_eq!(ask(watched, "/version").0, "404 Not Found");
+    assert_eq!(http_get(watched, "/version").0, "404 Not Found");
     // Both ports report the same server.
     for address in [watched, clients] {
         let page = Page::of(address);
@@ -516,9 +516,9 @@ fn every_metric_is_documented_with_its_type() {
     assert_eq!(documented, page.types);
     drop(server);
 
-    let mut cluster = Group::new(3, &[]);
+    let mut cluster = RaftCluster::new(3, &[]);
     cluster.start_all();
-    let address = |cluster: &mut Group, number| {
+    let address = |cluster: &mut RaftCluster, number| {
         let port = cluster.server(number).port();
         SocketAddr::from(([127, 0, 0, 1], port))
     };
@@ -547,10 +547,10 @@ fn every_metric_is_documented_with_its_type() {
                 break;
             }
             assert!(
-                begin.elapsed() < PATIENCE,
+                begin.elapsed() < TIMEOUT,
                 "member {number} has not timed the others"
             );
-            std::thread::sleep(LOOK_AGAIN);
+            std::thread::sleep(POLL_INTERVAL);
         }
     }
     cluster.kill(2);
@@ -561,8 +561,8 @@ fn every_metric_is_documented_with_its_type() {
         if ended.iter().any(|count| *count >= 1.0) && active.contains(&0.0) {
             break;
         }
-        assert!(begin.elapsed() < PATIENCE, "the disconnect was not counted");
-        std::thread::sleep(LOOK_AGAIN);
+        assert!(begin.elapsed() < TIMEOUT, "the disconnect was not counted");
+        std::thread::sleep(POLL_INTERVAL);
     }
 }
 
@@ -583,10 +583,10 @@ async fn forwarded_writes_are_counted_on_the_leader() {
     let leads = |server: &Server| Page::of(address(server)).sample("etcd_server_is_leader") == 1.0;
     let begin = Instant::now();
     let leader = loop {
-        assert!(begin.elapsed() < PATIENCE, "no leader was elected");
+        assert!(begin.elapsed() < TIMEOUT, "no leader was elected");
         match servers.iter().position(leads) {
             Some(index) => break index,
-            None => tokio::time::sleep(LOOK_AGAIN).await,
+            None => tokio::time::sleep(POLL_INTERVAL).await,
         }
     };
     let (leader, other) = (&servers[leader], &servers[1 - leader]);
@@ -594,7 +594,7 @@ async fn forwarded_writes_are_counted_on_the_leader() {
     let forwarded = "kvtool_forwarded_requests_total{outcome=\"answered\"}";
     // Wait until the other server has connected to the leader.
     while Page::of(address(other)).sample(forwarded) == 0.0 {
-        assert!(begin.elapsed() < PATIENCE, "no write was forwarded");
+        assert!(begin.elapsed() < TIMEOUT, "no write was forwarded");
         client.kv.put(put("a")).await.unwrap();
     }
     let before = [leader, other].map(|server| Page::of(address(server)));

@@ -1,7 +1,7 @@
 //! Tests `kvtool migrate`: the destination matches the source at every revision, including writes
 //! made during the copy.
 
-use crate::snapshots::{WRITES, assert_same, fill, run, text, told, write};
+use crate::snapshots::{WRITES, assert_same, describe_keyspace, fill, run, text, write};
 use crate::support::client::Client;
 use crate::support::cluster::Cluster;
 use crate::support::random::Random;
@@ -82,8 +82,8 @@ async fn check(source: &Server, backend: &[&str], expected: &str) {
 
     let server = serve(backend);
     assert_same(
-        &told(&server.endpoint()).await,
-        &told(&endpoint).await,
+        &describe_keyspace(&server.endpoint()).await,
+        &describe_keyspace(&endpoint).await,
         expected,
     );
     let mut client = Client::connect(&server.endpoint()).await.expect("a server");

@@ -54,20 +54,20 @@ fn alarm(action: AlarmAction, alarm: AlarmType) -> AlarmRequest {
     }
 }
 
-fn end<T>(response: Result<Response<T>, Status>) -> String {
+fn outcome<T>(response: Result<Response<T>, Status>) -> String {
     match response {
         Ok(_) => "done".to_owned(),
         Err(status) => format!("{:?} {}", status.code(), status.message()),
     }
 }
 
-async fn said(program: &Program, directory: &Path) -> Vec<String> {
+async fn transcript(program: &Program, directory: &Path) -> Vec<String> {
     let server = Server::start(program, directory, &[QUOTA]);
     let mut client = Client::connect(&server.endpoint()).await.expect("a server");
-    let mut results = vec![end(client.kv.put(put("first", 64)).await)];
+    let mut results = vec![outcome(client.kv.put(put("first", 64)).await)];
     let mut last = String::new();
     for _ in 0..WRITES_MAX {
-        last = end(client.kv.put(put("full", VALUE_BYTES)).await);
+        last = outcome(client.kv.put(put("full", VALUE_BYTES)).await);
         if last != "done" {
             break;
         }
@@ -105,18 +105,18 @@ async fn said(program: &Program, directory: &Path) -> Vec<String> {
         physical: true,
     };
     let kv = &mut client.kv;
-    results.push(end(kv.put(put("small", 1)).await));
-    results.push(end(kv.txn(txn(Op::RequestPut(put("small", 1)))).await));
-    results.push(end(client.lease.lease_grant(lease).await));
-    results.push(end(kv.range(range.clone()).await));
-    results.push(end(kv.txn(txn(Op::RequestRange(range))).await));
-    results.push(end(kv
-        .txn(txn(Op::RequestDeleteRange(delete("none"))))
-        .await));
-    results.push(end(kv.delete_range(delete("full")).await));
-    results.push(end(kv.compact(compaction).await));
+    results.push(outcome(kv.put(put("small", 1)).await));
+    results.push(outcome(kv.txn(txn(Op::RequestPut(put("small", 1)))).await));
+    results.push(outcome(client.lease.lease_grant(lease).await));
+    results.push(outcome(kv.range(range.clone()).await));
+    results.push(outcome(kv.txn(txn(Op::RequestRange(range))).await));
+    results.push(outcome(
+        kv.txn(txn(Op::RequestDeleteRange(delete("none")))).await,
+    ));
+    results.push(outcome(kv.delete_range(delete("full")).await));
+    results.push(outcome(kv.compact(compaction).await));
     let defragmented = client.maintenance.defragment(DefragmentRequest {}).await;
-    results.push(end(defragmented));
+    results.push(outcome(defragmented));
     let mut cleared = alarm(AlarmAction::Deactivate, AlarmType::Nospace);
     cleared.member_id = member_id;
     let cleared = client.maintenance.alarm(cleared).await;
@@ -124,14 +124,14 @@ async fn said(program: &Program, directory: &Path) -> Vec<String> {
         "{}",
         cleared.expect("cleared").into_inner().alarms.len()
     ));
-    results.push(end(client.kv.put(put("small", 1)).await));
+    results.push(outcome(client.kv.put(put("small", 1)).await));
     results
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 1)]
 async fn exceeding_the_quota_matches_etcd() {
     let directory = tempfile::tempdir().expect("a temporary directory");
-    let found = said(&Program::Kvtool, &directory.path().join("kvtool")).await;
+    let found = transcript(&Program::Kvtool, &directory.path().join("kvtool")).await;
     assert_eq!(found[1], REFUSED);
     assert_eq!(
         found.iter().filter(|result| *result == REFUSED).count(),
@@ -141,7 +141,7 @@ async fn exceeding_the_quota_matches_etcd() {
     match Etcd::find().filter(|etcd| etcd.version >= (3, 7)) {
         None => skip("a_full_keyspace", "no etcd to compare with"),
         Some(etcd) => {
-            let theirs = said(&Program::Etcd(etcd), &directory.path().join("etcd")).await;
+            let theirs = transcript(&Program::Etcd(etcd), &directory.path().join("etcd")).await;
             assert_eq!(found, theirs);
         }
     }
@@ -153,7 +153,7 @@ async fn exceeding_the_quota_matches_etcd() {
 async fn quota_on_foundationdb_is_eventually_enforced() {
     const QUOTA_BYTES: usize = 8 << 20;
     const LARGE_BYTES: usize = 1 << 20;
-    const PATIENCE: Duration = Duration::from_secs(60);
+    const TIMEOUT: Duration = Duration::from_secs(60);
     let Some(cluster) = Cluster::get("a full keyspace on FoundationDB") else {
         return;
     };
@@ -174,14 +174,14 @@ async fn quota_on_foundationdb_is_eventually_enforced() {
                 true => LARGE_BYTES,
                 false => 1,
             };
-            let result = end(client.kv.put(put("full", bytes)).await);
+            let result = outcome(client.kv.put(put("full", bytes)).await);
             if result != "done" {
                 return result;
             }
             written += bytes;
         }
     };
-    let refusal = tokio::time::timeout(PATIENCE, refusal).await;
+    let refusal = tokio::time::timeout(TIMEOUT, refusal).await;
     assert_eq!(refusal.expect("it is full"), REFUSED);
     assert!(written >= QUOTA_BYTES / 2, "{written}");
     let raised = alarm(AlarmAction::Get, AlarmType::None);

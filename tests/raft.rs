@@ -2,10 +2,10 @@
 //! `etcdctl` if one is on `PATH`.
 
 use crate::support;
-use crate::support::authority::Authority;
+use crate::support::authority::CertificateAuthority;
 use crate::support::client::Client;
 use crate::support::cluster::Tls;
-use crate::support::group::{Group, Place};
+use crate::support::group::{Host, RaftCluster};
 use crate::support::keyspace;
 use crate::support::server::{Program, Server, version_of};
 use futures_util::future::join_all;
@@ -20,22 +20,22 @@ use std::time::Duration;
 use tonic::{Code, Request};
 
 /// Upper bound for any wait in these tests.
-const PATIENCE: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(60);
 /// Pause between checks of a condition.
-const LOOK_AGAIN: Duration = Duration::from_millis(50);
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
 /// Twice the log size retained for slow followers. A follower further behind gets a Raft snapshot.
 const LOG_BYTES: usize = 160 << 20;
 const VALUE_BYTES: usize = 1 << 20;
 /// Rounds of garbage. A busy machine can cause an unrelated election, but not in every round.
 const GARBAGE_ROUNDS: usize = 3;
 
-async fn becomes(what: &str, mut is_so: impl FnMut() -> bool) {
+async fn wait_until(what: &str, mut is_so: impl FnMut() -> bool) {
     let waited = async {
         while !is_so() {
-            tokio::time::sleep(LOOK_AGAIN).await;
+            tokio::time::sleep(POLL_INTERVAL).await;
         }
     };
-    let in_time = tokio::time::timeout(PATIENCE, waited).await;
+    let in_time = tokio::time::timeout(TIMEOUT, waited).await;
     assert!(in_time.is_ok(), "{what}");
 }
 
@@ -81,7 +81,7 @@ async fn watched(client: &Client, key: &str, from: i64, count: usize) -> Vec<byt
     let mut stream = stream.expect("watches").into_inner();
     let mut values = Vec::new();
     while values.len() < count {
-        let response = tokio::time::timeout(PATIENCE, stream.message()).await;
+        let response = tokio::time::timeout(TIMEOUT, stream.message()).await;
         let response = response.expect("in time").expect("goes on").expect("more");
         let seen = response.events.into_iter().filter_map(|event| event.kv);
         values.extend(seen.map(|kv| kv.value));
@@ -96,7 +96,7 @@ fn etcdctl() -> Option<&'static str> {
     found.find(|name| version_of(Path::new(name), "version").is_some())
 }
 
-fn told(program: &str, endpoint: &str, arguments: &str) -> String {
+fn run_etcdctl(program: &str, endpoint: &str, arguments: &str) -> String {
     let output = Command::new(program)
         .env("ETCDCTL_API", "3")
         .args(["--endpoints", endpoint])
@@ -141,7 +141,7 @@ async fn single_server_is_a_one_member_cluster_even_on_a_local_directory() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn three_members_serve_one_keyspace() {
-    let mut cluster = Group::new(3, &[]);
+    let mut cluster = RaftCluster::new(3, &[]);
     cluster.start_all();
     cluster.leader(&[0, 1, 2]).await;
     let mut clients = Vec::new();
@@ -167,10 +167,10 @@ async fn three_members_serve_one_keyspace() {
             if led.len() == 1 && led[0].0 != 0 {
                 return statuses;
             }
-            tokio::time::sleep(LOOK_AGAIN).await;
+            tokio::time::sleep(POLL_INTERVAL).await;
         }
     };
-    let agreed = tokio::time::timeout(PATIENCE, agreed).await;
+    let agreed = tokio::time::timeout(TIMEOUT, agreed).await;
     let agreed = agreed.expect("all name one leader of one term");
     let leader = agreed[0].leader;
     let mut leaders = 0;
@@ -184,7 +184,7 @@ async fn three_members_serve_one_keyspace() {
     };
     for number in 0..3 {
         let endpoint = cluster.endpoint(number);
-        let run = |arguments: &str| told(etcdctl, &endpoint, arguments);
+        let run = |arguments: &str| run_etcdctl(etcdctl, &endpoint, arguments);
         assert_eq!(run(&format!("put ctl/{number} value")), "OK\n");
         assert_eq!(
             run(&format!("get ctl/{number} --print-value-only")),
@@ -200,11 +200,11 @@ async fn three_members_serve_one_keyspace() {
 /// starts.
 #[tokio::test(flavor = "multi_thread")]
 async fn members_wait_for_a_quorum_and_serve_with_one() {
-    let mut cluster = Group::new(3, &[]);
+    let mut cluster = RaftCluster::new(3, &[]);
     for _ in 0..2 {
         cluster.start(0);
         let server = cluster.server(0);
-        becomes("it logs the unreachable members", || {
+        wait_until("it logs the unreachable members", || {
             server.logged("cannot reach a member") >= 2
         })
         .await;
@@ -261,7 +261,7 @@ async fn members_wait_for_a_quorum_and_serve_with_one() {
 /// Only streams that require a leader end when the leader is lost.
 #[tokio::test(flavor = "multi_thread")]
 async fn require_leader_streams_end_without_a_leader() {
-    let mut cluster = Group::new(3, &[]);
+    let mut cluster = RaftCluster::new(3, &[]);
     cluster.start_all();
     let leader = cluster.leader(&[0, 1, 2]).await;
     let Client { watch, lease, .. } = cluster.client(leader).await;
@@ -288,13 +288,13 @@ async fn require_leader_streams_end_without_a_leader() {
             kept.message().await.expect_err("no leader"),
         ]
     };
-    let ended = tokio::time::timeout(PATIENCE, ended).await;
+    let ended = tokio::time::timeout(TIMEOUT, ended).await;
     for status in ended.expect("in time") {
         assert_eq!(status.code(), Code::Unavailable);
         assert_eq!(status.message(), "etcdserver: no leader");
     }
     let mut patient = patient.expect("watches").into_inner();
-    let more = tokio::time::timeout(LOOK_AGAIN, patient.message()).await;
+    let more = tokio::time::timeout(POLL_INTERVAL, patient.message()).await;
     assert!(more.is_err(), "{more:?}");
 }
 
@@ -312,7 +312,7 @@ fn changed(command: &Command, from: &str, to: &str) -> Command {
 /// been renamed.
 #[tokio::test(flavor = "multi_thread")]
 async fn member_with_data_ignores_initial_cluster() {
-    let mut cluster = Group::new(1, &[]);
+    let mut cluster = RaftCluster::new(1, &[]);
     cluster.start(0);
     put(&cluster.client(0).await, "key", "1").await;
     cluster.kill(0);
@@ -324,7 +324,7 @@ async fn member_with_data_ignores_initial_cluster() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn member_of_another_cluster_is_rejected() {
-    let mut cluster = Group::new(3, &[]);
+    let mut cluster = RaftCluster::new(3, &[]);
     // A member of another cluster at the third member's address. It can only bootstrap while the
     // others are down.
     let foreign = || {
@@ -335,7 +335,7 @@ async fn member_of_another_cluster_is_rejected() {
     let (bootstrapping, again, mut emptied) = (foreign(), foreign(), foreign());
     cluster.start_as(2, bootstrapping);
     let server = cluster.server(2);
-    becomes("it has bootstrapped", || {
+    wait_until("it has bootstrapped", || {
         server.logged("cannot reach a member") > 0
     })
     .await;
@@ -346,10 +346,10 @@ async fn member_of_another_cluster_is_rejected() {
     put(&client, "key", "1").await;
     cluster.start_as(2, again);
     let server = cluster.server(2);
-    becomes("it is rejected", || server.logged("is of the cluster") > 0).await;
+    wait_until("it is rejected", || server.logged("is of the cluster") > 0).await;
     for number in [0, 1] {
         let server = cluster.server(number);
-        becomes("each refuses it", || server.logged("refused a member") > 0).await;
+        wait_until("each refuses it", || server.logged("refused a member") > 0).await;
     }
     put(&client, "key", "2").await;
     cluster.kill(2);
@@ -387,11 +387,11 @@ async fn member_of_another_cluster_is_rejected() {
 /// `--initial-cluster-state=existing`.
 #[tokio::test(flavor = "multi_thread")]
 async fn member_stopped_right_after_joining_can_restart() {
-    let mut cluster = Group::new(3, &[]);
+    let mut cluster = RaftCluster::new(3, &[]);
     cluster.start_all();
     put(&cluster.client(0).await, "key", "1").await;
     cluster.wipe(2);
-    cluster.add_anew(2).await;
+    cluster.replace_member(2).await;
     let url = cluster.peer_url(2).to_owned();
     for _ in 0..2 {
         // Listen on a port other than the advertised one, so that no peer reaches it.
@@ -399,7 +399,7 @@ async fn member_stopped_right_after_joining_can_restart() {
         deaf.args(["--initial-advertise-peer-urls", &url]);
         cluster.start_as(2, deaf);
         let server = cluster.server(2);
-        becomes("it knows of the others", || {
+        wait_until("it knows of the others", || {
             server.logged("established TCP") == 2
         })
         .await;
@@ -419,12 +419,12 @@ async fn member_stopped_right_after_joining_can_restart() {
 /// member it had added connects, here without a quorum.
 #[tokio::test(flavor = "multi_thread")]
 async fn sole_initial_member_does_not_bootstrap_again_after_disk_loss() {
-    let mut group = Group::new(2, &[]);
+    let mut group = RaftCluster::new(2, &[]);
     let alone = format!("m0={}", group.peer_url(0));
     let bootstrapping = || changed(&group.command(0), &group.initial_cluster(), &alone);
     let (first, mut second) = (bootstrapping(), bootstrapping());
     group.start_as(0, first);
-    group.add_anew(1).await;
+    group.replace_member(1).await;
     let joining = group.joining(1);
     group.start_as(1, joining);
     let mut cluster = group.client(1).await.cluster;
@@ -435,10 +435,10 @@ async fn sole_initial_member_does_not_bootstrap_again_after_disk_loss() {
             if list.is_ok_and(|list| list.get_ref().members.iter().all(has_started)) {
                 return;
             }
-            tokio::time::sleep(LOOK_AGAIN).await;
+            tokio::time::sleep(POLL_INTERVAL).await;
         }
     };
-    let all_started = tokio::time::timeout(PATIENCE, all_started).await;
+    let all_started = tokio::time::timeout(TIMEOUT, all_started).await;
     all_started.expect("both are known as started");
     group.wipe(0);
     for _ in 0..2 {
@@ -452,7 +452,7 @@ async fn sole_initial_member_does_not_bootstrap_again_after_disk_loss() {
 /// Sends large amounts of data that is not valid for any protocol.
 #[tokio::test(flavor = "multi_thread")]
 async fn garbage_on_a_peer_port_does_not_disrupt_the_cluster() {
-    let mut cluster = Group::new(3, &[]);
+    let mut cluster = RaftCluster::new(3, &[]);
     cluster.start_all();
     let client = cluster.client(0).await;
     put(&client, "key", "1").await;
@@ -488,12 +488,12 @@ fn tls_flags(tls: &Tls) -> Vec<String> {
 #[tokio::test(flavor = "multi_thread")]
 async fn peer_tls_rejects_expired_and_untrusted_certificates() {
     let directories = [(); 3].map(|()| tempfile::tempdir().expect("a temporary directory"));
-    let authority = Authority::new();
+    let authority = CertificateAuthority::new();
     let own = tls_flags(&authority.issue_files(directories[0].path()));
     let expired = tls_flags(&authority.issue_expired_files(directories[1].path()));
-    let foreign = tls_flags(&Authority::new().issue_files(directories[2].path()));
-    let hosts = (0..3).map(|_| Place::here()).collect();
-    let mut cluster = Group::at(hosts, "https", &[]);
+    let foreign = tls_flags(&CertificateAuthority::new().issue_files(directories[2].path()));
+    let hosts = (0..3).map(|_| Host::here()).collect();
+    let mut cluster = RaftCluster::at(hosts, "https", &[]);
     for number in [0, 1] {
         let mut command = cluster.command(number);
         command.args(&own);
@@ -506,7 +506,7 @@ async fn peer_tls_rejects_expired_and_untrusted_certificates() {
         command.args(flags);
         cluster.start_as(2, command);
         let server = cluster.server(2);
-        becomes("its certificate is refused", || {
+        wait_until("its certificate is refused", || {
             server.logged("cannot reach a member") >= 2
         })
         .await;
@@ -525,7 +525,7 @@ async fn peer_tls_rejects_expired_and_untrusted_certificates() {
 }
 
 /// Starts a member with additional flags.
-fn start_with(cluster: &mut Group, number: usize, flags: &[String]) {
+fn start_with(cluster: &mut RaftCluster, number: usize, flags: &[String]) {
     let mut command = cluster.command(number);
     command.args(flags);
     cluster.start_as(number, command);
@@ -534,7 +534,7 @@ fn start_with(cluster: &mut Group, number: usize, flags: &[String]) {
 #[tokio::test(flavor = "multi_thread")]
 async fn peer_tls_checks_common_name_hostname_address_and_crl() {
     let directory = tempfile::tempdir().expect("a temporary directory");
-    let authority = Authority::new();
+    let authority = CertificateAuthority::new();
     let revoked = directory.path().join("revoked.pem");
     std::fs::write(&revoked, authority.revoke(&[3])).expect("writes the file");
     let flags = |number: u64, name: &str, hosts: &[&str]| {
@@ -556,8 +556,8 @@ async fn peer_tls_checks_common_name_hostname_address_and_crl() {
         called
     };
     let hosts = ["localhost", "member.example"];
-    let places = (0..3).map(|_| Place::here()).collect();
-    let mut cluster = Group::at(places, "https", &[]);
+    let places = (0..3).map(|_| Host::here()).collect();
+    let mut cluster = RaftCluster::at(places, "https", &[]);
     let others = [flags(1, "member", &hosts), flags(2, "other", &hosts)];
     for (number, flags) in others.iter().enumerate() {
         start_with(&mut cluster, number, flags);
@@ -576,7 +576,7 @@ async fn peer_tls_checks_common_name_hostname_address_and_crl() {
     ] {
         start_with(&mut cluster, 2, &wrong);
         let server = cluster.server(2);
-        becomes("it is refused by both", || {
+        wait_until("it is refused by both", || {
             server.logged("cannot reach a member") >= 2
         })
         .await;
@@ -606,8 +606,8 @@ async fn peer_tls_checks_common_name_hostname_address_and_crl() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn peer_auto_tls_uses_self_signed_certificates() {
-    let hosts = (0..3).map(|_| Place::here()).collect();
-    let mut cluster = Group::at(hosts, "https", &["--peer-auto-tls"]);
+    let hosts = (0..3).map(|_| Host::here()).collect();
+    let mut cluster = RaftCluster::at(hosts, "https", &["--peer-auto-tls"]);
     cluster.start_all();
     put(&cluster.client(0).await, "key", "1").await;
     for number in 0..3 {
@@ -635,7 +635,7 @@ async fn peer_auto_tls_uses_self_signed_certificates() {
 /// get all events.
 #[tokio::test(flavor = "multi_thread")]
 async fn lagging_member_catches_up_from_a_snapshot() {
-    let mut cluster = Group::new(3, &[]);
+    let mut cluster = RaftCluster::new(3, &[]);
     cluster.start_all();
     let away = (cluster.leader(&[0, 1, 2]).await + 1) % 3;
     put(&cluster.client(away).await, "count", "0").await;

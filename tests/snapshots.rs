@@ -3,7 +3,7 @@
 
 use crate::support::client::Client;
 use crate::support::cluster::Cluster;
-use crate::support::group::Group;
+use crate::support::group::RaftCluster;
 use crate::support::mount::Mount;
 use crate::support::random::Random;
 use crate::support::server::{Etcd, Program, Server, free_port};
@@ -16,9 +16,9 @@ use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
 /// Upper bound for members to connect to each other.
-const PATIENCE: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(60);
 /// Pause between polls of a log.
-const LOOK_AGAIN: Duration = Duration::from_millis(50);
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
 /// Number of writes to the keyspace that is saved.
 pub const WRITES: usize = 150;
 /// The largest value size. It triggers key-value separation and spans many pages of a snapshot
@@ -88,7 +88,7 @@ pub async fn write(client: &mut Client, random: &mut Random, number: usize) {
 }
 
 /// Returns a description of a server's keys and hash at every revision, and of its leases.
-pub async fn told(endpoint: &str) -> Vec<String> {
+pub async fn describe_keyspace(endpoint: &str) -> Vec<String> {
     let mut client = Client::connect(endpoint).await.expect("a server");
     let newest = client.maintenance.hash_kv(HashKvRequest::default()).await;
     let newest = newest.expect("a hash").into_inner();
@@ -185,7 +185,7 @@ pub fn text(path: &Path) -> &str {
 }
 
 /// Restores `file` with the given backend flags, starts kvtool on it and describes its keyspace.
-async fn told_by_restored(file: &Path, backend: &[&str]) -> Vec<String> {
+async fn restore_and_describe(file: &Path, backend: &[&str]) -> Vec<String> {
     kvtool(&[&["snapshot", "restore", text(file)], backend].concat());
     let again = run(
         env!("CARGO_BIN_EXE_kvtool"),
@@ -200,11 +200,11 @@ async fn told_by_restored(file: &Path, backend: &[&str]) -> Vec<String> {
         .args(backend)
         .args(["--listen-client-urls", &url]);
     let server = Server::launch(command, ([127, 0, 0, 1], port).into());
-    told(&server.endpoint()).await
+    describe_keyspace(&server.endpoint()).await
 }
 
 /// Restores `file` into the data directory of a cluster member.
-fn restore_member(file: &Path, cluster: &Group, number: usize) -> (bool, String) {
+fn restore_member(file: &Path, cluster: &RaftCluster, number: usize) -> (bool, String) {
     run(
         env!("CARGO_BIN_EXE_kvtool"),
         &[
@@ -228,14 +228,14 @@ fn restore_member(file: &Path, cluster: &Group, number: usize) -> (bool, String)
 async fn saved(program: &Program, directory: &Path) -> (PathBuf, Vec<String>) {
     let server = Server::start(program, &directory.join("first"), &[]);
     fill(&server.endpoint()).await;
-    let expected = told(&server.endpoint()).await;
+    let expected = describe_keyspace(&server.endpoint()).await;
     let file = directory.join("saved.db");
     let endpoints = ["--endpoints", &server.endpoint()];
     kvtool(&[&["snapshot", "save", text(&file)], &endpoints[..]].concat());
     (file, expected)
 }
 
-async fn hash(cluster: &Group, number: usize) -> (u32, u32) {
+async fn hash(cluster: &RaftCluster, number: usize) -> (u32, u32) {
     let mut client = cluster.client(number).await;
     // A linearizable read ensures that the member has applied all earlier writes.
     let read = RangeRequest {
@@ -256,7 +256,7 @@ async fn cluster_starts_from_restored_members() {
     let directory = tempfile::tempdir().expect("a temporary directory");
     let (file, expected) = saved(&Program::Kvtool, directory.path()).await;
 
-    let mut cluster = Group::new(3, &[]);
+    let mut cluster = RaftCluster::new(3, &[]);
     // A directory with another instance would make this member's state differ from its peers'.
     let other = ["--instance=other", "--data-dir", text(cluster.directory(0))];
     kvtool(&[&["snapshot", "restore", text(&file)], &other[..]].concat());
@@ -276,7 +276,7 @@ async fn cluster_starts_from_restored_members() {
     for number in 0..3 {
         drop(cluster.client(number).await);
         assert_same(
-            &told(&cluster.endpoint(number)).await,
+            &describe_keyspace(&cluster.endpoint(number)).await,
             &expected,
             "a member",
         );
@@ -288,12 +288,12 @@ async fn cluster_starts_from_restored_members() {
     );
     // A member that lost its disk rejoins and receives the restored data.
     cluster.wipe(1);
-    cluster.add_anew(1).await;
+    cluster.replace_member(1).await;
     let command = cluster.joining(1);
     cluster.start_as(1, command);
     drop(cluster.client(1).await);
     assert_same(
-        &told(&cluster.endpoint(1)).await,
+        &describe_keyspace(&cluster.endpoint(1)).await,
         &expected,
         "the replacement member",
     );
@@ -333,7 +333,7 @@ async fn members_restored_from_different_files_reject_each_other() {
         let said = String::from_utf8_lossy(&said).into_owned();
         assert!(said.contains(expected), "{said}");
     }
-    let mut cluster = Group::new(3, &[]);
+    let mut cluster = RaftCluster::new(3, &[]);
     for (number, file) in ["a.db", "a.db", "b.db"].into_iter().enumerate() {
         let restored = restore_member(&path(file), &cluster, number);
         assert!(restored.0, "{restored:?}");
@@ -341,12 +341,12 @@ async fn members_restored_from_different_files_reject_each_other() {
     cluster.start_all();
     let led = cluster.leader(&[0, 1]).await;
     assert_ne!(led, 2);
-    let deadline = Instant::now() + PATIENCE;
+    let deadline = Instant::now() + TIMEOUT;
     while cluster.server(2).logged("cannot reach a member") < 2 {
         assert!(Instant::now() < deadline, "{}", cluster.server(2).log());
-        tokio::time::sleep(LOOK_AGAIN).await;
+        tokio::time::sleep(POLL_INTERVAL).await;
     }
-    assert!(cluster.server(2).says("was meant"));
+    assert!(cluster.server(2).wait_for_log("was meant"));
     assert_eq!(cluster.server(2).logged("established TCP"), 0);
 }
 
@@ -359,7 +359,7 @@ async fn what_kvtool_saves_is_the_same_wherever_it_is_restored() {
     for store in ["raft", "local"] {
         let backend = path(store);
         let backend = ["--store", store, "--data-dir", text(&backend)];
-        let found = told_by_restored(&file, &backend).await;
+        let found = restore_and_describe(&file, &backend).await;
         assert_same(&found, &expected, store);
     }
     if let Some(cluster) = Cluster::get("snapshots on FoundationDB") {
@@ -373,7 +373,11 @@ async fn what_kvtool_saves_is_the_same_wherever_it_is_restored() {
             "--instance",
             instance,
         ];
-        assert_same(&told_by_restored(&file, &backend).await, &expected, "fdb");
+        assert_same(
+            &restore_and_describe(&file, &backend).await,
+            &expected,
+            "fdb",
+        );
     }
     let (Some(etcdutl), Some(etcd)) = (etcdutl(), Etcd::find()) else {
         return skip(
@@ -410,7 +414,11 @@ async fn what_kvtool_saves_is_the_same_wherever_it_is_restored() {
         assert_eq!(field(&ours, our), field(&theirs, their));
     }
     let server = Server::start(&Program::Etcd(etcd), &data_dir, &[]);
-    assert_same(&told(&server.endpoint()).await, &expected, "etcd");
+    assert_same(
+        &describe_keyspace(&server.endpoint()).await,
+        &expected,
+        "etcd",
+    );
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -424,7 +432,7 @@ async fn what_etcd_saves_is_the_same_in_kvtool() {
     let backend = path("kvtool");
     let backend = ["--data-dir", text(&backend)];
     assert_same(
-        &told_by_restored(&file, &backend).await,
+        &restore_and_describe(&file, &backend).await,
         &expected,
         "kvtool",
     );

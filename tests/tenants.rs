@@ -2,7 +2,7 @@
 //! independent limits, and that `kvtool instance` manages those limits.
 #![allow(clippy::unwrap_used)]
 
-use crate::support::authority::Authority;
+use crate::support::authority::CertificateAuthority;
 use crate::support::client::{Client, get};
 use crate::support::cluster::Cluster;
 use crate::support::server::{Server, free_port};
@@ -19,9 +19,9 @@ use tonic::transport::{Certificate, ClientTlsConfig, Endpoint, Identity};
 use tonic::{Code, Status};
 
 /// Upper bound for any wait in these tests.
-const PATIENCE: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(60);
 /// Pause between checks of a condition.
-const AGAIN: Duration = Duration::from_millis(50);
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
 /// One tenant's quota, and a value size of which only a few fit in it.
 const QUOTA_BYTES: usize = 128 << 10;
 const VALUE_BYTES: usize = 8 << 10;
@@ -31,8 +31,8 @@ const DEFAULT_WRITE_BYTES: u64 = 1 << 30;
 const SECRET: &str = "what the other must not see";
 
 /// A multi-tenant server and the CA for its tenants' certificates.
-struct Site {
-    authority: Authority,
+struct TenantServer {
+    authority: CertificateAuthority,
     directory: tempfile::TempDir,
     store: Vec<String>,
     /// A random suffix that makes instance names unique in a shared store.
@@ -42,7 +42,7 @@ struct Site {
     server: Option<Server>,
 }
 
-impl Site {
+impl TenantServer {
     /// Starts one server per available backend.
     fn all(test: &str) -> Vec<Self> {
         let flag = |store: &str| vec![format!("--store={store}")];
@@ -56,7 +56,7 @@ impl Site {
 
     fn on(store: Vec<String>) -> Self {
         let mut site = Self {
-            authority: Authority::new(),
+            authority: CertificateAuthority::new(),
             directory: tempfile::tempdir().unwrap(),
             store,
             mark: rand::random(),
@@ -124,7 +124,7 @@ impl Site {
     }
 
     /// Runs `kvtool instance`, asserts that it succeeds and returns its JSON output.
-    fn told(&self, arguments: &[&str]) -> Value {
+    fn run_json(&self, arguments: &[&str]) -> Value {
         let output = self.run(&[arguments, &["-o", "json"]].concat());
         let errors = String::from_utf8_lossy(&output.stderr);
         assert_eq!(output.status.code(), Some(0), "{arguments:?}: {errors}");
@@ -175,16 +175,16 @@ async fn fill(client: &mut Client, most: usize) -> (usize, Option<Status>) {
 }
 
 async fn eventually(what: &str, mut is_true: impl AsyncFnMut() -> bool) {
-    let deadline = Instant::now() + PATIENCE;
+    let deadline = Instant::now() + TIMEOUT;
     while !is_true().await {
         assert!(Instant::now() < deadline, "timed out waiting for: {what}");
-        tokio::time::sleep(AGAIN).await;
+        tokio::time::sleep(POLL_INTERVAL).await;
     }
 }
 
 #[tokio::test]
 async fn tenants_cannot_see_each_other() {
-    for site in Site::all("tenants_cannot_see_each_other") {
+    for site in TenantServer::all("tenants_cannot_see_each_other") {
         let (mut one, mut two) = (site.client("one").await, site.client("two").await);
         let create = RequestUnion::CreateRequest(WatchCreateRequest {
             key: "\0".into(),
@@ -274,10 +274,10 @@ fn documented(page: &str) {
 
 #[tokio::test]
 async fn tenant_limits_are_independent() {
-    for mut site in Site::all("tenant_limits_are_independent") {
+    for mut site in TenantServer::all("tenant_limits_are_independent") {
         let (name, other) = (site.name("one"), site.name("two"));
         let quota = QUOTA_BYTES.to_string();
-        site.told(&["create", &name, "--size", &quota]);
+        site.run_json(&["create", &name, "--size", &quota]);
         let (mut one, mut two) = (site.client("one").await, site.client("two").await);
         // The first request creates an instance that does not exist yet.
         two.kv.range(everything()).await.unwrap();
@@ -338,7 +338,7 @@ async fn tenant_limits_are_independent() {
         }
 
         // Set a rate limit for the other tenant, which the running server applies shortly.
-        site.told(&["quota", &other, "--requests", "5"]);
+        site.run_json(&["quota", &other, "--requests", "5"]);
         let mut refusal = None;
         eventually("too many requests", async || {
             refusal = two.kv.range(everything()).await.err();
@@ -365,7 +365,7 @@ async fn tenant_limits_are_independent() {
             assert_eq!(kept.unwrap().ttl, 0, "the lease does not exist");
         }
         // Byte rate limit: a large write is admitted, and later writes pay for it.
-        site.told(&["quota", &other, "--requests", "none", "--write-bytes", "64"]);
+        site.run_json(&["quota", &other, "--requests", "none", "--write-bytes", "64"]);
         // Send a larger burst than the previous limit allowed.
         eventually("the former bound is gone", async || {
             for _ in 0..20 {
@@ -392,7 +392,7 @@ async fn tenant_limits_are_independent() {
         drop((one, two));
         assert!(site.server.take().unwrap().terminate().success());
         site.start();
-        let report = site.told(&["list"]);
+        let report = site.run_json(&["list"]);
         let rows = report["instances"].as_array().unwrap();
         let row = |name: &str| rows.iter().find(|row| row["name"] == name).unwrap();
         assert_eq!(row(&name)["quota_bytes"], QUOTA_BYTES);
@@ -405,10 +405,10 @@ async fn tenant_limits_are_independent() {
 
 #[tokio::test]
 async fn instances_are_created_listed_and_deleted() {
-    for site in Site::all("instances_are_created_listed_and_deleted") {
+    for site in TenantServer::all("instances_are_created_listed_and_deleted") {
         let (one, own) = (site.name("one"), site.name("own"));
         let code = |arguments: &[&str]| site.run(arguments).status.code();
-        let made = site.told(&["create", &one, "--requests", "1000"]);
+        let made = site.run_json(&["create", &one, "--requests", "1000"]);
         assert_eq!(made["instances"][0]["requests_per_second"], 1000);
         assert_eq!(made["instances"][0]["revision"], Value::Null);
         assert_eq!(code(&["create", &one]), Some(4), "there is one");
@@ -423,7 +423,7 @@ async fn instances_are_created_listed_and_deleted() {
         // Changing or resetting one limit leaves the others unchanged.
         let bounds = [("64", 64), ("none", 0), ("default", DEFAULT_WRITE_BYTES)];
         for (limit, expected) in bounds {
-            let report = site.told(&["quota", &one, "--write-bytes", limit]);
+            let report = site.run_json(&["quota", &one, "--write-bytes", limit]);
             let row = &report["instances"][0];
             let found = row["write_bytes_per_second"].as_u64();
             assert_eq!(found.unwrap_or(0), expected, "{limit}");
@@ -437,7 +437,7 @@ async fn instances_are_created_listed_and_deleted() {
 
         let mut client = site.client("one").await;
         client.kv.put(put("a", value())).await.unwrap();
-        let listed = site.told(&["list"]);
+        let listed = site.run_json(&["list"]);
         let rows = listed["instances"].as_array().unwrap();
         let row = |name: &str| rows.iter().find(|row| row["name"] == *name).cloned();
         let open = row(&one).unwrap();
@@ -455,10 +455,10 @@ async fn instances_are_created_listed_and_deleted() {
         assert_eq!(refused.status.code(), Some(2));
         assert!(String::from_utf8_lossy(&refused.stderr).contains("--yes"));
         assert_eq!(code(&["delete", &own, "--yes"]), Some(4));
-        let deleted = site.told(&["delete", &one, "--yes"]);
+        let deleted = site.run_json(&["delete", &one, "--yes"]);
         assert_eq!(deleted["deleted"], one);
         assert_eq!(code(&["delete", &one, "--yes"]), Some(4));
-        let listed = site.told(&["list"]);
+        let listed = site.run_json(&["list"]);
         let rows = listed["instances"].as_array().unwrap();
         assert!(rows.iter().all(|row| row["name"] != one), "{listed}");
         // A client of the deleted instance gets a new, empty one on the same connection.
@@ -477,9 +477,9 @@ async fn instances_are_created_listed_and_deleted() {
 /// In a Raft cluster, the leader executes a tenant's writes if it has the instance open.
 #[tokio::test]
 async fn tenant_writes_are_forwarded_to_the_leader() {
-    const SAID: &str = "writes go to the server that leads";
+    const LOG_LINE: &str = "forwarding writes to the leader";
     let directory = tempfile::tempdir().unwrap();
-    let authority = Authority::new();
+    let authority = CertificateAuthority::new();
     let trio = Trio::at(&directory.path().join("data"));
     let files = authority.issue_files(directory.path());
     let ports = [(); 3].map(|()| free_port());
@@ -516,7 +516,7 @@ async fn tenant_writes_are_forwarded_to_the_leader() {
     }
     // Two followers each forward for two instances: their own and the tenant's.
     eventually("writes are forwarded", async || {
-        let count: usize = members.iter().map(|member| member.logged(SAID)).sum();
+        let count: usize = members.iter().map(|member| member.logged(LOG_LINE)).sum();
         count >= 4
     })
     .await;

@@ -2,7 +2,7 @@
 #![allow(clippy::unwrap_used)]
 
 use crate::support;
-use crate::support::authority::Authority;
+use crate::support::authority::CertificateAuthority;
 use crate::support::client::Client;
 use crate::support::cluster::Cluster;
 use crate::support::server::{Server, free_port};
@@ -16,7 +16,7 @@ use tonic::transport::{Certificate, ClientTlsConfig, Endpoint, Identity};
 use tonic::{Code, Status};
 
 /// Upper bound for any wait in these tests.
-const PATIENCE: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(60);
 
 fn serve(directory: &Path, port: u16, arguments: &[String]) -> Server {
     let mut command = std::process::Command::new(env!("CARGO_BIN_EXE_kvtool"));
@@ -43,7 +43,7 @@ async fn connect(
 
 /// Returns whether a client with this certificate can read. With TLS 1.3, a client may see a
 /// rejection only after its handshake completes.
-async fn is_let_in(server: &Server, trusted: &str, identity: Option<&(String, String)>) -> bool {
+async fn is_accepted(server: &Server, trusted: &str, identity: Option<&(String, String)>) -> bool {
     match connect(server, trusted, identity).await {
         Ok(mut client) => client.kv.range(range("a")).await.is_ok(),
         Err(_) => false,
@@ -67,7 +67,7 @@ fn put(key: &str) -> PutRequest {
 #[tokio::test]
 async fn client_certificates_are_verified_and_files_reloaded() {
     let directory = tempfile::tempdir().unwrap();
-    let (authority, foreign) = (Authority::new(), Authority::new());
+    let (authority, foreign) = (CertificateAuthority::new(), CertificateAuthority::new());
     let trusted = authority.pem();
     let files = authority.issue_files(directory.path());
     let crl = directory.path().join("crl.pem");
@@ -85,7 +85,7 @@ async fn client_certificates_are_verified_and_files_reloaded() {
         ],
     );
     let good = authority.issue_to("client", &["two.example"], 8);
-    assert!(is_let_in(&server, &trusted, Some(&good)).await);
+    assert!(is_accepted(&server, &trusted, Some(&good)).await);
     let refused = [
         ("expired", authority.issue_expired()),
         (
@@ -99,28 +99,31 @@ async fn client_certificates_are_verified_and_files_reloaded() {
         ),
     ];
     for (why, identity) in &refused {
-        assert!(!is_let_in(&server, &trusted, Some(identity)).await, "{why}");
+        assert!(
+            !is_accepted(&server, &trusted, Some(identity)).await,
+            "{why}"
+        );
     }
-    assert!(!is_let_in(&server, &trusted, None).await);
+    assert!(!is_accepted(&server, &trusted, None).await);
     // A revocation affects new connections but not open ones.
     let mut open = connect(&server, &trusted, Some(&good)).await.unwrap();
     fs::write(&crl, authority.revoke(&[7, 8])).unwrap();
-    assert!(!is_let_in(&server, &trusted, Some(&good)).await);
+    assert!(!is_accepted(&server, &trusted, Some(&good)).await);
     open.kv.range(range("a")).await.unwrap();
     // An invalid CRL file is logged and the previous one stays in use.
     fs::write(&crl, "nonsense").unwrap();
-    assert!(!is_let_in(&server, &trusted, Some(&good)).await);
-    assert!(server.says("the former stay"));
+    assert!(!is_accepted(&server, &trusted, Some(&good)).await);
+    assert!(server.wait_for_log("the former stay"));
     fs::write(&crl, authority.revoke(&[])).unwrap();
-    assert!(is_let_in(&server, &trusted, Some(&good)).await);
+    assert!(is_accepted(&server, &trusted, Some(&good)).await);
     // Replace the server certificate, key first. The old pair stays in use while the files do not
     // match.
     let (certificate, key) = foreign.issue();
     fs::write(&files.key, key).unwrap();
-    assert!(is_let_in(&server, &trusted, Some(&good)).await);
+    assert!(is_accepted(&server, &trusted, Some(&good)).await);
     fs::write(&files.certificate, certificate).unwrap();
-    assert!(!is_let_in(&server, &trusted, Some(&good)).await);
-    assert!(is_let_in(&server, &foreign.pem(), Some(&good)).await);
+    assert!(!is_accepted(&server, &trusted, Some(&good)).await);
+    assert!(is_accepted(&server, &foreign.pem(), Some(&good)).await);
     // Every rejection is logged, but connections that only probe the port are not.
     let rejected = server.logged("rejected connection on client endpoint");
     assert!(rejected > refused.len(), "{}", server.log());
@@ -133,7 +136,7 @@ async fn client_certificates_are_verified_and_files_reloaded() {
 #[tokio::test]
 async fn trusted_ca_certificate_is_accepted_as_a_client_certificate() {
     let directory = tempfile::tempdir().unwrap();
-    let authority = Authority::new();
+    let authority = CertificateAuthority::new();
     let files = authority.issue_files(directory.path());
     let server = serve(
         directory.path(),
@@ -145,17 +148,24 @@ async fn trusted_ca_certificate_is_accepted_as_a_client_certificate() {
         ],
     );
     let trusted = authority.pem();
-    assert!(is_let_in(&server, &trusted, Some(&authority.own())).await);
-    assert!(!is_let_in(&server, &trusted, Some(&Authority::new().own())).await);
-    let (certificate, _) = authority.own();
+    assert!(is_accepted(&server, &trusted, Some(&authority.certificate_and_key())).await);
+    assert!(
+        !is_accepted(
+            &server,
+            &trusted,
+            Some(&CertificateAuthority::new().certificate_and_key())
+        )
+        .await
+    );
+    let (certificate, _) = authority.certificate_and_key();
     let (_, other_key) = authority.issue();
-    assert!(!is_let_in(&server, &trusted, Some(&(certificate, other_key))).await);
+    assert!(!is_accepted(&server, &trusted, Some(&(certificate, other_key))).await);
 }
 
 #[tokio::test]
 async fn a_common_name_is_a_user() {
     let directory = tempfile::tempdir().unwrap();
-    let authority = Authority::new();
+    let authority = CertificateAuthority::new();
     let trusted = authority.pem();
     let files = authority.issue_files(directory.path());
     let server = serve(
@@ -248,10 +258,10 @@ async fn auto_tls_certificate_is_generated_once() {
     // The data directory was created for the certificate, and must be private because it also holds
     // the data.
     assert_eq!(mode(&directory.path().join("data")), 0o700);
-    assert!(is_let_in(&server, &certificate, None).await);
+    assert!(is_accepted(&server, &certificate, None).await);
     assert!(server.terminate().success());
     let server = serve(directory.path(), free_port(), &arguments);
-    assert!(is_let_in(&server, &certificate, None).await);
+    assert!(is_accepted(&server, &certificate, None).await);
 }
 
 /// Returns the keys, event count, leases and revision that a tenant can see.
@@ -294,9 +304,9 @@ async fn tenant_sees(client: &mut Client) -> (Vec<String>, usize, Vec<i64>, i64)
 
 /// Checks tenant isolation on the backend selected by `store`, or on the default one if it is
 /// empty.
-async fn tenants_are_apart(store: &[String]) {
+async fn check_tenant_isolation(store: &[String]) {
     let directory = tempfile::tempdir().unwrap();
-    let authority = Authority::new();
+    let authority = CertificateAuthority::new();
     let trusted = authority.pem();
     let files = authority.issue_files(directory.path());
     let port = free_port();
@@ -388,7 +398,7 @@ async fn tenants_are_apart(store: &[String]) {
 
 #[tokio::test]
 async fn each_certificate_has_a_keyspace_of_its_own() {
-    tenants_are_apart(&[]).await;
+    check_tenant_isolation(&[]).await;
 }
 
 #[tokio::test]
@@ -397,7 +407,7 @@ async fn each_certificate_has_a_keyspace_of_its_own_on_foundationdb() {
         return;
     };
     let file = format!("--fdb-cluster-file={}", cluster.file().display());
-    tenants_are_apart(&["--store=fdb".to_owned(), file]).await;
+    check_tenant_isolation(&["--store=fdb".to_owned(), file]).await;
 }
 
 /// Servers on FoundationDB authenticate to each other with the certificates they present to
@@ -408,7 +418,7 @@ async fn writes_are_forwarded_over_tls() {
         return;
     };
     let directory = tempfile::tempdir().unwrap();
-    let authority = Authority::new();
+    let authority = CertificateAuthority::new();
     let files = authority.issue_files(directory.path());
     let start = |name: &str| {
         let (port, watched) = (free_port(), free_port());
@@ -461,6 +471,6 @@ async fn writes_are_forwarded_over_tls() {
             }
         }
         let log = servers[0].0.log() + &servers[1].0.log();
-        assert!(begin.elapsed() < PATIENCE, "no write was forwarded: {log}");
+        assert!(begin.elapsed() < TIMEOUT, "no write was forwarded: {log}");
     }
 }

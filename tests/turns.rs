@@ -18,14 +18,14 @@ use tonic::transport::{Channel, Endpoint};
 /// A call without a response after this long is considered blocked.
 const WAITS: Duration = Duration::from_millis(300);
 /// Timeout for a response.
-const PATIENCE: Duration = Duration::from_secs(20);
+const TIMEOUT: Duration = Duration::from_secs(20);
 
 /// Clients of one server, and a transcript of its responses.
 struct Script {
     client: Client,
     locks: LockClient<Channel>,
     elections: ElectionClient<Channel>,
-    said: Vec<String>,
+    transcript: Vec<String>,
 }
 
 impl Script {
@@ -36,12 +36,12 @@ impl Script {
             client: Client::over(channel.clone()),
             locks: LockClient::new(channel.clone()),
             elections: ElectionClient::new(channel),
-            said: Vec::new(),
+            transcript: Vec::new(),
         }
     }
 
-    fn say(&mut self, what: &str, response: Result<impl Debug, Status>) {
-        self.said.push(match response {
+    fn record(&mut self, what: &str, response: Result<impl Debug, Status>) {
+        self.transcript.push(match response {
             Ok(response) => format!("{what}: {response:?}"),
             Err(status) => format!("{what}: {:?} {}", status.code(), status.message()),
         });
@@ -75,7 +75,7 @@ impl Script {
             if kvs.len() == count {
                 return kvs;
             }
-            tokio::time::sleep(PATIENCE / 1000).await;
+            tokio::time::sleep(TIMEOUT / 1000).await;
         }
         panic!("there are never {count} keys");
     }
@@ -103,10 +103,10 @@ impl Script {
 
     async fn locks(&mut self) {
         self.grant(&[1, 2, 3, 4]).await;
-        let response = self.lock("l", 1).answer().await.map(without_ids_lock);
-        self.say("lock", response);
-        let response = self.lock("l", 1).answer().await.map(without_ids_lock);
-        self.say("lock again", response);
+        let response = self.lock("l", 1).response().await.map(without_ids_lock);
+        self.record("lock", response);
+        let response = self.lock("l", 1).response().await.map(without_ids_lock);
+        self.record("lock again", response);
         let mut second = self.lock("l", 2);
         self.keys(2).await;
         let mut third = self.lock("l", 3);
@@ -115,30 +115,30 @@ impl Script {
         // A cancelled waiter leaves no key behind.
         second.cancel();
         let kvs = self.keys(2).await;
-        self.said.push(format!("{kvs:?}"));
+        self.transcript.push(format!("{kvs:?}"));
         let mut fourth = self.lock("l", 4);
         self.keys(3).await;
         let unlock = UnlockRequest { key: "l/1".into() };
         let response = self.locks.unlock(unlock).await.map(revision_of_unlock);
-        self.say("unlock", response);
-        let response = third.answer().await.map(without_ids_lock);
-        self.say("third", response);
+        self.record("unlock", response);
+        let response = third.response().await.map(without_ids_lock);
+        self.record("third", response);
         assert!(fourth.waits().await);
         self.revoke(4).await;
         self.revoke(3).await;
-        let response = fourth.answer().await;
-        self.say("without its lease", response);
-        let response = self.lock("l", 77).answer().await;
-        self.say("without a lease", response);
+        let response = fourth.response().await;
+        self.record("without its lease", response);
+        let response = self.lock("l", 77).response().await;
+        self.record("without a lease", response);
         // With lease 0, the server grants a lease itself.
-        let response = self.lock("own", 0).answer().await.expect("a lock");
+        let response = self.lock("own", 0).response().await.expect("a lock");
         let kvs = self.keys(1).await;
         assert_eq!(response.key, format!("own/{:x}", kvs[0].lease));
         let own = kvs[0].lease;
         self.revoke(own).await;
         let unlock = UnlockRequest { key: "l/9".into() };
         let response = self.locks.unlock(unlock).await.map(revision_of_unlock);
-        self.say("unlock nothing", response);
+        self.record("unlock nothing", response);
     }
 
     async fn elections(&mut self) {
@@ -147,20 +147,20 @@ impl Script {
             name: name.to_owned().into(),
         };
         let response = self.elections.leader(ask("e")).await;
-        self.say("no leader", response.map(|_| ()));
+        self.record("no leader", response.map(|_| ()));
         // etcd does not respond until there is a leader.
         let mut elections = self.elections.clone();
         let observed = tokio::spawn(async move { elections.observe(ask("e")).await });
-        let elected = self.campaign(11, "a").answer().await.map(without_ids);
-        self.say("elected", elected);
+        let elected = self.campaign(11, "a").response().await.map(without_ids);
+        self.record("elected", elected);
         let observed = observed.await.expect("no panic");
         let mut observed = observed.expect("a stream").into_inner();
         let first = observed.message().await.map(|leader| leader.map(leader_of));
-        self.say("observed", first);
-        let again = self.campaign(11, "b").answer().await.map(without_ids);
-        self.say("again", again);
+        self.record("observed", first);
+        let again = self.campaign(11, "b").response().await.map(without_ids);
+        self.record("again", again);
         let second = observed.message().await.map(|leader| leader.map(leader_of));
-        self.say("observed", second);
+        self.record("observed", second);
         let mut next = self.campaign(12, "c");
         self.keys(2).await;
         let mut gone = self.campaign(13, "d");
@@ -184,7 +184,7 @@ impl Script {
         let rev = leader.as_ref().map_or(0, |leader| {
             leader.kv.as_ref().map_or(0, |kv| kv.create_revision)
         });
-        self.say("leader", leader.map(leader_of));
+        self.record("leader", leader.map(leader_of));
         for (what, leader) in [
             ("proclaim", key("e/b", rev, 11)),
             ("proclaim without lead", key("e/b", rev + 1, 11)),
@@ -198,10 +198,10 @@ impl Script {
                 .await;
             let response =
                 response.map(|response| response.into_inner().header.map(|header| header.revision));
-            self.say(what, response);
+            self.record(what, response);
         }
         let third = observed.message().await.map(|leader| leader.map(leader_of));
-        self.say("observed", third);
+        self.record("observed", third);
         for (what, leader) in [
             ("resign without lead", key("e/b", rev + 1, 11)),
             ("resign", key("e/b", rev, 11)),
@@ -210,14 +210,14 @@ impl Script {
             let response = self.elections.resign(ResignRequest { leader }).await;
             let response =
                 response.map(|response| response.into_inner().header.map(|header| header.revision));
-            self.say(what, response);
+            self.record(what, response);
         }
-        let elected = next.answer().await.map(without_ids);
-        self.say("next", elected);
+        let elected = next.response().await.map(without_ids);
+        self.record("next", elected);
         let fourth = observed.message().await.map(|leader| leader.map(leader_of));
-        self.say("observed", fourth);
-        let response = self.campaign(77, "x").answer().await.map(without_ids);
-        self.say("without a lease", response);
+        self.record("observed", fourth);
+        let response = self.campaign(77, "x").response().await.map(without_ids);
+        self.record("without a lease", response);
     }
 }
 
@@ -248,8 +248,8 @@ impl<T> Waiting<T> {
         tokio::time::timeout(WAITS, &mut self.0).await.is_err()
     }
 
-    async fn answer(&mut self) -> Result<T, Status> {
-        let response = tokio::time::timeout(PATIENCE, &mut self.0).await;
+    async fn response(&mut self) -> Result<T, Status> {
+        let response = tokio::time::timeout(TIMEOUT, &mut self.0).await;
         response.expect("in time").expect("no panic")
     }
 
@@ -258,18 +258,18 @@ impl<T> Waiting<T> {
     }
 }
 
-async fn said(program: &Program) -> Vec<String> {
+async fn run_script(program: &Program) -> Vec<String> {
     let directory = tempfile::tempdir().expect("a temporary directory");
     let server = Server::start(program, directory.path(), &[]);
     let mut script = Script::new(server.endpoint()).await;
     script.locks().await;
     script.elections().await;
-    script.said
+    script.transcript
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn locks_and_elections_match_etcd() {
-    let found = said(&Program::subject()).await;
+    let found = run_script(&Program::subject()).await;
     let has_line = |line: &str| found.iter().any(|entry| entry == line);
     assert!(
         has_line("without its lease: Unknown mutex: session is expired"),
@@ -281,6 +281,6 @@ async fn locks_and_elections_match_etcd() {
     );
     match Etcd::find().filter(|etcd| etcd.version >= (3, 7)) {
         None => skip("locks_and_elections_match_etcd", "no etcd to compare with"),
-        Some(etcd) => assert_eq!(found, said(&Program::Etcd(etcd)).await),
+        Some(etcd) => assert_eq!(found, run_script(&Program::Etcd(etcd)).await),
     }
 }

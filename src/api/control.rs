@@ -7,7 +7,7 @@ use super::tenant::Tenancy;
 use crate::error::{Error, Result};
 use crate::mvcc::tenant::catalog;
 use crate::mvcc::tenant::catalog::Entry;
-use crate::mvcc::{Allowance, Instance, Overrides};
+use crate::mvcc::{Instance, Overrides, TenantLimits};
 use crate::pb::kvtool::control::v1::instances_server::{self, InstancesServer};
 use crate::pb::kvtool::control::v1::{
     self, AllowRequest, CreateRequest, DeleteRequest, DeleteResponse, ListRequest, ListResponse,
@@ -47,11 +47,11 @@ impl Control {
         open.into_iter().map(named).collect()
     }
 
-    async fn told(&self, entry: Entry) -> v1::Instance {
-        self.told_beside(entry, &self.open().await)
+    async fn describe(&self, entry: Entry) -> v1::Instance {
+        self.describe_with(entry, &self.open().await)
     }
 
-    fn told_beside(&self, entry: Entry, open: &HashMap<String, Instance>) -> v1::Instance {
+    fn describe_with(&self, entry: Entry, open: &HashMap<String, Instance>) -> v1::Instance {
         let open = open.get(&entry.name);
         let now = |open: &Instance| open.state().revision;
         // This estimate only grows until the instance is measured again.
@@ -72,9 +72,9 @@ impl Control {
     }
 
     /// Returns the limits that apply to the named instance unless they are overridden.
-    fn default_of(&self, name: &str) -> Allowance {
+    fn default_of(&self, name: &str) -> TenantLimits {
         match name == self.own.name() {
-            true => Allowance::default(),
+            true => TenantLimits::default(),
             false => self.tenancy.allowance(),
         }
     }
@@ -109,7 +109,7 @@ impl Control {
 }
 
 /// Returns the limit overrides that a request specifies.
-fn said(request: Option<v1::Allowance>) -> Overrides {
+fn requested_overrides(request: Option<v1::Allowance>) -> Overrides {
     let request = request.unwrap_or_default();
     Overrides {
         size_bytes: request.size_bytes,
@@ -123,7 +123,7 @@ impl instances_server::Instances for Control {
     async fn list(&self, _: Request<ListRequest>) -> Result<Response<ListResponse>, Status> {
         let entries = catalog::list(self.own.store()).await?;
         let open = self.open().await;
-        let describe = |entry| self.told_beside(entry, &open);
+        let describe = |entry| self.describe_with(entry, &open);
         let instances = entries.into_iter().map(describe);
         Ok(Response::new(ListResponse {
             instances: instances.collect(),
@@ -136,8 +136,9 @@ impl instances_server::Instances for Control {
     ) -> Result<Response<v1::Instance>, Status> {
         let CreateRequest { name, allowance } = request.into_inner();
         check_name(&name).map_err(|error| Status::invalid_argument(error.to_string()))?;
-        let entry = catalog::create(self.own.store(), &name, said(allowance)).await?;
-        Ok(Response::new(self.told(entry).await))
+        let entry =
+            catalog::create(self.own.store(), &name, requested_overrides(allowance)).await?;
+        Ok(Response::new(self.describe(entry).await))
     }
 
     async fn delete(
@@ -162,7 +163,7 @@ impl instances_server::Instances for Control {
     ) -> Result<Response<v1::Instance>, Status> {
         let request = request.into_inner();
         let change = |before: Overrides| {
-            said(request.allowance).or(Overrides {
+            requested_overrides(request.allowance).or(Overrides {
                 size_bytes: before.size_bytes.filter(|_| !request.default_size_bytes),
                 requests_per_second: before
                     .requests_per_second
@@ -173,7 +174,7 @@ impl instances_server::Instances for Control {
             })
         };
         let entry = catalog::allow(self.own.store(), &request.name, change).await?;
-        Ok(Response::new(self.told(entry).await))
+        Ok(Response::new(self.describe(entry).await))
     }
 }
 

@@ -14,20 +14,24 @@
 //! - `probes`: health, version and metrics endpoints over plain HTTP.
 //! - `metrics`: the Prometheus metrics page.
 
+mod compat;
 pub mod control;
 pub mod dispatch;
 pub mod etcd;
 pub mod forward;
 pub mod gateway;
 pub mod grpc;
-pub(crate) mod limits;
+pub mod limits;
 pub mod metrics;
-pub(crate) mod origin;
+pub mod origin;
 pub mod probes;
 pub mod raft;
 pub mod server;
-pub(crate) mod shutdown;
+pub mod shutdown;
 pub mod tenant;
 pub mod tls;
 pub mod transport;
 pub mod version;
+
+#[doc(hidden)]
+pub use compat::in_api::*;

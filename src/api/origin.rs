@@ -1,6 +1,6 @@
 //! What the server knows about the client of a connection.
 
-use super::tls::Shown;
+use super::tls::CertificateNames;
 use crate::mvcc::Instance;
 use futures_util::FutureExt;
 use parking_lot::Mutex;
@@ -19,21 +19,21 @@ pub struct Origin {
     /// The user name from the client certificate, if certificates identify users.
     pub certified: Option<Arc<str>>,
     /// The names in the client certificate, if one was required.
-    pub shown: Option<Arc<Shown>>,
+    pub shown: Option<Arc<CertificateNames>>,
     /// The instance that the connection is bound to.
-    pub seat: Seat,
+    pub seat: TenantBinding,
 }
 
 /// Binds a connection to an instance and keeps that instance open.
 ///
 /// If the instance is deleted, the connection binds again on its next request.
 #[derive(Clone, Default)]
-pub struct Seat(Arc<Mutex<Option<Taken>>>);
+pub struct TenantBinding(Arc<Mutex<Option<HeldInstance>>>);
 
 /// An instance and the reference that keeps it open.
-pub(crate) type Taken = (Instance, Arc<()>);
+pub(crate) type HeldInstance = (Instance, Arc<()>);
 
-impl Seat {
+impl TenantBinding {
     /// Returns the bound instance, unless it has failed or closed.
     pub(crate) fn instance(&self) -> Option<Instance> {
         let binding = self.0.lock();
@@ -52,7 +52,7 @@ impl Seat {
     }
 }
 
-impl std::fmt::Debug for Seat {
+impl std::fmt::Debug for TenantBinding {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.debug_struct("TenantBinding").finish_non_exhaustive()
     }

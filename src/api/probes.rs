@@ -26,7 +26,7 @@ const NO_SNIFF: (header::HeaderName, &str) = (header::X_CONTENT_TYPE_OPTIONS, "n
 
 /// State shared by the endpoint handlers.
 #[derive(Clone)]
-struct Told {
+struct ProbeState {
     instance: Instance,
     metrics: Arc<Metrics>,
     /// The tenancy whose instances are also included in the metrics.
@@ -41,19 +41,19 @@ pub fn router(
     metrics: Arc<Metrics>,
     is_tenant: bool,
 ) -> Router {
-    let (state, asked) = (instance.clone(), instance.unasked());
+    let (state, asked) = (instance.clone(), instance.anonymous());
     let version = get(move || version_body(version, state.clone()));
     let router = endpoints(instance, metrics, None, !is_tenant);
     let router = router.route("/version", only_get(version));
     match is_tenant {
-        true => router.route_layer(from_fn_with_state(asked, counted)),
+        true => router.route_layer(from_fn_with_state(asked, limit_rate)),
         false => router,
     }
 }
 
 /// Counts a request against the tenant's rate limit, since the endpoints read the tenant's
 /// keyspace.
-async fn counted(State(tenant): State<Instance>, request: Request, next: Next) -> Response {
+async fn limit_rate(State(tenant): State<Instance>, request: Request, next: Next) -> Response {
     match tenant.check_rate(0) {
         Ok(()) => next.run(request).await,
         Err(error) => refusal(error),
@@ -61,7 +61,11 @@ async fn counted(State(tenant): State<Instance>, request: Request, next: Next) -
 }
 
 /// Returns the endpoints of a monitoring port.
-pub fn watched(instance: Instance, tenancy: Arc<dyn Tenancy>, metrics: Arc<Metrics>) -> Router {
+pub fn monitoring_router(
+    instance: Instance,
+    tenancy: Arc<dyn Tenancy>,
+    metrics: Arc<Metrics>,
+) -> Router {
     endpoints(instance, metrics, Some(tenancy), true)
 }
 
@@ -70,7 +74,7 @@ pub fn watched(instance: Instance, tenancy: Arc<dyn Tenancy>, metrics: Arc<Metri
 ///
 /// Liveness probes succeed, because restarting a waiting member would keep the cluster from
 /// forming.
-pub fn waiting(leadership: Option<watch::Receiver<Leadership>>) -> Router {
+pub fn startup_router(leadership: Option<watch::Receiver<Leadership>>) -> Router {
     const REASON: &str = "the keyspace is not open yet";
     let alive = || async { text(StatusCode::OK, "ok\n") };
     let not_ready = || async {
@@ -107,7 +111,7 @@ fn endpoints(
     tenancy: Option<Arc<dyn Tenancy>>,
     shows_metrics: bool,
 ) -> Router {
-    let mut router = Router::<Told>::new()
+    let mut router = Router::<ProbeState>::new()
         .route("/debug/vars", only_get(get(variables)))
         .route("/health", only_get(get(health)))
         .fallback(not_found);
@@ -122,14 +126,14 @@ fn endpoints(
             router = router.route(&path, checked(std::slice::from_ref(check)));
         }
     }
-    router.with_state(Told {
+    router.with_state(ProbeState {
         instance,
         metrics,
         tenancy,
     })
 }
 
-async fn metrics_page(State(state): State<Told>) -> Response {
+async fn metrics_page(State(state): State<ProbeState>) -> Response {
     let tenants = match &state.tenancy {
         Some(tenancy) => tenancy.open_instances().await,
         None => Vec::new(),
@@ -173,7 +177,7 @@ fn text(status: StatusCode, body: impl Into<String>) -> Response {
 }
 
 /// Serves the parts of etcd's `/debug/vars` that are not specific to Go.
-async fn variables(State(probe): State<Told>) -> Response {
+async fn variables(State(probe): State<ProbeState>) -> Response {
     let instance = &probe.instance;
     let leadership = *instance.leadership().borrow();
     let progress = instance.progress();
@@ -198,13 +202,13 @@ async fn variables(State(probe): State<Told>) -> Response {
 }
 
 async fn version_body(version: EtcdVersion, instance: Instance) -> Response {
-    let cluster = version.cluster_during(&instance.told_downgrade().await);
+    let cluster = version.cluster_during(&instance.downgrade_or_default().await);
     let body =
         format!(r#"{{"etcdserver":"{version}","etcdcluster":"{cluster}","storage":"{cluster}"}}"#);
     ([(header::CONTENT_TYPE, "application/json")], body).into_response()
 }
 
-async fn health(State(state): State<Told>, Query(query): Pairs) -> Response {
+async fn health(State(state): State<ProbeState>, Query(query): Pairs) -> Response {
     match healthy(&state.instance, &query).await {
         Ok(()) => {
             state.metrics.healthy.add(1);
@@ -305,9 +309,9 @@ impl Check {
     }
 }
 
-fn checked(checks: &'static [Check]) -> MethodRouter<Told> {
+fn checked(checks: &'static [Check]) -> MethodRouter<ProbeState> {
     only_get(get(
-        async move |State(state): State<Told>, Query(query): Pairs| {
+        async move |State(state): State<ProbeState>, Query(query): Pairs| {
             report(&state.instance, checks, &query).await
         },
     ))
@@ -347,7 +351,7 @@ async fn report(instance: &Instance, checks: &[Check], query: &[(String, String)
 #[allow(clippy::unwrap_used)]
 mod tests {
     use super::*;
-    use crate::mvcc::{Allowance, Options};
+    use crate::mvcc::{Options, TenantLimits};
     use crate::store::{Store, memory::Memory};
     use axum::body::Body;
     use std::time::Duration;
@@ -359,9 +363,9 @@ mod tests {
     #[tokio::test]
     async fn tenant_http_requests_are_rate_limited() {
         let options = Options {
-            allowance: Allowance {
+            allowance: TenantLimits {
                 requests_per_second: Some(1),
-                ..Allowance::default()
+                ..TenantLimits::default()
             },
             ..Options::default()
         };

@@ -1,15 +1,15 @@
 //! Serves instances on their listeners until shutdown.
 
-use super::dispatch::middleware::{Front, Maker};
+use super::dispatch::middleware::{Middleware, ServiceFactory};
 use super::dispatch::router::Services;
 use super::gateway::{Gateway, Web};
 use super::grpc::health::Health;
-use super::limits::Limits;
+pub use super::limits::Limits;
 use super::metrics::Metrics;
-use super::shutdown::{SHUTDOWN_GRACE, Stopping};
-use super::tenant::{Shares, Tenancy};
+pub use super::shutdown::{SHUTDOWN_GRACE, Stopping};
+use super::tenant::{ConnectionLimiter, Tenancy};
 use super::transport::listener::{Listener, connections};
-use super::transport::{Answers, Transport};
+use super::transport::{ConnectionService, Transport};
 use super::version::EtcdVersion;
 use super::{control, etcd, forward, probes};
 use crate::mvcc::Instance;
@@ -24,12 +24,15 @@ use tokio::sync::watch;
 use tonic::codec::CompressionEncoding;
 use tonic::service::Routes;
 
+#[doc(hidden)]
+pub use crate::api::compat::in_server::*;
+
 /// Delay before startup probes are served. Most servers are ready sooner, so no probe is cut off
 /// when the real endpoints take over.
-const ATTENDED_AFTER: Duration = Duration::from_secs(2);
+const STARTUP_PROBE_DELAY: Duration = Duration::from_secs(2);
 /// Connection limit for each kind of auxiliary port (HTTP, monitoring, control). It exceeds the
 /// usual per-process descriptor limit, so a single client cannot lock out health probes.
-const APART_CONNECTIONS_MAX: usize = 2048;
+const AUXILIARY_CONNECTIONS_MAX: usize = 2048;
 
 /// The listeners of a server and its plain HTTP settings.
 #[derive(Default)]
@@ -68,7 +71,7 @@ pub async fn run(
         Some(instance) => Arc::new(instance),
         None => tenancy.clone(),
     };
-    let front = |tenancy, maker| Front::new(tenancy, metrics.calls.clone(), maker);
+    let front = |tenancy, maker| Middleware::new(tenancy, metrics.calls.clone(), maker);
     let auxiliary = [&ports.watched, &ports.control, &ports.http];
     let auxiliary = auxiliary.iter().filter(|listeners| !listeners.is_empty());
     let (clients_max, auxiliary_max) = divide(limits.max_connections, auxiliary.count());
@@ -78,30 +81,31 @@ pub async fn run(
     };
     let (limits, auxiliary) = (with(clients_max), with(auxiliary_max));
     let (shared_metrics, tenants) = (metrics.clone(), tenancy.clone());
-    let watched: Maker = Box::new(move |instance| {
-        let routes = probes::watched(instance.clone(), tenants.clone(), shared_metrics.clone());
+    let watched: ServiceFactory = Box::new(move |instance| {
+        let routes =
+            probes::monitoring_router(instance.clone(), tenants.clone(), shared_metrics.clone());
         Routes::from(routes).into()
     });
     let watched = front(of_operators.clone(), watched);
     let watched = serve(watched, ports.watched, &of_operators, &auxiliary, &stopping);
     let tenants = tenancy.clone();
-    let control: Maker = Box::new(move |instance| {
+    let control: ServiceFactory = Box::new(move |instance| {
         let routes = control::routes(instance, &tenants).into_axum_router();
         Routes::from(routes.reset_fallback().fallback(probes::not_found)).into()
     });
     let control = front(of_operators.clone(), control);
     let control = serve(control, ports.control, &of_operators, &auxiliary, &stopping);
     let shared_metrics = metrics.clone();
-    let http: Maker = Box::new(move |instance| {
+    let http: ServiceFactory = Box::new(move |instance| {
         let routes = probes::router(instance.clone(), version, shared_metrics.clone(), is_shared);
         Routes::from(routes).into()
     });
     let http = front(tenancy.clone(), http);
     let is_http_apart = !ports.http.is_empty();
     let (shared_metrics, stopped) = (metrics.clone(), stopping.clone());
-    let receiver = forward::Taking::default();
+    let receiver = forward::ForwardReceiver::default();
     let others = receiver.clone();
-    let clients: Maker = Box::new(move |instance| {
+    let clients: ServiceFactory = Box::new(move |instance| {
         let keys = etcd::keys(instance, limits.max_request_bytes);
         let grpc = grpc(instance, version, &limits, &stopped).into_axum_router();
         let receiver = others.apart();
@@ -149,12 +153,12 @@ pub async fn run(
 
 /// Serves the monitoring ports during a slow startup, until the future is dropped. A probe that is
 /// in flight at that moment must be retried.
-pub async fn attend(
+pub async fn serve_startup_probes(
     watched: &[Listener],
     limits: &Limits,
     leadership: Option<watch::Receiver<Leadership>>,
 ) -> Infallible {
-    tokio::time::sleep(ATTENDED_AFTER).await;
+    tokio::time::sleep(STARTUP_PROBE_DELAY).await;
     let listeners = watched.iter().filter_map(Listener::again).collect();
     let (_, connections_max) = divide(limits.max_connections, 1);
     let connections = connections(listeners, connections_max);
@@ -162,7 +166,7 @@ pub async fn attend(
     let never = pending::<()>();
     transport
         .serve(
-            Routes::from(probes::waiting(leadership)),
+            Routes::from(probes::startup_router(leadership)),
             connections,
             never,
         )
@@ -174,20 +178,20 @@ pub async fn attend(
 /// auxiliary port. All ports share one budget because the store needs the remaining file
 /// descriptors.
 fn divide(connections_max: usize, auxiliary: usize) -> (usize, usize) {
-    let auxiliary_max = APART_CONNECTIONS_MAX.min(connections_max / 4).max(1);
+    let auxiliary_max = AUXILIARY_CONNECTIONS_MAX.min(connections_max / 4).max(1);
     let clients_max = connections_max.saturating_sub(auxiliary * auxiliary_max);
     (clients_max.max(1), auxiliary_max)
 }
 
 /// Serves `listeners` until shutdown, limiting each tenant to its share of the connections.
-fn serve<S: Answers>(
+fn serve<S: ConnectionService>(
     service: S,
     listeners: Vec<Listener>,
     tenancy: &Arc<dyn Tenancy>,
     limits: &Limits,
     stopping: &Stopping,
 ) -> impl Future<Output = ()> + use<S> {
-    let mut shares = Shares::new(tenancy.clone(), limits.max_connections);
+    let mut shares = ConnectionLimiter::new(tenancy.clone(), limits.max_connections);
     let connections = connections(listeners, limits.max_connections)
         .filter_map(move |connection| ready(shares.admit(connection)));
     let stopping = stopping.clone();
@@ -216,7 +220,7 @@ mod tests {
     use tokio::net::TcpStream;
 
     /// How long a probe may take on a slow machine.
-    const PATIENCE: Duration = Duration::from_secs(30);
+    const TIMEOUT: Duration = Duration::from_secs(30);
 
     /// The store fails if it runs out of file descriptors.
     #[test]
@@ -284,7 +288,7 @@ mod tests {
         drop(leaked);
         // Retry until the server notices the closed connection.
         let let_in = async { while connect(addresses[0]).await.is_err() {} };
-        tokio::time::timeout(PATIENCE, let_in).await.unwrap();
+        tokio::time::timeout(TIMEOUT, let_in).await.unwrap();
     }
 
     /// A probe that gets no response would consider the server dead.
@@ -306,7 +310,7 @@ mod tests {
             let mut probe = TcpStream::connect(addresses[1]).await.unwrap();
             let request = b"GET /health HTTP/1.1\r\nhost: a\r\n\r\n";
             probe.write_all(request).await.unwrap();
-            let response = tokio::time::timeout(PATIENCE, probe.read_u8()).await;
+            let response = tokio::time::timeout(TIMEOUT, probe.read_u8()).await;
             response.unwrap().unwrap();
         }
     }

@@ -88,7 +88,7 @@ pub enum Target {
 /// Which servers to measure.
 #[derive(Debug, Clone, Args)]
 #[command(next_help_heading = "Servers")]
-pub struct SideArgs {
+pub struct ServerArgs {
     /// Measure a built-in baseline instead of --endpoints
     #[arg(long, value_enum, value_name = "TARGET")]
     pub target: Option<Target>,
@@ -141,7 +141,7 @@ pub struct CommonArgs {
     #[command(flatten)]
     pub data: DataArgs,
     #[command(flatten)]
-    pub sides: SideArgs,
+    pub sides: ServerArgs,
     #[command(flatten)]
     pub client: ClientArgs,
 }

@@ -5,7 +5,7 @@ use super::report::{Report, time};
 use super::runner::Prepared;
 use super::stats::{Interval, Summary, ratio};
 use super::stop::Stop;
-use super::target::{Side, Sides};
+use super::target::{BenchServer, BenchServers};
 use crate::output::{bytes, or_dash, round, table};
 use anyhow::Result;
 use rand::SeedableRng;
@@ -19,7 +19,7 @@ use std::sync::Arc;
 #[derive(Debug, Serialize)]
 pub struct Comparison {
     /// One summary per server, in command-line order.
-    pub sides: Vec<SideSummary>,
+    pub sides: Vec<ServerSummary>,
     /// The first server against each of the others.
     pub ratios: Vec<Ratio>,
     /// Every run, in execution order.
@@ -28,7 +28,7 @@ pub struct Comparison {
 
 /// The summary of one server's runs.
 #[derive(Debug, Serialize)]
-pub struct SideSummary {
+pub struct ServerSummary {
     /// Name of the server.
     pub server: String,
     /// Operations per second.
@@ -79,7 +79,7 @@ pub struct Ratio {
 /// Completed runs are returned even after a stop or a failure; the second result holds the failure.
 pub async fn run(
     plan: &Arc<Plan>,
-    sides: &Sides,
+    sides: &BenchServers,
     overwrites: u64,
     stop: &Arc<Stop>,
 ) -> Result<(Comparison, Result<()>)> {
@@ -99,7 +99,7 @@ pub async fn run(
 
 async fn prepare_and_run(
     plan: &Arc<Plan>,
-    sides: &Sides,
+    sides: &BenchServers,
     overwrites: u64,
     stop: &Arc<Stop>,
     prepared: &mut Vec<Prepared>,
@@ -119,8 +119,8 @@ async fn prepare_and_run(
 /// periodic or leftover database work would always hit the same server.
 async fn alternate(
     plan: &Arc<Plan>,
-    mut servers: Vec<(&Side, &Prepared)>,
-    sides: &Sides,
+    mut servers: Vec<(&BenchServer, &Prepared)>,
+    sides: &BenchServers,
     stop: &Arc<Stop>,
     runs: &mut Vec<Report>,
 ) -> Result<()> {
@@ -136,7 +136,7 @@ async fn alternate(
             }
             let measured = prepared.run(plan, &side.name, stop).await?;
             runs.push(Report::new(&side.name, plan, &measured, stop.is_set()));
-            measured.looked?;
+            measured.usage_result?;
         }
         servers.shuffle(&mut random);
     }
@@ -146,7 +146,7 @@ async fn alternate(
 impl Comparison {
     fn of<'a>(names: impl Iterator<Item = &'a str>, runs: Vec<Report>) -> Self {
         let sides: Vec<_> = names
-            .filter_map(|name| SideSummary::of(name, &runs))
+            .filter_map(|name| ServerSummary::of(name, &runs))
             .collect();
         let ratios = match sides.split_first() {
             Some((first, others)) => others
@@ -228,7 +228,7 @@ impl Comparison {
     }
 }
 
-impl SideSummary {
+impl ServerSummary {
     /// Summarizes the runs of server `name`, or returns `None` if it has none.
     fn of(name: &str, runs: &[Report]) -> Option<Self> {
         let own: Vec<_> = runs.iter().filter(|run| run.counts_for(name)).collect();
@@ -307,13 +307,13 @@ fn cpu_ms_per_operation(
 mod tests {
     use super::*;
 
-    fn side(server: &str, operations_per_second: f64, p50_us: f64) -> SideSummary {
+    fn side(server: &str, operations_per_second: f64, p50_us: f64) -> ServerSummary {
         let summary = |median| Summary {
             median,
             min: median,
             max: median,
         };
-        SideSummary {
+        ServerSummary {
             server: server.to_owned(),
             operations_per_second: summary(operations_per_second),
             p50_us: summary(p50_us),

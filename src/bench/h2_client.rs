@@ -5,7 +5,7 @@
 //! the server.
 
 use super::unary::Kv;
-use crate::api::transport::write_buffer::{Call, Underway, gathered};
+use crate::api::transport::write_buffer::{Call, PendingCalls, coalesce};
 use crate::client::endpoint::{CONNECTION_WINDOW_BYTES, Endpoint, STREAM_WINDOW_BYTES, chain};
 use crate::client::{Dialer, MESSAGE_LIMIT_BYTES};
 use crate::pb::etcdserverpb::kv_client::KvClient;
@@ -54,11 +54,11 @@ pub struct Connection {
     /// The client for unary KV calls.
     pub kv: Kv,
     /// The client for `RangeStream`.
-    pub lists: KvClient<Wire>,
+    pub lists: KvClient<H2Channel>,
     /// The Watch client.
-    pub watch: WatchClient<Wire>,
+    pub watch: WatchClient<H2Channel>,
     /// The Lease client.
-    pub lease: LeaseClient<Wire>,
+    pub lease: LeaseClient<H2Channel>,
 }
 
 impl Connection {
@@ -79,7 +79,7 @@ impl Connection {
         let mut connections = Vec::new();
         for number in numbers {
             let endpoint = &endpoints[number as usize % endpoints.len()];
-            let opened = Wire::open(endpoint, login.clone());
+            let opened = H2Channel::open(endpoint, login.clone());
             let wire = dialer.in_time(endpoint, opened).await?;
             connections.push(Self {
                 kv: Kv::new(wire.clone())?,
@@ -136,16 +136,16 @@ async fn log_in(dialer: &Dialer, endpoint: &Endpoint) -> Result<Option<HeaderVal
 
 /// One HTTP/2 connection, shared by its clones and closed when the last is dropped.
 #[derive(Clone)]
-pub struct Wire {
+pub struct H2Channel {
     requests: SendRequest<Bytes>,
-    underway: Underway,
+    awaiting_headers: PendingCalls,
     /// Counts all unfinished calls, including those whose response has started.
-    owed: Underway,
+    unfinished: PendingCalls,
     origin: Uri,
     login: Option<Arc<Login>>,
 }
 
-impl Wire {
+impl H2Channel {
     async fn open(endpoint: &Endpoint, login: Option<Arc<Login>>) -> Result<Self, String> {
         let stream = endpoint.stream().await.map_err(|error| chain(&error))?;
         let mut http2 = h2::client::Builder::new();
@@ -153,16 +153,16 @@ impl Wire {
             .enable_push(false)
             .initial_window_size(STREAM_WINDOW_BYTES)
             .initial_connection_window_size(CONNECTION_WINDOW_BYTES);
-        let (stream, driver) = gathered(stream);
+        let (stream, driver) = coalesce(stream);
         let opened = http2.handshake(stream).await;
         let (requests, mut connection) = opened.map_err(|error| chain(&error))?;
         let pings = connection.ping_pong();
         // The connection's result can be dropped, because calls in flight receive the error.
-        let underway = Underway::default();
-        let others = underway.clone();
+        let awaiting_headers = PendingCalls::default();
+        let others = awaiting_headers.clone();
         let driven = driver.drive(connection, move || others.count() > 1);
         let driving = tokio::spawn(driven.map(drop));
-        let unfinished = Underway::default();
+        let unfinished = PendingCalls::default();
         let (interval, ping_timeout) = (endpoint.keepalive_time, endpoint.keepalive_timeout);
         // As in etcdctl, an interval of 0 disables keepalive pings.
         if let Some(pings) = pings.filter(|_| !interval.is_zero()) {
@@ -176,8 +176,8 @@ impl Wire {
         }
         Ok(Self {
             requests,
-            underway,
-            owed: unfinished,
+            awaiting_headers,
+            unfinished,
             origin: endpoint.uri().clone(),
             login,
         })
@@ -191,7 +191,11 @@ impl Wire {
     }
 
     /// Sends a single-message request as soon as a stream is available.
-    pub async fn ask(&mut self, head: Request<()>, message: Bytes) -> Result<Waiting, Status> {
+    pub async fn send_unary(
+        &mut self,
+        head: Request<()>,
+        message: Bytes,
+    ) -> Result<PendingResponse, Status> {
         future::poll_fn(|cx| self.requests.poll_ready(cx)).await?;
         let (response, mut stream) = self.begin(head)?;
         stream.send_data(message, true)?;
@@ -210,11 +214,11 @@ impl Wire {
         self.requests.send_request(head, false)
     }
 
-    fn waiting(&self, response: ResponseFuture) -> Waiting {
-        Waiting {
-            answer: response,
-            _call: self.underway.begin(),
-            owed: Some(self.owed.begin()),
+    fn waiting(&self, response: ResponseFuture) -> PendingResponse {
+        PendingResponse {
+            response,
+            _call: self.awaiting_headers.begin(),
+            unfinished: Some(self.unfinished.begin()),
             login: self.login.clone(),
         }
     }
@@ -241,7 +245,7 @@ impl Wire {
 async fn keep_alive(
     driving: JoinHandle<()>,
     mut pings: PingPong,
-    unfinished: Underway,
+    unfinished: PendingCalls,
     interval: Duration,
     ping_timeout: Duration,
 ) {
@@ -280,34 +284,34 @@ async fn next(body: &mut Body) -> Result<Option<Bytes>, Status> {
 }
 
 /// A call that is waiting for its response headers.
-pub struct Waiting {
-    answer: ResponseFuture,
+pub struct PendingResponse {
+    response: ResponseFuture,
     _call: Call,
     /// Moves to the response body when the headers arrive.
-    owed: Option<Call>,
+    unfinished: Option<Call>,
     login: Option<Arc<Login>>,
 }
 
-impl Future for Waiting {
-    type Output = Result<Response<Answer>, Status>;
+impl Future for PendingResponse {
+    type Output = Result<Response<ResponseBody>, Status>;
 
     fn poll(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Self::Output> {
-        let response = ready!(self.answer.poll_unpin(cx))?;
+        let response = ready!(self.response.poll_unpin(cx))?;
         if let Some(login) = &self.login
             && let Some(code) = response.headers().get(Status::GRPC_STATUS)
             && Code::from_bytes(code.as_bytes()) == Code::Unauthenticated
         {
             login.refused.notify_one();
         }
-        let unfinished = self.owed.take();
-        Poll::Ready(Ok(response.map(|body| Answer(body, unfinished))))
+        let unfinished = self.unfinished.take();
+        Poll::Ready(Ok(response.map(|body| ResponseBody(body, unfinished))))
     }
 }
 
-impl Service<Request<Body>> for Wire {
-    type Response = Response<Answer>;
+impl Service<Request<Body>> for H2Channel {
+    type Response = Response<ResponseBody>;
     type Error = Status;
-    type Future = Either<Waiting, Ready<Result<Self::Response, Status>>>;
+    type Future = Either<PendingResponse, Ready<Result<Self::Response, Status>>>;
 
     fn poll_ready(&mut self, cx: &mut Context<'_>) -> Poll<Result<(), Status>> {
         self.requests.poll_ready(cx).map_err(Status::from)
@@ -323,9 +327,9 @@ impl Service<Request<Body>> for Wire {
 
 /// A response body. The call counts as unfinished until it is dropped. Reading releases
 /// flow-control capacity.
-pub struct Answer(pub RecvStream, pub Option<Call>);
+pub struct ResponseBody(pub RecvStream, pub Option<Call>);
 
-impl http_body::Body for Answer {
+impl http_body::Body for ResponseBody {
     type Data = Bytes;
     type Error = Status;
 
@@ -385,7 +389,7 @@ mod tests {
         let pings = ["--keepalive-time=1ms", "--keepalive-timeout=1ms"];
         let flags = ["test", "--endpoints", &address].into_iter().chain(pings);
         let endpoints = Flags::parse_from(flags).client.endpoints().unwrap();
-        let wire = Wire::open(&endpoints[0], None).await.unwrap();
+        let wire = H2Channel::open(&endpoints[0], None).await.unwrap();
         let mut kv = Kv::new(wire).unwrap();
         let response = timeout(Duration::from_secs(10), kv.put(PutRequest::default()));
         assert!(response.await.unwrap().is_err());

@@ -39,7 +39,7 @@ impl Log {
         let (log, records) = mpsc::channel(WAITING_MAX);
         thread::Builder::new()
             .name("log".to_owned())
-            .spawn(move || keep(&file, records))
+            .spawn(move || write_loop(&file, records))
             .context("cannot start the log thread")?;
         Ok(Self(log))
     }
@@ -54,7 +54,7 @@ impl Log {
 }
 
 /// Writes records until the channel closes or the disk fails.
-fn keep(file: &File, mut records: mpsc::Receiver<Record>) {
+fn write_loop(file: &File, mut records: mpsc::Receiver<Record>) {
     let mut bytes = Vec::new();
     let mut waiters = Vec::new();
     let mut at = 0;

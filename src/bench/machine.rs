@@ -12,7 +12,7 @@ pub struct Machine {
 
 impl Machine {
     /// Returns a description of this machine.
-    pub fn here() -> Self {
+    pub fn current() -> Self {
         let read = |file| std::fs::read_to_string(file).ok();
         let model = read("/proc/cpuinfo").and_then(|text| {
             let line = text.lines().find(|line| line.starts_with("model name"))?;

@@ -49,7 +49,7 @@ use report::Report;
 use runner::Prepared;
 use std::sync::Arc;
 use stop::Stop;
-use target::Sides;
+use target::BenchServers;
 use tokio::signal::unix::Signal;
 
 /// Benchmark a server, alone or against others
@@ -80,11 +80,11 @@ With --compare:
   low and high, p50, p99), runs (one record per run, as above)")]
 pub struct BenchArgs {
     #[command(subcommand)]
-    choice: Choice,
+    choice: BenchCommand,
 }
 
 #[derive(Debug, Subcommand)]
-enum Choice {
+enum BenchCommand {
     #[command(flatten)]
     Workload(WorkloadArgs),
     /// Run the standard suite and check its performance goals
@@ -287,13 +287,13 @@ Examples:
 /// interrupt.
 pub async fn run(args: BenchArgs) -> Result<()> {
     let (workload, common) = match args.choice {
-        Choice::Workload(args) => args.split(),
-        Choice::All(args) => return suite::run(&args).await,
-        Choice::Memory(args) => return memory::run(&args).await,
-        Choice::NoopServer(args) => return noop::serve(args).await,
+        BenchCommand::Workload(args) => args.split(),
+        BenchCommand::All(args) => return suite::run(&args).await,
+        BenchCommand::Memory(args) => return memory::run(&args).await,
+        BenchCommand::NoopServer(args) => return noop::serve(args).await,
     };
     let plan = Arc::new(Plan::new(workload, &common.load, &common.data)?);
-    let mut sides = Sides::new(&common.sides, &common.client)?;
+    let mut sides = BenchServers::new(&common.sides, &common.client)?;
     sides.check(&plan.workload)?;
     let has_others = common.client.endpoints.len() > 1;
     if matches!(plan.workload, Workload::Watch { apart: true, .. }) && !has_others {
@@ -308,10 +308,10 @@ pub async fn run(args: BenchArgs) -> Result<()> {
     let measured = measure(&common, &plan, &sides, &stop).await;
     fdb::shut_down();
     measured?;
-    ended(&stop)
+    check_interrupted(&stop)
 }
 
-fn ended(stop: &Stop) -> Result<()> {
+fn check_interrupted(stop: &Stop) -> Result<()> {
     if stop.is_set() {
         return Err(Interrupted.into());
     }
@@ -321,7 +321,7 @@ fn ended(stop: &Stop) -> Result<()> {
 async fn measure(
     common: &CommonArgs,
     plan: &Arc<Plan>,
-    sides: &Sides,
+    sides: &BenchServers,
     stop: &Arc<Stop>,
 ) -> Result<()> {
     if let [side] = sides.all.as_slice() {
@@ -331,7 +331,7 @@ async fn measure(
         let measured = measured?;
         let report = Report::new(&side.name, plan, &measured, stop.is_set());
         common.output.print(&report, Report::text)?;
-        return measured.looked.and(closed).and(report.check());
+        return measured.usage_result.and(closed).and(report.check());
     }
     let (comparison, outcome) = compare::run(plan, sides, 0, stop).await?;
     common

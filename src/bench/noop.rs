@@ -8,10 +8,10 @@ use super::log::Log;
 use super::plan::CONNECTIONS_MAX;
 use crate::api::dispatch::router::Services;
 use crate::api::grpc::key_service::KeyService;
-use crate::api::grpc::unary::{Asker, Keys as KeyMethods};
+use crate::api::grpc::unary::{KvHandler, RequestContext};
 use crate::api::transport::Transport;
 use crate::api::transport::listener::{Listener, connections};
-use crate::mvcc::Ranged;
+use crate::mvcc::RangeOutput;
 use crate::pb::etcdserverpb::kv_server::Kv;
 use crate::pb::etcdserverpb::lease_server::{Lease, LeaseServer};
 use crate::pb::etcdserverpb::response_op::Response as Op;
@@ -112,11 +112,11 @@ struct State {
     watchers: Mutex<Vec<Watcher>>,
     /// The number of watchers, which puts read without taking the lock.
     watching: AtomicUsize,
-    kept: Option<Kept>,
+    storage: Option<BareStorage>,
 }
 
 /// The bare server's minimal durable storage.
-struct Kept {
+struct BareStorage {
     table: RwLock<HashMap<Bytes, KeyValue>>,
     log: Log,
 }
@@ -143,7 +143,10 @@ impl Noop {
             leases: AtomicI64::new(1),
             watchers: Mutex::default(),
             watching: AtomicUsize::new(0),
-            kept: args.bare.then(|| Kept::new(&keys, &value)).transpose()?,
+            storage: args
+                .bare
+                .then(|| BareStorage::new(&keys, &value))
+                .transpose()?,
         })))
     }
 
@@ -163,7 +166,7 @@ impl Noop {
         };
         if let Some(kept) = self
             .0
-            .kept
+            .storage
             .as_ref()
             .filter(|_| request.range_end.is_empty())
         {
@@ -202,14 +205,14 @@ impl Noop {
     }
 
     async fn write(&self, request: PutRequest) -> Answer<PutResponse> {
-        if let Some(kept) = &self.0.kept {
+        if let Some(kept) = &self.0.storage {
             let written = kept.write(&request);
             let failed = |_| Status::unavailable("the bare server's log has failed");
             written.await.map_err(failed)?;
         }
         let revision = self.0.revision.fetch_add(1, Ordering::Relaxed) + 1;
         if self.0.watching.load(Ordering::Relaxed) > 0 {
-            self.tell_watchers(request, revision).await;
+            self.notify_watchers(request, revision).await;
         }
         Ok(PutResponse {
             header: self.header(),
@@ -227,7 +230,7 @@ impl Noop {
                 Some(request_op::Request::RequestRange(range)) => {
                     Op::ResponseRange(self.read(&range))
                 }
-                _ => return not_offered(),
+                _ => return unsupported(),
             };
             responses.push(ResponseOp {
                 response: Some(response),
@@ -242,11 +245,11 @@ impl Noop {
 
     /// Completes `work` inline if it cannot block. Otherwise boxes it, to keep the future of every
     /// call small.
-    fn at_once<'a, T: Send + 'a>(
+    fn inline_or_boxed<'a, T: Send + 'a>(
         &self,
         work: impl Future<Output = Answer<T>> + Send + 'a,
     ) -> impl Future<Output = Answer<T>> + Send + 'a {
-        let waits = self.0.kept.is_some() || self.0.watching.load(Ordering::Relaxed) > 0;
+        let waits = self.0.storage.is_some() || self.0.watching.load(Ordering::Relaxed) > 0;
         match waits {
             true => Either::Right(work.boxed()),
             false => Either::Left(ready(work.now_or_never().unwrap_or_else(|| {
@@ -257,7 +260,7 @@ impl Noop {
         }
     }
 
-    async fn tell_watchers(&self, request: PutRequest, revision: i64) {
+    async fn notify_watchers(&self, request: PutRequest, revision: i64) {
         let kv = KeyValue {
             value: request.value,
             mod_revision: revision,
@@ -298,7 +301,7 @@ impl Noop {
     }
 }
 
-impl Kept {
+impl BareStorage {
     /// Creates the table, with a separate copy of `value` for each key.
     fn new(keys: &Keys, value: &Bytes) -> Result<Self> {
         let keys = (0..keys.count()).map(|index| keys.key(index));
@@ -351,41 +354,45 @@ fn key_value(key: Bytes) -> KeyValue {
     }
 }
 
-fn not_offered<T>() -> Answer<T> {
+fn unsupported<T>() -> Answer<T> {
     Err(Status::unimplemented(
         "the no-op server does not support this request",
     ))
 }
 
-type Answers<T> = Pin<Box<dyn Stream<Item = Answer<T>> + Send>>;
+type ResponseStream<T> = Pin<Box<dyn Stream<Item = Answer<T>> + Send>>;
 
-impl KeyMethods for Noop {
+impl KvHandler for Noop {
     fn range(
         &self,
-        _: Asker,
+        _: RequestContext,
         request: RangeRequest,
-    ) -> impl Future<Output = Answer<Ranged>> + Send {
-        ready(Ok(Ranged::Whole(self.read(&request))))
+    ) -> impl Future<Output = Answer<RangeOutput>> + Send {
+        ready(Ok(RangeOutput::Whole(self.read(&request))))
     }
 
     fn put(
         &self,
-        _: Asker,
+        _: RequestContext,
         request: PutRequest,
     ) -> impl Future<Output = Answer<PutResponse>> + Send {
-        self.at_once(self.write(request))
+        self.inline_or_boxed(self.write(request))
     }
 
-    async fn delete_range(&self, _: Asker, _: DeleteRangeRequest) -> Answer<DeleteRangeResponse> {
-        not_offered()
+    async fn delete_range(
+        &self,
+        _: RequestContext,
+        _: DeleteRangeRequest,
+    ) -> Answer<DeleteRangeResponse> {
+        unsupported()
     }
 
     fn txn(
         &self,
-        _: Asker,
+        _: RequestContext,
         request: TxnRequest,
     ) -> impl Future<Output = Answer<TxnResponse>> + Send {
-        self.at_once(self.run(request))
+        self.inline_or_boxed(self.run(request))
     }
 }
 
@@ -395,7 +402,7 @@ impl Kv for Noop {
         Ok(Response::new(self.read(request.get_ref())))
     }
 
-    type RangeStreamStream = Answers<RangeStreamResponse>;
+    type RangeStreamStream = ResponseStream<RangeStreamResponse>;
 
     async fn range_stream(
         &self,
@@ -415,7 +422,7 @@ impl Kv for Noop {
         &self,
         _: Request<DeleteRangeRequest>,
     ) -> Answer<Response<DeleteRangeResponse>> {
-        not_offered()
+        unsupported()
     }
 
     async fn txn(&self, request: Request<TxnRequest>) -> Answer<Response<TxnResponse>> {
@@ -423,13 +430,13 @@ impl Kv for Noop {
     }
 
     async fn compact(&self, _: Request<CompactionRequest>) -> Answer<Response<CompactionResponse>> {
-        not_offered()
+        unsupported()
     }
 }
 
 #[tonic::async_trait]
 impl Watch for Noop {
-    type WatchStream = Answers<WatchResponse>;
+    type WatchStream = ResponseStream<WatchResponse>;
 
     async fn watch(
         &self,
@@ -500,7 +507,7 @@ impl Lease for Noop {
         }))
     }
 
-    type LeaseKeepAliveStream = Answers<LeaseKeepAliveResponse>;
+    type LeaseKeepAliveStream = ResponseStream<LeaseKeepAliveResponse>;
 
     async fn lease_keep_alive(
         &self,
@@ -521,13 +528,13 @@ impl Lease for Noop {
         &self,
         _: Request<LeaseTimeToLiveRequest>,
     ) -> Answer<Response<LeaseTimeToLiveResponse>> {
-        not_offered()
+        unsupported()
     }
 
     async fn lease_leases(
         &self,
         _: Request<LeaseLeasesRequest>,
     ) -> Answer<Response<LeaseLeasesResponse>> {
-        not_offered()
+        unsupported()
     }
 }

@@ -35,7 +35,7 @@ pub struct Gate {
     next: Cell<u64>,
     paced: Option<(Schedule, Pacer)>,
     /// Wakes waiting clients when the last ticket has been issued.
-    sold_out: Notify,
+    exhausted: Notify,
     stop: Arc<Stop>,
 }
 
@@ -65,7 +65,7 @@ impl Gate {
             quota: Cell::new(quota),
             next: Cell::new(0),
             paced,
-            sold_out: Notify::new(),
+            exhausted: Notify::new(),
             stop,
         }
     }
@@ -86,7 +86,7 @@ impl Gate {
             Some((schedule, pacer)) => {
                 tokio::select! {
                     () = pacer.next() => self.start + schedule.due_at(self.next.get()),
-                    () = self.sold_out.notified() => return None,
+                    () = self.exhausted.notified() => return None,
                     () = self.over() => return None,
                 }
             }
@@ -98,7 +98,7 @@ impl Gate {
         if due >= self.measured_from {
             self.quota.set(self.quota.get() - 1);
             if self.quota.get() == 0 {
-                self.sold_out.notify_waiters();
+                self.exhausted.notify_waiters();
             }
         }
         let index = self.next.replace(self.next.get() + 1);

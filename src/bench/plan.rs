@@ -224,7 +224,7 @@ impl Load {
             Some(count) => {
                 bounded("--conns", count as u64, CONNECTIONS_MAX as u64)?;
                 if count as u64 > sharers {
-                    return refuse(format!(
+                    return usage_error(format!(
                         "--conns {count} exceeds the {sharers} clients or streams that would \
                          share them: lower --conns or raise --clients (for watch, --streams)"
                     ));
@@ -234,19 +234,21 @@ impl Load {
             None => (sharers / CLIENTS_PER_CONNECTION).clamp(1, DEFAULT_CONNECTIONS_MAX) as usize,
         };
         let threads = match args.threads {
-            Some(0) => return refuse("--threads must be at least 1"),
+            Some(0) => return usage_error("--threads must be at least 1"),
             Some(count) => count,
             None => thread::available_parallelism().map_or(1, |cores| cores.get()),
         };
         if let Some(rate) = args.rate
             && !(rate.is_finite() && rate > 0.0)
         {
-            return refuse("--rate must be more than 0");
+            return usage_error("--rate must be more than 0");
         }
         let limit = match args.total {
-            Some(0) => return refuse("--total must be at least 1"),
+            Some(0) => return usage_error("--total must be at least 1"),
             Some(total) => Limit::Total(total),
-            None if args.duration.is_zero() => return refuse("--duration must be more than 0"),
+            None if args.duration.is_zero() => {
+                return usage_error("--duration must be more than 0");
+            }
             None => Limit::Time(args.duration),
         };
         Ok(Self {
@@ -264,19 +266,19 @@ impl Data {
     /// Checks that the keys fit in memory and a value fits in a request, then generates both.
     pub fn new(args: &DataArgs) -> Result<Self, UsageError> {
         if args.key_space == 0 {
-            return refuse("--key-space must be at least 1");
+            return usage_error("--key-space must be at least 1");
         }
         let digits = index_digits(args.key_space);
         let needed = args.prefix.len() + digits;
         if args.key_size < needed {
-            return refuse(format!(
+            return usage_error(format!(
                 "--key-size {} is too small: the prefix {:?} and {digits} digits for {} keys take \
                  {needed} bytes",
                 args.key_size, args.prefix, args.key_space
             ));
         }
         if args.key_space.saturating_mul(args.key_size as u64) > KEY_BLOCK_BYTES_MAX {
-            return refuse(format!(
+            return usage_error(format!(
                 "{} keys of {} bytes do not fit in the generator's {} MiB: lower --key-space",
                 args.key_space,
                 args.key_size,
@@ -300,12 +302,12 @@ impl Data {
 
 fn check_workload(workload: &Workload, load: &LoadArgs, data: &DataArgs) -> Result<(), UsageError> {
     match *workload {
-        Workload::TxnPut { .. } if data.key_space < load.clients => refuse(format!(
+        Workload::TxnPut { .. } if data.key_space < load.clients => usage_error(format!(
             "txn-put gives each client its own keys: raise --key-space to at least {}",
             load.clients
         )),
-        Workload::Page { limit: 0, .. } => refuse("--limit must be at least 1"),
-        Workload::CatchUp { revisions: 0 } => refuse("--revisions must be at least 1"),
+        Workload::Page { limit: 0, .. } => usage_error("--limit must be at least 1"),
+        Workload::CatchUp { revisions: 0 } => usage_error("--revisions must be at least 1"),
         Workload::Watch {
             watchers,
             streams,
@@ -315,13 +317,13 @@ fn check_workload(workload: &Workload, load: &LoadArgs, data: &DataArgs) -> Resu
             bounded("--watchers", watchers, WATCHERS_MAX)?;
             bounded("--streams", streams, watchers)?;
             if data.value_size < STAMP_BYTES {
-                return refuse(format!(
+                return usage_error(format!(
                     "watch stores a timestamp in each value: --value-size must be at least \
                      {STAMP_BYTES}"
                 ));
             }
             if distinct && data.key_space < watchers {
-                return refuse(format!(
+                return usage_error(format!(
                     "--distinct gives each watcher its own key: raise --key-space to at \
                      least {watchers}"
                 ));
@@ -331,10 +333,10 @@ fn check_workload(workload: &Workload, load: &LoadArgs, data: &DataArgs) -> Resu
         Workload::Mixed {
             reads_per_write, ..
         } if !(reads_per_write.is_finite() && reads_per_write >= 0.0) => {
-            refuse("--reads-per-write must be 0 or more")
+            usage_error("--reads-per-write must be 0 or more")
         }
         Workload::Lease { ttl_seconds } if ttl_seconds < 1 => {
-            refuse("--ttl must be at least 1 second")
+            usage_error("--ttl must be at least 1 second")
         }
         _ => Ok(()),
     }
@@ -345,9 +347,9 @@ pub fn bounded(flag: &str, value: u64, max: u64) -> Result<(), UsageError> {
     if (1..=max).contains(&value) {
         return Ok(());
     }
-    refuse(format!("{flag} must be from 1 to {max}"))
+    usage_error(format!("{flag} must be from 1 to {max}"))
 }
 
-fn refuse<T>(message: impl Into<String>) -> Result<T, UsageError> {
+fn usage_error<T>(message: impl Into<String>) -> Result<T, UsageError> {
     Err(UsageError::new(message))
 }

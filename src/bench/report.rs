@@ -486,7 +486,7 @@ mod tests {
             record: record.clone(),
             usage: None,
             others: Vec::new(),
-            looked: Ok(()),
+            usage_result: Ok(()),
         };
         Report::new("a", &plan, &measured, interrupted)
     }

@@ -8,9 +8,9 @@ use super::prefill;
 use super::process::Usage;
 use super::record::Record;
 use super::stop::Stop;
-use super::target::{Noop, Side, Sides};
+use super::target::{BenchServer, BenchServers, Noop};
 use super::watch::Fanout;
-use super::worker::{Event, Lane, Way};
+use super::worker::{Destination, Event, Worker};
 use super::workload::Versions;
 use crate::client::{Client, Dialer};
 use anyhow::{Context, Result};
@@ -42,7 +42,7 @@ pub struct Measured {
     /// The name and the start and end usage of the load generator and each `--watch-pid` process.
     pub others: Vec<(String, Usage, Usage)>,
     /// An error if a process had exited by the end of the run. No usage is reported then.
-    pub looked: Result<()>,
+    pub usage_result: Result<()>,
 }
 
 /// A server that is connected and ready for runs.
@@ -65,7 +65,12 @@ enum Kind {
 
 impl Prepared {
     /// Starts the no-op server if needed, connects, and writes or checks the keys.
-    pub async fn new(plan: &Plan, sides: &Sides, side: &Side, stop: &Stop) -> Result<Self> {
+    pub async fn new(
+        plan: &Plan,
+        sides: &BenchServers,
+        side: &BenchServer,
+        stop: &Stop,
+    ) -> Result<Self> {
         let is_bare = side.target == Some(Target::Bare);
         let noop = match side.target {
             Some(Target::Noop | Target::Bare) => Some(Box::new(Noop::start(plan, is_bare).await?)),
@@ -75,7 +80,7 @@ impl Prepared {
             Some(noop) => Vec::from_iter(noop.pid()),
             None => side.pids.clone(),
         };
-        let kind = if side.is_raw() {
+        let kind = if side.is_fdb_baseline() {
             let is_first_in_batch = side.target == Some(Target::FdbFirstInBatch);
             Kind::Raw(Arc::new(
                 Cluster::open(&sides.fdb, is_first_in_batch).await?,
@@ -152,10 +157,10 @@ impl Prepared {
         }
     }
 
-    fn way(&self) -> Way {
+    fn destination(&self) -> Destination {
         match &self.kind {
-            Kind::Server { dialer, .. } => Way::Server(dialer.clone()),
-            Kind::Raw(cluster) => Way::Raw(cluster.clone()),
+            Kind::Server { dialer, .. } => Destination::Server(dialer.clone()),
+            Kind::Raw(cluster) => Destination::Raw(cluster.clone()),
         }
     }
 
@@ -168,11 +173,11 @@ impl Prepared {
         let progress: Vec<Arc<AtomicU64>> = (0..workers).map(|_| Arc::default()).collect();
         let (versions, fanout) = (Arc::new(versions), Arc::new(Fanout::new(plan)));
         for (number, progress) in progress.iter().enumerate() {
-            let worker = Lane {
+            let worker = Worker {
                 plan: plan.clone(),
-                way: self.way(),
+                destination: self.destination(),
                 number,
-                lanes: workers,
+                workers,
                 versions: versions.clone(),
                 fanout: fanout.clone(),
                 stop: stop.clone(),
@@ -187,10 +192,10 @@ impl Prepared {
         }
         drop(events);
         let bar = Bar::new(plan, label, progress);
-        self.conduct(plan, inbox, go, bar).await
+        self.coordinate(plan, inbox, go, bar).await
     }
 
-    async fn conduct(
+    async fn coordinate(
         &self,
         plan: &Plan,
         mut inbox: mpsc::Receiver<Event>,
@@ -236,7 +241,7 @@ impl Prepared {
                 Event::Failed(error) => return Err(error),
             }
         }
-        let ((server, others), looked) = match self.usages() {
+        let ((server, others), usage_result) = match self.usages() {
             Ok(usages) => (usages, Ok(())),
             Err(error) => (Default::default(), Err(error)),
         };
@@ -250,7 +255,7 @@ impl Prepared {
             others: others
                 .map(|((name, before), after)| (name, before, after))
                 .collect(),
-            looked,
+            usage_result,
         })
     }
 
@@ -266,7 +271,7 @@ impl Prepared {
 /// A progress bar, shown if stderr is a terminal.
 struct Bar {
     bar: ProgressBar,
-    lanes: Vec<Arc<AtomicU64>>,
+    workers: Vec<Arc<AtomicU64>>,
     started: Instant,
     limit: Limit,
 }
@@ -286,7 +291,7 @@ impl Bar {
         bar.set_prefix(format!("{} {label}", plan.workload.name()));
         Self {
             bar,
-            lanes: workers,
+            workers,
             started: Instant::now(),
             limit: plan.load.limit,
         }
@@ -294,7 +299,7 @@ impl Bar {
 
     fn show(&self) {
         let done: u64 = self
-            .lanes
+            .workers
             .iter()
             .map(|worker| worker.load(Ordering::Relaxed))
             .sum();

@@ -1,6 +1,6 @@
 //! The servers that a run measures.
 
-use super::args::{SideArgs, Target};
+use super::args::{ServerArgs, Target};
 use super::plan::{Plan, Workload};
 use crate::client::endpoint::ClientArgs;
 use crate::error::UsageError;
@@ -16,12 +16,12 @@ use tokio::time::timeout;
 /// The no-op server generates its keys before listening, which takes a second or two per million.
 const NOOP_START_TIMEOUT: Duration = Duration::from_secs(60);
 /// The maximum number of servers in a comparison.
-const SIDES_MAX: usize = 8;
+const SERVERS_MAX: usize = 8;
 const ROUNDS_MAX: usize = 1000;
 
 /// One server to measure.
 #[derive(Debug)]
-pub struct Side {
+pub struct BenchServer {
     /// The name in reports.
     pub name: String,
     /// The connection flags. For the no-op server, the endpoint is replaced once it runs.
@@ -34,9 +34,9 @@ pub struct Side {
 
 /// The servers of a run and the settings for comparing them.
 #[derive(Debug)]
-pub struct Sides {
+pub struct BenchServers {
     /// The servers. The first is compared with the others.
-    pub all: Vec<Side>,
+    pub all: Vec<BenchServer>,
     /// The number of runs per server.
     pub rounds: usize,
     /// The idle time before each run.
@@ -49,45 +49,45 @@ pub struct Sides {
     pub fdb: fdb::Options,
 }
 
-impl Sides {
+impl BenchServers {
     /// Validates the flags without starting or contacting anything.
-    pub fn new(args: &SideArgs, client: &ClientArgs) -> Result<Self, UsageError> {
+    pub fn new(args: &ServerArgs, client: &ClientArgs) -> Result<Self, UsageError> {
         let first = match args.target {
-            Some(target) => side(name_of(target), client),
-            None => Side {
+            Some(target) => parse_server(name_of(target), client),
+            None => BenchServer {
                 name: client.endpoints.join(","),
                 client: client.clone(),
                 target: None,
                 pids: Vec::new(),
             },
         };
-        let mut all = vec![Side {
+        let mut all = vec![BenchServer {
             name: args.name.clone().unwrap_or(first.name.clone()),
             ..first
         }];
-        all.extend(args.compare.iter().map(|spec| side(spec, client)));
-        if all.len() > SIDES_MAX {
-            return refuse(format!(
-                "at most {SIDES_MAX} servers can be compared in one run"
+        all.extend(args.compare.iter().map(|spec| parse_server(spec, client)));
+        if all.len() > SERVERS_MAX {
+            return usage_error(format!(
+                "at most {SERVERS_MAX} servers can be compared in one run"
             ));
         }
-        if let Some(twice) = twice(&all) {
-            return refuse(format!(
+        if let Some(twice) = duplicate_name(&all) {
+            return usage_error(format!(
                 "two servers are called {twice}: give names with --name and --compare ENDPOINT,NAME"
             ));
         }
         if !(1..=ROUNDS_MAX).contains(&args.rounds) {
-            return refuse(format!("--rounds must be from 1 to {ROUNDS_MAX}"));
+            return usage_error(format!("--rounds must be from 1 to {ROUNDS_MAX}"));
         }
         if args
             .fail_below
             .is_some_and(|ratio| !(ratio.is_finite() && ratio > 0.0))
         {
-            return refuse("--fail-below must be more than 0");
+            return usage_error("--fail-below must be more than 0");
         }
         for (name, pid) in processes("--pid", &args.pid)? {
             let Some(side) = all.iter_mut().find(|side| side.name == name) else {
-                return refuse(format!(
+                return usage_error(format!(
                     "--pid names {name}, but no server in this run has that name"
                 ));
             };
@@ -107,10 +107,10 @@ impl Sides {
 
     /// Rejects a workload that one of the servers does not support.
     pub fn check(&self, workload: &Workload) -> Result<(), UsageError> {
-        let raw = self.all.iter().find(|side| side.is_raw());
+        let raw = self.all.iter().find(|side| side.is_fdb_baseline());
         match (raw, workload) {
             (None, _) | (Some(_), Workload::Put | Workload::TxnPut { .. }) => Ok(()),
-            (Some(raw), workload) => refuse(format!(
+            (Some(raw), workload) => usage_error(format!(
                 "{} supports only put and txn-put, not {}",
                 raw.name,
                 workload.name()
@@ -119,9 +119,9 @@ impl Sides {
     }
 }
 
-impl Side {
+impl BenchServer {
     /// Returns whether this is a FoundationDB baseline.
-    pub fn is_raw(&self) -> bool {
+    pub fn is_fdb_baseline(&self) -> bool {
         matches!(
             self.target,
             Some(Target::FdbPerPut | Target::FdbFirstInBatch)
@@ -131,7 +131,7 @@ impl Side {
 
 /// Prompts for a missing password, once for all `sides`. Call it before installing signal handlers,
 /// so that Ctrl-C still aborts the prompt.
-pub fn ask_password<'a>(sides: impl IntoIterator<Item = &'a mut Side>) -> Result<()> {
+pub fn ask_password<'a>(sides: impl IntoIterator<Item = &'a mut BenchServer>) -> Result<()> {
     let mut known = None;
     // Built-in baselines need no authentication.
     for side in sides.into_iter().filter(|side| side.target.is_none()) {
@@ -153,9 +153,9 @@ fn name_of(target: Target) -> &'static str {
     }
 }
 
-fn side(spec: &str, client: &ClientArgs) -> Side {
+fn parse_server(spec: &str, client: &ClientArgs) -> BenchServer {
     let (endpoint, name) = spec.split_once(',').unwrap_or((spec, spec));
-    Side {
+    BenchServer {
         name: name.to_owned(),
         client: ClientArgs {
             endpoints: endpoint.split('+').map(str::to_owned).collect(),
@@ -169,7 +169,7 @@ fn side(spec: &str, client: &ClientArgs) -> Side {
     }
 }
 
-fn twice(sides: &[Side]) -> Option<&str> {
+fn duplicate_name(sides: &[BenchServer]) -> Option<&str> {
     let names = sides.iter().map(|side| side.name.as_str());
     names
         .enumerate()
@@ -194,7 +194,7 @@ fn processes(flag: &str, specs: &[String]) -> Result<Vec<(String, u32)>, UsageEr
         .collect()
 }
 
-fn refuse<T>(message: impl Into<String>) -> Result<T, UsageError> {
+fn usage_error<T>(message: impl Into<String>) -> Result<T, UsageError> {
     Err(UsageError::new(message))
 }
 
@@ -272,10 +272,10 @@ mod tests {
         common: CommonArgs,
     }
 
-    fn sides(flags: &[&str]) -> Result<Sides, String> {
+    fn sides(flags: &[&str]) -> Result<BenchServers, String> {
         let flags = ["test"].iter().chain(flags);
         let common = Flags::try_parse_from(flags).unwrap().common;
-        Sides::new(&common.sides, &common.client).map_err(|error| error.to_string())
+        BenchServers::new(&common.sides, &common.client).map_err(|error| error.to_string())
     }
 
     #[test]
@@ -316,7 +316,7 @@ mod tests {
     fn password_is_shared_by_servers_and_skipped_for_baselines() {
         let mut servers = sides(&["--endpoints=a:1", "--compare=b:2", "--user=root:x"]).unwrap();
         ask_password(&mut servers.all).unwrap();
-        for Side { client, .. } in &servers.all {
+        for BenchServer { client, .. } in &servers.all {
             let login = (client.user.as_deref(), client.password.as_deref());
             assert_eq!(login, (Some("root"), Some("x")));
         }

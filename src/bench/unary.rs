@@ -1,7 +1,7 @@
 //! Unary gRPC calls without tonic. They are most of the generator's requests, and tonic's client
 //! would account for a fifth of its CPU time.
 
-use super::h2_client::{Answer, Wire};
+use super::h2_client::{H2Channel, ResponseBody};
 use crate::client::MESSAGE_LIMIT_BYTES;
 use crate::pb::etcdserverpb::{
     PutRequest, PutResponse, RangeRequest, RangeResponse, TxnRequest, TxnResponse,
@@ -26,7 +26,7 @@ const OK: &[u8] = b"0";
 /// A KV client. Clones share the connection.
 #[derive(Clone)]
 pub struct Kv {
-    wire: Wire,
+    channel: H2Channel,
     /// The prebuilt request head of each method.
     range: Request<()>,
     put: Request<()>,
@@ -35,14 +35,14 @@ pub struct Kv {
 
 impl Kv {
     /// Creates a client on an open connection.
-    pub fn new(wire: Wire) -> Result<Self, Status> {
+    pub fn new(channel: H2Channel) -> Result<Self, Status> {
         let mut headers = HeaderMap::new();
         headers.insert(TE, HeaderValue::from_static("trailers"));
         headers.insert(CONTENT_TYPE, HeaderValue::from_static("application/grpc"));
         let head = |path| {
             let mut head = Request::new(());
             *head.method_mut() = Method::POST;
-            *head.uri_mut() = wire.uri(PathAndQuery::from_static(path))?;
+            *head.uri_mut() = channel.uri(PathAndQuery::from_static(path))?;
             *head.version_mut() = Version::HTTP_2;
             *head.headers_mut() = headers.clone();
             Ok::<_, Status>(head)
@@ -51,33 +51,33 @@ impl Kv {
             range: head("/etcdserverpb.KV/Range")?,
             put: head("/etcdserverpb.KV/Put")?,
             txn: head("/etcdserverpb.KV/Txn")?,
-            wire,
+            channel,
         })
     }
 
     /// Reads keys.
     pub async fn range(&mut self, request: &RangeRequest) -> Result<RangeResponse, Status> {
-        call::<RangeRequest, _>(&mut self.wire, &self.range, request).await
+        call::<RangeRequest, _>(&mut self.channel, &self.range, request).await
     }
 
     /// Writes a key.
     pub async fn put(&mut self, request: PutRequest) -> Result<PutResponse, Status> {
-        call::<PutRequest, _>(&mut self.wire, &self.put, request).await
+        call::<PutRequest, _>(&mut self.channel, &self.put, request).await
     }
 
     /// Executes a transaction.
     pub async fn txn(&mut self, request: TxnRequest) -> Result<TxnResponse, Status> {
-        call::<TxnRequest, _>(&mut self.wire, &self.txn, request).await
+        call::<TxnRequest, _>(&mut self.channel, &self.txn, request).await
     }
 }
 
 async fn call<Q: Message, A: Message + Default>(
-    wire: &mut Wire,
+    wire: &mut H2Channel,
     head: &Request<()>,
     request: impl Borrow<Q>,
 ) -> Result<A, Status> {
-    let waiting = wire.ask(head.clone(), framed::<Q>(request)?).await?;
-    let (head, Answer(body, _unfinished)) = waiting.await?.into_parts();
+    let waiting = wire.send_unary(head.clone(), framed::<Q>(request)?).await?;
+    let (head, ResponseBody(body, _unfinished)) = waiting.await?.into_parts();
     check(&head.headers)?;
     if !head.status.is_success() {
         let message = format!("the server responded with HTTP status {}", head.status);

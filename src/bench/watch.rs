@@ -9,8 +9,8 @@ use super::plan::{Plan, Workload};
 use super::record::Record;
 use super::stop::Stop;
 use super::unary::Kv;
-use super::worker::{Lane, Run};
-use super::workload::{Picker, Seat};
+use super::worker::{Run, Worker};
+use super::workload::{ClientSlot, Picker};
 use crate::pb::etcdserverpb::{
     PutRequest, WatchCreateRequest, WatchRequest, WatchResponse, watch_client::WatchClient,
     watch_request::RequestUnion,
@@ -177,7 +177,7 @@ impl Fanout {
 /// Opens this worker's streams on `connections` and runs its share. All workers watch, and the
 /// first also writes.
 pub async fn run(
-    worker: Lane,
+    worker: Worker,
     writer: Option<Connection>,
     connections: Vec<Connection>,
 ) -> Result<Option<Record>> {
@@ -251,7 +251,7 @@ pub fn create_request(key: Bytes, range_end: Bytes, prev_kv: bool) -> WatchReque
 
 /// A watch stream that stays open until it is dropped.
 pub struct WatchStream {
-    answers: Streaming<WatchResponse>,
+    responses: Streaming<WatchResponse>,
     _open: oneshot::Sender<()>,
 }
 
@@ -290,7 +290,7 @@ where
             created += usize::from(response.created);
         }
         Ok(WatchStream {
-            answers: responses,
+            responses,
             _open: open,
         })
     };
@@ -304,7 +304,7 @@ where
 
 async fn watch(mut stream: WatchStream, run: Rc<Run>, fanout: Arc<Fanout>) {
     loop {
-        let broken = match stream.answers.message().await {
+        let broken = match stream.responses.message().await {
             Ok(Some(response)) if !response.canceled => {
                 arrived(&response, &run, &fanout);
                 continue;
@@ -343,8 +343,8 @@ struct Writer {
 }
 
 impl Writer {
-    fn new(worker: &Lane, client: &Connection) -> Self {
-        let mut slot = Seat::new(worker, 0, client);
+    fn new(worker: &Worker, client: &Connection) -> Self {
+        let mut slot = ClientSlot::new(worker, 0, client);
         let keys = match worker.plan.workload {
             Workload::Watch {
                 watchers,

@@ -9,12 +9,12 @@ use super::plan::{Limit, Plan, Workload};
 use super::record::Record;
 use super::stop::Stop;
 use super::workload::{
-    CatchUpSession, GetSession, LeaseSession, MixedSession, PageSession, PutSession, RangeSession,
-    Seat, Session, TxnPutSession, Versions,
+    CatchUpSession, ClientSlot, GetSession, LeaseSession, MixedSession, PageSession, PutSession,
+    RangeSession, Session, TxnPutSession, Versions,
 };
 use super::{fdb_baseline, watch};
 use crate::client::Dialer;
-use crate::client::errors::status_sentence;
+use crate::client::errors::status_message;
 use anyhow::{Result, bail};
 use std::cell::{Cell, RefCell};
 use std::ops::Range;
@@ -27,7 +27,7 @@ use tokio::task::{LocalSet, spawn_local};
 use tonic::Status;
 
 /// How long to wait for outstanding responses after the run ends.
-const ANSWER_GRACE: Duration = Duration::from_secs(5);
+const RESPONSE_GRACE: Duration = Duration::from_secs(5);
 /// The delay after an error, which keeps clients from busy-looping while a server is down.
 const ERROR_PAUSE: Duration = Duration::from_millis(10);
 
@@ -43,7 +43,7 @@ pub enum Event {
 
 /// The destination of the requests.
 #[derive(Clone)]
-pub enum Way {
+pub enum Destination {
     /// A server, reached through this dialer.
     Server(Arc<Dialer>),
     /// FoundationDB directly.
@@ -51,15 +51,15 @@ pub enum Way {
 }
 
 /// The inputs of one generator thread.
-pub struct Lane {
+pub struct Worker {
     /// The plan of the run.
     pub plan: Arc<Plan>,
     /// The destination of the requests.
-    pub way: Way,
+    pub destination: Destination,
     /// The index of this worker, from 0.
     pub number: usize,
     /// The number of workers.
-    pub lanes: usize,
+    pub workers: usize,
     /// The key revisions that `txn-put` starts from.
     pub versions: Arc<Versions>,
     /// The state shared by the workers of a watch run.
@@ -74,7 +74,7 @@ pub struct Lane {
     pub start: signal::Receiver<Option<Instant>>,
 }
 
-impl Lane {
+impl Worker {
     /// Runs this worker's share on the calling thread.
     pub fn run(self) {
         let events = self.events.clone();
@@ -96,13 +96,13 @@ impl Lane {
 
     /// Returns this worker's share of `0..total`. The first workers take the remainder.
     pub fn share(&self, total: u64) -> Range<u64> {
-        share(total, self.number as u64, self.lanes as u64)
+        share(total, self.number as u64, self.workers as u64)
     }
 
     async fn work(self) -> Result<Option<Record>> {
-        match self.way.clone() {
-            Way::Server(dialer) => self.work_with_server(&dialer).await,
-            Way::Raw(cluster) => self.work_with_cluster(cluster).await,
+        match self.destination.clone() {
+            Destination::Server(dialer) => self.work_with_server(&dialer).await,
+            Destination::Raw(cluster) => self.work_with_cluster(cluster).await,
         }
     }
 
@@ -114,7 +114,8 @@ impl Lane {
             Workload::Put => self.drive(&[cluster], PutSession::new).await,
             Workload::TxnPut { create_percent } => {
                 let versions = self.versions.clone();
-                let open = |slot: Seat<_>| TxnPutSession::new(slot, &versions, create_percent);
+                let open =
+                    |slot: ClientSlot<_>| TxnPutSession::new(slot, &versions, create_percent);
                 self.drive(&[cluster], open).await
             }
             _ => bail!("the FoundationDB baselines support only put and txn-put"),
@@ -131,11 +132,11 @@ impl Lane {
             Workload::Put => self.drive(&clients, PutSession::new).await,
             Workload::TxnPut { create_percent } => {
                 let versions = self.versions.clone();
-                let open = |slot: Seat| TxnPutSession::new(slot, &versions, create_percent);
+                let open = |slot: ClientSlot| TxnPutSession::new(slot, &versions, create_percent);
                 self.drive(&clients, open).await
             }
             Workload::Get { serializable } => {
-                let open = |slot: Seat| GetSession::new(slot, serializable);
+                let open = |slot: ClientSlot| GetSession::new(slot, serializable);
                 self.drive(&clients, open).await
             }
             Workload::Range { .. } => {
@@ -144,22 +145,23 @@ impl Lane {
                     .await
             }
             Workload::Page { limit, walk } => {
-                let open = |slot: Seat| PageSession::new(slot, limit, walk);
+                let open = |slot: ClientSlot| PageSession::new(slot, limit, walk);
                 self.drive(&clients, open).await
             }
             Workload::Mixed {
                 reads_per_write,
                 serializable,
             } => {
-                let open = |slot: Seat| MixedSession::new(slot, reads_per_write, serializable);
+                let open =
+                    |slot: ClientSlot| MixedSession::new(slot, reads_per_write, serializable);
                 self.drive(&clients, open).await
             }
             Workload::Lease { ttl_seconds } => {
-                let open = |slot: Seat| LeaseSession::new(slot, ttl_seconds);
+                let open = |slot: ClientSlot| LeaseSession::new(slot, ttl_seconds);
                 self.drive(&clients, open).await
             }
             Workload::CatchUp { revisions } => {
-                let open = |slot: Seat| CatchUpSession::new(slot, revisions);
+                let open = |slot: ClientSlot| CatchUpSession::new(slot, revisions);
                 self.drive(&clients, open).await
             }
             Workload::Watch { .. } => {
@@ -183,12 +185,12 @@ impl Lane {
     async fn drive<C: Clone, S: Session + 'static>(
         self,
         connections: &[C],
-        open: impl Fn(Seat<C>) -> S,
+        open: impl Fn(ClientSlot<C>) -> S,
     ) -> Result<Option<Record>> {
         let sessions: Vec<S> = self
             .share(self.plan.load.clients)
             .zip(connections.iter().cycle())
-            .map(|(number, client)| open(Seat::new(&self, number, client)))
+            .map(|(number, client)| open(ClientSlot::new(&self, number, client)))
             .collect();
         let Some(run) = self.ready().await else {
             return Ok(None);
@@ -213,7 +215,7 @@ impl Lane {
         self.events.send(Event::Ready).await.ok()?;
         let start = (*self.start.wait_for(|start| start.is_some()).await.ok()?)?;
         let load = &self.plan.load;
-        let senders = self.plan.workload.senders(self.lanes);
+        let senders = self.plan.workload.senders(self.workers);
         let limit = match load.limit {
             Limit::Total(total) if senders == 1 => Limit::Total(total),
             Limit::Total(total) => {
@@ -255,7 +257,7 @@ impl Run {
     pub async fn until_over(&self, work: impl Future<Output = ()>) {
         tokio::select! {
             () = work => {}
-            () = self.gate.overdue(ANSWER_GRACE) => {}
+            () = self.gate.overdue(RESPONSE_GRACE) => {}
         }
     }
 
@@ -277,7 +279,7 @@ impl Run {
             Err(status) => {
                 self.record
                     .borrow_mut()
-                    .failed(ticket.due, now, status_sentence(&status));
+                    .failed(ticket.due, now, status_message(&status));
                 tokio::time::sleep(ERROR_PAUSE).await;
                 Instant::now()
             }

@@ -13,7 +13,7 @@ const PAGE_BYTES_RANGE: std::ops::RangeInclusive<usize> = 1024..=65536;
 
 type Result<T> = std::result::Result<T, BoltError>;
 
-fn damaged<T>(what: &'static str) -> Result<T> {
+fn corrupt<T>(what: &'static str) -> Result<T> {
     Err(BoltError::Damaged(what))
 }
 
@@ -65,10 +65,10 @@ impl Database {
         };
         // The higher transaction ID wins.
         let Some((_, page_bytes, root, pages)) = first.max(second) else {
-            return damaged("neither meta page is valid");
+            return corrupt("neither meta page is valid");
         };
         if pages.saturating_mul(page_bytes as u64) > bytes {
-            return damaged("it is truncated");
+            return corrupt("it is truncated");
         }
         Ok(Self {
             file,
@@ -95,7 +95,7 @@ impl Database {
             return Ok(None);
         };
         let (Some(root), true) = (u64_at(&value, 0), value.len() >= 16) else {
-            return damaged("a bucket header is truncated");
+            return corrupt("a bucket header is truncated");
         };
         Ok(Some(Bucket {
             database: self,
@@ -117,7 +117,7 @@ impl Database {
                     names.push(name.to_owned());
                     Ok(())
                 }
-                _ => damaged("a top-level entry is not a bucket with a valid name"),
+                _ => corrupt("a top-level entry is not a bucket with a valid name"),
             })?;
         Ok(names)
     }
@@ -132,7 +132,7 @@ impl Database {
 
     fn page(&self, id: u64) -> Result<Page> {
         if id < 2 || id >= self.pages {
-            return damaged("a page ID is out of range");
+            return corrupt("a page ID is out of range");
         }
         let at = id * self.page_bytes as u64;
         let mut header = [0; PAGE_HEADER_BYTES];
@@ -140,12 +140,12 @@ impl Database {
         let overflow = u32_at(&header, 12).unwrap_or_default();
         let run = (u64::from(overflow) + 1).saturating_mul(self.page_bytes as u64);
         if id + u64::from(overflow) >= self.pages || run > RUN_BYTES_MAX as u64 {
-            return damaged("a page's overflow count is too large");
+            return corrupt("a page's overflow count is too large");
         }
         let mut bytes = vec![0; run as usize];
         self.file.read_exact_at(&mut bytes, at)?;
         if u64_at(&bytes, 0) != Some(id) {
-            return damaged("a page's ID does not match its position");
+            return corrupt("a page's ID does not match its position");
         }
         Page::new(bytes)
     }
@@ -170,11 +170,11 @@ fn meta(bytes: &[u8]) -> Option<(u64, usize, u64, u64)> {
 impl Page {
     fn new(bytes: Vec<u8>) -> Result<Self> {
         let (Some(flags), Some(count)) = (u16_at(&bytes, 8), u16_at(&bytes, 10)) else {
-            return damaged("a page is truncated");
+            return corrupt("a page is truncated");
         };
         let count = usize::from(count);
         if PAGE_HEADER_BYTES + count * ELEMENT_BYTES > bytes.len() {
-            return damaged("a page's element count exceeds its size");
+            return corrupt("a page's element count exceeds its size");
         }
         Ok(Self {
             bytes,
@@ -261,7 +261,7 @@ impl Bucket<'_> {
     fn checked(&self, page: Page) -> Result<Page> {
         match page.flags & (BRANCH | LEAF) {
             BRANCH | LEAF => Ok(page),
-            _ => damaged("a tree page is neither a branch nor a leaf"),
+            _ => corrupt("a tree page is neither a branch nor a leaf"),
         }
     }
 }

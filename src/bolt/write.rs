@@ -43,7 +43,7 @@ impl Page {
         }
     }
 
-    fn has_room(&self, key: &[u8], value: &[u8]) -> bool {
+    fn fits(&self, key: &[u8], value: &[u8]) -> bool {
         let needed = ELEMENT_BYTES + key.len() + value.len();
         let taken_anyway = match self.flags {
             BRANCH => BRANCH_ELEMENTS_MIN,
@@ -193,7 +193,7 @@ impl<F: Write + Seek> Writer<F> {
         if tree.levels.len() == level {
             tree.levels.push(Page::new(flags));
         }
-        if !tree.levels[level].has_room(&key, &value) {
+        if !tree.levels[level].fits(&key, &value) {
             let mut full = std::mem::replace(&mut tree.levels[level], Page::new(flags));
             if flags == BRANCH
                 && let Some((number, key, value)) = full.elements.pop()

@@ -1,14 +1,16 @@
 //! Error reporting for commands: the message on stderr and the exit code.
 
-use crate::client::errors::{broken_connection, sentence, timed_out};
+use crate::client::errors::{broken_connection, error_message, timed_out};
 use crate::client::{ConnectError, is_too_many};
-use crate::error::{
-    self, EXIT_FAILURE, EXIT_INTERRUPTED, EXIT_UNAVAILABLE, EXIT_USAGE, Interrupted, UsageError,
-};
+use crate::error::{self, EXIT_FAILURE, EXIT_INTERRUPTED, EXIT_UNAVAILABLE, EXIT_USAGE};
+pub use crate::error::{Interrupted, UsageError};
 use std::error::Error as StdError;
 use std::io::{self, Write};
 use std::process::ExitCode;
-use tonic::{Code, Status, TimeoutExpired};
+use tonic::{Code, Status};
+
+#[doc(hidden)]
+pub use crate::cli::compat::in_exit::*;
 
 /// The exit code section of the help.
 pub const EXIT_CODES_HELP: &str = "\
@@ -29,7 +31,7 @@ pub(crate) fn report(result: anyhow::Result<()>) -> ExitCode {
     let code = exit_code(&error);
     if code != 0 {
         // The write fails if the terminal is gone, and there is nowhere to report that.
-        let _ = writeln!(io::stderr(), "kvtool: {}", sentence(&error));
+        let _ = writeln!(io::stderr(), "kvtool: {}", error_message(&error));
     }
     ExitCode::from(code)
 }
@@ -70,7 +72,7 @@ fn code_of(cause: &(dyn StdError + 'static)) -> Option<u8> {
 #[allow(clippy::unwrap_used)]
 mod tests {
     use super::*;
-    use crate::client::errors::status_sentence;
+    use crate::client::errors::status_message;
     use anyhow::{Context, anyhow};
 
     fn code(error: impl Into<anyhow::Error>) -> u8 {
@@ -83,7 +85,7 @@ mod tests {
         let error = status.context("reading").context("dump").unwrap_err();
         assert_eq!(exit_code(&error), error::EXIT_REFUSED);
         assert_eq!(
-            sentence(&error),
+            error_message(&error),
             "dump: reading: etcdserver: mvcc: compacted"
         );
         assert_eq!(code(UsageError::new("x")), EXIT_USAGE);
@@ -105,14 +107,14 @@ mod tests {
     fn server_cancellation_is_reported_as_a_timeout() {
         let status = |reason: h2::Reason| Status::from(h2::Error::from(reason));
         let given_up = status(h2::Reason::CANCEL);
-        assert!(status_sentence(&given_up).starts_with("request timed out"));
+        assert!(status_message(&given_up).starts_with("request timed out"));
         assert_eq!(code(given_up), EXIT_UNAVAILABLE);
-        let broken = status_sentence(&status(h2::Reason::PROTOCOL_ERROR));
+        let broken = status_message(&status(h2::Reason::PROTOCOL_ERROR));
         assert!(broken.starts_with("the connection broke"), "{broken}");
     }
 
     #[test]
     fn status_without_a_message_shows_its_code() {
-        assert!(status_sentence(&Status::new(Code::Internal, "")).contains("nternal"));
+        assert!(status_message(&Status::new(Code::Internal, "")).contains("nternal"));
     }
 }

@@ -1,6 +1,7 @@
 //! The command line: the clap command tree and the program entry points.
 
 pub mod commands;
+mod compat;
 mod etcd_compat;
 pub mod exit;
 
@@ -22,6 +23,9 @@ use std::time::Duration;
 use tokio::runtime::Runtime;
 use tokio::signal::unix::Signal;
 
+#[doc(hidden)]
+pub use compat::in_cli::*;
+
 /// The allocator of all binaries. With the system allocator, writes from many clients take a
 /// quarter more CPU time (ADR 8).
 #[global_allocator]
@@ -35,11 +39,11 @@ const INTERRUPTED_GRACE: Duration = Duration::from_secs(1);
 #[command(name = "kvtool", version, propagate_version = true, after_help = exit::EXIT_CODES_HELP)]
 pub struct Cli {
     #[command(subcommand)]
-    subcommand: Verb,
+    subcommand: CliCommand,
 }
 
 #[derive(Debug, Subcommand)]
-enum Verb {
+enum CliCommand {
     Serve(Box<serve::ServeArgs>),
     Status(status::StatusArgs),
     Dump(dump::DumpArgs),
@@ -113,23 +117,23 @@ fn runtime() -> Result<Runtime> {
 
 fn run(Cli { subcommand }: Cli) -> Result<()> {
     let runtime = runtime()?;
-    let is_server = matches!(subcommand, Verb::Serve(_));
+    let is_server = matches!(subcommand, CliCommand::Serve(_));
     let outcome = runtime.block_on(async {
         match subcommand {
-            Verb::Serve(args) => serve::run(*args).await,
-            Verb::Status(args) => interruptible(status::run(args)).await,
-            Verb::Dump(args) => interruptible(dump::run(args)).await,
-            Verb::Compact(args) => interruptible(compact::run(args)).await,
-            Verb::InspectKeyspace(args) => interruptible(inspect::run(*args)).await,
-            Verb::Instance(args) => interruptible(instance::run(args)).await,
-            Verb::Member(args) => interruptible(member::run(args)).await,
-            Verb::MoveLeader(args) => interruptible(member::move_leader(args)).await,
-            Verb::ForceNewCluster(args) => force_new_cluster::run(&args),
-            Verb::Snapshot(args) => snapshot::run(args).await,
-            Verb::Migrate(args) => migrate::run(*args).await,
-            Verb::Shard(args) => shard::run(*args).await,
-            Verb::Bench(args) => bench::run(args).await,
-            Verb::Completions(args) => completions::run(&args),
+            CliCommand::Serve(args) => serve::run(*args).await,
+            CliCommand::Status(args) => interruptible(status::run(args)).await,
+            CliCommand::Dump(args) => interruptible(dump::run(args)).await,
+            CliCommand::Compact(args) => interruptible(compact::run(args)).await,
+            CliCommand::InspectKeyspace(args) => interruptible(inspect::run(*args)).await,
+            CliCommand::Instance(args) => interruptible(instance::run(args)).await,
+            CliCommand::Member(args) => interruptible(member::run(args)).await,
+            CliCommand::MoveLeader(args) => interruptible(member::move_leader(args)).await,
+            CliCommand::ForceNewCluster(args) => force_new_cluster::run(&args),
+            CliCommand::Snapshot(args) => snapshot::run(args).await,
+            CliCommand::Migrate(args) => migrate::run(*args).await,
+            CliCommand::Shard(args) => shard::run(*args).await,
+            CliCommand::Bench(args) => bench::run(args).await,
+            CliCommand::Completions(args) => completions::run(&args),
         }
     });
     if !is_server {

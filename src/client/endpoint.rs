@@ -3,7 +3,7 @@
 use super::host_url::HostUrl;
 use crate::api::tls::{Encryption, HTTP2, Identity, Trust, system_authorities};
 use crate::api::transport::dialer;
-use crate::api::transport::listener::Place;
+use crate::api::transport::listener::ListenAddress;
 use crate::error::UsageError;
 use crate::units::duration;
 use anyhow::{Context, Result};
@@ -201,8 +201,8 @@ impl ClientArgs {
             .map_err(|problem| UsageError::new(format!("invalid endpoint {text}: {problem}")))?;
         let url = parsed.to_string();
         let uri: Uri = match parsed.place {
-            Place::Tcp { .. } => url.parse()?,
-            Place::Unix(_) => Uri::from_static(SOCKET_ORIGIN),
+            ListenAddress::Tcp { .. } => url.parse()?,
+            ListenAddress::Unix(_) => Uri::from_static(SOCKET_ORIGIN),
         };
         let encryption = parsed.tls.then(|| self.encryption()).transpose()?;
         // Our connector adds TLS itself, so tonic must treat the stream as plaintext.
@@ -298,7 +298,7 @@ pub(crate) fn chain(error: &dyn Error) -> String {
 #[derive(Clone)]
 pub struct Endpoint {
     url: String,
-    place: Place,
+    place: ListenAddress,
     /// The origin used in requests.
     uri: Uri,
     transport: Transport,
@@ -331,12 +331,12 @@ impl Endpoint {
     /// Opens a byte stream that is ready for HTTP/2.
     pub(crate) async fn stream(&self) -> io::Result<Box<dyn Stream>> {
         let (name, stream): (_, Box<dyn Stream>) = match &self.place {
-            Place::Tcp { host, port } => {
+            ListenAddress::Tcp { host, port } => {
                 let stream = dialer::connect(host, *port, None).await?;
                 (host.as_str(), Box::new(stream))
             }
             // As in etcdctl, the TLS server name is the socket's file name up to the first colon.
-            Place::Unix(path) => {
+            ListenAddress::Unix(path) => {
                 let file = path.file_name().and_then(OsStr::to_str);
                 let name = file.and_then(|file| file.split(':').next());
                 let stream = UnixStream::connect(path).await?;

@@ -6,11 +6,11 @@ use std::error::Error as _;
 use tonic::{Code, Status, TimeoutExpired};
 
 /// Returns all causes on one line. A gRPC status contributes only its message.
-pub(crate) fn sentence(error: &anyhow::Error) -> String {
+pub(crate) fn error_message(error: &anyhow::Error) -> String {
     let mut parts: Vec<String> = Vec::new();
     for cause in error.chain() {
         if let Some(status) = cause.downcast_ref::<Status>() {
-            parts.push(status_sentence(status));
+            parts.push(status_message(status));
             break;
         }
         parts.push(cause.to_string());
@@ -19,7 +19,7 @@ pub(crate) fn sentence(error: &anyhow::Error) -> String {
 }
 
 /// Returns a human-readable message for a gRPC status.
-pub fn status_sentence(status: &Status) -> String {
+pub fn status_message(status: &Status) -> String {
     if broken_connection(status) {
         let cause = status
             .source()
@@ -50,7 +50,7 @@ pub fn status_sentence(status: &Status) -> String {
 }
 
 /// Returns whether a retry, later or on another server, may succeed.
-pub fn is_passing(status: &Status) -> bool {
+pub fn is_transient(status: &Status) -> bool {
     status.code() == Code::Unavailable || broken_connection(status) || timed_out(status)
 }
 

@@ -1,6 +1,6 @@
 //! A URL that names a TCP address or a Unix socket.
 
-use crate::api::transport::listener::Place;
+use crate::api::transport::listener::ListenAddress;
 use axum::http::Uri;
 use std::fmt;
 use std::net::IpAddr;
@@ -12,7 +12,7 @@ pub struct HostUrl {
     /// Whether the URL uses TLS.
     pub tls: bool,
     /// The host and port, or the socket path.
-    pub place: Place,
+    pub place: ListenAddress,
 }
 
 impl HostUrl {
@@ -20,19 +20,21 @@ impl HostUrl {
     /// socket.
     pub fn is_local(&self) -> bool {
         match &self.place {
-            Place::Tcp { host, .. } => host == "localhost" || host.parse::<IpAddr>().is_ok(),
-            Place::Unix(_) => true,
+            ListenAddress::Tcp { host, .. } => {
+                host == "localhost" || host.parse::<IpAddr>().is_ok()
+            }
+            ListenAddress::Unix(_) => true,
         }
     }
 
     /// Returns whether the URL is plaintext and reachable only from this machine.
     pub fn is_private(&self) -> bool {
         let is_here = match &self.place {
-            Place::Tcp { host, .. } => {
+            ListenAddress::Tcp { host, .. } => {
                 let address = host.parse::<IpAddr>();
                 host == "localhost" || address.is_ok_and(|address| address.is_loopback())
             }
-            Place::Unix(_) => true,
+            ListenAddress::Unix(_) => true,
         };
         is_here && !self.tls
     }
@@ -42,7 +44,7 @@ impl HostUrl {
     /// Returns whether both URLs have the same address and exactly one uses TLS. As in etcd, the
     /// protocol is then detected from each client's first bytes.
     pub fn shares_port(&self, other: &Self) -> bool {
-        let is_one = matches!(self.place, Place::Tcp { port: 1.., .. });
+        let is_one = matches!(self.place, ListenAddress::Tcp { port: 1.., .. });
         is_one && self.place == other.place && self.tls != other.tls
     }
 }
@@ -64,7 +66,7 @@ impl FromStr for HostUrl {
             match path.map(|path| path.strip_prefix("//").unwrap_or(path)) {
                 Some("") => return Err("the URL must name a socket, as in unix:///run/a.sock"),
                 Some(path) => {
-                    let place = Place::Unix(path.into());
+                    let place = ListenAddress::Unix(path.into());
                     return Ok(Self { tls, place });
                 }
                 None => {}
@@ -91,7 +93,7 @@ impl FromStr for HostUrl {
             return Err("the URL must not have a path, a query or credentials");
         }
         let host = authority.host().trim_matches(['[', ']']).to_owned();
-        let place = Place::Tcp { host, port };
+        let place = ListenAddress::Tcp { host, port };
         Ok(Self { tls, place })
     }
 }

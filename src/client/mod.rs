@@ -20,7 +20,7 @@ use crate::pb::etcdserverpb::{AuthenticateRequest, RangeRequest, ResponseHeader,
 use anyhow::{Context, Result};
 use bytes::Bytes;
 use endpoint::{ClientArgs, Endpoint};
-use errors::{is_passing, sentence};
+use errors::{error_message, is_transient};
 use futures_util::future::ready;
 use futures_util::stream::FuturesUnordered;
 use futures_util::{FutureExt, StreamExt};
@@ -165,12 +165,12 @@ impl Dialer {
             let tried = match left == 0 && fallback.is_none() {
                 // This is the only candidate left, so probing it is pointless.
                 true => self.connect_to(endpoint).await.map(|it| (it, true)),
-                false => self.try_out(endpoint).await,
+                false => self.probe(endpoint).await,
             };
             match tried {
                 Ok((client, true)) => return Ok(client),
                 Ok((client, false)) => fallback = fallback.or(Some(client)),
-                Err(error) if may_differ_elsewhere(&error) => failures.push(sentence(&error)),
+                Err(error) if may_differ_elsewhere(&error) => failures.push(error_message(&error)),
                 Err(error) => return Err(error),
             }
         }
@@ -179,7 +179,7 @@ impl Dialer {
 
     /// Connects to an endpoint and requests its status, because a frozen server still accepts
     /// connections. The flag is `false` if the server responds but is a learner or has no leader.
-    async fn try_out(&self, endpoint: &Endpoint) -> Result<(Client, bool)> {
+    async fn probe(&self, endpoint: &Endpoint) -> Result<(Client, bool)> {
         let probe = async {
             let mut client = self.connect_to(endpoint).await?;
             let request = client.request(StatusRequest {});
@@ -188,7 +188,7 @@ impl Dialer {
                     let status = response.into_inner();
                     status.leader != 0 && !status.is_learner
                 }
-                Err(status) if is_passing(&status) => {
+                Err(status) if is_transient(&status) => {
                     return Err(status)
                         .with_context(|| format!("{} is unavailable", endpoint.url()));
                 }
@@ -209,7 +209,7 @@ impl Dialer {
         let channel = self.in_time(endpoint, endpoint.connect()).await?;
         let token = match self.log_in(channel.clone(), endpoint).await {
             Err(error) if error.downcast_ref().is_some_and(is_learner) => {
-                self.log_in_beside(endpoint).await.ok_or(error)?
+                self.log_in_elsewhere(endpoint).await.ok_or(error)?
             }
             token => token?,
         };
@@ -218,7 +218,7 @@ impl Dialer {
 
     /// Obtains a token from another endpoint. A learner rejects `Authenticate` but accepts tokens
     /// that other members issued.
-    async fn log_in_beside(&self, learner: &Endpoint) -> Option<Token> {
+    async fn log_in_elsewhere(&self, learner: &Endpoint) -> Option<Token> {
         let others = self.endpoints.iter();
         let others = others.filter(|endpoint| endpoint.url() != learner.url());
         // Try all endpoints concurrently, because one may be frozen.
@@ -282,7 +282,7 @@ impl Dialer {
         let url = endpoint.url();
         match tokio::time::timeout(self.dial_timeout, opened).await {
             Ok(Ok(connection)) => Ok(connection),
-            Ok(Err(cause)) => Err(ConnectError(refusal(url, &cause)).into()),
+            Ok(Err(cause)) => Err(ConnectError(connect_error_message(url, &cause)).into()),
             Err(_) => Err(ConnectError(format!(
                 "{url} did not respond within {}: check the address and the network",
                 humantime::format_duration(self.dial_timeout)
@@ -368,11 +368,11 @@ fn is_auth_off(status: &Status) -> bool {
 fn may_differ_elsewhere(error: &anyhow::Error) -> bool {
     let status = error.downcast_ref::<Status>();
     // A learner rejects `Authenticate`.
-    error.is::<ConnectError>() || status.is_some_and(|it| is_passing(it) || is_learner(it))
+    error.is::<ConnectError>() || status.is_some_and(|it| is_transient(it) || is_learner(it))
 }
 
 /// Returns a connection error message with a hint chosen from `cause`.
-fn refusal(url: &str, cause: &str) -> String {
+fn connect_error_message(url: &str, cause: &str) -> String {
     let check = if cause.contains("refused") {
         "check that a server is listening there"
     } else if cause.contains("dns") || cause.contains("lookup") {
@@ -390,17 +390,17 @@ fn refusal(url: &str, cause: &str) -> String {
 #[cfg(test)]
 #[allow(clippy::unwrap_used)]
 mod tests {
-    use super::testing::Guarded;
+    use super::testing::AuthServer;
     use super::*;
     use crate::mvcc::auth::{Change, TokenOptions};
     use crate::pb::etcdserverpb::AuthDisableRequest;
 
     #[tokio::test]
     async fn wrong_password_fails_only_while_auth_is_enabled() {
-        let server = Guarded::open(TokenOptions::default()).await;
+        let server = AuthServer::open(TokenOptions::default()).await;
         let mut dialer = Dialer::new(&server.client).unwrap();
         dialer.credentials = Some(("root".to_owned(), "wrong".to_owned()));
-        let error = sentence(&dialer.connect().await.unwrap_err());
+        let error = error_message(&dialer.connect().await.unwrap_err());
         assert!(error.contains("authentication failed"), "{error}");
         let disable = Change::Disable(AuthDisableRequest {});
         server.instance.change_auth(disable).await.unwrap();

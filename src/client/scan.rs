@@ -1,6 +1,6 @@
 //! Scans a key range at one revision in constant memory, reconnecting as needed.
 
-use super::errors::{is_passing, status_sentence};
+use super::errors::{is_transient, status_message};
 use super::{Client, ConnectError, Dialer, header};
 use crate::error::Error;
 use crate::pb::etcdserverpb::{RangeRequest, RangeStreamResponse};
@@ -111,7 +111,7 @@ impl<'a> Scan<'a> {
             let mut others = dialer.endpoints().len() - 1;
             request.revision = loop {
                 match header(&mut client, request.range.start.clone()).await {
-                    Err(status) if is_passing(&status) && others > 0 => {
+                    Err(status) if is_transient(&status) && others > 0 => {
                         others -= 1;
                         client = dialer.connect_behind(&client).await?;
                     }
@@ -177,9 +177,9 @@ impl<'a> Scan<'a> {
                 Err(status) if self.streams() && status.code() == Code::Unimplemented => {
                     self.source = self.first_page();
                 }
-                Err(status) if self.may_go_on(&status) && reconnects < RECONNECTS_MAX => {
+                Err(status) if self.can_resume(&status) && reconnects < RECONNECTS_MAX => {
                     reconnects += 1;
-                    let message = status_sentence(&status);
+                    let message = status_message(&status);
                     // Ignore write errors: the terminal may be gone.
                     let _ = writeln!(io::stderr(), "kvtool: {message}; trying again");
                     tokio::time::sleep(RECONNECT_PAUSE).await;
@@ -208,9 +208,9 @@ impl<'a> Scan<'a> {
     }
 
     /// Returns whether the scan may resume on another connection or with smaller pages.
-    fn may_go_on(&self, status: &Status) -> bool {
+    fn can_resume(&self, status: &Status) -> bool {
         let page_too_large = !self.streams() && status.code() == Code::ResourceExhausted;
-        page_too_large || is_passing(status) || wants_new_login(status)
+        page_too_large || is_transient(status) || needs_reauthentication(status)
     }
 
     /// Reconnects to the next responsive endpoint, to resume at the first unread key.
@@ -284,7 +284,7 @@ impl<'a> Scan<'a> {
 }
 
 /// Returns whether the token has expired or predates the last auth change.
-pub(super) fn wants_new_login(status: &Status) -> bool {
+pub(super) fn needs_reauthentication(status: &Status) -> bool {
     let error = Error::relayed(status.code(), status.message());
     matches!(error, Error::InvalidAuthToken | Error::AuthOldRevision)
 }
@@ -299,7 +299,7 @@ fn next_page_keys(keys: usize, bytes: usize, max: usize) -> usize {
 #[allow(clippy::unwrap_used)]
 mod tests {
     use super::*;
-    use crate::client::testing::{Guarded, web_tokens};
+    use crate::client::testing::{AuthServer, web_tokens};
     use crate::mvcc::auth::TokenOptions;
 
     /// Returns a request for all keys.
@@ -316,7 +316,7 @@ mod tests {
     #[tokio::test]
     async fn paged_scan_survives_token_invalidation() {
         for tokens in [TokenOptions::default(), web_tokens()] {
-            let server = Guarded::open(tokens).await;
+            let server = AuthServer::open(tokens).await;
             server.put("a", "1").await;
             server.put("b", "2").await;
             let dialer = Dialer::new(&server.client).unwrap();
@@ -324,25 +324,25 @@ mod tests {
             // Simulate a server without `RangeStream`.
             scan.source = Source::Pages(1);
             assert_eq!(scan.next().await.unwrap().unwrap()[0].key, "a");
-            server.end_logins().await;
+            server.invalidate_tokens().await;
             assert_eq!(scan.next().await.unwrap().unwrap()[0].key, "b");
         }
     }
 
     #[tokio::test]
     async fn page_size_resets_after_a_failure() {
-        let server = Guarded::open(TokenOptions::default()).await;
+        let server = AuthServer::open(TokenOptions::default()).await;
         for key in 0..=FIRST_PAGE_KEYS {
             server.put(&format!("{key:03}"), "").await;
         }
         let dialer = Dialer::new(&server.client).unwrap();
         let mut scan = Scan::open(&dialer, everything(1000)).await.unwrap();
         let too_large = Status::resource_exhausted("larger than max");
-        assert!(!scan.may_go_on(&too_large));
+        assert!(!scan.can_resume(&too_large));
         // Simulate a server without `RangeStream` that has sent only small values so far.
         scan.source = Source::Pages(1000);
-        assert!(scan.may_go_on(&too_large));
-        server.end_logins().await;
+        assert!(scan.can_resume(&too_large));
+        server.invalidate_tokens().await;
         let page = scan.next().await.unwrap().unwrap();
         assert_eq!(page.len(), FIRST_PAGE_KEYS);
     }

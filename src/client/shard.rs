@@ -1,8 +1,8 @@
 //! A shard keyspace accessed over gRPC.
 
 use super::endpoint::ClientArgs;
-use super::errors::{is_passing, sentence, status_sentence};
-use super::scan::wants_new_login;
+use super::errors::{error_message, is_transient, status_message};
+use super::scan::needs_reauthentication;
 use super::{Client, ConnectError, Dialer};
 use crate::error::Error;
 use crate::pb::etcdserverpb::{LeaseGrantRequest, LeaseRevokeRequest, TxnRequest, TxnResponse};
@@ -15,9 +15,9 @@ use tonic::{Code, Response, Status};
 
 /// A lazily opened connection to any available server of a keyspace.
 #[derive(Clone)]
-pub struct Remote(Arc<Way>);
+pub struct Remote(Arc<Inner>);
 
-struct Way {
+struct Inner {
     args: ClientArgs,
     dialer: Dialer,
     client: Mutex<Option<Client>>,
@@ -29,11 +29,11 @@ impl Remote {
         if let Some((name, password)) = args.credentials()? {
             (args.user, args.password) = (Some(name), Some(password));
         }
-        Self::to(args)
+        Self::from_args(args)
     }
 
-    fn to(args: ClientArgs) -> Result<Self> {
-        Ok(Self(Arc::new(Way {
+    fn from_args(args: ClientArgs) -> Result<Self> {
+        Ok(Self(Arc::new(Inner {
             dialer: Dialer::new(&args)?,
             args,
             client: Mutex::default(),
@@ -55,15 +55,15 @@ impl Remote {
     async fn connected(&self) -> Result<Client, Fault> {
         let client = self.client().await;
         client.map_err(|error| match error.downcast_ref::<Status>() {
-            Some(status) if !is_passing(status) => {
+            Some(status) if !is_transient(status) => {
                 Fault::Refused(Error::relayed(status.code(), status.message()))
             }
-            _ => Fault::Unsettled(sentence(&error).into()),
+            _ => Fault::Unsettled(error_message(&error).into()),
         })
     }
 
     /// Classifies a response. After a transient failure, switches to the next endpoint.
-    async fn settled<T>(
+    async fn classify<T>(
         &self,
         client: Client,
         response: Result<Response<T>, Status>,
@@ -75,7 +75,7 @@ impl Remote {
         let error = Error::relayed(status.code(), status.message());
         // Authentication may have been enabled after this client connected.
         let lacks_token = error == Error::UserEmpty && self.0.args.user.is_some();
-        if !lacks_token && !wants_new_login(&status) && !is_passing(&status) {
+        if !lacks_token && !needs_reauthentication(&status) && !is_transient(&status) {
             return match error {
                 Error::TooManyRequests => Err(Fault::Unsettled(error.to_string().into())),
                 error => Err(Fault::Refused(error)),
@@ -87,7 +87,7 @@ impl Remote {
         {
             *current = self.0.dialer.connect_behind(&client).await.ok();
         }
-        Err(Fault::Unsettled(status_sentence(&status).into()))
+        Err(Fault::Unsettled(status_message(&status).into()))
     }
 }
 
@@ -97,28 +97,31 @@ impl Keyspace for Remote {
             endpoints: endpoints.to_vec(),
             ..self.0.args.clone()
         };
-        Self::to(args).map_err(|error| {
-            Fault::Refused(Error::relayed(Code::InvalidArgument, &sentence(&error)))
+        Self::from_args(args).map_err(|error| {
+            Fault::Refused(Error::relayed(
+                Code::InvalidArgument,
+                &error_message(&error),
+            ))
         })
     }
 
     async fn txn(&self, request: TxnRequest) -> Result<TxnResponse, Fault> {
         let mut client = self.connected().await?;
         let response = client.kv.txn(client.request(request)).await;
-        self.settled(client, response).await
+        self.classify(client, response).await
     }
 
     async fn grant(&self, ttl: i64) -> Result<i64, Fault> {
         let mut client = self.connected().await?;
         let request = client.request(LeaseGrantRequest { ttl, id: 0 });
         let response = client.lease.lease_grant(request).await;
-        Ok(self.settled(client, response).await?.id)
+        Ok(self.classify(client, response).await?.id)
     }
 
     async fn revoke(&self, id: i64) -> Result<(), Fault> {
         let mut client = self.connected().await?;
         let request = client.request(LeaseRevokeRequest { id });
         let response = client.lease.lease_revoke(request).await;
-        self.settled(client, response).await.map(drop)
+        self.classify(client, response).await.map(drop)
     }
 }

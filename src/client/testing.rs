@@ -36,14 +36,14 @@ pub fn web_tokens() -> TokenOptions {
 }
 
 /// A server that requires authentication and stops when the test ends.
-pub struct Guarded {
+pub struct AuthServer {
     /// The instance being served.
     pub instance: Instance,
     /// Flags that connect to the server as root.
     pub client: ClientArgs,
 }
 
-impl Guarded {
+impl AuthServer {
     /// Starts a server that issues the given kind of token.
     pub async fn open(tokens: TokenOptions) -> Self {
         let options = Options {
@@ -105,7 +105,7 @@ impl Guarded {
 
     /// Invalidates all tokens by setting the same password again. The new hash invalidates simple
     /// tokens, and the new auth revision invalidates JWTs.
-    pub async fn end_logins(&self) {
+    pub async fn invalidate_tokens(&self) {
         let same = AuthUserChangePasswordRequest {
             name: ROOT.to_owned(),
             password: ROOT.to_owned(),

@@ -19,7 +19,7 @@ use tonic::Streaming;
 const REQUESTS_MAX: usize = 2;
 /// The interval between progress requests. They are repeated because a server drops them while the
 /// watcher is unsynced.
-const ASK_AGAIN: Duration = Duration::from_millis(200);
+const PROGRESS_INTERVAL: Duration = Duration::from_millis(200);
 
 /// An update from a watch.
 #[derive(Debug)]
@@ -33,15 +33,15 @@ pub enum Step {
 }
 
 /// A watch on a range.
-pub struct Follow {
+pub struct RangeWatch {
     client: WatchClient<Transport>,
     range: KeyRange,
     prev_kv: bool,
     requests: mpsc::Sender<WatchRequest>,
-    answers: Streaming<WatchResponse>,
+    responses: Streaming<WatchResponse>,
 }
 
-impl Follow {
+impl RangeWatch {
     /// Watches `range` from revision `start`; `0` means the next revision.
     pub async fn open(client: &Client, range: KeyRange, start: i64, prev_kv: bool) -> Result<Self> {
         let mut client = client.watch.clone();
@@ -51,7 +51,7 @@ impl Follow {
             range,
             prev_kv,
             requests,
-            answers: responses,
+            responses,
         })
     }
 
@@ -59,8 +59,8 @@ impl Follow {
     pub async fn next(&mut self) -> Result<Step> {
         loop {
             let response = tokio::select! {
-                response = self.answers.message() => response?,
-                () = tokio::time::sleep(ASK_AGAIN) => {
+                response = self.responses.message() => response?,
+                () = tokio::time::sleep(PROGRESS_INTERVAL) => {
                     // A full queue means that the previous progress request is still unsent.
                     let _ = self.requests.try_send(progress());
                     continue;
@@ -73,7 +73,7 @@ impl Follow {
                 let start = response.compact_revision;
                 // Open a new stream: etcd reports no progress on a stream that had a compacted
                 // watch.
-                (self.requests, self.answers) =
+                (self.requests, self.responses) =
                     stream(&mut self.client, &self.range, start, self.prev_kv).await?;
                 return Ok(Step::StartsAt(start));
             }

@@ -1,13 +1,13 @@
 //! A committed batch, in the form in which it is published.
 
-use super::cache::Intake;
-use super::keyspace::{Current, State, Turn};
+use super::cache::Admission;
+use super::keyspace::{Current, KeyTransition, State};
 use super::watch::Commit;
 use bytes::Bytes;
 
 /// A `from` revision that matches no real revision. It marks a batch that does not directly follow
 /// the previous one.
-pub const NOWHERE: i64 = -1;
+pub const NO_REVISION: i64 = -1;
 
 /// A durably committed batch.
 #[derive(Debug)]
@@ -19,9 +19,9 @@ pub struct Committed {
     /// The new version of each changed key, or `None` if it was deleted.
     pub changes: Vec<(Bytes, Option<Current>)>,
     /// Which of the changes the cache should store.
-    pub intake: Intake,
+    pub intake: Admission,
     /// Key creations and deletions, in order.
-    pub turns: Vec<Turn>,
+    pub turns: Vec<KeyTransition>,
     /// Events for watchers, if available. Otherwise watchers read them from the store.
     pub commits: Vec<Commit>,
     /// Growth of the instance in bytes.

@@ -14,6 +14,7 @@ pub mod auth;
 mod cache;
 mod cluster;
 mod commit;
+mod compat;
 mod count;
 pub mod instance;
 pub mod keyspace;
@@ -36,11 +37,14 @@ pub mod write;
 pub use cache::Coverage;
 pub use instance::{Advertised, Instance, InstanceStatus, Observation, Options, SnapshotFile};
 pub use maintenance::compaction::AutoCompaction;
-pub use offload::apart;
+pub use offload::offload;
 pub use publish::relay::Report;
-pub use publish::tailer::Follower;
-pub use read::encoded_range::{ANSWER_BYTES_MAX, Listing, PIECE_BYTES, Ranged};
+pub use publish::tailer::Tailer;
+pub use read::encoded_range::{CHUNK_BYTES, EncodedRange, RESPONSE_BYTES_MAX, RangeOutput};
 pub use read::may_take_long;
-pub use tenant::limits::{Allowance, Overrides};
-pub use watch::{Audience, WatchAnswer};
-pub use write::queue::{Places, Queued, Taken};
+pub use tenant::limits::{Overrides, TenantLimits};
+pub use watch::{WatchOutput, WatcherCounts};
+pub use write::queue::{QueueSlots, Queued, Taken};
+
+#[doc(hidden)]
+pub use compat::in_mvcc::*;

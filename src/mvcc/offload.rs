@@ -9,7 +9,7 @@ use tokio::task::JoinSet;
 /// # Errors
 ///
 /// Returns the error of `work`, or [`Error::Stopped`] if the task panicked or was aborted.
-pub async fn apart<T: Send + 'static>(
+pub async fn offload<T: Send + 'static>(
     work: impl Future<Output = Result<T>> + Send + 'static,
 ) -> Result<T> {
     let mut tasks = JoinSet::new();
@@ -31,9 +31,9 @@ mod tests {
 
     #[tokio::test]
     async fn dropping_the_future_aborts_the_task() {
-        assert_eq!(apart(async { Ok(1) }).await, Ok(1));
+        assert_eq!(offload(async { Ok(1) }).await, Ok(1));
         let (sender, receiver) = oneshot::channel::<()>();
-        let work = apart(async move {
+        let work = offload(async move {
             pending::<()>().await;
             drop(sender);
             Ok(())

@@ -31,32 +31,32 @@ pub struct Tally {
     /// Bytes of existing values rewritten by puts with `ignore_value`.
     pub kept_bytes: u64,
     /// Ranges, puts and deletes in the current transaction.
-    within: u64,
+    txn_ops: u64,
 }
 
 impl Tally {
     /// Counts range reads.
     pub fn add_ranges(&mut self, count: u64) {
         self.ranges += count;
-        self.within += count;
+        self.txn_ops += count;
     }
 
     /// Counts a put.
     pub fn add_put(&mut self) {
         self.puts += 1;
-        self.within += 1;
+        self.txn_ops += 1;
     }
 
     /// Counts deletes.
     pub fn add_deletes(&mut self, count: u64) {
         self.deletes += count;
-        self.within += count;
+        self.txn_ops += count;
     }
 
     /// Ends the current transaction.
     pub fn end_transaction(&mut self) {
-        self.txns += u64::from(self.within > 1);
-        self.within = 0;
+        self.txns += u64::from(self.txn_ops > 1);
+        self.txn_ops = 0;
     }
 }
 
@@ -86,7 +86,7 @@ pub struct Stats {
     /// Requests that timed out or lost their leader, so that their outcome is unknown.
     pub failed: Counter,
     /// Requests that the sequencer is processing.
-    at_work: AtomicUsize,
+    in_progress: AtomicUsize,
     /// Requests per committed batch.
     pub batch_requests: Histogram,
     /// Commit latency.
@@ -132,7 +132,7 @@ impl Default for Stats {
             events: Counter::default(),
             leader_changes: Counter::default(),
             failed: Counter::default(),
-            at_work: AtomicUsize::new(0),
+            in_progress: AtomicUsize::new(0),
             batch_requests: Histogram::new(1, BATCH_BOUNDS),
             commit_times: times(),
             conflicts: Counter::default(),
@@ -172,11 +172,11 @@ impl Stats {
 
     /// Sets the number of requests that the sequencer is processing.
     pub fn set_at_work(&self, requests: usize) {
-        self.at_work.store(requests, Ordering::Relaxed);
+        self.in_progress.store(requests, Ordering::Relaxed);
     }
 
     /// Returns the number of requests that the sequencer is processing.
     pub fn at_work(&self) -> usize {
-        self.at_work.load(Ordering::Relaxed)
+        self.in_progress.load(Ordering::Relaxed)
     }
 }

@@ -60,12 +60,12 @@ impl OutputArgs {
 /// Fails if the value cannot be serialized.
 pub fn yaml(output: &impl Serialize) -> anyhow::Result<String> {
     let document = serde_yaml::to_value(output)?;
-    Ok(format!("{}\n", behind_name(&document).trim_start()))
+    Ok(format!("{}\n", render_value(&document).trim_start()))
 }
 
 /// Renders the text that follows a field name: a scalar on the same line, or a block below it.
-fn behind_name(value: &Value) -> String {
-    let inner = |value: &Value| behind_name(value).replace('\n', "\n  ");
+fn render_value(value: &Value) -> String {
+    let inner = |value: &Value| render_value(value).replace('\n', "\n  ");
     match value {
         Value::Sequence(items) if !items.is_empty() => {
             let item = |item: &Value| format!("\n- {}", inner(item).trim_start());

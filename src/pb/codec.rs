@@ -6,9 +6,9 @@ use tonic::codec::{BufferSettings, EncodeBuf, Encoder};
 use tonic_prost::ProstDecoder;
 
 /// The initial buffer size, which fits most messages.
-const ROOM_BYTES: usize = 512;
+const INITIAL_BUFFER_BYTES: usize = 512;
 /// Ready messages of a stream are coalesced up to about this size.
-const TOGETHER_BYTES: usize = 32 * 1024;
+const YIELD_THRESHOLD_BYTES: usize = 32 * 1024;
 
 /// Encodes messages of type `T` and decodes messages of type `U`.
 pub struct Codec<T, U>(PhantomData<(T, U)>);
@@ -53,6 +53,6 @@ impl<T: prost::Message> Encoder for Writer<T> {
     }
 
     fn buffer_settings(&self) -> BufferSettings {
-        BufferSettings::new(ROOM_BYTES, TOGETHER_BYTES)
+        BufferSettings::new(INITIAL_BUFFER_BYTES, YIELD_THRESHOLD_BYTES)
     }
 }

@@ -4,10 +4,10 @@
 //! The operator writes the expected cluster size. Each member registers its name and peer URLs, and
 //! waits until that many have registered. The first to register bootstrap the cluster.
 
-use super::settings::Group;
+use super::settings::ClusterConfig;
 use super::texts;
 use crate::client::endpoint::ClientArgs;
-use crate::client::errors::sentence;
+use crate::client::errors::error_message;
 use crate::client::scan::KeyRange;
 use crate::client::{Client, ConnectError, Dialer, watch};
 use crate::error::UsageError;
@@ -35,11 +35,16 @@ pub(crate) struct Registry {
 
 impl Registry {
     /// Waits for the initial members to register, and returns the cluster configuration with them.
-    pub(super) async fn complete(&self, path: &Path, name: &str, config: &Group) -> Result<Group> {
+    pub(super) async fn complete(
+        &self,
+        path: &Path,
+        name: &str,
+        config: &ClusterConfig,
+    ) -> Result<ClusterConfig> {
         // An existing member skips discovery, because the registry may no longer exist.
         if Raft::is_member(path) {
             tracing::warn!("skipping discovery: the data directory already belongs to a member");
-            return Ok(Group {
+            return Ok(ClusterConfig {
                 joins: true,
                 ..config.clone()
             });
@@ -59,7 +64,7 @@ impl Registry {
         let (size, founders) = self.find(&format!("{id:x}"), &entries.join(",")).await?;
         tracing::info!(founders, "discovered the cluster members");
         let found = config
-            .founded_by(name, &founders, &self.token)
+            .with_initial_members(name, &founders, &self.token)
             .map_err(|problem| anyhow!("the discovery registry lists {founders}: {problem}"))?;
         if found.initial.len() != size {
             bail!("the discovery registry lists {founders}: two members have the same name");
@@ -74,14 +79,14 @@ impl Registry {
         let mut failures = 0;
         loop {
             match self.try_find(&dialer, id, entry, &mut failures).await {
-                Err(error) if is_passing(&error) => {
+                Err(error) if is_transient(&error) => {
                     failures = DOUBLINGS_MAX.min(failures + 1);
                     let pause = Duration::from_secs(1 << failures);
-                    let error = sentence(&error);
+                    let error = error_message(&error);
                     tracing::warn!(error, ?pause, "discovery request failed; retrying");
                     tokio::time::sleep(pause).await;
                 }
-                Err(error) => bail!("discovery: {}", sentence(&error)),
+                Err(error) => bail!("discovery: {}", error_message(&error)),
                 Ok(found) => return Ok(found),
             }
         }
@@ -106,7 +111,7 @@ impl Registry {
             let found = self.read(&client).await?;
             found.check(id)?;
             *failures = 0;
-            if let Some(founders) = found.founders() {
+            if let Some(founders) = found.initial_members() {
                 return Ok((found.size, founders));
             }
             tracing::info!(
@@ -210,7 +215,7 @@ impl Registered {
     }
 
     /// Returns the entries of the initial members, once enough have registered.
-    fn founders(&self) -> Option<String> {
+    fn initial_members(&self) -> Option<String> {
         let first = self.members.get(..self.size)?;
         let entries: Vec<_> = first.iter().map(|(_, entry)| entry.as_str()).collect();
         Some(entries.join(","))
@@ -218,7 +223,7 @@ impl Registered {
 }
 
 /// Returns whether a retry may succeed: a server may come back, and an expired login is renewed.
-fn is_passing(error: &anyhow::Error) -> bool {
+fn is_transient(error: &anyhow::Error) -> bool {
     let is_final = |status: &Status| {
         matches!(
             status.code(),
@@ -236,7 +241,7 @@ fn is_passing(error: &anyhow::Error) -> bool {
 #[allow(clippy::unwrap_used)]
 mod tests {
     use super::*;
-    use crate::client::testing::{Guarded, web_tokens};
+    use crate::client::testing::{AuthServer, web_tokens};
 
     fn registered(keys: &[(&'static str, &'static str, i64)]) -> Result<Registered> {
         let key = |&(name, value, create_revision): &(&str, &'static str, i64)| KeyValue {
@@ -260,10 +265,10 @@ mod tests {
         let found = registered(&keys).unwrap();
         assert_eq!((found.size, found.revision), (2, 9));
         let expected = "a=http://a:1,a=http://a:2,b=http://b:1";
-        assert_eq!(found.founders().as_deref(), Some(expected));
+        assert_eq!(found.initial_members().as_deref(), Some(expected));
         keys.push(("members/4", "d=http://d:1", 7));
         let found = registered(&keys).unwrap();
-        assert_eq!(found.founders().as_deref(), Some(expected));
+        assert_eq!(found.initial_members().as_deref(), Some(expected));
         for (id, has_place) in [("1", true), ("3", true), ("2", false), ("4", false)] {
             let checked = found.check(id).map_err(|error| error.to_string());
             let is_full = checked.is_err_and(|error| error.starts_with("cluster is full: 2 "));
@@ -275,13 +280,13 @@ mod tests {
     fn members_are_admitted_until_the_cluster_is_full() {
         let found = registered(&[("_config/size", "2", 3), ("members/1", "b=http://b:1", 6)]);
         let found = found.unwrap();
-        assert_eq!(found.founders(), None);
+        assert_eq!(found.initial_members(), None);
         assert!(found.check("1").is_ok() && found.check("2").is_ok());
     }
 
     #[tokio::test]
     async fn discovery_survives_an_expired_login() {
-        let server = Guarded::open(web_tokens()).await;
+        let server = AuthServer::open(web_tokens()).await;
         let registry = Registry {
             token: "t".to_owned(),
             servers: server.client.clone(),
@@ -291,7 +296,7 @@ mod tests {
             while server.instance.observe().await.audience.watchers == 0 {
                 tokio::time::sleep(Duration::from_millis(1)).await;
             }
-            server.end_logins().await;
+            server.invalidate_tokens().await;
             let key = registry.key("members/2");
             server.put(&key, "b=http://b:1").await;
             anyhow::Ok(())

@@ -1,6 +1,6 @@
 //! Raises the limit of open files, and derives the connection limit from it.
 
-use super::settings::{Home, Settings};
+use super::settings::{Backend, Settings};
 use crate::api::raft::PEER_CONNECTIONS_MAX;
 use crate::store::local::OPEN_FILES_MAX;
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
@@ -26,8 +26,8 @@ pub(crate) fn raise_file_limit() -> Option<u64> {
 pub(crate) fn raise_connection_limit(settings: &Settings) -> usize {
     let current = raise_file_limit();
     let tables = match settings.home {
-        Home::Raft(_) | Home::Local(_) => OPEN_FILES_MAX,
-        Home::Fdb(_) | Home::Memory => 0,
+        Backend::Raft(_) | Backend::Local(_) => OPEN_FILES_MAX,
+        Backend::Fdb(_) | Backend::Memory => 0,
     };
     let members = match &settings.group {
         Some(cluster) if !cluster.listen.is_empty() => PEER_CONNECTIONS_MAX,

@@ -1,6 +1,6 @@
 //! Starts a Raft member by bootstrapping, joining or restarting.
 
-use super::settings::{Founders, Group, HostUrl};
+use super::settings::{ClusterConfig, HostUrl, InitialMembers};
 use super::texts;
 use crate::api::raft::{Network, PeerPort, Traffic, describe};
 use crate::api::tls;
@@ -19,7 +19,7 @@ use std::sync::Arc;
 pub(super) async fn open(
     path: PathBuf,
     name: &str,
-    config: &Group,
+    config: &ClusterConfig,
     dialer: Dialer,
     listeners: Vec<Listener>,
     blocks: BlockCache,
@@ -32,7 +32,7 @@ pub(super) async fn open(
     let (own, peer_view) = match config.joins {
         true if Raft::is_member(&path) => (0, Members::default()),
         true => join(config, own_urls(name, config), &dialer).await?,
-        false => found(name, &config.initial, &config.token),
+        false => bootstrap(name, &config.initial, &config.token),
     };
     if !config.joins && !Raft::is_member(&path) {
         check_new(own, &peer_view, &dialer).await?;
@@ -72,7 +72,7 @@ pub(super) async fn open(
     let known = raft.members().borrow().clone();
     let has_peer_view = config.joins && !peer_view.members.is_empty();
     let peer_view = match known.members.is_empty() && !has_peer_view {
-        true => hear_again(config, &dialer, known).await,
+        true => refetch_members(config, &dialer, known).await,
         false => peer_view,
     };
     let following = network.clone().follow(raft.id(), peer_view, raft.members());
@@ -87,7 +87,7 @@ pub(super) async fn open(
 }
 
 /// Returns the dialer for peer connections.
-pub(super) fn dialer(config: &Group) -> Dialer {
+pub(super) fn dialer(config: &ClusterConfig) -> Dialer {
     if let Some(tls::Options {
         self_signed: None,
         authorities: None,
@@ -99,13 +99,16 @@ pub(super) fn dialer(config: &Group) -> Dialer {
              peer port is accepted as a member"
         );
     }
-    let dialer = speaking(config.tls.as_ref(), config.calls_as.clone());
+    let dialer = tls_dialer(config.tls.as_ref(), config.calls_as.clone());
     dialer.from_address(config.calls_from)
 }
 
 /// Returns a dialer for servers with the same TLS settings as this one. It presents `calls_as` or
 /// this server's certificate, and trusts the CAs that this server uses to verify clients.
-pub(super) fn speaking(tls: Option<&tls::Options>, calls_as: Option<(PathBuf, PathBuf)>) -> Dialer {
+pub(super) fn tls_dialer(
+    tls: Option<&tls::Options>,
+    calls_as: Option<(PathBuf, PathBuf)>,
+) -> Dialer {
     let Some(tls) = tls else {
         return Dialer::default();
     };
@@ -119,7 +122,7 @@ pub(super) fn speaking(tls: Option<&tls::Options>, calls_as: Option<(PathBuf, Pa
 
 /// Returns the ID of the member `own` and the initial membership. The result is deterministic, so
 /// all members agree without communicating.
-fn found(own: &str, initial: &BTreeMap<String, Vec<HostUrl>>, token: &str) -> (u64, Members) {
+fn bootstrap(own: &str, initial: &BTreeMap<String, Vec<HostUrl>>, token: &str) -> (u64, Members) {
     let initial_member = |(name, urls): (&String, &Vec<HostUrl>)| {
         let peer_urls = texts(urls);
         Member {
@@ -133,18 +136,21 @@ fn found(own: &str, initial: &BTreeMap<String, Vec<HostUrl>>, token: &str) -> (u
     let id = initial_members.iter().find(|member| member.name == own);
     let id = id.map_or(0, |member| member.id);
     let cluster = cluster_id(initial_members.iter().map(|member| member.id));
-    (id, Members::founded(cluster, &initial_members))
+    (id, Members::initial(cluster, &initial_members))
 }
 
 /// Bootstraps a cluster with `name` as its only member, ignoring any others in the flags.
-pub(crate) fn found_alone(name: &str, config: &Group) -> (u64, Members) {
-    found(name, &config.alone(name).initial, &config.token)
+pub(crate) fn bootstrap_single(name: &str, config: &ClusterConfig) -> (u64, Members) {
+    bootstrap(name, &config.alone(name).initial, &config.token)
 }
 
 /// Bootstraps a cluster from a snapshot. The cluster ID depends on the snapshot digest `state`, so
 /// members restored from different data cannot join each other.
-pub(crate) fn found_with_state(initial_members: &Founders, state: u64) -> (u64, Members) {
-    let (id, mut cluster) = found(
+pub(crate) fn bootstrap_from_snapshot(
+    initial_members: &InitialMembers,
+    state: u64,
+) -> (u64, Members) {
+    let (id, mut cluster) = bootstrap(
         &initial_members.name,
         &initial_members.initial,
         &initial_members.token,
@@ -162,11 +168,11 @@ pub(crate) fn found_with_state(initial_members: &Founders, state: u64) -> (u64, 
 pub(super) async fn restored(
     path: &Path,
     name: &str,
-    config: &Group,
+    config: &ClusterConfig,
     restore_id: u64,
     dialer: &Dialer,
-) -> Result<Group> {
-    let alone = Group {
+) -> Result<ClusterConfig> {
+    let alone = ClusterConfig {
         token: format!("{}{restore_id:x}", config.token),
         ..config.alone(name)
     };
@@ -178,7 +184,7 @@ pub(super) async fn restored(
     if others.is_empty() || Raft::is_member(path) {
         return Ok(alone);
     }
-    let known = join_all(others.iter().map(|url| ask(dialer, url))).await;
+    let known = join_all(others.iter().map(|url| fetch_members(dialer, url))).await;
     let is_awaited = |known: &&Members| !has_started(id_at(own_urls, known), known);
     if let Some(waiting) = known.iter().flatten().find(is_awaited) {
         return Err(UsageError::new(format!(
@@ -200,20 +206,20 @@ pub(super) async fn restored(
 }
 
 /// Returns the peer URLs under which the joining member `name` was added.
-fn own_urls<'a>(name: &str, config: &'a Group) -> &'a [HostUrl] {
+fn own_urls<'a>(name: &str, config: &'a ClusterConfig) -> &'a [HostUrl] {
     config.initial.get(name).unwrap_or(&config.advertised)
 }
 
 /// Fetches the membership from an existing member. Returns it with the ID of the member at the
 /// `own` URLs.
-async fn join(config: &Group, own: &[HostUrl], dialer: &Dialer) -> Result<(u64, Members)> {
+async fn join(config: &ClusterConfig, own: &[HostUrl], dialer: &Dialer) -> Result<(u64, Members)> {
     let own_texts = texts(own);
     let mut reasons = Vec::new();
     for url in config.initial.values().flatten().map(HostUrl::to_string) {
         if own_texts.contains(&url) {
             continue;
         }
-        match ask(dialer, &url).await {
+        match fetch_members(dialer, &url).await {
             Ok(known) => return check(config, own, known),
             Err(reason) => reasons.push(format!("{url}: {reason}")),
         }
@@ -231,9 +237,9 @@ async fn join(config: &Group, own: &[HostUrl], dialer: &Dialer) -> Result<(u64, 
 /// Fetches the current membership, which may differ from the flags, from the first member that
 /// responds. If none does, returns `known`: it has the cluster ID, so the others can still connect
 /// to this member.
-async fn hear_again(config: &Group, dialer: &Dialer, known: Members) -> Members {
+async fn refetch_members(config: &ClusterConfig, dialer: &Dialer, known: Members) -> Members {
     for url in config.initial.values().flatten().map(HostUrl::to_string) {
-        if let Ok(reported) = ask(dialer, &url).await
+        if let Ok(reported) = fetch_members(dialer, &url).await
             && reported.cluster_id == known.cluster_id
         {
             return reported;
@@ -243,7 +249,7 @@ async fn hear_again(config: &Group, dialer: &Dialer, known: Members) -> Members 
 }
 
 /// Fetches the membership from the member at `url`.
-async fn ask(dialer: &Dialer, url: &str) -> Result<Members, String> {
+async fn fetch_members(dialer: &Dialer, url: &str) -> Result<Members, String> {
     let known = describe(dialer, url).await?;
     match known.members.is_empty() {
         true => Err("that member is still joining and has no state yet".to_owned()),
@@ -260,7 +266,7 @@ async fn ask(dialer: &Dialer, url: &str) -> Result<Members, String> {
 async fn check_new(own: u64, cluster: &Members, dialer: &Dialer) -> Result<()> {
     let others = cluster.members.values().filter(|member| member.id != own);
     let urls: Vec<_> = others.flat_map(|member| &member.peer_urls).collect();
-    let known = join_all(urls.iter().map(|url| ask(dialer, url))).await;
+    let known = join_all(urls.iter().map(|url| fetch_members(dialer, url))).await;
     let is_same = |known: &Members| known.cluster_id == cluster.cluster_id;
     let mut same = known.iter().flatten().filter(|known| is_same(known));
     if same.any(|known| has_started(own, known)) {
@@ -302,7 +308,7 @@ fn set(urls: Vec<String>) -> BTreeSet<String> {
 
 /// Checks that the fetched membership matches `--initial-cluster` and that this member has not
 /// started before.
-fn check(config: &Group, own: &[HostUrl], known: Members) -> Result<(u64, Members)> {
+fn check(config: &ClusterConfig, own: &[HostUrl], known: Members) -> Result<(u64, Members)> {
     let configured = config.initial.values().map(|urls| set(texts(urls)));
     let configured: BTreeSet<_> = configured.collect();
     let members = known.members.values();

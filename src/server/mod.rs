@@ -17,14 +17,14 @@ use takeover::restore_id;
 
 use crate::api::forward::Links;
 use crate::api::metrics::Metrics;
-use crate::api::raft::{Others, PEER_CONNECTIONS_MAX, PeerPort};
+use crate::api::raft::{PEER_CONNECTIONS_MAX, PeerHashClient, PeerPort};
 use crate::api::server::Ports;
-use crate::api::tenant::Certified;
+use crate::api::tenant::CertificateTenancy;
 use crate::api::tls::Tls;
 use crate::api::transport::listener::Listener;
 use crate::api::{server, tls};
 use crate::error::Error;
-use crate::mvcc::instance::corruption_check::Audit;
+use crate::mvcc::instance::corruption_check::CorruptionCheck;
 use crate::mvcc::{Advertised, Instance, Options};
 use crate::store::fdb::Fdb;
 use crate::store::local::{BlockCache, Local, OPEN_FILES_MAX, make_directory};
@@ -34,7 +34,7 @@ use anyhow::{Context, Result, anyhow};
 use clap::Args;
 use discovery::Registry;
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
-use settings::{Home, HostUrl, Settings, Tenants};
+use settings::{Backend, HostUrl, Settings, Tenants};
 use std::pin::{Pin, pin};
 use std::sync::Arc;
 use std::time::Duration;
@@ -58,14 +58,14 @@ pub(crate) async fn serve(settings: &Settings, registry: Option<&Registry>) -> R
 async fn open_and_serve(
     settings: &Settings,
     registry: Option<&Registry>,
-    ports: Bound,
+    ports: Listeners,
     signals: Signals,
 ) -> Result<()> {
     let mut stop = pin!(signals.first());
     let name = &settings.options.name;
     let mut others = None;
     let (store, peer_port, links) = match (settings.home.clone(), &settings.group) {
-        (Home::Raft(path), Some(cluster)) => {
+        (Backend::Raft(path), Some(cluster)) => {
             let dialer = member::dialer(cluster);
             let opening = async {
                 let cluster = match (restore_id(&path)?, registry) {
@@ -87,12 +87,12 @@ async fn open_and_serve(
                 opened = extend_start(opening) => opened?,
                 () = &mut stop => return Ok(()),
             };
-            others = Some(Arc::new(Others::of(&raft, dialer.clone())));
+            others = Some(Arc::new(PeerHashClient::of(&raft, dialer.clone())));
             let links = Links::to_peer_ports(dialer);
             (Store::Raft(raft), Some(port), links)
         }
         (backend, _) => {
-            let links = Links::to_client_ports(member::speaking(settings.tls.as_ref(), None));
+            let links = Links::to_client_ports(member::tls_dialer(settings.tls.as_ref(), None));
             (open_store(backend, settings.blocks).await?, None, links)
         }
     };
@@ -103,12 +103,12 @@ async fn open_and_serve(
             .group
             .as_ref()
             .zip(others.clone())
-            .map(|(cluster, others)| Audit {
+            .map(|(cluster, others)| CorruptionCheck {
                 others,
                 every: cluster.audit.every,
                 after_compactions: cluster.audit.after_compactions,
             }),
-        scratch: settings.home.scratch(),
+        scratch: settings.home.temp_dir(),
         ..settings.options.clone()
     };
     let serving = Serving {
@@ -131,7 +131,7 @@ struct Serving<'a> {
     settings: &'a Settings,
     store: Store,
     peer_port: Option<PeerPort>,
-    others: Option<Arc<Others>>,
+    others: Option<Arc<PeerHashClient>>,
 }
 
 impl Serving<'_> {
@@ -147,7 +147,7 @@ impl Serving<'_> {
         let instance = tokio::select! {
             // A member may first have to receive a Raft snapshot.
             opened = extend_start(self.open(options.clone())) => opened.context("cannot open the keyspace")?,
-            never = server::attend(&ports.watched, &limits, leadership.clone()) => match never {},
+            never = server::serve_startup_probes(&ports.watched, &limits, leadership.clone()) => match never {},
             () = &mut stop => return Ok(()),
         };
         if let (Some(cluster), Some(others)) = (&settings.group, &self.others)
@@ -157,7 +157,7 @@ impl Serving<'_> {
             let others = others.within(options.request_timeout);
             tokio::select! {
                 checked = extend_start(check_keyspace(&instance, &others)) => checked?,
-                never = server::attend(&ports.watched, &limits, leadership) => match never {},
+                never = server::serve_startup_probes(&ports.watched, &limits, leadership) => match never {},
                 () = &mut stop => {
                     instance.close().await;
                     return Ok(());
@@ -213,7 +213,8 @@ impl Serving<'_> {
                 };
                 let taking = taking.unwrap_or_default();
                 let operators = instance.clone();
-                let tenants = Certified::new(rule, store, options, open_max, operators, taking);
+                let tenants =
+                    CertificateTenancy::new(rule, store, options, open_max, operators, taking);
                 let (stop, stopped) = oneshot::channel();
                 let closing = tokio::spawn(tenants.clone().close_idle(stopped));
                 server::run(ports, tenants, metrics, limits, shutdown).await;
@@ -226,7 +227,7 @@ impl Serving<'_> {
         }
         instance.close().await;
         if let Some(raft) = self.store.member() {
-            raft.hand_over().await;
+            raft.step_down().await;
         }
         tracing::info!("stopped");
         failure.map_or(Ok(()), |reason| Err(anyhow!("{reason}")))
@@ -238,7 +239,7 @@ impl Serving<'_> {
         loop {
             let store = self.store.clone();
             match Instance::open(store, &self.settings.instance, options.clone()).await {
-                Err(error) if self.peer_port.is_some() && is_passing(&error) => {
+                Err(error) if self.peer_port.is_some() && is_transient(&error) => {
                     if !has_warned {
                         tracing::warn!(%error, "waiting for a quorum of cluster members");
                     }
@@ -252,10 +253,10 @@ impl Serving<'_> {
 }
 
 /// Fails if the keyspace differs from that of another member. Unreachable members are skipped.
-async fn check_keyspace(instance: &Instance, others: &Others) -> Result<()> {
+async fn check_keyspace(instance: &Instance, others: &PeerHashClient) -> Result<()> {
     let compared = instance.compare(others).await;
     let compared = compared.context("--initial-corrupt-check cannot compare the members")?;
-    match compared.is_alike() {
+    match compared.all_equal() {
         true => Ok(()),
         false => Err(Error::Store(StoreError::Unreadable(
             "found data inconsistency with peers: one member is corrupt, usually the one \
@@ -268,7 +269,7 @@ async fn check_keyspace(instance: &Instance, others: &Others) -> Result<()> {
 }
 
 /// Returns whether a retry may succeed.
-fn is_passing(error: &Error) -> bool {
+fn is_transient(error: &Error) -> bool {
     matches!(
         error,
         Error::Timeout | Error::NoLeader | Error::Store(StoreError::Unavailable(_))
@@ -310,12 +311,12 @@ fn advertised(settings: &Settings, listeners: &[Listener]) -> Advertised {
 }
 
 /// The server's bound listeners.
-struct Bound {
+struct Listeners {
     served: Ports,
     peers: Vec<Listener>,
 }
 
-async fn bind(settings: &Settings) -> Result<Bound> {
+async fn bind(settings: &Settings) -> Result<Listeners> {
     let tls = settings.tls.as_ref();
     let cluster = settings.group.as_ref();
     let of_peers = cluster.and_then(|cluster| cluster.tls.as_ref());
@@ -327,7 +328,7 @@ async fn bind(settings: &Settings) -> Result<Bound> {
         make_directory(path).map_err(Error::from)?;
     }
     // Bind the client ports last, so that all ports are open once a client port is.
-    Ok(Bound {
+    Ok(Listeners {
         peers: match cluster {
             Some(cluster) => bind_all(&cluster.listen, of_peers).await?,
             None => Vec::new(),
@@ -362,16 +363,16 @@ async fn bind_all(urls: &[HostUrl], tls: Option<&tls::Options>) -> Result<Vec<Li
 }
 
 /// Opens the store. A disk store is opened on a blocking thread, because recovery can be slow.
-pub(crate) async fn open_store(backend: Home, blocks: BlockCache) -> Result<Store> {
+pub(crate) async fn open_store(backend: Backend, blocks: BlockCache) -> Result<Store> {
     let path = match backend {
-        Home::Memory => return Ok(Store::Memory(Memory::new())),
-        Home::Fdb(options) => {
+        Backend::Memory => return Ok(Store::Memory(Memory::new())),
+        Backend::Fdb(options) => {
             let opened = Fdb::open(&options).await.map_err(Error::from);
             return Ok(Store::Fdb(
                 opened.context("cannot open the FoundationDB store")?,
             ));
         }
-        Home::Local(path) | Home::Raft(path) => path,
+        Backend::Local(path) | Backend::Raft(path) => path,
     };
     let opened = tokio::task::spawn_blocking(move || {
         let opened = Local::open(&path, blocks).map_err(Error::from);

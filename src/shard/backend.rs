@@ -15,9 +15,9 @@ use std::time::Duration;
 use tokio::time::Instant;
 
 /// How long an operation is retried before it fails.
-pub(super) const PATIENCE: Duration = Duration::from_secs(30);
+pub(super) const RETRY_TIMEOUT: Duration = Duration::from_secs(30);
 /// The delay between retries.
-pub(super) const PAUSE: Duration = Duration::from_millis(if cfg!(test) { 1 } else { 50 });
+pub(super) const RETRY_DELAY: Duration = Duration::from_millis(if cfg!(test) { 1 } else { 50 });
 
 /// The reason a keyspace request failed.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -31,7 +31,7 @@ pub enum Fault {
 
 impl Fault {
     /// Converts the fault to a final error. Use it only if nothing can have been written.
-    pub(super) fn of(self, group: &str) -> super::Error {
+    pub(super) fn into_error(self, group: &str) -> super::Error {
         let group = group.to_owned();
         match self {
             Self::Refused(error) => super::Error::Keyspace { group, error },
@@ -61,7 +61,7 @@ pub trait Keyspace: Clone + Send + Sync + 'static {
 }
 
 /// Returns a compare that succeeds if the key's value equals `value`.
-pub(super) fn holds(key: &Bytes, value: impl Into<Bytes>) -> Compare {
+pub(super) fn value_equals(key: &Bytes, value: impl Into<Bytes>) -> Compare {
     compare(
         key,
         CompareResult::Equal,
@@ -71,7 +71,7 @@ pub(super) fn holds(key: &Bytes, value: impl Into<Bytes>) -> Compare {
 }
 
 /// Returns a compare that succeeds if the key's value is less than `value`.
-pub(super) fn is_below(key: &Bytes, value: impl Into<Bytes>) -> Compare {
+pub(super) fn value_less_than(key: &Bytes, value: impl Into<Bytes>) -> Compare {
     compare(
         key,
         CompareResult::Less,
@@ -82,7 +82,7 @@ pub(super) fn is_below(key: &Bytes, value: impl Into<Bytes>) -> Compare {
 
 /// Returns a compare that succeeds if the key's mod revision is `revision`. 0 matches a missing
 /// key.
-pub(super) fn is_of(key: &Bytes, revision: i64) -> Compare {
+pub(super) fn mod_revision_equals(key: &Bytes, revision: i64) -> Compare {
     compare(
         key,
         CompareResult::Equal,
@@ -145,7 +145,7 @@ fn operation(request: Request) -> RequestOp {
 }
 
 /// Returns the range responses of a transaction, in order.
-pub(super) fn found(response: TxnResponse) -> impl Iterator<Item = RangeResponse> {
+pub(super) fn range_responses(response: TxnResponse) -> impl Iterator<Item = RangeResponse> {
     let responses = response.responses.into_iter();
     responses.filter_map(|operation| match operation.response {
         Some(Response::ResponseRange(found)) => Some(found),
@@ -154,8 +154,8 @@ pub(super) fn found(response: TxnResponse) -> impl Iterator<Item = RangeResponse
 }
 
 /// Returns the results of a transaction's single-key reads, in order.
-pub(super) fn found_keys(response: TxnResponse) -> impl Iterator<Item = Option<KeyValue>> {
-    found(response).map(|found| found.kvs.into_iter().next())
+pub(super) fn get_results(response: TxnResponse) -> impl Iterator<Item = Option<KeyValue>> {
+    range_responses(response).map(|found| found.kvs.into_iter().next())
 }
 
 /// A keyspace and the name that identifies it in errors.
@@ -170,11 +170,11 @@ pub struct Group<K> {
 impl<K: Keyspace> Group<K> {
     /// Executes an idempotent transaction, retrying while the outcome is unknown.
     pub async fn txn(&self, request: TxnRequest) -> Result<TxnResponse, super::Error> {
-        let deadline = Instant::now() + PATIENCE;
+        let deadline = Instant::now() + RETRY_TIMEOUT;
         loop {
             match self.keyspace.txn(request.clone()).await {
                 Ok(response) => return Ok(response),
-                Err(fault) => self.pause(fault, deadline).await?,
+                Err(fault) => self.back_off(fault, deadline).await?,
             }
         }
     }
@@ -182,21 +182,21 @@ impl<K: Keyspace> Group<K> {
     /// Grants a lease, retrying while the outcome is unknown. A lease whose response was lost
     /// simply expires.
     pub async fn grant(&self, seconds: i64) -> Result<i64, super::Error> {
-        let deadline = Instant::now() + PATIENCE;
+        let deadline = Instant::now() + RETRY_TIMEOUT;
         loop {
             match self.keyspace.grant(seconds).await {
                 Ok(lease) => return Ok(lease),
-                Err(fault) => self.pause(fault, deadline).await?,
+                Err(fault) => self.back_off(fault, deadline).await?,
             }
         }
     }
 
     /// Sleeps before a retry. Fails if the request was rejected or the deadline has passed.
-    async fn pause(&self, fault: Fault, deadline: Instant) -> Result<(), super::Error> {
+    async fn back_off(&self, fault: Fault, deadline: Instant) -> Result<(), super::Error> {
         if matches!(fault, Fault::Refused(_)) || Instant::now() >= deadline {
-            return Err(fault.of(&self.name));
+            return Err(fault.into_error(&self.name));
         }
-        tokio::time::sleep(PAUSE).await;
+        tokio::time::sleep(RETRY_DELAY).await;
         Ok(())
     }
 }

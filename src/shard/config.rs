@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 
 /// The ID of the initial partition. Later partitions take the number of the configuration that
 /// creates them.
-pub(super) const FIRST: u64 = 1;
+pub(super) const FIRST_PARTITION: u64 = 1;
 
 /// One numbered version of the partition assignment, stored in the master keyspace.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -166,12 +166,12 @@ impl Configuration {
     ///
     /// Fails if the partition does not exist.
     pub fn find(&self, id: u64) -> Result<(&Partition, Option<&Bytes>)> {
-        let index = self.place(id)?;
+        let index = self.index_of(id)?;
         let next = self.partitions.get(index + 1);
         Ok((&self.partitions[index], next.map(|next| &next.start)))
     }
 
-    fn place(&self, id: u64) -> Result<usize> {
+    fn index_of(&self, id: u64) -> Result<usize> {
         let mut partitions = self.partitions.iter();
         let index = partitions.position(|partition| partition.id == id);
         index.ok_or(Error::NoSuchPartition(id))
@@ -189,18 +189,18 @@ impl Configuration {
     }
 
     /// Returns the partitions that a group owns.
-    pub(super) fn of(&self, group: &str) -> impl Iterator<Item = &Partition> {
+    pub(super) fn owned_by(&self, group: &str) -> impl Iterator<Item = &Partition> {
         let partitions = self.partitions.iter();
         partitions.filter(move |partition| partition.group == group)
     }
 
     /// Returns the number of partitions that a group owns.
     pub fn load(&self, group: &str) -> usize {
-        self.of(group).count()
+        self.owned_by(group).count()
     }
 
     /// Returns the fence value of a partition assigned by configuration `since`.
-    pub(super) fn claim(&self, since: u64) -> String {
+    pub(super) fn fence_value(&self, since: u64) -> String {
         format!("{} {}", self.plane, number_text(since))
     }
 
@@ -228,9 +228,9 @@ impl Configuration {
         next.groups.insert(group.to_owned(), endpoints);
         let group = group.to_owned();
         if next.partitions.is_empty() {
-            next.order(Task::Found { group });
+            next.start_task(Task::Found { group });
         } else if next.load(&group) > 0 {
-            next.order(Task::Keep { group, left: None });
+            next.start_task(Task::Keep { group, left: None });
         }
         Ok(next)
     }
@@ -257,7 +257,7 @@ impl Configuration {
             Task::Move { partition, to } => (*partition, Some((*partition, to.clone()))),
         };
         let group = self.find(partition)?.0.group.clone();
-        next.order(Task::Keep { group, left });
+        next.start_task(Task::Keep { group, left });
         Ok(next)
     }
 
@@ -294,7 +294,7 @@ impl Configuration {
             at: Bytes::copy_from_slice(at),
             new: self.number + 1,
         };
-        self.ordered(task)
+        self.next_with_task(task)
     }
 
     /// Returns the next configuration, which starts merging a partition with its successor.
@@ -304,7 +304,7 @@ impl Configuration {
     /// Fails if either partition is missing, they are in different groups, or a change is in
     /// progress.
     pub fn merged(&self, id: u64) -> Result<Self> {
-        let index = self.place(id)?;
+        let index = self.index_of(id)?;
         let next = self.partitions.get(index + 1);
         let next = next.ok_or(Error::Refused(
             "that is the last partition: there is no next one to merge with",
@@ -314,7 +314,7 @@ impl Configuration {
                 "the next partition is in another group: move one of them first",
             ));
         }
-        self.ordered(Task::Merge {
+        self.next_with_task(Task::Merge {
             partition: id,
             next: next.id,
         })
@@ -332,7 +332,7 @@ impl Configuration {
         if partition.group == to {
             return Err(Error::Refused("the group already owns that partition"));
         }
-        self.ordered(Task::Move {
+        self.next_with_task(Task::Move {
             partition: id,
             to: to.to_owned(),
         })
@@ -360,7 +360,7 @@ impl Configuration {
 
     /// Returns the next configuration, with the current change applied. A cleanup task may follow
     /// it.
-    pub(super) fn done(&self) -> Result<Self> {
+    pub(super) fn completed(&self) -> Result<Self> {
         let mut next = self.clone();
         next.number += 1;
         let Some(Change { number, task }) = next.change.take() else {
@@ -369,14 +369,14 @@ impl Configuration {
         match task {
             Task::Found { group } => {
                 next.partitions = vec![Partition {
-                    id: FIRST,
+                    id: FIRST_PARTITION,
                     start: Bytes::new(),
                     group,
                     since: number,
                 }]
             }
             Task::Split { partition, at, new } => {
-                let index = next.place(partition)?;
+                let index = next.index_of(partition)?;
                 next.partitions[index].since = number;
                 let new = Partition {
                     id: new,
@@ -389,13 +389,13 @@ impl Configuration {
                 partition,
                 next: gone,
             } => {
-                let index = next.place(gone)?;
+                let index = next.index_of(gone)?;
                 next.partitions.remove(index);
-                let index = next.place(partition)?;
+                let index = next.index_of(partition)?;
                 next.partitions[index].since = number;
             }
             Task::Move { partition, to } => {
-                let index = next.place(partition)?;
+                let index = next.index_of(partition)?;
                 next.partitions[index].since = number;
                 let group = std::mem::replace(&mut next.partitions[index].group, to);
                 let task = Task::Clear { partition, group };
@@ -416,13 +416,13 @@ impl Configuration {
         Ok(next)
     }
 
-    fn ordered(&self, task: Task) -> Result<Self> {
+    fn next_with_task(&self, task: Task) -> Result<Self> {
         let mut next = self.next()?;
-        next.order(task);
+        next.start_task(task);
         Ok(next)
     }
 
-    fn order(&mut self, task: Task) {
+    fn start_task(&mut self, task: Task) {
         let number = self.number;
         self.change = Some(Change { number, task });
     }
@@ -445,13 +445,13 @@ mod tests {
     use super::*;
     use proptest::prelude::*;
 
-    fn founded(groups: usize) -> Configuration {
+    fn with_groups(groups: usize) -> Configuration {
         let mut configuration = Configuration::default();
         for group in 0..groups {
             let joined = configuration.joined(&format!("g{group}"), Vec::new());
             configuration = joined.unwrap();
             if configuration.change.is_some() {
-                configuration = configuration.done().unwrap();
+                configuration = configuration.completed().unwrap();
             }
         }
         configuration
@@ -460,14 +460,14 @@ mod tests {
     fn finished(ordered: Result<Configuration>) -> Configuration {
         let mut configuration = ordered.unwrap();
         while configuration.change.is_some() {
-            configuration = configuration.done().unwrap();
+            configuration = configuration.completed().unwrap();
         }
         configuration
     }
 
     #[test]
     fn only_one_change_runs_at_a_time() {
-        let ordered = founded(1).split(b"m").unwrap();
+        let ordered = with_groups(1).split(b"m").unwrap();
         let busy = |result: Result<Configuration>| matches!(result, Err(Error::Busy(_)));
         assert!(busy(ordered.split(b"x")) && busy(ordered.joined("new", Vec::new())));
         assert!(busy(ordered.joined("g0", Vec::new())));
@@ -475,7 +475,7 @@ mod tests {
 
     #[test]
     fn invalid_changes_are_rejected() {
-        let one = founded(2);
+        let one = with_groups(2);
         assert_eq!(Configuration::default().split(b"m"), Err(Error::NoGroups));
         assert_eq!(one.moved(7, "g1"), Err(Error::NoSuchPartition(7)));
         let (id, owner) = (one.partitions[0].id, &one.partitions[0].group);
@@ -494,7 +494,7 @@ mod tests {
 
     #[test]
     fn leaving_group_is_drained_evenly() {
-        let mut configuration = founded(3);
+        let mut configuration = with_groups(3);
         for at in [b"b", b"d", b"f", b"h", b"j", b"l", b"n", b"p"] {
             configuration = finished(configuration.split(at));
         }
@@ -520,7 +520,7 @@ mod tests {
         fn each_key_is_always_in_one_partition(
             steps in prop::collection::vec((0..3u8, any::<[u8; 2]>(), 0..9usize), 0..40)
         ) {
-            let mut configuration = founded(3);
+            let mut configuration = with_groups(3);
             for (kind, key, choice) in steps {
                 let id = configuration.partitions[choice % configuration.partitions.len()].id;
                 let ordered = match kind {

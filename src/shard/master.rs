@@ -1,6 +1,6 @@
 //! Stores configurations in the master keyspace.
 
-use super::backend::{Group, Keyspace, found_keys, get, is_of, put};
+use super::backend::{Group, Keyspace, get, get_results, mod_revision_equals, put};
 use super::config::Configuration;
 use super::{Error, Result};
 use crate::pb::etcdserverpb::TxnRequest;
@@ -49,7 +49,7 @@ impl<K: Keyspace> Master<K> {
             success: vec![get(&key)],
             ..TxnRequest::default()
         };
-        Stored::read(found_keys(self.0.txn(request).await?).next().flatten())
+        Stored::read(get_results(self.0.txn(request).await?).next().flatten())
     }
 
     /// Stores `next` as the successor of `before`. Returns `None` if another process stored a
@@ -58,7 +58,7 @@ impl<K: Keyspace> Master<K> {
         let text = serde_json::to_vec(&next);
         let text = Bytes::from(text.map_err(|_| Error::Unreadable("the configuration"))?);
         let request = TxnRequest {
-            compare: vec![is_of(&NEWEST, before.revision)],
+            compare: vec![mod_revision_equals(&NEWEST, before.revision)],
             success: vec![
                 put(&NEWEST, text.clone(), 0),
                 put(&numbered(next.number), text, 0),
@@ -74,7 +74,7 @@ impl<K: Keyspace> Master<K> {
             }));
         }
         // An earlier attempt may have stored it and lost the response.
-        let found = Stored::read(found_keys(response).next().flatten())?;
+        let found = Stored::read(get_results(response).next().flatten())?;
         Ok((found.configuration == next).then_some(found))
     }
 }

@@ -4,10 +4,12 @@
 //! planes. Its change record shows how current it is: a different keyspace with the same name has
 //! not seen the group's latest assignments.
 
-use super::backend::{Group, Keyspace, delete, is_of, put};
+use super::backend::{Group, Keyspace, delete, mod_revision_equals, put};
 use super::config::Configuration;
 use super::layout::{change_key, data_range, name_key, name_text, number_text};
-use super::operator::{Operator, PAGE_KEYS, Record, STRANGER, behind, look, names, read};
+use super::operator::{
+    Operator, PAGE_KEYS, Record, WRONG_KEYSPACE, keys_only, read, read_key, successor,
+};
 use super::{Error, Result};
 use crate::pb::etcdserverpb::TxnRequest;
 use bytes::Bytes;
@@ -15,7 +17,7 @@ use std::time::Duration;
 use tokio::time::timeout;
 
 /// The timeout for reading the change record of each other group.
-const LOOK_TIME: Duration = Duration::from_secs(2);
+const PROBE_TIMEOUT: Duration = Duration::from_secs(2);
 
 impl<K: Keyspace> Operator<K> {
     /// Adds a group or updates its URLs. The first group is assigned all keys. With `force`, the
@@ -28,19 +30,19 @@ impl<K: Keyspace> Operator<K> {
     pub async fn join(&self, name: &str, endpoints: Vec<String>, force: bool) -> Result<()> {
         if self.configuration(None).await?.plane.is_empty() {
             let plane = number_text(rand::random());
-            self.order(|known| known.named(&plane)).await?;
+            self.run_change(|known| known.named(&plane)).await?;
         }
         self.check_newest(name).await?;
-        let group = self.0.reach(name, &endpoints)?;
+        let group = self.0.group_at(name, &endpoints)?;
         let state = |known: &Configuration| (known.groups.contains_key(name), known.load(name) > 0);
-        let before = state(&self.recognize(&group, force).await?);
+        let before = state(&self.verify_or_claim(&group, force).await?);
         let joined = |known: &Configuration| match state(known) == before {
             true => known.joined(name, endpoints.clone()),
             false => Err(Error::Refused(
                 "the group was changed concurrently: try again",
             )),
         };
-        self.order(joined).await
+        self.run_change(joined).await
     }
 
     /// Fails if another reachable group has seen a later configuration. The master keyspace was
@@ -49,7 +51,7 @@ impl<K: Keyspace> Operator<K> {
         let known = self.configuration(None).await?;
         for name in known.groups.keys().filter(|name| *name != joining) {
             let group = self.0.group(&known, name)?;
-            let result = timeout(LOOK_TIME, look(&group, &change_key())).await;
+            let result = timeout(PROBE_TIMEOUT, read_key(&group, &change_key())).await;
             if let Ok(Ok(Some(record))) = result
                 && Record::read(&record.value)?.number > known.number
                 && self.configuration(None).await? == known
@@ -64,12 +66,12 @@ impl<K: Keyspace> Operator<K> {
     /// `force` if the group owns partitions.
     ///
     /// Returns the configuration that was checked against. Fails if a change is in progress.
-    async fn recognize(&self, group: &Group<K>, force: bool) -> Result<Configuration> {
+    async fn verify_or_claim(&self, group: &Group<K>, force: bool) -> Result<Configuration> {
         loop {
             // The transaction below detects any change made after these reads.
-            let record = look(group, &change_key()).await?;
+            let record = read_key(group, &change_key()).await?;
             let record_at = record.as_ref().map_or(0, |it| it.mod_revision);
-            let found = look(group, &name_key()).await?;
+            let found = read_key(group, &name_key()).await?;
             let known = self.configuration(None).await?;
             known.next()?;
             let text = name_text(&known.plane, &group.name);
@@ -77,9 +79,9 @@ impl<K: Keyspace> Operator<K> {
             let record = record.map(|it| Record::read(&it.value)).transpose()?;
             let seen = record.filter(|_| is_named == Some(true));
             let seen = seen.map_or(0, |record| record.number);
-            match known.of(&group.name).map(|it| it.since).max() {
+            match known.owned_by(&group.name).map(|it| it.since).max() {
                 Some(since) if seen >= since => return Ok(known),
-                Some(_) if !force => return Err(STRANGER),
+                Some(_) if !force => return Err(WRONG_KEYSPACE),
                 _ => {}
             }
             if is_named == Some(false) {
@@ -96,8 +98,8 @@ impl<K: Keyspace> Operator<K> {
             };
             let request = TxnRequest {
                 compare: vec![
-                    is_of(&name_key(), found.map_or(0, |it| it.mod_revision)),
-                    is_of(&change_key(), record_at),
+                    mod_revision_equals(&name_key(), found.map_or(0, |it| it.mod_revision)),
+                    mod_revision_equals(&change_key(), record_at),
                 ],
                 success: vec![
                     put(&name_key(), text, 0),
@@ -122,8 +124,8 @@ impl<K: Keyspace> Operator<K> {
             known.endpoints(name)?;
             if known.load(name) == 0 {
                 let group = self.0.group(&known, name)?;
-                let found = look(&group, &name_key()).await;
-                self.order(|known| known.left(name)).await?;
+                let found = read_key(&group, &name_key()).await;
+                self.run_change(|known| known.left(name)).await?;
                 return match found {
                     Ok(Some(found)) => release(&group, found.mod_revision).await,
                     Ok(None) => Ok(()),
@@ -146,7 +148,7 @@ impl<K: Keyspace> Operator<K> {
 async fn release<K: Keyspace>(group: &Group<K>, named_at: i64) -> Result<()> {
     let delete = async |start: &Bytes, end: &Bytes| {
         let request = TxnRequest {
-            compare: vec![is_of(&name_key(), named_at)],
+            compare: vec![mod_revision_equals(&name_key(), named_at)],
             success: vec![delete(start, end)],
             failure: Vec::new(),
         };
@@ -154,12 +156,12 @@ async fn release<K: Keyspace>(group: &Group<K>, named_at: i64) -> Result<()> {
     };
     let (start, end) = data_range(b"", None);
     loop {
-        let page = read(group, names(&start, &end, PAGE_KEYS)).await?;
+        let page = read(group, keys_only(&start, &end, PAGE_KEYS)).await?;
         let Some(last) = page.kvs.last() else {
             delete(&name_key(), &Bytes::new()).await?;
             return Ok(());
         };
-        if !delete(&start, &behind(&last.key)).await?.succeeded {
+        if !delete(&start, &successor(&last.key)).await?.succeeded {
             return Ok(());
         }
     }

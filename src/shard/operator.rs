@@ -7,8 +7,11 @@
 //! stops serving, the writes made during the copy are transferred, and the destination starts
 //! serving.
 
-use super::backend::{Group, Keyspace, delete, found, found_keys, get, holds, is_of, put, range};
-use super::config::{Change, Configuration, FIRST, Task};
+use super::backend::{
+    Group, Keyspace, delete, get, get_results, mod_revision_equals, put, range, range_responses,
+    value_equals,
+};
+use super::config::{Change, Configuration, FIRST_PARTITION, Task};
 use super::layout::{
     change_key, data_range, done_range, fence_key, fence_range, name_key, name_text,
 };
@@ -27,7 +30,7 @@ use tokio::time::Instant;
 /// The page size of keys-only reads.
 pub(super) const PAGE_KEYS: i64 = 1000;
 /// The number of chunks that one read cuts from a range.
-const PIECES: i64 = if cfg!(test) { 2 } else { 4 };
+const CHUNKS_PER_READ: i64 = if cfg!(test) { 2 } else { 4 };
 /// The target size of a page of keys and values.
 const PAGE_BYTES: usize = 4 << 20;
 /// The size of the first page with values. It is small because value sizes are still unknown.
@@ -38,8 +41,8 @@ const WRITE_KEYS: usize = 100;
 const WRITE_BYTES: usize = 1 << 20;
 /// How often another process's change is polled, and how long it may go without a heartbeat before
 /// this process takes it over.
-const LOOK_INTERVAL: Duration = Duration::from_secs(5);
-const GONE_AFTER: Duration = Duration::from_secs(30);
+const POLL_INTERVAL: Duration = Duration::from_secs(5);
+const TAKEOVER_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// Changes the partition assignment. Several operators may run at once; their changes are
 /// serialized.
@@ -49,7 +52,7 @@ pub struct Operator<K>(pub(super) Router<K>);
 /// The error for a change record that cannot be decoded.
 const UNREADABLE: Error = Error::Unreadable("the change record");
 /// The error for a group that has lost its data or whose URLs lead to a different keyspace.
-pub(super) const STRANGER: Error = Error::Refused(
+pub(super) const WRONG_KEYSPACE: Error = Error::Refused(
     "the keyspace at these URLs does not belong to the group, or has lost its data: see \
      `kvtool shard join --help`",
 );
@@ -59,7 +62,7 @@ type Range = (Bytes, Bytes);
 
 /// The exclusive right to work on a change in one group. It ends when another process takes it or a
 /// later change touches the group.
-struct Hold<'a, K> {
+struct ChangeLock<'a, K> {
     group: &'a Group<K>,
     record: Record,
 }
@@ -86,7 +89,7 @@ impl Record {
     }
 }
 
-impl<'a, K: Keyspace> Hold<'a, K> {
+impl<'a, K: Keyspace> ChangeLock<'a, K> {
     /// Takes over a change in a group, after checking that its keyspace matches the configuration.
     async fn take(known: &Configuration, group: &'a Group<K>, number: u64) -> Result<Self> {
         let mut record = Record {
@@ -99,16 +102,16 @@ impl<'a, K: Keyspace> Hold<'a, K> {
                 success: vec![get(&change_key()), get(&name_key())],
                 ..TxnRequest::default()
             };
-            let mut found = found_keys(group.txn(request).await?);
+            let mut found = get_results(group.txn(request).await?);
             let (found, name) = (found.next().flatten(), found.next().flatten());
             let at = found.as_ref().map_or(0, |found| found.mod_revision);
             let found = found.map(|found| Record::read(&found.value)).transpose()?;
             let seen = found.map_or(0, |found| found.number);
             let text = name_text(&known.plane, &group.name);
             if name.is_none_or(|name| name.value != text)
-                || known.of(&group.name).any(|it| it.since > seen)
+                || known.owned_by(&group.name).any(|it| it.since > seen)
             {
-                return Err(STRANGER);
+                return Err(WRONG_KEYSPACE);
             }
             if seen > number {
                 return Err(Error::Ahead(group.name.clone()));
@@ -116,7 +119,7 @@ impl<'a, K: Keyspace> Hold<'a, K> {
             let same = found.filter(|found| found.number == number);
             record.revision = same.map_or(0, |same| same.revision);
             let request = TxnRequest {
-                compare: vec![is_of(&change_key(), at)],
+                compare: vec![mod_revision_equals(&change_key(), at)],
                 success: vec![put(&change_key(), record.text()?, 0)],
                 failure: Vec::new(),
             };
@@ -149,7 +152,7 @@ impl<'a, K: Keyspace> Hold<'a, K> {
     async fn write_as(&self, next: Record, mut operations: Vec<RequestOp>) -> Result<()> {
         operations.push(put(&change_key(), next.text()?, 0));
         let request = TxnRequest {
-            compare: vec![holds(&change_key(), self.record.text()?)],
+            compare: vec![value_equals(&change_key(), self.record.text()?)],
             success: operations,
             failure: vec![get(&change_key())],
         };
@@ -157,7 +160,7 @@ impl<'a, K: Keyspace> Hold<'a, K> {
         if response.succeeded {
             return Ok(());
         }
-        let found = found_keys(response).next().flatten();
+        let found = get_results(response).next().flatten();
         match found.map(|found| Record::read(&found.value)).transpose()? {
             Some(found) if found == next => Ok(()),
             _ => Err(Error::Overtaken),
@@ -166,7 +169,7 @@ impl<'a, K: Keyspace> Hold<'a, K> {
 
     /// Puts key-value pairs in batches.
     async fn put_all(&self, pairs: Vec<KeyValue>, lease: i64) -> Result<()> {
-        for part in parts(pairs, WRITE_KEYS, |it| it.key.len() + it.value.len()) {
+        for part in batches(pairs, WRITE_KEYS, |it| it.key.len() + it.value.len()) {
             let pairs = part.into_iter();
             let operations = pairs.map(|it| put(&it.key, it.value, lease));
             self.write(operations.collect()).await?;
@@ -176,7 +179,7 @@ impl<'a, K: Keyspace> Hold<'a, K> {
 
     /// Deletes keys in batches.
     async fn delete_all(&self, keys: Vec<&Bytes>) -> Result<()> {
-        for part in parts(keys, WRITE_KEYS, |key| key.len()) {
+        for part in batches(keys, WRITE_KEYS, |key| key.len()) {
             let gone = part.into_iter().map(|key| delete(key, &Bytes::new()));
             self.write(gone.collect()).await?;
         }
@@ -186,11 +189,12 @@ impl<'a, K: Keyspace> Hold<'a, K> {
     /// Deletes a range, one page at a time.
     async fn clear(&self, (start, end): &Range) -> Result<()> {
         loop {
-            let page = read(self.group, names(start, end, PAGE_KEYS)).await?;
+            let page = read(self.group, keys_only(start, end, PAGE_KEYS)).await?;
             let Some(last) = page.kvs.last() else {
                 return Ok(());
             };
-            self.write(vec![delete(start, &behind(&last.key))]).await?;
+            self.write(vec![delete(start, &successor(&last.key))])
+                .await?;
         }
     }
 }
@@ -235,7 +239,7 @@ impl<K: Keyspace> Operator<K> {
     ///
     /// Fails if the move is invalid, a keyspace is unavailable, or another change interferes.
     pub async fn relocate(&self, id: u64, to: &str) -> Result<()> {
-        self.order(|known| known.moved(id, to)).await
+        self.run_change(|known| known.moved(id, to)).await
     }
 
     /// Splits the partition that contains `at`, so that a new one starts there.
@@ -244,7 +248,7 @@ impl<K: Keyspace> Operator<K> {
     ///
     /// Fails if the split is invalid, a keyspace is unavailable, or another change interferes.
     pub async fn split(&self, at: &[u8]) -> Result<()> {
-        self.order(|known| known.split(at)).await
+        self.run_change(|known| known.split(at)).await
     }
 
     /// Merges a partition with its successor.
@@ -253,7 +257,7 @@ impl<K: Keyspace> Operator<K> {
     ///
     /// Fails if the merge is invalid, a keyspace is unavailable, or another change interferes.
     pub async fn merge(&self, id: u64) -> Result<()> {
-        self.order(|known| known.merged(id)).await
+        self.run_change(|known| known.merged(id)).await
     }
 
     /// Cancels the current change and leaves all partitions where they were.
@@ -289,7 +293,7 @@ impl<K: Keyspace> Operator<K> {
             Some(newest) if !is_same(newest) => Err(Error::Overtaken),
             _ => known.cancelled(),
         };
-        self.order(cancelled).await
+        self.run_change(cancelled).await
     }
 
     /// Finishes a change that another process started. Returns its task, if there was one.
@@ -308,8 +312,8 @@ impl<K: Keyspace> Operator<K> {
     pub async fn attend(&self) {
         let mut last = (None, Instant::now());
         loop {
-            tokio::time::sleep(LOOK_INTERVAL).await;
-            let heartbeat = match self.sign_of_life().await {
+            tokio::time::sleep(POLL_INTERVAL).await;
+            let heartbeat = match self.heartbeat().await {
                 Ok(heartbeat) => heartbeat,
                 Err(error) => {
                     tracing::warn!(%error, "cannot check for abandoned partition changes");
@@ -318,7 +322,7 @@ impl<K: Keyspace> Operator<K> {
             };
             if heartbeat != last.0 {
                 last = (heartbeat, Instant::now());
-            } else if heartbeat.is_some() && last.1.elapsed() > GONE_AFTER {
+            } else if heartbeat.is_some() && last.1.elapsed() > TAKEOVER_TIMEOUT {
                 match self.resume().await {
                     Ok(task) => tracing::info!(?task, "finished an abandoned partition change"),
                     Err(error) => {
@@ -332,7 +336,7 @@ impl<K: Keyspace> Operator<K> {
 
     /// Returns revisions that keep advancing while a process works on the current change, or `None`
     /// if there is no change.
-    async fn sign_of_life(&self) -> Result<Option<Vec<i64>>> {
+    async fn heartbeat(&self) -> Result<Option<Vec<i64>>> {
         // This also refreshes the router's configuration, because a replaced group may have come
         // back.
         let stored = match self.0.load().await {
@@ -350,13 +354,13 @@ impl<K: Keyspace> Operator<K> {
             }
         };
         let group = self.0.group(&stored.configuration, group)?;
-        let record = look(&group, &change_key()).await?;
+        let record = read_key(&group, &change_key()).await?;
         revisions.extend(record.map(|record| record.mod_revision));
         Ok(Some(revisions))
     }
 
     /// Stores the configuration that `next` derives from the latest one, and runs its change.
-    pub(super) async fn order(
+    pub(super) async fn run_change(
         &self,
         next: impl Fn(&Configuration) -> Result<Configuration>,
     ) -> Result<()> {
@@ -374,7 +378,7 @@ impl<K: Keyspace> Operator<K> {
         while let Some(change) = stored.configuration.change.clone() {
             let done = self.perform(&stored.configuration, &change).await;
             if let Ok(()) = done {
-                let next = stored.configuration.done()?;
+                let next = stored.configuration.completed()?;
                 if let Some(next) = self.0.master().store(&stored, next).await? {
                     stored = next;
                     continue;
@@ -414,9 +418,9 @@ impl<K: Keyspace> Operator<K> {
 
     async fn perform(&self, known: &Configuration, change: &Change) -> Result<()> {
         let number = change.number;
-        let has = |partition| put(&fence_key(partition), known.claim(number), 0);
+        let has = |partition| put(&fence_key(partition), known.fence_value(number), 0);
         let (group, write) = match &change.task {
-            Task::Found { group } => (group, vec![has(FIRST)]),
+            Task::Found { group } => (group, vec![has(FIRST_PARTITION)]),
             Task::Split { partition, new, .. } => {
                 let (it, _) = known.find(*partition)?;
                 (&it.group, vec![has(*partition), has(*new)])
@@ -427,12 +431,12 @@ impl<K: Keyspace> Operator<K> {
                 (&it.group, vec![has(*partition), gone])
             }
             Task::Move { partition, to } => {
-                return self.bring(known, number, *partition, to).await;
+                return self.move_partition(known, number, *partition, to).await;
             }
             Task::Keep { group, .. } => {
                 let group = self.0.group(known, group)?;
-                let hold = Hold::take(known, &group, number).await?;
-                let own: Vec<_> = known.of(&group.name).map(|it| it.id).collect();
+                let hold = ChangeLock::take(known, &group, number).await?;
+                let own: Vec<_> = known.owned_by(&group.name).map(|it| it.id).collect();
                 for own in own.chunks(WRITE_KEYS) {
                     hold.write(own.iter().copied().map(has).collect()).await?;
                 }
@@ -440,7 +444,7 @@ impl<K: Keyspace> Operator<K> {
                 // are rewritten.
                 let own: Vec<_> = own.into_iter().map(fence_key).collect();
                 let (start, end) = fence_range();
-                let mut others = read(&group, names(&start, &end, 0)).await?.kvs;
+                let mut others = read(&group, keys_only(&start, &end, 0)).await?.kvs;
                 others.retain(|it| !own.contains(&it.key));
                 return hold
                     .delete_all(others.iter().map(|it| &it.key).collect())
@@ -449,7 +453,7 @@ impl<K: Keyspace> Operator<K> {
             Task::Clear { partition, group } => {
                 let (it, end) = known.find(*partition)?;
                 let group = self.0.group(known, group)?;
-                let hold = Hold::take(known, &group, number).await?;
+                let hold = ChangeLock::take(known, &group, number).await?;
                 // A canceled move may have left a fence here.
                 let gone = delete(&fence_key(*partition), &Bytes::new());
                 hold.write(vec![gone]).await?;
@@ -458,21 +462,30 @@ impl<K: Keyspace> Operator<K> {
             }
         };
         let group = self.0.group(known, group)?;
-        let hold = Hold::take(known, &group, number).await?;
+        let hold = ChangeLock::take(known, &group, number).await?;
         hold.write(write).await
     }
 
     /// Copies a partition to group `to` and transfers ownership.
-    async fn bring(&self, known: &Configuration, number: u64, id: u64, to: &str) -> Result<()> {
+    async fn move_partition(
+        &self,
+        known: &Configuration,
+        number: u64,
+        id: u64,
+        to: &str,
+    ) -> Result<()> {
         let (partition, end) = known.find(id)?;
         let from = self.0.group(known, &partition.group)?;
         let to = self.0.group(known, to)?;
         let keys = data_range(&partition.start, end.map(AsRef::as_ref));
         let fence = fence_key(id);
-        let mut source = Hold::take(known, &from, number).await?;
-        let mut destination = Hold::take(known, &to, number).await?;
-        let has = known.claim(number);
-        if look(&to, &fence).await?.is_some_and(|it| it.value == has) {
+        let mut source = ChangeLock::take(known, &from, number).await?;
+        let mut destination = ChangeLock::take(known, &to, number).await?;
+        let has = known.fence_value(number);
+        if read_key(&to, &fence)
+            .await?
+            .is_some_and(|it| it.value == has)
+        {
             return Ok(());
         }
         let mut revision = destination.record.revision;
@@ -480,36 +493,36 @@ impl<K: Keyspace> Operator<K> {
             // Either the copy is starting, or the source was restored from a backup since it
             // started. A canceled move may have left keys behind.
             destination.clear(&keys).await?;
-            revision = newest(&from).await?;
-            let serves = put(&fence, known.claim(partition.since), 0);
+            revision = current_revision(&from).await?;
+            let serves = put(&fence, known.fence_value(partition.since), 0);
             source.renew(revision, vec![serves]).await?;
             destination.renew(revision, Vec::new()).await?;
         }
-        let pieces = pieces(&from, &destination, keys).await?;
+        let pieces = split_into_chunks(&from, &destination, keys).await?;
         for chunk in &pieces {
             copy(&from, &destination, chunk).await?;
         }
         source.write(vec![delete(&fence, &Bytes::new())]).await?;
         destination.renew(revision, Vec::new()).await?;
         for chunk in &pieces {
-            correct(&from, &destination, chunk, revision).await?;
+            catch_up(&from, &destination, chunk, revision).await?;
         }
-        bring_notes(&from, &destination).await?;
+        copy_markers(&from, &destination).await?;
         destination.renew(revision, vec![put(&fence, has, 0)]).await
     }
 }
 
 /// Cuts a range into chunks of one page each, because etcd walks all keys to the end of the range
 /// for every page.
-async fn pieces<K: Keyspace>(
+async fn split_into_chunks<K: Keyspace>(
     from: &Group<K>,
-    to: &Hold<'_, K>,
+    to: &ChangeLock<'_, K>,
     (mut start, end): Range,
 ) -> Result<Vec<Range>> {
     let mut pieces = Vec::new();
     let mut next = start.clone();
     loop {
-        let page = read(from, names(&next, &end, PIECES * PAGE_KEYS)).await?;
+        let page = read(from, keys_only(&next, &end, CHUNKS_PER_READ * PAGE_KEYS)).await?;
         // An empty write is a heartbeat.
         to.write(Vec::new()).await?;
         let ends = page.kvs.iter().skip(PAGE_KEYS as usize);
@@ -520,7 +533,7 @@ async fn pieces<K: Keyspace>(
             ));
         }
         match page.kvs.last().filter(|_| page.more) {
-            Some(last) => next = behind(&last.key),
+            Some(last) => next = successor(&last.key),
             None => break,
         }
     }
@@ -529,28 +542,32 @@ async fn pieces<K: Keyspace>(
 }
 
 /// Copies a range, resuming after the last key that the destination has.
-async fn copy<K: Keyspace>(from: &Group<K>, to: &Hold<'_, K>, (start, end): &Range) -> Result<()> {
+async fn copy<K: Keyspace>(
+    from: &Group<K>,
+    to: &ChangeLock<'_, K>,
+    (start, end): &Range,
+) -> Result<()> {
     let mut next = start.clone();
     // Page forward, because etcd reads a whole range to find its last key.
-    while let Some(last) = read(to.group, names(&next, end, PAGE_KEYS))
+    while let Some(last) = read(to.group, keys_only(&next, end, PAGE_KEYS))
         .await?
         .kvs
         .pop()
     {
-        next = behind(&last.key);
+        next = successor(&last.key);
         to.write(Vec::new()).await?;
     }
     let mut limit = FIRST_PAGE_KEYS;
     loop {
         let page = RangeRequest {
             keys_only: false,
-            ..names(&next, end, limit as i64)
+            ..keys_only(&next, end, limit as i64)
         };
         let page = read(from, page).await?;
         let Some(last) = page.kvs.last() else {
             return Ok(());
         };
-        next = behind(&last.key);
+        next = successor(&last.key);
         let sizes = page.kvs.iter().map(|kv| kv.key.len() + kv.value.len());
         let average = sizes.sum::<usize>() / page.kvs.len() + 1;
         limit = (PAGE_BYTES / average).clamp(1, WRITE_KEYS);
@@ -563,30 +580,30 @@ async fn copy<K: Keyspace>(from: &Group<K>, to: &Hold<'_, K>, (start, end): &Ran
 
 /// Copies the keys written after `revision` and removes the deleted ones. The source must have
 /// stopped accepting writes.
-async fn correct<K: Keyspace>(
+async fn catch_up<K: Keyspace>(
     from: &Group<K>,
-    to: &Hold<'_, K>,
+    to: &ChangeLock<'_, K>,
     (start, end): &Range,
     revision: i64,
 ) -> Result<()> {
     let mut next = Some(start.clone());
     while let Some(start) = next {
-        let page = read(from, names(&start, end, PAGE_KEYS)).await?;
+        let page = read(from, keys_only(&start, end, PAGE_KEYS)).await?;
         next = page
             .kvs
             .last()
             .filter(|_| page.more)
-            .map(|it| behind(&it.key));
+            .map(|it| successor(&it.key));
         let changed = page.kvs.iter().filter(|it| it.mod_revision > revision);
         let changed = changed.map(|it| &it.key).collect();
         // Send a heartbeat even if nothing has changed.
         to.write(Vec::new()).await?;
-        for changed in parts(changed, FIRST_PAGE_KEYS, |key| key.len()) {
+        for changed in batches(changed, FIRST_PAGE_KEYS, |key| key.len()) {
             let request = TxnRequest {
                 success: changed.into_iter().map(get).collect(),
                 ..TxnRequest::default()
             };
-            let values = found_keys(from.txn(request).await?).flatten();
+            let values = get_results(from.txn(request).await?).flatten();
             to.put_all(values.collect(), 0).await?;
         }
     }
@@ -594,12 +611,12 @@ async fn correct<K: Keyspace>(
     // page.
     let mut next = Some(start.clone());
     while let Some(start) = next {
-        let page = read(to.group, names(&start, end, PAGE_KEYS)).await?;
+        let page = read(to.group, keys_only(&start, end, PAGE_KEYS)).await?;
         let Some(last) = page.kvs.last() else {
             return Ok(());
         };
-        let behind = behind(&last.key);
-        let there = read(from, names(&start, &behind, 0)).await?;
+        let behind = successor(&last.key);
+        let there = read(from, keys_only(&start, &behind, 0)).await?;
         let there: BTreeSet<_> = there.kvs.into_iter().map(|it| it.key).collect();
         let gone = page.kvs.iter().filter(|it| !there.contains(&it.key));
         to.write(Vec::new()).await?;
@@ -610,15 +627,15 @@ async fn correct<K: Keyspace>(
 }
 
 /// Copies the completion markers, so that no write is applied again in the destination group.
-async fn bring_notes<K: Keyspace>(from: &Group<K>, to: &Hold<'_, K>) -> Result<()> {
+async fn copy_markers<K: Keyspace>(from: &Group<K>, to: &ChangeLock<'_, K>) -> Result<()> {
     let (mut start, end) = done_range();
     let mut lease = None;
     loop {
-        let page = read(from, names(&start, &end, PAGE_KEYS)).await?;
+        let page = read(from, keys_only(&start, &end, PAGE_KEYS)).await?;
         let Some(last) = page.kvs.last() else {
             return Ok(());
         };
-        start = behind(&last.key);
+        start = successor(&last.key);
         let lease = match lease {
             Some(lease) => lease,
             None => *lease.insert(to.group.grant(LEASE_SECONDS).await?),
@@ -633,7 +650,11 @@ async fn bring_notes<K: Keyspace>(from: &Group<K>, to: &Hold<'_, K>) -> Result<(
 
 /// Splits `items` into batches of at most `max_items` items and `WRITE_BYTES` bytes. A larger item
 /// gets its own batch.
-pub(super) fn parts<T>(items: Vec<T>, max_items: usize, size: impl Fn(&T) -> usize) -> Vec<Vec<T>> {
+pub(super) fn batches<T>(
+    items: Vec<T>,
+    max_items: usize,
+    size: impl Fn(&T) -> usize,
+) -> Vec<Vec<T>> {
     let mut parts: Vec<Vec<T>> = Vec::new();
     let mut bytes = 0;
     for item in items {
@@ -651,7 +672,7 @@ pub(super) fn parts<T>(items: Vec<T>, max_items: usize, size: impl Fn(&T) -> usi
 }
 
 /// Returns a keys-only range request. A `limit` of 0 means no limit.
-pub(super) fn names(start: &Bytes, end: &Bytes, limit: i64) -> RangeRequest {
+pub(super) fn keys_only(start: &Bytes, end: &Bytes, limit: i64) -> RangeRequest {
     RangeRequest {
         key: start.clone(),
         range_end: end.clone(),
@@ -670,19 +691,22 @@ pub(super) async fn read<K: Keyspace>(
         ..TxnRequest::default()
     };
     let response = group.txn(request).await?;
-    Ok(found(response).next().unwrap_or_default())
+    Ok(range_responses(response).next().unwrap_or_default())
 }
 
-pub(super) async fn look<K: Keyspace>(group: &Group<K>, key: &Bytes) -> Result<Option<KeyValue>> {
+pub(super) async fn read_key<K: Keyspace>(
+    group: &Group<K>,
+    key: &Bytes,
+) -> Result<Option<KeyValue>> {
     let request = TxnRequest {
         success: vec![get(key)],
         ..TxnRequest::default()
     };
-    Ok(found_keys(group.txn(request).await?).next().flatten())
+    Ok(get_results(group.txn(request).await?).next().flatten())
 }
 
 /// Returns the current revision of a group.
-async fn newest<K: Keyspace>(group: &Group<K>) -> Result<i64> {
+async fn current_revision<K: Keyspace>(group: &Group<K>) -> Result<i64> {
     let request = TxnRequest {
         success: vec![get(&fence_key(0))],
         ..TxnRequest::default()
@@ -692,6 +716,6 @@ async fn newest<K: Keyspace>(group: &Group<K>) -> Result<i64> {
 }
 
 /// Returns the smallest key after `key`.
-pub(super) fn behind(key: &Bytes) -> Bytes {
+pub(super) fn successor(key: &Bytes) -> Bytes {
     [key, &b"\0"[..]].concat().into()
 }

@@ -1,7 +1,8 @@
 //! Routes reads and writes to the group that owns the key.
 
 use super::backend::{
-    Fault, Group, Keyspace, PATIENCE, PAUSE, delete, found_keys, get, holds, is_below, is_of, put,
+    Fault, Group, Keyspace, RETRY_DELAY, RETRY_TIMEOUT, delete, get, get_results,
+    mod_revision_equals, put, value_equals, value_less_than,
 };
 use super::config::{Configuration, Partition};
 use super::layout::{data_key, done_key, fence_key, floor_key, number_text};
@@ -19,7 +20,7 @@ use std::time::Duration;
 use tokio::time::{Instant, timeout, timeout_at};
 
 /// The timeout for reloading the configuration when a group does not respond.
-const REFRESH_TIME: Duration = Duration::from_secs(1);
+const REFRESH_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// Reads and writes keys in any group. Clones share their state and session.
 pub struct Router<K>(Arc<Inner<K>>);
@@ -32,7 +33,7 @@ impl<K> Clone for Router<K> {
 
 struct Inner<K> {
     master: Master<K>,
-    known: Mutex<Known>,
+    known: Mutex<CachedConfiguration>,
     loading: tokio::sync::Mutex<()>,
     /// Keyspace handles, by server URLs.
     keyspaces: Mutex<HashMap<Vec<String>, K>>,
@@ -40,7 +41,7 @@ struct Inner<K> {
 }
 
 #[derive(Clone)]
-struct Known {
+struct CachedConfiguration {
     stored: Arc<Stored>,
     at: Option<Instant>,
 }
@@ -57,37 +58,37 @@ pub enum Write {
 }
 
 /// The group that owns a partition, and the fence that proves it.
-struct Place<K> {
+struct Route<K> {
     group: Group<K>,
     fence: Bytes,
-    own: String,
+    fence_value: String,
 }
 
-impl<K> Place<K> {
-    fn holds(&self) -> Compare {
-        holds(&self.fence, self.own.clone())
+impl<K> Route<K> {
+    fn fence_compare(&self) -> Compare {
+        value_equals(&self.fence, self.fence_value.clone())
     }
 }
 
 /// The retry state of one request.
-struct Trip {
-    until: Instant,
+struct Retry {
+    deadline: Instant,
     /// The revision of the configuration that proved stale, and when that was detected.
     stale: Option<(i64, Instant)>,
     /// The last group that failed to respond, and the reason.
-    silent: Option<(String, Arc<str>)>,
+    unresponsive: Option<(String, Arc<str>)>,
     /// The group that may have applied the write, and the session lease that its completion marker
     /// would be attached to.
-    noted: Option<(String, i64)>,
+    marker_lease: Option<(String, i64)>,
 }
 
-impl Trip {
+impl Retry {
     fn new() -> Self {
         Self {
-            until: Instant::now() + PATIENCE,
+            deadline: Instant::now() + RETRY_TIMEOUT,
             stale: None,
-            silent: None,
-            noted: None,
+            unresponsive: None,
+            marker_lease: None,
         }
     }
 
@@ -101,17 +102,17 @@ impl Trip {
     /// Sleeps before a retry. Fails if the deadline has passed.
     async fn pause(&self) -> Result<()> {
         self.check()?;
-        tokio::time::sleep(PAUSE).await;
+        tokio::time::sleep(RETRY_DELAY).await;
         // Check again: a suspended process may have slept much longer.
         self.check()
     }
 
     /// Fails if the deadline has passed.
     fn check(&self) -> Result<()> {
-        if Instant::now() < self.until {
+        if Instant::now() < self.deadline {
             return Ok(());
         }
-        let (group, reason) = self.silent.clone().unwrap_or_else(|| {
+        let (group, reason) = self.unresponsive.clone().unwrap_or_else(|| {
             let moving = "its partition is moving, or `kvtool shard resume` is needed";
             ("the group".to_owned(), moving.into())
         });
@@ -121,9 +122,9 @@ impl Trip {
     /// Records that a group did not respond. A rejection is final and is returned as an error.
     fn failed(&mut self, group: &str, fault: Fault) -> Result<()> {
         let Fault::Unsettled(reason) = fault else {
-            return Err(fault.of(group));
+            return Err(fault.into_error(group));
         };
-        self.silent = Some((group.to_owned(), reason));
+        self.unresponsive = Some((group.to_owned(), reason));
         Ok(())
     }
 }
@@ -137,7 +138,7 @@ impl<K: Keyspace> Router<K> {
         };
         Self(Arc::new(Inner {
             master: Master(master),
-            known: Mutex::new(Known {
+            known: Mutex::new(CachedConfiguration {
                 stored: Arc::default(),
                 at: None,
             }),
@@ -154,17 +155,17 @@ impl<K: Keyspace> Router<K> {
     /// Returns a handle to a group of `configuration`.
     pub(super) fn group(&self, configuration: &Configuration, name: &str) -> Result<Group<K>> {
         let endpoints = configuration.endpoints(name)?;
-        self.reach(name, endpoints)
+        self.group_at(name, endpoints)
     }
 
     /// Returns a handle to the group at `endpoints`.
-    pub(super) fn reach(&self, name: &str, endpoints: &[String]) -> Result<Group<K>> {
+    pub(super) fn group_at(&self, name: &str, endpoints: &[String]) -> Result<Group<K>> {
         let mut keyspaces = self.0.keyspaces.lock();
         let keyspace = match keyspaces.get(endpoints) {
             Some(keyspace) => keyspace.clone(),
             None => {
                 let opened = self.0.master.0.keyspace.beside(endpoints);
-                let opened = opened.map_err(|fault| fault.of(name))?;
+                let opened = opened.map_err(|fault| fault.into_error(name))?;
                 keyspaces.insert(endpoints.to_vec(), opened.clone());
                 opened
             }
@@ -182,18 +183,18 @@ impl<K: Keyspace> Router<K> {
     /// Fails if there are no groups, or the master or owning group is unavailable or rejects the
     /// read.
     pub async fn get(&self, key: &[u8]) -> Result<Option<Bytes>> {
-        let mut retry = Trip::new();
+        let mut retry = Retry::new();
         let at = data_key(key);
         loop {
-            let (route, revision) = self.place(&retry, std::iter::once(key)).await?;
+            let (route, revision) = self.route(&retry, std::iter::once(key)).await?;
             let request = TxnRequest {
-                compare: vec![route.holds()],
+                compare: vec![route.fence_compare()],
                 success: vec![get(&at)],
                 failure: Vec::new(),
             };
             match route.group.keyspace.txn(request).await {
                 Ok(response) if response.succeeded => {
-                    let found = found_keys(response).next().flatten();
+                    let found = get_results(response).next().flatten();
                     return Ok(found.map(|found| found.value));
                 }
                 // Retry the first fence failure at once: reloading the configuration may be enough.
@@ -216,29 +217,29 @@ impl<K: Keyspace> Router<K> {
     pub async fn write(&self, write: Write) -> Result<()> {
         let ticket = self.0.sessions.ticket();
         let session = ticket.session.clone();
-        let written = self.settle(&ticket, &write).await;
+        let written = self.apply(&ticket, &write).await;
         drop(ticket);
-        if let Some(floor) = session.to_forget() {
-            tokio::spawn(self.clone().forget(session, floor));
+        if let Some(floor) = session.take_prune_floor() {
+            tokio::spawn(self.clone().prune_markers(session, floor));
         }
         written
     }
 
-    async fn settle(&self, ticket: &Ticket, write: &Write) -> Result<()> {
-        let noted = self.settle_noted(ticket, write).await;
+    async fn apply(&self, ticket: &Ticket, write: &Write) -> Result<()> {
+        let noted = self.apply_with_marker(ticket, write).await;
         match (noted, write) {
-            (Err(error), Write::Remove(key)) if error.is_full() => self.free(key).await,
+            (Err(error), Write::Remove(key)) if error.is_full() => self.delete_when_full(key).await,
             (noted, _) => noted,
         }
     }
 
     /// Deletes a key from a full group, which cannot store a completion marker. The delete is
     /// conditional on the key's mod revision, so retrying it is safe.
-    async fn free(&self, key: &Bytes) -> Result<()> {
-        let mut retry = Trip::new();
-        let mut found = Found::default();
-        let freed = self.free_found(key, &mut retry, &mut found).await;
-        match (freed, retry.silent) {
+    async fn delete_when_full(&self, key: &Bytes) -> Result<()> {
+        let mut retry = Retry::new();
+        let mut found = DeleteTarget::default();
+        let freed = self.delete_version(key, &mut retry, &mut found).await;
+        match (freed, retry.unresponsive) {
             (Err(_), Some((group, reason))) if found.may_be_gone => {
                 Err(Error::Unknown { group, reason })
             }
@@ -246,20 +247,28 @@ impl<K: Keyspace> Router<K> {
         }
     }
 
-    async fn free_found(&self, key: &Bytes, retry: &mut Trip, found: &mut Found) -> Result<()> {
+    async fn delete_version(
+        &self,
+        key: &Bytes,
+        retry: &mut Retry,
+        found: &mut DeleteTarget,
+    ) -> Result<()> {
         let at = data_key(key);
         loop {
-            let (route, revision) = self.place(retry, std::iter::once(key.as_ref())).await?;
-            if found.own != route.own {
+            let (route, revision) = self.route(retry, std::iter::once(key.as_ref())).await?;
+            if found.fence_value != route.fence_value {
                 if found.may_be_gone {
                     // The partition has moved, and revisions are not comparable between groups.
                     return Err(Error::Overtaken);
                 }
-                found.own = route.own.clone();
+                found.fence_value = route.fence_value.clone();
                 found.revision = 0;
             }
             let request = TxnRequest {
-                compare: vec![route.holds(), is_of(&at, found.revision)],
+                compare: vec![
+                    route.fence_compare(),
+                    mod_revision_equals(&at, found.revision),
+                ],
                 success: vec![delete(&at, &Bytes::new())],
                 failure: vec![get(&route.fence), get(&at)],
             };
@@ -273,9 +282,9 @@ impl<K: Keyspace> Router<K> {
                     continue;
                 }
             };
-            let mut keys = found_keys(response);
+            let mut keys = get_results(response);
             let (fence, data) = (keys.next().flatten(), keys.next().flatten());
-            if fence.is_none_or(|fence| fence.value != route.own) {
+            if fence.is_none_or(|fence| fence.value != route.fence_value) {
                 if retry.was_stale(revision) {
                     retry.pause().await?;
                 }
@@ -289,24 +298,24 @@ impl<K: Keyspace> Router<K> {
         }
     }
 
-    async fn settle_noted(&self, ticket: &Ticket, write: &Write) -> Result<()> {
-        let mut retry = Trip::new();
+    async fn apply_with_marker(&self, ticket: &Ticket, write: &Write) -> Result<()> {
+        let mut retry = Retry::new();
         // Set once an attempt may have been applied, or may still be.
         let mut unknown = None;
         let mut before = None;
         loop {
             let outcome = self.attempt(ticket, write, &mut retry, &mut before).await;
             let paused = match outcome {
-                Ok(Tried::Done) => return Ok(()),
-                Ok(Tried::Again) => retry.check(),
-                Ok(Tried::Later) => retry.pause().await,
-                Ok(Tried::Forgotten) => match unknown {
+                Ok(Attempt::Done) => return Ok(()),
+                Ok(Attempt::Again) => retry.check(),
+                Ok(Attempt::Later) => retry.pause().await,
+                Ok(Attempt::SessionLost) => match unknown {
                     None => retry.check(),
                     // That attempt's completion marker may have expired with the session.
                     Some((group, reason)) => return Err(Error::Unknown { group, reason }),
                 },
-                Ok(Tried::Silent) => {
-                    unknown.clone_from(&retry.silent);
+                Ok(Attempt::NoResponse) => {
+                    unknown.clone_from(&retry.unresponsive);
                     retry.pause().await
                 }
                 Err(error) => Err(error),
@@ -326,23 +335,25 @@ impl<K: Keyspace> Router<K> {
         &self,
         ticket: &Ticket,
         write: &Write,
-        retry: &mut Trip,
+        retry: &mut Retry,
         before: &mut Option<Seen>,
-    ) -> Result<Tried> {
-        let (route, revision) = self.place(retry, write.keys()).await?;
+    ) -> Result<Attempt> {
+        let (route, revision) = self.route(retry, write.keys()).await?;
         let (session, group) = (&ticket.session, &route.group);
-        let seen = before.take().filter(|seen| seen.own == route.own);
+        let seen = before
+            .take()
+            .filter(|seen| seen.fence_value == route.fence_value);
         let known = session.lease(&group.name);
-        let Ok(mut held) = timeout_at(retry.until, known.lock()).await else {
-            return Ok(Tried::Later);
+        let Ok(mut held) = timeout_at(retry.deadline, known.lock()).await else {
+            return Ok(Attempt::Later);
         };
         let lease = match *held {
             Some(lease) => lease,
-            None => match introduce(session, group).await {
+            None => match register_session(session, group).await {
                 Ok(granted) => *held.insert(granted),
                 Err(fault) => {
                     retry.failed(&group.name, fault)?;
-                    return Ok(Tried::Later);
+                    return Ok(Attempt::Later);
                 }
             },
         };
@@ -350,27 +361,30 @@ impl<K: Keyspace> Router<K> {
         // A different lease means the old one expired and took the marker with it. A process can be
         // suspended for longer than the lease TTL.
         let is_noted = |(name, noted): &(String, i64)| *name != group.name || *noted == lease;
-        if !retry.noted.as_ref().is_none_or(is_noted) {
-            return Ok(Tried::Forgotten);
+        if !retry.marker_lease.as_ref().is_none_or(is_noted) {
+            return Ok(Attempt::SessionLost);
         }
         let lost = async || {
             let mut known = known.lock().await;
             *known = known.filter(|known| *known != lease);
-            Ok(Tried::Forgotten)
+            Ok(Attempt::SessionLost)
         };
         let floor = floor_key(session.id);
         let done = done_key(session.id, ticket.number);
         let mut compare = vec![
-            route.holds(),
-            is_below(&floor, number_text(ticket.number + 1)),
-            is_of(&done, 0),
+            route.fence_compare(),
+            value_less_than(&floor, number_text(ticket.number + 1)),
+            mod_revision_equals(&done, 0),
         ];
         let mut failure = vec![get(&route.fence), get(&floor), get(&done)];
         let mut success = write.operations(seen.as_ref());
         success.push(put(&done, Bytes::new(), lease));
         if let Write::Append(key, _) = write {
             let key = data_key(key);
-            compare.push(is_of(&key, seen.map_or(0, |seen| seen.revision)));
+            compare.push(mod_revision_equals(
+                &key,
+                seen.map_or(0, |seen| seen.revision),
+            ));
             failure.push(get(&key));
         }
         let request = TxnRequest {
@@ -379,25 +393,28 @@ impl<K: Keyspace> Router<K> {
             failure,
         };
         let response = match group.keyspace.txn(request).await {
-            Ok(response) if response.succeeded => return Ok(Tried::Done),
+            Ok(response) if response.succeeded => return Ok(Attempt::Done),
             Ok(response) => response,
             // The lease was revoked or has expired.
             Err(Fault::Refused(error::Error::LeaseNotFound)) => return lost().await,
             Err(fault) => {
                 retry.failed(&group.name, fault)?;
-                retry.noted = Some((group.name.clone(), lease));
-                return Ok(Tried::Silent);
+                retry.marker_lease = Some((group.name.clone(), lease));
+                return Ok(Attempt::NoResponse);
             }
         };
-        let mut found = found_keys(response);
+        let mut found = get_results(response);
         let (fence, floor, done) = (found.next(), found.next(), found.next());
         if done.flatten().is_some() {
-            return Ok(Tried::Done);
+            return Ok(Attempt::Done);
         }
-        if fence.flatten().is_none_or(|fence| fence.value != route.own) {
+        if fence
+            .flatten()
+            .is_none_or(|fence| fence.value != route.fence_value)
+        {
             return Ok(match retry.was_stale(revision) {
-                true => Tried::Later,
-                false => Tried::Again,
+                true => Attempt::Later,
+                false => Attempt::Again,
             });
         }
         if floor.flatten().is_none() {
@@ -407,14 +424,14 @@ impl<K: Keyspace> Router<K> {
         *before = data.map(|data| Seen {
             value: data.value,
             revision: data.mod_revision,
-            own: route.own,
+            fence_value: route.fence_value,
         });
-        Ok(Tried::Again)
+        Ok(Attempt::Again)
     }
 
     /// Deletes the session's completion markers below `floor` in every group. An unreachable group
     /// is cleaned up next time.
-    async fn forget(self, session: Arc<Session>, floor: u64) {
+    async fn prune_markers(self, session: Arc<Session>, floor: u64) {
         let stored = self.0.known.lock().stored.clone();
         for (name, lease) in session.leases() {
             let Ok(group) = self.group(&stored.configuration, &name) else {
@@ -422,7 +439,7 @@ impl<K: Keyspace> Router<K> {
             };
             let key = floor_key(session.id);
             let request = TxnRequest {
-                compare: vec![is_below(&key, number_text(floor))],
+                compare: vec![value_less_than(&key, number_text(floor))],
                 success: vec![
                     put(&key, number_text(floor), lease),
                     delete(&done_key(session.id, 0), &done_key(session.id, floor)),
@@ -452,16 +469,16 @@ impl<K: Keyspace> Router<K> {
     }
 
     /// Returns the route to the partition of `keys`, and the revision of the configuration used.
-    async fn place<'a>(
+    async fn route<'a>(
         &self,
-        retry: &Trip,
+        retry: &Retry,
         mut keys: impl Iterator<Item = &'a [u8]> + Send,
-    ) -> Result<(Place<K>, i64)> {
-        if retry.silent.is_some() {
+    ) -> Result<(Route<K>, i64)> {
+        if retry.unresponsive.is_some() {
             self.refresh().await;
         }
         let in_time = async |reading| {
-            let read = timeout_at(retry.until, reading).await;
+            let read = timeout_at(retry.deadline, reading).await;
             read.unwrap_or_else(|_| {
                 Err(Error::Unavailable {
                     group: self.0.master.0.name.clone(),
@@ -484,10 +501,10 @@ impl<K: Keyspace> Router<K> {
         let Partition {
             id, group, since, ..
         } = partition;
-        let route = Place {
+        let route = Route {
             group: self.group(configuration, group)?,
             fence: fence_key(*id),
-            own: configuration.claim(*since),
+            fence_value: configuration.fence_value(*since),
         };
         Ok((route, stored.revision))
     }
@@ -536,7 +553,7 @@ impl<K: Keyspace> Router<K> {
         let mut known = self.0.known.lock();
         // A concurrent load may have cached a newer one.
         if !stored.configuration.is_behind(&known.stored.configuration) {
-            *known = Known {
+            *known = CachedConfiguration {
                 stored: stored.clone(),
                 at,
             };
@@ -549,17 +566,17 @@ impl<K: Keyspace> Router<K> {
     /// partitions. Keeps the cached one if the master does not respond either.
     async fn refresh(&self) {
         if let Ok(_one) = self.0.loading.try_lock() {
-            let _ = timeout(REFRESH_TIME, self.load()).await;
+            let _ = timeout(REFRESH_TIMEOUT, self.load()).await;
         }
     }
 }
 
 /// Registers a session with a group and returns its lease there.
-async fn introduce<K: Keyspace>(session: &Session, group: &Group<K>) -> Result<i64, Fault> {
+async fn register_session<K: Keyspace>(session: &Session, group: &Group<K>) -> Result<i64, Fault> {
     let lease = group.keyspace.grant(LEASE_SECONDS).await?;
     let floor = floor_key(session.id);
     let request = TxnRequest {
-        compare: vec![is_of(&floor, 0)],
+        compare: vec![mod_revision_equals(&floor, 0)],
         success: vec![put(&floor, number_text(session.floor()), lease)],
         failure: Vec::new(),
     };
@@ -569,10 +586,10 @@ async fn introduce<K: Keyspace>(session: &Session, group: &Group<K>) -> Result<i
 
 /// The version of a key to delete.
 #[derive(Default)]
-struct Found {
+struct DeleteTarget {
     revision: i64,
     /// The fence value under which `revision` was read.
-    own: String,
+    fence_value: String,
     /// Whether an earlier attempt may have deleted the key.
     may_be_gone: bool,
 }
@@ -581,11 +598,11 @@ struct Found {
 struct Seen {
     value: Bytes,
     revision: i64,
-    own: String,
+    fence_value: String,
 }
 
 /// The outcome of one write attempt.
-enum Tried {
+enum Attempt {
     /// This attempt or an earlier one applied the write.
     Done,
     /// Not applied because of outdated information; retry immediately.
@@ -593,9 +610,9 @@ enum Tried {
     /// Not applied; retry after a delay.
     Later,
     /// Not applied, and the group no longer knows the session.
-    Forgotten,
+    SessionLost,
     /// No response arrived, so the outcome is unknown.
-    Silent,
+    NoResponse,
 }
 
 impl Write {

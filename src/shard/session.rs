@@ -16,7 +16,7 @@ pub(super) const LEASE_SECONDS: i64 = 3600;
 /// leases expire.
 const AGE_MAX: Duration = Duration::from_secs(1800);
 /// The number of completed writes after which their markers are pruned.
-const FORGOTTEN_TOGETHER: u64 = 64;
+const PRUNE_BATCH: u64 = 64;
 
 /// The writes that one process starts within `AGE_MAX`.
 pub(super) struct Session {
@@ -30,7 +30,7 @@ struct Numbers {
     next: u64,
     unfinished: BTreeSet<u64>,
     /// Markers below this number have been pruned.
-    forgotten: u64,
+    pruned_below: u64,
 }
 
 /// The session's lease in one group. The lock is held while the session is being registered there.
@@ -80,7 +80,7 @@ impl Session {
             numbers: Mutex::new(Numbers {
                 next: 1,
                 unfinished: BTreeSet::new(),
-                forgotten: 1,
+                pruned_below: 1,
             }),
             leases: Mutex::default(),
         })
@@ -93,12 +93,12 @@ impl Session {
     }
 
     /// Returns the floor if it has advanced enough that the caller should prune markers now.
-    pub(super) fn to_forget(&self) -> Option<u64> {
+    pub(super) fn take_prune_floor(&self) -> Option<u64> {
         let floor = self.floor();
         let mut numbers = self.numbers.lock();
-        let is_due = floor >= numbers.forgotten + FORGOTTEN_TOGETHER;
+        let is_due = floor >= numbers.pruned_below + PRUNE_BATCH;
         is_due.then(|| {
-            numbers.forgotten = floor;
+            numbers.pruned_below = floor;
             floor
         })
     }

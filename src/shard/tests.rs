@@ -24,7 +24,7 @@ const KEYS: [&str; 4] = ["", "k", "m", "z"];
 
 /// In-process keyspaces behind an unreliable network.
 #[derive(Clone)]
-struct Room {
+struct Network {
     /// The URL of the keyspace that this handle addresses.
     url: String,
     /// The keyspace behind each URL. A URL without one rejects all requests.
@@ -46,7 +46,7 @@ fn fault(error: crate::error::Error) -> Fault {
     }
 }
 
-impl Room {
+impl Network {
     async fn new(seed: u64) -> Self {
         let mut all = HashMap::new();
         for name in ["master", "a", "b", "c"] {
@@ -103,7 +103,7 @@ impl Room {
         self.all.lock().insert(url.to_owned(), instance);
     }
 
-    fn check_room(&self) -> Result<(), Fault> {
+    fn check_space(&self) -> Result<(), Fault> {
         match self.full.lock().contains(&self.url) {
             true => Err(Fault::Refused(crate::error::Error::NoSpace)),
             false => Ok(()),
@@ -116,7 +116,7 @@ impl Room {
     }
 }
 
-impl Keyspace for Room {
+impl Keyspace for Network {
     fn beside(&self, endpoints: &[String]) -> Result<Self, Fault> {
         Ok(Self {
             url: endpoints[0].clone(),
@@ -127,7 +127,7 @@ impl Keyspace for Room {
     async fn txn(&self, request: TxnRequest) -> Result<TxnResponse, Fault> {
         let is_put = |it: &RequestOp| matches!(it.request, Some(Request::RequestPut(_)));
         if request.success.iter().any(is_put) {
-            self.check_room()?;
+            self.check_space()?;
         }
         let lost = || Fault::Unsettled("a fault".into());
         match self.draw() {
@@ -151,7 +151,7 @@ impl Keyspace for Room {
     }
 
     async fn grant(&self, ttl: i64) -> Result<i64, Fault> {
-        self.check_room()?;
+        self.check_space()?;
         let request = LeaseGrantRequest { ttl, id: 0 };
         Ok(self
             .instance()?
@@ -173,7 +173,11 @@ impl Keyspace for Room {
 
 /// Appends words to random keys and reads them. Returns each key, word and whether the append was
 /// acknowledged.
-async fn work(router: Router<Room>, client: usize, seed: u64) -> Vec<(&'static str, String, bool)> {
+async fn work(
+    router: Router<Network>,
+    client: usize,
+    seed: u64,
+) -> Vec<(&'static str, String, bool)> {
     let mut random = StdRng::seed_from_u64(seed);
     let mut read: HashMap<&str, Bytes> = HashMap::new();
     let mut written = Vec::new();
@@ -201,7 +205,7 @@ async fn work(router: Router<Room>, client: usize, seed: u64) -> Vec<(&'static s
 }
 
 /// Makes random changes to the partition assignment, abandoning some midway.
-async fn shuffle(operator: Operator<Room>, seed: u64) {
+async fn shuffle(operator: Operator<Network>, seed: u64) {
     let mut random = StdRng::seed_from_u64(seed);
     loop {
         let known = operator.configuration(None).await.unwrap();
@@ -238,8 +242,8 @@ async fn shuffle(operator: Operator<Room>, seed: u64) {
     }
 }
 
-async fn founded(seed: u64) -> Room {
-    let network = Room::new(seed).await;
+async fn with_groups(seed: u64) -> Network {
+    let network = Network::new(seed).await;
     for group in GROUPS {
         let operator = network.operator();
         operator
@@ -255,7 +259,7 @@ async fn writes_apply_exactly_once_while_partitions_move() {
     let seed = std::env::var("KVTOOL_SHARD_SEED")
         .map_or_else(|_| rand::random(), |it| it.parse().unwrap());
     println!("KVTOOL_SHARD_SEED={seed}");
-    let network = founded(seed).await;
+    let network = with_groups(seed).await;
     network.set_faults(20);
     let shuffling = [1, 2].map(|it| tokio::spawn(shuffle(network.operator(), seed ^ it)));
     let clients = [0, 1, 2, 3].map(|client| {
@@ -300,11 +304,11 @@ async fn writes_apply_exactly_once_while_partitions_move() {
             "{word}: {times} times"
         );
     }
-    check_places(&network).await;
+    assert_no_leftovers(&network).await;
 }
 
 /// Asserts that no group holds keys or fences of a partition that it does not own.
-async fn check_places(network: &Room) {
+async fn assert_no_leftovers(network: &Network) {
     let known = network.operator().configuration(None).await.unwrap();
     assert_eq!(known.change, None);
     for group in GROUPS {
@@ -319,7 +323,7 @@ async fn check_places(network: &Room) {
 
 #[tokio::test]
 async fn move_transfers_all_keys_and_leaves_none() {
-    let network = founded(1).await;
+    let network = with_groups(1).await;
     let (router, operator) = (network.router(), network.operator());
     let pairs = |range: std::ops::Range<u32>, value: &str| {
         let pair = |number| (format!("{number:05}").into(), Bytes::from(value.to_owned()));
@@ -334,7 +338,7 @@ async fn move_transfers_all_keys_and_leaves_none() {
     }
     operator.split(b"01500").await.unwrap();
     assert_eq!(operator.balance().await, Ok(1));
-    check_places(&network).await;
+    assert_no_leftovers(&network).await;
     let refused = router.write(pairs(1450..1550, "")).await;
     assert_eq!(refused, Err(Error::SeveralPartitions));
     router.write(Write::Remove("01600".into())).await.unwrap();
@@ -356,7 +360,7 @@ async fn move_transfers_all_keys_and_leaves_none() {
     assert_eq!((known.groups.len(), known.load("c")), (1, 2));
     let first = known.partitions[0].id;
     operator.merge(first).await.unwrap();
-    check_places(&network).await;
+    assert_no_leftovers(&network).await;
     assert_eq!(network.names("c", data_range(b"", None)).await.len(), 2999);
     // Join rejects a keyspace that is already a group, and a different keyspace for an existing
     // group.
@@ -388,7 +392,7 @@ async fn move_transfers_all_keys_and_leaves_none() {
 
 #[tokio::test]
 async fn superseded_operator_changes_nothing() {
-    let network = founded(1).await;
+    let network = with_groups(1).await;
     let (router, operator) = (network.router(), network.operator());
     router.write(put("old")).await.unwrap();
     // One process starts a move and is suspended. Another finishes it and makes further changes.
@@ -399,7 +403,7 @@ async fn superseded_operator_changes_nothing() {
     operator.relocate(1, "a").await.unwrap();
     router.write(put("new")).await.unwrap();
     operator.finish(ordered.unwrap()).await.unwrap();
-    check_places(&network).await;
+    assert_no_leftovers(&network).await;
     assert_eq!(router.get(b"k").await.unwrap().unwrap(), "new");
 }
 
@@ -410,7 +414,7 @@ fn put(value: &str) -> Write {
 /// Otherwise a stuck change would block all later ones.
 #[tokio::test]
 async fn stuck_change_can_be_canceled() {
-    let network = founded(1).await;
+    let network = with_groups(1).await;
     let (router, operator) = (network.router(), network.operator());
     router.write(put("value")).await.unwrap();
     let refuses = |refused| matches!(refused, Err(Error::Keyspace { .. }));
@@ -434,12 +438,12 @@ async fn stuck_change_can_be_canceled() {
     operator.join("a", vec!["a".into()], false).await.unwrap();
     router.write(put("new")).await.unwrap();
     assert_eq!(router.get(b"k").await.unwrap().unwrap(), "new");
-    check_places(&network).await;
+    assert_no_leftovers(&network).await;
 }
 
 #[tokio::test]
 async fn keys_can_be_deleted_from_a_full_group() {
-    let network = founded(1).await;
+    let network = with_groups(1).await;
     let router = network.router();
     router.write(put("value")).await.unwrap();
     network.full.lock().insert("a".to_owned());
@@ -458,7 +462,7 @@ async fn keys_can_be_deleted_from_a_full_group() {
 /// them.
 #[tokio::test]
 async fn restored_configuration_is_detected() {
-    let network = founded(1).await;
+    let network = with_groups(1).await;
     let router = network.router();
     let old = router.master().load(None).await.unwrap();
     network.operator().relocate(1, "b").await.unwrap();
@@ -475,7 +479,7 @@ async fn restored_configuration_is_detected() {
 /// The marker expires with the lease, after which the outcome cannot be determined.
 #[tokio::test]
 async fn append_is_not_repeated_after_its_marker_expires() {
-    let network = founded(1).await;
+    let network = with_groups(1).await;
     let router = network.router();
     router.write(put("")).await.unwrap();
     // Every request is applied, but its response is lost.
@@ -504,7 +508,7 @@ async fn append_is_not_repeated_after_its_marker_expires() {
 /// Lost keys must not be reported as absent.
 #[tokio::test]
 async fn group_with_lost_data_is_not_treated_as_empty() {
-    let network = founded(1).await;
+    let network = with_groups(1).await;
     let (router, operator) = (network.router(), network.operator());
     router.write(put("value")).await.unwrap();
     network.close("a");
@@ -520,13 +524,13 @@ async fn group_with_lost_data_is_not_treated_as_empty() {
     operator.join("a", urls(), true).await.unwrap();
     assert_eq!(router.get(b"k").await, Ok(None));
     operator.relocate(1, "b").await.unwrap();
-    check_places(&network).await;
+    assert_no_leftovers(&network).await;
 }
 
 /// A restore rewinds the source's revisions, so they no longer show what was copied.
 #[tokio::test]
 async fn move_restarts_after_its_source_is_restored() {
-    let network = founded(1).await;
+    let network = with_groups(1).await;
     let router = network.router();
     let known = router.master().load(None).await.unwrap();
     let next = known.configuration.moved(1, "b").unwrap();
@@ -549,14 +553,14 @@ async fn move_restarts_after_its_source_is_restored() {
     to.txn(copied).await.unwrap();
     router.write(put("new")).await.unwrap();
     network.operator().resume().await.unwrap();
-    check_places(&network).await;
+    assert_no_leftovers(&network).await;
     assert_eq!(router.get(b"k").await.unwrap().unwrap(), "new");
 }
 
 /// Both planes use the same partition IDs and configuration numbers.
 #[tokio::test]
 async fn planes_cannot_read_each_others_keys() {
-    let network = founded(1).await;
+    let network = with_groups(1).await;
     let (router, operator) = (network.router(), network.operator());
     router.write(put("own")).await.unwrap();
     operator.leave("a").await.unwrap();
@@ -575,7 +579,7 @@ async fn planes_cannot_read_each_others_keys() {
 #[test]
 fn batches_are_limited_by_count_and_size() {
     let sizes = |items: &[usize], most| -> Vec<Vec<usize>> {
-        operator::parts(items.to_vec(), most, |size| *size)
+        operator::batches(items.to_vec(), most, |size| *size)
     };
     assert!(sizes(&[], 2).is_empty());
     assert_eq!(sizes(&[1, 1, 1], 2), [vec![1, 1], vec![1]]);

@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 pub(super) type ChangeSet = BTreeMap<Bytes, Option<Bytes>>;
 
 /// The outcome of a batch.
-pub(super) type Answer = Result<(), ApplyError>;
+pub(super) type ApplyResult = Result<(), ApplyError>;
 
 /// The state before the batches.
 pub(super) trait Base {
@@ -50,7 +50,7 @@ impl<'a, B: Base> Overlay<'a, B> {
     }
 
     /// Adds a batch atomically on top of the earlier ones.
-    pub(super) fn add(&mut self, batch: Batch) -> Result<Answer, B::Error> {
+    pub(super) fn add(&mut self, batch: Batch) -> Result<ApplyResult, B::Error> {
         if let Some(guard) = batch.guard
             && self.get(&guard.key)? != guard.expected
         {
@@ -67,7 +67,7 @@ impl<'a, B: Base> Overlay<'a, B> {
                 Op::Set(key, value) => latest.push((key, Some(value))),
                 Op::Clear(key) => latest.push((key, None)),
                 Op::ClearRange(start, end) if start < end => {
-                    lay(&mut changes, latest.drain(..).collect());
+                    merge_into(&mut changes, latest.drain(..).collect());
                     for key in self.keys(&start, &end) {
                         let key = key?;
                         cleared_bytes += key.len();
@@ -82,8 +82,8 @@ impl<'a, B: Base> Overlay<'a, B> {
                 Op::ClearRange(..) => {}
             }
         }
-        lay(&mut changes, latest.into_iter().collect());
-        lay(&mut self.changes, changes);
+        merge_into(&mut changes, latest.into_iter().collect());
+        merge_into(&mut self.changes, changes);
         Ok(Ok(()))
     }
 
@@ -96,7 +96,7 @@ impl<'a, B: Base> Overlay<'a, B> {
 }
 
 /// Merges `changes` into `below`, overwriting existing entries.
-fn lay(below: &mut ChangeSet, changes: ChangeSet) {
+fn merge_into(below: &mut ChangeSet, changes: ChangeSet) {
     match below.is_empty() {
         true => *below = changes,
         false => below.extend(changes),

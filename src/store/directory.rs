@@ -17,7 +17,7 @@ use bytes::Bytes;
 
 const ENTRY: &[u8] = b"\x00d";
 const LAST_NUMBER: &[u8] = b"\x00n";
-const DOOMED: &[u8] = b"\x00x";
+const PENDING_DELETION: &[u8] = b"\x00x";
 const NUMBER_MAX: u32 = 0xff_ffff;
 const NAME_BYTES_MAX: usize = 255;
 const PREFIX_BYTES: usize = 4;
@@ -179,14 +179,17 @@ pub async fn remove(store: &Store, name: &str) -> Result<bool, StoreError> {
         };
         let ops = vec![
             Op::Clear(entry.clone()),
-            Op::Set(Bytes::from([DOOMED, &value].concat()), Bytes::new()),
+            Op::Set(
+                Bytes::from([PENDING_DELETION, &value].concat()),
+                Bytes::new(),
+            ),
             Op::Clear(Bytes::from([&prefix, STATE_KEY].concat())),
         ];
         tracing::info!(name, ?prefix, "deleting instance");
         match apply(store, Some(guard), ops).await {
             Ok(()) => return Ok(true),
             Err(ApplyError::Conflict | ApplyError::Unknown) => {}
-            Err(error) => return Err(failed(error)),
+            Err(error) => return Err(to_store_error(error)),
         }
     }
     Err(StoreError::Unavailable(
@@ -197,16 +200,18 @@ pub async fn remove(store: &Store, name: &str) -> Result<bool, StoreError> {
 /// Deletes the remaining keys of removed instances in bounded batches. If it is interrupted, the
 /// next sweep resumes the work.
 pub async fn sweep(store: &Store) -> Result<(), StoreError> {
-    let end = [DOOMED, &[0xff; 5]].concat();
+    let end = [PENDING_DELETION, &[0xff; 5]].concat();
     loop {
         let view = store.view(Consistency::Linearizable).await?;
-        let pending = view.scan(DOOMED, &end, PAGE, Direction::Forward).await?;
+        let pending = view
+            .scan(PENDING_DELETION, &end, PAGE, Direction::Forward)
+            .await?;
         // An open view would keep the deleted data on disk.
         drop(view);
         let Some((mark, _)) = pending.items.into_iter().next() else {
             return Ok(());
         };
-        let prefix = encode(decode(&mark.slice(DOOMED.len()..))?)?;
+        let prefix = encode(decode(&mark.slice(PENDING_DELETION.len()..))?)?;
         // Repeat until a pass finds nothing. A pass can miss late writes by servers that have not
         // noticed the removal, and deletions with an unknown outcome.
         while clear_all(store, &prefix).await? {}
@@ -238,7 +243,7 @@ async fn clear_all(store: &Store, prefix: &Bytes) -> Result<bool, StoreError> {
 async fn clear(store: &Store, ops: Vec<Op>) -> Result<(), StoreError> {
     match apply(store, None, ops).await {
         Ok(()) | Err(ApplyError::Unknown) => Ok(()),
-        Err(error) => Err(failed(error)),
+        Err(error) => Err(to_store_error(error)),
     }
 }
 
@@ -271,7 +276,7 @@ async fn apply(store: &Store, guard: Option<Guard>, ops: Vec<Op>) -> Result<(), 
     store.apply(Batch { id, guard, ops }).await
 }
 
-fn failed(error: ApplyError) -> StoreError {
+fn to_store_error(error: ApplyError) -> StoreError {
     match error {
         ApplyError::Fatal(message) => StoreError::Fatal(message),
         error => StoreError::Unavailable(error.to_string().into()),
@@ -324,7 +329,7 @@ async fn attempt(store: &Store, entry: &Bytes, sequence: u64) -> Result<Option<u
         Err(ApplyError::TooLarge) => Err(StoreError::Fatal(
             "the instance name exceeds the store's key size limit".into(),
         )),
-        Err(error) => Err(failed(error)),
+        Err(error) => Err(to_store_error(error)),
     }
 }
 

@@ -10,7 +10,7 @@ use std::time::{Duration, Instant};
 /// less. An LSM compaction writes several hundred MiB of new tables before it deletes the old ones.
 const NEARLY_FULL_BYTES: u64 = 1 << 30;
 /// Minimum interval between free space checks.
-const LOOK_INTERVAL: Duration = Duration::from_secs(1);
+const CHECK_INTERVAL: Duration = Duration::from_secs(1);
 
 fn free_bytes(disk: &StatVfs) -> u64 {
     disk.f_bavail * disk.f_frsize
@@ -60,7 +60,7 @@ pub fn check_room(disk: &StatVfs, bytes: u64) -> io::Result<()> {
 #[derive(Debug)]
 pub(super) struct Disk {
     directory: Box<Path>,
-    looked_at: Option<Instant>,
+    checked_at: Option<Instant>,
     /// Whether the disk was nearly full at the last check.
     pub(super) is_full: bool,
 }
@@ -69,20 +69,20 @@ impl Disk {
     pub(super) fn of(directory: &Path) -> Self {
         Self {
             directory: directory.into(),
-            looked_at: None,
+            checked_at: None,
             is_full: false,
         }
     }
 
     /// Checks the free space unless it was checked recently. Returns whether it checked.
-    pub(super) fn look(&mut self) -> bool {
+    pub(super) fn refresh(&mut self) -> bool {
         if self
-            .looked_at
-            .is_some_and(|at| at.elapsed() < LOOK_INTERVAL)
+            .checked_at
+            .is_some_and(|at| at.elapsed() < CHECK_INTERVAL)
         {
             return false;
         }
-        self.looked_at = Some(Instant::now());
+        self.checked_at = Some(Instant::now());
         let is_full =
             statvfs(&*self.directory).is_ok_and(|disk| is_nearly_full(&disk, self.is_full));
         match (self.is_full, is_full) {

@@ -4,8 +4,8 @@
 //! snapshot costs one reference count and never blocks the writer.
 
 use super::{
-    ApplyError, Batch, Changes, Direction, Leadership, Limits, Op, Page, PageLimit, StoreError,
-    Usage, closed, page,
+    ApplyError, Batch, ChangeNotifier, Direction, Leadership, Limits, Op, Page, PageLimit,
+    StoreError, Usage, closed, page,
 };
 use bytes::Bytes;
 use futures_util::future::BoxFuture;
@@ -25,7 +25,7 @@ pub struct Memory(Arc<Shared>);
 struct Shared {
     /// `None` once closed.
     state: Mutex<Option<State>>,
-    changes: Changes,
+    changes: ChangeNotifier,
     leadership: watch::Sender<Leadership>,
     limits: Limits,
     is_shared: bool,
@@ -90,7 +90,7 @@ impl Memory {
     fn with(limits: Limits, is_shared: bool) -> Self {
         Self(Arc::new(Shared {
             state: Mutex::new(Some(State::default())),
-            changes: Changes::new(),
+            changes: ChangeNotifier::new(),
             leadership: watch::Sender::new(Leadership::alone(1)),
             limits,
             is_shared,
@@ -129,7 +129,7 @@ impl Memory {
                 Op::ClearRange(start, end) => state.clear_range(&start, &end),
             }
         }
-        self.0.changes.announce();
+        self.0.changes.notify();
         Ok(())
     }
 
@@ -170,7 +170,7 @@ impl Memory {
     /// Closes the store and frees all data that no view references.
     pub fn close(&self) {
         *self.0.state.lock() = None;
-        self.0.changes.announce();
+        self.0.changes.notify();
     }
 }
 

@@ -16,6 +16,7 @@
 
 mod apply;
 mod batch;
+mod compat;
 mod directory;
 pub mod disk;
 pub mod fdb;
@@ -38,6 +39,9 @@ use testing::faulty;
 use tokio::sync::watch;
 pub use view::{Consistency, Direction, Page, PageLimit, View};
 use view::{collect, page};
+
+#[doc(hidden)]
+pub use compat::in_store::*;
 
 /// An error from a read.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
@@ -120,7 +124,7 @@ pub struct Usage {
 }
 
 /// The first bucket bound and the bucket count of the disk write latency histogram, as in etcd.
-const DISK_TIMES: (Duration, usize) = (Duration::from_millis(1), 14);
+const DISK_LATENCY_BUCKETS: (Duration, usize) = (Duration::from_millis(1), 14);
 
 /// Returns the error message for calls on a closed store.
 fn closed() -> Arc<str> {
@@ -128,14 +132,14 @@ fn closed() -> Arc<str> {
 }
 
 /// Notifies waiters that a batch was applied.
-struct Changes(watch::Sender<()>);
+struct ChangeNotifier(watch::Sender<()>);
 
-impl Changes {
+impl ChangeNotifier {
     fn new() -> Self {
         Self(watch::Sender::new(()))
     }
 
-    fn announce(&self) {
+    fn notify(&self) {
         self.0.send_replace(());
     }
 
@@ -201,13 +205,13 @@ impl Store {
     /// # Errors
     ///
     /// Fails if the view cannot be opened or the key cannot be read.
-    pub async fn look(
+    pub async fn view_and_get(
         &self,
         key: &[u8],
         consistency: Consistency,
     ) -> Result<(View, Option<Bytes>), StoreError> {
         if let Store::Fdb(store) = self {
-            let (view, value) = store.look(key).await?;
+            let (view, value) = store.view_and_get(key).await?;
             return Ok((View::Fdb(view), value));
         }
         let consistency = match self.member() {

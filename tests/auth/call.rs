@@ -59,7 +59,7 @@ macro_rules! kinds {
             Stream(RangeRequest),
         }
 
-        impl Side {
+        impl Target {
             async fn ask(&mut self, call: &Call) -> Result<String, Status> {
                 let token = self.token(&call.token);
                 let message = |response| shown(&response);
@@ -185,12 +185,12 @@ fn with<T>(message: T, token: Option<String>) -> Request<T> {
 }
 
 /// A server and the tokens it has issued.
-pub struct Side {
+pub struct Target {
     client: Client,
     tokens: HashMap<&'static str, Vec<String>>,
 }
 
-impl Side {
+impl Target {
     /// Connects to a server.
     pub async fn connect(endpoint: &str) -> Self {
         Self {
@@ -217,7 +217,7 @@ impl Side {
     }
 
     /// Makes a call and returns its response or error as text.
-    pub async fn answer(&mut self, call: &Call) -> String {
+    pub async fn execute(&mut self, call: &Call) -> String {
         match self.ask(call).await {
             Ok(response) => response,
             Err(status) => format!("refused {:?}: {}", status.code(), status.message()),
@@ -227,7 +227,7 @@ impl Side {
 
 /// Returns calls that carry passwords and tokens, including successful and failed logins.
 pub fn with_secrets(password: &str, garbage: &'static str) -> Vec<Call> {
-    let mut calls: Vec<_> = beginning(password).collect();
+    let mut calls: Vec<_> = setup_calls(password).collect();
     let login = |password: &str| {
         What::Log(AuthenticateRequest {
             name: "root".to_owned(),
@@ -254,7 +254,7 @@ pub fn with_secrets(password: &str, garbage: &'static str) -> Vec<Call> {
 }
 
 /// Returns the setup calls, which create users and roles and grant the root role.
-fn beginning(password: &str) -> impl Iterator<Item = What> {
+fn setup_calls(password: &str) -> impl Iterator<Item = What> {
     let add = |name: &str| {
         What::user_add(AuthUserAddRequest {
             name: name.to_owned(),
@@ -286,7 +286,7 @@ impl Generator {
     pub fn new(seed: u64) -> Self {
         Self {
             random: Random::new(seed),
-            first: beginning(PASSWORDS[0]).collect::<Vec<_>>().into_iter(),
+            first: setup_calls(PASSWORDS[0]).collect::<Vec<_>>().into_iter(),
         }
     }
 

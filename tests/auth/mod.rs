@@ -9,7 +9,7 @@ mod call;
 
 use crate::support;
 use crate::support::server::{Etcd, Program, Server};
-use call::{Call, Generator, Side};
+use call::{Call, Generator, Target};
 use std::collections::{BTreeMap, VecDeque};
 
 /// Default number of calls, which takes a few seconds.
@@ -18,7 +18,7 @@ const DEFAULT_SEED: u64 = 7;
 /// Number of preceding calls printed with a mismatch.
 const SHOWN: usize = 20;
 /// Keeps password hashing fast, since it is not under test.
-const CHEAP: &str = "--bcrypt-cost=4";
+const MIN_BCRYPT_COST: &str = "--bcrypt-cost=4";
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn random_calls_match_etcd_with_simple_tokens() {
@@ -47,19 +47,19 @@ async fn compare(test: &str, default_calls: u64, tokens: &str) {
         Server::start(
             program,
             &directories.path().join(name),
-            &[CHEAP, &format!("--auth-token={tokens}")],
+            &[MIN_BCRYPT_COST, &format!("--auth-token={tokens}")],
         )
     };
     let kvtool = start(&Program::subject(), "kvtool");
     let etcd = start(&Program::Etcd(etcd), "etcd");
-    let mut left = Side::connect(&kvtool.endpoint()).await;
-    let mut right = Side::connect(&etcd.endpoint()).await;
+    let mut left = Target::connect(&kvtool.endpoint()).await;
+    let mut right = Target::connect(&etcd.endpoint()).await;
     let mut generator = Generator::new(seed);
     let mut trace = VecDeque::new();
     let mut counts: BTreeMap<String, u64> = BTreeMap::new();
     for done in 0..calls {
         let call: Call = generator.next();
-        let (ours, theirs) = tokio::join!(left.answer(&call), right.answer(&call));
+        let (ours, theirs) = tokio::join!(left.execute(&call), right.execute(&call));
         trace.push_back(format!("#{done} {call:?}\n     {theirs}"));
         if trace.len() > SHOWN {
             trace.pop_front();
@@ -103,12 +103,12 @@ async fn passwords_and_tokens_are_not_logged() {
     let mut server = Server::start(
         &Program::Kvtool,
         directory.path(),
-        &[CHEAP, "--log-level=debug"],
+        &[MIN_BCRYPT_COST, "--log-level=debug"],
     );
-    let mut target = Side::connect(&server.endpoint()).await;
+    let mut target = Target::connect(&server.endpoint()).await;
     let password = "hidden-from-all-eyes";
     for call in call::with_secrets(password, "garbage-from-elsewhere") {
-        target.answer(&call).await;
+        target.execute(&call).await;
     }
     let tokens = target.tokens();
     assert_eq!(tokens.len(), 2);

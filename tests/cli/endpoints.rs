@@ -4,7 +4,7 @@
 use super::{Keyspace, command, failed, keys, piped, programs, succeeded};
 use crate::support::{
     client::Client,
-    group::Group,
+    group::RaftCluster,
     server::{Program, Server, free_port},
 };
 use kvtool::pb::etcdserverpb::{AlarmRequest, AlarmType, alarm_request::AlarmAction};
@@ -71,7 +71,7 @@ async fn status_shows_each_endpoint_and_fails_when_one_is_down() {
 /// The error must report the missing leader, because listing more endpoints would not help.
 #[tokio::test(flavor = "multi_thread")]
 async fn move_leader_without_a_leader_is_unavailable() {
-    let mut cluster = Group::new(2, &[]);
+    let mut cluster = RaftCluster::new(2, &[]);
     cluster.start_all();
     let left = cluster.leader(&[0, 1]).await;
     cluster.kill(1 - left);

@@ -34,7 +34,7 @@ fn acknowledged(request: Request, revision: i64) -> Recorded {
         header,
         prev_kv: None,
     };
-    recorded(request, Outcome::Answered(Response::Put(response)))
+    recorded(request, Outcome::Completed(Response::Put(response)))
 }
 
 fn history(requests: &[Request]) -> Vec<Event> {
@@ -73,7 +73,7 @@ fn backtracks_when_several_requests_could_explain_a_revision() {
     let all = [
         recorded(delete, Outcome::Unknown),
         acknowledged(leased, 2),
-        recorded(revoke, Outcome::Answered(Response::Revoke)),
+        recorded(revoke, Outcome::Completed(Response::Revoke)),
         acknowledged(put("a"), 4),
     ];
     let report = Model::default().check(&events, 5, &all).unwrap();
@@ -138,7 +138,7 @@ fn finds_a_stale_read() {
         key: "key".into(),
         ..RangeRequest::default()
     });
-    let mut read = recorded(request, Outcome::Answered(Response::Range(response)));
+    let mut read = recorded(request, Outcome::Completed(Response::Range(response)));
     let later = write.returned + Duration::from_millis(1);
     (read.called, read.returned) = (later, later);
     let events = history(&[put("a")]);

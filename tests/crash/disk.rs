@@ -25,10 +25,10 @@ const VALUE_BYTES: [usize; 3] = [10, 3_000, 100_000];
 const SPARE_BYTES: u64 = 4 << 20;
 
 /// A uid other than that of the test process.
-const STRANGER: u32 = 12_345;
+const OTHER_UID: u32 = 12_345;
 
 /// Timeout for a response from a server with a disk fault.
-const PATIENCE: Duration = Duration::from_secs(30);
+const TIMEOUT: Duration = Duration::from_secs(30);
 
 /// Returns whether the backend has a data directory, and prints a `SKIP` line if not.
 fn has_directory(test: &str) -> bool {
@@ -59,7 +59,7 @@ async fn put(client: &mut Client, number: usize) -> Result<(), Status> {
         value: value(number).into(),
         ..PutRequest::default()
     };
-    let put = tokio::time::timeout(PATIENCE, client.kv.put(request));
+    let put = tokio::time::timeout(TIMEOUT, client.kv.put(request));
     let put = put
         .await
         .map_err(|_| Status::deadline_exceeded("no response"))?;
@@ -119,7 +119,7 @@ fn start_refused(directory: &Path) -> String {
     ))
 }
 
-async fn assert_whole(directory: &Path) {
+async fn assert_intact(directory: &Path) {
     let server = Server::start(&Program::Kvtool, directory, &[]);
     assert_eq!(read_all(&server.endpoint()).await.expect("reads"), KEYS);
 }
@@ -180,7 +180,7 @@ async fn world_readable_directory_logs_a_warning() {
         return;
     }
     // No warning if another user owns the directory: `chmod 700` would lock the server out.
-    for (owner, is_named) in [(None, true), (Some(STRANGER), false)] {
+    for (owner, is_named) in [(None, true), (Some(OTHER_UID), false)] {
         let directory = tempfile::tempdir().expect("a temporary directory");
         let open = Permissions::from_mode(0o755);
         std::fs::set_permissions(directory.path(), open).expect("it is ours");
@@ -211,7 +211,7 @@ async fn a_newer_format_is_refused_and_not_touched() {
     assert!(message.contains("use a newer kvtool"), "{message}");
     assert!(files(directory.path()) == before, "the directory changed");
     std::fs::write(&format, ours).expect("writes");
-    assert_whole(directory.path()).await;
+    assert_intact(directory.path()).await;
 }
 
 /// After one byte of any file is corrupted, startup fails, a read fails, or all data is intact.
@@ -273,7 +273,7 @@ async fn a_read_only_disk_is_refused() {
     let message = start_refused(&mount.data());
     assert!(message.contains("read-only"), "{message}");
     mount.remount("rw");
-    assert_whole(&mount.data()).await;
+    assert_intact(&mount.data()).await;
 }
 
 /// A standalone server keeps serving requests that need no space.
@@ -307,7 +307,7 @@ async fn nearly_full_disk_rejects_writes() {
     assert_eq!(read_all(&server.endpoint()).await.expect("reads"), KEYS);
     std::fs::remove_file(filler).expect("removes");
     let taken = async { while put(&mut client, 0).await.is_err() {} };
-    let taken = tokio::time::timeout(PATIENCE, taken).await;
+    let taken = tokio::time::timeout(TIMEOUT, taken).await;
     taken.expect("writes succeed once space is freed");
 }
 

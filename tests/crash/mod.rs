@@ -12,7 +12,7 @@ mod lease;
 use crate::support;
 use crate::support::checker::Report;
 use crate::support::client::Client;
-use crate::support::follower::Follower;
+use crate::support::follower::ResumingWatcher;
 use crate::support::keyspace::{everything, history, revision};
 use crate::support::load::{Progress, Writer};
 use crate::support::model::Model;
@@ -31,7 +31,7 @@ const REQUESTS: (i64, i64) = (20, 600);
 const WRITERS: u64 = 8;
 
 /// Timeout for the requests of a round.
-const PATIENCE: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(60);
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn nothing_acknowledged_is_lost_by_kill_9() {
@@ -53,9 +53,9 @@ async fn nothing_acknowledged_is_lost_by_kill_9() {
     let mut total = Report::default();
     let mut recorded = Vec::new();
     let mut watchers = vec![
-        Follower::new("key/", "key0"),
-        Follower::new("key/05", "key/15"),
-        Follower::new("key/07", ""),
+        ResumingWatcher::new("key/", "key0"),
+        ResumingWatcher::new("key/05", "key/15"),
+        ResumingWatcher::new("key/07", ""),
     ];
     for round in 0..=rounds {
         let context = |error: String| -> ! {
@@ -101,18 +101,18 @@ async fn nothing_acknowledged_is_lost_by_kill_9() {
             let client = Client::connect(&server.endpoint()).await.expect("connects");
             writers.push(tokio::spawn(writer.run(client, Arc::clone(&progress))));
         }
-        let watching = watchers.into_iter().map(Follower::follow);
+        let watching = watchers.into_iter().map(ResumingWatcher::follow);
         let watching = Vec::from_iter(watching.map(tokio::spawn));
         // With several servers, the others keep serving for a while after the first is killed.
         let mut requests = 0;
         while !servers.is_empty() {
             requests += random.between(REQUESTS.0, REQUESTS.1) as u64;
             let enough = async {
-                while progress.answered.load(Ordering::Relaxed) < requests {
+                while progress.completed.load(Ordering::Relaxed) < requests {
                     progress.changed.notified().await;
                 }
             };
-            let done = tokio::time::timeout(PATIENCE, enough).await;
+            let done = tokio::time::timeout(TIMEOUT, enough).await;
             done.expect("the writers do their requests in time");
             let victim = random.below(servers.len() as u64) as usize;
             servers.swap_remove(victim).kill();

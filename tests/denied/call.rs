@@ -14,7 +14,7 @@ use tonic::transport::{Channel, Endpoint};
 use tonic::{Code, Request, Status};
 
 /// Timeout for a response.
-const PATIENCE: Duration = Duration::from_secs(20);
+const TIMEOUT: Duration = Duration::from_secs(20);
 
 static DESCRIPTORS: LazyLock<DescriptorPool> = LazyLock::new(|| {
     let written = include_bytes!(concat!(env!("OUT_DIR"), "/descriptors.bin"));
@@ -84,13 +84,13 @@ impl Outcome {
 }
 
 /// A server and the tokens it has issued.
-pub struct Side {
+pub struct Target {
     port: u16,
     channel: Channel,
     tokens: HashMap<&'static str, String>,
 }
 
-impl Side {
+impl Target {
     /// Connects to a local server.
     pub async fn connect(port: u16) -> Self {
         let endpoint = Endpoint::from_shared(format!("http://127.0.0.1:{port}")).unwrap();
@@ -156,7 +156,7 @@ impl Side {
             let responses = grpc.streaming(request, path, Raw).await?;
             responses.into_inner().message().await
         };
-        match tokio::time::timeout(PATIENCE, first)
+        match tokio::time::timeout(TIMEOUT, first)
             .await
             .expect("a response in time")
         {

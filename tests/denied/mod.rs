@@ -7,21 +7,21 @@ mod call;
 mod table;
 
 use crate::support;
-use crate::support::authority::Authority;
+use crate::support::authority::CertificateAuthority;
 use crate::support::json::Http;
 use crate::support::server::{Etcd, Program, Server, free_port};
 use crate::support::skip;
-use call::{Outcome, Side};
+use call::{Outcome, Target};
 use std::collections::BTreeSet;
 use std::path::Path;
 use table::{Allowed, CALLERS, Case};
 
 /// Keeps password hashing fast, since it is not under test.
-const CHEAP: &str = "--bcrypt-cost=4";
+const MIN_BCRYPT_COST: &str = "--bcrypt-cost=4";
 
-async fn start(program: &Program, directory: &Path) -> (Server, Side) {
-    let server = Server::start(program, directory, &[CHEAP]);
-    let mut target = Side::connect(server.port()).await;
+async fn start(program: &Program, directory: &Path) -> (Server, Target) {
+    let server = Server::start(program, directory, &[MIN_BCRYPT_COST]);
+    let mut target = Target::connect(server.port()).await;
     for (method, body) in table::SETUP {
         let outcome = target.grpc(method, body, None).await;
         assert!(outcome.refusal.is_none(), "{method} {body}: {outcome:?}");
@@ -63,9 +63,9 @@ fn is_right_refusal(outcome: &Outcome, case: &Case, caller: &str) -> bool {
 }
 
 /// A caller's outcomes over gRPC and, if the method has a gateway path, over JSON.
-type Told = (&'static str, [Option<Outcome>; 2]);
+type CallerOutcomes = (&'static str, [Option<Outcome>; 2]);
 
-async fn ask(target: &mut Side, case: &Case, caller: &'static str) -> Told {
+async fn call_as(target: &mut Target, case: &Case, caller: &'static str) -> CallerOutcomes {
     let grpc = target.grpc(case.method, case.body, Some(caller)).await;
     let json = match case.path {
         "" => None,
@@ -75,14 +75,14 @@ async fn ask(target: &mut Side, case: &Case, caller: &'static str) -> Told {
 }
 
 /// Runs a case as every caller. Unauthorized callers go first and must not change any state.
-async fn ask_all(target: &mut Side, case: &Case) -> Vec<Told> {
+async fn call_as_all(target: &mut Target, case: &Case) -> Vec<CallerOutcomes> {
     let (allowed, denied): (Vec<_>, Vec<_>) = CALLERS
         .into_iter()
         .partition(|caller| case.allowed.allows(caller));
     let before = target.state().await;
     let mut results = Vec::new();
     for caller in denied {
-        results.push(ask(target, case, caller).await);
+        results.push(call_as(target, case, caller).await);
     }
     assert_eq!(
         target.state().await,
@@ -90,7 +90,7 @@ async fn ask_all(target: &mut Side, case: &Case) -> Vec<Told> {
         "{case:?} has changed something"
     );
     for caller in allowed {
-        results.push(ask(target, case, caller).await);
+        results.push(call_as(target, case, caller).await);
     }
     results
 }
@@ -98,12 +98,12 @@ async fn ask_all(target: &mut Side, case: &Case) -> Vec<Told> {
 /// A caller's outcomes, reduced to authentication and authorization errors.
 type Refused = (&'static str, [Option<Option<String>>; 2]);
 
-fn refusals(results: &[Told]) -> Vec<Refused> {
+fn refusals(results: &[CallerOutcomes]) -> Vec<Refused> {
     let refused = |outcome: &Option<Outcome>| {
         let outcome = outcome.as_ref()?;
         Some(outcome.refusal.clone().filter(|_| is_refusal(outcome)))
     };
-    let by = |(caller, outcomes): &Told| (*caller, outcomes.each_ref().map(refused));
+    let by = |(caller, outcomes): &CallerOutcomes| (*caller, outcomes.each_ref().map(refused));
     results.iter().map(by).collect()
 }
 
@@ -124,7 +124,7 @@ async fn every_method_rejects_unauthorized_callers() {
     };
     let mut wrong = Vec::new();
     for case in table::CASES {
-        let results = ask_all(&mut left, case).await;
+        let results = call_as_all(&mut left, case).await;
         for (caller, outcomes) in &results {
             for outcome in outcomes.iter().flatten() {
                 let is_right = match case.allowed.allows(caller) {
@@ -137,7 +137,7 @@ async fn every_method_rejects_unauthorized_callers() {
             }
         }
         if let Some((_, right)) = &mut right {
-            let theirs = ask_all(right, case).await;
+            let theirs = call_as_all(right, case).await;
             for (ours, theirs) in refusals(&results).into_iter().zip(refusals(&theirs)) {
                 if ours != theirs {
                     wrong.push(format!("{case:?}: {ours:?}, but etcd {theirs:?}"));
@@ -168,7 +168,7 @@ fn every_method_is_in_the_table() {
         let is_open = cases.all(|case| {
             matches!(
                 case.allowed,
-                Allowed::All | Allowed::Honest | Allowed::Users
+                Allowed::All | Allowed::NoInvalidToken | Allowed::Users
             )
         });
         assert_eq!(is_open, open.contains(&method.as_str()), "{method}");
@@ -217,7 +217,7 @@ async fn watcher_sees_only_keys_it_may_read() {
 #[tokio::test]
 async fn expired_client_certificate_is_rejected() {
     let directory = tempfile::tempdir().unwrap();
-    let authority = Authority::new();
+    let authority = CertificateAuthority::new();
     let files = authority.issue_files(directory.path());
     let port = free_port();
     let mut command = std::process::Command::new(env!("CARGO_BIN_EXE_kvtool"));

@@ -12,7 +12,7 @@ pub enum Allowed {
     /// All callers.
     All,
     /// All callers except the one with an invalid token.
-    Honest,
+    NoInvalidToken,
     /// Authenticated users.
     Users,
     /// Users with read permission on the keys.
@@ -22,7 +22,7 @@ pub enum Allowed {
     /// Users with read and write permission on the keys.
     Both,
     /// The named user and root.
-    Himself(&'static str),
+    User(&'static str),
     /// Only root.
     Root,
 }
@@ -32,12 +32,12 @@ impl Allowed {
     pub fn allows(self, caller: &str) -> bool {
         match self {
             Self::All => true,
-            Self::Honest => caller != "stranger",
+            Self::NoInvalidToken => caller != "stranger",
             Self::Users => !["nobody", "stranger"].contains(&caller),
             Self::Readers => ["reader", "both", "root"].contains(&caller),
             Self::Writers => ["writer", "both", "root"].contains(&caller),
             Self::Both => ["both", "root"].contains(&caller),
-            Self::Himself(user) => [user, "root"].contains(&caller),
+            Self::User(user) => [user, "root"].contains(&caller),
             Self::Root => caller == "root",
         }
     }
@@ -151,7 +151,7 @@ pub const SETUP: &[(&str, &str)] = &[
     ("etcdserverpb.Auth/AuthEnable", "{}"),
 ];
 
-use Allowed::{All, Both, Himself, Honest, Readers, Root, Users, Writers};
+use Allowed::{All, Both, NoInvalidToken, Readers, Root, User, Users, Writers};
 
 /// In base64, `YQ==` is `a`, `Yg==` is `b`, `YjE=` is `b1`, `YjI=` is `b2`, `Yw==` is `c` and
 /// `ZA==` is `d`. Allowed requests do not affect later cases, so both servers stay in the same
@@ -243,12 +243,12 @@ pub const CASES: &[Case] = &[
         ..case("v3electionpb.Election/Observe", "/election/observe", r#"{"name":"Yw=="}"#, Readers)
     },
     // Users and roles.
-    case("etcdserverpb.Auth/AuthStatus", "/auth/status", "{}", Honest),
+    case("etcdserverpb.Auth/AuthStatus", "/auth/status", "{}", NoInvalidToken),
     case("etcdserverpb.Auth/Authenticate", "/auth/authenticate", r#"{"name":"reader","password":"wrong"}"#, All),
     case("etcdserverpb.Auth/Authenticate", "/auth/authenticate", r#"{"name":"reader","password":"p"}"#, All),
     case("etcdserverpb.Auth/AuthEnable", "/auth/enable", "{}", Root),
     case("etcdserverpb.Auth/UserAdd", "/auth/user/add", r#"{"name":"reader","password":"x"}"#, Root),
-    case("etcdserverpb.Auth/UserGet", "/auth/user/get", r#"{"name":"reader"}"#, Himself("reader")),
+    case("etcdserverpb.Auth/UserGet", "/auth/user/get", r#"{"name":"reader"}"#, User("reader")),
     case("etcdserverpb.Auth/UserGet", "/auth/user/get", r#"{"name":"root"}"#, Root),
     case("etcdserverpb.Auth/UserList", "/auth/user/list", "{}", Root),
     case("etcdserverpb.Auth/UserDelete", "/auth/user/delete", r#"{"name":"none"}"#, Root),

@@ -1,7 +1,7 @@
 //! Cases that random operations on a few small keys do not reach: an empty store, large values and
 //! responses, request limits, and requests that get no response.
 
-use super::operation::{Answer, Operation, Side, mask};
+use super::operation::{Operation, Reply, Target, mask};
 use super::reference;
 use crate::support;
 use crate::support::client::Client;
@@ -17,7 +17,7 @@ use tokio_stream::wrappers::ReceiverStream;
 use tonic::Code;
 
 /// Timeout for a response on a watch stream.
-const PATIENCE: Duration = Duration::from_secs(30);
+const TIMEOUT: Duration = Duration::from_secs(30);
 
 /// A value size that triggers key-value separation in kvtool.
 const LARGE_BYTES: usize = 150_000;
@@ -26,13 +26,13 @@ const LARGE_BYTES: usize = 150_000;
 const MANY: i64 = 2_000;
 
 /// The two servers, which are killed when this is dropped.
-struct Two {
+struct ServerPair {
     servers: [Server; 2],
-    sides: [Side; 2],
+    sides: [Target; 2],
     _directories: tempfile::TempDir,
 }
 
-impl Two {
+impl ServerPair {
     async fn start(test: &str) -> Option<Self> {
         let etcd = reference(test)?;
         let directories = tempfile::tempdir().expect("a temporary directory");
@@ -46,7 +46,7 @@ impl Two {
         let mut sides = Vec::new();
         for server in &servers {
             let client = Client::connect(&server.endpoint()).await.expect("connects");
-            sides.push(Side::new(client).await.expect("streams open"));
+            sides.push(Target::new(client).await.expect("streams open"));
         }
         Some(Self {
             servers,
@@ -56,9 +56,9 @@ impl Two {
     }
 
     /// Runs an operation on both servers, asserts that the results match and returns the result.
-    async fn same(&mut self, operation: Operation) -> Answer {
-        let left = self.sides[0].answer(&operation).await;
-        let right = self.sides[1].answer(&operation).await;
+    async fn same(&mut self, operation: Operation) -> Reply {
+        let left = self.sides[0].execute(&operation).await;
+        let right = self.sides[1].execute(&operation).await;
         if !left.same_as(&right) {
             panic!("{operation:.300?}\nleft: {left:#.3000?}\nright: {right:#.3000?}");
         }
@@ -94,7 +94,7 @@ fn everything() -> RangeRequest {
 
 #[tokio::test]
 async fn empty_store_matches_etcd() {
-    let Some(mut pair) = Two::start("differential fresh").await else {
+    let Some(mut pair) = ServerPair::start("differential fresh").await else {
         return;
     };
     pair.same(Operation::Range(everything())).await;
@@ -140,7 +140,7 @@ async fn empty_store_matches_etcd() {
 
 #[tokio::test]
 async fn hashes_are_unchanged_after_their_revision_is_compacted() {
-    let Some(mut pair) = Two::start("differential hashes").await else {
+    let Some(mut pair) = ServerPair::start("differential hashes").await else {
         return;
     };
     for round in 0..4 {
@@ -176,17 +176,17 @@ async fn hashes_are_unchanged_after_their_revision_is_compacted() {
 
 #[tokio::test]
 async fn hashes_match_etcd_after_overwriting_a_key_kept_by_compaction() {
-    let Some(mut pair) = Two::start("differential kept").await else {
+    let Some(mut pair) = ServerPair::start("differential kept").await else {
         return;
     };
-    let compact = async |pair: &mut Two, revision| {
+    let compact = async |pair: &mut ServerPair, revision| {
         let compaction = CompactionRequest {
             revision,
             physical: true,
         };
         pair.same(Operation::Compact(compaction)).await;
     };
-    let hashes = async |pair: &mut Two| {
+    let hashes = async |pair: &mut ServerPair| {
         pair.same(Operation::HashKv(HashKvRequest { revision: 0 }))
             .await;
     };
@@ -209,7 +209,7 @@ async fn hashes_match_etcd_after_overwriting_a_key_kept_by_compaction() {
 
 #[tokio::test]
 async fn large_values_and_responses_match_etcd() {
-    let Some(mut pair) = Two::start("differential large").await else {
+    let Some(mut pair) = ServerPair::start("differential large").await else {
         return;
     };
     for round in 0..3 {
@@ -268,7 +268,7 @@ async fn large_values_and_responses_match_etcd() {
 /// etcd sorts each chunk of a stream separately, and its first chunk has ten keys.
 #[tokio::test]
 async fn short_stream_with_sort_target_and_no_order_matches_etcd() {
-    let Some(mut pair) = Two::start("differential stream order").await else {
+    let Some(mut pair) = ServerPair::start("differential stream order").await else {
         return;
     };
     for (key, value) in [("a", "3"), ("b", "1"), ("c", "2"), ("b", "5"), ("a", "4")] {
@@ -288,7 +288,7 @@ async fn short_stream_with_sort_target_and_no_order_matches_etcd() {
 
 #[tokio::test]
 async fn requests_at_the_size_limit_match_etcd() {
-    let Some(mut pair) = Two::start("differential limits").await else {
+    let Some(mut pair) = ServerPair::start("differential limits").await else {
         return;
     };
     // The request limit is 1.5 MiB, including framing.
@@ -304,8 +304,8 @@ async fn requests_at_the_size_limit_match_etcd() {
     // The gRPC libraries word this error differently, so only the code is compared.
     let too_long = put("limit", vec![b'x'; limit + (1 << 20)]);
     for target in &mut pair.sides {
-        let response = target.answer(&too_long).await;
-        let Answer::Refused { code, .. } = response else {
+        let response = target.execute(&too_long).await;
+        let Reply::Refused { code, .. } = response else {
             panic!("a request of 2.5 MiB was taken");
         };
         assert_eq!(code, Code::ResourceExhausted);
@@ -323,7 +323,7 @@ impl Messages {
     async fn open(mut client: Client, first: RequestUnion) -> Self {
         let (requests, receiver) = mpsc::channel(16);
         let (sender, responses) = mpsc::channel(16);
-        ask(&requests, first).await;
+        send_request(&requests, first).await;
         // The call does not return until the server first responds, so run it in a separate task.
         tokio::spawn(async move {
             let responses = client.watch.watch(ReceiverStream::new(receiver)).await;
@@ -340,19 +340,19 @@ impl Messages {
         }
     }
 
-    async fn ask(&self, union: RequestUnion) {
-        ask(&self.requests, union).await;
+    async fn send(&self, union: RequestUnion) {
+        send_request(&self.requests, union).await;
     }
 
     async fn next(&mut self) -> WatchResponse {
-        let response = tokio::time::timeout(PATIENCE, self.responses.recv()).await;
+        let response = tokio::time::timeout(TIMEOUT, self.responses.recv()).await;
         let mut response = response.expect("in time").expect("the stream goes on");
         mask(&mut response.header);
         response
     }
 }
 
-async fn ask(requests: &mpsc::Sender<WatchRequest>, union: RequestUnion) {
+async fn send_request(requests: &mpsc::Sender<WatchRequest>, union: RequestUnion) {
     let request = WatchRequest {
         request_union: Some(union),
     };
@@ -371,23 +371,23 @@ fn create(request: WatchCreateRequest) -> RequestUnion {
 /// future revision, nor to cancelling an unknown watcher.
 #[tokio::test]
 async fn ignored_watch_requests_match_etcd() {
-    let Some(pair) = Two::start("differential silence").await else {
+    let Some(pair) = ServerPair::start("differential silence").await else {
         return;
     };
     for mut client in pair.clients().await {
         let progress = RequestUnion::ProgressRequest(WatchProgressRequest {});
         let cancel = RequestUnion::CancelRequest(WatchCancelRequest { watch_id: 9 });
         let mut messages = Messages::open(client.clone(), progress.clone()).await;
-        messages.ask(cancel).await;
+        messages.send(cancel).await;
         messages
-            .ask(create(WatchCreateRequest {
+            .send(create(WatchCreateRequest {
                 start_revision: 3,
                 ..WatchCreateRequest::default()
             }))
             .await;
         let first = messages.next().await;
         assert!(first.created, "{first:?}");
-        messages.ask(progress).await;
+        messages.send(progress).await;
         for value in ["too early", "awaited"] {
             let put = PutRequest {
                 key: "key".into(),
@@ -407,7 +407,7 @@ async fn ignored_watch_requests_match_etcd() {
 /// slightly behind.
 #[tokio::test]
 async fn watch_from_the_compacted_revision_matches_etcd() {
-    let Some(mut pair) = Two::start("differential compacted").await else {
+    let Some(mut pair) = ServerPair::start("differential compacted").await else {
         return;
     };
     // An active watcher makes the server keep recent events in memory.
@@ -449,7 +449,7 @@ async fn watch_from_the_compacted_revision_matches_etcd() {
 /// A 3 MB revision arrives in one message, or in fragments if the watcher requested them.
 #[tokio::test]
 async fn watch_fragments_match_etcd() {
-    let Some(mut pair) = Two::start("differential fragments").await else {
+    let Some(mut pair) = ServerPair::start("differential fragments").await else {
         return;
     };
     let clients = pair.clients().await;
@@ -462,7 +462,7 @@ async fn watch_fragments_match_etcd() {
         let mut messages = Messages::open(client, plain).await;
         messages.next().await;
         messages
-            .ask(create(WatchCreateRequest {
+            .send(create(WatchCreateRequest {
                 prev_kv: true,
                 fragment: true,
                 ..WatchCreateRequest::default()

@@ -1,6 +1,6 @@
 //! Generates seeded random operations on a small keyspace, so that they interact.
 
-use super::operation::{Answer, Operation};
+use super::operation::{Operation, Reply};
 use crate::support::random::Random;
 use bytes::Bytes;
 use kvtool::pb::etcdserverpb::compare::TargetUnion;
@@ -170,14 +170,14 @@ impl Generator {
     }
 
     /// Updates the tracked state from an operation's result.
-    pub fn learn(&mut self, operation: &Operation, response: &Answer) {
+    pub fn learn(&mut self, operation: &Operation, response: &Reply) {
         self.revision = self.revision.max(response.revision());
         match (operation, response) {
-            (Operation::Compact(request), Answer::Compact(_)) => {
+            (Operation::Compact(request), Reply::Compact(_)) => {
                 self.compacted = request.revision;
                 self.compactions.insert(request.revision);
             }
-            (Operation::Alarm(request), Answer::Alarm(_)) => {
+            (Operation::Alarm(request), Reply::Alarm(_)) => {
                 let alarm = (request.member_id, request.alarm);
                 match request.action {
                     1 if request.alarm != 0 => {
@@ -189,7 +189,7 @@ impl Generator {
                     _ => {}
                 }
             }
-            (Operation::Watch(stream, _), Answer::Watch(response)) if !response.canceled => {
+            (Operation::Watch(stream, _), Reply::Watch(response)) if !response.canceled => {
                 self.watchers[*stream].push(response.watch_id);
             }
             _ => {}

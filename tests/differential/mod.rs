@@ -17,7 +17,7 @@ use crate::support;
 use crate::support::client::{self, Client};
 use crate::support::server::{Etcd, Program, Server};
 use generate::{Generator, STREAMS};
-use operation::{Answer, Operation, Side};
+use operation::{Operation, Reply, Target};
 use std::collections::{BTreeMap, VecDeque};
 use watching::{Difference, Watching};
 
@@ -108,13 +108,13 @@ async fn compare(test: &str, cache_bytes: Option<u64>) -> Option<f64> {
         ),
     );
     match subject {
-        Program::Kvtool => Some(forgotten_stretches(&left).await),
+        Program::Kvtool => Some(evicted_segments(&left).await),
         Program::Etcd(_) => None,
     }
 }
 
 /// Returns the number of segments that kvtool has evicted from its cache.
-async fn forgotten_stretches(server: &Server) -> f64 {
+async fn evicted_segments(server: &Server) -> f64 {
     let metrics = client::get(server.port(), "/metrics").await;
     let name = "kvtool_cache_forgotten_stretches_total ";
     let line = metrics.lines().find_map(|line| line.strip_prefix(name));
@@ -126,11 +126,11 @@ async fn forgotten_stretches(server: &Server) -> f64 {
 struct Run {
     seed: u64,
     generator: Generator,
-    left: Side,
-    right: Side,
+    left: Target,
+    right: Target,
     watching: Watching,
     revision: i64,
-    trace: VecDeque<(u64, Operation, Option<Answer>)>,
+    trace: VecDeque<(u64, Operation, Option<Reply>)>,
     done: u64,
     /// Number of successes and errors per kind of operation.
     counts: BTreeMap<&'static str, (u64, u64)>,
@@ -145,8 +145,8 @@ impl Run {
             seed,
             generator: Generator::new(seed),
             watching: watching.expect("watch streams open"),
-            left: Side::new(left).await.expect("keep-alive streams open"),
-            right: Side::new(right).await.expect("keep-alive streams open"),
+            left: Target::new(left).await.expect("keep-alive streams open"),
+            right: Target::new(right).await.expect("keep-alive streams open"),
             revision: 1,
             trace: VecDeque::new(),
             done: 0,
@@ -169,7 +169,7 @@ impl Run {
                 }
                 let count = self.counts.entry(operation.name()).or_default();
                 match response {
-                    Answer::Refused { .. } => count.1 += 1,
+                    Reply::Refused { .. } => count.1 += 1,
                     _ => count.0 += 1,
                 }
                 if let Some(entry) = self.trace.back_mut() {
@@ -188,7 +188,7 @@ impl Run {
         }
     }
 
-    async fn compare(&mut self, operation: &Operation) -> Result<Answer, Difference> {
+    async fn compare(&mut self, operation: &Operation) -> Result<Reply, Difference> {
         let (revision, compacted) = (self.revision, self.generator.compacted());
         match operation.clone() {
             Operation::Watch(stream, request) => {
@@ -208,11 +208,11 @@ impl Run {
             }
             Operation::Settle => {
                 self.watching.settle(revision, compacted).await?;
-                Ok(Answer::Nothing)
+                Ok(Reply::Nothing)
             }
             _ => {
                 let (left, right) =
-                    tokio::join!(self.left.answer(operation), self.right.answer(operation));
+                    tokio::join!(self.left.execute(operation), self.right.execute(operation));
                 if !left.same_as(&right) {
                     return Err(format!("left: {left:#?}\nright: {right:#?}"));
                 }

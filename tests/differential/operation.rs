@@ -65,7 +65,7 @@ impl Operation {
 
 /// A server's response or error, without the parts that may differ between servers.
 #[derive(Debug, Clone, PartialEq)]
-pub enum Answer {
+pub enum Reply {
     Range(RangeResponse),
     Put(PutResponse),
     Delete(DeleteRangeResponse),
@@ -90,7 +90,7 @@ pub enum Answer {
 /// Allowed difference between the remaining lease TTLs of the two servers.
 const TTL_TOLERANCE_SECONDS: i64 = 2;
 
-impl Answer {
+impl Reply {
     /// Returns the revision in the header, or 0 if there is none.
     pub fn revision(&self) -> i64 {
         let header = match self {
@@ -128,13 +128,13 @@ impl Answer {
 }
 
 /// The connection to one of the two servers.
-pub struct Side {
+pub struct Target {
     client: Client,
     keep_alive: mpsc::Sender<LeaseKeepAliveRequest>,
     kept_alive: Streaming<LeaseKeepAliveResponse>,
 }
 
-impl Side {
+impl Target {
     /// Opens the streams that stay open for the whole run.
     pub async fn new(client: Client) -> Result<Self, Status> {
         let (keep_alive, requests) = mpsc::channel(1);
@@ -157,57 +157,57 @@ impl Side {
     }
 
     /// Executes an operation. Watch operations are ignored.
-    pub async fn answer(&mut self, operation: &Operation) -> Answer {
+    pub async fn execute(&mut self, operation: &Operation) -> Reply {
         match self.call(operation.clone()).await {
             Ok(response) => response,
-            Err(status) => Answer::Refused {
+            Err(status) => Reply::Refused {
                 code: status.code(),
                 message: status.message().to_owned(),
             },
         }
     }
 
-    async fn call(&mut self, operation: Operation) -> Result<Answer, Status> {
+    async fn call(&mut self, operation: Operation) -> Result<Reply, Status> {
         let client = &mut self.client;
         Ok(match operation {
             Operation::Range(request) => {
                 let values = self.hidden_values(&request).await?;
                 let response = self.client.kv.range(request.clone()).await?;
-                Answer::Range(range_answer(&request, response.into_inner(), &values))
+                Reply::Range(normalize_range(&request, response.into_inner(), &values))
             }
             Operation::RangeStream(request) => {
                 let values = self.hidden_values(&request).await?;
                 let response = self.range_stream(request.clone()).await?;
-                Answer::Range(range_answer(&request, response, &values))
+                Reply::Range(normalize_range(&request, response, &values))
             }
             Operation::Put(request) => {
                 let mut response = client.kv.put(request).await?.into_inner();
                 mask(&mut response.header);
-                Answer::Put(response)
+                Reply::Put(response)
             }
             Operation::Delete(request) => {
                 let mut response = client.kv.delete_range(request).await?.into_inner();
                 mask(&mut response.header);
-                Answer::Delete(response)
+                Reply::Delete(response)
             }
             Operation::Txn(request) => {
                 let response = client.kv.txn(request.clone()).await?.into_inner();
-                Answer::Txn(txn_answer(&request, response))
+                Reply::Txn(normalize_txn(&request, response))
             }
             Operation::Compact(request) => {
                 let mut response = client.kv.compact(request).await?.into_inner();
                 mask(&mut response.header);
-                Answer::Compact(response)
+                Reply::Compact(response)
             }
             Operation::Grant(request) => {
                 let mut response = client.lease.lease_grant(request).await?.into_inner();
                 mask(&mut response.header);
-                Answer::Grant(response)
+                Reply::Grant(response)
             }
             Operation::Revoke(request) => {
                 let mut response = client.lease.lease_revoke(request).await?.into_inner();
                 mask(&mut response.header);
-                Answer::Revoke(response)
+                Reply::Revoke(response)
             }
             Operation::TimeToLive(request) => {
                 let response = client.lease.lease_time_to_live(request).await?;
@@ -215,7 +215,7 @@ impl Side {
                 mask(&mut response.header);
                 // etcd returns the keys of a lease in arbitrary order.
                 response.keys.sort();
-                Answer::TimeToLive(response)
+                Reply::TimeToLive(response)
             }
             Operation::KeepAlive(request) => {
                 let sent = self.keep_alive.send(request).await;
@@ -223,19 +223,19 @@ impl Side {
                 let response = self.kept_alive.message().await?;
                 let mut response = response.ok_or_else(|| Status::internal("no response"))?;
                 mask(&mut response.header);
-                Answer::KeepAlive(response)
+                Reply::KeepAlive(response)
             }
             Operation::Leases(request) => {
                 let mut response = client.lease.lease_leases(request).await?.into_inner();
                 mask(&mut response.header);
                 // Leases are ordered by deadline, which differs slightly between the servers.
                 response.leases.sort_by_key(|lease| lease.id);
-                Answer::Leases(response)
+                Reply::Leases(response)
             }
             Operation::HashKv(request) => {
                 let mut response = client.maintenance.hash_kv(request).await?.into_inner();
                 mask(&mut response.header);
-                Answer::HashKv(response)
+                Reply::HashKv(response)
             }
             Operation::Alarm(request) => {
                 let mut response = client.maintenance.alarm(request).await?.into_inner();
@@ -243,12 +243,12 @@ impl Side {
                 response
                     .alarms
                     .sort_by_key(|alarm| (alarm.member_id, alarm.alarm));
-                Answer::Alarm(response)
+                Reply::Alarm(response)
             }
             Operation::Watch(..)
             | Operation::Unwatch(..)
             | Operation::Progress(_)
-            | Operation::Settle => Answer::Nothing,
+            | Operation::Settle => Reply::Nothing,
         })
     }
 
@@ -302,17 +302,17 @@ pub fn mask(header: &mut Option<ResponseHeader>) {
     }
 }
 
-fn range_answer(
+fn normalize_range(
     request: &RangeRequest,
     mut response: RangeResponse,
     hidden: &BTreeMap<Bytes, Bytes>,
 ) -> RangeResponse {
     mask(&mut response.header);
-    settle_ties(request, &mut response, hidden);
+    normalize_ties(request, &mut response, hidden);
     response
 }
 
-fn txn_answer(request: &TxnRequest, mut response: TxnResponse) -> TxnResponse {
+fn normalize_txn(request: &TxnRequest, mut response: TxnResponse) -> TxnResponse {
     mask(&mut response.header);
     let branch = if response.succeeded {
         &request.success
@@ -323,12 +323,12 @@ fn txn_answer(request: &TxnRequest, mut response: TxnResponse) -> TxnResponse {
         match (&request.request, &mut response.response) {
             (Some(Request::RequestRange(request)), Some(Response::ResponseRange(response))) => {
                 mask(&mut response.header);
-                settle_ties(request, response, &BTreeMap::new());
+                normalize_ties(request, response, &BTreeMap::new());
             }
             (_, Some(Response::ResponsePut(response))) => mask(&mut response.header),
             (_, Some(Response::ResponseDeleteRange(response))) => mask(&mut response.header),
             (Some(Request::RequestTxn(request)), Some(Response::ResponseTxn(response))) => {
-                *response = txn_answer(request, std::mem::take(response));
+                *response = normalize_txn(request, std::mem::take(response));
             }
             _ => {}
         }
@@ -338,7 +338,7 @@ fn txn_answer(request: &TxnRequest, mut response: TxnResponse) -> TxnResponse {
 
 /// Normalizes keys that tie in the sort order, which etcd leaves unspecified. Ties are sorted by
 /// key. If the limit may have cut through a tie, only the number of those keys is kept.
-fn settle_ties(
+fn normalize_ties(
     request: &RangeRequest,
     response: &mut RangeResponse,
     hidden: &BTreeMap<Bytes, Bytes>,

@@ -5,7 +5,7 @@
 //! distinguish a missing event from a late one.
 
 use super::generate::ODD_STREAM;
-use super::operation::{Answer, mask};
+use super::operation::{Reply, mask};
 use crate::support::client::Client;
 use kvtool::pb::etcdserverpb::watch_request::RequestUnion;
 use kvtool::pb::etcdserverpb::*;
@@ -19,10 +19,10 @@ use tokio_stream::wrappers::ReceiverStream;
 use tonic::Status;
 
 /// Timeout for an event or a response.
-const PATIENCE: Duration = Duration::from_secs(30);
+const TIMEOUT: Duration = Duration::from_secs(30);
 
 /// Interval for resending a progress request, which etcd drops while a watcher is catching up.
-const PROGRESS_AGAIN: Duration = Duration::from_millis(30);
+const PROGRESS_RETRY_INTERVAL: Duration = Duration::from_millis(30);
 
 /// A description of a mismatch between the two servers.
 pub type Difference = String;
@@ -63,7 +63,7 @@ impl Watching {
         stream: usize,
         request: WatchCreateRequest,
         compacted: i64,
-    ) -> Result<Answer, Difference> {
+    ) -> Result<Reply, Difference> {
         let pair = &mut self.streams[stream];
         let (response, watch_id) = pair.create(request, compacted).await?;
         if let Some(watcher) = watch_id.and_then(|id| pair.watchers.get_mut(&id)) {
@@ -81,15 +81,15 @@ impl Watching {
         request: WatchCancelRequest,
         revision: i64,
         compacted: i64,
-    ) -> Result<Answer, Difference> {
+    ) -> Result<Reply, Difference> {
         self.settle(revision, compacted).await?;
         let pair = &mut self.streams[stream];
         let watch_id = request.watch_id;
         pair.send(RequestUnion::CancelRequest(request)).await?;
         match pair.watchers.remove(&watch_id) {
-            Some(_) => pair.canceled(watch_id).await.map(Answer::Watch),
+            Some(_) => pair.canceled(watch_id).await.map(Reply::Watch),
             // Cancelling an unknown watcher gets no response.
-            None => Ok(Answer::Nothing),
+            None => Ok(Reply::Nothing),
         }
     }
 
@@ -118,13 +118,13 @@ impl Watching {
         stream: usize,
         revision: i64,
         compacted: i64,
-    ) -> Result<Answer, Difference> {
+    ) -> Result<Reply, Difference> {
         self.settle(revision, compacted).await?;
         let pair = &mut self.streams[stream];
         if !pair.watchers.is_empty() {
             pair.progress(revision).await?;
         }
-        Ok(Answer::Nothing)
+        Ok(Reply::Nothing)
     }
 
     /// Records the history up to `revision` and adds it to each watcher's expected events.
@@ -234,7 +234,7 @@ impl Pair {
         &mut self,
         request: WatchCreateRequest,
         compacted: i64,
-    ) -> Result<(Answer, Option<i64>), Difference> {
+    ) -> Result<(Reply, Option<i64>), Difference> {
         self.send(RequestUnion::CreateRequest(request.clone()))
             .await?;
         let response = |state: &mut State| state.created.pop_front();
@@ -257,7 +257,7 @@ impl Pair {
             };
             self.watchers.insert(id, watcher);
         }
-        Ok((Answer::Watch(right), watch_id))
+        Ok((Reply::Watch(right), watch_id))
     }
 
     async fn canceled(&self, watch_id: i64) -> Result<WatchResponse, Difference> {
@@ -403,7 +403,7 @@ impl Stream {
         what: &str,
         check: impl FnMut(&mut State) -> Option<T>,
     ) -> Result<T, Difference> {
-        let found = self.until_within(PATIENCE, check).await?;
+        let found = self.until_within(TIMEOUT, check).await?;
         found.ok_or_else(|| format!("{what} did not come"))
     }
 
@@ -431,12 +431,12 @@ impl Stream {
     }
 
     async fn progress(&self, revision: i64) -> Result<(), Difference> {
-        let deadline = Instant::now() + PATIENCE;
+        let deadline = Instant::now() + TIMEOUT;
         while Instant::now() < deadline {
             self.send(RequestUnion::ProgressRequest(WatchProgressRequest {}))
                 .await?;
             let response = |state: &mut State| state.progress.take();
-            match self.until_within(PROGRESS_AGAIN, response).await? {
+            match self.until_within(PROGRESS_RETRY_INTERVAL, response).await? {
                 Some(response) if response == revision => return Ok(()),
                 Some(response) if response > revision => {
                     return Err(format!(

@@ -79,18 +79,18 @@ async fn find_each_other(program: &Program, data_dir: &Path) {
 
     // A member that is stopped while waiting keeps its registration.
     let mut first = Server::spawn(a.command(&registry));
-    first.until_it_says(WAITS);
+    first.wait_for_message(WAITS);
     assert_eq!(first.stop(), Some(0));
     // A member retries when the discovery service goes down.
     let mut first = Server::spawn(a.command(&registry));
-    first.until_it_says(WAITS);
+    first.wait_for_message(WAITS);
     registry.kill();
-    first.until_it_says("the registry of members is asked again");
+    first.wait_for_message("the registry of members is asked again");
     let mut registry = Registry::start_at(program, data_dir, registry.port(), &[]);
     let others = [&b, &c].map(|member| Server::spawn(member.command(&registry)));
     let mut servers = Vec::from_iter(std::iter::once(first).chain(others));
     for server in &mut servers {
-        server.until_it_says(READY);
+        server.wait_for_message(READY);
     }
     let listed = c
         .client()
@@ -108,7 +108,7 @@ async fn find_each_other(program: &Program, data_dir: &Path) {
     registry.kill();
     assert_eq!(servers.remove(0).stop(), Some(0));
     let mut again = Server::start(a.command(&registry));
-    again.until_it_says("discovery is not needed: the data directory is that of a member");
+    again.wait_for_message("discovery is not needed: the data directory is that of a member");
     assert_eq!(again.stop(), Some(0));
 }
 

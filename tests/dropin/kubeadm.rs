@@ -2,7 +2,7 @@
 //! node that joins and leaves.
 
 use super::{Server, etcd};
-use crate::support::authority::Authority;
+use crate::support::authority::CertificateAuthority;
 use crate::support::client::{Client, get};
 use crate::support::cluster::Tls;
 use crate::support::server::free_port;
@@ -13,8 +13,8 @@ use tempfile::TempDir;
 use tonic::transport::{Certificate, ClientTlsConfig, Endpoint, Identity};
 
 /// Timeout for a node to catch up.
-const PATIENCE: Duration = Duration::from_secs(30);
-const LOOK_AGAIN: Duration = Duration::from_millis(100);
+const TIMEOUT: Duration = Duration::from_secs(30);
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 /// A cluster node. All nodes share one IP address.
 struct Node {
@@ -27,7 +27,7 @@ struct Node {
 }
 
 impl Node {
-    fn new(name: &'static str, authority: &Authority) -> Self {
+    fn new(name: &'static str, authority: &CertificateAuthority) -> Self {
         let directory = TempDir::new().unwrap();
         let issued = authority.issue_to(name, &["localhost", name, "127.0.0.1", "::1"], 1);
         let tls = authority.write_files(directory.path(), issued);
@@ -109,26 +109,26 @@ impl Node {
 }
 
 /// Retries a call until it succeeds.
-async fn until_granted<T>(
+async fn retry_until_ok<T>(
     mut ask: impl AsyncFnMut() -> Result<tonic::Response<T>, tonic::Status>,
 ) -> T {
-    let deadline = Instant::now() + PATIENCE;
+    let deadline = Instant::now() + TIMEOUT;
     loop {
         match ask().await {
             Ok(granted) => return granted.into_inner(),
             Err(status) => assert!(Instant::now() < deadline, "{status}"),
         }
-        tokio::time::sleep(LOOK_AGAIN).await;
+        tokio::time::sleep(POLL_INTERVAL).await;
     }
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 1)]
 async fn nodes_start_join_and_leave_as_with_kubeadm() {
-    let authority = Authority::new();
+    let authority = CertificateAuthority::new();
     let first = Node::new("first", &authority);
     let initial_cluster = format!("first={}", first.peer_url());
     let server = first.start(&initial_cluster, &[]);
-    assert_eq!(server.warned_of(), ["snapshot-count"]);
+    assert_eq!(server.warned_flags(), ["snapshot-count"]);
     first.assert_healthy().await;
     let mut client = first.client().await;
     let put = PutRequest {
@@ -148,7 +148,7 @@ async fn nodes_start_join_and_leave_as_with_kubeadm() {
     let joined = second.start(&both, &["--initial-cluster-state=existing"]);
     let promote = MemberPromoteRequest { id };
     let mut cluster = client.cluster.clone();
-    until_granted(async || cluster.member_promote(promote).await).await;
+    retry_until_ok(async || cluster.member_promote(promote).await).await;
     second.assert_healthy().await;
     let mut other = second.client().await;
     let key = RangeRequest {
@@ -178,9 +178,9 @@ async fn nodes_start_join_and_leave_as_with_kubeadm() {
     );
 
     let remove = MemberRemoveRequest { id };
-    until_granted(async || cluster.member_remove(remove).await).await;
+    retry_until_ok(async || cluster.member_remove(remove).await).await;
     drop(joined);
-    until_granted(async || client.kv.range(key.clone()).await).await;
+    retry_until_ok(async || client.kv.range(key.clone()).await).await;
     first.assert_healthy().await;
     assert_eq!(server.stop(), Some(0));
 }

@@ -30,10 +30,10 @@ fn etcd(directory: &Path) -> Command {
     if !path.exists() {
         std::os::unix::fs::symlink(env!("CARGO_BIN_EXE_kvtool"), &path).unwrap();
     }
-    bare(&path, directory)
+    clean_command(&path, directory)
 }
 
-fn bare(program: &Path, directory: &Path) -> Command {
+fn clean_command(program: &Path, directory: &Path) -> Command {
     let mut command = Command::new(program);
     for (name, _) in std::env::vars() {
         if name.starts_with("KVTOOL_") || name.starts_with("ETCD_") {
@@ -45,7 +45,7 @@ fn bare(program: &Path, directory: &Path) -> Command {
 }
 
 /// Timeout for the next log line.
-const PATIENCE: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(60);
 /// The message that a server logs when it is ready.
 const READY: &str = "ready to serve client requests";
 
@@ -60,11 +60,11 @@ impl Server {
     /// Starts a server and waits until it is ready.
     fn start(command: Command) -> Self {
         let mut server = Self::spawn(command);
-        server.until_it_says(READY);
+        server.wait_for_message(READY);
         server
     }
 
-    fn until_it_says(&mut self, message: &str) {
+    fn wait_for_message(&mut self, message: &str) {
         self.until(|entry| entry["msg"] == message);
     }
 
@@ -89,7 +89,7 @@ impl Server {
             return entry.clone();
         }
         loop {
-            let line = self.lines.recv_timeout(PATIENCE);
+            let line = self.lines.recv_timeout(TIMEOUT);
             let line = line.unwrap_or_else(|error| panic!("{error}: {:?}", self.log));
             let entry: Value = serde_json::from_str(&line).unwrap_or_else(|_| panic!("{line}"));
             self.log.push(entry.clone());
@@ -100,7 +100,7 @@ impl Server {
     }
 
     /// Returns the flags that the server logged warnings about.
-    fn warned_of(&self) -> Vec<&str> {
+    fn warned_flags(&self) -> Vec<&str> {
         let warnings = self.log.iter().filter(|entry| entry["level"] == "warn");
         let named = warnings.filter_map(|entry| entry["flag"].as_str());
         named.collect()
@@ -169,7 +169,7 @@ async fn flags_variables_and_log_format_match_etcd() {
         "pre-vote",
         "discovery-dial-timeout",
     ];
-    assert_eq!(server.warned_of(), ignored);
+    assert_eq!(server.warned_flags(), ignored);
     let etcds = "--max-snapshots is deprecated in 3.6 and will be decommissioned in 3.8";
     assert!(server.log.iter().any(|entry| {
         let reason = entry["reason"].as_str();
@@ -236,7 +236,10 @@ async fn etcd_config_file_overrides_flags_and_variables() {
         .env("KVTOOL_STORE", "local");
     let server = Server::start(command);
     // The local backend has no members, so it ignores peer URLs.
-    assert_eq!(server.warned_of(), ["snapshot-count", "listen-peer-urls"]);
+    assert_eq!(
+        server.warned_flags(),
+        ["snapshot-count", "listen-peer-urls"]
+    );
     assert!(
         server
             .log
@@ -339,7 +342,7 @@ fn invalid_arguments_get_etcd_exit_codes() {
         assert_eq!(found, Some(code), "{args:?}: {text}");
         assert!(text.contains(expected), "{args:?}: {text}");
         if let Some(real) = &real {
-            let (found, text) = run(bare(&real.path, directory.path()));
+            let (found, text) = run(clean_command(&real.path, directory.path()));
             assert_eq!(found, Some(code), "etcd {args:?}: {text}");
             // For other exit codes, etcd reports the error in its log instead.
             assert!(

@@ -1,7 +1,7 @@
 //! Tests etcd's peer certificate flags and the log entries for rejected peers.
 
 use super::{Server, etcd};
-use crate::support::authority::Authority;
+use crate::support::authority::CertificateAuthority;
 use crate::support::server::free_port;
 use std::path::Path;
 use std::process::Command;
@@ -26,7 +26,7 @@ fn member(directory: &Path, name: &str, cluster: &str, url: &str) -> Command {
 
 #[test]
 fn peer_with_disallowed_common_name_is_rejected_and_logged() {
-    let authority = Authority::new();
+    let authority = CertificateAuthority::new();
     let directories = [(); 3].map(|()| TempDir::new().unwrap());
     let urls = [(); 3].map(|()| format!("https://localhost:{}", free_port()));
     let names = ["a", "b", "c"];
@@ -65,7 +65,7 @@ fn peer_with_disallowed_common_name_is_rejected_and_logged() {
 #[test]
 fn peer_tls_without_a_ca_starts_with_a_warning() {
     let directory = TempDir::new().unwrap();
-    let authority = Authority::new();
+    let authority = CertificateAuthority::new();
     authority.issue_files(directory.path());
     let url = format!("https://localhost:{}", free_port());
     let mut command = member(directory.path(), "a", &format!("a={url}"), &url);

@@ -1,6 +1,6 @@
 //! Tests kvtool taking over an etcd data directory.
 
-use super::{PATIENCE, Server, bare, etcd};
+use super::{Server, TIMEOUT, clean_command, etcd};
 use crate::support::client::Client;
 use crate::support::cluster::Cluster;
 use crate::support::server::{Etcd, free_port};
@@ -46,14 +46,14 @@ impl Node {
         command
     }
 
-    fn theirs(&self, program: &Path) -> Server {
-        let mut server = Server::start(self.with_flags(bare(program, self.path())));
+    fn start_etcd(&self, program: &Path) -> Server {
+        let mut server = Server::start(self.with_flags(clean_command(program, self.path())));
         // etcd handles signals only from this point on.
-        server.until_it_says("successfully notified init daemon");
+        server.wait_for_message("successfully notified init daemon");
         server
     }
 
-    fn ours(&self) -> Server {
+    fn start_kvtool(&self) -> Server {
         Server::start(self.with_flags(etcd(self.path())))
     }
 
@@ -65,7 +65,7 @@ impl Node {
     /// output.
     fn restore(&self) -> (bool, String) {
         let directory = TempDir::new().unwrap();
-        let output = bare(Path::new(env!("CARGO_BIN_EXE_kvtool")), self.path())
+        let output = clean_command(Path::new(env!("CARGO_BIN_EXE_kvtool")), self.path())
             .args(["snapshot", "restore", "data/member/snap/db"])
             .args(["--skip-hash-check", "--data-dir"])
             .arg(directory.path())
@@ -123,7 +123,7 @@ async fn multi_member_etcd_is_taken_over_only_with_force_new_cluster() {
         return skip("a member's directory", "no etcd of version 3.6");
     };
     let node = Node::new();
-    let theirs = node.theirs(&program.path);
+    let theirs = node.start_etcd(&program.path);
     let revision = node.put("a", 0).await;
     let add = MemberAddRequest {
         peer_ur_ls: vec!["http://localhost:1".to_owned()],
@@ -153,12 +153,12 @@ async fn last_remaining_etcd_member_is_taken_over_under_systemd() {
         return skip("a unit's directory", "no etcd of version 3.6");
     };
     let node = Node::new();
-    let theirs = node.theirs(&program.path);
+    let theirs = node.start_etcd(&program.path);
     let revision = node.put("a", 0).await;
     theirs.stop();
     let socket = node.path().join("notify");
     let systemd = UnixDatagram::bind(&socket).unwrap();
-    systemd.set_read_timeout(Some(PATIENCE)).unwrap();
+    systemd.set_read_timeout(Some(TIMEOUT)).unwrap();
     let next_notification = || {
         let mut bytes = [0; 64];
         let length = systemd.recv(&mut bytes).unwrap();
@@ -186,7 +186,7 @@ async fn an_etcd_that_was_stopped_is_taken_over() {
         return skip("an etcd's directory", "no etcd of version 3.6");
     };
     let node = Node::new();
-    let theirs = node.theirs(&program.path);
+    let theirs = node.start_etcd(&program.path);
     let lease = LeaseGrantRequest { ttl: 600, id: 7 };
     node.client().await.lease.lease_grant(lease).await.unwrap();
     node.put("a", 0).await;
@@ -205,11 +205,11 @@ async fn an_etcd_that_was_stopped_is_taken_over() {
         !restored && output.contains("stop it with SIGTERM"),
         "{output}"
     );
-    node.theirs(&program.path).stop();
+    node.start_etcd(&program.path).stop();
     let (restored, output) = node.restore();
     assert!(restored && output.contains("restored 2 keys"), "{output}");
 
-    let ours = node.ours();
+    let ours = node.start_kvtool();
     // Keys, history, member id and cluster id are preserved.
     assert_eq!(node.all(0).await, now);
     assert_eq!(node.all(second).await.kvs, then.kvs);
@@ -218,7 +218,7 @@ async fn an_etcd_that_was_stopped_is_taken_over() {
     assert_eq!(left.unwrap().into_inner().keys, ["b"]);
     node.put("c", 0).await;
     assert_eq!(ours.stop(), Some(0));
-    let ours = node.ours();
+    let ours = node.start_kvtool();
     assert_eq!(node.all(0).await.count, 3);
     assert_eq!(ours.stop(), Some(0));
     // etcd's database lacks the writes since the takeover.
@@ -226,7 +226,7 @@ async fn an_etcd_that_was_stopped_is_taken_over() {
     assert!(!restored && output.contains("was taken over"), "{output}");
 
     // Rolling back to etcd returns to the state before the takeover.
-    let theirs = node.theirs(&program.path);
+    let theirs = node.start_etcd(&program.path);
     assert_eq!(node.all(0).await, now);
     node.put("d", 0).await;
     let now = node.all(0).await;
@@ -234,7 +234,7 @@ async fn an_etcd_that_was_stopped_is_taken_over() {
     drop(theirs);
     let refusal = node.refusal();
     assert!(refusal.contains("has run since"), "{refusal}");
-    node.theirs(&program.path).stop();
+    node.start_etcd(&program.path).stop();
     let data = node.path().join("data");
     fs::rename(data.join("member/wal"), data.join("wal")).unwrap();
     let refusal = node.refusal();
@@ -242,7 +242,7 @@ async fn an_etcd_that_was_stopped_is_taken_over() {
     fs::rename(data.join("wal"), data.join("member/wal")).unwrap();
     // An interrupted takeover starts again from the beginning.
     fs::rename(data.join("kvtool"), data.join("kvtool.new")).unwrap();
-    let ours = node.ours();
+    let ours = node.start_kvtool();
     assert_eq!(node.all(0).await, now);
     assert_eq!(ours.stop(), Some(0));
     assert!(!data.join("kvtool.new").exists());
@@ -252,11 +252,11 @@ async fn an_etcd_that_was_stopped_is_taken_over() {
 async fn snapshot_restored_into_an_etcd_directory_is_served() {
     let node = Node::new();
     let kvtool = |args: &[&str]| {
-        let mut command = bare(Path::new(env!("CARGO_BIN_EXE_kvtool")), node.path());
+        let mut command = clean_command(Path::new(env!("CARGO_BIN_EXE_kvtool")), node.path());
         let output = command.arg("snapshot").args(args).output().unwrap();
         assert!(output.status.success(), "{output:?}");
     };
-    let ours = node.ours();
+    let ours = node.start_kvtool();
     let revision = node.put("a", 0).await;
     let cluster = async || node.all(0).await.header.unwrap().cluster_id;
     let mut clusters = vec![cluster().await];
@@ -304,8 +304,8 @@ async fn etcd_with_a_separate_wal_dir_is_taken_over() {
         command.arg("--wal-dir=log");
         Server::start(command)
     };
-    let mut theirs = start(bare(&program.path, node.path()));
-    theirs.until_it_says("successfully notified init daemon");
+    let mut theirs = start(clean_command(&program.path, node.path()));
+    theirs.wait_for_message("successfully notified init daemon");
     let revision = node.put("a", 0).await;
     theirs.stop();
     let ours = start(etcd(node.path()));
@@ -324,10 +324,10 @@ async fn new_member_tolerates_other_files_in_its_directory() {
     let refusal = node.refusal();
     assert!(refusal.contains("no kvtool data"), "{refusal}");
     fs::rename(data.join("member"), data.join("config")).unwrap();
-    let ours = node.ours();
+    let ours = node.start_kvtool();
     let revision = node.put("a", 0).await;
     assert_eq!(ours.stop(), Some(0));
-    let ours = node.ours();
+    let ours = node.start_kvtool();
     assert_eq!(node.all(0).await.kvs[0].mod_revision, revision);
     assert_eq!(ours.stop(), Some(0));
 }

@@ -1,6 +1,6 @@
 //! Tests that the checks used by fault drills accept valid histories and reject invalid ones.
 
-use crate::support::follower::Follower;
+use crate::support::follower::ResumingWatcher;
 use crate::support::history::{Outcome, Recorded, Request, Response};
 use crate::support::model::Model;
 use kvtool::pb::etcdserverpb::*;
@@ -38,7 +38,7 @@ fn recorded(requests: &[Request]) -> Vec<Recorded> {
         now += Duration::from_millis(2);
         let outcome = match response {
             Response::Revoke => Outcome::Due,
-            response => Outcome::Answered(response),
+            response => Outcome::Completed(response),
         };
         Recorded {
             request: request.clone(),
@@ -119,13 +119,13 @@ fn serializable_reads_must_match_their_revision() {
     let events = history(&writes);
     // The response is at revision 1, where `a` does not exist.
     let mut lagging = recorded(&[put("a", 0), put("b", 0), range(true)]);
-    lagging[2].outcome = Outcome::Answered(Model::default().execute(&range(true)).0);
+    lagging[2].outcome = Outcome::Completed(Model::default().execute(&range(true)).0);
     assert!(check(&events, 3, &lagging).is_ok());
     let mut back = lagging.clone();
     back[2].request = range(false);
     let error = check(&events, 3, &back).unwrap_err();
     assert!(error.contains("3 was known before"), "{error}");
-    let Outcome::Answered(Response::Range(response)) = &mut lagging[2].outcome else {
+    let Outcome::Completed(Response::Range(response)) = &mut lagging[2].outcome else {
         unreachable!()
     };
     response.header = Some(ResponseHeader {
@@ -140,7 +140,7 @@ fn serializable_reads_must_match_their_revision() {
 fn finds_missing_duplicate_and_reordered_watch_events() {
     let events = history(&[put("a", 0), put("b", 0), put("a", 0)]);
     let seeing = |seen: &[&Event]| {
-        let mut watcher = Follower::new("\0", "\0");
+        let mut watcher = ResumingWatcher::new("\0", "\0");
         let messages = seen.iter().map(|event| WatchResponse {
             header: Some(ResponseHeader {
                 revision: 4,

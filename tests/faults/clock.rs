@@ -30,12 +30,12 @@ impl Clock {
             library: library.to_path_buf(),
             directory: tempfile::tempdir().expect("a temporary directory"),
         };
-        clock.turn(0);
+        clock.set_offset(0);
         Some(clock)
     }
 
     /// Makes a server command use this clock.
-    pub fn give_to(&self, command: &mut Command) {
+    pub fn apply_to(&self, command: &mut Command) {
         command
             .env("LD_PRELOAD", &self.library)
             .env("FAKETIME_TIMESTAMP_FILE", self.file())
@@ -45,7 +45,7 @@ impl Clock {
     }
 
     /// Sets the clock's offset from real time.
-    pub fn turn(&self, seconds: i64) {
+    pub fn set_offset(&self, seconds: i64) {
         // The server may read the file at any time, so replace it atomically.
         let new = self.directory.path().join("new");
         std::fs::write(&new, format!("{seconds:+}s\n")).expect("writes the file");

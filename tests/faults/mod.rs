@@ -10,9 +10,9 @@ mod clock;
 mod network;
 mod site;
 
-use crate::support::drill::{Drill, Site as _};
+use crate::support::drill::{Deployment as _, Drill};
 use kvtool::pb::etcdserverpb::{LeaseGrantRequest, LeaseTimeToLiveRequest};
-use site::{SERVERS, Site, says_it_leads};
+use site::{SERVERS, Site, is_leader};
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
 /// Alternating cluster pauses: one shorter and one longer than the request timeout.
@@ -27,22 +27,22 @@ const FROZEN: Duration = Duration::from_secs(6);
 const LONG_FROZEN: Duration = Duration::from_secs(60);
 
 /// Time allowed for another server to replace a frozen leader.
-const SUCCESSION: Duration = Duration::from_secs(8);
+const FAILOVER_TIMEOUT: Duration = Duration::from_secs(8);
 
 /// Clock offsets in seconds, applied in rotation.
-const TURNS: [i64; 5] = [4, -4, 12, -12, 0];
+const CLOCK_OFFSETS: [i64; 5] = [4, -4, 12, -12, 0];
 
 /// Pause between polls.
-const ASK_AGAIN: Duration = Duration::from_millis(100);
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_cluster_is_paused() {
     const TEST: &str = "faults pause";
-    let Some(mut drill) = Drill::begin(TEST, async { Site::new(TEST) }).await else {
+    let Some(mut drill) = Drill::begin(TEST, async { Deployment::new(TEST) }).await else {
         return;
     };
     let mut pauses = PAUSES.iter().cycle();
-    while drill.goes_on().await {
+    while drill.should_continue().await {
         drill.site.cluster.signal("STOP");
         tokio::time::sleep(*pauses.next().expect("a cycle never ends")).await;
         drill.site.cluster.signal("CONT");
@@ -54,10 +54,10 @@ async fn the_cluster_is_paused() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_cluster_is_killed_and_comes_back() {
     const TEST: &str = "faults restart";
-    let Some(mut drill) = Drill::begin(TEST, async { Site::new(TEST) }).await else {
+    let Some(mut drill) = Drill::begin(TEST, async { Deployment::new(TEST) }).await else {
         return;
     };
-    while drill.goes_on().await {
+    while drill.should_continue().await {
         if drill.random.one_in(3) {
             // Pausing first leaves more requests in flight at the kill, and lengthens the outage.
             drill.site.cluster.signal("STOP");
@@ -66,7 +66,7 @@ async fn the_cluster_is_killed_and_comes_back() {
         drill.site.cluster.restart();
         let begin = Instant::now();
         tokio::task::block_in_place(|| drill.site.cluster.wait_available());
-        drill.cluster_answers(begin.elapsed());
+        drill.cluster_recovered(begin.elapsed());
         drill.resume().await;
     }
     drill.end().await;
@@ -75,11 +75,11 @@ async fn the_cluster_is_killed_and_comes_back() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_network_is_cut() {
     const TEST: &str = "faults network";
-    let Some(mut drill) = Drill::begin(TEST, async { Site::with_network(TEST) }).await else {
+    let Some(mut drill) = Drill::begin(TEST, async { Deployment::with_network(TEST) }).await else {
         return;
     };
     let mut cuts = CUTS.iter().cycle();
-    while drill.goes_on().await {
+    while drill.should_continue().await {
         // Partition either server, or both.
         let victims = [&[0][..], &[1], &[0, 1]];
         let victims = drill.random.pick(&victims);
@@ -100,11 +100,11 @@ async fn the_network_is_cut() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_server_is_frozen_and_thawed() {
     const TEST: &str = "faults frozen";
-    let Some(mut drill) = Drill::begin(TEST, async { Site::new(TEST) }).await else {
+    let Some(mut drill) = Drill::begin(TEST, async { Deployment::new(TEST) }).await else {
         return;
     };
-    while drill.goes_on().await {
-        let leader = leader(&drill, SUCCESSION).await;
+    while drill.should_continue().await {
+        let leader = leader(&drill, FAILOVER_TIMEOUT).await;
         let victim = if drill.random.one_in(3) {
             (leader + 1) % SERVERS
         } else {
@@ -115,17 +115,17 @@ async fn a_server_is_frozen_and_thawed() {
         if victim == leader {
             let other = &drill.clients[(leader + 1) % SERVERS];
             let leads = async {
-                while says_it_leads(other).await != Some(true) {
-                    tokio::time::sleep(ASK_AGAIN).await;
+                while is_leader(other).await != Some(true) {
+                    tokio::time::sleep(POLL_INTERVAL).await;
                 }
             };
-            let succeeded = tokio::time::timeout(SUCCESSION, leads).await;
+            let succeeded = tokio::time::timeout(FAILOVER_TIMEOUT, leads).await;
             succeeded.expect("the other server leads soon");
         }
         let frozen = if drill.is_long() { LONG_FROZEN } else { FROZEN };
         tokio::time::sleep(frozen.saturating_sub(since.elapsed())).await;
         drill.site.servers[victim].signal("CONT");
-        let thawed = says_it_leads(&drill.clients[victim]).await;
+        let thawed = is_leader(&drill.clients[victim]).await;
         assert_ne!(thawed, Some(true), "its leadership has run out");
         drill.was_frozen(since);
         drill.resume().await;
@@ -139,14 +139,14 @@ async fn leader(drill: &Drill<Site>, timeout: Duration) -> usize {
         loop {
             let mut leaders = Vec::new();
             for (number, client) in drill.clients.iter().enumerate() {
-                if says_it_leads(client).await == Some(true) {
+                if is_leader(client).await == Some(true) {
                     leaders.push(number);
                 }
             }
             if let [leader] = leaders[..] {
                 return leader;
             }
-            tokio::time::sleep(ASK_AGAIN).await;
+            tokio::time::sleep(POLL_INTERVAL).await;
         }
     };
     let led = tokio::time::timeout(timeout, lead).await;
@@ -157,18 +157,18 @@ async fn leader(drill: &Drill<Site>, timeout: Duration) -> usize {
 async fn clocks_jump() {
     const TEST: &str = "faults clock";
     let site = async {
-        let site = Site::with_clocks(TEST)?;
-        assert_clocks_turn(&site).await;
+        let site = Deployment::with_clocks(TEST)?;
+        assert_lease_ignores_clock_jump(&site).await;
         Some(site)
     };
     let Some(mut drill) = Drill::begin(TEST, site).await else {
         return;
     };
-    let mut offsets = TURNS.iter().cycle();
-    while drill.goes_on().await {
+    let mut offsets = CLOCK_OFFSETS.iter().cycle();
+    while drill.should_continue().await {
         let victim = drill.random.below(SERVERS as u64) as usize;
         let seconds = *offsets.next().expect("a cycle never ends");
-        drill.site.clocks[victim].turn(seconds);
+        drill.site.clocks[victim].set_offset(seconds);
         drill.resume().await;
     }
     drill.end().await;
@@ -176,14 +176,14 @@ async fn clocks_jump() {
 
 /// Asserts that a lease expires after its TTL and not when the clocks jump. The log timestamps
 /// prove that they did jump.
-async fn assert_clocks_turn(site: &Site) {
+async fn assert_lease_ignores_clock_jump(site: &Site) {
     const TTL: i64 = 2;
     const TURN: i64 = 3000;
     let (id, mut client) = (1, site.client(0).await);
     let begin = Instant::now();
     let grant = client.lease.lease_grant(LeaseGrantRequest { ttl: TTL, id });
     grant.await.expect("grants");
-    site.clocks.iter().for_each(|clock| clock.turn(TURN));
+    site.clocks.iter().for_each(|clock| clock.set_offset(TURN));
     let mut minutes = vec![minute_in(TURN)];
     loop {
         let request = LeaseTimeToLiveRequest { id, keys: false };
@@ -191,14 +191,14 @@ async fn assert_clocks_turn(site: &Site) {
         if response.expect("a response").into_inner().ttl < 0 {
             break;
         }
-        tokio::time::sleep(ASK_AGAIN).await;
+        tokio::time::sleep(POLL_INTERVAL).await;
     }
     let took = begin.elapsed();
     assert!(took > Duration::from_secs(TTL as u64), "after {took:?}");
     minutes.push(minute_in(TURN));
     let is_logged = |minute: &String| site.servers.iter().any(|server| server.logged(minute) > 0);
     assert!(minutes.iter().any(is_logged), "{minutes:?}");
-    site.clocks.iter().for_each(|clock| clock.turn(0));
+    site.clocks.iter().for_each(|clock| clock.set_offset(0));
 }
 
 /// Returns the log timestamp, to the minute, of the time `seconds` from now.

@@ -22,7 +22,7 @@ pub struct Site {
     pub clocks: Vec<Clock>,
 }
 
-impl drill::Site for Site {
+impl drill::Deployment for Site {
     const SERVERS: usize = SERVERS;
 
     async fn client(&self, number: usize) -> Client {
@@ -73,7 +73,7 @@ impl Site {
                 .arg("--fdb-cluster-file")
                 .arg(cluster.file());
             if let Some(clock) = clocks.get(number) {
-                clock.give_to(&mut command);
+                clock.apply_to(&mut command);
             }
             Server::launch(command, address)
         };
@@ -87,7 +87,7 @@ impl Site {
 }
 
 /// Returns whether a server reports that it is the leader, or `None` if its status is unavailable.
-pub async fn says_it_leads(client: &Client) -> Option<bool> {
+pub async fn is_leader(client: &Client) -> Option<bool> {
     let status = client.clone().maintenance.status(StatusRequest {}).await;
     let status = status.ok()?.into_inner();
     Some(status.leader == status.header?.member_id)

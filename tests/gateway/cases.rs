@@ -1,7 +1,7 @@
 //! Valid and invalid requests for every path, in an order that keeps both servers in the same
 //! state.
 
-use super::side::Asked;
+use super::side::GatewayRequest;
 
 /// Paths and request bodies.
 const SCRIPT: &[(&str, &str)] = &[
@@ -194,8 +194,10 @@ const GUARDED: &[(&str, &str)] = &[
 ];
 
 /// Returns all requests in order.
-pub fn all() -> Vec<Asked> {
-    let script = SCRIPT.iter().map(|(path, body)| Asked::post(path, body));
+pub fn all() -> Vec<GatewayRequest> {
+    let script = SCRIPT
+        .iter()
+        .map(|(path, body)| GatewayRequest::post(path, body));
     let mut all: Vec<_> = script.collect();
     let streams = [
         (
@@ -217,8 +219,8 @@ pub fn all() -> Vec<Asked> {
             2,
         ),
     ];
-    let streams = streams.map(|(body, lines)| Asked::post("/watch", body).lines(lines));
-    let observed = Asked::post("/election/observe", r#"{"name":"ZQ=="}"#).lines(1);
+    let streams = streams.map(|(body, lines)| GatewayRequest::post("/watch", body).lines(lines));
+    let observed = GatewayRequest::post("/election/observe", r#"{"name":"ZQ=="}"#).lines(1);
     // Insert the streams before authentication is enabled.
     let enabled = all
         .iter()
@@ -232,23 +234,23 @@ pub fn all() -> Vec<Asked> {
             if user == Some("root") && *path == "/maintenance/snapshot" {
                 continue;
             }
-            all.push(Asked {
+            all.push(GatewayRequest {
                 token,
-                ..Asked::post(path, body)
+                ..GatewayRequest::post(path, body)
             });
         }
-        all.push(Asked {
+        all.push(GatewayRequest {
             token: user,
-            ..Asked::post("/watch", r#"{"create_request":{"key":"Zm9w"}}"#).lines(1)
+            ..GatewayRequest::post("/watch", r#"{"create_request":{"key":"Zm9w"}}"#).lines(1)
         });
     }
-    let range = |path| Asked::post(path, r#"{"key":"Zm9v"}"#).by("root");
-    let with = |headers| Asked {
+    let range = |path| GatewayRequest::post(path, r#"{"key":"Zm9v"}"#).by("root");
+    let with = |headers| GatewayRequest {
         headers,
-        ..Asked::post("/kv/range", r#"{"key":"Zm9v"}"#)
+        ..GatewayRequest::post("/kv/range", r#"{"key":"Zm9v"}"#)
     };
     for method in ["GET", "PUT", "DELETE", "HEAD", "PATCH"] {
-        all.push(Asked {
+        all.push(GatewayRequest {
             method,
             ..range("/kv/range")
         });
@@ -266,7 +268,7 @@ pub fn all() -> Vec<Asked> {
         .map(range),
     );
     all.extend(
-        ["/v3beta/kv/range", "/v3beta/kv/none", "/v3alpha/kv/range"].map(|path| Asked {
+        ["/v3beta/kv/range", "/v3beta/kv/none", "/v3alpha/kv/range"].map(|path| GatewayRequest {
             path: path.to_owned(),
             ..range("")
         }),
@@ -275,6 +277,6 @@ pub fn all() -> Vec<Asked> {
     all.push(with(vec![("Grpc-Metadata-Token", "nonsense")]));
     all.push(with(vec![("Token", "nonsense")]));
     all.push(with(vec![("Content-Type", "text/plain")]));
-    all.push(Asked::post("/auth/disable", "{}").by("root"));
+    all.push(GatewayRequest::post("/auth/disable", "{}").by("root"));
     all
 }

@@ -16,7 +16,7 @@ use crate::support;
 use crate::support::server::{Etcd, Program, Server};
 use crate::support::{note, skip};
 use random::Generator;
-use side::{Asked, Side};
+use side::{GatewayRequest, Target};
 use std::collections::BTreeMap;
 use std::path::Path;
 
@@ -26,16 +26,16 @@ const DEFAULT_OPERATIONS: u64 = 4000;
 const OPERATIONS_PER_REQUEST: u64 = 10;
 const DEFAULT_SEED: u64 = 7;
 /// Keeps password hashing fast, since it is not under test.
-const CHEAP: &str = "--bcrypt-cost=4";
+const MIN_BCRYPT_COST: &str = "--bcrypt-cost=4";
 
-fn start(program: &Program, directory: &Path) -> (Server, Side) {
-    let server = Server::start(program, directory, &[CHEAP]);
-    let target = Side::new(server.port());
+fn start(program: &Program, directory: &Path) -> (Server, Target) {
+    let server = Server::start(program, directory, &[MIN_BCRYPT_COST]);
+    let target = Target::new(server.port());
     (server, target)
 }
 
 /// Starts kvtool and an etcd to compare it with.
-fn both(test: &str, directory: &Path) -> Option<[(Server, Side); 2]> {
+fn both(test: &str, directory: &Path) -> Option<[(Server, Target); 2]> {
     let Some(etcd) = Etcd::find().filter(|etcd| etcd.version >= (3, 7)) else {
         skip(test, "no etcd 3.7; set KVTOOL_TEST_ETCD");
         return None;
@@ -44,8 +44,12 @@ fn both(test: &str, directory: &Path) -> Option<[(Server, Side); 2]> {
     Some([ours, start(&Program::Etcd(etcd), &directory.join("etcd"))])
 }
 
-async fn compare(ours: &mut Side, theirs: &mut Side, request: &Asked) -> side::Answered {
-    let (found, expected) = tokio::join!(ours.ask(request), theirs.ask(request));
+async fn compare(
+    ours: &mut Target,
+    theirs: &mut Target,
+    request: &GatewayRequest,
+) -> side::GatewayResponse {
+    let (found, expected) = tokio::join!(ours.send(request), theirs.send(request));
     let (found, expected) = side::comparable(found, expected);
     assert_eq!(
         found, expected,

@@ -1,6 +1,6 @@
 //! Generates random requests that use all JSON encodings of each field. Some are malformed.
 
-use super::side::Asked;
+use super::side::GatewayRequest;
 use crate::support::random::Random;
 use base64::Engine;
 use base64::engine::general_purpose::{STANDARD, STANDARD_NO_PAD, URL_SAFE, URL_SAFE_NO_PAD};
@@ -22,7 +22,7 @@ impl Generator {
     }
 
     /// Returns the next request.
-    pub fn next(&mut self) -> Asked {
+    pub fn next(&mut self) -> GatewayRequest {
         let (path, body) = match self.0.below(12) {
             0..=2 => ("/kv/range", self.range()),
             3..=5 => ("/kv/put", self.put()),
@@ -46,7 +46,7 @@ impl Generator {
                 false => text.insert_str(index, noise),
             }
         }
-        Asked::post(path, &text)
+        GatewayRequest::post(path, &text)
     }
 
     fn coin(&mut self) -> bool {

@@ -6,7 +6,7 @@ use std::collections::HashMap;
 
 /// A request.
 #[derive(Debug, Clone)]
-pub struct Asked {
+pub struct GatewayRequest {
     pub method: &'static str,
     pub path: String,
     /// The user whose token is sent, or else a literal token.
@@ -17,7 +17,7 @@ pub struct Asked {
     pub lines: Option<usize>,
 }
 
-impl Asked {
+impl GatewayRequest {
     /// Creates a `POST` to a path under `/v3`.
     pub fn post(path: &str, body: &str) -> Self {
         Self {
@@ -49,7 +49,7 @@ impl Asked {
 
 /// A response's status, relevant headers and body lines.
 #[derive(Debug, Clone, PartialEq)]
-pub struct Answered {
+pub struct GatewayResponse {
     pub status: u16,
     pub headers: Vec<Option<String>>,
     pub lines: Vec<Value>,
@@ -64,7 +64,7 @@ const HEADERS: [&str; 4] = [
 ];
 
 /// Fields whose values depend on the server, its disk or the time.
-const OWN: [&str; 12] = [
+const SERVER_SPECIFIC: [&str; 12] = [
     "cluster_id",
     "member_id",
     "raft_term",
@@ -80,12 +80,12 @@ const OWN: [&str; 12] = [
 ];
 
 /// A server and the tokens it has issued.
-pub struct Side {
+pub struct Target {
     port: u16,
     tokens: HashMap<String, String>,
 }
 
-impl Side {
+impl Target {
     /// Creates a target for a local server.
     pub fn new(port: u16) -> Self {
         Self {
@@ -96,7 +96,7 @@ impl Side {
 
     /// Sends a request and returns the normalized response. A returned token is saved rather than
     /// compared.
-    pub async fn ask(&mut self, request: &Asked) -> Answered {
+    pub async fn send(&mut self, request: &GatewayRequest) -> GatewayResponse {
         let mut headers = request.headers.clone();
         let token = request
             .token
@@ -128,7 +128,7 @@ impl Side {
             self.keep_login(&request.body, &mut lines);
         }
         lines.iter_mut().for_each(strip);
-        Answered {
+        GatewayResponse {
             status,
             headers: head,
             lines,
@@ -147,7 +147,7 @@ impl Side {
 }
 
 /// Returns whether the field is a server-generated lease id. The ids that tests request are small.
-fn is_drawn(name: &str, value: &Value) -> bool {
+fn is_generated_id(name: &str, value: &Value) -> bool {
     let id = value.as_str().and_then(|id| id.parse::<i64>().ok());
     name == "ID" && id.is_some_and(|id| id > 1 << 32)
 }
@@ -159,9 +159,9 @@ pub fn strip(value: &mut Value) {
         Value::Array(values) => values.iter_mut().for_each(strip),
         Value::Object(fields) => {
             for (name, value) in fields.iter_mut() {
-                let is_own =
-                    OWN.contains(&name.as_str()) && (value.is_string() || value.is_number());
-                match is_own || is_drawn(name, value) {
+                let is_own = SERVER_SPECIFIC.contains(&name.as_str())
+                    && (value.is_string() || value.is_number());
+                match is_own || is_generated_id(name, value) {
                     true => *value = Value::Null,
                     false => strip(value),
                 }
@@ -172,13 +172,16 @@ pub fn strip(value: &mut Value) {
 }
 
 /// Returns both responses without JSON parser error messages, whose wording differs.
-pub fn comparable(mut ours: Answered, mut theirs: Answered) -> (Answered, Answered) {
+pub fn comparable(
+    mut ours: GatewayResponse,
+    mut theirs: GatewayResponse,
+) -> (GatewayResponse, GatewayResponse) {
     let theirs_words = |text: &str| {
         ["proto:", "unexpected EOF", "invalid character"]
             .iter()
             .any(|start| text.starts_with(start))
     };
-    let message = |response: &mut Answered| {
+    let message = |response: &mut GatewayResponse| {
         let line = response.lines.first_mut()?;
         line.get_mut("message").map(Value::take)
     };

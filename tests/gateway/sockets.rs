@@ -13,9 +13,9 @@ use tokio_tungstenite::tungstenite::{Error, Message};
 use tokio_tungstenite::{MaybeTlsStream, WebSocketStream, connect_async};
 
 /// Timeout for a message.
-const PATIENCE: Duration = Duration::from_secs(20);
+const TIMEOUT: Duration = Duration::from_secs(20);
 /// Pause between polls of a count.
-const ASK_AGAIN: Duration = Duration::from_millis(5);
+const POLL_INTERVAL: Duration = Duration::from_millis(5);
 
 /// An open socket.
 struct Socket(WebSocketStream<MaybeTlsStream<TcpStream>>, String);
@@ -37,7 +37,7 @@ impl Socket {
 
     /// Returns the next message, or `None` if the socket was closed.
     async fn receive(&mut self) -> Option<Value> {
-        let message = tokio::time::timeout(PATIENCE, self.0.next()).await;
+        let message = tokio::time::timeout(TIMEOUT, self.0.next()).await;
         match message.unwrap_or_else(|_| panic!("no message in time on {}", self.1)) {
             Some(Ok(Message::Text(text))) => {
                 let mut value = serde_json::from_str(&text).unwrap();
@@ -52,13 +52,13 @@ impl Socket {
 }
 
 /// A message to send, and the number of messages to read after it.
-type Said = (&'static str, usize);
+type Exchange = (&'static str, usize);
 
 /// A path, request headers and the exchanges on that socket.
 type Conversation = (
     &'static str,
     &'static [(&'static str, &'static str)],
-    &'static [Said],
+    &'static [Exchange],
 );
 
 /// Unary calls cannot be compared: etcd waits for the socket to close, which also discards its
@@ -150,10 +150,10 @@ async fn websocket_carries_one_call_and_closes_with_it() {
     let until = async |count: &str| {
         let reached = async {
             while waiters().await != *count {
-                tokio::time::sleep(ASK_AGAIN).await;
+                tokio::time::sleep(POLL_INTERVAL).await;
             }
         };
-        tokio::time::timeout(PATIENCE, reached).await.unwrap();
+        tokio::time::timeout(TIMEOUT, reached).await.unwrap();
     };
     until("2").await;
     drop(waiting);

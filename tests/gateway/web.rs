@@ -1,7 +1,7 @@
 //! Tests the gateway's HTTP behavior: access control, listeners and limits.
 
-use super::CHEAP;
-use crate::support::authority::Authority;
+use super::MIN_BCRYPT_COST;
+use crate::support::authority::CertificateAuthority;
 use crate::support::client::{Client, get};
 use crate::support::json::{Http, post};
 use crate::support::server::{Program, Server, free_port};
@@ -20,11 +20,11 @@ fn serve(directory: &Path, arguments: &[&str]) -> Server {
 }
 
 /// Starts an HTTPS-only server that requires client certificates signed by `authority`.
-fn serve_tls(directory: &Path, authority: &Authority, arguments: &[&str]) -> Server {
+fn serve_tls(directory: &Path, authority: &CertificateAuthority, arguments: &[&str]) -> Server {
     let files = authority.issue_files(directory);
     let port = free_port();
     let mut command = std::process::Command::new(env!("CARGO_BIN_EXE_kvtool"));
-    command.args(["serve", "--store", "local", CHEAP, "--data-dir"]);
+    command.args(["serve", "--store", "local", MIN_BCRYPT_COST, "--data-dir"]);
     command.arg(directory.join("data"));
     command.arg(format!("--listen-client-urls=https://127.0.0.1:{port}"));
     for (flag, path) in [
@@ -46,7 +46,7 @@ async fn streams_are_full_duplex() {
     let mut sending = http.begin("/v3/watch", &[]).await;
     sending.send(r#"{"create_request":{"ke"#).await;
     sending.send(r#"y":"Zm9v"}}"#).await;
-    let mut watch = sending.answer().await;
+    let mut watch = sending.response().await;
     assert_eq!(watch.status, 200);
     assert_eq!(watch.value().await["result"]["created"], true);
     for revision in ["2", "3"] {
@@ -139,7 +139,7 @@ async fn oversized_body_is_rejected_before_it_is_fully_buffered() {
     sending
         .send(&format!(r#"{{"key":"{}"#, "A".repeat(bound - 7)))
         .await;
-    assert_eq!(sending.answer().await.status, 429);
+    assert_eq!(sending.response().await.status, 429);
 }
 
 #[tokio::test]
@@ -251,7 +251,7 @@ async fn gateway_can_be_disabled_and_follows_the_http_urls() {
 #[tokio::test]
 async fn certificate_common_name_is_not_a_gateway_user() {
     let directory = tempfile::tempdir().unwrap();
-    let authority = Authority::new();
+    let authority = CertificateAuthority::new();
     let trusted = authority.pem();
     let server = serve_tls(directory.path(), &authority, &["--client-cert-auth"]);
     let root = authority.issue_to("root", &["localhost"], 1);
@@ -307,7 +307,7 @@ async fn certificate_common_name_is_not_a_gateway_user() {
 #[tokio::test]
 async fn certificate_selects_the_gateway_instance() {
     let directory = tempfile::tempdir().unwrap();
-    let authority = Authority::new();
+    let authority = CertificateAuthority::new();
     let trusted = authority.pem();
     let server = serve_tls(
         directory.path(),
@@ -338,7 +338,7 @@ async fn certificate_selects_the_gateway_instance() {
 #[tokio::test]
 async fn http_and_https_share_a_port() {
     let directory = tempfile::tempdir().unwrap();
-    let authority = Authority::new();
+    let authority = CertificateAuthority::new();
     let port = free_port();
     let files = authority.issue_files(directory.path());
     let mut command = std::process::Command::new(env!("CARGO_BIN_EXE_kvtool"));

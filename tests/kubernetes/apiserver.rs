@@ -1,6 +1,6 @@
 //! Runs kube-apiserver as a child process and calls its API over HTTP/2.
 
-use crate::support::authority::Authority;
+use crate::support::authority::CertificateAuthority;
 use crate::support::server::{Server, free_port};
 use serde_json::Value;
 use std::future::poll_fn;
@@ -14,9 +14,9 @@ use tonic::transport::{Certificate, Channel, ClientTlsConfig, Endpoint};
 use tower::ServiceExt;
 
 /// Upper bound for any wait in these tests.
-pub const PATIENCE: Duration = Duration::from_secs(90);
+pub const TIMEOUT: Duration = Duration::from_secs(90);
 /// Pause between checks of a condition.
-const ASK_AGAIN: Duration = Duration::from_millis(100);
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
 /// The token of a cluster administrator.
 const TOKEN: &str = "31ada4fd-adec-460c-809a-9e56ceb75269";
 
@@ -38,12 +38,12 @@ pub struct Apiserver {
 
 /// An API response.
 #[derive(Debug)]
-pub struct Answer {
+pub struct ApiResponse {
     pub status: u16,
     pub body: Value,
 }
 
-impl Answer {
+impl ApiResponse {
     /// Asserts the status and returns the body.
     #[track_caller]
     pub fn expect(self, status: u16) -> Value {
@@ -61,7 +61,7 @@ impl Apiserver {
         arguments: &[&str],
     ) -> (Self, Duration) {
         std::fs::create_dir_all(directory).expect("creates the directory");
-        let authority = Authority::new();
+        let authority = CertificateAuthority::new();
         let tls = authority.issue_files(directory);
         let tokens = directory.join("tokens.csv");
         let line = format!("{TOKEN},admin,admin,system:masters\n");
@@ -99,12 +99,12 @@ impl Apiserver {
             .expect("a URL")
             .connect_lazy();
         let apiserver = Self { server, channel };
-        apiserver.is_ready().await;
+        apiserver.wait_ready().await;
         (apiserver, began.elapsed())
     }
 
     /// Waits until `/readyz` succeeds.
-    pub async fn is_ready(&self) {
+    pub async fn wait_ready(&self) {
         eventually("/readyz", async || self.text("/readyz").await.0 == 200).await;
     }
 
@@ -115,7 +115,7 @@ impl Apiserver {
 
     /// Returns the status and body of a `GET`.
     pub async fn text(&self, path: &str) -> (u16, String) {
-        let Ok((status, mut body)) = self.ask("GET", path, "", String::new()).await else {
+        let Ok((status, mut body)) = self.send("GET", path, "", String::new()).await else {
             return (0, String::new());
         };
         let mut text = Vec::new();
@@ -126,46 +126,46 @@ impl Apiserver {
     }
 
     /// Reads an object or a list.
-    pub async fn get(&self, path: &str) -> Answer {
+    pub async fn get(&self, path: &str) -> ApiResponse {
         self.call("GET", path, "", Value::Null).await
     }
 
     /// Creates an object.
-    pub async fn create(&self, path: &str, object: Value) -> Answer {
+    pub async fn create(&self, path: &str, object: Value) -> ApiResponse {
         self.call("POST", path, "application/json", object).await
     }
 
     /// Replaces an object.
-    pub async fn update(&self, path: &str, object: Value) -> Answer {
+    pub async fn update(&self, path: &str, object: Value) -> ApiResponse {
         self.call("PUT", path, "application/json", object).await
     }
 
     /// Applies a merge patch to an object.
-    pub async fn patch(&self, path: &str, object: Value) -> Answer {
+    pub async fn patch(&self, path: &str, object: Value) -> ApiResponse {
         let kind = "application/merge-patch+json";
         self.call("PATCH", path, kind, object).await
     }
 
     /// Deletes an object.
-    pub async fn delete(&self, path: &str) -> Answer {
+    pub async fn delete(&self, path: &str) -> ApiResponse {
         self.call("DELETE", path, "", Value::Null).await
     }
 
     /// Starts a watch.
     pub async fn watch(&self, path: &str) -> Watch {
-        let result = self.ask("GET", path, "", String::new()).await;
+        let result = self.send("GET", path, "", String::new()).await;
         let (status, body) = result.expect("a response");
         assert_eq!(status, 200, "{path}");
         let line = Vec::new();
         Watch { body, line }
     }
 
-    async fn call(&self, method: &str, path: &str, kind: &str, object: Value) -> Answer {
+    async fn call(&self, method: &str, path: &str, kind: &str, object: Value) -> ApiResponse {
         let sent = match object {
             Value::Null => String::new(),
             object => object.to_string(),
         };
-        let result = self.ask(method, path, kind, sent).await;
+        let result = self.send(method, path, kind, sent).await;
         let (status, mut body) = result.unwrap_or_else(|error| panic!("{method} {path}: {error}"));
         let mut text = Vec::new();
         while let Some(chunk) = body.next().await {
@@ -173,16 +173,16 @@ impl Apiserver {
         }
         let body = serde_json::from_slice(&text)
             .unwrap_or_else(|_| Value::String(String::from_utf8_lossy(&text).into_owned()));
-        Answer { status, body }
+        ApiResponse { status, body }
     }
 
-    async fn ask(
+    async fn send(
         &self,
         method: &str,
         path: &str,
         kind: &str,
         sent: String,
-    ) -> Result<(u16, Pieces), tonic::transport::Error> {
+    ) -> Result<(u16, Chunks), tonic::transport::Error> {
         let mut request = http::Request::builder()
             .method(method)
             .uri(path)
@@ -197,14 +197,14 @@ impl Apiserver {
         };
         let request = request.body(body).expect("a request");
         let response = self.channel.clone().oneshot(request).await?;
-        Ok((response.status().as_u16(), Pieces(response.into_body())))
+        Ok((response.status().as_u16(), Chunks(response.into_body())))
     }
 }
 
 /// A streamed response body.
-struct Pieces(Body);
+struct Chunks(Body);
 
-impl Pieces {
+impl Chunks {
     /// Returns the next chunk, or `None` at the end of the body or the connection.
     async fn next(&mut self) -> Option<bytes::Bytes> {
         loop {
@@ -218,7 +218,7 @@ impl Pieces {
 
 /// A stream of watch events.
 pub struct Watch {
-    body: Pieces,
+    body: Chunks,
     line: Vec<u8>,
 }
 
@@ -230,7 +230,7 @@ impl Watch {
                 let line: Vec<u8> = self.line.drain(..=end).collect();
                 return Some(serde_json::from_slice(&line).expect("an event"));
             }
-            let next = tokio::time::timeout(PATIENCE, self.body.next()).await;
+            let next = tokio::time::timeout(TIMEOUT, self.body.next()).await;
             self.line.extend(next.expect("no event comes")?);
         }
     }
@@ -248,9 +248,9 @@ impl Watch {
 
 /// Waits until a condition holds.
 pub async fn eventually(what: &str, is_true: impl AsyncFn() -> bool) {
-    let deadline = Instant::now() + PATIENCE;
+    let deadline = Instant::now() + TIMEOUT;
     while !is_true().await {
         assert!(Instant::now() < deadline, "timed out waiting for: {what}");
-        tokio::time::sleep(ASK_AGAIN).await;
+        tokio::time::sleep(POLL_INTERVAL).await;
     }
 }

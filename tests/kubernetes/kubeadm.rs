@@ -89,7 +89,7 @@ async fn a_real_kubeadm_takes_kvtool_for_etcd() {
         note(TEST, &format!("{name} after {after:.1} s"));
     };
     let first = nodes.first();
-    let (mut first_etcd, _api) = found(first).await;
+    let (mut first_etcd, _api) = init_cluster(first).await;
     stage("a cluster of one");
     let mut others = Vec::new();
     for node in nodes.others() {
@@ -104,14 +104,14 @@ async fn a_real_kubeadm_takes_kvtool_for_etcd() {
     renew(last, &etcd).await;
     etcd = upgrade(first, last, etcd).await;
     stage("upgraded");
-    asked_of(&[first, second, last]);
+    assert_membership_calls(&[first, second, last]);
     remove(first, last, etcd).await;
     stage("removed");
     assert!(first_etcd.terminate().success());
 }
 
 /// Asserts that each membership method was called on at least one of the nodes.
-fn asked_of(nodes: &[&Node]) {
+fn assert_membership_calls(nodes: &[&Node]) {
     let page = |node: &&Node| node.get(METRICS, "/metrics").expect("metrics");
     let calls: Vec<String> = nodes.iter().flat_map(|node| called(&page(node))).collect();
     for method in MEMBERSHIP {
@@ -122,7 +122,7 @@ fn asked_of(nodes: &[&Node]) {
 }
 
 /// Runs `kubeadm init` on the first node and returns its etcd and API server.
-async fn found(node: &Node) -> (Server, Server) {
+async fn init_cluster(node: &Node) -> (Server, Server) {
     let config = node.write("kubeadm.yaml", &cluster(node, ""));
     let init = |phase: &str| node.run(&format!("kubeadm init phase {phase} --config={config}"));
     init("certs all");
@@ -131,10 +131,10 @@ async fn found(node: &Node) -> (Server, Server) {
     init("control-plane all");
     let pod = node.pod("etcd").expect("a manifest");
     let etcd = node.start(&pod);
-    node.is_up(&pod).await;
+    node.wait_up(&pod).await;
     let api = node.pod("kube-apiserver").expect("a manifest");
     let apiserver = node.start(&api);
-    node.is_up(&api).await;
+    node.wait_up(&api).await;
     init("upload-config all");
     init("upload-certs --upload-certs");
     init("bootstrap-token");
@@ -182,7 +182,7 @@ async fn join(first: &Node, node: &Node) -> Server {
     assert_eq!(pod.flag("initial-cluster-state"), Some("existing"));
     let etcd = node.start(&pod);
     end("etcd-join", joins);
-    node.is_up(&pod).await;
+    node.wait_up(&pod).await;
     let voters = node.voters();
     assert!(voters.contains(&node.name), "{voters:?}");
     assert_eq!(voters, first.voters());
@@ -210,7 +210,7 @@ fn end(what: &str, begun: Child) -> String {
 async fn both_serve_the_same(first: &Node, node: &Node) {
     let pod = node.pod("kube-apiserver").expect("a manifest");
     let mut apiserver = node.start(&pod);
-    node.is_up(&pod).await;
+    node.wait_up(&pod).await;
     first.run("kubectl create configmap one --from-literal=key=value");
     let server = format!("--server=https://{}:6443", node.address);
     let read = "get configmap one --output=jsonpath={.data.key}";
@@ -249,7 +249,7 @@ async fn upgrade(first: &Node, node: &Node, mut etcd: Server) -> Server {
     assert_eq!(pod.flag("initial-cluster-state"), None);
     assert!(etcd.terminate().success());
     let etcd = node.start(&pod);
-    node.is_up(&pod).await;
+    node.wait_up(&pod).await;
     node.announce(&pod, first);
     end("upgrade", upgrades);
     assert_eq!(node.voters(), first.voters());

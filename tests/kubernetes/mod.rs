@@ -107,7 +107,7 @@ async fn a_real_apiserver_lives_on_kvtool() {
     let mut watch = watched(&api).await;
     definitions(&api).await;
     many(&api, &direct).await;
-    events_end(&api).await;
+    events_expire(&api).await;
     expired(&direct).await;
 
     let mut calls = called(&get(port, "/metrics").await);
@@ -119,7 +119,7 @@ async fn a_real_apiserver_lives_on_kvtool() {
     })
     .await;
     let mut etcd = Server::start_at(&Program::Kvtool, &data, port, &[]);
-    api.is_ready().await;
+    api.wait_ready().await;
     let after = api.get(MAPS).await.expect(200);
     assert_eq!(names(&after), names(&before));
     api.create(MAPS, map("after", "the restart"))
@@ -199,8 +199,8 @@ async fn a_real_apiserver_survives_replacing_etcd_with_kvtool() {
     let before = api.get(MAPS).await.expect(200);
     etcd.terminate();
     let mut etcd = start(&ours);
-    assert!(etcd.says("took over the keyspace of an etcd"));
-    api.is_ready().await;
+    assert!(etcd.wait_for_log("took over the keyspace of an etcd"));
+    api.wait_ready().await;
     let after = api.get(MAPS).await.expect(200);
     assert_eq!(after["items"], before["items"]);
     // Resource versions from before the takeover still work for updates and watches.
@@ -399,7 +399,7 @@ async fn many(api: &Apiserver, direct: &Apiserver) {
 }
 
 /// Checks that an Event is deleted when its lease expires.
-async fn events_end(api: &Apiserver) {
+async fn events_expire(api: &Apiserver) {
     const EVENTS: &str = "/api/v1/namespaces/test/events";
     let event = json!({
         "apiVersion": "v1", "kind": "Event", "metadata": {"name": "one", "namespace": "test"},

@@ -31,7 +31,7 @@ const NETWORKS: &str = r#"
 
 /// Shell script that sets up a node's mount namespace and keeps it until stdin closes. `$1` is the
 /// node's directory and `$2` its host name. The node gets a copy of this machine's `/etc`.
-const KEEPER: &str = r#"
+const SUPERVISOR: &str = r#"
     make() {
         cp -a /etc/. "$1/etc" && mount --bind "$1/etc" /etc && mount --bind "$1/var" /var/lib &&
         echo "$2" > /proc/sys/kernel/hostname
@@ -82,7 +82,7 @@ pub struct Node {
     directory: tempfile::TempDir,
     keeper: Child,
     /// The node's namespaces exist as long as this pipe is open.
-    _orders: ChildStdin,
+    _stdin: ChildStdin,
 }
 
 impl Node {
@@ -96,7 +96,9 @@ impl Node {
         std::os::unix::fs::symlink(env!("CARGO_BIN_EXE_kvtool"), etcd).unwrap();
         let mut keeper = Command::new(&launcher[0])
             .args(&launcher[1..])
-            .args(["unshare", "--mount", "--uts", "sh", "-c", KEEPER, "keeper"])
+            .args([
+                "unshare", "--mount", "--uts", "sh", "-c", SUPERVISOR, "keeper",
+            ])
             .arg(directory.path())
             .arg(&name)
             .stdin(Stdio::piped())
@@ -112,7 +114,7 @@ impl Node {
             address,
             directory,
             keeper,
-            _orders: stdin,
+            _stdin: stdin,
         };
         if line.trim() == "made" {
             return Some(node);
@@ -205,7 +207,7 @@ impl Node {
     }
 
     /// Waits until all probes in a pod's manifest succeed.
-    pub async fn is_up(&self, pod: &Pod) {
+    pub async fn wait_up(&self, pod: &Pod) {
         for probe in ["startupProbe", "readinessProbe", "livenessProbe"] {
             let (server, path) = pod.probe(probe);
             let description = format!("{} is up: {server}{path}", pod.component());

@@ -22,7 +22,7 @@ const PREFIX: &str = "/registry/configmaps/";
 const PREFIX_END: &str = "/registry/configmaps0";
 const COMPACT_KEY: &str = "compact_rev_key";
 /// Timeout for a response.
-const PATIENCE: Duration = Duration::from_secs(30);
+const TIMEOUT: Duration = Duration::from_secs(30);
 
 fn key(name: &str) -> String {
     format!("{PREFIX}test/{name}")
@@ -107,7 +107,7 @@ impl Watching {
             progress_notify: true,
             ..WatchCreateRequest::default()
         });
-        ask(&requests, watching).await;
+        send_request(&requests, watching).await;
         let request = requiring_leader(ReceiverStream::new(receiver));
         let responses = client.watch.watch(request).await.unwrap().into_inner();
         Self {
@@ -117,12 +117,12 @@ impl Watching {
     }
 
     async fn next(&mut self) -> WatchResponse {
-        let response = tokio::time::timeout(PATIENCE, self.responses.message()).await;
+        let response = tokio::time::timeout(TIMEOUT, self.responses.message()).await;
         response.expect("a response").unwrap().expect("the end")
     }
 }
 
-async fn ask(requests: &mpsc::Sender<WatchRequest>, request: RequestUnion) {
+async fn send_request(requests: &mpsc::Sender<WatchRequest>, request: RequestUnion) {
     let request = WatchRequest {
         request_union: Some(request),
     };
@@ -137,7 +137,7 @@ fn revision(header: &Option<ResponseHeader>) -> i64 {
     header.as_ref().unwrap().revision
 }
 
-async fn asks(program: &Program) {
+async fn replay(program: &Program) {
     let directory = tempfile::tempdir().unwrap();
     let server = Server::start(program, directory.path(), &[]);
     let mut client = Client::connect(&server.endpoint()).await.unwrap();
@@ -206,7 +206,7 @@ async fn asks(program: &Program) {
     // A requested progress notification covers all watchers of the stream, at a revision they have
     // reached.
     let progress = RequestUnion::ProgressRequest(WatchProgressRequest {});
-    ask(&watching.requests, progress).await;
+    send_request(&watching.requests, progress).await;
     let progress = watching.next().await;
     assert_eq!(progress.watch_id, -1);
     assert!(progress.events.is_empty());
@@ -342,9 +342,9 @@ async fn asks(program: &Program) {
 #[tokio::test]
 async fn apiserver_requests_match_etcd() {
     const TEST: &str = "apiserver_requests_match_etcd";
-    asks(&Program::Kvtool).await;
+    replay(&Program::Kvtool).await;
     match Etcd::find() {
-        Some(etcd) if etcd.version >= (3, 7) => asks(&Program::Etcd(etcd)).await,
+        Some(etcd) if etcd.version >= (3, 7) => replay(&Program::Etcd(etcd)).await,
         _ => skip(TEST, "no etcd 3.7 or later to compare with"),
     }
 }

@@ -38,7 +38,7 @@ async fn a_member_is_killed_and_comes_back() {
     let drill = Drill::begin("raft kill", async { Some(Site::new()) }).await;
     let mut drill = drill.expect("it can always be made");
     let mut times = AWAY.iter().cycle();
-    while drill.goes_on().await {
+    while drill.should_continue().await {
         let victim = victim(&mut drill).await;
         // Sometimes kill all members, which loses anything that none of them had persisted.
         let victims = match drill.random.one_in(4) {
@@ -62,7 +62,7 @@ async fn a_member_is_frozen_and_thawed() {
     let drill = Drill::begin("raft frozen", async { Some(Site::new()) }).await;
     let mut drill = drill.expect("it can always be made");
     let mut times = CUTS.iter().cycle();
-    while drill.goes_on().await {
+    while drill.should_continue().await {
         let victim = victim(&mut drill).await;
         let since = Instant::now();
         drill.site.group.server(victim).signal("STOP");
@@ -79,7 +79,7 @@ async fn a_member_is_frozen_and_thawed() {
 async fn a_member_is_wiped_and_added_again() {
     let drill = Drill::begin("raft wiped", async { Some(Site::new()) }).await;
     let mut drill = drill.expect("it can always be made");
-    while drill.goes_on().await {
+    while drill.should_continue().await {
         let victim = victim(&mut drill).await;
         drill.site.group.wipe(victim);
         drill.site.replace(victim).await;
@@ -96,7 +96,7 @@ async fn a_member_is_cut_off_from_the_others() {
         return;
     };
     let mut times = CUTS.iter().cycle();
-    while drill.goes_on().await {
+    while drill.should_continue().await {
         let victim = victim(&mut drill).await;
         drill.site.cut(victim, true);
         tokio::time::sleep(*times.next().expect("a cycle never ends")).await;
@@ -109,7 +109,7 @@ async fn a_member_is_cut_off_from_the_others() {
 /// Leadership moves to a member with free space before the leader's disk is full.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn leader_with_a_nearly_full_disk_steps_down() {
-    const PATIENCE: Duration = Duration::from_secs(60);
+    const TIMEOUT: Duration = Duration::from_secs(60);
     let Some(site) = Site::with_disks("raft disk nearly full") else {
         return;
     };
@@ -131,7 +131,7 @@ async fn leader_with_a_nearly_full_disk_steps_down() {
             while put(number).await.is_err() {}
         }
     };
-    let moved = tokio::time::timeout(PATIENCE, moved).await;
+    let moved = tokio::time::timeout(TIMEOUT, moved).await;
     moved.expect("a member with free space becomes the leader");
     assert_ne!(site.leader().await, full);
     // With a second full disk, no quorum has free space.
@@ -144,7 +144,7 @@ async fn leader_with_a_nearly_full_disk_steps_down() {
             assert_eq!(refusal.code(), Code::ResourceExhausted, "{refusal}");
         }
     };
-    let refused = tokio::time::timeout(3 * PATIENCE, refused).await;
+    let refused = tokio::time::timeout(3 * TIMEOUT, refused).await;
     refused.expect("nothing is added");
     std::fs::remove_file(filler).expect("removes");
     let taken = async {
@@ -152,7 +152,7 @@ async fn leader_with_a_nearly_full_disk_steps_down() {
             while put(number).await.is_err() {}
         }
     };
-    let taken = tokio::time::timeout(PATIENCE, taken).await;
+    let taken = tokio::time::timeout(TIMEOUT, taken).await;
     taken.expect("writes succeed once space is freed");
 }
 
@@ -163,7 +163,7 @@ async fn member_with_a_full_disk_exits_and_recovers() {
     let Some(mut drill) = Drill::begin(TEST, async { Site::with_disks(TEST) }).await else {
         return;
     };
-    while drill.goes_on().await {
+    while drill.should_continue().await {
         let victim = victim(&mut drill).await;
         let filler = drill.site.fill_disk(victim, 0);
         let server = drill.site.group.server(victim);

@@ -3,7 +3,7 @@
 //! Each member has two links: one to its peers through a hub, which tests cut, and one to the
 //! clients in the test's own namespace. A cut link drops packets silently.
 
-use crate::support::group::Place;
+use crate::support::group::Host;
 use crate::support::network::Networks;
 use std::net::Ipv4Addr;
 
@@ -38,9 +38,9 @@ impl Network {
     }
 
     /// Returns the host of a member.
-    pub fn place(&self, number: usize) -> Place {
+    pub fn host(&self, number: usize) -> Host {
         let peer = Ipv4Addr::new(10, 99, 2, 4 * number as u8 + 2);
-        Place {
+        Host {
             launcher: self.0.launcher(&number.to_string()),
             addresses: [self.0.address(number).into(), peer.into()],
         }

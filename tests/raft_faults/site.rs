@@ -3,7 +3,7 @@
 use super::network::Network;
 use crate::support::client::Client;
 use crate::support::drill;
-use crate::support::group::Group;
+use crate::support::group::RaftCluster;
 use crate::support::mount::Mount;
 use std::path::PathBuf;
 
@@ -13,7 +13,7 @@ pub const SERVERS: usize = 3;
 /// A cluster with its optional namespaces and disks.
 pub struct Site {
     // Declared first so that the servers are dropped before their networks and disks.
-    pub group: Group,
+    pub group: RaftCluster,
     network: Option<Network>,
     disks: Vec<Mount>,
 }
@@ -23,7 +23,7 @@ const FLAGS: &[&str] = &["--log-level", "debug"];
 /// Larger than what a drill writes, but quick to fill.
 const DISK: &str = "size=600m";
 
-impl drill::Site for Site {
+impl drill::Deployment for Site {
     const SERVERS: usize = SERVERS;
 
     async fn client(&self, number: usize) -> Client {
@@ -41,12 +41,12 @@ impl drill::Site for Site {
 impl Site {
     /// Starts the cluster on loopback.
     pub fn new() -> Self {
-        Self::over(Group::new(SERVERS, FLAGS), None, Vec::new())
+        Self::over(RaftCluster::new(SERVERS, FLAGS), None, Vec::new())
     }
 
     /// Starts the cluster on loopback, each member with a disk that can be filled.
     pub fn with_disks(test: &str) -> Option<Self> {
-        let mut group = Group::new(SERVERS, FLAGS);
+        let mut group = RaftCluster::new(SERVERS, FLAGS);
         let mut disks = Vec::new();
         for number in 0..SERVERS {
             let disk = Mount::new(test, DISK)?;
@@ -59,12 +59,12 @@ impl Site {
     /// Starts each member in its own network namespace.
     pub fn with_network(test: &str) -> Option<Self> {
         let network = Network::new(test)?;
-        let hosts = (0..SERVERS).map(|number| network.place(number)).collect();
-        let group = Group::at(hosts, "http", FLAGS);
+        let hosts = (0..SERVERS).map(|number| network.host(number)).collect();
+        let group = RaftCluster::at(hosts, "http", FLAGS);
         Some(Self::over(group, Some(network), Vec::new()))
     }
 
-    fn over(mut group: Group, network: Option<Network>, disks: Vec<Mount>) -> Self {
+    fn over(mut group: RaftCluster, network: Option<Network>, disks: Vec<Mount>) -> Self {
         group.start_all();
         Self {
             group,
@@ -80,7 +80,7 @@ impl Site {
 
     /// Replaces a stopped member with a new one at the same address, and starts it.
     pub async fn replace(&mut self, number: usize) {
-        self.group.add_anew(number).await;
+        self.group.replace_member(number).await;
         let command = self.group.joining(number);
         self.group.start_as(number, command);
     }

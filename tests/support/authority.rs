@@ -4,13 +4,13 @@ use super::cluster::Tls;
 use std::path::Path;
 
 /// A freshly generated, self-signed CA.
-pub struct Authority {
+pub struct CertificateAuthority {
     certificate: rcgen::Certificate,
     key: String,
     issuer: rcgen::Issuer<'static, rcgen::KeyPair>,
 }
 
-impl Authority {
+impl CertificateAuthority {
     /// Creates a CA with a new key.
     pub fn new() -> Self {
         let mut params = rcgen::CertificateParams::new(Vec::new()).expect("no names");
@@ -38,7 +38,7 @@ impl Authority {
     }
 
     /// Returns the CA certificate and its key as PEM.
-    pub fn own(&self) -> (String, String) {
+    pub fn certificate_and_key(&self) -> (String, String) {
         (self.pem(), self.key.clone())
     }
 

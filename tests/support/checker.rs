@@ -18,12 +18,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Instant;
 
 /// Number of times the search may backtrack before it rejects the history.
-const MAX_RETRACTIONS: usize = 10_000;
+const MAX_BACKTRACKS: usize = 10_000;
 
 /// Statistics of a check.
 #[derive(Debug, Default, Clone, Copy)]
 pub struct Report {
-    pub answered: usize,
+    pub completed: usize,
     pub refused: usize,
     pub unknown_done: usize,
     pub unknown_not_done: usize,
@@ -34,7 +34,7 @@ pub struct Report {
 
 impl std::ops::AddAssign for Report {
     fn add_assign(&mut self, other: Self) {
-        self.answered += other.answered;
+        self.completed += other.completed;
         self.refused += other.refused;
         self.unknown_done += other.unknown_done;
         self.unknown_not_done += other.unknown_not_done;
@@ -55,12 +55,12 @@ impl Model {
     ) -> Result<Report, String> {
         let times = Times::of(recorded);
         times.check(recorded)?;
-        let responses = Answers::of(self.revision(), recorded)?;
+        let responses = ResponsesByRevision::of(self.revision(), recorded)?;
         let search = Search::new(self.clone(), history, recorded, &times);
         let explained = search.explain(&responses, revision)?;
         *self = explained.model;
         let mut report = explained.report;
-        report.answered = responses.count;
+        report.completed = responses.count;
         let refused = recorded.iter().map(|one| &one.outcome);
         report.refused = refused
             .filter(|outcome| matches!(outcome, Outcome::Refused))
@@ -77,7 +77,7 @@ impl Model {
                 "after {before}, {one:?} changed {changed:#?}, not {events:#?}"
             ));
         }
-        let Outcome::Answered(response) = &one.outcome else {
+        let Outcome::Completed(response) = &one.outcome else {
             return Ok(());
         };
         let mut response = response.clone();
@@ -91,14 +91,14 @@ impl Model {
 }
 
 /// Completed requests, indexed by the revision in their response.
-struct Answers<'a> {
+struct ResponsesByRevision<'a> {
     begin: i64,
     writes: BTreeMap<i64, &'a Recorded>,
     reads: BTreeMap<i64, Vec<&'a Recorded>>,
     count: usize,
 }
 
-impl<'a> Answers<'a> {
+impl<'a> ResponsesByRevision<'a> {
     fn of(begin: i64, recorded: &'a [Recorded]) -> Result<Self, String> {
         let mut responses = Self {
             begin,
@@ -107,7 +107,7 @@ impl<'a> Answers<'a> {
             count: 0,
         };
         for one in recorded {
-            let Outcome::Answered(response) = &one.outcome else {
+            let Outcome::Completed(response) = &one.outcome else {
                 continue;
             };
             responses.count += 1;
@@ -140,13 +140,13 @@ impl<'a> Answers<'a> {
 
 /// A request for which it is unknown which revision it created, if any.
 #[derive(Clone, Copy)]
-struct Open<'a> {
+struct Unresolved<'a> {
     one: &'a Recorded,
     /// The newest revision observed before the request was sent. Any revision it created is newer.
     known: i64,
 }
 
-impl Open<'_> {
+impl Unresolved<'_> {
     /// Returns whether the request may have made these changes. This is a fast filter with false
     /// positives.
     fn may_explain(&self, revision: i64, changed: &[Event]) -> bool {
@@ -188,7 +188,7 @@ fn puts(operations: &[RequestOp]) -> impl Iterator<Item = &kvtool::pb::etcdserve
 struct Search<'a> {
     model: Model,
     history: &'a [Event],
-    open: Vec<Open<'a>>,
+    open: Vec<Unresolved<'a>>,
     /// Leases that were revoked or have expired.
     ended: BTreeSet<i64>,
     report: Report,
@@ -197,7 +197,7 @@ struct Search<'a> {
 /// The result of one search step.
 enum Step {
     /// The target revision was reached.
-    Arrived,
+    Finished,
     /// No response claims the next revision. Holds the indexes in `open` of the requests that could
     /// have created it.
     Ambiguous(Vec<usize>),
@@ -207,10 +207,10 @@ impl<'a> Search<'a> {
     fn new(model: Model, history: &'a [Event], recorded: &'a [Recorded], times: &Times) -> Self {
         let is_open = |one: &&Recorded| match &one.outcome {
             Outcome::Unknown | Outcome::Due => true,
-            Outcome::Answered(response) => *response == Response::Revoke,
+            Outcome::Completed(response) => *response == Response::Revoke,
             Outcome::Refused => false,
         };
-        let open = recorded.iter().filter(is_open).map(|one| Open {
+        let open = recorded.iter().filter(is_open).map(|one| Unresolved {
             one,
             known: times.known_before(one.called),
         });
@@ -225,14 +225,18 @@ impl<'a> Search<'a> {
 
     /// Advances to `revision`. If several requests could have created a revision, each is tried in
     /// order, because a wrong choice can leave a later revision unexplained.
-    fn explain(mut self, responses: &Answers<'a>, revision: i64) -> Result<Self, String> {
+    fn explain(
+        mut self,
+        responses: &ResponsesByRevision<'a>,
+        revision: i64,
+    ) -> Result<Self, String> {
         responses.check_bounds(revision)?;
         let mut others = Vec::new();
         let mut backtracks = 0;
         let mut furthest = (0, String::new());
         loop {
             match self.advance(responses, revision) {
-                Ok(Step::Arrived) => return Ok(self),
+                Ok(Step::Finished) => return Ok(self),
                 Ok(Step::Ambiguous(candidates)) => {
                     let mut candidates = candidates.into_iter();
                     let first = candidates
@@ -246,7 +250,7 @@ impl<'a> Search<'a> {
                         furthest = (self.model.revision(), error);
                     }
                     backtracks += 1;
-                    let other = others.pop().filter(|_| backtracks <= MAX_RETRACTIONS);
+                    let other = others.pop().filter(|_| backtracks <= MAX_BACKTRACKS);
                     let Some((search, candidate)) = other else {
                         return Err(furthest.1);
                     };
@@ -258,7 +262,11 @@ impl<'a> Search<'a> {
     }
 
     /// Replays completed requests up to the next revision that no response claims.
-    fn advance(&mut self, responses: &Answers<'a>, revision: i64) -> Result<Step, String> {
+    fn advance(
+        &mut self,
+        responses: &ResponsesByRevision<'a>,
+        revision: i64,
+    ) -> Result<Step, String> {
         loop {
             let reads = responses.reads.get(&self.model.revision());
             for one in reads.into_iter().flatten() {
@@ -266,7 +274,7 @@ impl<'a> Search<'a> {
             }
             if self.model.revision() == revision {
                 self.end()?;
-                return Ok(Step::Arrived);
+                return Ok(Step::Finished);
             }
             let next = self.model.revision() + 1;
             let is_later = |event: &Event| mod_revision(event) != next;
@@ -281,7 +289,7 @@ impl<'a> Search<'a> {
                     "key attached to a lease that had already ended: {kv:?}"
                 ));
             }
-            let explains = |open: &Open| {
+            let explains = |open: &Unresolved| {
                 open.may_explain(next, changed)
                     && self.model.clone().execute(&open.one.request).1 == changed
             };
@@ -307,7 +315,7 @@ impl<'a> Search<'a> {
     }
 
     fn claim(&mut self, candidate: usize) {
-        let Open { one, .. } = self.open.remove(candidate);
+        let Unresolved { one, .. } = self.open.remove(candidate);
         self.model.execute(&one.request);
         if let Request::Revoke(revoke) = &one.request {
             self.ended.insert(revoke.id);
@@ -315,7 +323,7 @@ impl<'a> Search<'a> {
         match one.outcome {
             Outcome::Unknown => self.report.unknown_done += 1,
             Outcome::Due => self.report.expired += 1,
-            Outcome::Answered(_) | Outcome::Refused => {}
+            Outcome::Completed(_) | Outcome::Refused => {}
         }
     }
 
@@ -325,7 +333,7 @@ impl<'a> Search<'a> {
             return Err(format!("out of order, or after {revision}: {event:?}"));
         }
         let live = self.model.live();
-        for Open { one, .. } in &self.open {
+        for Unresolved { one, .. } in &self.open {
             match (&one.request, &one.outcome) {
                 (_, Outcome::Unknown) => self.report.unknown_not_done += 1,
                 (Request::Revoke(revoke), _) => {
@@ -349,7 +357,7 @@ struct Times {
 impl Times {
     fn of(recorded: &[Recorded]) -> Self {
         let responses = recorded.iter().filter_map(|one| match &one.outcome {
-            Outcome::Answered(response) => Some((one.returned, response.revision())),
+            Outcome::Completed(response) => Some((one.returned, response.revision())),
             _ => None,
         });
         let mut known = Vec::from_iter(responses);
@@ -372,7 +380,7 @@ impl Times {
     /// that writes are strictly newer.
     fn check(&self, recorded: &[Recorded]) -> Result<(), String> {
         for one in recorded {
-            let Outcome::Answered(response) = &one.outcome else {
+            let Outcome::Completed(response) = &one.outcome else {
                 continue;
             };
             if *response == Response::Revoke || may_lag(&one.request) {

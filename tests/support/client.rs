@@ -15,7 +15,7 @@ use tonic::Request;
 use tonic::transport::{Channel, Endpoint};
 
 /// Maximum message size for test clients, in bytes.
-const ANSWER_BYTES: usize = 256 * 1024 * 1024;
+const MAX_MESSAGE_BYTES: usize = 256 * 1024 * 1024;
 
 /// Sends a `GET` to a local server and returns the raw response with its headers. Returns an empty
 /// string if the server does not speak HTTP/1.
@@ -53,10 +53,10 @@ impl Client {
     pub fn over(channel: Channel) -> Self {
         Self {
             kv: KvClient::new(channel.clone())
-                .max_decoding_message_size(ANSWER_BYTES)
-                .max_encoding_message_size(ANSWER_BYTES),
-            watch: WatchClient::new(channel.clone()).max_decoding_message_size(ANSWER_BYTES),
-            lease: LeaseClient::new(channel.clone()).max_decoding_message_size(ANSWER_BYTES),
+                .max_decoding_message_size(MAX_MESSAGE_BYTES)
+                .max_encoding_message_size(MAX_MESSAGE_BYTES),
+            watch: WatchClient::new(channel.clone()).max_decoding_message_size(MAX_MESSAGE_BYTES),
+            lease: LeaseClient::new(channel.clone()).max_decoding_message_size(MAX_MESSAGE_BYTES),
             maintenance: MaintenanceClient::new(channel.clone()),
             cluster: ClusterClient::new(channel.clone()),
             auth: AuthClient::new(channel),

@@ -12,7 +12,7 @@ use std::sync::OnceLock;
 /// ends. If the server exits earlier, because it was killed or the disk stalled, the script
 /// restarts it on the same files. `$1` is the data directory and the remaining arguments are the
 /// server command.
-const KEEPER: &str = r#"
+const SUPERVISOR: &str = r#"
     directory=$1; shift
     {
         trap 'kill -9 $!; exit' TERM
@@ -65,8 +65,8 @@ pub struct Cluster {
     /// TLS flags for FoundationDB's programs. Empty without TLS.
     tls: Vec<OsString>,
     /// The supervisor script, which runs the server as long as its stdin is open.
-    _keeper: Child,
-    told: BufReader<ChildStdout>,
+    _supervisor: Child,
+    supervisor_output: BufReader<ChildStdout>,
 }
 
 impl Cluster {
@@ -112,7 +112,7 @@ impl Cluster {
         let tls = tls.map(|tls| tls.flags("")).unwrap_or_default();
         std::fs::write(&file, format!("test:test@{public}\n")).expect("writes the file");
         let mut supervisor = Command::new("sh")
-            .args(["-c", KEEPER, "keeper"])
+            .args(["-c", SUPERVISOR, "keeper"])
             .arg(&directory)
             .args(launcher)
             .arg(fdbserver)
@@ -135,15 +135,15 @@ impl Cluster {
             launcher: launcher.to_vec(),
             fdbcli: fdbcli.clone(),
             tls,
-            told: output,
-            _keeper: supervisor,
+            supervisor_output: output,
+            _supervisor: supervisor,
         };
         cluster.command("configure new single ssd");
         cluster
     }
 
     /// Runs an `fdbcli` command.
-    fn command(&self, command: &str) {
+    pub fn command(&self, command: &str) {
         let done = launched(&self.launcher, &self.fdbcli)
             .args(["--timeout", "60", "--exec", command])
             .arg("-C")
@@ -162,7 +162,7 @@ impl Cluster {
     /// Kills the server with `kill -9` and waits until it is restarted on the same files.
     pub fn restart(&mut self) {
         self.signal("KILL");
-        wait_started(&mut self.told);
+        wait_started(&mut self.supervisor_output);
     }
 
     /// Returns the path of the cluster file.

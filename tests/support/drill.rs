@@ -2,13 +2,13 @@
 //! requests and watch events.
 
 use crate::support::client::Client;
-use crate::support::follower::Follower;
+use crate::support::follower::ResumingWatcher;
 use crate::support::history::{Outcome, Request};
 use crate::support::load::{COUNTER, Progress, Writer, counted};
 use crate::support::model::Model;
 use crate::support::random::Random;
-use crate::support::recorder::{ANSWER_LIMIT, Recorder};
-use crate::support::tenant::{TTL_SECONDS, Tenant};
+use crate::support::recorder::{RESPONSE_TIMEOUT, Recorder};
+use crate::support::tenant::{LeaseHolder, TTL_SECONDS};
 use crate::support::{self, keyspace};
 use kvtool::pb::etcdserverpb::*;
 use kvtool::pb::mvccpb::Event;
@@ -35,7 +35,7 @@ const RESUME_LIMIT: Duration = Duration::from_secs(3 * 7 + 5);
 const LEASE_LATE: Duration = Duration::from_secs(5);
 
 /// Pause between retries.
-const LOOK_AGAIN: Duration = Duration::from_millis(200);
+const POLL_INTERVAL: Duration = Duration::from_millis(200);
 
 /// Lifetime of the watch streams that are periodically reopened. The others use `NEVER`.
 const RENEWAL: Duration = Duration::from_secs(2);
@@ -44,11 +44,11 @@ const NEVER: Duration = Duration::from_secs(100_000);
 /// A running watcher.
 struct Watcher {
     reached: watch::Receiver<i64>,
-    task: JoinHandle<Result<Follower, String>>,
+    task: JoinHandle<Result<ResumingWatcher, String>>,
 }
 
 /// A set of servers into which a test may inject faults.
-pub trait Site {
+pub trait Deployment {
     /// Number of servers.
     const SERVERS: usize;
 
@@ -81,10 +81,10 @@ pub struct Drill<S> {
     /// The longest time a restarted cluster took to respond.
     recovery: Duration,
     frozen: Vec<(Instant, Instant)>,
-    _turn: SemaphorePermit<'static>,
+    _permit: SemaphorePermit<'static>,
 }
 
-impl<S: Site> Drill<S> {
+impl<S: Deployment> Drill<S> {
     /// Waits for a drill slot, creates the deployment and starts the load. Returns `None` if the
     /// deployment cannot be created on this machine.
     pub async fn begin(test: &'static str, site: impl Future<Output = Option<S>>) -> Option<Self> {
@@ -103,22 +103,22 @@ impl<S: Site> Drill<S> {
             for one in 0..WRITERS_PER_SERVER {
                 let writer = Writer::new(format!("{number}/{one}"), random.next());
                 let client = site.client(number).await;
-                let writing = writer.endure(client, Arc::clone(&progress), stop.subscribe());
+                let writing = writer.run_until(client, Arc::clone(&progress), stop.subscribe());
                 load.push(tokio::spawn(writing));
             }
             for one in 0..TENANTS_PER_SERVER {
                 let number_of_all = number * TENANTS_PER_SERVER + one;
-                let tenant = Tenant::new(number_of_all, random.next());
+                let tenant = LeaseHolder::new(number_of_all, random.next());
                 let client = site.client(number).await;
                 load.push(tokio::spawn(tenant.run(client, stop.subscribe())));
             }
             for (follower, renewal) in [
-                (Follower::new("\0", "\0"), NEVER),
-                (Follower::new("key/05", "leased0"), RENEWAL),
+                (ResumingWatcher::new("\0", "\0"), NEVER),
+                (ResumingWatcher::new("key/05", "leased0"), RENEWAL),
             ] {
                 let (sender, reached) = watch::channel(0);
                 let client = site.client(number).await;
-                let watching = follower.endure(client, renewal, sender, until.subscribe());
+                let watching = follower.run_until(client, renewal, sender, until.subscribe());
                 let task = tokio::spawn(watching);
                 watchers.push(Watcher { reached, task });
             }
@@ -144,7 +144,7 @@ impl<S: Site> Drill<S> {
             resumes: Vec::new(),
             recovery: Duration::ZERO,
             frozen: Vec::new(),
-            _turn: permit,
+            _permit: permit,
         })
     }
 
@@ -154,7 +154,7 @@ impl<S: Site> Drill<S> {
     }
 
     /// Lets the load run without faults for a while. Returns false when the drill's time is up.
-    pub async fn goes_on(&mut self) -> bool {
+    pub async fn should_continue(&mut self) -> bool {
         let quiet = Duration::from_millis(self.random.between(500, 2000) as u64);
         tokio::time::sleep(quiet).await;
         self.begin.elapsed() < Duration::from_secs(self.seconds)
@@ -167,7 +167,7 @@ impl<S: Site> Drill<S> {
 
     /// Records how long a restarted cluster took to respond. The servers cannot recover before
     /// that.
-    pub fn cluster_answers(&mut self, after: Duration) {
+    pub fn cluster_recovered(&mut self, after: Duration) {
         self.recovery = self.recovery.max(after);
     }
 
@@ -221,8 +221,11 @@ impl<S: Site> Drill<S> {
             };
             let mut revision = 0;
             for request in [Request::Put(put), Request::Range(range.clone())] {
-                let asked = self.recorder.ask(&mut self.clients[number], request).await;
-                revision = asked.answer().map_or(0, |response| response.revision());
+                let asked = self
+                    .recorder
+                    .execute(&mut self.clients[number], request)
+                    .await;
+                revision = asked.response().map_or(0, |response| response.revision());
                 if revision == 0 {
                     break;
                 }
@@ -230,7 +233,7 @@ impl<S: Site> Drill<S> {
             if revision > 0 {
                 return revision;
             }
-            tokio::time::sleep(LOOK_AGAIN).await;
+            tokio::time::sleep(POLL_INTERVAL).await;
         }
     }
 
@@ -273,7 +276,7 @@ impl<S: Site> Drill<S> {
             let checked = follower.check(&self.history, self.archived);
             checked.unwrap_or_else(|error| panic!("{}: {error}", self.context()));
         }
-        self.check_answers();
+        self.check_no_request_hung();
         let mut model = Model::default();
         let report = model.check(&self.history, self.archived, &self.recorder.recorded);
         let report = report.unwrap_or_else(|error| panic!("{}: {error}", self.context()));
@@ -336,19 +339,19 @@ impl<S: Site> Drill<S> {
                 "{}: {left} leases did not expire",
                 self.context()
             );
-            tokio::time::sleep(LOOK_AGAIN).await;
+            tokio::time::sleep(POLL_INTERVAL).await;
         }
     }
 
     /// Checks that every request got a response or an error in time, unless a server was frozen.
-    fn check_answers(&self) {
+    fn check_no_request_hung(&self) {
         for (called, what) in &self.recorder.hung {
             let excused = |(since, until): &(Instant, Instant)| {
-                *called < *until && *since < *called + ANSWER_LIMIT
+                *called < *until && *since < *called + RESPONSE_TIMEOUT
             };
             assert!(
                 self.frozen.iter().any(excused),
-                "{}: {what} got no response within {ANSWER_LIMIT:?}",
+                "{}: {what} got no response within {RESPONSE_TIMEOUT:?}",
                 self.context()
             );
         }

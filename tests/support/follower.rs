@@ -12,10 +12,10 @@ use tokio_stream::wrappers::ReceiverStream;
 use tonic::Streaming;
 
 /// Interval at which a dropped progress request is resent.
-const PROGRESS_AGAIN: Duration = Duration::from_millis(100);
+const PROGRESS_RETRY_INTERVAL: Duration = Duration::from_millis(100);
 
 /// How long watchers may take to catch up after a restart.
-const PATIENCE: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(60);
 
 /// A busy watcher requests progress after this many messages.
 const PROGRESS_MESSAGES: u64 = 20;
@@ -23,7 +23,7 @@ const PROGRESS_MESSAGES: u64 = 20;
 type Stream = (mpsc::Sender<WatchRequest>, Streaming<WatchResponse>);
 
 /// A watcher that resumes from its last revision when it reconnects.
-pub struct Follower {
+pub struct ResumingWatcher {
     range: (Bytes, Bytes),
     /// The first revision not yet covered by an event or a progress notification.
     next: i64,
@@ -34,7 +34,7 @@ pub struct Follower {
     stream: Option<Stream>,
 }
 
-impl Follower {
+impl ResumingWatcher {
     /// Creates a watcher of a range that starts at the first write.
     pub fn new(key: &str, range_end: &str) -> Self {
         Self {
@@ -49,14 +49,14 @@ impl Follower {
     /// Connects, resumes and reads until it has all events up to `revision`.
     pub async fn catch_up(&mut self, client: &Client, revision: i64) -> Result<(), String> {
         self.stream = Some(self.open(client).await?);
-        let deadline = Instant::now() + PATIENCE;
+        let deadline = Instant::now() + TIMEOUT;
         while self.next <= revision {
             if Instant::now() > deadline {
                 return Err(format!("at {}, not at {revision}", self.next - 1));
             }
             let (requests, responses) = self.stream.as_mut().expect("just opened");
-            ask_progress(requests).await?;
-            let wait = tokio::time::timeout(PROGRESS_AGAIN, responses.message());
+            request_progress(requests).await?;
+            let wait = tokio::time::timeout(PROGRESS_RETRY_INTERVAL, responses.message());
             if let Ok(response) = wait.await {
                 let response = response.map_err(|error| error.to_string())?;
                 self.take(response.ok_or("the stream ended")?)?;
@@ -74,7 +74,8 @@ impl Follower {
         while let Ok(Some(response)) = responses.message().await {
             self.take(response)?;
             messages += 1;
-            if messages.is_multiple_of(PROGRESS_MESSAGES) && ask_progress(&requests).await.is_err()
+            if messages.is_multiple_of(PROGRESS_MESSAGES)
+                && request_progress(&requests).await.is_err()
             {
                 break;
             }
@@ -84,7 +85,7 @@ impl Follower {
 
     /// Reads, reconnecting as needed, until it has all events up to the revision in `until`.
     /// Reopens its stream every `renewal` and publishes its progress in `reached`.
-    pub async fn endure(
+    pub async fn run_until(
         mut self,
         client: Client,
         renewal: Duration,
@@ -94,13 +95,13 @@ impl Follower {
         while self.next <= *until.borrow() {
             let opening = tokio::time::timeout(renewal, self.open(&client));
             let Ok(Ok((requests, mut responses))) = opening.await else {
-                tokio::time::sleep(PROGRESS_AGAIN).await;
+                tokio::time::sleep(PROGRESS_RETRY_INTERVAL).await;
                 continue;
             };
             let end = Instant::now() + renewal;
             let mut messages = 0_u64;
             while self.next <= *until.borrow() && Instant::now() < end {
-                let wait = tokio::time::timeout(PROGRESS_AGAIN, responses.message());
+                let wait = tokio::time::timeout(PROGRESS_RETRY_INTERVAL, responses.message());
                 let is_idle = match wait.await {
                     Ok(Ok(Some(response))) => {
                         self.take(response)?;
@@ -112,7 +113,8 @@ impl Follower {
                     Err(_) => true,
                 };
                 // If a stalled server has not consumed the queued requests, another adds nothing.
-                if is_idle && requests.capacity() > 0 && ask_progress(&requests).await.is_err() {
+                if is_idle && requests.capacity() > 0 && request_progress(&requests).await.is_err()
+                {
                     break;
                 }
             }
@@ -130,7 +132,7 @@ impl Follower {
             prev_kv: true,
             ..WatchCreateRequest::default()
         };
-        ask(&requests, RequestUnion::CreateRequest(create)).await?;
+        send_request(&requests, RequestUnion::CreateRequest(create)).await?;
         let mut client = client.watch.clone();
         let responses = client.watch(ReceiverStream::new(receiver)).await;
         let responses = responses.map_err(|error| error.to_string())?;
@@ -208,7 +210,10 @@ impl Follower {
     }
 }
 
-async fn ask(requests: &mpsc::Sender<WatchRequest>, union: RequestUnion) -> Result<(), String> {
+async fn send_request(
+    requests: &mpsc::Sender<WatchRequest>,
+    union: RequestUnion,
+) -> Result<(), String> {
     let request = WatchRequest {
         request_union: Some(union),
     };
@@ -216,8 +221,8 @@ async fn ask(requests: &mpsc::Sender<WatchRequest>, union: RequestUnion) -> Resu
     sent.map_err(|_| "the request stream is closed".to_owned())
 }
 
-async fn ask_progress(requests: &mpsc::Sender<WatchRequest>) -> Result<(), String> {
-    ask(
+async fn request_progress(requests: &mpsc::Sender<WatchRequest>) -> Result<(), String> {
+    send_request(
         requests,
         RequestUnion::ProgressRequest(WatchProgressRequest {}),
     )

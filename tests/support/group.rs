@@ -12,19 +12,19 @@ use std::time::Duration;
 use tempfile::TempDir;
 
 /// Upper bound for an election, including failed rounds.
-const PATIENCE: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(60);
 /// Pause between retries and between polls for the leader.
-const ASK_AGAIN: Duration = Duration::from_millis(100);
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 /// The network location of a member.
-pub struct Place {
+pub struct Host {
     /// Command prefix that runs a program on this host. Empty for the local host.
     pub launcher: Vec<String>,
     /// The client address and the peer address.
     pub addresses: [IpAddr; 2],
 }
 
-impl Place {
+impl Host {
     /// Returns the loopback host.
     pub fn here() -> Self {
         Self {
@@ -35,7 +35,7 @@ impl Place {
 }
 
 /// A Raft cluster. Not all members need to be running.
-pub struct Group {
+pub struct RaftCluster {
     servers: Vec<Option<Server>>,
     members: Vec<Member>,
     flags: Vec<String>,
@@ -49,16 +49,16 @@ struct Member {
     peer_url: String,
 }
 
-impl Group {
+impl RaftCluster {
     /// Configures `count` members on loopback with the given flags, without starting them.
     pub fn new(count: usize, flags: &[&str]) -> Self {
-        Self::at((0..count).map(|_| Place::here()).collect(), "http", flags)
+        Self::at((0..count).map(|_| Host::here()).collect(), "http", flags)
     }
 
     /// Configures one member per host, with `scheme` in the peer URLs, without starting them.
-    pub fn at(hosts: Vec<Place>, scheme: &str, flags: &[&str]) -> Self {
+    pub fn at(hosts: Vec<Host>, scheme: &str, flags: &[&str]) -> Self {
         let root = tempfile::tempdir().expect("a temporary directory");
-        let member = |(number, host): (usize, Place)| {
+        let member = |(number, host): (usize, Host)| {
             let [client, peer] = host.addresses;
             let peer = match (scheme, peer.is_loopback()) {
                 // The certificates are issued for host names, not IP addresses.
@@ -138,7 +138,7 @@ impl Group {
     }
 
     /// Removes a stopped member and adds a new one with the same peer URL.
-    pub async fn add_anew(&self, number: usize) {
+    pub async fn replace_member(&self, number: usize) {
         let others = Vec::from_iter((0..self.len()).filter(|other| *other != number));
         let leader = self.leader(&others).await;
         let mut cluster = self.client(leader).await.cluster;
@@ -165,11 +165,11 @@ impl Group {
                 };
                 // Membership changes are rejected until the other members are stably connected.
                 if done.is_err() {
-                    tokio::time::sleep(ASK_AGAIN).await;
+                    tokio::time::sleep(POLL_INTERVAL).await;
                 }
             }
         };
-        let changed = tokio::time::timeout(PATIENCE, changed).await;
+        let changed = tokio::time::timeout(TIMEOUT, changed).await;
         changed.expect("the members change");
     }
 
@@ -232,10 +232,10 @@ impl Group {
                         return *number;
                     }
                 }
-                tokio::time::sleep(ASK_AGAIN).await;
+                tokio::time::sleep(POLL_INTERVAL).await;
             }
         };
-        let led = tokio::time::timeout(PATIENCE, lead).await;
+        let led = tokio::time::timeout(TIMEOUT, lead).await;
         led.expect("a leader is elected")
     }
 }

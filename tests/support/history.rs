@@ -71,7 +71,7 @@ impl Response {
 #[derive(Debug, Clone)]
 pub enum Outcome {
     /// The request succeeded with this response.
-    Answered(Response),
+    Completed(Response),
     /// The request failed with an error that guarantees it had no effect.
     Refused,
     /// The request may or may not have taken effect.
@@ -84,13 +84,13 @@ pub enum Outcome {
 impl Outcome {
     /// Returns whether it is known if the request took effect.
     pub fn is_known(&self) -> bool {
-        matches!(self, Self::Answered(_) | Self::Refused)
+        matches!(self, Self::Completed(_) | Self::Refused)
     }
 
     /// Returns the response, if there was one.
-    pub fn answer(&self) -> Option<&Response> {
+    pub fn response(&self) -> Option<&Response> {
         match self {
-            Self::Answered(response) => Some(response),
+            Self::Completed(response) => Some(response),
             _ => None,
         }
     }

@@ -11,7 +11,7 @@ use tokio_rustls::rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use tokio_rustls::rustls::{ClientConfig, RootCertStore};
 
 /// Timeout for a response, or for one line of a streamed response.
-const PATIENCE: Duration = Duration::from_secs(20);
+const TIMEOUT: Duration = Duration::from_secs(20);
 
 pub trait Io: AsyncRead + AsyncWrite + Unpin + Send {}
 impl<T: AsyncRead + AsyncWrite + Unpin + Send> Io for T {}
@@ -68,7 +68,7 @@ impl Http {
         path: &str,
         headers: &[(&str, &str)],
         body: &str,
-    ) -> std::io::Result<Answer> {
+    ) -> std::io::Result<HttpResponse> {
         self.head(
             method,
             path,
@@ -79,14 +79,14 @@ impl Http {
         // A server that rejects the request early may not read the body.
         let _ = self.0.write_all(body.as_bytes()).await;
         self.0.flush().await?;
-        self.answer().await
+        self.read_response().await
     }
 
     /// Starts a request with a chunked body.
-    pub async fn begin(mut self, path: &str, headers: &[(&str, &str)]) -> Sending {
+    pub async fn begin(mut self, path: &str, headers: &[(&str, &str)]) -> ChunkedRequest {
         let head = self.head("POST", path, headers, "Transfer-Encoding: chunked");
         head.await.expect("sent");
-        Sending(self)
+        ChunkedRequest(self)
     }
 
     async fn head(
@@ -110,14 +110,14 @@ impl Http {
     async fn head_line(&mut self) -> std::io::Result<String> {
         let mut line = String::new();
         let read = self.0.read_line(&mut line);
-        let read = tokio::time::timeout(PATIENCE, read).await;
+        let read = tokio::time::timeout(TIMEOUT, read).await;
         if read.expect("a response in time")? == 0 {
             return Err(std::io::ErrorKind::UnexpectedEof.into());
         }
         Ok(line.trim_end().to_owned())
     }
 
-    async fn answer(mut self) -> std::io::Result<Answer> {
+    async fn read_response(mut self) -> std::io::Result<HttpResponse> {
         let first = self.head_line().await?;
         let status = first
             .split(' ')
@@ -134,7 +134,7 @@ impl Http {
         let is_chunked = headers
             .iter()
             .any(|(name, value)| name == "transfer-encoding" && value == "chunked");
-        Ok(Answer {
+        Ok(HttpResponse {
             status: status.expect("a status"),
             headers,
             rest: self,
@@ -145,9 +145,9 @@ impl Http {
 }
 
 /// A request whose chunked body is still being sent.
-pub struct Sending(Http);
+pub struct ChunkedRequest(Http);
 
-impl Sending {
+impl ChunkedRequest {
     /// Sends a chunk of the body.
     pub async fn send(&mut self, text: &str) {
         let chunk = format!("{:x}\r\n{text}\r\n", text.len());
@@ -157,13 +157,13 @@ impl Sending {
     }
 
     /// Waits for the response headers, leaving the request body open.
-    pub async fn answer(self) -> Answer {
-        self.0.answer().await.expect("a response")
+    pub async fn response(self) -> HttpResponse {
+        self.0.read_response().await.expect("a response")
     }
 }
 
 /// An HTTP response whose body is read on demand.
-pub struct Answer {
+pub struct HttpResponse {
     pub status: u16,
     headers: Vec<(String, String)>,
     rest: Http,
@@ -172,7 +172,7 @@ pub struct Answer {
     read: Vec<u8>,
 }
 
-impl Answer {
+impl HttpResponse {
     /// Returns a header by its lowercase name.
     pub fn header(&self, name: &str) -> Option<&str> {
         let found = self.headers.iter().find(|(found, _)| found == name);
@@ -219,7 +219,7 @@ impl Answer {
                 }
             }
         };
-        tokio::time::timeout(PATIENCE, line)
+        tokio::time::timeout(TIMEOUT, line)
             .await
             .expect("a line in time")
     }
@@ -233,7 +233,7 @@ impl Answer {
     /// Returns the whole body.
     pub async fn text(mut self) -> String {
         let all = async { while self.more().await {} };
-        tokio::time::timeout(PATIENCE, all)
+        tokio::time::timeout(TIMEOUT, all)
             .await
             .expect("an end in time");
         String::from_utf8(self.read).expect("text")
@@ -247,7 +247,7 @@ impl Answer {
 }
 
 /// Posts JSON to a path of the gateway.
-pub async fn post(port: u16, path: &str, headers: &[(&str, &str)], body: &str) -> Answer {
+pub async fn post(port: u16, path: &str, headers: &[(&str, &str)], body: &str) -> HttpResponse {
     let http = Http::connect(port).await;
     let response = http.request("POST", path, headers, body).await;
     response.expect("a response")

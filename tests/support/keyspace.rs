@@ -10,7 +10,7 @@ use tokio::sync::mpsc::Sender;
 use tonic::Streaming;
 
 /// Timeout for each response while reading the history.
-const PATIENCE: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(60);
 
 /// Returns the current revision, using a linearizable read.
 pub async fn revision(client: &Client) -> i64 {
@@ -49,7 +49,7 @@ pub async fn history(client: &Client, start: i64, revision: i64) -> Vec<Event> {
     };
     let (_requests, mut responses) = watch(client, create).await;
     while events.last().map_or(0, mod_revision) < revision {
-        let response = tokio::time::timeout(PATIENCE, responses.message()).await;
+        let response = tokio::time::timeout(TIMEOUT, responses.message()).await;
         let response = response.unwrap_or_else(|_| panic!("no events from {start} to {revision}"));
         let response = response.expect("watches").expect("watches");
         assert!(!response.canceled, "{response:?}");

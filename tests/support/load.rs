@@ -3,7 +3,7 @@
 use super::client::Client;
 use super::history::{Request, Response};
 use super::random::Random;
-use super::recorder::{ANSWER_LIMIT, Recorder, lost, refused};
+use super::recorder::{RESPONSE_TIMEOUT, Recorder, lost, refused};
 use bytes::Bytes;
 use kvtool::pb::etcdserverpb::compare::{CompareTarget, TargetUnion};
 use kvtool::pb::etcdserverpb::request_op::Request as OpRequest;
@@ -19,7 +19,7 @@ const KEYS: u64 = 24;
 
 /// Value sizes that trigger key-value separation and chunking, respectively.
 const LARGE_BYTES: usize = 3_000;
-const PIECES_BYTES: usize = 100_000;
+const CHUNKED_BYTES: usize = 100_000;
 
 /// TTL of the writers' leases, far longer than any test.
 const LEASE_SECONDS: i64 = 100_000;
@@ -34,7 +34,7 @@ const PAUSE: Duration = Duration::from_millis(200);
 #[derive(Default)]
 pub struct Progress {
     /// Number of completed requests.
-    pub answered: AtomicU64,
+    pub completed: AtomicU64,
     /// Notified for each completed request.
     pub changed: tokio::sync::Notify,
     /// The newest revision that may be compacted.
@@ -71,12 +71,12 @@ impl Writer {
 
     /// Writes until the server is gone, and returns the recorded requests.
     pub async fn run(mut self, mut client: Client, progress: Arc<Progress>) -> Recorder {
-        while self.step(&mut client, &progress).await || self.recorder.is_other_lost {}
+        while self.step(&mut client, &progress).await || self.recorder.is_leader_lost {}
         self.recorder
     }
 
     /// Writes until `stop` is set, even if requests fail.
-    pub async fn endure(
+    pub async fn run_until(
         mut self,
         mut client: Client,
         progress: Arc<Progress>,
@@ -100,11 +100,11 @@ impl Writer {
             2..5 => self.count(client).await,
             _ => {
                 let request = self.request();
-                self.recorder.ask(client, request).await.is_known()
+                self.recorder.execute(client, request).await.is_known()
             }
         };
         if going {
-            progress.answered.fetch_add(1, Ordering::Relaxed);
+            progress.completed.fetch_add(1, Ordering::Relaxed);
             progress.changed.notify_one();
         }
         going
@@ -136,7 +136,7 @@ impl Writer {
         let response = if request.physical {
             // A physical compaction waits for the deletion, which can stall, so a timeout is not
             // recorded as a hang.
-            match tokio::time::timeout(ANSWER_LIMIT, compacted).await {
+            match tokio::time::timeout(RESPONSE_TIMEOUT, compacted).await {
                 Ok(response) => response,
                 Err(_) => return false,
             }
@@ -172,8 +172,8 @@ impl Writer {
             success: vec![operation(OpRequest::RequestPut(put))],
             failure: vec![operation(OpRequest::RequestRange(range))],
         };
-        let asked = self.recorder.ask(client, Request::Txn(request)).await;
-        if let Some(Response::Txn(response)) = asked.answer() {
+        let asked = self.recorder.execute(client, Request::Txn(request)).await;
+        if let Some(Response::Txn(response)) = asked.response() {
             self.counter = match response
                 .responses
                 .first()
@@ -225,7 +225,7 @@ impl Writer {
         };
         let mut value = format!("{}/{}", self.name, self.written);
         if self.random.one_in(50) {
-            value.push_str(&" ".repeat(PIECES_BYTES));
+            value.push_str(&" ".repeat(CHUNKED_BYTES));
         } else if self.random.one_in(8) {
             value.push_str(&" ".repeat(LARGE_BYTES));
         }

@@ -7,7 +7,7 @@ use std::process::{Child, ChildStdin, Command, Stdio};
 /// Shell script that creates the namespaces and keeps them until its stdin closes, which happens
 /// however the test process ends. `$1` is the name prefix, `$2` the prefix of client addresses, and
 /// the remaining arguments are the hosts.
-const KEEPER: &str = r#"
+const SUPERVISOR: &str = r#"
     name=$1 clients=$2
     shift 2
     if make "$name" "$clients" 2>/dev/null; then echo made; else echo refused; fi
@@ -19,9 +19,9 @@ const KEEPER: &str = r#"
 pub struct Networks {
     name: String,
     clients: [u8; 3],
-    _keeper: Child,
+    _supervisor: Child,
     /// The namespaces exist as long as this pipe is open.
-    _orders: ChildStdin,
+    _stdin: ChildStdin,
 }
 
 impl Networks {
@@ -34,7 +34,7 @@ impl Networks {
         // Derive the subnet from the pid, so that concurrent test processes do not collide.
         let clients = [10, 128 | (process >> 8) as u8, process as u8];
         let [a, b, c] = clients;
-        let script = format!("make() {{\n{body}\n}}\n{KEEPER}");
+        let script = format!("make() {{\n{body}\n}}\n{SUPERVISOR}");
         let supervisor = Command::new("sh")
             .args(["-c", &script, "keeper", &name, &format!("{a}.{b}.{c}")])
             .args(hosts)
@@ -59,8 +59,8 @@ impl Networks {
         Some(Self {
             name,
             clients,
-            _keeper: supervisor,
-            _orders: stdin,
+            _supervisor: supervisor,
+            _stdin: stdin,
         })
     }
 

@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 use tonic::{Code, Status};
 
 /// Timeout for a response: kvtool's own request timeout, plus slack for a busy machine.
-pub const ANSWER_LIMIT: Duration = Duration::from_secs(7 + 5);
+pub const RESPONSE_TIMEOUT: Duration = Duration::from_secs(7 + 5);
 
 /// A record of requests and their outcomes.
 #[derive(Default)]
@@ -19,16 +19,18 @@ pub struct Recorder {
     pub longest: (Duration, &'static str),
     /// Whether the last request failed because the leader was lost, rather than the server it was
     /// sent to.
-    pub is_other_lost: bool,
+    pub is_leader_lost: bool,
 }
 
 impl Recorder {
     /// Sends a request, waits for its outcome and records it.
-    pub async fn ask(&mut self, client: &mut Client, request: Request) -> Outcome {
+    pub async fn execute(&mut self, client: &mut Client, request: Request) -> Outcome {
         let called = Instant::now();
-        let response = self.within(what(&request), send(client, &request)).await;
+        let response = self
+            .within(request_name(&request), send(client, &request))
+            .await;
         let outcome = match response {
-            Ok(response) => Outcome::Answered(response),
+            Ok(response) => Outcome::Completed(response),
             Err(status) if refused(&status) => Outcome::Refused,
             // A failed read has no effect, so it is not recorded.
             Err(_) if matches!(request, Request::Range(_)) => return Outcome::Unknown,
@@ -50,9 +52,9 @@ impl Recorder {
         response: impl Future<Output = Result<T, Status>>,
     ) -> Result<T, Status> {
         let called = Instant::now();
-        let response = tokio::time::timeout(ANSWER_LIMIT, response).await;
+        let response = tokio::time::timeout(RESPONSE_TIMEOUT, response).await;
         self.longest = self.longest.max((called.elapsed(), what));
-        self.is_other_lost = matches!(&response, Ok(Err(status)) if lost(status));
+        self.is_leader_lost = matches!(&response, Ok(Err(status)) if lost(status));
         response.unwrap_or_else(|_| {
             self.hung.push((called, what));
             Err(Status::deadline_exceeded("no response in time"))
@@ -68,7 +70,7 @@ impl Recorder {
 }
 
 /// Returns the name of a request for messages.
-fn what(request: &Request) -> &'static str {
+fn request_name(request: &Request) -> &'static str {
     match request {
         Request::Put(_) => "a put",
         Request::Delete(_) => "a deletion",

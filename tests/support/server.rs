@@ -15,10 +15,10 @@ use std::time::{Duration, Instant};
 const LOG_LINES: usize = 4000;
 
 /// How long a server may take to become ready, or to stop.
-const PATIENCE: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(60);
 
 /// A refused connection is retried after this interval, or at the next log line.
-const CONNECT_AGAIN: Duration = Duration::from_millis(20);
+const CONNECT_RETRY_INTERVAL: Duration = Duration::from_millis(20);
 
 /// An etcd binary found on this machine.
 #[derive(Debug, Clone)]
@@ -93,7 +93,7 @@ impl Program {
             Self::Kvtool => {
                 let mut command = Command::new(env!("CARGO_BIN_EXE_kvtool"));
                 command.arg("serve");
-                home(&mut command, data_dir);
+                add_backend_flags(&mut command, data_dir);
                 command.args(["--listen-client-urls", &client]);
                 command
             }
@@ -122,7 +122,7 @@ pub fn test_store() -> String {
 }
 
 /// Adds the backend flags. On FoundationDB, the directory path serves as the instance name.
-fn home(command: &mut Command, data_dir: &Path) {
+fn add_backend_flags(command: &mut Command, data_dir: &Path) {
     match test_store().as_str() {
         "fdb" => {
             let cluster = Cluster::get("KVTOOL_TEST_STORE=fdb").expect("FoundationDB is installed");
@@ -168,7 +168,10 @@ impl Server {
             Program::Kvtool => "ready to serve client requests",
             Program::Etcd(_) => "serving client traffic",
         };
-        assert!(server.says(ready), "the server did not become ready");
+        assert!(
+            server.wait_for_log(ready),
+            "the server did not become ready"
+        );
         server
     }
 
@@ -224,21 +227,21 @@ impl Server {
 
     /// Waits until the server listens. Returns false if it exits or times out first.
     pub fn ready(&self) -> bool {
-        self.becomes(|| TcpStream::connect(self.address).is_ok())
+        self.wait_until(|| TcpStream::connect(self.address).is_ok())
     }
 
     /// Waits until `text` appears in the log. Returns false if the server exits or times out first.
-    pub fn says(&self, text: &str) -> bool {
-        self.becomes(|| self.log.contains(text))
+    pub fn wait_for_log(&self, text: &str) -> bool {
+        self.wait_until(|| self.log.contains(text))
     }
 
-    fn becomes(&self, ready: impl Fn() -> bool) -> bool {
-        let deadline = Instant::now() + PATIENCE;
+    fn wait_until(&self, ready: impl Fn() -> bool) -> bool {
+        let deadline = Instant::now() + TIMEOUT;
         while !ready() {
             if self.log.ended() || Instant::now() > deadline {
                 return ready();
             }
-            self.log.wait_change(CONNECT_AGAIN);
+            self.log.wait_change(CONNECT_RETRY_INTERVAL);
         }
         true
     }
@@ -292,12 +295,12 @@ impl Server {
 
     /// Waits for the server to exit.
     pub fn wait_exit(&mut self) -> ExitStatus {
-        let deadline = Instant::now() + PATIENCE;
+        let deadline = Instant::now() + TIMEOUT;
         while !self.log.ended() {
             if Instant::now() > deadline {
                 panic!("the server does not stop:\n{}", self.log.text());
             }
-            self.log.wait_change(CONNECT_AGAIN);
+            self.log.wait_change(CONNECT_RETRY_INTERVAL);
         }
         self.others.clear();
         self.child.wait().expect("the child was not waited for")

@@ -13,8 +13,8 @@ use tonic::Status;
 pub const TTL_SECONDS: (i64, i64) = (2, 5);
 
 /// Maximum number of keys and of keep-alives per lease.
-const MOST_KEYS: i64 = 3;
-const MOST_EXTENSIONS: i64 = 3;
+const MAX_KEYS: i64 = 3;
+const MAX_KEEP_ALIVES: i64 = 3;
 
 /// Rounding tolerance: servers truncate times to milliseconds.
 const CLOCK_GRAIN: Duration = Duration::from_millis(2);
@@ -23,14 +23,14 @@ const CLOCK_GRAIN: Duration = Duration::from_millis(2);
 const PAUSE: Duration = Duration::from_millis(150);
 
 /// A client that uses one short lease after another.
-pub struct Tenant {
+pub struct LeaseHolder {
     random: Random,
     recorder: Recorder,
     /// The next lease id. Ids are never reused.
     next: i64,
 }
 
-impl Tenant {
+impl LeaseHolder {
     /// Creates a lease holder. `number` must be unique, because it selects the range of lease ids.
     pub fn new(number: usize, seed: u64) -> Self {
         Self {
@@ -43,7 +43,7 @@ impl Tenant {
     /// Runs until `stop` is set, and returns the recorded requests and lease expiries.
     pub async fn run(mut self, mut client: Client, mut stop: watch::Receiver<bool>) -> Recorder {
         while !*stop.borrow() {
-            self.rent(&mut client).await;
+            self.use_lease(&mut client).await;
             let stopped = stop.wait_for(|stop| *stop);
             // The loop condition checks `stop`, so the result is not needed.
             let _ = tokio::time::timeout(PAUSE, stopped).await;
@@ -52,27 +52,27 @@ impl Tenant {
     }
 
     /// Grants one lease, uses it and leaves it to expire.
-    async fn rent(&mut self, client: &mut Client) {
+    async fn use_lease(&mut self, client: &mut Client) {
         let id = self.next;
         self.next += 1;
         let ttl = self.random.between(TTL_SECONDS.0, TTL_SECONDS.1);
         let requested = Instant::now();
         let grant = client.lease.lease_grant(LeaseGrantRequest { ttl, id });
         let granted = self.recorder.within("a grant", grant).await.is_ok();
-        for number in 0..self.random.between(1, MOST_KEYS) {
+        for number in 0..self.random.between(1, MAX_KEYS) {
             let request = PutRequest {
                 key: format!("leased/{id}/{number}").into(),
                 value: format!("{id}/{number}").into(),
                 lease: id,
                 ..PutRequest::default()
             };
-            let put = self.recorder.ask(client, Request::Put(request));
+            let put = self.recorder.execute(client, Request::Put(request));
             if !put.await.is_known() {
                 break;
             }
         }
         let mut extended = requested;
-        for _ in 0..self.random.between(0, MOST_EXTENSIONS) {
+        for _ in 0..self.random.between(0, MAX_KEEP_ALIVES) {
             tokio::time::sleep(PAUSE).await;
             let called = Instant::now();
             let response = self.recorder.within("a keep-alive", keep_alive(client, id));

@@ -14,17 +14,17 @@ use tokio::time::timeout;
 /// Delay of each read, so that a test can observe the keys before they are deleted.
 const LOOK_TIME: Duration = Duration::from_secs(1);
 /// Upper bound for any operation in these tests.
-const PATIENCE: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(60);
 
 /// A tenancy that records the state of an instance each time it is released.
-struct Looking {
+struct RecordingTenancy {
     store: Store,
     prefix: Bytes,
     /// For each release, whether the name existed and whether any keys did.
     seen: Mutex<Vec<(bool, bool)>>,
 }
 
-impl Tenancy for Looking {
+impl Tenancy for RecordingTenancy {
     fn instance(&self, _: &Origin) -> Result<Option<Instance>> {
         Err(Error::NoInstance)
     }
@@ -40,7 +40,7 @@ impl Tenancy for Looking {
 }
 
 /// Returns a control service whose store also holds the instance `tenant`.
-async fn beside_tenant() -> (Control, Arc<Looking>) {
+async fn beside_tenant() -> (Control, Arc<RecordingTenancy>) {
     let faulty = Faulty::new(Store::Memory(Memory::new()), 0, Rates::default());
     let store = Store::Faulty(faulty.clone());
     let open = async |name| {
@@ -51,7 +51,7 @@ async fn beside_tenant() -> (Control, Arc<Looking>) {
     open("tenant").await.close().await;
     let prefix = store.find_instance("tenant").await.unwrap().unwrap();
     faulty.slow_down(LOOK_TIME);
-    let tenancy = Arc::new(Looking {
+    let tenancy = Arc::new(RecordingTenancy {
         store,
         prefix,
         seen: Mutex::default(),
@@ -89,7 +89,7 @@ async fn cancelled_delete_still_completes() {
     let begun = control.delete(delete_tenant()).now_or_never();
     assert!(begun.is_none(), "the deletion should still be pending");
     let gone = async { while tenancy.store.size(&tenancy.prefix).await != Ok(0) {} };
-    timeout(PATIENCE, gone)
+    timeout(TIMEOUT, gone)
         .await
         .expect("the keys should be deleted");
     assert_eq!(*tenancy.seen.lock(), [(true, true), (false, true)]);

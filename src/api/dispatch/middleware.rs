@@ -1,15 +1,17 @@
 //! Checks and error translation that apply to every gRPC call.
 
 use super::router::Services;
-use crate::api::grpc::call_metrics::{Answered, Call, Calls, Received, UNKNOWN};
-use crate::api::grpc::conventions::{in_etcd_words, requires_leader};
+use crate::api::grpc::call_metrics::{
+    Call, Calls, CountedRequestBody, CountedResponseBody, UNKNOWN,
+};
+use crate::api::grpc::conventions::{requires_leader, to_etcd_status};
 use crate::api::grpc::unary::Method;
 use crate::api::grpc::{call_metrics, unary};
 use crate::api::origin::Origin;
 use crate::api::tenant::Tenancy;
-use crate::api::transport::Answers;
-use crate::api::transport::http2::Inflow;
-use crate::api::transport::unary_body::{Answer as UnaryAnswer, is_grpc};
+use crate::api::transport::ConnectionService;
+use crate::api::transport::http2::RequestBody;
+use crate::api::transport::unary_body::{UnaryBody as UnaryAnswer, is_grpc};
 use crate::api::{forward, probes};
 use crate::error::Error;
 use crate::mvcc::Instance;
@@ -38,20 +40,25 @@ const SERVED_BY_LEARNERS: [&str; 3] = [
     "/etcdserverpb.Maintenance/Snapshot",
 ];
 
-type Answer<B = Body> = Result<Response<B>, Infallible>;
+type ResponseResult<B = Body> = Result<Response<B>, Infallible>;
 /// A pending service response, paired with the call that it completes.
-type Served<F> = Map<Join<F, Ready<Option<Call>>>, fn((Answer, Option<Call>)) -> Answer<Answered>>;
+type Served<F> = Map<
+    Join<F, Ready<Option<Call>>>,
+    fn((ResponseResult, Option<Call>)) -> ResponseResult<CountedResponseBody>,
+>;
 /// A pending response or an immediate rejection.
-type Answering =
-    Either<Ready<Answer<Answered>>, Served<<Services as Service<Request<Received>>>::Future>>;
+type ResponseFuture = Either<
+    Ready<ResponseResult<CountedResponseBody>>,
+    Served<<Services as Service<Request<CountedRequestBody>>>::Future>,
+>;
 
 /// Builds the services of an instance.
-pub type Maker = Box<dyn Fn(&Instance) -> Services + Send + Sync>;
+pub type ServiceFactory = Box<dyn Fn(&Instance) -> Services + Send + Sync>;
 
 /// Routes each call to the services of its connection's instance. It applies etcd's metadata checks
 /// before the call and converts transport errors to etcd's afterwards.
 #[derive(Clone)]
-pub struct Front {
+pub struct Middleware {
     shared: Arc<Shared>,
     /// The tenant of the previous call on this connection.
     last: Option<Arc<Tenant>>,
@@ -60,7 +67,7 @@ pub struct Front {
 struct Shared {
     tenancy: Arc<dyn Tenancy>,
     calls: Arc<Calls>,
-    maker: Maker,
+    maker: ServiceFactory,
     /// The services built so far, keyed by the ID of each open of an instance.
     tenants: RwLock<HashMap<u128, Arc<Tenant>>>,
 }
@@ -71,9 +78,9 @@ struct Tenant {
     instance: Instance,
 }
 
-impl Front {
+impl Middleware {
     /// Creates middleware that selects instances through `tenancy` and counts calls in `calls`.
-    pub fn new(tenancy: Arc<dyn Tenancy>, calls: Arc<Calls>, maker: Maker) -> Self {
+    pub fn new(tenancy: Arc<dyn Tenancy>, calls: Arc<Calls>, maker: ServiceFactory) -> Self {
         let closed = tenancy.closed();
         let shared = Arc::new(Shared {
             tenancy,
@@ -99,16 +106,16 @@ impl Front {
 
     /// Returns the services of `instance` and caches them for the next call.
     fn tenant(&mut self, instance: Instance) -> Arc<Tenant> {
-        let opening = instance.opening();
+        let opening = instance.open_id();
         match &self.last {
-            Some(last) if last.instance.opening() == opening => last.clone(),
+            Some(last) if last.instance.open_id() == opening => last.clone(),
             _ => self.last.insert(self.shared.tenant(instance)).clone(),
         }
     }
 
     /// Returns whether the connection is bound to an instance. If so, `self.last` holds that
     /// instance afterwards.
-    fn is_seated(&mut self, origin: &Origin) -> bool {
+    fn is_bound(&mut self, origin: &Origin) -> bool {
         let tenancy = &self.shared.tenancy;
         if let Some(last) = &self.last
             && tenancy.stays(origin, &last.instance)
@@ -123,7 +130,11 @@ impl Front {
     }
 
     /// Checks a call and passes it to the services of `instance`.
-    fn answer(&mut self, instance: Result<Instance, Error>, request: Request<Body>) -> Answering {
+    fn dispatch(
+        &mut self,
+        instance: Result<Instance, Error>,
+        request: Request<Body>,
+    ) -> ResponseFuture {
         let path = request.uri().path();
         let origin = request.extensions().get::<Arc<Origin>>();
         let client = origin.and_then(|origin| origin.peer);
@@ -132,7 +143,7 @@ impl Front {
             let tenant = self.tenant(instance);
             // `call` is `None` for plain HTTP and for unknown methods.
             tenant.check(call.as_ref(), path, request.headers())?;
-            if call.is_some() && is_of_page(&request) {
+            if call.is_some() && is_from_web_page(&request) {
                 return Err(Error::PermissionDenied);
             }
             Ok(tenant)
@@ -143,7 +154,7 @@ impl Front {
                     true => Status::from(error).into_http(),
                     false => probes::refusal(error).map(Body::new),
                 };
-                Either::Left(ready(Ok(call_metrics::answered(refusal, call))))
+                Either::Left(ready(Ok(call_metrics::count_response(refusal, call))))
             }
             Ok(tenant) => {
                 let mut services = tenant.services.clone();
@@ -157,7 +168,7 @@ impl Front {
 impl Shared {
     /// Returns the services of `instance`, building them on first use.
     fn tenant(&self, instance: Instance) -> Arc<Tenant> {
-        let opening = instance.opening();
+        let opening = instance.open_id();
         if let Some(tenant) = self.tenants.read().get(&opening) {
             return tenant.clone();
         }
@@ -196,17 +207,19 @@ impl Tenant {
     }
 }
 
-impl Answers for Front {
-    type Body = Answered;
+impl ConnectionService for Middleware {
+    type Body = CountedResponseBody;
 
-    fn short(
+    fn try_inline(
         &mut self,
-        request: Request<Inflow>,
+        request: Request<RequestBody>,
         origin: &Arc<Origin>,
-    ) -> Either<impl Future<Output = Response<UnaryAnswer>> + Send + 'static + use<>, Request<Inflow>>
-    {
+    ) -> Either<
+        impl Future<Output = Response<UnaryAnswer>> + Send + 'static + use<>,
+        Request<RequestBody>,
+    > {
         // Leave all other cases to the general path, which can wait and report errors.
-        if !self.is_seated(origin) {
+        if !self.is_bound(origin) {
             return Either::Right(request);
         }
         let last = self.last.as_ref();
@@ -218,7 +231,7 @@ impl Answers for Front {
         let call = self.shared.calls.begin(path, origin.peer);
         Either::Left(match tenant.check(call.as_ref(), path, request.headers()) {
             Err(error) => Either::Left(ready(unary::refusal(error.into(), call))),
-            Ok(()) => Either::Right(keys.answer(method, request, origin.clone(), call)),
+            Ok(()) => Either::Right(keys.handle(method, request, origin.clone(), call)),
         })
     }
 }
@@ -235,7 +248,7 @@ fn check_learner(path: &str, is_learner: bool) -> Result<(), Error> {
 ///
 /// Browsers let a page send non-gRPC content types to any origin, and the services would execute
 /// them. With DNS rebinding a page can also send the gRPC content type, but only over HTTP/1.
-fn is_of_page<B>(request: &Request<B>) -> bool {
+fn is_from_web_page<B>(request: &Request<B>) -> bool {
     let headers = request.headers();
     let is_grpc = request.version() == Version::HTTP_2 && is_grpc(headers);
     !is_grpc && headers.contains_key(ORIGIN)
@@ -259,10 +272,10 @@ fn check_leader(
     }
 }
 
-impl Service<Request<Body>> for Front {
-    type Response = Response<Answered>;
+impl Service<Request<Body>> for Middleware {
+    type Response = Response<CountedResponseBody>;
     type Error = Infallible;
-    type Future = Either<Answering, BoxFuture<'static, Answer<Answered>>>;
+    type Future = Either<ResponseFuture, BoxFuture<'static, ResponseResult<CountedResponseBody>>>;
 
     fn poll_ready(&mut self, _: &mut Context<'_>) -> Poll<Result<(), Infallible>> {
         // Routes are always ready.
@@ -277,31 +290,31 @@ impl Service<Request<Body>> for Front {
             Ok((instance, origin.clone()))
         });
         let (mut front, origin) = match known {
-            Ok((Some(instance), _)) => return Either::Left(self.answer(Ok(instance), request)),
-            Err(error) => return Either::Left(self.answer(Err(error), request)),
+            Ok((Some(instance), _)) => return Either::Left(self.dispatch(Ok(instance), request)),
+            Err(error) => return Either::Left(self.dispatch(Err(error), request)),
             // Another server is looking for the leader. Its certificate does not identify a tenant.
             Ok((None, _)) if request.uri().path() == forward::PATH => {
                 let mut refusal = Response::new(Body::empty());
                 *refusal.status_mut() = StatusCode::PRECONDITION_FAILED;
-                let refusal = call_metrics::answered(refusal, None);
+                let refusal = call_metrics::count_response(refusal, None);
                 return Either::Left(Either::Left(ready(Ok(refusal))));
             }
             Ok((None, origin)) => (self.clone(), origin),
         };
         let entering = async move {
             let instance = front.shared.tenancy.enter(&origin).await;
-            front.answer(instance, request).await
+            front.dispatch(instance, request).await
         };
         Either::Right(entering.boxed())
     }
 }
 
-fn end((response, call): (Answer, Option<Call>)) -> Answer<Answered> {
-    response.map(|response| call_metrics::answered(mend(response), call))
+fn end((response, call): (ResponseResult, Option<Call>)) -> ResponseResult<CountedResponseBody> {
+    response.map(|response| call_metrics::count_response(rewrite_status(response), call))
 }
 
 /// Rewrites the status of a trailers-only error response to match etcd.
-fn mend(response: Response<Body>) -> Response<Body> {
+fn rewrite_status(response: Response<Body>) -> Response<Body> {
     let code = response.headers().get(Status::GRPC_STATUS);
     // Only these two codes carry messages generated by tonic; see `to_etcd_status`.
     let candidates = [Code::OutOfRange, Code::Unimplemented];
@@ -309,7 +322,7 @@ fn mend(response: Response<Body>) -> Response<Body> {
         return response;
     }
     match Status::from_header_map(response.headers()) {
-        Some(status) => in_etcd_words(status).into_http(),
+        Some(status) => to_etcd_status(status).into_http(),
         None => response,
     }
 }

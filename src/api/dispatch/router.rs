@@ -2,11 +2,11 @@
 
 use crate::api::etcd::kv;
 use crate::api::grpc::key_service::KeyService;
-use crate::api::grpc::unary::{Keys, Method};
+use crate::api::grpc::unary::{KvHandler, Method};
 use crate::api::origin::Origin;
-use crate::api::transport::http2::Inflow;
-use crate::api::transport::unary_body::Answer;
-use crate::api::transport::{Answers, range_body};
+use crate::api::transport::http2::RequestBody;
+use crate::api::transport::unary_body::UnaryBody;
+use crate::api::transport::{ConnectionService, range_body};
 use crate::pb::etcdserverpb::kv_server::{Kv, SERVICE_NAME};
 use bytes::Bytes;
 use futures_util::TryFutureExt;
@@ -41,18 +41,20 @@ impl<K: Kv> Services<K> {
     }
 }
 
-impl<K: Kv + Keys> Answers for Services<K> {
+impl<K: Kv + KvHandler> ConnectionService for Services<K> {
     type Body = Body;
 
-    fn short(
+    fn try_inline(
         &mut self,
-        request: Request<Inflow>,
+        request: Request<RequestBody>,
         origin: &Arc<Origin>,
-    ) -> Either<impl Future<Output = Response<Answer>> + Send + 'static + use<K>, Request<Inflow>>
-    {
+    ) -> Either<
+        impl Future<Output = Response<UnaryBody>> + Send + 'static + use<K>,
+        Request<RequestBody>,
+    > {
         match (Method::of(&request), &self.keys) {
             (Some(method), Some(keys)) => {
-                Either::Left(keys.answer(method, request, origin.clone(), None))
+                Either::Left(keys.handle(method, request, origin.clone(), None))
             }
             _ => Either::Right(request),
         }

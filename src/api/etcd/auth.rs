@@ -1,21 +1,19 @@
 //! `etcdserverpb.Auth`.
 
-use super::authenticate::Door;
+use super::authenticate::Authenticator;
 use crate::mvcc::auth::Change;
 use crate::pb::etcdserverpb::*;
 use tonic::{Request, Response, Status, async_trait};
 
 /// Users, roles and logins.
 pub struct Auth {
-    door: Door,
+    authenticator: Authenticator,
 }
 
 impl Auth {
     /// Creates the service.
-    pub fn new(authenticator: Door) -> Self {
-        Self {
-            door: authenticator,
-        }
+    pub fn new(authenticator: Authenticator) -> Self {
+        Self { authenticator }
     }
 }
 
@@ -32,7 +30,7 @@ macro_rules! calls {
                     &self,
                     request: Request<$change_request>,
                 ) -> Result<Response<$change_response>, Status> {
-                    let instance = self.door.open(&request).await?;
+                    let instance = self.authenticator.open(&request).await?;
                     let header = instance.change_auth(Change::$kind(request.into_inner())).await?;
                     Ok(Response::new($change_response {
                         header: Some(header),
@@ -44,7 +42,7 @@ macro_rules! calls {
                     &self,
                     request: Request<$other_request>,
                 ) -> Result<Response<$other_response>, Status> {
-                    let instance = self.door.open(&request).await?;
+                    let instance = self.authenticator.open(&request).await?;
                     $(let $message = request.into_inner();)?
                     Ok(Response::new(instance.$call($($message)?).await?))
                 }

@@ -1,10 +1,10 @@
 //! Authenticates requests and returns an instance handle restricted to the caller's permissions.
 
-use crate::api::grpc::unary::Asker;
+use crate::api::grpc::unary::RequestContext;
 use crate::api::origin::Origin;
 use crate::error::Error;
 use crate::mvcc::auth::Credentials;
-use crate::mvcc::{Instance, WatchAnswer};
+use crate::mvcc::{Instance, WatchOutput};
 use crate::pb::etcdserverpb::{TxnRequest, TxnResponse, WatchRequest};
 use crate::store::Leadership;
 use futures_util::Stream;
@@ -22,17 +22,17 @@ const BEARER: &str = "Bearer ";
 
 /// Wraps an instance and authenticates its callers.
 #[derive(Clone)]
-pub struct Door {
+pub struct Authenticator {
     instance: Instance,
     /// The handle that all callers use while authentication is disabled.
     unasked: Instance,
 }
 
-impl Door {
+impl Authenticator {
     /// Creates an authenticator for `instance`.
     pub fn new(instance: Instance) -> Self {
         Self {
-            unasked: instance.unasked(),
+            unasked: instance.anonymous(),
             instance,
         }
     }
@@ -49,7 +49,7 @@ impl Door {
     }
 
     /// Returns the instance handle for the caller that a request context identifies.
-    pub async fn open_to(&self, context: Asker) -> Result<Instance, Status> {
+    pub async fn open_to(&self, context: RequestContext) -> Result<Instance, Status> {
         self.open_for(&credentials_of(&context.headers, Some(&context.origin)))
             .await
     }
@@ -58,7 +58,7 @@ impl Door {
     /// authenticated.
     pub async fn read_for<T, F>(
         &self,
-        context: Asker,
+        context: RequestContext,
         read: impl FnMut(Instance) -> F,
     ) -> Result<T, Status>
     where
@@ -90,7 +90,7 @@ impl Door {
         &self,
         credentials: Credentials,
         requests: impl Stream<Item = WatchRequest> + Send + 'static,
-    ) -> impl Stream<Item = Result<WatchAnswer, Error>> + Send + 'static {
+    ) -> impl Stream<Item = Result<WatchOutput, Error>> + Send + 'static {
         self.instance.watch(Some(credentials), requests)
     }
 

@@ -1,22 +1,20 @@
 //! `etcdserverpb.Cluster`. The members are those of the Raft cluster, or else the servers that have
 //! the instance open.
 
-use super::authenticate::Door;
+use super::authenticate::Authenticator;
 use crate::mvcc::Instance;
 use crate::pb::etcdserverpb::*;
 use tonic::{Request, Response, Status, async_trait};
 
 /// The service that lists and changes members.
 pub struct Cluster {
-    door: Door,
+    authenticator: Authenticator,
 }
 
 impl Cluster {
     /// Creates the service.
-    pub fn new(authenticator: Door) -> Self {
-        Self {
-            door: authenticator,
-        }
+    pub fn new(authenticator: Authenticator) -> Self {
+        Self { authenticator }
     }
 }
 
@@ -34,7 +32,7 @@ impl cluster_server::Cluster for Cluster {
         &self,
         request: Request<MemberAddRequest>,
     ) -> Result<Response<MemberAddResponse>, Status> {
-        let instance = self.door.open(&request).await?;
+        let instance = self.authenticator.open(&request).await?;
         let MemberAddRequest {
             peer_ur_ls,
             is_learner,
@@ -51,7 +49,7 @@ impl cluster_server::Cluster for Cluster {
         &self,
         request: Request<MemberRemoveRequest>,
     ) -> Result<Response<MemberRemoveResponse>, Status> {
-        let instance = self.door.open(&request).await?;
+        let instance = self.authenticator.open(&request).await?;
         instance.remove_member(request.into_inner().id).await?;
         Ok(Response::new(MemberRemoveResponse {
             header: header(&instance),
@@ -63,7 +61,7 @@ impl cluster_server::Cluster for Cluster {
         &self,
         request: Request<MemberUpdateRequest>,
     ) -> Result<Response<MemberUpdateResponse>, Status> {
-        let instance = self.door.open(&request).await?;
+        let instance = self.authenticator.open(&request).await?;
         let MemberUpdateRequest { id, peer_ur_ls } = request.into_inner();
         instance.update_member(id, peer_ur_ls).await?;
         Ok(Response::new(MemberUpdateResponse {
@@ -76,7 +74,7 @@ impl cluster_server::Cluster for Cluster {
         &self,
         request: Request<MemberListRequest>,
     ) -> Result<Response<MemberListResponse>, Status> {
-        let instance = self.door.open(&request).await?;
+        let instance = self.authenticator.open(&request).await?;
         let linearizable = request.into_inner().linearizable;
         Ok(Response::new(MemberListResponse {
             members: instance.members(linearizable).await?,
@@ -88,7 +86,7 @@ impl cluster_server::Cluster for Cluster {
         &self,
         request: Request<MemberPromoteRequest>,
     ) -> Result<Response<MemberPromoteResponse>, Status> {
-        let instance = self.door.open(&request).await?;
+        let instance = self.authenticator.open(&request).await?;
         instance.promote_member(request.into_inner().id).await?;
         Ok(Response::new(MemberPromoteResponse {
             header: header(&instance),

@@ -1,7 +1,7 @@
 //! `v3electionpb.Election`. The candidate with the oldest key is the leader, and the key holds the
 //! proclaimed value.
 
-use super::authenticate::Door;
+use super::authenticate::Authenticator;
 use super::{until, waiters};
 use crate::api::shutdown::Stopping;
 use crate::error::{Error, Result};
@@ -24,22 +24,22 @@ const UNREAD_LEADERS_MAX: usize = 16;
 
 /// Elections among holders of leases.
 pub struct Election {
-    door: Door,
+    authenticator: Authenticator,
     stopping: Stopping,
 }
 
 impl Election {
     /// Creates the service. Waiting calls end when the server shuts down.
-    pub fn new(authenticator: Door, stopping: Stopping) -> Self {
+    pub fn new(authenticator: Authenticator, stopping: Stopping) -> Self {
         Self {
-            door: authenticator,
+            authenticator,
             stopping,
         }
     }
 }
 
 async fn campaign(
-    authenticator: &Door,
+    authenticator: &Authenticator,
     instance: &Instance,
     request: CampaignRequest,
 ) -> Result<CampaignResponse> {
@@ -52,13 +52,13 @@ async fn campaign(
         failure: waiters::ops([Op::RequestRange(waiters::get(&key))]),
     };
     let entered = instance.txn(entry).await?;
-    let instance = &instance.lasting();
+    let instance = &instance.long_lived();
     let own = waiters::read(&entered, 0);
     let rev = match own {
         Some(own) => own.create_revision,
         None => waiters::revision(entered.header.as_ref()),
     };
-    let waiter = waiters::Place::new(authenticator, &key, rev);
+    let waiter = waiters::WaiterGuard::new(authenticator, &key, rev);
     let leader = LeaderKey {
         name,
         key,
@@ -119,7 +119,7 @@ async fn observe(
         let first = waiters::one(&prefix, SortOrder::Ascend, 0);
         let range_end = first.range_end.clone();
         let mut found = instance.range(first).await?;
-        instance = instance.lasting();
+        instance = instance.long_lived();
         let (header, kv) = match found.kvs.pop() {
             Some(kv) => (found.header, kv),
             None => {
@@ -188,8 +188,8 @@ impl election_server::Election for Election {
         &self,
         request: Request<CampaignRequest>,
     ) -> Result<Response<CampaignResponse>, Status> {
-        let instance = self.door.open(&request).await?;
-        let elected = campaign(&self.door, &instance, request.into_inner());
+        let instance = self.authenticator.open(&request).await?;
+        let elected = campaign(&self.authenticator, &instance, request.into_inner());
         let response = tokio::select! {
             response = elected => response.map_err(waiters::failed)?,
             () = self.stopping.wait() => return Err(Error::Stopped.into()),
@@ -201,7 +201,7 @@ impl election_server::Election for Election {
         &self,
         request: Request<ProclaimRequest>,
     ) -> Result<Response<ProclaimResponse>, Status> {
-        let instance = self.door.open(&request).await?;
+        let instance = self.authenticator.open(&request).await?;
         let ProclaimRequest { leader, value } = request.into_inner();
         let leader = leader.ok_or(Error::NoLeaderKey)?;
         let lease = waiters::lease(&instance, leader.lease).await;
@@ -215,7 +215,7 @@ impl election_server::Election for Election {
         &self,
         request: Request<LeaderRequest>,
     ) -> Result<Response<LeaderResponse>, Status> {
-        let instance = self.door.open(&request).await?;
+        let instance = self.authenticator.open(&request).await?;
         let prefix = waiters::prefix(&request.into_inner().name);
         let first = waiters::one(&prefix, SortOrder::Ascend, 0);
         let mut found = instance.range(first).await.map_err(waiters::failed)?;
@@ -233,7 +233,7 @@ impl election_server::Election for Election {
         request: Request<LeaderRequest>,
     ) -> Result<Response<Self::ObserveStream>, Status> {
         let (leaders, unread) = mpsc::channel(UNREAD_LEADERS_MAX);
-        let instance = self.door.open(&request).await?;
+        let instance = self.authenticator.open(&request).await?;
         tokio::spawn(async move {
             let name = request.into_inner().name;
             let observed = tokio::select! {
@@ -257,7 +257,7 @@ impl election_server::Election for Election {
         &self,
         request: Request<ResignRequest>,
     ) -> Result<Response<ResignResponse>, Status> {
-        let instance = self.door.open(&request).await?;
+        let instance = self.authenticator.open(&request).await?;
         let leader = request.into_inner().leader.ok_or(Error::NoLeaderKey)?;
         let request = TxnRequest {
             compare: vec![waiters::is_created_at(&leader.key, leader.rev)],

@@ -1,10 +1,10 @@
 //! `etcdserverpb.KV`.
 
-use super::authenticate::Door;
-use crate::api::grpc::unary::{Asker, Keys};
+use super::authenticate::Authenticator;
+use crate::api::grpc::unary::{KvHandler, RequestContext};
 use crate::api::transport::range_body;
 use crate::error::{self, Error};
-use crate::mvcc::{Instance, Ranged, apart, may_take_long};
+use crate::mvcc::{Instance, RangeOutput, may_take_long, offload};
 use crate::pb::etcdserverpb::*;
 use futures_util::future::Either;
 use futures_util::{StreamExt, TryFutureExt};
@@ -27,76 +27,82 @@ fn is_long_txn(request: &TxnRequest) -> bool {
 /// Runs a transaction, offloading it if it may be slow.
 async fn txn(instance: Instance, request: TxnRequest) -> error::Result<TxnResponse> {
     match is_long_txn(&request) {
-        true => apart(async move { instance.txn(request).await }).await,
+        true => offload(async move { instance.txn(request).await }).await,
         false => instance.txn(request).await,
     }
 }
 
 /// The key-value service.
 pub struct Kv {
-    door: Door,
+    authenticator: Authenticator,
 }
 
 impl Kv {
     /// Creates the service.
-    pub fn new(authenticator: Door) -> Self {
-        Self {
-            door: authenticator,
-        }
+    pub fn new(authenticator: Authenticator) -> Self {
+        Self { authenticator }
     }
 }
 
 // With authentication disabled, a request starts immediately and its headers can be dropped before
 // it waits.
-impl Keys for Kv {
+impl KvHandler for Kv {
     fn range(
         &self,
-        context: Asker,
+        context: RequestContext,
         request: RangeRequest,
-    ) -> impl Future<Output = Result<Ranged, Status>> + Send {
-        match self.door.unasked() {
+    ) -> impl Future<Output = Result<RangeOutput, Status>> + Send {
+        match self.authenticator.unasked() {
             Some(instance) if !may_take_long(&request) && !instance.is_learner() => {
                 let ranged = instance.range(request);
-                Either::Left(ranged.map_ok(Ranged::Whole).map_err(Status::from))
+                Either::Left(ranged.map_ok(RangeOutput::Whole).map_err(Status::from))
             }
-            _ => Either::Right(Box::pin(self.door.read_for(context, move |instance| {
-                let request = request.clone();
-                async move {
-                    if !request.serializable && instance.is_learner() {
-                        return Err(Error::NotSupportedForLearner);
+            _ => Either::Right(Box::pin(self.authenticator.read_for(
+                context,
+                move |instance| {
+                    let request = request.clone();
+                    async move {
+                        if !request.serializable && instance.is_learner() {
+                            return Err(Error::NotSupportedForLearner);
+                        }
+                        match may_take_long(&request) {
+                            true => offload(async move { instance.list(request).await }).await,
+                            false => instance.range(request).await.map(RangeOutput::Whole),
+                        }
                     }
-                    match may_take_long(&request) {
-                        true => apart(async move { instance.list(request).await }).await,
-                        false => instance.range(request).await.map(Ranged::Whole),
-                    }
-                }
-            }))),
+                },
+            ))),
         }
     }
 
     fn put(
         &self,
-        context: Asker,
+        context: RequestContext,
         request: PutRequest,
     ) -> impl Future<Output = Result<PutResponse, Status>> + Send {
-        match self.door.unasked() {
+        match self.authenticator.unasked() {
             Some(instance) => Either::Left(instance.put(request).map_err(Status::from)),
             None => Either::Right(Box::pin(async move {
-                Ok(self.door.open_to(context).await?.put(request).await?)
+                Ok(self
+                    .authenticator
+                    .open_to(context)
+                    .await?
+                    .put(request)
+                    .await?)
             })),
         }
     }
 
     fn delete_range(
         &self,
-        context: Asker,
+        context: RequestContext,
         request: DeleteRangeRequest,
     ) -> impl Future<Output = Result<DeleteRangeResponse, Status>> + Send {
-        match self.door.unasked() {
+        match self.authenticator.unasked() {
             Some(instance) => Either::Left(instance.delete_range(request).map_err(Status::from)),
             None => Either::Right(Box::pin(async move {
                 Ok(self
-                    .door
+                    .authenticator
                     .open_to(context)
                     .await?
                     .delete_range(request)
@@ -107,19 +113,19 @@ impl Keys for Kv {
 
     fn txn(
         &self,
-        context: Asker,
+        context: RequestContext,
         request: TxnRequest,
     ) -> impl Future<Output = Result<TxnResponse, Status>> + Send {
-        match self.door.unasked() {
+        match self.authenticator.unasked() {
             Some(instance) if !is_long_txn(&request) => {
                 Either::Left(instance.txn(request).map_err(Status::from))
             }
             _ => Either::Right(Box::pin(async move {
                 if Instance::is_read_only(&request) {
                     let read = move |instance| txn(instance, request.clone());
-                    return self.door.read_for(context, read).await;
+                    return self.authenticator.read_for(context, read).await;
                 }
-                Ok(txn(self.door.open_to(context).await?, request).await?)
+                Ok(txn(self.authenticator.open_to(context).await?, request).await?)
             })),
         }
     }
@@ -132,8 +138,8 @@ impl kv_server::Kv for Kv {
         &self,
         request: Request<RangeRequest>,
     ) -> Result<Response<RangeResponse>, Status> {
-        let (context, request) = Asker::of(request);
-        let response = Keys::range(self, context, request).await?;
+        let (context, request) = RequestContext::of(request);
+        let response = KvHandler::range(self, context, request).await?;
         Ok(range_body::response(response))
     }
 
@@ -143,8 +149,8 @@ impl kv_server::Kv for Kv {
         &self,
         request: Request<RangeRequest>,
     ) -> Result<Response<Self::RangeStreamStream>, Status> {
-        let (context, request) = Asker::of(request);
-        let chunks = self.door.read_for(context, move |instance| {
+        let (context, request) = RequestContext::of(request);
+        let chunks = self.authenticator.read_for(context, move |instance| {
             let request = request.clone();
             async move { instance.range_stream(request).await.map(StreamExt::boxed) }
         });
@@ -156,8 +162,8 @@ impl kv_server::Kv for Kv {
     }
 
     async fn put(&self, request: Request<PutRequest>) -> Result<Response<PutResponse>, Status> {
-        let (context, request) = Asker::of(request);
-        let response = Keys::put(self, context, request).await?;
+        let (context, request) = RequestContext::of(request);
+        let response = KvHandler::put(self, context, request).await?;
         Ok(Response::new(response))
     }
 
@@ -165,14 +171,14 @@ impl kv_server::Kv for Kv {
         &self,
         request: Request<DeleteRangeRequest>,
     ) -> Result<Response<DeleteRangeResponse>, Status> {
-        let (context, request) = Asker::of(request);
-        let response = Keys::delete_range(self, context, request).await?;
+        let (context, request) = RequestContext::of(request);
+        let response = KvHandler::delete_range(self, context, request).await?;
         Ok(Response::new(response))
     }
 
     async fn txn(&self, request: Request<TxnRequest>) -> Result<Response<TxnResponse>, Status> {
-        let (context, request) = Asker::of(request);
-        let response = Keys::txn(self, context, request).await?;
+        let (context, request) = RequestContext::of(request);
+        let response = KvHandler::txn(self, context, request).await?;
         Ok(Response::new(response))
     }
 
@@ -180,7 +186,7 @@ impl kv_server::Kv for Kv {
         &self,
         request: Request<CompactionRequest>,
     ) -> Result<Response<CompactionResponse>, Status> {
-        let instance = self.door.open(&request).await?;
+        let instance = self.authenticator.open(&request).await?;
         let response = instance.compact(request.into_inner()).await?;
         Ok(Response::new(response))
     }

@@ -1,8 +1,8 @@
 //! `etcdserverpb.Lease`.
 
-use super::authenticate::{Door, credentials};
-use super::{ending, until};
-use crate::api::grpc::conventions::in_etcd_words;
+use super::authenticate::{Authenticator, credentials};
+use super::{termination, until};
+use crate::api::grpc::conventions::to_etcd_status;
 use crate::api::shutdown::Stopping;
 use crate::error::Error;
 use crate::pb::etcdserverpb::*;
@@ -21,15 +21,15 @@ const ENDS_WITHIN: Duration = Duration::from_secs(5);
 
 /// The lease service.
 pub struct Lease {
-    door: Door,
+    authenticator: Authenticator,
     stopping: Stopping,
 }
 
 impl Lease {
     /// Creates the service. Its streams end when the server shuts down.
-    pub fn new(authenticator: Door, stopping: Stopping) -> Self {
+    pub fn new(authenticator: Authenticator, stopping: Stopping) -> Self {
         Self {
-            door: authenticator,
+            authenticator,
             stopping,
         }
     }
@@ -41,7 +41,7 @@ impl lease_server::Lease for Lease {
         &self,
         request: Request<LeaseGrantRequest>,
     ) -> Result<Response<LeaseGrantResponse>, Status> {
-        let instance = self.door.open(&request).await?;
+        let instance = self.authenticator.open(&request).await?;
         let response = instance.lease_grant(request.into_inner()).await?;
         Ok(Response::new(response))
     }
@@ -50,7 +50,7 @@ impl lease_server::Lease for Lease {
         &self,
         request: Request<LeaseRevokeRequest>,
     ) -> Result<Response<LeaseRevokeResponse>, Status> {
-        let instance = self.door.open(&request).await?;
+        let instance = self.authenticator.open(&request).await?;
         let response = instance.lease_revoke(request.into_inner()).await?;
         Ok(Response::new(response))
     }
@@ -61,13 +61,13 @@ impl lease_server::Lease for Lease {
         &self,
         request: Request<Streaming<LeaseKeepAliveRequest>>,
     ) -> Result<Response<Self::LeaseKeepAliveStream>, Status> {
-        let authenticator = self.door.clone();
-        let ending = ending(request.metadata(), &self.door, &self.stopping);
+        let authenticator = self.authenticator.clone();
+        let ending = termination(request.metadata(), &self.authenticator, &self.stopping);
         let credentials = Arc::new(credentials(request.metadata(), request.extensions()));
         let responses = request.into_inner().map(move |request| {
             let (authenticator, credentials) = (authenticator.clone(), credentials.clone());
             async move {
-                let request = request.map_err(in_etcd_words)?;
+                let request = request.map_err(to_etcd_status)?;
                 // Authenticate each request, since a token may expire before the stream ends.
                 let instance = authenticator.open_for(&credentials).await?;
                 let begin = Instant::now();
@@ -91,7 +91,7 @@ impl lease_server::Lease for Lease {
         &self,
         request: Request<LeaseTimeToLiveRequest>,
     ) -> Result<Response<LeaseTimeToLiveResponse>, Status> {
-        let instance = self.door.open(&request).await?;
+        let instance = self.authenticator.open(&request).await?;
         let response = instance.lease_time_to_live(request.into_inner()).await?;
         Ok(Response::new(response))
     }
@@ -100,7 +100,7 @@ impl lease_server::Lease for Lease {
         &self,
         request: Request<LeaseLeasesRequest>,
     ) -> Result<Response<LeaseLeasesResponse>, Status> {
-        let instance = self.door.open(&request).await?;
+        let instance = self.authenticator.open(&request).await?;
         let response = instance.lease_leases(request.into_inner()).await?;
         Ok(Response::new(response))
     }
@@ -134,7 +134,7 @@ mod tests {
         let sent = axum::body::Body::from(sent);
         let requests = Streaming::new_request(ProstDecoder::default(), sent, None, None);
         let (_stop, stopping) = Stopping::new();
-        let leases = Lease::new(Door::new(instance.clone()), stopping);
+        let leases = Lease::new(Authenticator::new(instance.clone()), stopping);
         let batches = || instance.state().batch.sequence;
         let before = batches();
         let responses = leases.lease_keep_alive(Request::new(requests)).await;

@@ -1,6 +1,6 @@
 //! `v3lockpb.Lock`. The waiter with the oldest key holds the lock.
 
-use super::authenticate::Door;
+use super::authenticate::Authenticator;
 use super::waiters;
 use crate::api::shutdown::Stopping;
 use crate::error::{Error, Result};
@@ -14,22 +14,22 @@ use tonic::{Request, Response, Status, async_trait};
 
 /// The lock service. A lock is released when its lease ends.
 pub struct Lock {
-    door: Door,
+    authenticator: Authenticator,
     stopping: Stopping,
 }
 
 impl Lock {
     /// Creates the service. Waiting calls end when the server shuts down.
-    pub fn new(authenticator: Door, stopping: Stopping) -> Self {
+    pub fn new(authenticator: Authenticator, stopping: Stopping) -> Self {
         Self {
-            door: authenticator,
+            authenticator,
             stopping,
         }
     }
 }
 
 async fn lock(
-    authenticator: &Door,
+    authenticator: &Authenticator,
     instance: &Instance,
     request: LockRequest,
 ) -> Result<LockResponse> {
@@ -53,8 +53,8 @@ async fn lock(
     let header = if is_owner {
         entered.header
     } else {
-        let waiter = waiters::Place::new(authenticator, &key, created);
-        let instance = instance.lasting();
+        let waiter = waiters::WaiterGuard::new(authenticator, &key, created);
+        let instance = instance.long_lived();
         let gone = Error::SessionExpired;
         let own = waiters::acquire(&instance, &prefix, &key, created, gone).await?;
         waiter.keep();
@@ -66,8 +66,8 @@ async fn lock(
 #[async_trait]
 impl lock_server::Lock for Lock {
     async fn lock(&self, request: Request<LockRequest>) -> Result<Response<LockResponse>, Status> {
-        let instance = self.door.open(&request).await?;
-        let locked = lock(&self.door, &instance, request.into_inner());
+        let instance = self.authenticator.open(&request).await?;
+        let locked = lock(&self.authenticator, &instance, request.into_inner());
         let response = tokio::select! {
             response = locked => response.map_err(waiters::failed)?,
             () = self.stopping.wait() => return Err(Error::Stopped.into()),
@@ -79,7 +79,7 @@ impl lock_server::Lock for Lock {
         &self,
         request: Request<UnlockRequest>,
     ) -> Result<Response<UnlockResponse>, Status> {
-        let instance = self.door.open(&request).await?;
+        let instance = self.authenticator.open(&request).await?;
         let request = waiters::delete(&request.into_inner().key);
         let response = instance.delete_range(request).await;
         let header = response.map_err(waiters::failed)?.header;

@@ -1,6 +1,6 @@
 //! `etcdserverpb.Maintenance`.
 
-use super::authenticate::Door;
+use super::authenticate::Authenticator;
 use crate::api::version::EtcdVersion;
 use crate::error::Error;
 use crate::mvcc::SnapshotFile;
@@ -28,19 +28,19 @@ const SNAPSHOT_READ_BYTES: usize = 512 * 1024;
 const UNSENT_BLOBS_MAX: usize = 16;
 /// How long a snapshot is kept for a stalled client. Each file is as large as the keyspace, and
 /// only a few may exist at once.
-const SNAPSHOT_PATIENCE: Duration = Duration::from_secs(300);
+const SNAPSHOT_SEND_TIMEOUT: Duration = Duration::from_secs(300);
 
 /// Status, alarms, hashes, snapshots, defragmentation and downgrades.
 pub struct Maintenance {
-    door: Door,
+    authenticator: Authenticator,
     version: EtcdVersion,
 }
 
 impl Maintenance {
     /// Creates the service.
-    pub fn new(authenticator: Door, version: EtcdVersion) -> Self {
+    pub fn new(authenticator: Authenticator, version: EtcdVersion) -> Self {
         Self {
-            door: authenticator,
+            authenticator,
             version,
         }
     }
@@ -93,7 +93,9 @@ async fn send_file(
             version: version.to_owned(),
             header: None,
         };
-        let given = blobs.send_timeout(Ok(response), SNAPSHOT_PATIENCE).await;
+        let given = blobs
+            .send_timeout(Ok(response), SNAPSHOT_SEND_TIMEOUT)
+            .await;
         given.map_err(|_| io::Error::from(io::ErrorKind::TimedOut))
     };
     let mut file = File::from_std(file.try_clone()?);
@@ -126,7 +128,7 @@ impl maintenance_server::Maintenance for Maintenance {
         &self,
         request: Request<AlarmRequest>,
     ) -> Result<Response<AlarmResponse>, Status> {
-        let instance = self.door.open(&request).await?;
+        let instance = self.authenticator.open(&request).await?;
         let response = instance.alarm(request.into_inner()).await?;
         Ok(Response::new(response))
     }
@@ -135,7 +137,7 @@ impl maintenance_server::Maintenance for Maintenance {
         &self,
         request: Request<StatusRequest>,
     ) -> Result<Response<StatusResponse>, Status> {
-        let status = self.door.open(&request).await?.status().await?;
+        let status = self.authenticator.open(&request).await?.status().await?;
         let member_id = status.header.member_id;
         let others = |leader: &u64| *leader != member_id;
         let leader = if status.leadership.leads() {
@@ -169,12 +171,12 @@ impl maintenance_server::Maintenance for Maintenance {
         &self,
         request: Request<DefragmentRequest>,
     ) -> Result<Response<DefragmentResponse>, Status> {
-        let instance = self.door.open(&request).await?;
+        let instance = self.authenticator.open(&request).await?;
         Ok(Response::new(instance.defragment().await?))
     }
 
     async fn hash(&self, request: Request<HashRequest>) -> Result<Response<HashResponse>, Status> {
-        let instance = self.door.open(&request).await?;
+        let instance = self.authenticator.open(&request).await?;
         Ok(Response::new(instance.hash().await?))
     }
 
@@ -182,7 +184,7 @@ impl maintenance_server::Maintenance for Maintenance {
         &self,
         request: Request<HashKvRequest>,
     ) -> Result<Response<HashKvResponse>, Status> {
-        let instance = self.door.open(&request).await?;
+        let instance = self.authenticator.open(&request).await?;
         let response = instance.hash_kv(request.into_inner()).await?;
         Ok(Response::new(response))
     }
@@ -193,7 +195,7 @@ impl maintenance_server::Maintenance for Maintenance {
         &self,
         request: Request<SnapshotRequest>,
     ) -> Result<Response<Self::SnapshotStream>, Status> {
-        let instance = self.door.open(&request).await?;
+        let instance = self.authenticator.open(&request).await?;
         let version = self.version.cluster_during(&instance.downgrade().await?);
         let snapshot = instance.snapshot(version.storage().to_string()).await?;
         let (blobs, unsent) = mpsc::channel(UNSENT_BLOBS_MAX);
@@ -205,7 +207,7 @@ impl maintenance_server::Maintenance for Maintenance {
         &self,
         request: Request<MoveLeaderRequest>,
     ) -> Result<Response<MoveLeaderResponse>, Status> {
-        let instance = self.door.open(&request).await?;
+        let instance = self.authenticator.open(&request).await?;
         let target = request.into_inner().target_id;
         instance.move_leader(target).await?;
         Ok(Response::new(MoveLeaderResponse::default()))
@@ -215,7 +217,7 @@ impl maintenance_server::Maintenance for Maintenance {
         &self,
         request: Request<DowngradeRequest>,
     ) -> Result<Response<DowngradeResponse>, Status> {
-        let instance = self.door.open(&request).await?;
+        let instance = self.authenticator.open(&request).await?;
         let DowngradeRequest { action, version } = request.into_inner();
         let action = DowngradeAction::try_from(action).map_err(|_| Error::UnknownMethod);
         let cluster = self.version.cluster_during(&instance.downgrade().await?);
@@ -245,7 +247,7 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn stalled_snapshot_releases_its_slot() {
         let options = Options {
-            request_timeout: 2 * SNAPSHOT_PATIENCE,
+            request_timeout: 2 * SNAPSHOT_SEND_TIMEOUT,
             snapshots: Arc::new(Semaphore::new(1)),
             ..Options::default()
         };

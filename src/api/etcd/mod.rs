@@ -17,7 +17,7 @@ use super::grpc::key_service::KeyService;
 use super::shutdown::Stopping;
 use super::version::EtcdVersion;
 use crate::error::Error;
-use crate::mvcc::{ANSWER_BYTES_MAX, Instance};
+use crate::mvcc::{Instance, RESPONSE_BYTES_MAX};
 use crate::pb::etcdserverpb::auth_server::AuthServer;
 use crate::pb::etcdserverpb::cluster_server::ClusterServer;
 use crate::pb::etcdserverpb::lease_server::LeaseServer;
@@ -25,7 +25,7 @@ use crate::pb::etcdserverpb::maintenance_server::MaintenanceServer;
 use crate::pb::v3electionpb::election_server::ElectionServer;
 use crate::pb::v3lockpb::lock_server::LockServer;
 use crate::store::Leadership;
-use authenticate::Door;
+use authenticate::Authenticator;
 use futures_util::{Stream, StreamExt, future, stream};
 use std::time::Duration;
 use tokio::sync::{oneshot, watch as state_watch};
@@ -35,6 +35,9 @@ use tonic::codec::CompressionEncoding;
 use tonic::codegen::BoxStream;
 use tonic::metadata::MetadataMap;
 use tonic::service::Routes;
+
+#[doc(hidden)]
+pub use crate::api::compat::in_etcd::*;
 
 /// How far a request may exceed `--max-request-bytes` before the transport rejects it.
 ///
@@ -47,7 +50,7 @@ const LEADERLESS_MAX: Duration = Duration::from_secs(3);
 
 /// Returns the KV service.
 pub fn keys(instance: &Instance, max_request_bytes: usize) -> KeyService<kv::Kv> {
-    let kv = kv::Kv::new(Door::new(instance.clone()));
+    let kv = kv::Kv::new(Authenticator::new(instance.clone()));
     KeyService::new(kv, max_request_bytes.saturating_add(REQUEST_OVERHEAD_BYTES))
 }
 
@@ -63,16 +66,16 @@ pub fn routes(
         ($server:ident, $service:expr) => {
             $server::new($service)
                 .max_decoding_message_size(decode_bytes_max)
-                .max_encoding_message_size(ANSWER_BYTES_MAX)
+                .max_encoding_message_size(RESPONSE_BYTES_MAX)
                 .accept_compressed(CompressionEncoding::Gzip)
         };
     }
-    let authenticator = Door::new(instance.clone());
+    let authenticator = Authenticator::new(instance.clone());
     let watch = watch::Watch::new(
         authenticator.clone(),
         stopping.clone(),
         decode_bytes_max,
-        ANSWER_BYTES_MAX,
+        RESPONSE_BYTES_MAX,
     );
     Routes::new(watch)
         .add_service(limited!(
@@ -100,9 +103,9 @@ pub fn routes(
 
 /// Returns a future that yields the error that ends a long-lived stream: either the server is
 /// shutting down, or the client requires a leader and there is none.
-fn ending(
+fn termination(
     metadata: &MetadataMap,
-    authenticator: &Door,
+    authenticator: &Authenticator,
     stopping: &Stopping,
 ) -> impl Future<Output = Error> + Send + use<> {
     let (mut lost, receiver) = oneshot::channel();

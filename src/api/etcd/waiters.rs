@@ -1,7 +1,7 @@
 //! The wait queue behind locks and elections. Each contender creates a key `name/LEASE`, and the
 //! oldest key is the owner. The others wait until all older keys are deleted.
 
-use super::authenticate::Door;
+use super::authenticate::Authenticator;
 use crate::error::{Error, Result};
 use crate::mvcc::Instance;
 use crate::pb::etcdserverpb::compare::{CompareResult, CompareTarget, TargetUnion};
@@ -210,16 +210,16 @@ pub(crate) fn watch(
 /// The deletion is tried once, immediately, and not while the key is still being created. A client
 /// that retries with the same lease gets the same key, so a later deletion would let others acquire
 /// a lock that this client holds.
-pub(super) struct Place {
-    door: Door,
+pub(super) struct WaiterGuard {
+    authenticator: Authenticator,
     given_up: Option<TxnRequest>,
 }
 
-impl Place {
+impl WaiterGuard {
     /// Guards the key that was created at revision `created`.
-    pub(crate) fn new(authenticator: &Door, key: &Bytes, created: i64) -> Self {
+    pub(crate) fn new(authenticator: &Authenticator, key: &Bytes, created: i64) -> Self {
         Self {
-            door: authenticator.clone(),
+            authenticator: authenticator.clone(),
             given_up: Some(TxnRequest {
                 compare: vec![is_created_at(key, created)],
                 success: ops([Op::RequestDeleteRange(delete(key))]),
@@ -234,12 +234,12 @@ impl Place {
     }
 }
 
-impl Drop for Place {
+impl Drop for WaiterGuard {
     fn drop(&mut self) {
         let Some(given_up) = self.given_up.take() else {
             return;
         };
-        let authenticator = self.door.clone();
+        let authenticator = self.authenticator.clone();
         tokio::spawn(async move {
             if let Err(error) = authenticator.clean_up(given_up).await {
                 tracing::debug!(%error, "failed to delete the key of a cancelled waiter; it will expire with its \

@@ -3,12 +3,12 @@
 //! Unlike the other services, this one does not use generated code, because most of its responses
 //! arrive already encoded.
 
-use super::authenticate::{Door, credentials};
-use super::{ending, until};
-use crate::api::grpc::conventions::in_etcd_words;
+use super::authenticate::{Authenticator, credentials};
+use super::{termination, until};
+use crate::api::grpc::conventions::to_etcd_status;
 use crate::api::shutdown::Stopping;
 use crate::error::Error;
-use crate::mvcc::WatchAnswer;
+use crate::mvcc::WatchOutput;
 use crate::pb::etcdserverpb::*;
 use futures_util::{FutureExt, Stream, StreamExt, future, stream};
 use http_body::Body as HttpBody;
@@ -27,7 +27,7 @@ const PATH: &str = "/etcdserverpb.Watch/Watch";
 /// The watch service.
 #[derive(Clone)]
 pub struct Watch {
-    door: Door,
+    authenticator: Authenticator,
     stopping: Stopping,
     decode_bytes_max: usize,
     encode_bytes_max: usize,
@@ -37,13 +37,13 @@ impl Watch {
     /// Creates the service with the given message size limits. Its streams end when the server
     /// shuts down.
     pub fn new(
-        authenticator: Door,
+        authenticator: Authenticator,
         stopping: Stopping,
         decode_bytes_max: usize,
         encode_bytes_max: usize,
     ) -> Self {
         Self {
-            door: authenticator,
+            authenticator,
             stopping,
             decode_bytes_max,
             encode_bytes_max,
@@ -73,7 +73,7 @@ where
             return future::ready(Ok(Status::unimplemented("").into_http())).boxed();
         }
         let watch = self.clone();
-        let mut grpc = Grpc::new(Answers)
+        let mut grpc = Grpc::new(WatchCodec)
             .apply_max_message_size_config(Some(self.decode_bytes_max), Some(self.encode_bytes_max))
             .accept_compressed(CompressionEncoding::Gzip);
         async move { Ok(grpc.streaming(watch, request).await) }.boxed()
@@ -81,17 +81,17 @@ where
 }
 
 impl StreamingService<WatchRequest> for Watch {
-    type Response = WatchAnswer;
-    type ResponseStream = BoxStream<WatchAnswer>;
+    type Response = WatchOutput;
+    type ResponseStream = BoxStream<WatchOutput>;
     type Future = future::Ready<Result<Response<Self::ResponseStream>, Status>>;
 
     fn call(&mut self, request: Request<Streaming<WatchRequest>>) -> Self::Future {
         let credentials = credentials(request.metadata(), request.extensions());
-        let ending = ending(request.metadata(), &self.door, &self.stopping);
+        let ending = termination(request.metadata(), &self.authenticator, &self.stopping);
         let (requests, broken) = until_broken(request.into_inner());
-        let responses = self.door.watch(credentials, requests);
+        let responses = self.authenticator.watch(credentials, requests);
         let responses = responses.map(|response| Ok(response?));
-        let authenticator = self.door.clone();
+        let authenticator = self.authenticator.clone();
         let end = async move {
             tokio::select! {
                 status = broken => status,
@@ -106,10 +106,10 @@ impl StreamingService<WatchRequest> for Watch {
 }
 
 /// Decodes watch requests and writes responses that may already be encoded.
-struct Answers;
+struct WatchCodec;
 
-impl Codec for Answers {
-    type Encode = WatchAnswer;
+impl Codec for WatchCodec {
+    type Encode = WatchOutput;
     type Decode = WatchRequest;
     type Encoder = Self;
     type Decoder = ProstDecoder<WatchRequest>;
@@ -123,11 +123,11 @@ impl Codec for Answers {
     }
 }
 
-impl Encoder for Answers {
-    type Item = WatchAnswer;
+impl Encoder for WatchCodec {
+    type Item = WatchOutput;
     type Error = Status;
 
-    fn encode(&mut self, response: WatchAnswer, buffer: &mut EncodeBuf<'_>) -> Result<(), Status> {
+    fn encode(&mut self, response: WatchOutput, buffer: &mut EncodeBuf<'_>) -> Result<(), Status> {
         let encoded = response.encode(buffer);
         encoded.map_err(|error| Status::internal(error.to_string()))
     }
@@ -150,7 +150,7 @@ fn until_broken<T: Send + 'static>(
             Ok(None) => None,
             Err(status) => {
                 // The receiver is gone if the response stream has already ended.
-                let _ = broken.send(in_etcd_words(status));
+                let _ = broken.send(to_etcd_status(status));
                 // Ending the stream here would look like a normal close by the client.
                 future::pending().await
             }
@@ -180,7 +180,7 @@ mod tests {
         let instance = Instance::open(store.clone(), "test", Options::default());
         let instance = instance.await.unwrap();
         let (stop, stopping) = Stopping::new();
-        let authenticator = Door::new(instance.clone());
+        let authenticator = Authenticator::new(instance.clone());
         let mut watch = Watch::new(authenticator, stopping, usize::MAX, usize::MAX);
         let decoder = ProstDecoder::<WatchRequest>::default();
         let requests = Streaming::new_request(decoder, Body::empty(), None, None);

@@ -1,12 +1,12 @@
 //! The client side, which forwards writes to the leader.
 
-use super::framing::{Inbox, Outflow};
+use super::framing::{FrameReader, FrameWriter};
 use super::{PATH, PROTOCOL, SILENCE_MAX, TOKEN, wire};
-use crate::api::transport::dialer::{CONNECT_TIMEOUT, Dialer, said};
+use crate::api::transport::dialer::{CONNECT_TIMEOUT, Dialer, error_chain};
 use crate::api::transport::listener::Io;
-use crate::mvcc::Follower;
+use crate::mvcc::Tailer;
 use crate::mvcc::keyspace::{PeerRecord, State};
-use crate::mvcc::write::forward::{Call, Handover, Link, Peers, UNDER_WAY_MAX};
+use crate::mvcc::write::forward::{Call, ForwardOutcome, Link, MAX_IN_FLIGHT, Peers};
 use crate::pb::kvtool::peer::v1::{Answers, Request, request};
 use futures_util::FutureExt;
 use futures_util::future::BoxFuture;
@@ -26,11 +26,11 @@ use tonic::codegen::StdError;
 
 /// Opens forwarding connections to other servers.
 #[derive(Debug)]
-pub struct Links(Ways);
+pub struct Links(ForwardPorts);
 
 /// The ports on which other servers accept forwarded writes.
 #[derive(Debug)]
-enum Ways {
+enum ForwardPorts {
     /// The client ports.
     Clients(Dialer),
     /// The peer ports.
@@ -40,12 +40,12 @@ enum Ways {
 impl Links {
     /// Forwards to the client ports of other servers.
     pub fn to_client_ports(dialer: Dialer) -> Self {
-        Self(Ways::Clients(dialer))
+        Self(ForwardPorts::Clients(dialer))
     }
 
     /// Forwards to the peer ports of other servers.
     pub fn to_peer_ports(dialer: Dialer) -> Self {
-        Self(Ways::Peers(dialer))
+        Self(ForwardPorts::Peers(dialer))
     }
 }
 
@@ -53,18 +53,20 @@ impl Peers for Links {
     fn connect(
         &self,
         peer: PeerRecord,
-        tailer: Arc<Follower>,
+        tailer: Arc<Tailer>,
     ) -> BoxFuture<'_, Result<Arc<dyn Link>, String>> {
         async move {
             let (dialer, urls) = match &self.0 {
-                Ways::Clients(dialer) => (dialer, peer.client_urls),
-                Ways::Peers(dialer) => (dialer, peer.peer_urls),
+                ForwardPorts::Clients(dialer) => (dialer, peer.client_urls),
+                ForwardPorts::Peers(dialer) => (dialer, peer.peer_urls),
             };
             let mut reason = "server has no advertised URL".to_owned();
             for url in urls {
                 match dial(dialer, &url, peer.token).await {
                     Ok(stream) => {
-                        return Ok(Arc::new(Connected::over(stream, tailer)) as Arc<dyn Link>);
+                        return Ok(
+                            Arc::new(LeaderConnection::over(stream, tailer)) as Arc<dyn Link>
+                        );
                     }
                     Err(why) => reason = format!("{url}: {why}"),
                 }
@@ -77,14 +79,14 @@ impl Peers for Links {
 
 pub(super) async fn dial(dialer: &Dialer, url: &str, token: u128) -> Result<Upgraded, String> {
     let stream = dialer.stream(url).await?;
-    match timeout(CONNECT_TIMEOUT, change_over(stream, token)).await {
-        Ok(changed_over) => changed_over.map_err(|error| said(&*error)),
+    match timeout(CONNECT_TIMEOUT, upgrade(stream, token)).await {
+        Ok(changed_over) => changed_over.map_err(|error| error_chain(&*error)),
         Err(_) => Err("server did not respond in time".to_owned()),
     }
 }
 
 /// Upgrades an HTTP/1.1 connection to the forwarding protocol.
-async fn change_over(stream: Box<dyn Io>, token: u128) -> Result<Upgraded, StdError> {
+async fn upgrade(stream: Box<dyn Io>, token: u128) -> Result<Upgraded, StdError> {
     let (mut sender, connection) = http1::handshake(TokioIo::new(stream)).await?;
     tokio::spawn(connection.with_upgrades());
     let request = hyper::Request::get(PATH)
@@ -102,9 +104,9 @@ async fn change_over(stream: Box<dyn Io>, token: u128) -> Result<Upgraded, StdEr
 
 /// A connection to the leader. After it is dropped, responses to requests already sent are still
 /// delivered.
-struct Connected(Arc<Line>);
+struct LeaderConnection(Arc<ConnectionState>);
 
-struct Line {
+struct ConnectionState {
     outbox: Mutex<Outbox>,
     /// Notified when there is data to send.
     called: Notify,
@@ -122,16 +124,16 @@ struct Outbox {
     /// Number of the last request that was or may have been sent.
     sent: u64,
     /// Number of the last request up to which all have completed.
-    answered: u64,
+    completed: u64,
     /// Reply channels of the requests after `completed`, in order. There are at most
-    /// [`UNDER_WAY_MAX`].
-    waiting: VecDeque<Option<oneshot::Sender<Handover>>>,
+    /// [`MAX_IN_FLIGHT`].
+    waiting: VecDeque<Option<oneshot::Sender<ForwardOutcome>>>,
     is_closed: bool,
 }
 
-impl Connected {
-    fn over(stream: Upgraded, tailer: Arc<Follower>) -> Self {
-        let line = Arc::new(Line {
+impl LeaderConnection {
+    fn over(stream: Upgraded, tailer: Arc<Tailer>) -> Self {
+        let line = Arc::new(ConnectionState {
             outbox: Mutex::default(),
             called: Notify::new(),
             closed: watch::Sender::new(false),
@@ -143,14 +145,14 @@ impl Connected {
     }
 }
 
-impl Drop for Connected {
+impl Drop for LeaderConnection {
     fn drop(&mut self) {
         self.0.closed.send_replace(true);
     }
 }
 
-impl Link for Connected {
-    fn call(&self, call: Call) -> oneshot::Receiver<Handover> {
+impl Link for LeaderConnection {
+    fn call(&self, call: Call) -> oneshot::Receiver<ForwardOutcome> {
         let (reply, outcome) = oneshot::channel();
         let mut outbox = self.0.outbox.lock();
         let is_first = outbox.unsent.is_empty();
@@ -173,33 +175,33 @@ impl Link for Connected {
 }
 
 impl Outbox {
-    fn add(&mut self, call: Call, reply: oneshot::Sender<Handover>) {
-        let number = self.answered + self.waiting.len() as u64 + 1;
-        let has_room = self.waiting.len() < UNDER_WAY_MAX && self.unsent.len() < UNSENT_BYTES_MAX;
+    fn add(&mut self, call: Call, reply: oneshot::Sender<ForwardOutcome>) {
+        let number = self.completed + self.waiting.len() as u64 + 1;
+        let has_room = self.waiting.len() < MAX_IN_FLIGHT && self.unsent.len() < UNSENT_BYTES_MAX;
         let request = wire::request(number, call).filter(|_| has_room && !self.is_closed);
-        match request.is_some_and(|request| self.say(&request)) {
+        match request.is_some_and(|request| self.push(&request)) {
             true => self.waiting.push_back(Some(reply)),
             false => refuse(reply),
         }
     }
 
-    fn say(&mut self, request: &Request) -> bool {
+    fn push(&mut self, request: &Request) -> bool {
         request.encode_length_delimited(&mut self.unsent).is_ok()
     }
 
     /// Swaps the unsent bytes with an empty buffer and marks their requests as sent.
     fn take(&mut self, sent: &mut Vec<u8>) {
         std::mem::swap(&mut self.unsent, sent);
-        self.sent = self.answered + self.waiting.len() as u64;
+        self.sent = self.completed + self.waiting.len() as u64;
     }
 
     /// Removes and returns the reply channel of request `number`.
-    fn answer(&mut self, number: u64) -> Option<oneshot::Sender<Handover>> {
-        let index = number.checked_sub(self.answered + 1)?;
+    fn take_reply(&mut self, number: u64) -> Option<oneshot::Sender<ForwardOutcome>> {
+        let index = number.checked_sub(self.completed + 1)?;
         let waits = self.waiting.get_mut(usize::try_from(index).ok()?)?.take();
         while let Some(None) = self.waiting.front() {
             self.waiting.pop_front();
-            self.answered += 1;
+            self.completed += 1;
         }
         waits
     }
@@ -208,26 +210,26 @@ impl Outbox {
     fn close(&mut self) {
         self.is_closed = true;
         self.unsent = Vec::new();
-        let sent = self.sent.saturating_sub(self.answered) as usize;
+        let sent = self.sent.saturating_sub(self.completed) as usize;
         let unsent = self.waiting.drain(sent.min(self.waiting.len())..);
         unsent.flatten().for_each(refuse);
     }
 }
 
 /// Reports that a request was not sent and never will be.
-fn refuse(reply: oneshot::Sender<Handover>) {
+fn refuse(reply: oneshot::Sender<ForwardOutcome>) {
     // The client may have cancelled.
-    let _ = reply.send(Handover::Refused);
+    let _ = reply.send(ForwardOutcome::Refused);
 }
 
 /// Sends queued requests, and whether this server has readers, until the connection is closed.
 async fn send(
-    line: Arc<Line>,
+    line: Arc<ConnectionState>,
     stream: impl AsyncWrite + Unpin,
     mut is_read: watch::Receiver<bool>,
 ) {
     let mut closed = line.closed.subscribe();
-    let mut writer = Outflow::new(stream);
+    let mut writer = FrameWriter::new(stream);
     is_read.mark_changed();
     loop {
         tokio::select! {
@@ -236,7 +238,7 @@ async fn send(
             () = line.called.notified() => {}
             Ok(()) = is_read.changed() => {
                 let summaries = !*is_read.borrow_and_update();
-                line.outbox.lock().say(&Request {
+                line.outbox.lock().push(&Request {
                     request: Some(request::Request::Summaries(summaries)),
                     ..Request::default()
                 });
@@ -254,26 +256,26 @@ async fn send(
 
 /// Delivers responses until the leader closes the connection. Requests that are still waiting then
 /// have an unknown outcome.
-async fn receive(line: Arc<Line>, stream: impl AsyncRead + Unpin, tailer: Arc<Follower>) {
-    let mut inbox = Inbox::new(stream);
+async fn receive(line: Arc<ConnectionState>, stream: impl AsyncRead + Unpin, tailer: Arc<Tailer>) {
+    let mut inbox = FrameReader::new(stream);
     while let Ok(Ok(true)) = timeout(SILENCE_MAX, inbox.read()).await
-        && line.hear(&mut inbox, &tailer).is_ok()
+        && line.process(&mut inbox, &tailer).is_ok()
     {}
     line.closed.send_replace(true);
     tailer.end_relay();
     let mut outbox = line.outbox.lock();
     outbox.close();
     for reply in outbox.waiting.drain(..).flatten() {
-        let _ = reply.send(Handover::Lost);
+        let _ = reply.send(ForwardOutcome::Lost);
     }
 }
 
-impl Line {
+impl ConnectionState {
     /// Processes all complete messages in `inbox`.
-    fn hear(
+    fn process(
         &self,
-        inbox: &mut Inbox<impl AsyncRead + Unpin>,
-        tailer: &Follower,
+        inbox: &mut FrameReader<impl AsyncRead + Unpin>,
+        tailer: &Tailer,
     ) -> Result<(), StdError> {
         while let Some(responses) = inbox.next::<Answers>()? {
             if responses.closing {
@@ -286,7 +288,7 @@ impl Line {
             // as recent as this server.
             let state = State::decode(responses.state)?;
             for response in responses.answers {
-                let waits = self.outbox.lock().answer(response.number);
+                let waits = self.outbox.lock().take_reply(response.number);
                 if let Some(reply) = waits {
                     // The client may have cancelled.
                     let _ = reply.send(wire::outcome(response.answer, state));

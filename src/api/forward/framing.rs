@@ -9,7 +9,7 @@ use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
 /// the envelope.
 const MESSAGE_BYTES_MAX: usize = u32::MAX as usize;
 /// Initial size of the read buffer, which decoded messages share.
-const ROOM_BYTES: usize = 64 << 10;
+const BUFFER_BYTES: usize = 64 << 10;
 /// Minimum and maximum capacity reserved for one read.
 const READ_BYTES_MIN: usize = 4 << 10;
 const READ_BYTES_MAX: usize = 1 << 20;
@@ -19,18 +19,18 @@ const LENGTH_BYTES_MAX: usize = 10;
 const KEPT_BYTES_MAX: usize = 256 << 10;
 
 /// Reads messages from a stream.
-pub(super) struct Inbox<R> {
+pub(super) struct FrameReader<R> {
     stream: R,
     held: BytesMut,
     /// Number of bytes still missing from the current message.
     missing_bytes: usize,
 }
 
-impl<R: AsyncRead + Unpin> Inbox<R> {
+impl<R: AsyncRead + Unpin> FrameReader<R> {
     pub(super) fn new(stream: R) -> Self {
         Self {
             stream,
-            held: BytesMut::with_capacity(ROOM_BYTES),
+            held: BytesMut::with_capacity(BUFFER_BYTES),
             missing_bytes: 0,
         }
     }
@@ -62,13 +62,13 @@ impl<R: AsyncRead + Unpin> Inbox<R> {
 }
 
 /// Writes messages to a stream.
-pub(super) struct Outflow<W> {
+pub(super) struct FrameWriter<W> {
     stream: W,
     /// Encoded messages waiting to be sent.
     pub(super) bytes: Vec<u8>,
 }
 
-impl<W: AsyncWrite + Unpin> Outflow<W> {
+impl<W: AsyncWrite + Unpin> FrameWriter<W> {
     pub(super) fn new(stream: W) -> Self {
         Self {
             stream,
@@ -121,7 +121,7 @@ mod tests {
 
         #[test]
         fn messages_round_trip_with_any_chunk_size(
-            sizes in prop::collection::vec(prop_oneof![0..300_usize, 0..3 * ROOM_BYTES], 0..20),
+            sizes in prop::collection::vec(prop_oneof![0..300_usize, 0..3 * BUFFER_BYTES], 0..20),
             step in prop_oneof![1..20_usize, 1000..200_000_usize],
         ) {
             let mut sent = Vec::new();
@@ -131,7 +131,7 @@ mod tests {
             let step = step.max(sent.len() / 10_000);
             let (near, far) = tokio::io::duplex(step);
             let receiving = async {
-                let (mut inbox, mut received) = (Inbox::new(far), Vec::new());
+                let (mut inbox, mut received) = (FrameReader::new(far), Vec::new());
                 while inbox.read().await.unwrap() {
                     while let Some(record) = inbox.next::<Record>().unwrap() {
                         received.push(record);
@@ -156,7 +156,7 @@ mod tests {
             (&[0x80, 0x80, 0x80, 0x80, 16], true),
             (&[3, 0, 0, 0], true),
         ] {
-            let mut inbox = Inbox::new(sent);
+            let mut inbox = FrameReader::new(sent);
             assert!(inbox.read().await.unwrap());
             assert_eq!(inbox.next::<Record>().is_err(), is_error, "{sent:?}");
         }

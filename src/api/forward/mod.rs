@@ -18,7 +18,7 @@ mod tests;
 mod wire;
 
 pub use client::Links;
-pub use server::Taking;
+pub use server::ForwardReceiver;
 pub(super) use server::routes;
 
 use std::time::Duration;
@@ -30,6 +30,6 @@ const PROTOCOL: &str = "kvtool-peer-1";
 /// The header that holds the token, in hexadecimal.
 const TOKEN: &str = "kvtool-peer-token";
 /// Interval between the leader's heartbeats.
-const BEAT: Duration = Duration::from_secs(1);
+const HEARTBEAT_INTERVAL: Duration = Duration::from_secs(1);
 /// A leader that is silent for this long is considered frozen or unreachable.
 const SILENCE_MAX: Duration = Duration::from_secs(3);

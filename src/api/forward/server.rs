@@ -1,9 +1,9 @@
 //! The leader side, which executes forwarded writes.
 
-use super::framing::{Inbox, Outflow};
-use super::{BEAT, PATH, PROTOCOL, TOKEN, wire};
+use super::framing::{FrameReader, FrameWriter};
+use super::{HEARTBEAT_INTERVAL, PATH, PROTOCOL, TOKEN, wire};
 use crate::api::shutdown::Stopping;
-use crate::mvcc::{ANSWER_BYTES_MAX, Instance, Places, Queued, Report, Taken};
+use crate::mvcc::{Instance, QueueSlots, Queued, RESPONSE_BYTES_MAX, Report, Taken};
 use crate::pb::kvtool::peer::v1::{self, Answer, Answers, answer, request};
 use axum::Router;
 use axum::extract::Request;
@@ -30,11 +30,11 @@ use tonic::codegen::StdError;
 /// Maximum number of in-flight requests per connection. Reading pauses at this limit.
 const RUNNING_REQUESTS: usize = 5000;
 /// No more responses are added to a message once it reaches this size.
-const ANSWERS_BYTES: usize = 64 << 10;
+const RESPONSE_BATCH_BYTES: usize = 64 << 10;
 
 /// The instances that accept forwarded writes. They may be opened after the port.
 #[derive(Clone, Default)]
-pub struct Taking {
+pub struct ForwardReceiver {
     /// The instances by the ID of their open, which is also the token in their server record.
     instances: Arc<RwLock<HashMap<u128, Instance>>>,
     own: Arc<OnceLock<Instance>>,
@@ -42,7 +42,7 @@ pub struct Taking {
     connections: watch::Sender<()>,
 }
 
-impl Taking {
+impl ForwardReceiver {
     /// Returns a receiver for a separate set of instances that shares this one's connection
     /// tracking.
     pub fn apart(&self) -> Self {
@@ -54,7 +54,7 @@ impl Taking {
 
     /// Starts accepting writes for `instance`.
     pub fn begin(&self, instance: &Instance) {
-        let opening = instance.opening();
+        let opening = instance.open_id();
         self.instances.write().insert(opening, instance.clone());
     }
 
@@ -72,7 +72,7 @@ impl Taking {
 
     /// Stops accepting connections for `instance`.
     pub fn end(&self, instance: &Instance) {
-        self.instances.write().remove(&instance.opening());
+        self.instances.write().remove(&instance.open_id());
     }
 
     /// Returns the instance whose server record has this token.
@@ -87,20 +87,20 @@ impl Taking {
 }
 
 /// Returns the route that accepts forwarding connections.
-pub fn routes(taking: &Taking, stopping: &Stopping) -> Router {
+pub fn routes(taking: &ForwardReceiver, stopping: &Stopping) -> Router {
     let (taking, stopping) = (taking.clone(), stopping.clone());
-    let take = move |request| ready(taking.take(request, &stopping));
+    let take = move |request| ready(taking.accept(request, &stopping));
     Router::new().route(PATH, get(take))
 }
 
-impl Taking {
+impl ForwardReceiver {
     /// Upgrades the connection to the forwarding protocol if its token is valid.
-    fn take(&self, mut request: Request, stopping: &Stopping) -> Response {
-        let Some(instance) = self.asked(request.headers()) else {
+    fn accept(&self, mut request: Request, stopping: &Stopping) -> Response {
+        let Some(instance) = self.requested_instance(request.headers()) else {
             let why = "this is not the server that leads, or not the one that was called\n";
             return (StatusCode::PRECONDITION_FAILED, why).into_response();
         };
-        let serving = Serving {
+        let serving = ForwardConnection {
             stopping: stopping.clone(),
             is_closing: false,
             relayed: instance.relayed(),
@@ -123,7 +123,7 @@ impl Taking {
     }
 
     /// Returns the instance that a request's token names, if this server is its leader.
-    fn asked(&self, headers: &HeaderMap) -> Option<Instance> {
+    fn requested_instance(&self, headers: &HeaderMap) -> Option<Instance> {
         let token = headers.get(TOKEN)?.to_str().ok()?;
         let token = u128::from_str_radix(token, 16).ok()?;
         let instance = self.instance(token)?;
@@ -140,7 +140,7 @@ struct Running {
     /// Requests that must wait for something else first.
     later: FuturesUnordered<BoxFuture<'static, Option<Answer>>>,
     /// The sequencer queue permits shared by these requests.
-    places: Places,
+    places: QueueSlots,
 }
 
 impl Running {
@@ -153,7 +153,7 @@ impl Running {
         match taken {
             Taken::Queued(queued) => self.queued.push_back((number, queued)),
             Taken::Later(later) => {
-                let completed = later.map(move |response| wire::answer(number, response));
+                let completed = later.map(move |response| wire::encode_response(number, response));
                 self.later.push(completed.boxed());
             }
         }
@@ -161,11 +161,11 @@ impl Running {
 
     /// Collects the requests that have completed while the first one, which may be slow, is still
     /// pending.
-    fn look_behind(&mut self) {
+    fn collect_completed(&mut self) {
         let Self { queued, later, .. } = self;
         queued.retain_mut(|(number, queued)| match queued.now_or_never() {
             Some(response) => {
-                later.push(ready(wire::answer(*number, response)).boxed());
+                later.push(ready(wire::encode_response(*number, response)).boxed());
                 false
             }
             None => true,
@@ -185,7 +185,7 @@ impl Stream for Running {
         if let Some((number, queued)) = self.queued.front_mut()
             && let Poll::Ready(response) = queued.poll_unpin(context)
         {
-            let response = wire::answer(*number, response);
+            let response = wire::encode_response(*number, response);
             self.queued.pop_front();
             return Poll::Ready(Some(response));
         }
@@ -197,7 +197,7 @@ impl Stream for Running {
 }
 
 /// The leader's side of one forwarding connection.
-struct Serving {
+struct ForwardConnection {
     instance: Instance,
     stopping: Stopping,
     /// Whether the other server has been notified that no new requests are accepted.
@@ -209,12 +209,12 @@ struct Serving {
     _connection: watch::Receiver<()>,
 }
 
-impl Serving {
+impl ForwardConnection {
     /// Serves until the other server has closed its side and all its requests have completed.
     async fn run(mut self, stream: impl AsyncRead + AsyncWrite) -> io::Result<()> {
         let (incoming, outgoing) = split(stream);
-        let (mut inbox, mut writer) = (Inbox::new(incoming), Outflow::new(outgoing));
-        let mut heartbeats = interval(BEAT);
+        let (mut inbox, mut writer) = (FrameReader::new(incoming), FrameWriter::new(outgoing));
+        let mut heartbeats = interval(HEARTBEAT_INTERVAL);
         heartbeats.set_missed_tick_behavior(MissedTickBehavior::Delay);
         let mut running = Running::default();
         let mut is_open = true;
@@ -238,12 +238,12 @@ impl Serving {
                 () = self.stopping.wait(), if !self.is_closing => {}
                 _ = heartbeats.tick() => {
                     is_due = true;
-                    running.look_behind();
+                    running.collect_completed();
                 }
             }
             let rest = std::iter::from_fn(|| running.next().now_or_never().flatten());
             let responses = fill(&mut ready.into_iter().chain(rest).flatten());
-            self.say(responses, batches, is_due, &mut writer.bytes)?;
+            self.encode_message(responses, batches, is_due, &mut writer.bytes)?;
             writer.send().await?;
         }
         writer.end().await
@@ -251,7 +251,7 @@ impl Serving {
 
     /// Encodes a message with `responses`, `batches` and any later batches, and whether this server
     /// is closing.
-    fn say(
+    fn encode_message(
         &mut self,
         responses: Vec<Answer>,
         mut batches: Vec<Arc<Report>>,
@@ -290,12 +290,12 @@ impl Serving {
 fn fill(responses: &mut impl Iterator<Item = Answer>) -> Vec<Answer> {
     let mut taken = Vec::new();
     let mut bytes = 0;
-    while bytes < ANSWERS_BYTES
+    while bytes < RESPONSE_BATCH_BYTES
         && let Some(response) = responses.next()
     {
         let response_bytes = response.encoded_len();
         bytes += response_bytes;
-        taken.push(match response_bytes > ANSWER_BYTES_MAX {
+        taken.push(match response_bytes > RESPONSE_BYTES_MAX {
             true => wire::too_large(response.number, response_bytes),
             false => response,
         });
@@ -334,7 +334,7 @@ mod tests {
     /// Serves an instance on an in-memory stream. Returns the shutdown sender and the client end.
     fn serve(instance: &Instance) -> (watch::Sender<bool>, DuplexStream) {
         let (stop, stopping) = Stopping::new();
-        let serving = Serving {
+        let serving = ForwardConnection {
             stopping,
             is_closing: false,
             relayed: None,
@@ -361,7 +361,7 @@ mod tests {
             ..Options::default()
         };
         let instance = Instance::open(store, "test", options).await.unwrap();
-        faulty.outlast(layout.current(b"long"));
+        faulty.expire_reads_of(layout.current(b"long"));
         let (_stop, near) = serve(&instance);
         let (incoming, mut outgoing) = split(near);
         let mut sent = Vec::new();
@@ -370,12 +370,12 @@ mod tests {
                 key: if number == 0 { "long" } else { "short" }.into(),
                 ..PutRequest::default()
             };
-            let request = wire::request(number, Call::of_server(Request::Put(put)));
+            let request = wire::request(number, Call::internal(Request::Put(put)));
             let request = request.unwrap();
             request.encode_length_delimited(&mut sent).unwrap();
         }
         outgoing.write_all(&sent).await.unwrap();
-        let mut inbox = Inbox::new(incoming);
+        let mut inbox = FrameReader::new(incoming);
         let short = async {
             let mut numbers = Vec::new();
             while numbers.len() < SHORT as usize {
@@ -403,7 +403,7 @@ mod tests {
             prev_kvs: vec![before; 2048],
             ..DeleteRangeResponse::default()
         });
-        let sent = fill(&mut wire::answer(1, Some(Ok(deleted))).into_iter());
+        let sent = fill(&mut wire::encode_response(1, Some(Ok(deleted))).into_iter());
         assert!(sent[0].encoded_len() < 200);
         let Some(answer::Answer::Failure(failure)) = &sent[0].answer else {
             panic!("expected a failure");
@@ -418,7 +418,7 @@ mod tests {
         let instance = opened.unwrap();
         let (_stop, near) = serve(&instance);
         instance.close().await;
-        let mut inbox = Inbox::new(near);
+        let mut inbox = FrameReader::new(near);
         let message = async {
             loop {
                 assert!(inbox.read().await.unwrap());
@@ -429,6 +429,6 @@ mod tests {
                 }
             }
         };
-        timeout(10 * BEAT, message).await.unwrap();
+        timeout(10 * HEARTBEAT_INTERVAL, message).await.unwrap();
     }
 }

@@ -11,7 +11,7 @@ use crate::api::transport::listener::Listener;
 use crate::error::Error;
 use crate::mvcc::keyspace::PeerRecord;
 use crate::mvcc::write::forward::{Link, Peers};
-use crate::mvcc::{Advertised, Follower, Instance, Options, WatchAnswer};
+use crate::mvcc::{Advertised, Instance, Options, Tailer, WatchOutput};
 use crate::pb::etcdserverpb::watch_request::RequestUnion;
 use crate::pb::etcdserverpb::{
     PutRequest, RequestOp, TxnRequest, WatchCreateRequest, WatchRequest, request_op,
@@ -266,7 +266,7 @@ async fn leader_commits_are_relayed() {
 
 /// Returns the current and previous value lengths of the next `events` events.
 async fn lengths(
-    watched: &mut (impl Stream<Item = Result<WatchAnswer, Error>> + Unpin),
+    watched: &mut (impl Stream<Item = Result<WatchOutput, Error>> + Unpin),
     events: usize,
 ) -> Vec<(usize, Option<usize>)> {
     let mut lengths = Vec::new();
@@ -306,7 +306,7 @@ async fn graceful_leader_shutdown_leaves_no_unknown_outcomes() {
 async fn invalid_token_is_rejected() {
     let memory = Memory::shared();
     let (leader, other) = pair(&memory).await;
-    let opening = |server: &Server| server.instance.opening();
+    let opening = |server: &Server| server.instance.open_id();
     for (url, token) in [
         (&leader.url, 0),
         (&leader.url, opening(&other)),
@@ -325,15 +325,15 @@ async fn invalid_token_is_rejected() {
 
 /// Connects to servers through a proxy that the test can stop.
 #[derive(Debug)]
-struct Through {
+struct ViaProxy {
     url: String,
 }
 
-impl Peers for Through {
+impl Peers for ViaProxy {
     fn connect(
         &self,
         peer: PeerRecord,
-        tailer: Arc<Follower>,
+        tailer: Arc<Tailer>,
     ) -> BoxFuture<'_, Result<Arc<dyn Link>, String>> {
         let relayed = PeerRecord {
             client_urls: vec!["http://127.0.0.1:1".to_owned(), self.url.clone()],
@@ -358,7 +358,7 @@ async fn broken_connection_affects_only_sent_requests() {
     .await;
     let relay = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let url = format!("http://{}", relay.local_addr().unwrap());
-    let other = Server::open(&memory, "other", Arc::new(Through { url })).await;
+    let other = Server::open(&memory, "other", Arc::new(ViaProxy { url })).await;
     let to = leader.url.trim_start_matches("http://").to_owned();
     let relaying = tokio::spawn(async move {
         let (mut near, _) = relay.accept().await.unwrap();

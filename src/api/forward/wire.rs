@@ -1,10 +1,10 @@
 //! Converts requests and their outcomes to and from `kvtool.peer.v1` messages.
 
 use crate::error::{Error, Result};
-use crate::mvcc::ANSWER_BYTES_MAX;
+use crate::mvcc::RESPONSE_BYTES_MAX;
 use crate::mvcc::auth::{AuthChange, Caller};
 use crate::mvcc::keyspace::State;
-use crate::mvcc::write::forward::{Call, Handover, Request, Response};
+use crate::mvcc::write::forward::{Call, ForwardOutcome, Request, Response};
 use crate::pb::kvtool::peer::v1::caller::Who;
 use crate::pb::kvtool::peer::v1::{self, Answer, Failure, Refusal, User, answer, request};
 use tonic::{Code, Status};
@@ -71,7 +71,7 @@ pub fn requested(message: v1::Request) -> Option<Call> {
 
 /// Encodes a response, where an input of `None` is a refusal. Returns `None` if there is nothing to
 /// send.
-pub fn answer(number: u64, answer: Option<Result<Response>>) -> Option<Answer> {
+pub fn encode_response(number: u64, answer: Option<Result<Response>>) -> Option<Answer> {
     let answer = match answer {
         None => answer::Answer::Refusal(Refusal {}),
         Some(Err(error)) => failure(error),
@@ -99,7 +99,7 @@ pub fn answer(number: u64, answer: Option<Result<Response>>) -> Option<Answer> {
 pub fn too_large(number: u64, bytes: usize) -> Answer {
     let error = Error::AnswerTooLarge {
         bytes,
-        max: ANSWER_BYTES_MAX,
+        max: RESPONSE_BYTES_MAX,
     };
     Answer {
         number,
@@ -116,10 +116,10 @@ fn failure(error: Error) -> answer::Answer {
 }
 
 /// Decodes a response that arrived with `state`. An unrecognized response is an unknown outcome.
-pub fn outcome(answer: Option<answer::Answer>, state: State) -> Handover {
+pub fn outcome(answer: Option<answer::Answer>, state: State) -> ForwardOutcome {
     let result: Result<Response> = match answer {
-        None => return Handover::Lost,
-        Some(answer::Answer::Refusal(Refusal {})) => return Handover::Refused,
+        None => return ForwardOutcome::Lost,
+        Some(answer::Answer::Refusal(Refusal {})) => return ForwardOutcome::Refused,
         Some(answer::Answer::Failure(failure)) => {
             Err(Error::relayed(Code::from_i32(failure.code), &failure.text))
         }
@@ -136,7 +136,7 @@ pub fn outcome(answer: Option<answer::Answer>, state: State) -> Handover {
         Some(answer::Answer::Downgrade(revision)) => Ok(Response::Downgrade(revision)),
         Some(answer::Answer::Auth(revision)) => Ok(Response::Auth(revision)),
     };
-    Handover::Answered(result, state)
+    ForwardOutcome::Answered(result, state)
 }
 
 #[cfg(test)]
@@ -184,14 +184,17 @@ mod tests {
                 }],
                 ..TxnResponse::default()
             };
-            let call = Call::of_server(Request::Txn(txn.clone()));
-            if !call.request.can_be_handed_over() {
+            let call = Call::internal(Request::Txn(txn.clone()));
+            if !call.request.is_forwardable() {
                 break;
             }
             let sent = request(1, call).unwrap();
             assert!(v1::Request::decode(&*sent.encode_to_vec()).is_ok());
             let responses = Answers {
-                answers: Vec::from_iter(answer(1, Some(Ok(Response::Txn(response.clone()))))),
+                answers: Vec::from_iter(encode_response(
+                    1,
+                    Some(Ok(Response::Txn(response.clone()))),
+                )),
                 ..Answers::default()
             };
             assert!(Answers::decode(&*responses.encode_to_vec()).is_ok());

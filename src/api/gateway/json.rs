@@ -42,11 +42,11 @@ pub(super) async fn translated(
         let message = DynamicMessage::decode(kind.clone(), response).map_err(internal)?;
         text(&message)
     };
-    in_turn(bytes, translate).await
+    run_limited(bytes, translate).await
 }
 
 /// Runs the conversion of a message of `bytes` bytes. Large messages first wait for a permit.
-async fn in_turn<T: Send + 'static>(
+async fn run_limited<T: Send + 'static>(
     bytes: usize,
     translate: impl FnOnce() -> Result<T, Status> + Send + 'static,
 ) -> Result<T, Status> {
@@ -127,7 +127,7 @@ pub(super) fn messages(
 ) -> impl Stream<Item = Result<Bytes, Status>> + Send + 'static {
     let kind = kind.clone();
     let body = axum::body::Body::new(body).into_data_stream();
-    let values = Values::default();
+    let values = JsonSplitter::default();
     stream::try_unfold((body, values), move |(mut body, mut values)| {
         let kind = kind.clone();
         async move {
@@ -159,7 +159,7 @@ pub(super) fn messages(
             let bytes = value.len();
             let encode = |message: DynamicMessage| Bytes::from(message.encode_to_vec());
             let translate = move || message(&kind, &value).map(encode);
-            let message = in_turn(bytes, translate).await?;
+            let message = run_limited(bytes, translate).await?;
             Ok(Some((message, (body, values))))
         }
     })
@@ -167,7 +167,7 @@ pub(super) fn messages(
 
 /// Splits a byte stream into JSON objects.
 #[derive(Default)]
-struct Values {
+struct JsonSplitter {
     held: BytesMut,
     /// Number of bytes of `held` already scanned.
     seen: usize,
@@ -178,7 +178,7 @@ struct Values {
     is_escaped: bool,
 }
 
-impl Values {
+impl JsonSplitter {
     fn feed(&mut self, bytes: &[u8]) {
         self.held.extend_from_slice(bytes);
     }
@@ -241,7 +241,7 @@ mod tests {
     const FOREVER: Duration = Duration::from_secs(60);
 
     fn values(text: &str, step: usize) -> Vec<String> {
-        let mut values = Values::default();
+        let mut values = JsonSplitter::default();
         let mut found = Vec::new();
         for bytes in text.as_bytes().chunks(step) {
             values.feed(bytes);
@@ -270,7 +270,7 @@ mod tests {
     /// election.
     #[tokio::test]
     async fn large_response_waits_for_permit_without_blocking_smaller_ones() {
-        let kind = &routes::method("/v3/auth/authenticate").unwrap().answer;
+        let kind = &routes::method("/v3/auth/authenticate").unwrap().response;
         let response = |token_bytes: usize| {
             let response = AuthenticateResponse {
                 token: "a".repeat(token_bytes),

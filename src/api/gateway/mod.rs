@@ -14,14 +14,14 @@ mod websocket;
 
 pub use cors::{Access, Allowed, host};
 
-use super::dispatch::middleware::Front;
+use super::dispatch::middleware::Middleware;
 use super::etcd::REQUEST_OVERHEAD_BYTES;
 use super::forward;
-use super::grpc::call_metrics::{self, Answered};
+use super::grpc::call_metrics::{self, CountedResponseBody};
 use super::origin::Origin;
-use super::transport::http2::Inflow;
-use super::transport::unary_body::{Answer, is_grpc};
-use crate::api::transport::{Answers, timeout, within};
+use super::transport::http2::RequestBody;
+use super::transport::unary_body::{UnaryBody, is_grpc};
+use crate::api::transport::{ConnectionService, timeout, with_timeout};
 use bytes::Bytes;
 use codec::Encoded;
 use futures_util::future::{BoxFuture, Either, pending, ready};
@@ -58,21 +58,21 @@ pub struct Web {
 #[derive(Clone)]
 pub struct Gateway {
     /// Serves the requests that are not for the gateway.
-    rest: Front,
+    rest: Middleware,
     shared: Arc<Shared>,
 }
 
 struct Shared {
     web: Web,
     /// Serves the gRPC calls that the gateway makes.
-    grpc: Front,
+    grpc: Middleware,
     json_bytes_max: usize,
 }
 
 impl Gateway {
     /// Creates a gateway in front of `rest` that sends its calls to `grpc`, which accepts requests
     /// of up to `max_request_bytes`.
-    pub fn new(web: Web, rest: Front, grpc: Front, max_request_bytes: usize) -> Self {
+    pub fn new(web: Web, rest: Middleware, grpc: Middleware, max_request_bytes: usize) -> Self {
         let request_bytes_max = max_request_bytes.saturating_add(REQUEST_OVERHEAD_BYTES);
         let shared = Shared {
             web,
@@ -87,11 +87,11 @@ impl Gateway {
 }
 
 impl Service<Request<Body>> for Gateway {
-    type Response = Response<Answered>;
+    type Response = Response<CountedResponseBody>;
     type Error = Infallible;
     type Future = Either<
-        <Front as Service<Request<Body>>>::Future,
-        BoxFuture<'static, Result<Response<Answered>, Infallible>>,
+        <Middleware as Service<Request<Body>>>::Future,
+        BoxFuture<'static, Result<Response<CountedResponseBody>, Infallible>>,
     >;
 
     fn poll_ready(&mut self, context: &mut Context<'_>) -> Poll<Result<(), Infallible>> {
@@ -107,16 +107,18 @@ impl Service<Request<Body>> for Gateway {
     }
 }
 
-impl Answers for Gateway {
-    type Body = Answered;
+impl ConnectionService for Gateway {
+    type Body = CountedResponseBody;
 
-    fn short(
+    fn try_inline(
         &mut self,
-        request: Request<Inflow>,
+        request: Request<RequestBody>,
         origin: &Arc<Origin>,
-    ) -> Either<impl Future<Output = Response<Answer>> + Send + 'static + use<>, Request<Inflow>>
-    {
-        self.rest.short(request, origin)
+    ) -> Either<
+        impl Future<Output = Response<UnaryBody>> + Send + 'static + use<>,
+        Request<RequestBody>,
+    > {
+        self.rest.try_inline(request, origin)
     }
 }
 
@@ -125,21 +127,21 @@ impl Shared {
     async fn serve(
         self: Arc<Self>,
         mut request: Request<Body>,
-        mut rest: Front,
-    ) -> Result<Response<Answered>, Infallible> {
+        mut rest: Middleware,
+    ) -> Result<Response<CountedResponseBody>, Infallible> {
         move_old_path(&mut request);
         let is_gateways = self.web.gateway && request.uri().path().starts_with(ROOT);
         let origin = request.extensions().get().cloned();
         let origin: Arc<Origin> = origin.unwrap_or_default();
         if !origin.encrypted && !self.web.access.knows_host(&request) {
-            return Ok(ours(response::unknown_host(cors::host(&request))));
+            return Ok(uncounted(response::unknown_host(cors::host(&request))));
         }
         if is_gateways && self.is_user_by_certificate(&origin).await {
-            return Ok(ours(response::name_is_ignored()));
+            return Ok(uncounted(response::name_is_ignored()));
         }
         let allowed = self.web.access.allowed_origin(request.headers());
         let mut reply = if request.method() == http::Method::OPTIONS {
-            ours(Response::default())
+            uncounted(Response::default())
         } else if is_gateways
             && allowed.is_none()
             && let Some(origin) = request.headers().get(header::ORIGIN)
@@ -147,20 +149,20 @@ impl Shared {
         {
             // A browser hides the response from a disallowed origin but still sends the request, so
             // reject it here.
-            ours(response::unknown_origin(origin))
+            uncounted(response::unknown_origin(origin))
         } else if is_gateways && websocket::is_asked(request.headers()) {
             let bytes_max = self.json_bytes_max;
             let translate = |request| async move { self.translate(request, origin).await };
-            ours(websocket::open(request, bytes_max, translate).await)
+            uncounted(websocket::open(request, bytes_max, translate).await)
         } else if is_gateways {
             let timeout = timeout(request.headers());
             let method = routes::method(request.uri().path());
-            let refuse = match method.is_some_and(|method| method.streams_answers) {
-                true => response::broken_off,
+            let refuse = match method.is_some_and(|method| method.streams_responses) {
+                true => response::stream_error,
                 false => response::error,
             };
             let late = |status| refuse(&status);
-            ours(within(timeout, self.translate(request, origin), late).await)
+            uncounted(with_timeout(timeout, self.translate(request, origin), late).await)
         } else {
             rest.call(request).await?
         };
@@ -204,7 +206,7 @@ impl Shared {
         let first = pin!(requests).next().await.transpose();
         match first.map(Option::unwrap_or_default) {
             Err(status) => response::error(&status),
-            Ok(first) if method.streams_answers => {
+            Ok(first) if method.streams_responses => {
                 call.stream(stream::once(ready(Ok(first)))).await
             }
             Ok(first) => call.once(first).await,
@@ -217,7 +219,7 @@ struct Call {
     method: &'static Method,
     parts: Parts,
     origin: Arc<Origin>,
-    grpc: Grpc<Front>,
+    grpc: Grpc<Middleware>,
 }
 
 impl Call {
@@ -239,7 +241,7 @@ impl Call {
         let path = self.method.path.clone();
         let result = async {
             let reply = self.grpc.unary(request, path, Encoded).await?;
-            json::translated(&self.method.answer, reply.into_inner()).await
+            json::translated(&self.method.response, reply.into_inner()).await
         };
         match result.await {
             Ok(text) => response::message(text),
@@ -264,7 +266,7 @@ impl Call {
         let path = self.method.path.clone();
         let replies = match self.grpc.streaming(request, path, Encoded).await {
             Ok(replies) => replies.into_inner(),
-            Err(status) => return response::broken_off(&status),
+            Err(status) => return response::stream_error(&status),
         };
         let refused = refused.shared();
         let last = refused.clone();
@@ -281,10 +283,10 @@ impl Call {
         // The first response determines the HTTP status.
         match replies.next().await {
             None => Response::default(),
-            Some(Err(status)) => response::broken_off(&status),
+            Some(Err(status)) => response::stream_error(&status),
             Some(first) => {
                 let replies = stream::once(ready(first)).chain(replies);
-                response::lines(&self.method.answer, replies)
+                response::lines(&self.method.response, replies)
             }
         }
     }
@@ -305,6 +307,6 @@ fn move_old_path(request: &mut Request<Body>) {
 }
 
 /// Wraps a gateway response without counting it, since the middleware counts the underlying call.
-fn ours(reply: Response<Body>) -> Response<Answered> {
-    call_metrics::answered(reply, None)
+fn uncounted(reply: Response<Body>) -> Response<CountedResponseBody> {
+    call_metrics::count_response(reply, None)
 }

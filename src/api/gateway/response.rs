@@ -62,7 +62,7 @@ pub(super) fn error(status: &Status) -> Response<Body> {
 }
 
 /// Returns the response for a streaming call that failed before its first message.
-pub(super) fn broken_off(status: &Status) -> Response<Body> {
+pub(super) fn stream_error(status: &Status) -> Response<Body> {
     with_type(http_status(status.code()), JSON, error_line(status))
 }
 
@@ -112,14 +112,14 @@ fn with_type(
 
 /// `google.rpc.Status` without the details, which are never set.
 #[derive(Serialize)]
-struct Shown<'a> {
+struct JsonStatus<'a> {
     code: i32,
     #[serde(skip_serializing_if = "str::is_empty")]
     message: &'a str,
 }
 
 fn shown(status: &Status) -> Vec<u8> {
-    let shown = Shown {
+    let shown = JsonStatus {
         code: status.code().into(),
         message: status.message(),
     };

@@ -92,11 +92,11 @@ pub(super) struct Method {
     /// The request type.
     pub request: MessageDescriptor,
     /// The response type.
-    pub answer: MessageDescriptor,
+    pub response: MessageDescriptor,
     /// Whether the client sends a stream.
     pub streams_requests: bool,
     /// Whether the server sends a stream.
-    pub streams_answers: bool,
+    pub streams_responses: bool,
 }
 
 /// Returns the method for a gateway path.
@@ -121,9 +121,9 @@ fn described(called: &str) -> Option<Method> {
     Some(Method {
         path: format!("/{called}").parse().ok()?,
         request: method.input(),
-        answer: method.output(),
+        response: method.output(),
         streams_requests: method.is_client_streaming(),
-        streams_answers: method.is_server_streaming(),
+        streams_responses: method.is_server_streaming(),
     })
 }
 

@@ -24,7 +24,7 @@ impl Health {
     }
 }
 
-fn answer(status: ServingStatus) -> HealthCheckResponse {
+fn response(status: ServingStatus) -> HealthCheckResponse {
     HealthCheckResponse {
         status: status.into(),
     }
@@ -37,7 +37,7 @@ impl health_server::Health for Health {
         request: Request<HealthCheckRequest>,
     ) -> Result<Response<HealthCheckResponse>, Status> {
         match request.get_ref().service.as_str() {
-            SERVER => Ok(Response::new(answer(ServingStatus::Serving))),
+            SERVER => Ok(Response::new(response(ServingStatus::Serving))),
             _ => Err(Status::not_found("unknown service")),
         }
     }
@@ -46,7 +46,7 @@ impl health_server::Health for Health {
         &self,
         _: Request<HealthListRequest>,
     ) -> Result<Response<HealthListResponse>, Status> {
-        let server = (SERVER.to_owned(), answer(ServingStatus::Serving));
+        let server = (SERVER.to_owned(), response(ServingStatus::Serving));
         Ok(Response::new(HealthListResponse {
             statuses: [server].into(),
         }))
@@ -67,7 +67,7 @@ impl health_server::Health for Health {
             stopping.wait().await;
             Err(Status::from(Error::Stopped))
         });
-        let statuses = stream::iter([Ok(answer(status))]).chain(end);
+        let statuses = stream::iter([Ok(response(status))]).chain(end);
         Ok(Response::new(Box::pin(statuses)))
     }
 }

@@ -1,11 +1,11 @@
 //! The KV service together with its fast path for unary calls.
 
 use super::call_metrics::Call;
-use super::unary::{self, Keys, Method};
+use super::unary::{self, KvHandler, Method};
 use crate::api::origin::Origin;
-use crate::api::transport::http2::Inflow;
-use crate::api::transport::unary_body::Answer;
-use crate::mvcc::ANSWER_BYTES_MAX;
+use crate::api::transport::http2::RequestBody;
+use crate::api::transport::unary_body::UnaryBody;
+use crate::mvcc::RESPONSE_BYTES_MAX;
 use crate::pb::etcdserverpb::kv_server::{Kv, KvServer};
 use std::sync::Arc;
 use tonic::codec::CompressionEncoding;
@@ -28,7 +28,7 @@ impl<K: Kv> KeyService<K> {
             request_bytes_max,
             server: KvServer::from_arc(keys.clone())
                 .max_decoding_message_size(request_bytes_max)
-                .max_encoding_message_size(ANSWER_BYTES_MAX)
+                .max_encoding_message_size(RESPONSE_BYTES_MAX)
                 .accept_compressed(CompressionEncoding::Gzip),
             keys,
         }
@@ -45,16 +45,16 @@ impl<K: Kv> Clone for KeyService<K> {
     }
 }
 
-impl<K: Kv + Keys> KeyService<K> {
+impl<K: Kv + KvHandler> KeyService<K> {
     /// Handles and counts a unary call without going through tonic.
-    pub(crate) fn answer(
+    pub(crate) fn handle(
         &self,
         method: Method,
-        request: Request<Inflow>,
+        request: Request<RequestBody>,
         origin: Arc<Origin>,
         call: Option<Call>,
-    ) -> impl Future<Output = Response<Answer>> + Send + use<K> {
+    ) -> impl Future<Output = Response<UnaryBody>> + Send + use<K> {
         let keys = self.keys.clone();
-        unary::answer(keys, method, request, origin, self.request_bytes_max, call)
+        unary::handle(keys, method, request, origin, self.request_bytes_max, call)
     }
 }

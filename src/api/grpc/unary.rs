@@ -3,10 +3,10 @@
 
 use super::call_metrics::Call;
 use crate::api::origin::Origin;
-use crate::api::transport::range_body::Listed;
-use crate::api::transport::unary_body::{Answer, is_grpc};
+use crate::api::transport::range_body::RangeBody;
+use crate::api::transport::unary_body::{UnaryBody, is_grpc};
 use crate::error::Error;
-use crate::mvcc::{ANSWER_BYTES_MAX, Ranged, apart};
+use crate::mvcc::{RESPONSE_BYTES_MAX, RangeOutput, offload};
 use crate::pb::etcdserverpb::{
     DeleteRangeRequest, DeleteRangeResponse, PutRequest, PutResponse, RangeRequest, TxnRequest,
     TxnResponse, response_op,
@@ -64,14 +64,14 @@ impl Method {
 }
 
 /// The headers and origin of a request.
-pub struct Asker {
+pub struct RequestContext {
     /// The headers of the request.
     pub headers: HeaderMap,
     /// The connection that the request arrived on.
     pub origin: Arc<Origin>,
 }
 
-impl Asker {
+impl RequestContext {
     /// Splits a tonic request into its context and its message.
     pub fn of<T>(request: tonic::Request<T>) -> (Self, T) {
         let (metadata, extensions, message) = request.into_parts();
@@ -85,45 +85,45 @@ impl Asker {
 
 /// The handlers of the fast path. They drop the request context before any long wait, because the
 /// headers are large.
-pub trait Keys: Send + Sync + 'static {
+pub trait KvHandler: Send + Sync + 'static {
     /// Reads keys.
     fn range(
         &self,
-        asker: Asker,
+        asker: RequestContext,
         request: RangeRequest,
-    ) -> impl Future<Output = Result<Ranged, Status>> + Send;
+    ) -> impl Future<Output = Result<RangeOutput, Status>> + Send;
 
     /// Writes a key.
     fn put(
         &self,
-        asker: Asker,
+        asker: RequestContext,
         request: PutRequest,
     ) -> impl Future<Output = Result<PutResponse, Status>> + Send;
 
     /// Deletes keys.
     fn delete_range(
         &self,
-        asker: Asker,
+        asker: RequestContext,
         request: DeleteRangeRequest,
     ) -> impl Future<Output = Result<DeleteRangeResponse, Status>> + Send;
 
     /// Compares, then reads and writes.
     fn txn(
         &self,
-        asker: Asker,
+        asker: RequestContext,
         request: TxnRequest,
     ) -> impl Future<Output = Result<TxnResponse, Status>> + Send;
 }
 
 /// Handles and counts a request whose message is limited to `bytes_max`.
-pub(crate) fn answer<K: Keys, B>(
+pub(crate) fn handle<K: KvHandler, B>(
     keys: Arc<K>,
     method: Method,
     request: Request<B>,
     origin: Arc<Origin>,
     bytes_max: usize,
     mut call: Option<Call>,
-) -> impl Future<Output = Response<Answer>> + Send + use<K, B>
+) -> impl Future<Output = Response<UnaryBody>> + Send + use<K, B>
 where
     B: Body<Data = Bytes> + Send,
     B::Error: Into<StdError>,
@@ -135,7 +135,7 @@ where
                 if let Some(call) = &call {
                     call.received(PREFIX_BYTES + message.len());
                 }
-                match call_method(&*keys, method, Asker { headers, origin }, message) {
+                match call_method(&*keys, method, RequestContext { headers, origin }, message) {
                     Ok(responding) => responding.await,
                     Err(status) => Err(status),
                 }
@@ -145,7 +145,7 @@ where
         match result {
             Ok(reply) => {
                 if let Some(call) = &mut call {
-                    call.answered(reply.bytes());
+                    call.finish_unary(reply.bytes());
                 }
                 let mut response = Response::new(reply);
                 let grpc = HeaderValue::from_static("application/grpc");
@@ -158,7 +158,7 @@ where
 }
 
 /// Builds an error response and ends the call with its code.
-pub(crate) fn refusal(status: Status, call: Option<Call>) -> Response<Answer> {
+pub(crate) fn refusal(status: Status, call: Option<Call>) -> Response<UnaryBody> {
     if let Some(mut call) = call {
         call.end(status.code());
     }
@@ -166,22 +166,24 @@ pub(crate) fn refusal(status: Status, call: Option<Call>) -> Response<Answer> {
 }
 
 /// Decodes a message and starts its method.
-fn call_method<K: Keys>(
+fn call_method<K: KvHandler>(
     keys: &K,
     method: Method,
-    context: Asker,
+    context: RequestContext,
     message: Bytes,
-) -> Result<impl Future<Output = Result<Answer, Status>> + Send + use<'_, K>, Status> {
+) -> Result<impl Future<Output = Result<UnaryBody, Status>> + Send + use<'_, K>, Status> {
     Ok(match method {
         Method::Range => {
             let ranged = keys.range(context, decode(message)?);
             Either::Left(Either::Left(ranged.then(|ranged| match ranged {
-                Ok(Ranged::Whole(response)) if response.kvs.len() > SHORT_ITEMS => {
-                    Either::Right(encode_apart(response))
+                Ok(RangeOutput::Whole(response)) if response.kvs.len() > SHORT_ITEMS => {
+                    Either::Right(encode_offloaded(response))
                 }
                 ranged => Either::Left(ready(ranged.and_then(|ranged| match ranged {
-                    Ranged::Whole(response) => encode(&response),
-                    Ranged::Listing(listing) => Ok(Answer::Listed(Box::new(Listed::new(listing)))),
+                    RangeOutput::Whole(response) => encode(&response),
+                    RangeOutput::Listing(listing) => {
+                        Ok(UnaryBody::Listed(Box::new(RangeBody::new(listing))))
+                    }
                 }))),
             })))
         }
@@ -204,7 +206,7 @@ fn call_method<K: Keys>(
             let txn = keys.txn(context, decode_into(begun, message)?);
             Either::Right(Either::Right(txn.then(|response| match response {
                 Ok(response) if items(&response) > SHORT_ITEMS => {
-                    Either::Right(encode_apart(response))
+                    Either::Right(encode_offloaded(response))
                 }
                 response => Either::Left(ready(response.and_then(|response| encode(&response)))),
             })))
@@ -235,18 +237,20 @@ fn items(response: &TxnResponse) -> usize {
 
 /// Encodes a large message in a separate task so that it does not delay other calls on the
 /// connection.
-fn encode_apart(message: impl Message + 'static) -> BoxFuture<'static, Result<Answer, Status>> {
-    let encoding = apart(async move { Ok(encode(&message)) });
+fn encode_offloaded(
+    message: impl Message + 'static,
+) -> BoxFuture<'static, Result<UnaryBody, Status>> {
+    let encoding = offload(async move { Ok(encode(&message)) });
     encoding.map(|encoded| encoded?).boxed()
 }
 
 /// Encodes a message with its gRPC prefix.
-fn encode(message: &impl Message) -> Result<Answer, Status> {
+fn encode(message: &impl Message) -> Result<UnaryBody, Status> {
     let length = message.encoded_len();
-    if length > ANSWER_BYTES_MAX {
+    if length > RESPONSE_BYTES_MAX {
         let error = Error::AnswerTooLarge {
             bytes: length,
-            max: ANSWER_BYTES_MAX,
+            max: RESPONSE_BYTES_MAX,
         };
         return Err(error.into());
     }
@@ -254,7 +258,7 @@ fn encode(message: &impl Message) -> Result<Answer, Status> {
     bytes.put_u8(0);
     bytes.put_u32(length as u32);
     message.encode_raw(&mut bytes);
-    Ok(Answer::Message(bytes.freeze()))
+    Ok(UnaryBody::Message(bytes.freeze()))
 }
 
 /// Reads the one message of a body, without its prefix.
@@ -338,9 +342,9 @@ mod tests {
     const BYTES_MAX: usize = 100;
 
     /// A body that arrives in chunks.
-    struct Pieces(VecDeque<Bytes>);
+    struct ChunkedBody(VecDeque<Bytes>);
 
-    impl Body for Pieces {
+    impl Body for ChunkedBody {
         type Data = Bytes;
         type Error = Status;
 
@@ -354,12 +358,12 @@ mod tests {
 
     async fn read_in(bytes: &[u8], piece_bytes: usize) -> Result<Bytes, Status> {
         let pieces = bytes.chunks(piece_bytes).map(Bytes::copy_from_slice);
-        read(Pieces(pieces.collect()), BYTES_MAX).await
+        read(ChunkedBody(pieces.collect()), BYTES_MAX).await
     }
 
     fn framed(message: &impl Message) -> Bytes {
         match encode(message).unwrap() {
-            Answer::Message(bytes) => bytes,
+            UnaryBody::Message(bytes) => bytes,
             _ => unreachable!("a message"),
         }
     }

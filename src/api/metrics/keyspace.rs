@@ -3,7 +3,7 @@
 
 use super::text::Page;
 use crate::mvcc::stats::Stats;
-use crate::mvcc::{Audience, Coverage, Instance, Observation};
+use crate::mvcc::{Coverage, Instance, Observation, WatcherCounts};
 use crate::stats::Distribution;
 
 /// Writes all metrics of an instance.
@@ -22,7 +22,7 @@ pub async fn write(page: &mut Page, instance: &Instance) {
 
 fn server(page: &mut Page, instance: &Instance, now: &Observation, stats: &Stats) {
     let leadership = now.leadership;
-    page.fact(
+    page.info(
         "etcd_server_id",
         "Member ID of this server, in the server_id label.",
         "server_id",
@@ -154,7 +154,7 @@ fn leases(page: &mut Page, stats: &Stats) {
     }
 }
 
-fn watchers(page: &mut Page, counts: &Audience, stats: &Stats) {
+fn watchers(page: &mut Page, counts: &WatcherCounts, stats: &Stats) {
     for (name, help, number) in [
         (
             "etcd_debugging_mvcc_watch_stream_total",

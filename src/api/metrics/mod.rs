@@ -72,7 +72,7 @@ impl Metrics {
     /// Renders the metrics of the server and `instance`, with a summary for each of `tenants`.
     pub async fn page(&self, instance: &Instance, tenants: Vec<Instance>) -> String {
         let mut page = Page::default();
-        self.write_server(&mut page, &instance.told_downgrade().await);
+        self.write_server(&mut page, &instance.downgrade_or_default().await);
         keyspace::write(&mut page, instance).await;
         peers::write(&mut page, instance.member_id(), &self.traffic);
         tenants::write(&mut page, tenants);
@@ -82,19 +82,19 @@ impl Metrics {
     }
 
     fn write_server(&self, page: &mut Page, downgrade: &DowngradeInfo) {
-        page.fact(
+        page.info(
             "kvtool_build_info",
             "kvtool version, in the version label.",
             "version",
             env!("CARGO_PKG_VERSION"),
         );
-        page.fact(
+        page.info(
             "etcd_server_version",
             "etcd version reported to clients, in the server_version label.",
             "server_version",
             self.version,
         );
-        page.fact(
+        page.info(
             "etcd_cluster_version",
             "Cluster version, or the target of a downgrade, in the cluster_version label.",
             "cluster_version",

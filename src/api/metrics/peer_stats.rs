@@ -12,11 +12,11 @@ const TIMES: (Duration, usize) = (Duration::from_micros(100), 15);
 
 /// Traffic statistics by member ID. Empty if the server is not part of a Raft cluster.
 #[derive(Debug, Default)]
-pub struct Traffic(Mutex<BTreeMap<u64, Arc<Exchange>>>);
+pub struct Traffic(Mutex<BTreeMap<u64, Arc<PeerStats>>>);
 
 impl Traffic {
     /// Returns the statistics for a member, creating them if necessary.
-    pub fn with(&self, member: u64) -> Arc<Exchange> {
+    pub fn with(&self, member: u64) -> Arc<PeerStats> {
         self.0.lock().entry(member).or_default().clone()
     }
 
@@ -26,7 +26,7 @@ impl Traffic {
     }
 
     /// Returns the statistics of all peers.
-    pub fn get(&self) -> Vec<(u64, Arc<Exchange>)> {
+    pub fn get(&self) -> Vec<(u64, Arc<PeerStats>)> {
         let others = self.0.lock();
         let others = others.iter().map(|(id, exchange)| (*id, exchange.clone()));
         others.collect()
@@ -35,7 +35,7 @@ impl Traffic {
 
 /// Traffic statistics for one peer.
 #[derive(Debug)]
-pub struct Exchange {
+pub struct PeerStats {
     /// Bytes of messages sent.
     pub sent_bytes: Counter,
     /// Number of messages dropped because the peer was disconnected or the queue was full.
@@ -49,7 +49,7 @@ pub struct Exchange {
     is_connected: AtomicBool,
 }
 
-impl Default for Exchange {
+impl Default for PeerStats {
     fn default() -> Self {
         Self {
             sent_bytes: Counter::default(),
@@ -62,7 +62,7 @@ impl Default for Exchange {
     }
 }
 
-impl Exchange {
+impl PeerStats {
     /// Returns whether a stream to the peer is open.
     pub fn is_connected(&self) -> bool {
         self.is_connected.load(Ordering::Relaxed)

@@ -1,6 +1,6 @@
 //! Peer traffic metrics, under etcd's names.
 
-use super::peer_stats::{Exchange, Traffic};
+use super::peer_stats::{PeerStats, Traffic};
 use super::text::Page;
 use crate::stats::Counter;
 use std::sync::Arc;
@@ -10,7 +10,7 @@ type Counted = (
     &'static str,
     &'static str,
     &'static str,
-    fn(&Exchange) -> &Counter,
+    fn(&PeerStats) -> &Counter,
 );
 
 const COUNTED: [Counted; 3] = [
@@ -40,7 +40,7 @@ pub fn write(page: &mut Page, own: u64, traffic: &Traffic) {
     if others.is_empty() {
         return;
     }
-    let others: Vec<(String, Arc<Exchange>)> = others
+    let others: Vec<(String, Arc<PeerStats>)> = others
         .into_iter()
         .map(|(id, exchange)| (format!("{id:x}"), exchange))
         .collect();

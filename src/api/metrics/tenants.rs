@@ -6,7 +6,7 @@ use crate::mvcc::stats::Stats;
 
 /// Maximum number of instances reported individually, in name order. Each adds one time series per
 /// metric.
-const TOLD_MAX: usize = 256;
+const REPORTED_MAX: usize = 256;
 
 /// The label that holds the instance name.
 const LABEL: &str = "instance_name";
@@ -26,9 +26,9 @@ pub fn write(page: &mut Page, mut instances: Vec<Instance>) {
         "kvtool_instances_untold",
         "Number of open instances omitted from the per-instance metrics because there are \
          too many.",
-        instances.len().saturating_sub(TOLD_MAX),
+        instances.len().saturating_sub(REPORTED_MAX),
     );
-    instances.truncate(TOLD_MAX);
+    instances.truncate(REPORTED_MAX);
     for (name, help, count) in COUNTERS {
         page.family(name, "counter", help);
         for instance in &instances {

@@ -26,7 +26,7 @@ impl Page {
     }
 
     /// Writes an info metric: a gauge of 1 with `text` as a label value.
-    pub fn fact(&mut self, name: &str, help: &str, label: &str, text: impl Display) {
+    pub fn info(&mut self, name: &str, help: &str, label: &str, text: impl Display) {
         self.family(name, "gauge", help);
         self.sample(name, &[(label, &text.to_string())], 1);
     }

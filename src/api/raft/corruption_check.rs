@@ -2,7 +2,7 @@
 
 use super::Route;
 use crate::api::transport::dialer::Dialer;
-use crate::mvcc::instance::corruption_check::{self, Told};
+use crate::mvcc::instance::corruption_check::{self, KvHash};
 use crate::pb::kvtool::raft::v1::HashRequest;
 use crate::pb::kvtool::raft::v1::raft_client::RaftClient;
 use crate::store::raft::{Member, Members, Raft};
@@ -16,33 +16,33 @@ const HASH_TIMEOUT: Duration = Duration::from_secs(300);
 
 /// A client that requests hashes from the other cluster members.
 #[derive(Debug, Clone)]
-pub struct Others {
+pub struct PeerHashClient {
     dialer: Dialer,
     id: u64,
     members: watch::Receiver<Members>,
-    patience: Duration,
+    timeout: Duration,
 }
 
-impl Others {
+impl PeerHashClient {
     /// Creates a client for the peers of `raft`.
     pub fn of(raft: &Raft, dialer: Dialer) -> Self {
         Self {
             dialer,
             id: raft.id(),
             members: raft.members(),
-            patience: HASH_TIMEOUT,
+            timeout: HASH_TIMEOUT,
         }
     }
 
     /// Returns a copy with a different timeout per member.
     pub fn within(&self, timeout: Duration) -> Self {
         Self {
-            patience: timeout,
+            timeout,
             ..self.clone()
         }
     }
 
-    async fn ask_one(&self, cluster_id: u64, member: &Member, revision: i64) -> Option<Told> {
+    async fn ask_one(&self, cluster_id: u64, member: &Member, revision: i64) -> Option<KvHash> {
         let route = Route {
             cluster_id,
             from: self.id,
@@ -54,11 +54,11 @@ impl Others {
             };
             let mut request = Request::new(HashRequest { revision });
             route.write(request.metadata_mut());
-            request.set_timeout(self.patience);
+            request.set_timeout(self.timeout);
             match RaftClient::new(channel).hash(request).await {
                 Ok(response) => {
                     let response = response.into_inner();
-                    return Some(Told {
+                    return Some(KvHash {
                         revision,
                         compacted: response.compacted,
                         hash: response.hash,
@@ -75,8 +75,8 @@ impl Others {
     }
 }
 
-impl corruption_check::Others for Others {
-    fn ask(&self, revision: i64) -> BoxFuture<'_, Vec<(u64, Option<Told>)>> {
+impl corruption_check::PeerHashes for PeerHashClient {
+    fn ask(&self, revision: i64) -> BoxFuture<'_, Vec<(u64, Option<KvHash>)>> {
         Box::pin(async move {
             let cluster = self.members.borrow().clone();
             let others = cluster.members.values().filter(|other| other.id != self.id);

@@ -2,7 +2,7 @@
 
 use super::service::service;
 use super::{Network, Traffic};
-use crate::api::forward::Taking;
+use crate::api::forward::ForwardReceiver;
 use crate::api::limits::Limits;
 use crate::api::shutdown::{SHUTDOWN_GRACE, Stopping};
 use crate::api::transport::Transport;
@@ -25,7 +25,7 @@ const PING_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Serves the other cluster members. It starts before the keyspace opens and stops after it closes.
 pub struct PeerPort {
-    taking: Taking,
+    taking: ForwardReceiver,
     traffic: Arc<Traffic>,
     stop_taking: watch::Sender<bool>,
     serving: JoinHandle<()>,
@@ -39,7 +39,7 @@ impl PeerPort {
         network: &Arc<Network>,
         traffic: Arc<Traffic>,
     ) -> Self {
-        let taking = Taking::default();
+        let taking = ForwardReceiver::default();
         let (stop_taking, stopping) = Stopping::new();
         let limits = Limits {
             max_request_bytes: 0,
@@ -68,7 +68,7 @@ impl PeerPort {
     }
 
     /// Returns the receiver of forwarded requests.
-    pub fn taking(&self) -> Taking {
+    pub fn taking(&self) -> ForwardReceiver {
         self.taking.clone()
     }
 

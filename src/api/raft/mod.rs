@@ -25,13 +25,16 @@ mod stream;
 mod tests;
 mod wire;
 
-pub use super::metrics::peer_stats::{Exchange, Traffic};
-pub use corruption_check::Others;
+pub use super::metrics::peer_stats::{PeerStats, Traffic};
+pub use corruption_check::PeerHashClient;
 pub use listener::{PEER_CONNECTIONS_MAX, PeerPort};
 pub use network::{Network, describe};
 
 use std::time::Duration;
 use tonic::metadata::MetadataMap;
+
+#[doc(hidden)]
+pub use crate::api::compat::in_raft::*;
 
 /// Stream headers. IDs are in hexadecimal.
 const CLUSTER: &str = "kvtool-cluster-id";
@@ -48,7 +51,7 @@ const FRAME_BYTES: usize = 1 << 20;
 const FRAME_BYTES_MAX: usize = 128 << 20;
 
 /// How long streams to and from a removed member stay open. It is shorter in tests.
-const GOODBYE: Duration = Duration::from_secs(if cfg!(test) { 1 } else { 5 });
+const REMOVAL_GRACE: Duration = Duration::from_secs(if cfg!(test) { 1 } else { 5 });
 
 /// Returns the error message for a removed member, which matches on this exact text and shuts down.
 fn removal(id: u64) -> String {

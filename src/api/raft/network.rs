@@ -1,11 +1,11 @@
 //! Outgoing connections to the other cluster members.
 
 use super::stream::Link;
-use super::{GOODBYE, Route, Traffic, wire};
+use super::{REMOVAL_GRACE, Route, Traffic, wire};
 use crate::api::transport::dialer::{CONNECT_TIMEOUT, Dialer, failure};
 use crate::pb::kvtool::raft::v1::{DescribeRequest, raft_client::RaftClient};
 use crate::store::raft::eraftpb::Message;
-use crate::store::raft::{Carrier, Members, Outgoing};
+use crate::store::raft::{Members, Outgoing, RaftTransport};
 use parking_lot::Mutex;
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -28,7 +28,7 @@ pub struct Network {
     introduced: Mutex<HashMap<u64, Vec<String>>>,
     has_introduced: Notify,
     traffic: Arc<Traffic>,
-    expelled: Arc<Notify>,
+    removed: Arc<Notify>,
 }
 
 impl Network {
@@ -41,7 +41,7 @@ impl Network {
             introduced: Mutex::default(),
             has_introduced: Notify::new(),
             traffic,
-            expelled: Arc::default(),
+            removed: Arc::default(),
         }
     }
 
@@ -67,7 +67,7 @@ impl Network {
                     return false;
                 },
                 () = self.has_introduced.notified() => {}
-                () = self.expelled.notified() => return true,
+                () = self.removed.notified() => return true,
             }
         }
     }
@@ -108,7 +108,7 @@ impl Network {
         if !gone.is_empty() {
             // Keep the link briefly, because the last messages inform the member of its removal.
             tokio::spawn(async move {
-                tokio::time::sleep(GOODBYE).await;
+                tokio::time::sleep(REMOVAL_GRACE).await;
                 drop(gone);
             });
         }
@@ -121,7 +121,7 @@ impl Network {
             match links.get(&to) {
                 Some(link) => link.moved(urls),
                 None => {
-                    let (dialer, removed) = (self.dialer.clone(), self.expelled.clone());
+                    let (dialer, removed) = (self.dialer.clone(), self.removed.clone());
                     let (members, exchange) = (members.clone(), self.traffic.with(to));
                     let link = Link::open(dialer, route, urls, members, exchange, removed);
                     links.insert(to, link);
@@ -131,7 +131,7 @@ impl Network {
     }
 }
 
-impl Carrier for Network {
+impl RaftTransport for Network {
     fn send(&self, message: Message) -> bool {
         let links = self.links.lock();
         let link = links.get(&message.to);
@@ -166,5 +166,5 @@ pub async fn describe(dialer: &Dialer, url: &str) -> Result<Members, String> {
     request.set_timeout(CONNECT_TIMEOUT);
     let response = client.describe(request).await;
     let response = response.map_err(|status| failure(&status))?;
-    Ok(wire::group(response.into_inner()))
+    Ok(wire::membership(response.into_inner()))
 }

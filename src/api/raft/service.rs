@@ -2,9 +2,10 @@
 
 use super::stream::OTHER_CLUSTER;
 use super::{
-    FRAME_BYTES_MAX, GOODBYE, Network, PEER_URLS, Route, STARTED, Traffic, removal, snapshot, wire,
+    FRAME_BYTES_MAX, Network, PEER_URLS, REMOVAL_GRACE, Route, STARTED, Traffic, removal, snapshot,
+    wire,
 };
-use crate::api::forward::Taking;
+use crate::api::forward::ForwardReceiver;
 use crate::pb::kvtool::raft::v1::{
     Chunk, DescribeRequest, Description, End, Frame, HashAnswer, HashRequest, Wanted, raft_server,
 };
@@ -22,7 +23,7 @@ use tonic::{Request, Response, Status, Streaming, async_trait};
 /// Returns the service for the other cluster members.
 pub(super) fn service(
     raft: &Raft,
-    taking: &Taking,
+    taking: &ForwardReceiver,
     network: &Arc<Network>,
     traffic: &Arc<Traffic>,
 ) -> RaftServer<Service> {
@@ -38,7 +39,7 @@ pub(super) fn service(
 /// `kvtool.raft.v1.Raft`.
 pub(super) struct Service {
     raft: Raft,
-    taking: Taking,
+    taking: ForwardReceiver,
     /// Weak, so that open peer streams do not keep the network alive after the store closes.
     network: Weak<Network>,
     traffic: Arc<Traffic>,
@@ -100,7 +101,7 @@ impl raft_server::Raft for Service {
         }
         let (raft, traffic) = (self.raft.clone(), self.traffic.clone());
         let gone = gone(raft.members(), route.from);
-        let taking = take(raft, route, traffic, request.into_inner());
+        let taking = receive_messages(raft, route, traffic, request.into_inner());
         let end = async move {
             tokio::select! {
                 ended = taking => ended,
@@ -120,7 +121,7 @@ impl raft_server::Raft for Service {
     ) -> Result<Response<Self::InstallStream>, Status> {
         let route = self.admit(&request)?;
         let (wanted, responses) = mpsc::channel(1);
-        tokio::spawn(snapshot::take(
+        tokio::spawn(snapshot::receive(
             self.raft.clone(),
             route,
             request.into_inner(),
@@ -133,7 +134,7 @@ impl raft_server::Raft for Service {
         self.admit(&request)?;
         let instance = self.taking.own();
         let instance = instance.ok_or_else(|| Status::unavailable("the keyspace is not open"))?;
-        let keyspace = instance.tell(request.into_inner().revision).await?;
+        let keyspace = instance.compute_hash(request.into_inner().revision).await?;
         Ok(Response::new(HashAnswer {
             hash: keyspace.hash,
             compacted: keyspace.compacted,
@@ -152,11 +153,11 @@ impl raft_server::Raft for Service {
 async fn gone(mut members: watch::Receiver<Members>, id: u64) {
     // An error means that the store has closed and accepts no more messages.
     let _ = members.wait_for(|members| members.was_removed(id)).await;
-    tokio::time::sleep(GOODBYE).await;
+    tokio::time::sleep(REMOVAL_GRACE).await;
 }
 
 /// Receives messages until the sender ends the stream or sends a malformed message.
-async fn take(
+async fn receive_messages(
     raft: Raft,
     route: Route,
     traffic: Arc<Traffic>,
@@ -170,7 +171,7 @@ async fn take(
                     exchange.received_bytes.add(message.len() as u64);
                     match message_of(route, &message) {
                         Some(message) => raft.receive(message),
-                        None => return Err(senseless(route)),
+                        None => return Err(malformed_message(route)),
                     }
                 }
             }
@@ -191,7 +192,7 @@ fn message_of(route: Route, bytes: &[u8]) -> Option<Message> {
     (message.from == route.from && message.to == route.to).then_some(message)
 }
 
-fn senseless(route: Route) -> Status {
+fn malformed_message(route: Route) -> Status {
     let from = format!("{:x}", route.from);
     tracing::warn!(from, "closing peer stream: malformed Raft message");
     Status::invalid_argument("what was sent is no message of the protocol")

@@ -21,9 +21,9 @@ const ATTEMPTS_MAX: u32 = 30;
 const ATTEMPT_PAUSE: Duration = Duration::from_secs(1);
 /// Backoff after a member ran out of space, since each attempt may fill much of its disk before
 /// failing.
-const ROOM_PAUSE: Duration = Duration::from_secs(60);
+const NO_SPACE_BACKOFF: Duration = Duration::from_secs(60);
 /// How long a member may take to accept one chunk or to sync the snapshot.
-const PATIENCE: Duration = Duration::from_secs(60);
+const CHUNK_TIMEOUT: Duration = Duration::from_secs(60);
 /// Number of chunks buffered for sending.
 const CHUNKS_WAITING: usize = 2;
 
@@ -53,7 +53,7 @@ pub(super) async fn send(
                     match status.code() {
                         Code::ResourceExhausted => {
                             let _request = state.put_off();
-                            return tokio::time::sleep(ROOM_PAUSE).await;
+                            return tokio::time::sleep(NO_SPACE_BACKOFF).await;
                         }
                         Code::Aborted => return,
                         _ => {}
@@ -71,7 +71,7 @@ pub(super) async fn send(
 }
 
 async fn send_to(dialer: &Dialer, route: Route, url: &str, state: &Outgoing) -> Result<(), Status> {
-    check_room(state)?;
+    check_disk_space(state)?;
     let channel = dialer.open(url).await.map_err(Status::unavailable)?;
     let mut client = RaftClient::new(channel).max_encoding_message_size(FRAME_BYTES_MAX);
     let (chunks, outgoing) = mpsc::channel(CHUNKS_WAITING);
@@ -85,13 +85,13 @@ async fn send_to(dialer: &Dialer, route: Route, url: &str, state: &Outgoing) -> 
     let mut request = Request::new(ReceiverStream::new(outgoing));
     route.write(request.metadata_mut());
     let wanted = tokio::time::timeout(2 * CONNECT_TIMEOUT, client.install(request)).await;
-    let mut wanted = wanted.map_err(|_| silent())??.into_inner();
-    let mut after = match hear(&mut wanted).await? {
+    let mut wanted = wanted.map_err(|_| timed_out())??.into_inner();
+    let mut after = match read_response(&mut wanted).await? {
         Wanted { is_done: true, .. } => return Ok(()),
         Wanted { after, .. } => after,
     };
     loop {
-        check_room(state)?;
+        check_disk_space(state)?;
         let items = state.after(&after);
         let items = items.map_err(|error| Status::unavailable(error.to_string()))?;
         let last = items.last().map(|(key, _)| key.clone());
@@ -100,8 +100,8 @@ async fn send_to(dialer: &Dialer, route: Route, url: &str, state: &Outgoing) -> 
             message: Bytes::new(),
             items: items.into_iter().map(item).collect(),
         };
-        let sent = tokio::time::timeout(PATIENCE, chunks.send(chunk)).await;
-        if sent.map_err(|_| silent())?.is_err() {
+        let sent = tokio::time::timeout(CHUNK_TIMEOUT, chunks.send(chunk)).await;
+        if sent.map_err(|_| timed_out())?.is_err() {
             // The receiver has stopped reading, and its response gives the reason.
             break;
         }
@@ -110,13 +110,13 @@ async fn send_to(dialer: &Dialer, route: Route, url: &str, state: &Outgoing) -> 
             None => break,
         }
     }
-    match hear(&mut wanted).await?.is_done {
+    match read_response(&mut wanted).await?.is_done {
         true => Ok(()),
         false => Err(Status::unavailable("peer did not accept the snapshot")),
     }
 }
 
-fn check_room(state: &Outgoing) -> Result<(), Status> {
+fn check_disk_space(state: &Outgoing) -> Result<(), Status> {
     let reason = "not enough local disk space for the writes made during the snapshot transfer";
     match state.has_room() {
         true => Ok(()),
@@ -124,24 +124,24 @@ fn check_room(state: &Outgoing) -> Result<(), Status> {
     }
 }
 
-async fn hear(wanted: &mut Streaming<Wanted>) -> Result<Wanted, Status> {
+async fn read_response(wanted: &mut Streaming<Wanted>) -> Result<Wanted, Status> {
     let cut_short = || Status::unavailable("peer closed the stream");
-    let heard = tokio::time::timeout(PATIENCE, wanted.message()).await;
-    heard.map_err(|_| silent())??.ok_or_else(cut_short)
+    let heard = tokio::time::timeout(CHUNK_TIMEOUT, wanted.message()).await;
+    heard.map_err(|_| timed_out())??.ok_or_else(cut_short)
 }
 
-fn silent() -> Status {
+fn timed_out() -> Status {
     Status::unavailable("peer did not respond in time")
 }
 
 /// Receives a snapshot from another member.
-pub(super) async fn take(
+pub(super) async fn receive(
     raft: Raft,
     route: Route,
     mut chunks: Streaming<Chunk>,
     wanted: mpsc::Sender<Result<Wanted, Status>>,
 ) {
-    let taken = take_all(&raft, route, &mut chunks, &wanted).await;
+    let taken = receive_chunks(&raft, route, &mut chunks, &wanted).await;
     if let Err(status) = &taken {
         let from = format!("{:x}", route.from);
         tracing::warn!(from, error = status.message(), "failed to receive snapshot");
@@ -154,7 +154,7 @@ pub(super) async fn take(
     let _ = wanted.send(done).await;
 }
 
-async fn take_all(
+async fn receive_chunks(
     raft: &Raft,
     route: Route,
     chunks: &mut Streaming<Chunk>,
@@ -232,7 +232,7 @@ fn last_key(stage: &mut Stage) -> Bytes {
 
 async fn next(chunks: &mut Streaming<Chunk>) -> Result<Chunk, Status> {
     let cut_off = || Status::unavailable("the state was cut off");
-    let next = tokio::time::timeout(PATIENCE, chunks.message()).await;
+    let next = tokio::time::timeout(CHUNK_TIMEOUT, chunks.message()).await;
     next.map_err(|_| cut_off())??.ok_or_else(cut_off)
 }
 

@@ -7,7 +7,7 @@
 //! are dropped; Raft resends what it needs.
 
 use super::{FRAME_BYTES, FRAME_BYTES_MAX, PEER_URLS, Route, STARTED, removal, snapshot};
-use crate::api::metrics::peer_stats::Exchange;
+use crate::api::metrics::peer_stats::PeerStats;
 use crate::api::transport::dialer::{CONNECT_TIMEOUT, Dialer, failure};
 use crate::pb::kvtool::raft::v1::raft_client::RaftClient;
 use crate::pb::kvtool::raft::v1::{DescribeRequest, End, Frame};
@@ -39,7 +39,7 @@ const PAUSE_MAX: Duration = Duration::from_secs(1);
 const ROUND_TRIP_INTERVAL: Duration = Duration::from_secs(5);
 /// How long a peer's disk space report stays valid. This outlasts a restart, so a peer that is
 /// silent for longer may be gone permanently.
-const ROOM_TIME: Duration = Duration::from_secs(60);
+const DISK_REPORT_TTL: Duration = Duration::from_secs(60);
 
 /// The outgoing connection to one member. Dropping it closes the connection.
 pub(super) struct Link {
@@ -48,21 +48,21 @@ pub(super) struct Link {
     /// Queue of the messages that are ordered with entries. `others` holds the rest.
     entries: MessageSender,
     others: MessageSender,
-    load: Arc<Load>,
+    load: Arc<LinkState>,
     urls: watch::Sender<Vec<String>>,
     task: AbortHandle,
 }
 
 /// State shared between a link and its task.
-struct Load {
-    exchange: Arc<Exchange>,
+struct LinkState {
+    exchange: Arc<PeerStats>,
     /// When the streams were opened.
     open_since: Mutex<Option<Instant>>,
     /// The time of the peer's last disk report, and whether its disk was nearly full.
     disk: Mutex<(Instant, bool)>,
 }
 
-impl Load {
+impl LinkState {
     /// Records that the streams opened or closed.
     fn set_open(&self, is_open: bool) {
         self.exchange.set_connected(is_open);
@@ -77,18 +77,18 @@ impl Link {
         route: Route,
         urls: Vec<String>,
         members: watch::Receiver<Members>,
-        exchange: Arc<Exchange>,
+        exchange: Arc<PeerStats>,
         removed: Arc<Notify>,
     ) -> Self {
         let (entries, waiting_entries) = message_queue(WAITING_MESSAGES_MAX);
         let (others, waiting_others) = message_queue(WAITING_MESSAGES_MAX);
         let (urls, known_urls) = watch::channel(urls);
-        let load = Arc::new(Load {
+        let load = Arc::new(LinkState {
             exchange,
             open_since: Mutex::default(),
             disk: Mutex::new((Instant::now(), false)),
         });
-        let calling = Calling {
+        let calling = LinkTask {
             dialer: dialer.clone(),
             route,
             urls: known_urls,
@@ -96,7 +96,7 @@ impl Link {
             entries: waiting_entries,
             others: waiting_others,
             load: load.clone(),
-            expelled: removed,
+            removed,
         };
         Self {
             dialer,
@@ -143,7 +143,7 @@ impl Link {
     /// Returns whether the member has free disk space, or `None` if it has not reported recently.
     pub(super) fn has_room(&self) -> Option<bool> {
         let (reported_at, is_full) = *self.load.disk.lock();
-        (reported_at.elapsed() < ROOM_TIME).then_some(!is_full)
+        (reported_at.elapsed() < DISK_REPORT_TTL).then_some(!is_full)
     }
 
     /// Sends a snapshot to the member on a separate connection.
@@ -172,25 +172,25 @@ fn follows_entries(message: &Message) -> bool {
 }
 
 /// The task that connects a link and sends its messages.
-struct Calling {
+struct LinkTask {
     dialer: Dialer,
     route: Route,
     urls: watch::Receiver<Vec<String>>,
     members: watch::Receiver<Members>,
     entries: MessageReceiver,
     others: MessageReceiver,
-    load: Arc<Load>,
+    load: Arc<LinkState>,
     /// Notified when the peer reports that this member was removed.
-    expelled: Arc<Notify>,
+    removed: Arc<Notify>,
 }
 
-impl Calling {
+impl LinkTask {
     async fn run(mut self) {
         let member = format!("{:x}", self.route.to);
         let mut pause = PAUSE_MIN;
         let mut logged = String::new();
         loop {
-            let reason = match self.call().await {
+            let reason = match self.connect().await {
                 Ok(streams) => {
                     // This is etcd's log message, which scripts wait for.
                     tracing::info!(
@@ -201,7 +201,7 @@ impl Calling {
                     self.load.set_open(true);
                     let reason = self.carry(streams).await;
                     self.load.set_open(false);
-                    self.forget();
+                    self.drop_queued();
                     reason
                 }
                 Err(reason) => reason,
@@ -229,11 +229,11 @@ impl Calling {
     }
 
     /// Opens streams to the first reachable URL.
-    async fn call(&mut self) -> Result<Streams, String> {
+    async fn connect(&mut self) -> Result<Streams, String> {
         let urls = self.urls.borrow_and_update().clone();
         let mut reasons = Vec::new();
         for url in urls {
-            match self.call_one(&url).await {
+            match self.connect_to(&url).await {
                 Ok(streams) => return Ok(streams),
                 Err(reason) => reasons.push(format!("{url}: {reason}")),
             }
@@ -244,7 +244,7 @@ impl Calling {
         })
     }
 
-    async fn call_one(&self, url: &str) -> Result<Streams, String> {
+    async fn connect_to(&self, url: &str) -> Result<Streams, String> {
         let channel = self.dialer.open(url).await?;
         let client = RaftClient::new(channel).max_encoding_message_size(FRAME_BYTES_MAX);
         Ok(Streams {
@@ -275,7 +275,7 @@ impl Calling {
                 // A proxy may also deny calls, so check the message too.
                 let is_denied = status.code() == Code::PermissionDenied;
                 if is_denied && status.message() == removal(self.route.from) {
-                    self.expelled.notify_one();
+                    self.removed.notify_one();
                 }
                 Err(failure(&status))
             }
@@ -313,14 +313,14 @@ impl Calling {
                 reason = &mut entries => return reason,
                 reason = &mut others => return reason,
                 _ = probes.tick() => {
-                    tokio::spawn(ask(client.clone(), self.load.clone()));
+                    tokio::spawn(probe(client.clone(), self.load.clone()));
                 }
             }
         }
     }
 
     /// Drops all queued messages.
-    fn forget(&mut self) {
+    fn drop_queued(&mut self) {
         for waiting in [&mut self.entries, &mut self.others] {
             while waiting.try_recv().is_some() {
                 self.load.exchange.lost_messages.add(1);
@@ -343,7 +343,7 @@ struct Stream {
 
 impl Stream {
     /// Sends queued messages until the stream ends, and returns the reason.
-    async fn carry(self, waiting: &mut MessageReceiver, exchange: &Exchange) -> String {
+    async fn carry(self, waiting: &mut MessageReceiver, exchange: &PeerStats) -> String {
         let Self { frames, mut end } = self;
         loop {
             let sending = async {
@@ -368,7 +368,7 @@ impl Stream {
 }
 
 /// Waits for a message and batches it with other queued messages into one frame.
-async fn frame(waiting: &mut MessageReceiver, exchange: &Exchange) -> Option<Frame> {
+async fn frame(waiting: &mut MessageReceiver, exchange: &PeerStats) -> Option<Frame> {
     let mut messages = Vec::new();
     let mut bytes = 0;
     let mut next = Some(waiting.recv().await?);
@@ -387,7 +387,7 @@ async fn frame(waiting: &mut MessageReceiver, exchange: &Exchange) -> Option<Fra
 }
 
 /// Records a member's round-trip time and disk status, if it responds in time.
-async fn ask(mut client: RaftClient<Channel>, load: Arc<Load>) {
+async fn probe(mut client: RaftClient<Channel>, load: Arc<LinkState>) {
     let begin = Instant::now();
     let request = client.describe(DescribeRequest {});
     if let Ok(Ok(response)) = tokio::time::timeout(ROUND_TRIP_INTERVAL, request).await {

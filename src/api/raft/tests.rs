@@ -6,7 +6,7 @@ use crate::api::transport::listener::Listener;
 use crate::pb::kvtool::raft::v1::{Chunk, Frame, Item, Wanted, raft_client::RaftClient};
 use crate::store::local::BlockCache;
 use crate::store::raft::eraftpb::{Message, MessageType};
-use crate::store::raft::{Carrier, Change, Member, Members, Options, Point, Policy, Raft};
+use crate::store::raft::{Change, Member, Members, Options, Point, Policy, Raft, RaftTransport};
 use crate::store::{Batch, BatchId, Consistency, Op};
 use axum::Router;
 use axum::body::Body;
@@ -35,19 +35,19 @@ const FOREVER: Duration = Duration::from_secs(60);
 const CLUSTER_ID: u64 = 0xc1;
 
 /// A cluster of three members.
-struct Trio {
+struct TestCluster {
     members: Vec<(Raft, PeerPort)>,
     urls: Vec<String>,
     root: TempDir,
 }
 
-impl Trio {
+impl TestCluster {
     async fn open() -> Self {
-        Self::knowing(|_, urls| urls.to_vec()).await
+        Self::with_urls(|_, urls| urls.to_vec()).await
     }
 
     /// Opens a cluster in which `known` selects the peer URLs that each member is configured with.
-    async fn knowing(known: impl Fn(u64, &[String]) -> Vec<String>) -> Self {
+    async fn with_urls(known: impl Fn(u64, &[String]) -> Vec<String>) -> Self {
         let root = tempfile::tempdir().unwrap();
         let mut listeners = Vec::new();
         for _ in 0..3 {
@@ -87,7 +87,7 @@ impl Trio {
     }
 
     /// Writes through the leader and asserts that every member reads the value.
-    async fn works(&self, value: &str) {
+    async fn assert_replicates(&self, value: &str) {
         let leader = self.leader().await;
         let own = |text: &str| Bytes::copy_from_slice(text.as_bytes());
         let batch = Batch {
@@ -166,12 +166,12 @@ fn route(cluster_id: u64, from: u64, to: u64) -> impl FnOnce(&mut MetadataMap) {
 }
 
 /// A snapshot transfer driven by the test.
-struct Sending {
+struct SnapshotTransfer {
     chunks: mpsc::Sender<Chunk>,
     wanted: Streaming<Wanted>,
 }
 
-impl Sending {
+impl SnapshotTransfer {
     /// Offers a snapshot far ahead of the log and returns the key after which to resume.
     async fn begin(url: &str, from: &Raft, to: &Raft) -> Result<(Self, Bytes), Status> {
         let (sending, wanted) = Self::offer(url, from, to, 1_000_000).await?;
@@ -240,7 +240,7 @@ async fn serve(router: Router) -> String {
 
 /// Runs a fake member that reads only the start of each stream, as if the rest were slow to arrive.
 /// The receiver is notified when a stream starts.
-async fn halting() -> (String, mpsc::Receiver<()>) {
+async fn stalling_peer() -> (String, mpsc::Receiver<()>) {
     let (notify, begun) = mpsc::channel(2);
     let take = move |request: axum::extract::Request| {
         let mut frames = request.into_body().into_data_stream();
@@ -259,7 +259,7 @@ async fn halting() -> (String, mpsc::Receiver<()>) {
 
 /// Runs a fake member that denies every call, first with an unrelated message and then with the
 /// removal message. Also returns the call count.
-async fn denying(removed: u64) -> (String, Arc<AtomicUsize>) {
+async fn denying_peer(removed: u64) -> (String, Arc<AtomicUsize>) {
     let calls = Arc::new(AtomicUsize::new(0));
     let counted = calls.clone();
     let deny = move || {
@@ -287,12 +287,12 @@ fn frame(message: Bytes) -> Vec<Frame> {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn members_find_each_other_and_write() {
-    let cluster = Trio::open().await;
+    let cluster = TestCluster::open().await;
     for round in 0..20 {
-        cluster.works(&round.to_string()).await;
+        cluster.assert_replicates(&round.to_string()).await;
     }
     // Larger than the frame batching threshold.
-    cluster.works(&"x".repeat(3 << 20)).await;
+    cluster.assert_replicates(&"x".repeat(3 << 20)).await;
     let known = describe(&Dialer::default(), &cluster.urls[1])
         .await
         .unwrap();
@@ -301,7 +301,7 @@ async fn members_find_each_other_and_write() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn wrong_recipient_rejects_stream_with_reason() {
-    let cluster = Trio::open().await;
+    let cluster = TestCluster::open().await;
     let url = &cluster.urls[0];
     for (headers, expected) in [
         (
@@ -319,14 +319,14 @@ async fn wrong_recipient_rejects_stream_with_reason() {
     };
     let status = send(url, nameless, Vec::new()).await.unwrap_err();
     assert_eq!(status.code(), Code::InvalidArgument);
-    cluster.works("still").await;
+    cluster.assert_replicates("still").await;
 }
 
 /// Invalid messages sent under a live member's ID do not affect that member.
 #[tokio::test(flavor = "multi_thread")]
 async fn malformed_message_closes_only_its_stream() {
-    let cluster = Trio::open().await;
-    cluster.works("before").await;
+    let cluster = TestCluster::open().await;
+    cluster.assert_replicates("before").await;
     let url = &cluster.urls[0];
     let own = || route(CLUSTER_ID, 2, 1);
     send(url, own(), frame(heartbeat(2, 1))).await.unwrap();
@@ -341,51 +341,56 @@ async fn malformed_message_closes_only_its_stream() {
     let oversized = Bytes::from(vec![0; FRAME_BYTES_MAX + 1]);
     let status = send(url, own(), frame(oversized)).await.unwrap_err();
     assert_eq!(status.code(), Code::OutOfRange, "{status}");
-    cluster.works("after").await;
+    cluster.assert_replicates("after").await;
 }
 
 /// After a disk error the partial snapshot is deleted, so the next attempt starts over.
 #[tokio::test(flavor = "multi_thread")]
 async fn snapshot_restarts_after_write_failure() {
-    let cluster = Trio::open().await;
+    let cluster = TestCluster::open().await;
     let (leader, other) = cluster.pair().await;
     let url = &cluster.urls[other.id() as usize - 1];
-    let (sending, after) = Sending::begin(url, &leader, &other).await.unwrap();
+    let (sending, after) = SnapshotTransfer::begin(url, &leader, &other).await.unwrap();
     assert!(after.is_empty());
     sending.add(&["a", "b"]).await;
     // An interrupted transfer resumes where it stopped.
-    let Sending { chunks, mut wanted } = sending;
+    let SnapshotTransfer { chunks, mut wanted } = sending;
     drop(chunks);
     wanted.message().await.unwrap_err();
-    let (mut sending, after) = Sending::begin(url, &leader, &other).await.unwrap();
+    let (mut sending, after) = SnapshotTransfer::begin(url, &leader, &other).await.unwrap();
     assert_eq!(after, "b");
     let data_dir = cluster.root.path().join(other.id().to_string());
     std::fs::remove_dir_all(data_dir.join("data.stage")).unwrap();
     sending.add(&[]).await;
     sending.refusal().await;
-    let (_, after) = Sending::begin(url, &leader, &other).await.unwrap();
+    let (_, after) = SnapshotTransfer::begin(url, &leader, &other).await.unwrap();
     assert!(after.is_empty(), "{after:?}");
 }
 
 /// The snapshot is offered again because its response was lost.
 #[tokio::test(flavor = "multi_thread")]
 async fn installed_snapshot_is_not_received_again() {
-    let cluster = Trio::open().await;
-    cluster.works("there").await;
+    let cluster = TestCluster::open().await;
+    cluster.assert_replicates("there").await;
     let (leader, other) = cluster.pair().await;
     let url = &cluster.urls[other.id() as usize - 1];
-    let (_, wanted) = Sending::offer(url, &leader, &other, 1).await.unwrap();
+    let (_, wanted) = SnapshotTransfer::offer(url, &leader, &other, 1)
+        .await
+        .unwrap();
     assert!(wanted.is_done);
 }
 
 /// A former leader's transfer does not block a snapshot from the new leader.
 #[tokio::test(flavor = "multi_thread")]
 async fn leader_change_aborts_snapshot_transfer() {
-    let cluster = Trio::open().await;
+    let cluster = TestCluster::open().await;
     let (leader, other) = cluster.pair().await;
     let url = &cluster.urls[other.id() as usize - 1];
-    let (mut sending, _) = Sending::begin(url, &leader, &other).await.unwrap();
-    let busy = Sending::begin(url, &leader, &other).await.err().unwrap();
+    let (mut sending, _) = SnapshotTransfer::begin(url, &leader, &other).await.unwrap();
+    let busy = SnapshotTransfer::begin(url, &leader, &other)
+        .await
+        .err()
+        .unwrap();
     assert_eq!(busy.code(), Code::Unavailable);
     let ids = [leader.id(), other.id()];
     let successor = cluster.members.iter().map(|(raft, _)| raft);
@@ -401,13 +406,15 @@ async fn leader_change_aborts_snapshot_transfer() {
         .unwrap()
     {}
     sending.refusal().await;
-    Sending::begin(url, successor, &other).await.unwrap();
+    SnapshotTransfer::begin(url, successor, &other)
+        .await
+        .unwrap();
 }
 
 /// A lagging member may never receive the entry that removes it.
 #[tokio::test(flavor = "multi_thread")]
 async fn the_stream_of_a_removed_member_ends_and_the_next_one_is_refused() {
-    let cluster = Trio::open().await;
+    let cluster = TestCluster::open().await;
     let (leader, other) = cluster.pair().await;
     let url = &cluster.urls[leader.id() as usize - 1];
     let own = || route(CLUSTER_ID, other.id(), leader.id());
@@ -426,13 +433,13 @@ async fn the_stream_of_a_removed_member_ends_and_the_next_one_is_refused() {
 /// A denial from a proxy must not shut down a member.
 #[tokio::test]
 async fn removal_is_distinguished_from_other_denials() {
-    let (url, calls) = denying(1).await;
+    let (url, calls) = denying_peer(1).await;
     let other = Member {
         id: 2,
         peer_urls: vec![url],
         ..Member::default()
     };
-    let members = Members::founded(CLUSTER_ID, &[other]);
+    let members = Members::initial(CLUSTER_ID, &[other]);
     let network = Network::new(Dialer::default(), Arc::default());
     let (_store, membership) = watch::channel(members);
     let following = Arc::new(network).follow(1, Members::default(), membership);
@@ -443,13 +450,13 @@ async fn removal_is_distinguished_from_other_denials() {
 /// A large entry may take longer to transfer than the election timeout.
 #[tokio::test]
 async fn liveness_message_is_not_queued_behind_entries() {
-    let (url, mut begun) = halting().await;
+    let (url, mut begun) = stalling_peer().await;
     let other = Member {
         id: 2,
         peer_urls: vec![url],
         ..Member::default()
     };
-    let (_store, membership) = watch::channel(Members::founded(CLUSTER_ID, &[other]));
+    let (_store, membership) = watch::channel(Members::initial(CLUSTER_ID, &[other]));
     let network = Arc::new(Network::new(Dialer::default(), Arc::default()));
     tokio::spawn(network.clone().follow(1, Members::default(), membership));
     for behind in [1, 0] {
@@ -474,13 +481,13 @@ async fn member_replies_to_peers_with_changed_urls() {
         3 => vec![nowhere(), nowhere(), urls[2].clone()],
         _ => urls.to_vec(),
     };
-    let cluster = Trio::knowing(known).await;
-    cluster.works("there").await;
+    let cluster = TestCluster::with_urls(known).await;
+    cluster.assert_replicates("there").await;
 }
 
 #[tokio::test]
 async fn member_replies_to_unknown_peers() {
-    let (url, _) = denying(1).await;
+    let (url, _) = denying_peer(1).await;
     let network = Arc::new(Network::new(Dialer::default(), Arc::default()));
     network.introduce(2, vec![url]);
     let (_store, membership) = watch::channel(Members::default());
@@ -501,7 +508,7 @@ async fn wiped_member_fails_before_handling_messages() {
     let (one, two) = (bind().await, bind().await);
     let nowhere = "http://127.0.0.1:1".to_owned();
     let mut urls = vec![one.url(), two.url(), nowhere];
-    let pair = Trio {
+    let pair = TestCluster {
         members: vec![
             open(root.path(), 1, &urls, one),
             open(root.path(), 2, &urls, two),
@@ -532,7 +539,7 @@ async fn wiped_member_fails_before_handling_messages() {
 /// An HTTP health probe sent to a peer port must not succeed.
 #[tokio::test(flavor = "multi_thread")]
 async fn peer_port_serves_no_http_endpoints() {
-    let cluster = Trio::open().await;
+    let cluster = TestCluster::open().await;
     let address = cluster.urls[0].strip_prefix("http://").unwrap();
     let mut stream = TcpStream::connect(address).await.unwrap();
     let request = b"GET /health HTTP/1.1\r\nhost: a\r\nconnection: close\r\n\r\n";
@@ -540,4 +547,13 @@ async fn peer_port_serves_no_http_endpoints() {
     let mut response = String::new();
     stream.read_to_string(&mut response).await.unwrap();
     assert!(response.starts_with("HTTP/1.1 404 "), "{response}");
+}
+
+/// Members and operators' scripts of other releases match on these texts.
+#[test]
+fn membership_texts_are_those_of_the_release() {
+    assert_eq!(removal(0xab), "the member ab was removed from the cluster");
+    assert_eq!(stream::OTHER_CLUSTER, "this member is of the cluster");
+    let removed = crate::store::raft::removed(0xab);
+    assert!(removed.starts_with("the member has been permanently removed from the cluster"));
 }

@@ -20,7 +20,7 @@ pub fn description(cluster: &Members, is_full: bool) -> Description {
 }
 
 /// Decodes the membership.
-pub fn group(description: Description) -> Members {
+pub fn membership(description: Description) -> Members {
     let member = |member: v1::Member| Member {
         id: member.id,
         name: member.name,
@@ -29,5 +29,5 @@ pub fn group(description: Description) -> Members {
         client_urls: member.client_urls,
     };
     let members: Vec<_> = description.members.into_iter().map(member).collect();
-    Members::founded(description.cluster_id, &members)
+    Members::initial(description.cluster_id, &members)
 }

@@ -1,11 +1,11 @@
 //! One instance per client certificate, opened on the first call and closed when idle.
 
 use super::Tenancy;
-use crate::api::forward::Taking;
-use crate::api::origin::{Origin, Taken};
-use crate::api::tls::Shown;
+use crate::api::forward::ForwardReceiver;
+use crate::api::origin::{HeldInstance, Origin};
+use crate::api::tls::CertificateNames;
 use crate::error::{Error, Result};
-use crate::mvcc::{Allowance, Instance, Options};
+use crate::mvcc::{Instance, Options, TenantLimits};
 use crate::store::Store;
 use futures_util::FutureExt;
 use futures_util::future::{BoxFuture, join_all, ready};
@@ -49,7 +49,7 @@ impl FromStr for Rule {
 
 impl Rule {
     /// Returns the instance name, or `None` unless the certificate has exactly one non-empty value.
-    fn name(self, shown: &Shown) -> Option<&str> {
+    fn name(self, shown: &CertificateNames) -> Option<&str> {
         let names = match self {
             Self::CommonName => &shown.common_names,
             Self::Dns => &shown.dns_names,
@@ -64,7 +64,7 @@ impl Rule {
 
 /// A tenancy that selects the instance by client certificate.
 #[derive(Clone)]
-pub struct Certified(Arc<Shared>);
+pub struct CertificateTenancy(Arc<Shared>);
 
 struct Shared {
     rule: Rule,
@@ -72,7 +72,7 @@ struct Shared {
     options: Options,
     open_max: usize,
     operators: Instance,
-    taking: Taking,
+    taking: ForwardReceiver,
     /// The open instances. The lock is never held across an await, so lookups do not wait.
     open: Mutex<OpenByName>,
     /// Serializes opens and closes, because two opens of one instance would not see each other's
@@ -102,7 +102,7 @@ impl Open {
     }
 }
 
-impl Certified {
+impl CertificateTenancy {
     /// Creates a tenancy that keeps at most `open_max` instances of `store` open. `operators` is
     /// the operators' instance, and `taking` receives the writes that other servers forward to the
     /// tenants.
@@ -112,7 +112,7 @@ impl Certified {
         options: Options,
         open_max: usize,
         operators: Instance,
-        taking: Taking,
+        taking: ForwardReceiver,
     ) -> Self {
         Self(Arc::new(Shared {
             rule,
@@ -196,7 +196,7 @@ impl Certified {
     }
 
     /// Returns the named instance, opening it if necessary.
-    async fn open(&self, name: &str) -> Result<Taken> {
+    async fn open(&self, name: &str) -> Result<HeldInstance> {
         if let Some(taken) = self.0.take(name) {
             return Ok(taken);
         }
@@ -208,7 +208,7 @@ impl Certified {
         // Run in a separate task because the client may cancel. A half-closed instance would keep
         // running, and an interrupted open would restart on every retry.
         let opening = tokio::spawn(async move {
-            let opened = tenants.open_alone(&name).await;
+            let opened = tenants.open_locked(&name).await;
             drop(changing);
             opened
         });
@@ -216,12 +216,12 @@ impl Certified {
     }
 
     /// Opens the named instance. The caller must hold the `changing` lock.
-    async fn open_alone(&self, name: &str) -> Result<Taken> {
+    async fn open_locked(&self, name: &str) -> Result<HeldInstance> {
         if let Some(taken) = self.0.take(name) {
             return Ok(taken);
         }
         self.close_over(name).await;
-        if let Some(unused) = self.0.make_room()? {
+        if let Some(unused) = self.0.evict_if_full()? {
             self.close_one(&unused.instance).await;
         }
         let (store, options) = (self.0.store.clone(), self.0.options.clone());
@@ -248,7 +248,7 @@ impl Certified {
 
 impl Shared {
     /// Returns the named instance if it is open and has not failed.
-    fn take(&self, name: &str) -> Option<Taken> {
+    fn take(&self, name: &str) -> Option<HeldInstance> {
         let mut open = self.open.lock();
         let entry = open.get_mut(name);
         let entry = entry.filter(|entry| !entry.instance.is_over())?;
@@ -268,7 +268,7 @@ impl Shared {
     }
 
     /// Removes and returns the least recently used idle instance if the limit is reached.
-    fn make_room(&self) -> Result<Option<Open>> {
+    fn evict_if_full(&self) -> Result<Option<Open>> {
         let mut open = self.open.lock();
         if open.len() < self.open_max {
             return Ok(None);
@@ -290,7 +290,7 @@ impl Shared {
     }
 }
 
-impl Tenancy for Certified {
+impl Tenancy for CertificateTenancy {
     fn instance(&self, origin: &Origin) -> Result<Option<Instance>> {
         Ok(origin.seat.instance())
     }
@@ -322,7 +322,7 @@ impl Tenancy for Certified {
         Some(self.0.operators.clone())
     }
 
-    fn allowance(&self) -> Allowance {
+    fn allowance(&self) -> TenantLimits {
         self.0.options.allowance
     }
 

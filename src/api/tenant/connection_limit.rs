@@ -10,7 +10,7 @@ use std::sync::Arc;
 const SHARES: usize = 4;
 
 /// Counts the connections of each tenant on a set of ports.
-pub(crate) struct Shares {
+pub(crate) struct ConnectionLimiter {
     tenancy: Arc<dyn Tenancy>,
     each_max: usize,
     by_name: HashMap<String, Share>,
@@ -22,7 +22,7 @@ struct Share {
     /// Each connection holds one reference.
     held: Arc<()>,
     /// Whether reaching the limit has been logged.
-    is_told: bool,
+    is_logged: bool,
 }
 
 impl Share {
@@ -31,7 +31,7 @@ impl Share {
     }
 }
 
-impl Shares {
+impl ConnectionLimiter {
     /// Creates a limiter for ports with a total limit of `connections_max`.
     pub fn new(tenancy: Arc<dyn Tenancy>, connections_max: usize) -> Self {
         Self {
@@ -55,10 +55,10 @@ impl Shares {
         if count < self.each_max {
             // A tenant that hovers around the limit is not logged again until it drops to half of
             // it.
-            share.is_told &= count > self.each_max / 2;
+            share.is_logged &= count > self.each_max / 2;
             return Some(connection.holding(share.held.clone()));
         }
-        if !std::mem::replace(&mut share.is_told, true) {
+        if !std::mem::replace(&mut share.is_logged, true) {
             tracing::warn!(
                 name,
                 connections = self.each_max,

@@ -3,12 +3,12 @@
 mod by_certificate;
 mod connection_limit;
 
-pub use by_certificate::{Certified, Rule};
-pub(crate) use connection_limit::Shares;
+pub use by_certificate::{CertificateTenancy, Rule};
+pub(crate) use connection_limit::ConnectionLimiter;
 
 use super::origin::Origin;
 use crate::error::{Error, Result};
-use crate::mvcc::{Allowance, Instance};
+use crate::mvcc::{Instance, TenantLimits};
 use futures_util::FutureExt;
 use futures_util::future::{BoxFuture, ready};
 use parking_lot::Mutex;
@@ -33,7 +33,7 @@ pub trait Tenancy: Send + Sync + 'static {
     /// Returns whether the connection is still bound to `instance`.
     fn stays(&self, origin: &Origin, instance: &Instance) -> bool {
         let found = self.instance(origin).ok().flatten();
-        found.is_some_and(|found| found.opening() == instance.opening())
+        found.is_some_and(|found| found.open_id() == instance.open_id())
     }
 
     /// Opens and returns the instance of a connection that is not bound yet.
@@ -49,8 +49,8 @@ pub trait Tenancy: Send + Sync + 'static {
     }
 
     /// Returns the default limits of tenant instances.
-    fn allowance(&self) -> Allowance {
-        Allowance::default()
+    fn allowance(&self) -> TenantLimits {
+        TenantLimits::default()
     }
 
     /// Returns the open tenant instances.
@@ -73,7 +73,7 @@ pub trait Tenancy: Send + Sync + 'static {
 /// A single instance that serves all connections.
 impl Tenancy for Instance {
     fn stays(&self, _: &Origin, instance: &Instance) -> bool {
-        instance.opening() == self.opening()
+        instance.open_id() == self.open_id()
     }
 
     fn instance(&self, _: &Origin) -> Result<Option<Instance>> {

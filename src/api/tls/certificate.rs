@@ -18,7 +18,7 @@ use x509_parser::prelude::{
 
 /// The subject names of a verified certificate.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct Shown {
+pub struct CertificateNames {
     /// The common names of the subject. Empty if any of them cannot be decoded.
     pub common_names: Vec<String>,
     /// The IP addresses of its subject.
@@ -29,7 +29,7 @@ pub struct Shown {
     pub uris: Vec<String>,
 }
 
-impl Shown {
+impl CertificateNames {
     /// Parses a certificate, or returns `None` if it is malformed.
     pub fn read(certificate: &CertificateDer<'_>) -> Option<Self> {
         let (_, certificate) = X509Certificate::from_der(certificate).ok()?;
@@ -69,7 +69,7 @@ fn common_names(subject: &X509Name<'_>) -> Vec<String> {
 }
 
 /// Returns whether a certificate is valid for `host`.
-pub fn is_for(certificate: &CertificateDer<'_>, host: &str) -> bool {
+pub fn is_valid_for_host(certificate: &CertificateDer<'_>, host: &str) -> bool {
     let (Ok(parsed), Ok(host)) = (
         ParsedCertificate::try_from(certificate),
         ServerName::try_from(host),
@@ -89,7 +89,7 @@ pub enum Role {
 }
 
 /// Returns whether a certificate is valid at `now` and its extended key usage permits `role`.
-pub fn is_good_for(role: Role, certificate: &CertificateDer<'_>, now: UnixTime) -> bool {
+pub fn is_valid_for_role(role: Role, certificate: &CertificateDer<'_>, now: UnixTime) -> bool {
     let Ok((_, certificate)) = X509Certificate::from_der(certificate) else {
         return false;
     };
@@ -204,7 +204,7 @@ mod tests {
         // Use the OID of the common name, because rcgen allows only one entry per type.
         subject.push(rcgen::DnType::CustomDnType(vec![2, 5, 4, 3]), "last");
         let made = params.self_signed(&rcgen::KeyPair::generate().unwrap());
-        let shown = Shown::read(made.unwrap().der()).unwrap();
+        let shown = CertificateNames::read(made.unwrap().der()).unwrap();
         assert_eq!(shown.common_names, ["first", "last"]);
         assert_eq!(shown.common_name(), Some("last"));
     }
@@ -225,8 +225,8 @@ mod tests {
             params.extended_key_usages = uses;
             let made = params.self_signed(&rcgen::KeyPair::generate().unwrap());
             let made = made.unwrap();
-            assert_eq!(is_good_for(Role::Client, made.der(), now), for_client);
-            assert_eq!(is_good_for(Role::Server, made.der(), now), for_server);
+            assert_eq!(is_valid_for_role(Role::Client, made.der(), now), for_client);
+            assert_eq!(is_valid_for_role(Role::Server, made.der(), now), for_server);
         }
     }
 }

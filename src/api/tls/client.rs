@@ -1,6 +1,6 @@
 //! The TLS client.
 
-use super::trust::{AnyCertificate, OrAuthority};
+use super::trust::{AnyCertificate, SignedOrCa};
 use super::{TlsError, certificates};
 use std::io;
 use std::path::PathBuf;
@@ -71,7 +71,7 @@ impl Encryption {
                 roots.add_parsable_certificates(authorities.iter().cloned());
                 let signed =
                     WebPkiServerVerifier::builder_with_provider(roots.into(), provider.clone());
-                config.with_custom_certificate_verifier(Arc::new(OrAuthority {
+                config.with_custom_certificate_verifier(Arc::new(SignedOrCa {
                     signed: signed.build()?,
                     authorities,
                     provider,

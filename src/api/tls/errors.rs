@@ -3,7 +3,7 @@
 use tokio_rustls::rustls::Error;
 
 /// Replacement messages for rustls errors whose text is only a name.
-const WORDS: [(&str, &str); 5] = [
+const MESSAGES: [(&str, &str); 5] = [
     // This is etcd's message for a name that is not on the allowlist.
     (
         "NotValidForName",
@@ -33,7 +33,7 @@ const WORDS: [(&str, &str); 5] = [
 /// Returns the message for a rustls error.
 pub(super) fn of(error: &Error) -> String {
     let text = error.to_string();
-    match WORDS.iter().find(|(name, _)| text.contains(name)) {
+    match MESSAGES.iter().find(|(name, _)| text.contains(name)) {
         Some((_, message)) => (*message).to_owned(),
         None => text,
     }

@@ -10,9 +10,9 @@ mod peer_san;
 mod suites;
 mod trust;
 
-pub use certificate::Shown;
+pub use certificate::CertificateNames;
 pub use client::{Encryption, Identity, Trust, system_authorities};
-use trust::{Admitted, OrAuthority};
+use trust::{AllowlistVerifier, SignedOrCa};
 
 use certificate::{Revoked, SelfSigned};
 use parking_lot::Mutex;
@@ -89,6 +89,9 @@ pub struct Options {
 
 pub use suites::Ciphers;
 
+#[doc(hidden)]
+pub use crate::api::compat::in_tls::*;
+
 /// An error in loading or generating certificates.
 #[derive(Debug, thiserror::Error)]
 pub enum TlsError {
@@ -125,7 +128,7 @@ pub enum TlsError {
 
 impl TlsError {
     /// Returns whether the certificate or key is missing or unusable.
-    fn is_of_the_pair(&self, options: &Options) -> bool {
+    fn is_key_pair_error(&self, options: &Options) -> bool {
         matches!(self, Self::Certificate(_) | Self::Key(_) | Self::Pair(_))
             || !options.certificate.exists()
             || !options.key.exists()
@@ -139,7 +142,7 @@ pub struct Rejected {
     pub server_name: Option<String>,
     /// The names in the client certificate, if it was rejected only because of the client's
     /// address.
-    pub shown: Option<Shown>,
+    pub shown: Option<CertificateNames>,
     /// The reason for the rejection.
     pub error: io::Error,
 }
@@ -149,13 +152,13 @@ impl From<io::Error> for Rejected {
         Self {
             server_name: None,
             shown: None,
-            error: in_words(error),
+            error: explain_error(error),
         }
     }
 }
 
 /// Replaces the text of a handshake error with an actionable message.
-fn in_words(error: io::Error) -> io::Error {
+fn explain_error(error: io::Error) -> io::Error {
     let found = error.get_ref().and_then(|it| it.downcast_ref());
     match found.map(errors::of) {
         Some(message) => io::Error::new(error.kind(), message),
@@ -171,13 +174,13 @@ pub struct Tls {
 
 /// The loaded configuration and the versions of the files it came from.
 struct Current {
-    files: Vec<Option<Written>>,
+    files: Vec<Option<FileVersion>>,
     config: Arc<ServerConfig>,
 }
 
 /// Identifies a version of a file by inode, ctime and length, since ctime alone is too coarse. The
 /// mtime is unsuitable because a copy may preserve it.
-type Written = (u64, i64, i64, u64);
+type FileVersion = (u64, i64, i64, u64);
 
 impl Tls {
     /// Loads the certificate files, generating a self-signed certificate first if configured and
@@ -189,7 +192,7 @@ impl Tls {
     pub fn open(options: Options) -> Result<Self, TlsError> {
         let current = match (read_all(&options), &options.self_signed) {
             // This also covers a key left by etcd, whose type is not supported here.
-            (Err(why), Some((hosts, years))) if why.is_of_the_pair(&options) => {
+            (Err(why), Some((hosts, years))) if why.is_key_pair_error(&options) => {
                 tracing::info!(%why, "generating a self-signed certificate");
                 let made = SelfSigned {
                     certificate: &options.certificate,
@@ -214,7 +217,7 @@ impl Tls {
         &self,
         stream: S,
         address: Option<IpAddr>,
-    ) -> Result<(TlsStream<S>, Option<Shown>), Rejected> {
+    ) -> Result<(TlsStream<S>, Option<CertificateNames>), Rejected> {
         let config = self.newest();
         let hello = LazyConfigAcceptor::new(Acceptor::default(), stream).await?;
         let server_name = hello.client_hello().server_name().map(str::to_owned);
@@ -232,11 +235,12 @@ impl Tls {
         let Some(certificate) = chain.and_then(|chain| chain.first()) else {
             return Ok((stream, None));
         };
-        let shown = Shown::read(certificate);
+        let shown = CertificateNames::read(certificate);
         let why = match (&shown, address) {
             (None, _) => "cannot parse the client certificate".to_owned(),
             (Some(shown), Some(address))
-                if self.options.is_for_caller && !peer_san::is_at_home(shown, address).await =>
+                if self.options.is_for_caller
+                    && !peer_san::matches_address(shown, address).await =>
             {
                 peer_san::refusal(shown, address)
             }
@@ -261,7 +265,7 @@ impl Tls {
 
     fn newest(&self) -> Arc<ServerConfig> {
         let mut current = self.current.lock();
-        let files = written(&self.options);
+        let files = file_versions(&self.options);
         if files != current.files {
             match read_all(&self.options) {
                 Ok(read) => {
@@ -284,7 +288,7 @@ fn files(options: &Options) -> impl Iterator<Item = &PathBuf> {
     needed.chain(&options.authorities).chain(&options.revoked)
 }
 
-fn written(options: &Options) -> Vec<Option<Written>> {
+fn file_versions(options: &Options) -> Vec<Option<FileVersion>> {
     let written = |path: &PathBuf| {
         let found = path.metadata().ok()?;
         Some((found.ino(), found.ctime(), found.ctime_nsec(), found.len()))
@@ -301,7 +305,7 @@ fn read(path: &Path) -> Result<Vec<u8>, TlsError> {
 
 fn read_all(options: &Options) -> Result<Current, TlsError> {
     // Record the versions first, so that a change during the read triggers another reload.
-    let files = written(options);
+    let files = file_versions(options);
     let revoked = match &options.revoked {
         None => Revoked::default(),
         Some(path) => Revoked::read(&read(path)?).ok_or(TlsError::Revoked)?,
@@ -319,12 +323,12 @@ fn read_all(options: &Options) -> Result<Current, TlsError> {
             }
             let signed =
                 WebPkiClientVerifier::builder_with_provider(Arc::new(roots), provider.clone());
-            let trusted = OrAuthority {
+            let trusted = SignedOrCa {
                 signed: signed.build()?,
                 authorities,
                 provider: provider.clone(),
             };
-            builder.with_client_cert_verifier(Arc::new(Admitted {
+            builder.with_client_cert_verifier(Arc::new(AllowlistVerifier {
                 trusted,
                 revoked,
                 names: options.allowed_names.clone(),

@@ -1,14 +1,14 @@
 //! Checks a peer's address against the subject alternative names in its certificate, as etcd does.
 
-use super::Shown;
+use super::CertificateNames;
 use std::net::IpAddr;
 use tokio::net::lookup_host;
 use tokio::task::spawn_blocking;
 
 /// Returns whether a certificate may be used from `address`. If it names addresses or hosts, one of
 /// them must match.
-pub(super) async fn is_at_home(shown: &Shown, address: IpAddr) -> bool {
-    let Shown {
+pub(super) async fn matches_address(shown: &CertificateNames, address: IpAddr) -> bool {
+    let CertificateNames {
         addresses,
         dns_names,
         ..
@@ -17,12 +17,12 @@ pub(super) async fn is_at_home(shown: &Shown, address: IpAddr) -> bool {
     let names_none = addresses.is_empty() && dns_names.is_empty();
     names_none
         || addresses.contains(&address)
-        || is_called(address, dns_names).await
-        || leads_to(dns_names, address).await
+        || reverse_lookup_matches(address, dns_names).await
+        || resolves_to(dns_names, address).await
 }
 
 /// Returns Go's error message for a certificate that does not match `address`.
-pub(super) fn refusal(shown: &Shown, address: IpAddr) -> String {
+pub(super) fn refusal(shown: &CertificateNames, address: IpAddr) -> String {
     let address = address.to_canonical();
     if shown.dns_names.is_empty() {
         let named: Vec<_> = shown.addresses.iter().map(IpAddr::to_string).collect();
@@ -39,7 +39,7 @@ pub(super) fn refusal(shown: &Shown, address: IpAddr) -> String {
 }
 
 /// Returns whether the reverse DNS name of `address` is among `names`.
-async fn is_called(address: IpAddr, names: &[String]) -> bool {
+async fn reverse_lookup_matches(address: IpAddr, names: &[String]) -> bool {
     if names.is_empty() {
         return false;
     }
@@ -52,7 +52,7 @@ async fn is_called(address: IpAddr, names: &[String]) -> bool {
 }
 
 /// Returns whether one of `names` resolves to `address`.
-async fn leads_to(names: &[String], address: IpAddr) -> bool {
+async fn resolves_to(names: &[String], address: IpAddr) -> bool {
     for name in names.iter().filter(|name| !name.starts_with("*.")) {
         if let Ok(mut found) = lookup_host((name.as_str(), 0)).await
             && found.any(|found| found.ip().to_canonical() == address)
@@ -77,10 +77,10 @@ mod tests {
 
     #[tokio::test]
     async fn peer_address_must_match_certificate_sans() {
-        let shown = |addresses: &[&str], names: &[&str]| Shown {
+        let shown = |addresses: &[&str], names: &[&str]| CertificateNames {
             addresses: addresses.iter().map(|it| it.parse().unwrap()).collect(),
             dns_names: names.iter().map(|&it| it.to_owned()).collect(),
-            ..Shown::default()
+            ..CertificateNames::default()
         };
         for (addresses, names, at, expected) in [
             (&[][..], &[][..], "192.0.2.1", true),
@@ -92,16 +92,16 @@ mod tests {
             (&[], &["localhost"], "192.0.2.1", false),
             (&[], &["*.invalid"], "127.0.0.1", false),
         ] {
-            let found = is_at_home(&shown(addresses, names), at.parse().unwrap()).await;
+            let found = matches_address(&shown(addresses, names), at.parse().unwrap()).await;
             assert_eq!(found, expected, "{addresses:?} {names:?} {at}");
         }
     }
 
     #[test]
     fn a_refusal_names_what_the_certificate_is_for() {
-        let mut shown = Shown {
+        let mut shown = CertificateNames {
             addresses: vec!["192.0.2.1".parse().unwrap(), "::1".parse().unwrap()],
-            ..Shown::default()
+            ..CertificateNames::default()
         };
         let at = "192.0.2.2".parse().unwrap();
         assert_eq!(

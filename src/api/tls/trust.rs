@@ -1,6 +1,6 @@
 //! Custom certificate verifiers.
 
-use super::certificate::{Revoked, Role, Shown, is_for, is_good_for};
+use super::certificate::{CertificateNames, Revoked, Role, is_valid_for_host, is_valid_for_role};
 use std::sync::Arc;
 use tokio_rustls::rustls::client::WebPkiServerVerifier;
 use tokio_rustls::rustls::client::danger::{
@@ -70,19 +70,19 @@ impl ServerCertVerifier for AnyCertificate {
 /// Accepts certificates signed by the trusted CAs, and the CA certificates themselves. A
 /// self-signed certificate from `openssl req -x509` is its own CA, and Go accepts it.
 #[derive(Debug)]
-pub(super) struct OrAuthority<V: ?Sized> {
+pub(super) struct SignedOrCa<V: ?Sized> {
     pub(super) signed: Arc<V>,
     pub(super) authorities: Vec<CertificateDer<'static>>,
     pub(super) provider: Arc<CryptoProvider>,
 }
 
-impl<V: ?Sized> OrAuthority<V> {
+impl<V: ?Sized> SignedOrCa<V> {
     fn is_authority(&self, certificate: &CertificateDer<'_>) -> bool {
         self.authorities.iter().any(|known| known == certificate)
     }
 }
 
-impl ClientCertVerifier for OrAuthority<dyn ClientCertVerifier> {
+impl ClientCertVerifier for SignedOrCa<dyn ClientCertVerifier> {
     fn root_hint_subjects(&self) -> &[DistinguishedName] {
         self.signed.root_hint_subjects()
     }
@@ -97,7 +97,7 @@ impl ClientCertVerifier for OrAuthority<dyn ClientCertVerifier> {
             .signed
             .verify_client_cert(certificate, intermediates, now);
         let is_trusted =
-            || self.is_authority(certificate) && is_good_for(Role::Client, certificate, now);
+            || self.is_authority(certificate) && is_valid_for_role(Role::Client, certificate, now);
         match signed {
             Err(_) if is_trusted() => Ok(ClientCertVerified::assertion()),
             result => result,
@@ -107,7 +107,7 @@ impl ClientCertVerifier for OrAuthority<dyn ClientCertVerifier> {
     signatures!();
 }
 
-impl ServerCertVerifier for OrAuthority<WebPkiServerVerifier> {
+impl ServerCertVerifier for SignedOrCa<WebPkiServerVerifier> {
     fn verify_server_cert(
         &self,
         certificate: &CertificateDer<'_>,
@@ -121,8 +121,8 @@ impl ServerCertVerifier for OrAuthority<WebPkiServerVerifier> {
             .verify_server_cert(certificate, intermediates, name, ocsp, now);
         let is_trusted = || {
             self.is_authority(certificate)
-                && is_good_for(Role::Server, certificate, now)
-                && is_for(certificate, &name.to_str())
+                && is_valid_for_role(Role::Server, certificate, now)
+                && is_valid_for_host(certificate, &name.to_str())
         };
         match signed {
             Err(_) if is_trusted() => Ok(ServerCertVerified::assertion()),
@@ -136,8 +136,8 @@ impl ServerCertVerifier for OrAuthority<WebPkiServerVerifier> {
 /// Accepts trusted certificates unless they are revoked or not on the allowlists. Rejected clients
 /// receive a TLS alert.
 #[derive(Debug)]
-pub(super) struct Admitted {
-    pub(super) trusted: OrAuthority<dyn ClientCertVerifier>,
+pub(super) struct AllowlistVerifier {
+    pub(super) trusted: SignedOrCa<dyn ClientCertVerifier>,
     pub(super) revoked: Revoked,
     /// The allowed common names. If empty, all are allowed.
     pub(super) names: Vec<String>,
@@ -146,17 +146,18 @@ pub(super) struct Admitted {
     pub(super) provider: Arc<CryptoProvider>,
 }
 
-impl Admitted {
+impl AllowlistVerifier {
     fn admits(&self, certificate: &CertificateDer<'_>) -> bool {
-        let shown = Shown::read(certificate);
-        let name = shown.as_ref().and_then(Shown::common_name);
+        let shown = CertificateNames::read(certificate);
+        let name = shown.as_ref().and_then(CertificateNames::common_name);
         let (mut names, mut hosts) = (self.names.iter(), self.hosts.iter());
         let is_named = self.names.is_empty() || names.any(|it| Some(it.as_str()) == name);
-        is_named && (self.hosts.is_empty() || hosts.any(|host| is_for(certificate, host)))
+        is_named
+            && (self.hosts.is_empty() || hosts.any(|host| is_valid_for_host(certificate, host)))
     }
 }
 
-impl ClientCertVerifier for Admitted {
+impl ClientCertVerifier for AllowlistVerifier {
     fn root_hint_subjects(&self) -> &[DistinguishedName] {
         self.trusted.root_hint_subjects()
     }

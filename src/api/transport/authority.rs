@@ -35,9 +35,9 @@ const AUTHORITY: usize = 1;
 const AUTHORITY_NAME: [u8; 10] = *b":authority";
 
 /// Characters that occur in URLs, paths and address lists but never in a host name.
-const FOREIGN: [u8; 4] = *b"/%#,";
+const INVALID_CHARS: [u8; 4] = *b"/%#,";
 /// The bit length and HPACK Huffman code of each of those characters.
-const FOREIGN_CODES: [(usize, u32); 4] = [
+const INVALID_CHAR_CODES: [(usize, u32); 4] = [
     (6, 0b01_1000),
     (6, 0b01_0101),
     (12, 0b1111_1111_1010),
@@ -67,16 +67,16 @@ const SHORTEST_BITS: usize = 5;
 /// Otherwise it inspects the whole connection, because an invalid authority is sent again once it
 /// is evicted from the HPACK table, and an empty one is sent with every request.
 #[derive(Debug, Default)]
-pub(super) struct Opening {
+pub(super) struct AuthorityRewriter {
     held: BytesMut,
     /// Number of bytes of `held` that are ready to be passed on.
     ready_bytes: usize,
     preface_seen: bool,
-    is_mended: bool,
+    has_rewritten: bool,
     over: bool,
 }
 
-impl Opening {
+impl AuthorityRewriter {
     /// Adds bytes received from the client.
     pub fn feed(&mut self, bytes: &[u8]) {
         self.held.extend_from_slice(bytes);
@@ -134,8 +134,8 @@ impl Opening {
             return false;
         };
         if kind == HEADERS {
-            self.is_mended |= mend_frame(frame);
-            self.over = !self.is_mended;
+            self.has_rewritten |= rewrite_frame(frame);
+            self.over = !self.has_rewritten;
         }
         self.ready_bytes += FRAME_HEADER_BYTES + length;
         true
@@ -151,7 +151,7 @@ enum Found<'a> {
 }
 
 /// Rewrites the authority in a HEADERS frame, and returns whether that was necessary.
-fn mend_frame(frame: &mut [u8]) -> bool {
+fn rewrite_frame(frame: &mut [u8]) -> bool {
     let (header, payload) = frame.split_at_mut(FRAME_HEADER_BYTES);
     let is_padded = header[FLAGS] & FLAG_PADDED != 0;
     let mut start = usize::from(is_padded);
@@ -160,7 +160,7 @@ fn mend_frame(frame: &mut [u8]) -> bool {
     }
     let block = payload.get_mut(start..).unwrap_or_default();
     match find_authority(block) {
-        Some(Found::Text(huffman, authority)) => mend(huffman, authority),
+        Some(Found::Text(huffman, authority)) => rewrite_authority(huffman, authority),
         // Reuse the byte as a leading pad length of zero, so that the frame keeps its length. No
         // gRPC client pads its headers.
         Some(Found::Empty(at)) if !is_padded => {
@@ -237,9 +237,11 @@ fn text(block: &[u8], at: usize) -> Option<(bool, usize, usize)> {
 }
 
 /// Overwrites an invalid authority, and returns whether it was invalid.
-fn mend(huffman: bool, authority: &mut [u8]) -> bool {
+fn rewrite_authority(huffman: bool, authority: &mut [u8]) -> bool {
     if !huffman {
-        let is_invalid = authority.iter().any(|letter| FOREIGN.contains(letter));
+        let is_invalid = authority
+            .iter()
+            .any(|letter| INVALID_CHARS.contains(letter));
         if is_invalid {
             authority.fill(b'x');
         }
@@ -277,7 +279,7 @@ fn measure(text: &[u8]) -> Option<(usize, usize, bool)> {
             .find(|found| *found != Some(false));
         match found? {
             Some(_) => {
-                is_invalid |= FOREIGN_CODES.contains(&(length, code));
+                is_invalid |= INVALID_CHAR_CODES.contains(&(length, code));
                 (letters, end) = (letters + 1, end + length);
             }
             None => return Some((letters, end, is_invalid)),

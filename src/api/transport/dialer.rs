@@ -30,8 +30,8 @@ const PING_TIMEOUT: Duration = Duration::from_secs(2);
 const HTTP_PORT: u16 = 80;
 const HTTPS_PORT: u16 = 443;
 /// Placeholder URLs for Unix sockets, which have no host name.
-const HERE: &str = "http://localhost";
-const HERE_ENCRYPTED: &str = "https://localhost";
+const LOCAL_URL: &str = "http://localhost";
+const LOCAL_TLS_URL: &str = "https://localhost";
 
 /// Settings for connecting to other servers.
 #[derive(Debug, Clone, Default)]
@@ -46,7 +46,7 @@ pub struct Dialer {
 enum Trust {
     /// No TLS is configured, so `https` URLs are rejected.
     #[default]
-    Nobody,
+    Unconfigured,
     /// Accepts certificates signed by the configured CAs.
     Signed(Files),
     /// Accepts any certificate.
@@ -84,7 +84,7 @@ impl Trust {
     /// Builds the TLS client for these settings.
     fn encryption(&self) -> Result<Encryption, String> {
         let (trust, identity) = match self {
-            Self::Nobody => {
+            Self::Unconfigured => {
                 return Err(
                     "the URL requires TLS, but no TLS settings are configured for it".to_owned(),
                 );
@@ -95,7 +95,7 @@ impl Trust {
             }
             Self::Anyone => (tls::Trust::Anyone, None),
         };
-        Encryption::new(trust, identity).map_err(|error| said(&error))
+        Encryption::new(trust, identity).map_err(|error| error_chain(&error))
     }
 }
 
@@ -128,9 +128,9 @@ impl Dialer {
         Self { local, ..self }
     }
 
-    fn way(&self, url: &str) -> Result<Way, String> {
+    fn connector(&self, url: &str) -> Result<Connector, String> {
         let target = Target::parse(url)?;
-        Ok(Way {
+        Ok(Connector {
             encryption: match target.is_encrypted() {
                 true => Some(self.trust.encryption()?),
                 false => None,
@@ -142,9 +142,9 @@ impl Dialer {
 
     /// Opens a connection to `url` for HTTP/1.1. The error describes why that failed.
     pub(crate) async fn stream(&self, url: &str) -> Result<Box<dyn Io>, String> {
-        let way = self.way(url)?;
+        let way = self.connector(url)?;
         match tokio::time::timeout(2 * CONNECT_TIMEOUT, way.open(HTTP1)).await {
-            Ok(opened) => opened.map_err(|error| said(&error)),
+            Ok(opened) => opened.map_err(|error| error_chain(&error)),
             Err(_) => Err("connection timed out".to_owned()),
         }
     }
@@ -156,9 +156,9 @@ impl Dialer {
     /// Returns the reason if the URL or TLS settings are invalid, or if connecting fails or times
     /// out.
     pub async fn open(&self, url: &str) -> Result<Channel, String> {
-        let way = self.way(url)?;
+        let way = self.connector(url)?;
         // The connector handles TLS, so tonic treats the stream as plaintext.
-        let endpoint = configured(Uri::from_static(HERE)).origin(way.target.origin.clone());
+        let endpoint = configured(Uri::from_static(LOCAL_URL)).origin(way.target.origin.clone());
         let connector = tower::service_fn(move |_| {
             let way = way.clone();
             async move { way.open(HTTP2).await.map(TokioIo::new) }
@@ -169,7 +169,7 @@ impl Dialer {
             endpoint.connect_with_connector(connector),
         );
         match opened.await {
-            Ok(opened) => opened.map_err(|error| said(&error)),
+            Ok(opened) => opened.map_err(|error| error_chain(&error)),
             Err(_) => Err("connection timed out".to_owned()),
         }
     }
@@ -177,13 +177,13 @@ impl Dialer {
 
 /// Everything needed to connect to one server.
 #[derive(Clone)]
-struct Way {
+struct Connector {
     target: Target,
     encryption: Option<Encryption>,
     local: Option<IpAddr>,
 }
 
-impl Way {
+impl Connector {
     /// Connects, offering `protocol` through ALPN if TLS is used.
     async fn open(&self, protocol: &[u8]) -> io::Result<Box<dyn Io>> {
         let Self { target, .. } = self;
@@ -216,13 +216,13 @@ struct Target {
 
 impl Target {
     fn parse(url: &str) -> Result<Self, String> {
-        let sockets = [("unix://", HERE), ("unixs://", HERE_ENCRYPTED)];
+        let sockets = [("unix://", LOCAL_URL), ("unixs://", LOCAL_TLS_URL)];
         let socket = sockets
             .iter()
             .find_map(|(scheme, origin)| Some((url.strip_prefix(scheme)?, origin)));
         let origin = socket.map_or(url, |(_, origin)| origin);
         Ok(Self {
-            origin: origin.parse().map_err(|error| said(&error))?,
+            origin: origin.parse().map_err(|error| error_chain(&error))?,
             socket: socket.map(|(path, _)| path.into()),
         })
     }
@@ -296,7 +296,7 @@ async fn first<T>(
 }
 
 /// Formats an error with its chain of causes.
-pub(crate) fn said(error: &dyn Error) -> String {
+pub(crate) fn error_chain(error: &dyn Error) -> String {
     with_causes(error.to_string(), error)
 }
 
@@ -314,11 +314,11 @@ fn with_causes(mut text: String, error: &dyn Error) -> String {
         }
         cause = error.source();
     }
-    in_gos_words(text)
+    go_style_tls_alert(text)
 }
 
 /// Rewrites a received TLS alert to Go's wording, which appears in etcd's logs.
-fn in_gos_words(text: String) -> String {
+fn go_style_tls_alert(text: String) -> String {
     let Some((before, alert)) = text.split_once("received fatal alert: ") else {
         return text;
     };

@@ -18,20 +18,20 @@ const REST_BYTES_MAX: usize = 256 << 10;
 const SILENCE_MAX: Duration = Duration::from_secs(1);
 
 /// The handler's reference to a request body.
-pub(super) struct Lent(Arc<Mutex<Incoming>>);
+pub(super) struct SharedBody(Arc<Mutex<Incoming>>);
 
 /// The reference used to drain whatever the handler did not read.
-pub(super) struct Rest(Arc<Mutex<Incoming>>);
+pub(super) struct BodyDrain(Arc<Mutex<Incoming>>);
 
 /// Splits a body into the handler's reference and the drain.
-pub(super) fn lend(body: Incoming) -> (Lent, Rest) {
+pub(super) fn lend(body: Incoming) -> (SharedBody, BodyDrain) {
     let body = Arc::new(Mutex::new(body));
-    (Lent(body.clone()), Rest(body))
+    (SharedBody(body.clone()), BodyDrain(body))
 }
 
-impl Rest {
+impl BodyDrain {
     /// Drains the body if it is small. Returns whether the connection can be reused.
-    pub(super) async fn read_out(self) -> bool {
+    pub(super) async fn drain(self) -> bool {
         let Some(body) = Arc::into_inner(self.0).map(Mutex::into_inner) else {
             // The handler is still reading the body while it responds.
             return true;
@@ -51,7 +51,7 @@ impl Rest {
     }
 }
 
-impl Body for Lent {
+impl Body for SharedBody {
     type Data = Bytes;
     type Error = hyper::Error;
 

@@ -1,7 +1,7 @@
 //! Serves HTTP/2 on a connection, using the `h2` crate directly.
 
-use super::response_writer::Calling;
-use super::write_buffer::{Underway, gathered};
+use super::response_writer::ResponseWriter;
+use super::write_buffer::{PendingCalls, coalesce};
 use crate::api::limits::Limits;
 use bytes::Bytes;
 use futures_util::stream::FuturesUnordered;
@@ -44,7 +44,7 @@ const WAITING_BYTES_MAX: usize = 400 * 1024;
 
 /// How long to try sending the final frames after a ping timeout. The client's host may be up but
 /// not reading.
-const FAREWELL_TIMEOUT: Duration = Duration::from_secs(1);
+const GOAWAY_TIMEOUT: Duration = Duration::from_secs(1);
 /// How long to wait for the client to close a finished connection, as in grpc-go.
 const LINGER_TIMEOUT: Duration = Duration::from_secs(1);
 
@@ -53,10 +53,10 @@ const ROUNDS_MAX: usize = 4;
 
 /// Serves the calls of a connection until the client closes it. Once `stopping` completes, new
 /// calls are refused and in-flight calls finish.
-pub(crate) async fn speak<S, L, A, B>(
+pub(crate) async fn serve<S, L, A, B>(
     mut io: impl AsyncRead + AsyncWrite + Unpin,
     limits: &Limits,
-    mut handler: impl FnMut(Request<Inflow>) -> Answering<S, L>,
+    mut handler: impl FnMut(Request<RequestBody>) -> Dispatch<S, L>,
     stopping: impl Future,
 ) -> Result<(), h2::Error>
 where
@@ -65,8 +65,8 @@ where
     L: Future<Output = Response<B>> + Send + 'static,
     B: Body<Data = Bytes, Error: Into<StdError>> + Send + Unpin + 'static,
 {
-    let (stream, driver) = gathered(&mut io);
-    let underway = Underway::default();
+    let (stream, driver) = coalesce(&mut io);
+    let underway = PendingCalls::default();
     let others = underway.clone();
     // Box the future, or the connection task would reserve space for it more than once.
     let serving = Box::pin(async move {
@@ -86,19 +86,19 @@ where
         let interval = limits.keepalive_interval;
         let mut keepalive = interval
             .zip(connection.ping_pong())
-            .map(|(interval, pings)| Pulse::new(pings, interval, limits.keepalive_timeout));
+            .map(|(interval, pings)| Keepalive::new(pings, interval, limits.keepalive_timeout));
         let mut goaway_timer = None;
         let mut stopping = pin!(stopping);
         let mut is_stopping = false;
         let mut calls = FuturesUnordered::new();
-        let suppressor = Arc::new(Bell::default());
+        let suppressor = Arc::new(WakeSuppressor::default());
         let waker = Waker::from(suppressor.clone());
         poll_fn(move |context| {
             if !is_stopping && stopping.as_mut().poll(context).is_ready() {
                 is_stopping = true;
                 connection.graceful_shutdown();
             }
-            let ended = suppressor.attend(context.waker(), || {
+            let ended = suppressor.run_rounds(context.waker(), || {
                 // `FuturesUnordered` also wakes this waker each time it has polled all calls.
                 let mut beside = Context::from_waker(&waker);
                 while let Poll::Ready(next) = connection.poll_accept(&mut beside) {
@@ -107,7 +107,7 @@ where
                     };
                     let (request, mut respond) = next;
                     if let Some(keepalive) = &mut keepalive {
-                        keepalive.is_heard = true;
+                        keepalive.has_activity = true;
                     }
                     if request.headers().len() > HEAD_FIELDS_MAX {
                         let mut refusal = Response::new(());
@@ -116,16 +116,16 @@ where
                         let _ = respond.send_response(refusal, true);
                         continue;
                     }
-                    match handler(request.map(Inflow)) {
-                        Answering::Short(responding) => {
-                            let mut call = Calling::new(responding, respond, None);
+                    match handler(request.map(RequestBody)) {
+                        Dispatch::Short(responding) => {
+                            let mut call = ResponseWriter::new(responding, respond, None);
                             if call.poll_unpin(&mut beside).is_pending() {
                                 calls.push(call);
                             }
                         }
-                        Answering::Long(responding) => {
+                        Dispatch::Long(responding) => {
                             let underway = Some(underway.begin());
-                            tokio::spawn(Calling::new(responding, respond, underway));
+                            tokio::spawn(ResponseWriter::new(responding, respond, underway));
                         }
                     }
                 }
@@ -146,7 +146,7 @@ where
             {
                 keepalive = None;
                 connection.abrupt_shutdown(Reason::NO_ERROR);
-                goaway_timer = Some(Box::pin(sleep(FAREWELL_TIMEOUT)));
+                goaway_timer = Some(Box::pin(sleep(GOAWAY_TIMEOUT)));
                 context.waker().wake_by_ref();
             }
             match &mut goaway_timer {
@@ -165,7 +165,7 @@ where
 }
 
 /// A pending response and where it runs.
-pub(crate) enum Answering<S, L> {
+pub(crate) enum Dispatch<S, L> {
     /// Runs inline on the connection task.
     Short(S),
     /// Runs in a spawned task.
@@ -175,93 +175,93 @@ pub(crate) enum Answering<S, L> {
 /// Waker for the connection task that suppresses wake-ups while the task is being polled. The task
 /// sends the output of its calls before it sleeps, so those wake-ups would be wasted.
 #[derive(Default)]
-struct Bell {
+struct WakeSuppressor {
     task: AtomicWaker,
-    is_attended: AtomicBool,
-    has_rung: AtomicBool,
+    is_polling: AtomicBool,
+    is_woken: AtomicBool,
 }
 
-impl Bell {
+impl WakeSuppressor {
     /// Runs `round`, and repeats it up to [`ROUNDS_MAX`] times while wake-ups occur. Afterwards the
     /// task is woken by any wake-up since the last round began.
-    fn attend(
+    fn run_rounds(
         &self,
         task: &Waker,
         mut round: impl FnMut() -> Result<ControlFlow<()>, h2::Error>,
     ) -> Result<ControlFlow<()>, h2::Error> {
         self.task.register(task);
-        self.is_attended.store(true, Ordering::SeqCst);
+        self.is_polling.store(true, Ordering::SeqCst);
         for _ in 0..ROUNDS_MAX {
             // Clear the flag before the round, since a later wake-up may be for something that the
             // round has already polled.
-            self.has_rung.store(false, Ordering::SeqCst);
+            self.is_woken.store(false, Ordering::SeqCst);
             if round()?.is_break() {
                 return Ok(ControlFlow::Break(()));
             }
-            if !self.has_rung.load(Ordering::SeqCst) {
+            if !self.is_woken.load(Ordering::SeqCst) {
                 break;
             }
         }
-        self.is_attended.store(false, Ordering::SeqCst);
-        if self.has_rung.load(Ordering::SeqCst) {
+        self.is_polling.store(false, Ordering::SeqCst);
+        if self.is_woken.load(Ordering::SeqCst) {
             self.task.wake();
         }
         Ok(ControlFlow::Continue(()))
     }
 }
 
-impl Wake for Bell {
+impl Wake for WakeSuppressor {
     fn wake(self: Arc<Self>) {
         self.wake_by_ref();
     }
 
     fn wake_by_ref(self: &Arc<Self>) {
-        self.has_rung.store(true, Ordering::SeqCst);
-        if !self.is_attended.load(Ordering::SeqCst) {
+        self.is_woken.store(true, Ordering::SeqCst);
+        if !self.is_polling.load(Ordering::SeqCst) {
             self.task.wake();
         }
     }
 }
 
 /// Uses pings to detect whether an idle client is still alive.
-struct Pulse {
+struct Keepalive {
     pings: PingPong,
     interval: Duration,
     timeout: Duration,
     /// The timer for the next check.
     sleep: Pin<Box<Sleep>>,
     /// Whether a request has arrived since the last check.
-    is_heard: bool,
-    is_asked: bool,
+    has_activity: bool,
+    is_ping_pending: bool,
 }
 
-impl Pulse {
+impl Keepalive {
     fn new(pings: PingPong, interval: Duration, timeout: Duration) -> Self {
         Self {
             pings,
             interval,
             timeout,
             sleep: Box::pin(sleep(interval)),
-            is_heard: false,
-            is_asked: false,
+            has_activity: false,
+            is_ping_pending: false,
         }
     }
 
     /// Completes when the client fails to acknowledge a ping.
     fn poll(&mut self, context: &mut Context<'_>) -> Poll<()> {
         loop {
-            if self.is_asked && self.pings.poll_pong(context).is_ready() {
-                self.is_asked = false;
+            if self.is_ping_pending && self.pings.poll_pong(context).is_ready() {
+                self.is_ping_pending = false;
                 self.sleep.as_mut().reset(Instant::now() + self.interval);
             }
             ready!(self.sleep.as_mut().poll(context));
-            if self.is_asked {
+            if self.is_ping_pending {
                 return Poll::Ready(());
             }
-            let wait = match std::mem::take(&mut self.is_heard) {
+            let wait = match std::mem::take(&mut self.has_activity) {
                 true => self.interval,
                 false => {
-                    self.is_asked = self.pings.send_ping(Ping::opaque()).is_ok();
+                    self.is_ping_pending = self.pings.send_ping(Ping::opaque()).is_ok();
                     self.timeout
                 }
             };
@@ -271,9 +271,9 @@ impl Pulse {
 }
 
 /// The body of an HTTP/2 request.
-pub(crate) struct Inflow(RecvStream);
+pub(crate) struct RequestBody(RecvStream);
 
-impl Body for Inflow {
+impl Body for RequestBody {
     type Data = Bytes;
     type Error = h2::Error;
 

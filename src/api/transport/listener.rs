@@ -1,8 +1,8 @@
 //! Listeners on TCP ports and Unix sockets, with TLS and a connection limit.
 
-use super::authority::Opening;
+use super::authority::AuthorityRewriter;
 use crate::api::origin::Origin;
-use crate::api::tls::{Rejected, Shown, Side, Tls};
+use crate::api::tls::{CertificateNames, Rejected, Side, Tls};
 use futures_util::Stream;
 use socket2::{SockRef, TcpKeepalive};
 use std::future::poll_fn;
@@ -42,7 +42,7 @@ const OPENING_CHUNK_BYTES: usize = 4096;
 
 /// An address that a server listens on.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
-pub enum Place {
+pub enum ListenAddress {
     /// A TCP port.
     Tcp {
         /// A host name, or an IP address without brackets.
@@ -54,7 +54,7 @@ pub enum Place {
     Unix(PathBuf),
 }
 
-impl Place {
+impl ListenAddress {
     /// Returns the URL that clients use for this address.
     pub fn url(&self, tls: bool) -> String {
         let secure = if tls { "s" } else { "" };
@@ -71,19 +71,19 @@ impl Place {
 /// A bound port or Unix socket.
 pub struct Listener {
     socket: Socket,
-    spoken: Spoken,
+    tls_mode: TlsMode,
 }
 
 /// Whether a port uses TLS.
 #[derive(Clone)]
-enum Spoken {
+enum TlsMode {
     Plain,
     Tls(Arc<Tls>),
     /// TLS or plaintext, detected from the client's first byte.
     Either(Arc<Tls>),
 }
 
-impl From<Option<Arc<Tls>>> for Spoken {
+impl From<Option<Arc<Tls>>> for TlsMode {
     fn from(tls: Option<Arc<Tls>>) -> Self {
         tls.map_or(Self::Plain, Self::Tls)
     }
@@ -105,14 +105,14 @@ impl Listener {
         let (listener, address) = listen(host, port).await?;
         Ok(Self {
             socket: Socket::Tcp(listener, address),
-            spoken: tls.into(),
+            tls_mode: tls.into(),
         })
     }
 
     /// Makes a TLS listener accept plaintext connections too.
     pub fn with_plain(mut self) -> Self {
-        if let Spoken::Tls(tls) = &self.spoken {
-            self.spoken = Spoken::Either(tls.clone());
+        if let TlsMode::Tls(tls) = &self.tls_mode {
+            self.tls_mode = TlsMode::Either(tls.clone());
         }
         self
     }
@@ -122,18 +122,18 @@ impl Listener {
     /// # Errors
     ///
     /// Fails if the address cannot be resolved or bound, or a stale socket file cannot be removed.
-    pub async fn bind_place(place: &Place, tls: Option<Arc<Tls>>) -> io::Result<Self> {
+    pub async fn bind_place(place: &ListenAddress, tls: Option<Arc<Tls>>) -> io::Result<Self> {
         match place {
-            Place::Tcp { host, port } => Self::bind(host, *port, tls).await,
-            Place::Unix(path) => {
-                if is_left_behind(path).await {
+            ListenAddress::Tcp { host, port } => Self::bind(host, *port, tls).await,
+            ListenAddress::Unix(path) => {
+                if is_stale_socket(path).await {
                     std::fs::remove_file(path)?;
                 }
                 let listener = UnixListener::bind(path)?;
                 let inode = path.symlink_metadata()?.ino();
                 Ok(Self {
                     socket: Socket::Unix(listener, path.clone(), inode),
-                    spoken: tls.into(),
+                    tls_mode: tls.into(),
                 })
             }
         }
@@ -147,11 +147,8 @@ impl Listener {
         };
         let copy = SockRef::from(listener).try_clone().ok()?;
         let socket = Socket::Tcp(TcpListener::from_std(copy.into()).ok()?, *address);
-        let tls_mode = self.spoken.clone();
-        Some(Self {
-            socket,
-            spoken: tls_mode,
-        })
+        let tls_mode = self.tls_mode.clone();
+        Some(Self { socket, tls_mode })
     }
 
     /// Returns the bound address, including the port chosen for port 0, or `None` for a Unix
@@ -166,13 +163,13 @@ impl Listener {
     /// Returns the URL that clients use for this listener.
     pub fn url(&self) -> String {
         let place = match &self.socket {
-            Socket::Tcp(_, address) => Place::Tcp {
+            Socket::Tcp(_, address) => ListenAddress::Tcp {
                 host: address.ip().to_string(),
                 port: address.port(),
             },
-            Socket::Unix(_, path, _) => Place::Unix(path.clone()),
+            Socket::Unix(_, path, _) => ListenAddress::Unix(path.clone()),
         };
-        place.url(!matches!(self.spoken, Spoken::Plain))
+        place.url(!matches!(self.tls_mode, TlsMode::Plain))
     }
 
     async fn accept(&self) -> io::Result<(Accepted, Origin)> {
@@ -197,7 +194,7 @@ impl Listener {
 
     /// Accepts connections until the receiver of `ready` is dropped, which closes the port.
     async fn accept_forever(self, permits: Arc<Semaphore>, ready: mpsc::Sender<Connection>) {
-        let is_for_peers = matches!(&self.spoken, Spoken::Tls(tls) if tls.side() == Side::Peer);
+        let is_for_peers = matches!(&self.tls_mode, TlsMode::Tls(tls) if tls.side() == Side::Peer);
         let mut handshakes: Vec<AbortHandle> = Vec::new();
         loop {
             let Ok(place) = permits.clone().acquire_owned().await else {
@@ -212,7 +209,7 @@ impl Listener {
                     let opening = tokio::spawn(open(
                         stream,
                         origin,
-                        self.spoken.clone(),
+                        self.tls_mode.clone(),
                         place,
                         ready.clone(),
                     ));
@@ -286,7 +283,7 @@ async fn listen_everywhere(address: SocketAddr) -> io::Result<TcpListener> {
 }
 
 /// Returns whether `path` is a socket without a listener, as left by a killed server.
-async fn is_left_behind(path: &Path) -> bool {
+async fn is_stale_socket(path: &Path) -> bool {
     let found = path.symlink_metadata();
     if !found.is_ok_and(|found| found.file_type().is_socket()) {
         return false;
@@ -339,7 +336,7 @@ impl Accepted {
 
 /// Logs a rejected connection. A client that connects and closes, such as a TCP probe, is logged
 /// only at debug level.
-fn tell_rejected(origin: &Origin, side: Side, rejected: &Rejected) {
+fn log_rejected(origin: &Origin, side: Side, rejected: &Rejected) {
     let Rejected { error, .. } = rejected;
     if error.kind() == io::ErrorKind::UnexpectedEof {
         return tracing::debug!(%error, "TLS handshake failed");
@@ -361,14 +358,14 @@ fn tell_rejected(origin: &Origin, side: Side, rejected: &Rejected) {
 async fn open(
     stream: Accepted,
     mut origin: Origin,
-    tls_mode: Spoken,
+    tls_mode: TlsMode,
     place: OwnedSemaphorePermit,
     ready: mpsc::Sender<Connection>,
 ) {
     let tls = match tls_mode {
-        Spoken::Plain => None,
-        Spoken::Tls(tls) => Some(tls),
-        Spoken::Either(tls) => {
+        TlsMode::Plain => None,
+        TlsMode::Tls(tls) => Some(tls),
+        TlsMode::Either(tls) => {
             let first = timeout(OPENING_TIMEOUT, stream.begins_with_tls());
             match first.await {
                 Ok(begins_with_tls) => begins_with_tls.then_some(tls),
@@ -386,21 +383,21 @@ async fn open(
         None => stream,
         Some(tls) => match timeout(OPENING_TIMEOUT, tls.accept(stream, address)).await {
             Ok(Ok((stream, shown))) => {
-                let name = shown.as_ref().and_then(Shown::common_name);
+                let name = shown.as_ref().and_then(CertificateNames::common_name);
                 origin.encrypted = true;
                 origin.certified = name.filter(|_| tls.names_users()).map(Into::into);
                 origin.shown = shown.map(Arc::new);
                 Box::new(stream)
             }
-            Ok(Err(rejected)) => return tell_rejected(&origin, tls.side(), &rejected),
+            Ok(Err(rejected)) => return log_rejected(&origin, tls.side(), &rejected),
             Err(_) => return tracing::debug!("TLS handshake timed out"),
         },
     };
     let connection = Connection {
         io,
         origin,
-        opening: Some(Opening::default()),
-        _place: place,
+        rewriter: Some(AuthorityRewriter::default()),
+        _permit: place,
         _held: None,
     };
     // Sending fails during shutdown, which drops and closes the connection.
@@ -430,8 +427,8 @@ impl<T: AsyncRead + AsyncWrite + Unpin + Send> Io for T {}
 pub(crate) struct Connection {
     io: Box<dyn Io>,
     origin: Origin,
-    opening: Option<Opening>,
-    _place: OwnedSemaphorePermit,
+    rewriter: Option<AuthorityRewriter>,
+    _permit: OwnedSemaphorePermit,
     /// Counts the connection against its tenant's limit.
     _held: Option<Arc<()>>,
 }
@@ -454,8 +451,8 @@ impl Connection {
     pub(crate) async fn begins_with_http2(&mut self) -> io::Result<bool> {
         poll_fn(|context| {
             loop {
-                let Self { io, opening, .. } = &mut *self;
-                let Some(start) = opening else {
+                let Self { io, rewriter, .. } = &mut *self;
+                let Some(start) = rewriter else {
                     return Poll::Ready(Ok(false));
                 };
                 if let Some(is_http2) = start.is_http2() {
@@ -471,7 +468,7 @@ impl Connection {
 /// Reads more bytes into the authority rewriter.
 fn poll_begin(
     io: &mut Box<dyn Io>,
-    start: &mut Opening,
+    start: &mut AuthorityRewriter,
     context: &mut Context<'_>,
 ) -> Poll<io::Result<()>> {
     let mut chunk = [0; OPENING_CHUNK_BYTES];
@@ -490,8 +487,8 @@ impl AsyncRead for Connection {
         context: &mut Context<'_>,
         buffer: &mut ReadBuf<'_>,
     ) -> Poll<io::Result<()>> {
-        let Self { io, opening, .. } = &mut *self;
-        let Some(start) = opening else {
+        let Self { io, rewriter, .. } = &mut *self;
+        let Some(start) = rewriter else {
             return Pin::new(io).poll_read(context, buffer);
         };
         loop {
@@ -499,7 +496,7 @@ impl AsyncRead for Connection {
             if !passed.is_empty() {
                 buffer.put_slice(&passed);
                 if start.is_over() {
-                    *opening = None;
+                    *rewriter = None;
                 }
                 return Poll::Ready(Ok(()));
             }
@@ -574,7 +571,7 @@ mod tests {
     async fn socket_of_another_server_is_not_removed() {
         let directory = tempfile::tempdir().unwrap();
         let path = directory.path().join("a.sock");
-        let place = Place::Unix(path.clone());
+        let place = ListenAddress::Unix(path.clone());
         drop(std::os::unix::net::UnixListener::bind(&path).unwrap());
         assert!(path.exists());
         let first = Listener::bind_place(&place, None).await.unwrap();

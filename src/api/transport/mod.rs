@@ -18,7 +18,7 @@ use super::origin::Origin;
 use bytes::Bytes;
 use futures_util::future::{Either, Ready};
 use futures_util::{FutureExt, Stream, StreamExt};
-use http2::{Answering, Inflow};
+use http2::{Dispatch, RequestBody};
 use hyper::body::Incoming;
 use hyper::header::{CONNECTION, HeaderName, HeaderValue};
 use hyper::server::conn::http1;
@@ -36,7 +36,7 @@ use tonic::body::Body;
 use tonic::codegen::http::{HeaderMap, Request, Response};
 use tonic::codegen::{Service, StdError};
 use tonic::service::Routes;
-use unary_body::{Answer, is_grpc};
+use unary_body::{UnaryBody, is_grpc};
 
 /// Idle timeout of an HTTP/1.1 connection between requests and while reading later headers. It is
 /// longer than clients keep pooled connections.
@@ -47,7 +47,7 @@ static TIMEOUT: HeaderName = HeaderName::from_static("grpc-timeout");
 const TIMEOUT_DIGITS_MAX: usize = 8;
 
 /// A service that handles the requests of connections. It must always be ready.
-pub(crate) trait Answers:
+pub(crate) trait ConnectionService:
     Service<
         Request<Body>,
         Response = Response<Self::Body>,
@@ -66,22 +66,27 @@ pub(crate) trait Answers:
 
     /// Starts a call that can run inline on the connection task, or returns the request if it
     /// cannot.
-    fn short(
+    fn try_inline(
         &mut self,
-        request: Request<Inflow>,
+        request: Request<RequestBody>,
         origin: &Arc<Origin>,
-    ) -> Either<impl Future<Output = Response<Answer>> + Send + 'static + use<Self>, Request<Inflow>>;
+    ) -> Either<
+        impl Future<Output = Response<UnaryBody>> + Send + 'static + use<Self>,
+        Request<RequestBody>,
+    >;
 }
 
-impl Answers for Routes {
+impl ConnectionService for Routes {
     type Body = Body;
 
-    fn short(
+    fn try_inline(
         &mut self,
-        request: Request<Inflow>,
+        request: Request<RequestBody>,
         _: &Arc<Origin>,
-    ) -> Either<impl Future<Output = Response<Answer>> + Send + 'static + use<>, Request<Inflow>>
-    {
+    ) -> Either<
+        impl Future<Output = Response<UnaryBody>> + Send + 'static + use<>,
+        Request<RequestBody>,
+    > {
         Either::<Ready<_>, _>::Right(request)
     }
 }
@@ -99,7 +104,7 @@ impl Transport {
     /// refuse new calls, and this waits for them to finish.
     pub(crate) async fn serve(
         self,
-        service: impl Answers,
+        service: impl ConnectionService,
         connections: impl Stream<Item = Connection>,
         stopped: impl Future<Output = ()>,
     ) {
@@ -112,7 +117,9 @@ impl Transport {
                 let (service, limits) = (service.clone(), self.0);
                 let mut stopping = stopping.clone();
                 tokio::spawn(async move {
-                    if let Err(error) = speak(connection, service, &limits, &mut stopping).await {
+                    if let Err(error) =
+                        serve_connection(connection, service, &limits, &mut stopping).await
+                    {
                         tracing::debug!(error, "connection failed");
                     }
                 });
@@ -125,9 +132,9 @@ impl Transport {
 }
 
 /// Detects the HTTP version of a connection and serves it.
-async fn speak(
+async fn serve_connection(
     mut connection: Connection,
-    mut service: impl Answers,
+    mut service: impl ConnectionService,
     limits: &Limits,
     stopping: &mut watch::Receiver<bool>,
 ) -> Result<(), StdError> {
@@ -138,17 +145,19 @@ async fn speak(
         _ = stopping.wait_for(|stopping| *stopping) => return Ok(()),
     };
     if is_http2 {
-        let calls = move |request: Request<Inflow>| {
+        let calls = move |request: Request<RequestBody>| {
             let timeout = timeout(request.headers());
-            match service.short(request, &origin) {
+            match service.try_inline(request, &origin) {
                 Either::Left(responding) => {
-                    Answering::Short(within(timeout, responding, Status::into_http))
+                    Dispatch::Short(with_timeout(timeout, responding, Status::into_http))
                 }
-                Either::Right(request) => Answering::Long(answer(&mut service, &origin, request)),
+                Either::Right(request) => {
+                    Dispatch::Long(call_service(&mut service, &origin, request))
+                }
             }
         };
         let stopping = stopping.wait_for(|stopping| *stopping);
-        return Ok(http2::speak(connection, limits, calls, stopping).await?);
+        return Ok(http2::serve(connection, limits, calls, stopping).await?);
     }
     let asked = Arc::new(Notify::new());
     let asking = asked.clone();
@@ -157,10 +166,10 @@ async fn speak(
         let (head, body) = request.into_parts();
         let (body, rest) = drain::lend(body);
         let request = Request::from_parts(head, body);
-        let responding = answer(&mut service.clone(), &origin, request);
+        let responding = call_service(&mut service.clone(), &origin, request);
         async move {
             let mut response = responding.await;
-            if !rest.read_out().await {
+            if !rest.drain().await {
                 let close = HeaderValue::from_static("close");
                 response.headers_mut().insert(CONNECTION, close);
             }
@@ -189,7 +198,7 @@ async fn speak(
 }
 
 /// Calls the service, applying the gRPC timeout to the start of the response.
-fn answer<S: Answers, B>(
+fn call_service<S: ConnectionService, B>(
     service: &mut S,
     origin: &Arc<Origin>,
     request: Request<B>,
@@ -203,11 +212,11 @@ where
     let mut request = request.map(Body::new);
     request.extensions_mut().insert(origin.clone());
     let responding = service.call(request).map(|Ok(response)| response);
-    within(timeout, responding, Status::into_http)
+    with_timeout(timeout, responding, Status::into_http)
 }
 
 /// Returns the response if it starts within `timeout`, or else the result of `refuse`.
-pub(super) fn within<A, B>(
+pub(super) fn with_timeout<A, B>(
     timeout: Option<Duration>,
     responding: A,
     refuse: impl FnOnce(Status) -> Response<B>,
@@ -271,7 +280,7 @@ mod tests {
             let mut client = TcpStream::connect(address).await.unwrap();
             client.write_all(said.as_bytes()).await.unwrap();
             let connection = connections.next().await.unwrap();
-            let speaking = speak(connection, Routes::default(), &limits, &mut stopping);
+            let speaking = serve_connection(connection, Routes::default(), &limits, &mut stopping);
             let spoken = tokio::time::timeout(IDLE_MAX / 2, speaking).await;
             assert!(spoken.is_ok(), "{said:?}");
         }

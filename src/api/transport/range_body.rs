@@ -3,8 +3,8 @@
 //! A tonic service returns a message that is encoded in one step. To avoid that, the service
 //! returns an empty message with the real response in an extension, and [`unfold`] substitutes it.
 
-use super::unary_body::well;
-use crate::mvcc::{Listing, PIECE_BYTES, Ranged};
+use super::unary_body::ok_trailers;
+use crate::mvcc::{CHUNK_BYTES, EncodedRange, RangeOutput};
 use crate::pb::etcdserverpb::RangeResponse;
 use bytes::{BufMut, Bytes, BytesMut};
 use http_body::Frame;
@@ -17,13 +17,13 @@ use tonic::codegen::http::Response;
 /// Size of the gRPC message prefix: the compression flag and the length.
 const HEAD_BYTES: usize = 5;
 /// Buffer size for one chunk, with slack because the last key-value pair overshoots the chunk size.
-const ROOM_BYTES: usize = PIECE_BYTES + 4 * 1024;
+const BUFFER_BYTES: usize = CHUNK_BYTES + 4 * 1024;
 
 /// Converts a range result to the response that the service returns.
-pub fn response(ranged: Ranged) -> tonic::Response<RangeResponse> {
+pub fn response(ranged: RangeOutput) -> tonic::Response<RangeResponse> {
     match ranged {
-        Ranged::Whole(response) => tonic::Response::new(response),
-        Ranged::Listing(range) => {
+        RangeOutput::Whole(response) => tonic::Response::new(response),
+        RangeOutput::Listing(range) => {
             let mut response = tonic::Response::new(RangeResponse::default());
             response.extensions_mut().insert(range);
             response
@@ -33,26 +33,26 @@ pub fn response(ranged: Ranged) -> tonic::Response<RangeResponse> {
 
 /// Replaces the empty placeholder body with the streamed range, if the response carries one.
 pub fn unfold(mut response: Response<Body>) -> Response<Body> {
-    let range = response.extensions_mut().remove::<Listing>();
+    let range = response.extensions_mut().remove::<EncodedRange>();
     match range {
-        Some(range) => response.map(|_| Body::new(Listed::new(range))),
+        Some(range) => response.map(|_| Body::new(RangeBody::new(range))),
         None => response,
     }
 }
 
 /// The body of a streamed range response.
-pub enum Listed {
+pub enum RangeBody {
     /// Nothing has been sent yet.
-    Begin(Listing),
+    Begin(EncodedRange),
     /// Part of the message has been sent.
-    Rest(Listing),
+    Rest(EncodedRange),
     /// The entire message has been sent.
     Over,
 }
 
-impl Listed {
+impl RangeBody {
     /// Creates a body that sends the given range.
-    pub fn new(range: Listing) -> Self {
+    pub fn new(range: EncodedRange) -> Self {
         Self::Begin(range)
     }
 
@@ -66,7 +66,7 @@ impl Listed {
     }
 }
 
-impl http_body::Body for Listed {
+impl http_body::Body for RangeBody {
     type Data = Bytes;
     type Error = Infallible;
 
@@ -79,17 +79,17 @@ impl http_body::Body for Listed {
             Self::Rest(range) => (range, false),
             Self::Over => return Poll::Ready(None),
         };
-        let room_bytes = (HEAD_BYTES + range.left_bytes()).min(ROOM_BYTES);
+        let room_bytes = (HEAD_BYTES + range.left_bytes()).min(BUFFER_BYTES);
         let mut chunk = BytesMut::with_capacity(room_bytes);
         if is_first {
             chunk.put_u8(0);
             chunk.put_u32(range.left_bytes() as u32);
         }
-        if range.encode_piece(&mut chunk) {
+        if range.encode_chunk(&mut chunk) {
             *self = Self::Rest(range);
             return Poll::Ready(Some(Ok(Frame::data(chunk.freeze()))));
         }
-        Poll::Ready(Some(Ok(Frame::trailers(well()))))
+        Poll::Ready(Some(Ok(Frame::trailers(ok_trailers()))))
     }
 
     fn is_end_stream(&self) -> bool {

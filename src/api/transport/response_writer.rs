@@ -11,24 +11,24 @@ use tonic::codegen::StdError;
 use tonic::codegen::http::Response;
 
 /// A future that waits for a response and sends it, unless the client resets the stream.
-pub(crate) struct Calling<F, B> {
+pub(crate) struct ResponseWriter<F, B> {
     /// The handler future. It holds most of a waiting call's memory, so it is boxed and freed once
     /// it completes.
-    answering: Option<Pin<Box<F>>>,
+    responding: Option<Pin<Box<F>>>,
     respond: SendResponse<Bytes>,
     /// Counts the call as pending until its response starts.
     underway: Option<Call>,
-    sending: Option<Sending<B>>,
+    sending: Option<BodyWriter<B>>,
 }
 
-impl<F, B> Calling<F, B>
+impl<F, B> ResponseWriter<F, B>
 where
     F: Future<Output = Response<B>>,
     B: Body<Data = Bytes, Error: Into<StdError>> + Unpin,
 {
     pub(crate) fn new(responding: F, respond: SendResponse<Bytes>, underway: Option<Call>) -> Self {
         Self {
-            answering: Some(Box::pin(responding)),
+            responding: Some(Box::pin(responding)),
             respond,
             underway,
             sending: None,
@@ -36,17 +36,17 @@ where
     }
 
     fn advance(&mut self, context: &mut Context<'_>) -> Poll<Result<(), h2::Error>> {
-        if let Some(responding) = &mut self.answering {
+        if let Some(responding) = &mut self.responding {
             let Poll::Ready(response) = responding.as_mut().poll(context) else {
                 let reason = ready!(self.respond.poll_reset(context))?;
                 return Poll::Ready(Err(reason.into()));
             };
-            (self.answering, self.underway) = (None, None);
+            (self.responding, self.underway) = (None, None);
             let (head, body) = response.into_parts();
             let is_all = body.is_end_stream();
             let head = Response::from_parts(head, ());
             let stream = self.respond.send_response(head, is_all)?;
-            self.sending = (!is_all).then(|| Sending::new(stream, body));
+            self.sending = (!is_all).then(|| BodyWriter::new(stream, body));
         }
         match &mut self.sending {
             Some(sending) => sending.advance(context),
@@ -55,7 +55,7 @@ where
     }
 }
 
-impl<F, B> Future for Calling<F, B>
+impl<F, B> Future for ResponseWriter<F, B>
 where
     F: Future<Output = Response<B>>,
     B: Body<Data = Bytes, Error: Into<StdError>> + Unpin,
@@ -71,7 +71,7 @@ where
 }
 
 /// Writes a response body to its stream.
-struct Sending<B> {
+struct BodyWriter<B> {
     stream: SendStream<Bytes>,
     body: B,
     /// The next chunk to send.
@@ -79,7 +79,7 @@ struct Sending<B> {
     is_first: bool,
 }
 
-impl<B: Body<Data = Bytes, Error: Into<StdError>> + Unpin> Sending<B> {
+impl<B: Body<Data = Bytes, Error: Into<StdError>> + Unpin> BodyWriter<B> {
     fn new(stream: SendStream<Bytes>, body: B) -> Self {
         Self {
             stream,
@@ -94,7 +94,7 @@ impl<B: Body<Data = Bytes, Error: Into<StdError>> + Unpin> Sending<B> {
             if let Some(data) = &self.data {
                 // Send the first chunk without waiting for capacity, since it is already in memory.
                 if !self.is_first && !data.is_empty() {
-                    ready!(self.poll_room(context))?;
+                    ready!(self.poll_send_capacity(context))?;
                 }
                 let data = self.data.take().unwrap_or_default();
                 let is_last = self.body.is_end_stream();
@@ -129,7 +129,7 @@ impl<B: Body<Data = Bytes, Error: Into<StdError>> + Unpin> Sending<B> {
     }
 
     /// Waits until the stream has send capacity.
-    fn poll_room(&mut self, context: &mut Context<'_>) -> Poll<Result<(), h2::Error>> {
+    fn poll_send_capacity(&mut self, context: &mut Context<'_>) -> Poll<Result<(), h2::Error>> {
         self.stream.reserve_capacity(1);
         while self.stream.capacity() == 0 {
             let more = ready!(self.stream.poll_capacity(context)).transpose()?;

@@ -1,6 +1,6 @@
 //! The response body of a unary gRPC call.
 
-use super::range_body::Listed;
+use super::range_body::RangeBody;
 use crate::error::Error;
 use bytes::Bytes;
 use http_body::{Body, Frame};
@@ -23,19 +23,19 @@ pub(crate) fn is_grpc(headers: &HeaderMap) -> bool {
 
 /// The body of a fast path response.
 #[derive(Default)]
-pub(crate) enum Answer {
+pub(crate) enum UnaryBody {
     /// A prefixed message, followed by the OK trailers.
     Message(Bytes),
     /// Only the OK trailers remain.
     Status,
     /// A message that is encoded as it is sent.
-    Listed(Box<Listed>),
+    Listed(Box<RangeBody>),
     /// Nothing remains to be sent, or the status is in the headers.
     #[default]
     Over,
 }
 
-impl Answer {
+impl UnaryBody {
     pub(crate) fn bytes(&self) -> usize {
         match self {
             Self::Message(message) => message.len(),
@@ -46,13 +46,13 @@ impl Answer {
 }
 
 /// Returns the trailers of a successful call.
-pub(crate) fn well() -> HeaderMap {
+pub(crate) fn ok_trailers() -> HeaderMap {
     let mut trailers = HeaderMap::with_capacity(1);
     trailers.insert(Status::GRPC_STATUS, HeaderValue::from_static(OK));
     trailers
 }
 
-impl Body for Answer {
+impl Body for UnaryBody {
     type Data = Bytes;
     type Error = Infallible;
 
@@ -62,7 +62,7 @@ impl Body for Answer {
     ) -> Poll<Option<Result<Frame<Bytes>, Infallible>>> {
         let (frame, rest) = match std::mem::take(&mut *self) {
             Self::Message(message) => (Frame::data(message), Self::Status),
-            Self::Status => (Frame::trailers(well()), Self::Over),
+            Self::Status => (Frame::trailers(ok_trailers()), Self::Over),
             Self::Listed(mut listed) => {
                 let polled = Pin::new(&mut *listed).poll_frame(context);
                 *self = Self::Listed(listed);

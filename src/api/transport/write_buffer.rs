@@ -20,7 +20,7 @@ const WAITING_BYTES_MAX: usize = 64 * 1024;
 const KEPT_BYTES_MAX: usize = 16 * 1024;
 
 /// Wraps a connection in a write buffer, and returns it with the driver that flushes it.
-pub(crate) fn gathered<T>(io: T) -> (Gathered<T>, Driver<T>) {
+pub(crate) fn coalesce<T>(io: T) -> (CoalescingIo<T>, Driver<T>) {
     let state = Arc::new(Mutex::new(State {
         io,
         waiting: Vec::new(),
@@ -29,11 +29,11 @@ pub(crate) fn gathered<T>(io: T) -> (Gathered<T>, Driver<T>) {
         is_driven: true,
         failure: None,
     }));
-    (Gathered(state.clone()), Driver(state))
+    (CoalescingIo(state.clone()), Driver(state))
 }
 
 /// A connection with buffered writes. Flushed data is sent when its [`Driver`] is next polled.
-pub(crate) struct Gathered<T>(Arc<Mutex<State<T>>>);
+pub(crate) struct CoalescingIo<T>(Arc<Mutex<State<T>>>);
 
 /// Writes a connection's buffered data to the socket.
 pub(crate) struct Driver<T>(Arc<Mutex<State<T>>>);
@@ -57,7 +57,7 @@ impl<T: AsyncWrite + Unpin> State<T> {
     }
 
     /// Writes the buffer to the inner stream and flushes it.
-    fn poll_pass(&mut self, context: &mut Context<'_>) -> Poll<io::Result<()>> {
+    fn poll_write_buffer(&mut self, context: &mut Context<'_>) -> Poll<io::Result<()>> {
         while self.passed < self.waiting.len() {
             let io = Pin::new(&mut self.io);
             match ready!(io.poll_write(context, &self.waiting[self.passed..]))? {
@@ -96,7 +96,9 @@ impl<T: AsyncWrite + Unpin> Driver<T> {
             }
             has_waited = false;
             // Write even if this task's cooperative budget is spent.
-            let passing = pin!(unconstrained(poll_fn(|context| state.poll_pass(context))));
+            let passing = pin!(unconstrained(poll_fn(
+                |context| state.poll_write_buffer(context)
+            )));
             if let Poll::Ready(Err(error)) = passing.poll(context) {
                 state.failure = Some(error);
                 context.waker().wake_by_ref();
@@ -107,7 +109,7 @@ impl<T: AsyncWrite + Unpin> Driver<T> {
     }
 }
 
-impl<T: AsyncRead + AsyncWrite + Unpin> AsyncRead for Gathered<T> {
+impl<T: AsyncRead + AsyncWrite + Unpin> AsyncRead for CoalescingIo<T> {
     fn poll_read(
         self: Pin<&mut Self>,
         context: &mut Context<'_>,
@@ -119,7 +121,7 @@ impl<T: AsyncRead + AsyncWrite + Unpin> AsyncRead for Gathered<T> {
     }
 }
 
-impl<T: AsyncWrite + Unpin> AsyncWrite for Gathered<T> {
+impl<T: AsyncWrite + Unpin> AsyncWrite for CoalescingIo<T> {
     fn poll_write(
         self: Pin<&mut Self>,
         context: &mut Context<'_>,
@@ -136,7 +138,7 @@ impl<T: AsyncWrite + Unpin> AsyncWrite for Gathered<T> {
         let state = &mut *self.0.lock();
         state.check()?;
         if state.waiting.len() >= WAITING_BYTES_MAX {
-            ready!(state.poll_pass(context))?;
+            ready!(state.poll_write_buffer(context))?;
         }
         let before = state.waiting.len();
         for slice in slices {
@@ -156,23 +158,23 @@ impl<T: AsyncWrite + Unpin> AsyncWrite for Gathered<T> {
         state.check()?;
         match state.is_driven {
             true => Poll::Ready(Ok(())),
-            false => state.poll_pass(context),
+            false => state.poll_write_buffer(context),
         }
     }
 
     fn poll_shutdown(self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {
         let state = &mut *self.0.lock();
         state.check()?;
-        ready!(state.poll_pass(context))?;
+        ready!(state.poll_write_buffer(context))?;
         Pin::new(&mut state.io).poll_shutdown(context)
     }
 }
 
 /// Counts the calls on a connection whose responses have not started.
 #[derive(Clone, Default)]
-pub(crate) struct Underway(Arc<AtomicUsize>);
+pub(crate) struct PendingCalls(Arc<AtomicUsize>);
 
-impl Underway {
+impl PendingCalls {
     /// Counts one call until the returned guard is dropped.
     pub(crate) fn begin(&self) -> Call {
         self.0.fetch_add(1, Ordering::Relaxed);
@@ -185,7 +187,7 @@ impl Underway {
 }
 
 /// Guard for one pending call.
-pub(crate) struct Call(Underway);
+pub(crate) struct Call(PendingCalls);
 
 impl Drop for Call {
     fn drop(&mut self) {
@@ -219,7 +221,7 @@ mod tests {
     #[tokio::test]
     async fn writes_in_one_poll_are_coalesced() {
         let (io, mut other) = duplex(1024);
-        let (mut io, driver) = gathered(io);
+        let (mut io, driver) = coalesce(io);
         let serving = async {
             for piece in ["a", "b", "c"] {
                 io.write_all(piece.as_bytes()).await.unwrap();
@@ -236,8 +238,8 @@ mod tests {
     #[tokio::test]
     async fn write_is_deferred_while_calls_are_pending() {
         let (io, mut other) = duplex(1024);
-        let (mut io, driver) = gathered(io);
-        let underway = Underway::default();
+        let (mut io, driver) = coalesce(io);
+        let underway = PendingCalls::default();
         let call = underway.begin();
         let serving = async {
             io.write_all(b"first ").await.unwrap();
@@ -258,7 +260,7 @@ mod tests {
     #[tokio::test]
     async fn deferred_write_is_sent_without_further_output() {
         let (io, mut other) = duplex(1024);
-        let (mut io, driver) = gathered(io);
+        let (mut io, driver) = coalesce(io);
         let serving = async move {
             io.write_all(b"a").await.unwrap();
             pending::<()>().await
@@ -273,7 +275,7 @@ mod tests {
     async fn full_buffer_applies_backpressure() {
         const BYTES: usize = 5 * WAITING_BYTES_MAX + 1;
         let (io, mut other) = duplex(1000);
-        let (mut io, driver) = gathered(io);
+        let (mut io, driver) = coalesce(io);
         let bytes: Vec<u8> = (0..BYTES).map(|index| index as u8).collect();
         let expected = bytes.clone();
         let serving = async move {
@@ -295,7 +297,7 @@ mod tests {
         const BYTES: usize = 10_000;
         let (io, mut other) = duplex(1000);
         // `BufWriter` accepts all the bytes at once, as TLS does.
-        let (mut io, driver) = gathered(BufWriter::with_capacity(2 * BYTES, io));
+        let (mut io, driver) = coalesce(BufWriter::with_capacity(2 * BYTES, io));
         let serving = async move {
             io.write_all(&[7; BYTES]).await.unwrap();
             pending::<()>().await
@@ -312,7 +314,7 @@ mod tests {
     #[tokio::test]
     async fn flush_writes_directly_after_driver_ends() {
         let (io, mut other) = duplex(1024);
-        let (mut io, driver) = gathered(io);
+        let (mut io, driver) = coalesce(io);
         let serving = async {
             io.write_all(b"switching").await.unwrap();
             io
@@ -329,7 +331,7 @@ mod tests {
     async fn write_error_is_reported_on_read() {
         let (io, other) = duplex(1024);
         drop(other);
-        let (mut io, driver) = gathered(tokio::io::join(Silent, io));
+        let (mut io, driver) = coalesce(tokio::io::join(Silent, io));
         let serving = async {
             io.write_all(b"lost").await.unwrap();
             io.read_u8().await

@@ -8,7 +8,7 @@ use super::{
         stop::Stop,
         watch::{self, WatchStream},
     },
-    Plan, Thing,
+    ObjectKind, Plan,
 };
 use crate::client::endpoint::Endpoint;
 use crate::client::scan::KeyRange;
@@ -37,7 +37,7 @@ const TTL_SECONDS: i64 = 3600;
 const PAGE_KEYS: i64 = 1000;
 
 /// A server and the objects created on it.
-pub struct Site<'a> {
+pub struct Fixture<'a> {
     plan: &'a Plan,
     dialer: &'a Dialer,
     /// The single endpoint whose process is measured.
@@ -50,7 +50,7 @@ pub struct Site<'a> {
     leases: Vec<i64>,
 }
 
-impl<'a> Site<'a> {
+impl<'a> Fixture<'a> {
     /// Connects and deletes any keys left by an earlier run.
     pub async fn open(dialer: &'a Dialer, plan: &'a Plan) -> Result<Self> {
         let connections = plan.streams.div_ceil(STREAMS_PER_CONNECTION).max(1);
@@ -84,21 +84,21 @@ impl<'a> Site<'a> {
     }
 
     /// Creates the planned number of objects of one kind.
-    pub async fn make(&mut self, kind: Thing) -> Result<()> {
+    pub async fn make(&mut self, kind: ObjectKind) -> Result<()> {
         let plan = self.plan;
         match kind {
-            Thing::Connection => self.connect().await,
-            Thing::Stream => {
+            ObjectKind::Connection => self.connect().await,
+            ObjectKind::Stream => {
                 let each = (0..plan.streams).map(|number| vec![self.own_key(number)]);
                 let each = each.collect();
                 self.watch(each).await
             }
-            Thing::OwnWatcher => {
+            ObjectKind::OwnWatcher => {
                 let creates = (0..plan.watchers).map(|number| self.own_key(number));
                 let creates = creates.collect();
                 self.watch(grouped(creates)).await
             }
-            Thing::PrefixWatcher => {
+            ObjectKind::PrefixWatcher => {
                 let keys = plan.watched.as_ref().map(|data| &data.keys);
                 let create = |keys: &Arc<Keys>| {
                     watch::create_request(keys.prefix(), keys.prefix_end(), false)
@@ -108,16 +108,16 @@ impl<'a> Site<'a> {
                     .collect();
                 self.watch(grouped(creates)).await
             }
-            Thing::Lease => self.grant().await.map(drop),
-            Thing::KeyWithLease => self.grant_with_keys().await,
-            Thing::KeyWritten => match &plan.keys {
+            ObjectKind::Lease => self.grant().await.map(drop),
+            ObjectKind::KeyWithLease => self.grant_with_keys().await,
+            ObjectKind::KeyWritten => match &plan.keys {
                 // A stop drops this whole future, so it needs no stop flag of its own.
                 Some(keys) => {
                     prefill::write(self.client(), keys, keys.keys.count(), &Stop::default()).await
                 }
                 None => Ok(()),
             },
-            Thing::KeyRead => match &plan.keys {
+            ObjectKind::KeyRead => match &plan.keys {
                 Some(keys) => self.list(keys).await,
                 None => Ok(()),
             },

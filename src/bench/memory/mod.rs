@@ -9,13 +9,13 @@ mod fixture;
 mod report;
 mod steady;
 
-use super::args::{DataArgs, SideArgs};
+use super::args::{DataArgs, ServerArgs};
 use super::machine::Machine;
 use super::plan::{CONNECTIONS_MAX, Data, WATCHERS_MAX, bounded};
 use super::process::Usage;
 use super::stop::Stop;
-use super::target::{Side, Sides, ask_password};
-use super::{ended, stop_on_signals};
+use super::target::{BenchServer, BenchServers, ask_password};
+use super::{check_interrupted, stop_on_signals};
 use crate::client::Dialer;
 use crate::client::endpoint::ClientArgs;
 use crate::error::{Interrupted, UsageError};
@@ -24,10 +24,10 @@ use crate::server::settings::FdbArgs;
 use crate::units::duration;
 use anyhow::Result;
 use clap::Args;
-use fixture::Site;
+use fixture::Fixture;
 use report::{Cost, MemoryReport, ServerReport};
 use std::time::Duration;
-use steady::Resting;
+use steady::MemoryReading;
 
 const LEASES_MAX: u64 = 1_000_000;
 const STREAMS_MAX: u64 = 100_000;
@@ -73,7 +73,7 @@ pub struct MemoryArgs {
     #[command(flatten)]
     output: OutputArgs,
     #[command(flatten)]
-    servers: ServerArgs,
+    servers: MemoryServerArgs,
     #[command(flatten)]
     client: ClientArgs,
 }
@@ -81,7 +81,7 @@ pub struct MemoryArgs {
 /// Which servers to measure.
 #[derive(Debug, Args)]
 #[command(next_help_heading = "Servers")]
-struct ServerArgs {
+struct MemoryServerArgs {
     /// Server name in the report [default: its address]
     #[arg(long, value_name = "NAME")]
     name: Option<String>,
@@ -107,12 +107,12 @@ pub struct Plan {
     leases: u64,
     prefix: String,
     steady: Duration,
-    servers: Vec<(Side, u32)>,
+    servers: Vec<(BenchServer, u32)>,
 }
 
 /// The kinds of object that are measured, in order.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Thing {
+enum ObjectKind {
     Connection,
     Stream,
     OwnWatcher,
@@ -123,7 +123,7 @@ enum Thing {
     KeyRead,
 }
 
-impl Thing {
+impl ObjectKind {
     const ALL: [Self; 8] = [
         Self::Connection,
         Self::Stream,
@@ -224,8 +224,8 @@ fn data(args: &MemoryArgs, part: &str, count: u64) -> Result<Option<Data>, Usage
     Ok((count > 0).then_some(data))
 }
 
-fn servers(args: &MemoryArgs) -> Result<Vec<(Side, u32)>, UsageError> {
-    let sides = SideArgs {
+fn servers(args: &MemoryArgs) -> Result<Vec<(BenchServer, u32)>, UsageError> {
+    let sides = ServerArgs {
         target: None,
         name: args.servers.name.clone(),
         compare: args.servers.compare.clone(),
@@ -236,7 +236,7 @@ fn servers(args: &MemoryArgs) -> Result<Vec<(Side, u32)>, UsageError> {
         watch_pid: Vec::new(),
         fdb: FdbArgs::default(),
     };
-    let sides = Sides::new(&sides, &args.client)?.all.into_iter();
+    let sides = BenchServers::new(&sides, &args.client)?.all.into_iter();
     let with_process = sides.map(|side| {
         let name = &side.name;
         if side.target.is_some() {
@@ -272,7 +272,7 @@ pub async fn run(args: &MemoryArgs) -> Result<()> {
         }
     }
     let report = MemoryReport {
-        machine: Machine::here(),
+        machine: Machine::current(),
         interrupted: stop.is_set(),
         key_bytes: args.key_size,
         value_bytes: args.value_size,
@@ -283,19 +283,19 @@ pub async fn run(args: &MemoryArgs) -> Result<()> {
         args.output.print(&report, MemoryReport::text)?;
     }
     outcome?;
-    ended(&stop)
+    check_interrupted(&stop)
 }
 
 /// Measures one server. `report` keeps the partial results if this fails.
 async fn measure(
     plan: &Plan,
-    side: &Side,
+    side: &BenchServer,
     pid: u32,
     stop: &Stop,
     report: &mut Option<ServerReport>,
 ) -> Result<()> {
     let dialer = Dialer::new(&side.client)?;
-    let mut fixture = Site::open(&dialer, plan).await?;
+    let mut fixture = Fixture::open(&dialer, plan).await?;
     let filled = fill(plan, &mut fixture, &side.name, pid, stop, report).await;
     // Prefer the measurement error, since a cleanup error may only be its consequence.
     let cleared = fixture.clear().await;
@@ -303,7 +303,7 @@ async fn measure(
     if !stop.is_set()
         && let Some(report) = report
     {
-        let left = rest(plan, pid, stop).await?;
+        let left = steady_memory(plan, pid, stop).await?;
         report.left_bytes = Some(left.bytes);
         report.is_steady &= left.is_steady;
     }
@@ -313,14 +313,14 @@ async fn measure(
 /// Creates each kind of object and records the memory growth.
 async fn fill(
     plan: &Plan,
-    fixture: &mut Site<'_>,
+    fixture: &mut Fixture<'_>,
     name: &str,
     pid: u32,
     stop: &Stop,
     report: &mut Option<ServerReport>,
 ) -> Result<()> {
     fixture.warm_up().await?;
-    let mut before = rest(plan, pid, stop).await?;
+    let mut before = steady_memory(plan, pid, stop).await?;
     let report = report.insert(ServerReport {
         server: name.to_owned(),
         idle_bytes: before.bytes,
@@ -329,14 +329,14 @@ async fn fill(
         is_steady: before.is_steady,
         costs: Vec::new(),
     });
-    for kind in Thing::ALL {
+    for kind in ObjectKind::ALL {
         let count = kind.count(plan);
         if count == 0 {
             continue;
         }
         let made = async {
             fixture.make(kind).await?;
-            rest(plan, pid, stop).await
+            steady_memory(plan, pid, stop).await
         };
         let after = tokio::select! {
             made = made => match made {
@@ -352,9 +352,9 @@ async fn fill(
     Ok(())
 }
 
-async fn rest(plan: &Plan, pid: u32, stop: &Stop) -> Result<Resting> {
+async fn steady_memory(plan: &Plan, pid: u32, stop: &Stop) -> Result<MemoryReading> {
     tokio::select! {
-        resting = steady::rest(pid, plan.steady) => resting,
+        resting = steady::read_when_stable(pid, plan.steady) => resting,
         () = stop.wait() => Err(Interrupted.into()),
     }
 }

@@ -1,8 +1,8 @@
 //! The results of `bench memory`, as structured data and as text.
 
 use super::super::machine::Machine;
-use super::Thing;
-use super::steady::Resting;
+use super::ObjectKind;
+use super::steady::MemoryReading;
 use crate::output::bytes;
 use comfy_table::{Table, presets};
 use serde::Serialize;
@@ -53,7 +53,7 @@ pub struct Cost {
 
 impl Cost {
     /// Computes the cost of `count` objects that grew the process from `before` to `after`.
-    pub fn new(thing: Thing, count: u64, before: Resting, after: Resting) -> Self {
+    pub fn new(thing: ObjectKind, count: u64, before: MemoryReading, after: MemoryReading) -> Self {
         let grown = after.bytes as i64 - before.bytes as i64;
         Self {
             thing: thing.name(),
@@ -121,8 +121,8 @@ fn marked(amount: i64, is_steady: bool) -> String {
 mod tests {
     use super::*;
 
-    fn at(bytes: u64, is_steady: bool) -> Resting {
-        Resting { bytes, is_steady }
+    fn at(bytes: u64, is_steady: bool) -> MemoryReading {
+        MemoryReading { bytes, is_steady }
     }
 
     fn server(name: &str, costs: Vec<Cost>) -> ServerReport {
@@ -138,9 +138,10 @@ mod tests {
 
     #[test]
     fn text_has_one_column_per_server() {
-        let lease = |to, is_steady| Cost::new(Thing::Lease, 10, at(5000, true), at(to, is_steady));
+        let lease =
+            |to, is_steady| Cost::new(ObjectKind::Lease, 10, at(5000, true), at(to, is_steady));
         let report = MemoryReport {
-            machine: Machine::here(),
+            machine: Machine::current(),
             interrupted: true,
             key_bytes: 32,
             value_bytes: 256,

@@ -7,7 +7,7 @@ use std::{collections::VecDeque, time::Duration};
 /// The number of sampling intervals over which the readings must agree.
 const SAMPLES: usize = 8;
 /// The maximum wait, as a multiple of the required stable time.
-const PATIENCE: usize = 10;
+const TIMEOUT_FACTOR: usize = 10;
 /// The absolute difference up to which samples agree.
 const TOLERANCE_BYTES: u64 = 64 << 10;
 /// Samples also agree if they differ by at most the memory size divided by this.
@@ -15,7 +15,7 @@ const TOLERANCE_PART: u64 = 1000;
 
 /// A reading of resident memory.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Resting {
+pub struct MemoryReading {
     /// The resident bytes.
     pub bytes: u64,
     /// Whether the reading was stable. If not, `bytes` is simply the last sample.
@@ -23,17 +23,17 @@ pub struct Resting {
 }
 
 /// Returns the resident memory of process `pid` once it has been stable for `still`, or on timeout.
-pub async fn rest(pid: u32, still: Duration) -> Result<Resting> {
+pub async fn read_when_stable(pid: u32, still: Duration) -> Result<MemoryReading> {
     let mut samples = Samples::default();
     let mut clock = tokio::time::interval(still / SAMPLES as u32);
-    for _ in 0..SAMPLES * PATIENCE {
+    for _ in 0..SAMPLES * TIMEOUT_FACTOR {
         clock.tick().await;
         samples.add(Usage::of(pid)?.resident_bytes);
         if samples.agree() {
             break;
         }
     }
-    Ok(Resting {
+    Ok(MemoryReading {
         bytes: samples.last(),
         is_steady: samples.agree(),
     })

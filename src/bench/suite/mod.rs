@@ -2,13 +2,13 @@
 
 mod rows;
 
-use super::args::{DataArgs, LoadArgs, SideArgs, Target};
-use super::compare::{Comparison, Ratio, SideSummary};
+use super::args::{DataArgs, LoadArgs, ServerArgs, Target};
+use super::compare::{Comparison, Ratio, ServerSummary};
 use super::machine::Machine;
 use super::plan::Plan;
 use super::report::{Report, time};
-use super::target::{Sides, ask_password};
-use super::{compare, ended, stop_on_signals};
+use super::target::{BenchServers, ask_password};
+use super::{check_interrupted, compare, stop_on_signals};
 use crate::client::endpoint::ClientArgs;
 use crate::error::UsageError;
 use crate::output::{OutputArgs, bytes, or_dash, round};
@@ -46,7 +46,7 @@ pub struct AllArgs {
     #[command(flatten)]
     output: OutputArgs,
     #[command(flatten)]
-    sides: SideArgs,
+    sides: ServerArgs,
     #[command(flatten)]
     client: ClientArgs,
 }
@@ -64,15 +64,15 @@ struct RowReport {
     row: &'static str,
     title: &'static str,
     metric: Metric,
-    sides: Vec<SideSummary>,
+    sides: Vec<ServerSummary>,
     ratios: Vec<Ratio>,
     goals: Vec<Verdict>,
 }
 
 /// Runs the selected rows.
 pub async fn run(args: &AllArgs) -> Result<()> {
-    let mut sides = Sides::new(&args.sides, &args.client)?;
-    if let Some(raw) = sides.all.iter().find(|side| side.is_raw()) {
+    let mut sides = BenchServers::new(&args.sides, &args.client)?;
+    if let Some(raw) = sides.all.iter().find(|side| side.is_fdb_baseline()) {
         return Err(UsageError::new(format!(
             "bench all measures only servers: measure {} with bench put or txn-put",
             raw.name
@@ -87,7 +87,7 @@ pub async fn run(args: &AllArgs) -> Result<()> {
     ask_password(&mut sides.all)?;
     let stop = stop_on_signals()?;
     let mut report = SuiteReport {
-        machine: Machine::here(),
+        machine: Machine::current(),
         interrupted: false,
         rows: Vec::new(),
     };
@@ -129,7 +129,7 @@ pub async fn run(args: &AllArgs) -> Result<()> {
     outcome?;
     match slow {
         Some(row) if !stop.is_set() => bail!("{row} is below --fail-below"),
-        _ => ended(&stop),
+        _ => check_interrupted(&stop),
     }
 }
 
@@ -169,7 +169,7 @@ impl Row {
         Plan::new(self.workload.clone(), &load, &data)
     }
 
-    fn report(&self, comparison: Comparison, sides: &Sides) -> RowReport {
+    fn report(&self, comparison: Comparison, sides: &BenchServers) -> RowReport {
         let target = |name: &str| {
             let side = sides.all.iter().find(|side| side.name == name);
             side.and_then(|side| side.target)
@@ -232,12 +232,12 @@ impl SuiteReport {
         }
         table.set_header(header);
         for row in &self.rows {
-            let spread = |side: &SideSummary| {
+            let spread = |side: &ServerSummary| {
                 let percent = side.operations_per_second.spread_percent();
                 Some(format!("{percent:.0} %"))
             };
-            let cpu = |side: &SideSummary| Some(time(side.cpu_ms_per_operation? * 1000.0));
-            let memory = |side: &SideSummary| side.resident_bytes.map(bytes);
+            let cpu = |side: &ServerSummary| Some(time(side.cpu_ms_per_operation? * 1000.0));
+            let memory = |side: &ServerSummary| side.resident_bytes.map(bytes);
             let sides = servers.iter().map(|server| row.side(server));
             let mut cells = vec![row.row.to_owned()];
             cells.extend(sides.clone().map(|side| or_dash(side.and_then(spread))));
@@ -251,7 +251,7 @@ impl SuiteReport {
 
 impl RowReport {
     /// Returns a server's results in this row, if it was measured.
-    fn side(&self, server: &str) -> Option<&SideSummary> {
+    fn side(&self, server: &str) -> Option<&ServerSummary> {
         self.sides.iter().find(|side| side.server == server)
     }
 
@@ -273,7 +273,7 @@ impl RowReport {
     }
 }
 
-fn side_text(metric: Metric, side: &SideSummary) -> String {
+fn side_text(metric: Metric, side: &ServerSummary) -> String {
     match metric {
         Metric::OperationsPerSecond => format!("{:.0}/s", side.operations_per_second.median),
         Metric::P50 => time(side.p50_us.median),
@@ -288,7 +288,7 @@ mod tests {
     #[test]
     fn unmeasured_server_has_empty_cells() {
         let numbers = Summary::of([7.0]).unwrap();
-        let ours = SideSummary {
+        let ours = ServerSummary {
             server: "ours".to_owned(),
             operations_per_second: numbers,
             p50_us: numbers,

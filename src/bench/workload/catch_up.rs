@@ -1,7 +1,7 @@
 //! Watches that start at a past revision.
 
-use super::{Seat, Session};
-use crate::bench::h2_client::Wire;
+use super::{ClientSlot, Session};
+use crate::bench::h2_client::H2Channel;
 use crate::bench::unary::Kv;
 use crate::bench::watch::held_open;
 use crate::pb::etcdserverpb::watch_client::WatchClient;
@@ -15,13 +15,13 @@ const ZERO: &[u8] = b"\0";
 /// A client that repeatedly watches all keys from a past revision until it reaches the current one.
 pub struct CatchUpSession {
     kv: Kv,
-    watch: WatchClient<Wire>,
+    watch: WatchClient<H2Channel>,
     revisions: i64,
 }
 
 impl CatchUpSession {
     /// Creates a client that replays `revisions` revisions per request.
-    pub fn new(slot: Seat, revisions: u64) -> Self {
+    pub fn new(slot: ClientSlot, revisions: u64) -> Self {
         Self {
             kv: slot.client.kv,
             watch: slot.client.watch,

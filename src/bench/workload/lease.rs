@@ -1,7 +1,7 @@
 //! Leases: grant, keep alive, revoke.
 
-use super::{Seat, Session};
-use crate::bench::h2_client::Wire;
+use super::{ClientSlot, Session};
+use crate::bench::h2_client::H2Channel;
 use crate::pb::etcdserverpb::lease_client::LeaseClient;
 use crate::pb::etcdserverpb::{
     LeaseGrantRequest, LeaseKeepAliveRequest, LeaseKeepAliveResponse, LeaseRevokeRequest,
@@ -19,7 +19,7 @@ const KEEP_ALIVE_QUEUE: usize = 1;
 
 /// A client that grants, renews and revokes one lease after another.
 pub struct LeaseSession {
-    lease: LeaseClient<Wire>,
+    lease: LeaseClient<H2Channel>,
     ttl_seconds: i64,
     keep_alives: Option<KeepAlives>,
     step: Step,
@@ -36,12 +36,12 @@ enum Step {
 /// A client's keep-alive stream.
 struct KeepAlives {
     requests: mpsc::Sender<LeaseKeepAliveRequest>,
-    answers: Streaming<LeaseKeepAliveResponse>,
+    responses: Streaming<LeaseKeepAliveResponse>,
 }
 
 impl LeaseSession {
     /// Creates a client whose leases have a TTL of `ttl_seconds`.
-    pub fn new(slot: Seat, ttl_seconds: i64) -> Self {
+    pub fn new(slot: ClientSlot, ttl_seconds: i64) -> Self {
         Self {
             lease: slot.client.lease,
             ttl_seconds,
@@ -69,7 +69,7 @@ impl LeaseSession {
             // The server may send response headers only after the first request.
             None => self.open(LeaseKeepAliveRequest { id }).await?,
         };
-        let response = stream.answers.message().await?.ok_or_else(ended)?;
+        let response = stream.responses.message().await?.ok_or_else(ended)?;
         self.keep_alives = Some(stream);
         if response.ttl <= 0 {
             return Err(Status::not_found("the lease expired before its keep-alive"));
@@ -86,7 +86,7 @@ impl LeaseSession {
             .await?;
         Ok(KeepAlives {
             requests,
-            answers: stream.into_inner(),
+            responses: stream.into_inner(),
         })
     }
 }

@@ -1,6 +1,6 @@
 //! A mix of gets and puts.
 
-use super::{GetSession, PutSession, Seat, Session};
+use super::{ClientSlot, GetSession, PutSession, Session};
 use crate::bench::h2_client::Connection;
 use rand::{RngExt, SeedableRng, rngs::SmallRng};
 use tonic::Status;
@@ -13,21 +13,21 @@ pub struct MixedSession {
     get: GetSession,
     put: PutSession<Connection>,
     read_share: f64,
-    dice: SmallRng,
+    rng: SmallRng,
 }
 
 impl MixedSession {
     /// Creates a client that averages `reads_per_write` gets per put.
-    pub fn new(slot: Seat, reads_per_write: f64, serializable: bool) -> Self {
-        let Seat {
+    pub fn new(slot: ClientSlot, reads_per_write: f64, serializable: bool) -> Self {
+        let ClientSlot {
             number,
             clients,
             client,
             mut picker,
             values,
         } = slot;
-        let dice = SmallRng::from_rng(picker.rng());
-        let slot = |picker| Seat {
+        let rng = SmallRng::from_rng(picker.rng());
+        let slot = |picker| ClientSlot {
             number,
             clients,
             client: client.clone(),
@@ -38,14 +38,14 @@ impl MixedSession {
             get: GetSession::new(slot(picker.fork()), serializable),
             put: PutSession::new(slot(picker)),
             read_share: read_share(reads_per_write),
-            dice,
+            rng,
         }
     }
 }
 
 impl Session for MixedSession {
     async fn send(&mut self, index: u64) -> Result<usize, Status> {
-        if self.dice.random_bool(self.read_share) {
+        if self.rng.random_bool(self.read_share) {
             self.get.send(index).await.map(|_| GET)
         } else {
             self.put.send(index).await.map(|_| PUT)

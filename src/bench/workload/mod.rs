@@ -16,7 +16,7 @@ pub use write::PutSession;
 
 use super::h2_client::Connection;
 use super::keys::{Keys, Values};
-use super::worker::Lane;
+use super::worker::Worker;
 use bytes::Bytes;
 use rand::{RngExt, SeedableRng, rngs::SmallRng};
 use std::sync::Arc;
@@ -46,7 +46,7 @@ pub struct PutIf {
 }
 
 /// The index, connection and data of one client.
-pub struct Seat<C = Connection> {
+pub struct ClientSlot<C = Connection> {
     /// The index among all clients.
     pub number: u64,
     /// The total number of clients.
@@ -59,9 +59,9 @@ pub struct Seat<C = Connection> {
     pub values: Arc<Values>,
 }
 
-impl<C: Clone> Seat<C> {
+impl<C: Clone> ClientSlot<C> {
     /// Creates the slot of client `number` on the connection `client`.
-    pub fn new(worker: &Lane, number: u64, client: &C) -> Self {
+    pub fn new(worker: &Worker, number: u64, client: &C) -> Self {
         let data = &worker.plan.data;
         Self {
             number,
@@ -71,7 +71,7 @@ impl<C: Clone> Seat<C> {
                 keys: data.keys.clone(),
                 order: data
                     .sequential
-                    .then_some((worker.number as u64, worker.lanes as u64)),
+                    .then_some((worker.number as u64, worker.workers as u64)),
                 // `seed_from_u64` produces unrelated sequences from adjacent seeds.
                 rng: SmallRng::seed_from_u64(data.seed.wrapping_add(number)),
             },

@@ -1,7 +1,7 @@
 //! Gets, lists and pages.
 
-use super::{Picker, Seat, Session};
-use crate::bench::h2_client::Wire;
+use super::{ClientSlot, Picker, Session};
+use crate::bench::h2_client::H2Channel;
 use crate::bench::plan::Workload;
 use crate::bench::unary::Kv;
 use crate::pb::etcdserverpb::kv_client::KvClient;
@@ -17,7 +17,7 @@ pub struct GetSession {
 
 impl GetSession {
     /// Creates a client for the `get` workload.
-    pub fn new(slot: Seat, serializable: bool) -> Self {
+    pub fn new(slot: ClientSlot, serializable: bool) -> Self {
         Self {
             kv: slot.client.kv,
             picker: slot.picker,
@@ -46,14 +46,14 @@ impl Session for GetSession {
 /// A client that lists the whole key space.
 pub struct RangeSession {
     kv: Kv,
-    lists: KvClient<Wire>,
+    lists: KvClient<H2Channel>,
     request: RangeRequest,
     stream: bool,
 }
 
 impl RangeSession {
     /// Creates a client with the options of a `range` workload.
-    pub fn new(slot: Seat, workload: &Workload) -> Self {
+    pub fn new(slot: ClientSlot, workload: &Workload) -> Self {
         let (key, range_end) = slot.picker.keys().range();
         let mut session = Self {
             request: RangeRequest {
@@ -105,7 +105,7 @@ pub struct PageSession {
 impl PageSession {
     /// Creates a client that rereads the first page of `limit` keys. With `walk`, it reads
     /// successive pages at the revision of the first, as Kubernetes does.
-    pub fn new(slot: Seat, limit: u64, walk: bool) -> Self {
+    pub fn new(slot: ClientSlot, limit: u64, walk: bool) -> Self {
         let (key, range_end) = slot.picker.keys().range();
         let first = RangeRequest {
             key,
@@ -121,7 +121,7 @@ impl PageSession {
         }
     }
 
-    fn turn(&mut self, response: &RangeResponse) {
+    fn advance(&mut self, response: &RangeResponse) {
         match response.kvs.last() {
             Some(last) if response.more => {
                 let mut key = last.key.to_vec();
@@ -147,7 +147,7 @@ impl Session for PageSession {
             }
         };
         if self.walk {
-            self.turn(&response);
+            self.advance(&response);
         }
         Ok(0)
     }

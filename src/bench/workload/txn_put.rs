@@ -1,6 +1,6 @@
 //! Kubernetes-style writes: put a key if its mod revision is unchanged.
 
-use super::{Picker, PutIf, Seat, Session, Writer};
+use super::{ClientSlot, Picker, PutIf, Session, Writer};
 use crate::bench::keys::{Keys, Values};
 use crate::client::Client;
 use crate::pb::etcdserverpb::compare::{CompareResult, CompareTarget, TargetUnion};
@@ -96,7 +96,7 @@ pub struct TxnPutSession<W> {
 
 impl<W: Writer> TxnPutSession<W> {
     /// Creates a client that owns every `clients`-th key, starting at its own index.
-    pub fn new(client_slot: Seat<W>, versions: &Arc<Versions>, create_percent: u8) -> Self {
+    pub fn new(client_slot: ClientSlot<W>, versions: &Arc<Versions>, create_percent: u8) -> Self {
         let own = versions.revisions.iter().copied();
         Self {
             first: client_slot.number,

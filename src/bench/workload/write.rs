@@ -1,6 +1,6 @@
 //! Puts.
 
-use super::{Picker, PutIf, Seat, Session, Writer, txn_put};
+use super::{ClientSlot, Picker, PutIf, Session, Writer, txn_put};
 use crate::bench::h2_client::Connection;
 use crate::bench::keys::Values;
 use crate::pb::etcdserverpb::PutRequest;
@@ -17,7 +17,7 @@ pub struct PutSession<W> {
 
 impl<W: Writer> PutSession<W> {
     /// Creates a client for the `put` workload.
-    pub fn new(slot: Seat<W>) -> Self {
+    pub fn new(slot: ClientSlot<W>) -> Self {
         Self {
             writer: slot.client,
             picker: slot.picker,

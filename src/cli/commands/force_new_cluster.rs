@@ -2,7 +2,7 @@
 
 use crate::error::Error;
 use crate::output::OutputArgs;
-use crate::store::raft::{Survivor, force_new_cluster};
+use crate::store::raft::{ForcedCluster, force_new_cluster};
 use anyhow::{Context, Result};
 use clap::Args;
 use serde::Serialize;
@@ -63,7 +63,7 @@ pub(crate) fn run(args: &ForceArgs) -> Result<()> {
 }
 
 impl Report {
-    fn of(forced: Survivor, dry_run: bool) -> Self {
+    fn of(forced: ForcedCluster, dry_run: bool) -> Self {
         let removed = forced.removed.iter();
         Self {
             dry_run,

@@ -2,7 +2,7 @@
 
 use crate::client::ConnectError;
 use crate::client::endpoint::chain;
-use crate::client::errors::is_passing;
+use crate::client::errors::is_transient;
 use crate::error::UsageError;
 use crate::output::encoding::{NAME_CHARS_MAX, printable};
 use crate::output::{OutputArgs, bytes, or_dash, table};
@@ -69,7 +69,7 @@ Examples:
         #[arg(value_name = "NAME")]
         name: String,
         #[command(flatten)]
-        bounds: Bounds,
+        bounds: LimitArgs,
         #[command(flatten)]
         common: Common,
     },
@@ -83,7 +83,7 @@ Examples:
         #[arg(value_name = "NAME")]
         name: String,
         #[command(flatten)]
-        bounds: Bounds,
+        bounds: LimitArgs,
         #[command(flatten)]
         common: Common,
     },
@@ -104,30 +104,30 @@ Examples:
 }
 
 #[derive(Debug, Args)]
-struct Bounds {
+struct LimitArgs {
     /// Size limit, such as 2GiB
     ///
     /// Covers keys, values and history. "none" removes the limit, and "default" uses the server's
     /// --instances-size.
     #[arg(long, value_name = "BYTES", value_parser = or_default(limit::size))]
-    size: Option<Said>,
+    size: Option<LimitValue>,
     /// Requests per second, per server
     ///
     /// "none" removes the limit, and "default" uses the server's --instances-requests.
     #[arg(long, value_name = "COUNT", value_parser = or_default(limit::count))]
-    requests: Option<Said>,
+    requests: Option<LimitValue>,
     /// Bytes written per second, per server, such as 4MiB
     ///
     /// "none" removes the limit, and "default" uses the server's --instances-write-bytes.
     #[arg(long, value_name = "BYTES", value_parser = or_default(limit::size))]
-    write_bytes: Option<Said>,
+    write_bytes: Option<LimitValue>,
 }
 
 /// The value of a limit flag.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Said {
+enum LimitValue {
     /// An explicit limit. 0 means unlimited.
-    Bound(u64),
+    Explicit(u64),
     /// The default from the server's flags.
     Default,
 }
@@ -187,11 +187,11 @@ pub(crate) async fn run(args: InstanceArgs) -> Result<()> {
         } => {
             let mut client = common.connect().await?;
             let request = CreateRequest {
-                allowance: Some(bounds.allowance()),
+                allowance: Some(bounds.to_proto()),
                 name,
             };
             let made = client.create(common.request(request)).await;
-            common.print(settled(made, "no instance was created")?)
+            common.print(unwrap_response(made, "no instance was created")?)
         }
         Action::Quota {
             name,
@@ -200,14 +200,17 @@ pub(crate) async fn run(args: InstanceArgs) -> Result<()> {
         } => {
             let mut client = common.connect().await?;
             let request = AllowRequest {
-                allowance: Some(bounds.allowance()),
+                allowance: Some(bounds.to_proto()),
                 name: name.clone(),
-                default_size_bytes: bounds.size == Some(Said::Default),
-                default_requests_per_second: bounds.requests == Some(Said::Default),
-                default_write_bytes_per_second: bounds.write_bytes == Some(Said::Default),
+                default_size_bytes: bounds.size == Some(LimitValue::Default),
+                default_requests_per_second: bounds.requests == Some(LimitValue::Default),
+                default_write_bytes_per_second: bounds.write_bytes == Some(LimitValue::Default),
             };
             let changed = client.allow(common.request(request)).await;
-            common.print(settled(changed, &format!("{name} was not changed"))?)
+            common.print(unwrap_response(
+                changed,
+                &format!("{name} was not changed"),
+            )?)
         }
         Action::Delete { name, yes, common } => {
             if !yes {
@@ -216,7 +219,7 @@ pub(crate) async fn run(args: InstanceArgs) -> Result<()> {
             let mut client = common.connect().await?;
             let request = DeleteRequest { name: name.clone() };
             let deleted = client.delete(common.request(request)).await;
-            settled(deleted, &format!("{name} was not deleted"))?;
+            unwrap_response(deleted, &format!("{name} was not deleted"))?;
             let deleted = Deleted { deleted: name };
             common
                 .output
@@ -227,9 +230,9 @@ pub(crate) async fn run(args: InstanceArgs) -> Result<()> {
 
 /// Unwraps the response to a change. A definite failure gets the context `undone`. After a
 /// transient failure, the outcome is unknown.
-fn settled<T>(response: Result<Response<T>, Status>, undone: &str) -> Result<T> {
+fn unwrap_response<T>(response: Result<Response<T>, Status>, undone: &str) -> Result<T> {
     let message = match &response {
-        Err(status) if is_passing(status) => "the outcome is unknown, see `kvtool instance list`",
+        Err(status) if is_transient(status) => "the outcome is unknown, see `kvtool instance list`",
         _ => undone,
     };
     Ok(response.context(message.to_owned())?.into_inner())
@@ -260,20 +263,20 @@ fn confirm(name: &str) -> Result<()> {
 /// Extends `parse` to accept `default`.
 fn or_default(
     parse: fn(&str) -> Result<u64, String>,
-) -> impl Fn(&str) -> Result<Said, String> + Clone {
+) -> impl Fn(&str) -> Result<LimitValue, String> + Clone {
     move |text| match text {
-        "default" => Ok(Said::Default),
+        "default" => Ok(LimitValue::Default),
         text => parse(text)
-            .map(Said::Bound)
+            .map(LimitValue::Explicit)
             .map_err(|expected| format!("{expected}, or default")),
     }
 }
 
-impl Bounds {
-    fn allowance(&self) -> Allowance {
-        let bound = |value: Option<Said>| match value {
-            Some(Said::Bound(bound)) => Some(bound),
-            Some(Said::Default) | None => None,
+impl LimitArgs {
+    fn to_proto(&self) -> Allowance {
+        let bound = |value: Option<LimitValue>| match value {
+            Some(LimitValue::Explicit(bound)) => Some(bound),
+            Some(LimitValue::Default) | None => None,
         };
         Allowance {
             size_bytes: bound(self.size),
@@ -368,14 +371,14 @@ fn draw(report: &Report) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::client::errors::sentence;
+    use crate::client::errors::error_message;
 
     /// A user who wrongly retried a deletion could delete a new instance with the same name.
     #[test]
     fn transient_failure_reports_an_unknown_outcome() {
         let message = |status| {
-            let failed = settled::<()>(Err(status), "a was not deleted");
-            sentence(&failed.unwrap_err())
+            let failed = unwrap_response::<()>(Err(status), "a was not deleted");
+            error_message(&failed.unwrap_err())
         };
         for status in [Status::deadline_exceeded(""), Status::unavailable("")] {
             let message = message(status);

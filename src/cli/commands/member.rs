@@ -213,7 +213,7 @@ pub(crate) async fn run(args: MemberArgs) -> Result<()> {
 }
 
 /// Returns instructions for starting the affected member, if it has not started yet.
-fn start(report: &Report) -> Option<String> {
+fn start_instructions(report: &Report) -> Option<String> {
     let is_new = |member: &&Row| Some(&member.id) == report.member_id.as_ref() && !member.started;
     let new = report.members.iter().find(is_new)?;
     let entries = report.members.iter().flat_map(|member| {
@@ -267,7 +267,7 @@ fn draw(report: &Report) -> String {
             urls(&member.client_urls),
         ]);
     }
-    table.draw().trim_end().to_owned() + &start(report).unwrap_or_default()
+    table.draw().trim_end().to_owned() + &start_instructions(report).unwrap_or_default()
 }
 
 pub(crate) async fn move_leader(args: MoveLeaderArgs) -> Result<()> {
@@ -275,7 +275,7 @@ pub(crate) async fn move_leader(args: MoveLeaderArgs) -> Result<()> {
     let dialer = Dialer::new(&common.client)?;
     let mut last_error = None;
     for endpoint in dialer.endpoints() {
-        let (mut client, status) = match ask(&dialer, endpoint).await {
+        let (mut client, status) = match fetch_status(&dialer, endpoint).await {
             Ok(response) => response,
             Err(error) => {
                 last_error = Some(error);
@@ -306,7 +306,7 @@ pub(crate) async fn move_leader(args: MoveLeaderArgs) -> Result<()> {
     }))
 }
 
-async fn ask(dialer: &Dialer, endpoint: &Endpoint) -> Result<(Client, StatusResponse)> {
+async fn fetch_status(dialer: &Dialer, endpoint: &Endpoint) -> Result<(Client, StatusResponse)> {
     let mut client = dialer.connect_to(endpoint).await?;
     let request = client.request(StatusRequest {});
     let status = client.maintenance.status(request).await?.into_inner();

@@ -1,12 +1,12 @@
 //! `kvtool migrate`: copies the keyspace of a running server to another backend.
 
 use super::restore_target::{Target, TargetArgs};
-use super::snapshot::{REMOVAL_GRACE, damaged, database, download};
+use super::snapshot::{REMOVAL_GRACE, corrupt, database, download};
 use crate::bolt::Database;
 use crate::cli::interrupted;
 use crate::client::endpoint::ClientArgs;
 use crate::client::scan::KeyRange;
-use crate::client::watch::{Follow, Step};
+use crate::client::watch::{RangeWatch, Step};
 use crate::client::{Client, Dialer, header, is_compacted, is_too_many};
 use crate::error::Error;
 use crate::mvcc::keyspace::Layout;
@@ -17,7 +17,7 @@ use crate::pb::etcdserverpb::{
     LeaseTimeToLiveRequest, ResponseHeader,
 };
 use crate::pb::mvccpb::Event;
-use crate::server::takeover::check_room_in;
+use crate::server::takeover::check_space_in;
 use anyhow::{Context, Result, bail};
 use clap::Args;
 use futures_util::{StreamExt, TryStreamExt, stream};
@@ -102,7 +102,7 @@ struct Report {
 
 pub(crate) async fn run(args: MigrateArgs) -> Result<()> {
     let dialer = Dialer::new(&args.client)?;
-    let (backend, instance) = args.target.home()?;
+    let (backend, instance) = args.target.backend()?;
     let mut source = dialer.connect().await?;
     // Fail early on a learner, which serves snapshots but nothing else.
     newest(&mut source).await?;
@@ -114,10 +114,10 @@ pub(crate) async fn run(args: MigrateArgs) -> Result<()> {
         let begun = begun.context("nothing was copied")?;
         is_complete.set(true);
         let compare = !args.skip_hash_check;
-        match go_on(&dialer, &source, &target, begun, compare).await {
+        match sync_changes(&dialer, &source, &target, begun, compare).await {
             Err(error) if args.anew && error.is::<HistoryGone>() => {
-                let begun = begin_anew(&dialer, &source, &target).await?;
-                go_on(&dialer, &source, &target, Some(begun), compare).await
+                let begun = restart_from_snapshot(&dialer, &source, &target).await?;
+                sync_changes(&dialer, &source, &target, Some(begun), compare).await
             }
             copied => copied,
         }
@@ -166,11 +166,11 @@ async fn begin(source: &Client, target: &Target) -> Result<Option<usize>> {
         return Ok(None);
     }
     let snapshot = snapshot(source, target).await?;
-    fill(target, snapshot).await.map(Some)
+    restore_snapshot(target, snapshot).await.map(Some)
 }
 
 /// Replaces a copy that no server has opened with a new snapshot.
-async fn begin_anew(dialer: &Dialer, source: &Client, target: &Target) -> Result<usize> {
+async fn restart_from_snapshot(dialer: &Dialer, source: &Client, target: &Target) -> Result<usize> {
     let mut source = dialer.connect_again(source).await?;
     // Download first, so that the old copy survives if the download fails.
     let snapshot = snapshot(&source, target).await?;
@@ -181,22 +181,25 @@ async fn begin_anew(dialer: &Dialer, source: &Client, target: &Target) -> Result
     let mut former = Mirror::open(store, &layout, cluster).await?;
     former.abandon().await?;
     has_copy(store, name).await?;
-    fill(target, snapshot).await
+    restore_snapshot(target, snapshot).await
 }
 
 /// Restores a snapshot and returns the number of changes in it.
-async fn fill(target: &Target, (database, bytes): (Arc<Database>, u64)) -> Result<usize> {
+async fn restore_snapshot(
+    target: &Target,
+    (database, bytes): (Arc<Database>, u64),
+) -> Result<usize> {
     if let Some(path) = &target.directory {
-        check_room_in(path, &database, bytes).await?;
+        check_space_in(path, &database, bytes).await?;
     }
     let restored = restore(&target.store, &target.instance, database, Bump::default()).await?;
-    target.note()?;
+    target.mark_restored()?;
     Ok(restored.changes)
 }
 
 /// Downloads a snapshot to an unnamed temporary file, and returns it with its size.
 async fn snapshot(source: &Client, target: &Target) -> Result<(Arc<Database>, u64)> {
-    let directory = &target.scratch;
+    let directory = &target.temp_dir;
     let file = tempfile::tempfile_in(directory)
         .with_context(|| format!("cannot write in {}", directory.display()))?;
     let saved = download(source, file.try_clone()?).await;
@@ -206,7 +209,7 @@ async fn snapshot(source: &Client, target: &Target) -> Result<(Arc<Database>, u6
 }
 
 /// Copies everything written since the snapshot or the previous run.
-async fn go_on(
+async fn sync_changes(
     dialer: &Dialer,
     source: &Client,
     target: &Target,
@@ -261,7 +264,7 @@ async fn catch_up(source: &mut Client, target: &Target, mirror: &mut Mirror<'_>)
     }
     // Watch from the copy's last revision, not the next one: a compaction at the next one may have
     // dropped its deletions.
-    let mut follow = Follow::open(source, KeyRange::prefix(b""), has, false).await?;
+    let mut follow = RangeWatch::open(source, KeyRange::prefix(b""), has, false).await?;
     let revision = |event: &Event| event.kv.as_ref().map_or(0, |kv| kv.mod_revision);
     // Events of the last revision are held back, because more may follow.
     let mut events: Vec<Event> = Vec::new();
@@ -303,7 +306,7 @@ async fn catch_up(source: &mut Client, target: &Target, mirror: &mut Mirror<'_>)
             for (_, event) in known.drain() {
                 mirror.check(event).await?;
             }
-            target.check_room()?;
+            target.check_space()?;
             mirror.take(whole).await?;
         }
     }
@@ -365,7 +368,7 @@ async fn compare_hashes(source: &mut Client, mirror: &Mirror<'_>) -> Result<bool
     match mirror.hash(response.compact_revision).await? == response.hash {
         true => Ok(true),
         false => Err(
-            damaged("the copy differs from its server: start again with an empty target").into(),
+            corrupt("the copy differs from its server: start again with an empty target").into(),
         ),
     }
 }

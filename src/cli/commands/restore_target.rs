@@ -2,8 +2,8 @@
 
 use crate::error::{Error, UsageError};
 use crate::server;
-use crate::server::settings::{FdbArgs, Home};
-use crate::server::takeover::{etcd_digest, note_restored};
+use crate::server::settings::{Backend, FdbArgs};
+use crate::server::takeover::{etcd_digest, mark_restored};
 use crate::store::Store;
 use crate::store::disk::check_room;
 use crate::store::local::{BlockCache, remove_store};
@@ -44,7 +44,7 @@ pub struct Target {
     /// The data directory, if the backend has one.
     pub directory: Option<PathBuf>,
     /// The directory for large temporary files.
-    pub scratch: PathBuf,
+    pub temp_dir: PathBuf,
     /// Whether the data directory was empty.
     pub is_new: bool,
     etcd: Option<Digest>,
@@ -52,12 +52,12 @@ pub struct Target {
 
 impl TargetArgs {
     /// Returns the backend and the instance name. Fails if the directory belongs to a Raft member.
-    pub fn home(self) -> Result<(Home, String), UsageError> {
-        match Home::given(self.store, self.data_dir, self.fdb)? {
-            Home::Memory => Err(UsageError::new(
+    pub fn backend(self) -> Result<(Backend, String), UsageError> {
+        match Backend::given(self.store, self.data_dir, self.fdb)? {
+            Backend::Memory => Err(UsageError::new(
                 "the memory store cannot be a target: its data is lost when the command exits",
             )),
-            Home::Raft(path) if Raft::is_member(&path) => Err(UsageError::new(format!(
+            Backend::Raft(path) if Raft::is_member(&path) => Err(UsageError::new(format!(
                 "{} is not empty, and a server's data is never overwritten: use a new \
                  directory",
                 path.display()
@@ -69,8 +69,8 @@ impl TargetArgs {
 
 impl Target {
     /// Opens the store, creating it if necessary.
-    pub async fn open(backend: Home, instance: String) -> Result<Self> {
-        let (directory, temp_dir) = (backend.directory().map(Path::to_owned), backend.scratch());
+    pub async fn open(backend: Backend, instance: String) -> Result<Self> {
+        let (directory, temp_dir) = (backend.directory().map(Path::to_owned), backend.temp_dir());
         let etcd = match &directory {
             Some(path) => etcd_digest(path)
                 .context("cannot inspect the etcd database next to the data directory")?,
@@ -82,7 +82,7 @@ impl Target {
             directory.is_some() && store.is_new_for(&instance).await.map_err(Error::from)?;
         Ok(Self {
             is_new,
-            scratch: temp_dir,
+            temp_dir,
             store,
             instance,
             directory,
@@ -91,7 +91,7 @@ impl Target {
     }
 
     /// Fails if the disk is nearly full, because a server on the same disk would stop.
-    pub fn check_room(&self) -> Result<()> {
+    pub fn check_space(&self) -> Result<()> {
         if let Some(path) = &self.directory {
             check_room(&statvfs(path)?, 0).context("stopped writing")?;
         }
@@ -99,9 +99,9 @@ impl Target {
     }
 
     /// Marks the data directory as completely restored.
-    pub fn note(&self) -> Result<()> {
+    pub fn mark_restored(&self) -> Result<()> {
         if let Some(path) = &self.directory {
-            let noted = note_restored(path, self.etcd.as_ref());
+            let noted = mark_restored(path, self.etcd.as_ref());
             noted.context("the keyspace was written, but writing its restore marker failed")?;
         }
         Ok(())

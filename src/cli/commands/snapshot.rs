@@ -6,15 +6,15 @@ use crate::cli::{interrupted, interruptible};
 use crate::client::endpoint::ClientArgs;
 use crate::client::{Client, MESSAGE_LIMIT_BYTES};
 use crate::error::{Error, UsageError};
-use crate::mvcc::snapshot::{Bump, Modest, Restored, has_copy, restore};
+use crate::mvcc::snapshot::{Bump, Restored, SpaceCheckedFile, has_copy, restore};
 use crate::output::OutputArgs;
 use crate::pb::etcdserverpb::{SnapshotRequest, SnapshotResponse};
 use crate::pb::mvccpb::KeyValue;
 use crate::server::member;
-use crate::server::settings::{Founders, FoundersArgs, Home};
-use crate::server::takeover::{check_room_in, hold_stopped};
+use crate::server::settings::{Backend, InitialMembers, InitialMembersArgs};
+use crate::server::takeover::{check_space_in, hold_stopped};
 use crate::store::StoreError;
-use crate::store::raft::found_with_state;
+use crate::store::raft::bootstrap_with_state;
 use anyhow::{Context, Result, bail};
 use clap::{Args, Subcommand};
 use futures_util::{Stream, TryStreamExt};
@@ -53,11 +53,11 @@ Examples:
   kvtool snapshot restore backup.db --data-dir /var/lib/kvtool")]
 pub struct SnapshotArgs {
     #[command(subcommand)]
-    action: Verb,
+    action: Action,
 }
 
 #[derive(Debug, Subcommand)]
-enum Verb {
+enum Action {
     Save(Box<SaveArgs>),
     Status(StatusArgs),
     Restore(Box<RestoreArgs>),
@@ -135,17 +135,17 @@ struct RestoreArgs {
     #[command(flatten)]
     target: TargetArgs,
     #[command(flatten)]
-    initial_members: FoundersArgs,
+    initial_members: InitialMembersArgs,
 }
 
 pub(crate) async fn run(args: SnapshotArgs) -> Result<()> {
     match args.action {
-        Verb::Save(args) => interruptible(save(&args)).await,
-        Verb::Status(args) => {
+        Action::Save(args) => interruptible(save(&args)).await,
+        Action::Status(args) => {
             let reading = tokio::task::spawn_blocking(move || status(&args));
             interruptible(async { reading.await? }).await
         }
-        Verb::Restore(args) => restore_file(*args, interrupted(REMOVAL_GRACE)).await,
+        Action::Restore(args) => restore_file(*args, interrupted(REMOVAL_GRACE)).await,
     }
 }
 
@@ -182,15 +182,15 @@ pub(super) async fn download(client: &Client, file: File) -> Result<()> {
         .into_inner();
     let mut written = file.try_clone()?;
     // Leave free space, because the server may use the same disk.
-    receive(blobs, Modest(file)).await?;
+    receive(blobs, SpaceCheckedFile(file)).await?;
     // This is slow, so it runs on a blocking thread. An interrupt can then still remove the file.
     let check = tokio::task::spawn_blocking(move || {
         written.sync_all()?;
-        is_hash_right(&mut written)
+        verify_hash(&mut written)
     });
     match check.await?.context("cannot write the snapshot")? {
         Some(true) => Ok(()),
-        _ => Err(damaged("the downloaded snapshot does not match its hash").into()),
+        _ => Err(corrupt("the downloaded snapshot does not match its hash").into()),
     }
 }
 
@@ -286,10 +286,10 @@ async fn restore_file(
     };
     let (database, bytes, file) = open(&args.file, args.skip_hash_check)?;
     let database = Arc::new(database);
-    let (backend, instance) = args.target.home()?;
+    let (backend, instance) = args.target.backend()?;
     let cluster = match &backend {
-        Home::Raft(path) => {
-            let members = Founders::given(args.initial_members)?;
+        Backend::Raft(path) => {
+            let members = InitialMembers::given(args.initial_members)?;
             members.map(|members| (members, path.clone()))
         }
         _ if args.initial_members.are_flags() => {
@@ -298,7 +298,7 @@ async fn restore_file(
         _ => None,
     };
     // Check for space first, because a server on the same disk would stop if it filled up.
-    let check_room = async |path: &Path| check_room_in(path, &database, bytes).await;
+    let check_room = async |path: &Path| check_space_in(path, &database, bytes).await;
     let new = backend.directory().filter(|path| !path.exists());
     if let Some(path) = new {
         let room = check_room(path).await;
@@ -341,12 +341,12 @@ async fn restore_file(
     let (restored, digest) = restored?;
     closed?;
     if let Some(((members, path), digest)) = cluster.zip(digest) {
-        let (id, cluster) = member::found_with_state(&members, digest);
-        let found = move || found_with_state(&path, id, cluster).map_err(Error::from);
+        let (id, cluster) = member::bootstrap_from_snapshot(&members, digest);
+        let found = move || bootstrap_with_state(&path, id, cluster).map_err(Error::from);
         let bootstrapped = tokio::task::spawn_blocking(found).await?;
         bootstrapped.context("the data was restored, but the cluster could not be bootstrapped")?;
     }
-    target.note()?;
+    target.mark_restored()?;
     let report = Report {
         revision: restored.revision,
         compacted: restored.compacted,
@@ -391,9 +391,9 @@ fn open(path: &Path, optional: bool) -> Result<(Database, u64, File)> {
     let shown = path.display();
     let mut file = File::open(path)
         .map_err(|error| UsageError::new(format!("cannot read {shown}: {error}")))?;
-    match is_hash_right(&mut file).with_context(|| format!("cannot read {shown}"))? {
+    match verify_hash(&mut file).with_context(|| format!("cannot read {shown}"))? {
         Some(true) => {}
-        Some(false) => bail!(damaged("the snapshot does not match its hash")),
+        Some(false) => bail!(corrupt("the snapshot does not match its hash")),
         None if optional => {}
         None => {
             return Err(UsageError::new(format!(
@@ -416,7 +416,7 @@ pub(crate) fn database(file: &File) -> Result<(Database, u64)> {
 }
 
 /// Returns whether the file's trailing hash is correct, or `None` if it has no hash.
-fn is_hash_right(file: &mut File) -> Result<Option<bool>> {
+fn verify_hash(file: &mut File) -> Result<Option<bool>> {
     let length = file.seek(SeekFrom::End(0))?;
     if length % SECTOR_BYTES != HASH_BYTES {
         return Ok(None);
@@ -436,7 +436,7 @@ fn is_hash_right(file: &mut File) -> Result<Option<bool>> {
     Ok(Some(hash.finish().as_ref() == expected))
 }
 
-pub(crate) fn damaged(what: &str) -> Error {
+pub(crate) fn corrupt(what: &str) -> Error {
     Error::Store(StoreError::Unreadable(what.to_owned().into()))
 }
 

@@ -1,7 +1,7 @@
 //! `kvtool status`: reports the status of each endpoint.
 
 use crate::client::endpoint::{ClientArgs, Endpoint};
-use crate::client::errors::status_sentence;
+use crate::client::errors::status_message;
 use crate::client::{ConnectError, Dialer};
 use crate::output::{OutputArgs, bytes, or_dash, round, table};
 use crate::pb::etcdserverpb::{AlarmRequest, AlarmType, StatusRequest};
@@ -46,11 +46,11 @@ struct Row {
     endpoint: String,
     error: Option<String>,
     #[serde(flatten)]
-    status: Option<Answer>,
+    status: Option<EndpointStatus>,
 }
 
 #[derive(Debug, Serialize)]
-struct Answer {
+struct EndpointStatus {
     member_id: String,
     cluster_id: String,
     version: String,
@@ -73,7 +73,7 @@ pub(crate) async fn run(args: StatusArgs) -> Result<()> {
         dialer
             .endpoints()
             .iter()
-            .map(|endpoint| ask(&dialer, endpoint)),
+            .map(|endpoint| query_row(&dialer, endpoint)),
     )
     .await;
     args.output.print(&rows, |rows| draw(rows))?;
@@ -96,12 +96,12 @@ pub(crate) async fn run(args: StatusArgs) -> Result<()> {
     Ok(())
 }
 
-async fn ask(dialer: &Dialer, endpoint: &Endpoint) -> Row {
-    let (response, error) = match answer(dialer, endpoint).await {
+async fn query_row(dialer: &Dialer, endpoint: &Endpoint) -> Row {
+    let (response, error) = match fetch_status(dialer, endpoint).await {
         Ok(response) => (Some(response), None),
         Err(error) => {
             let message = match error.downcast_ref::<Status>() {
-                Some(status) => status_sentence(status),
+                Some(status) => status_message(status),
                 None => error.to_string(),
             };
             (None, Some(message))
@@ -114,7 +114,7 @@ async fn ask(dialer: &Dialer, endpoint: &Endpoint) -> Row {
     }
 }
 
-async fn answer(dialer: &Dialer, endpoint: &Endpoint) -> Result<Answer> {
+async fn fetch_status(dialer: &Dialer, endpoint: &Endpoint) -> Result<EndpointStatus> {
     let mut client = dialer.connect_to(endpoint).await?;
     let request = client.request(StatusRequest {});
     let started = Instant::now();
@@ -130,14 +130,14 @@ async fn answer(dialer: &Dialer, endpoint: &Endpoint) -> Result<Answer> {
                 Ok(response) => response.into_inner().alarms,
                 // The status itself is still valid.
                 Err(error) => {
-                    let error = format!("cannot list alarms: {}", status_sentence(&error));
+                    let error = format!("cannot list alarms: {}", status_message(&error));
                     status.errors.push(error);
                     Vec::new()
                 }
             }
         }
     };
-    Ok(Answer {
+    Ok(EndpointStatus {
         member_id: format!("{:x}", header.member_id),
         cluster_id: format!("{:x}", header.cluster_id),
         version: status.version,
@@ -177,7 +177,7 @@ fn draw(rows: &[Row]) -> String {
     );
     let mut errors = String::new();
     for row in rows {
-        let of = |cell: fn(&Answer) -> String| or_dash(row.status.as_ref().map(cell));
+        let of = |cell: fn(&EndpointStatus) -> String| or_dash(row.status.as_ref().map(cell));
         table.add_row([
             row.endpoint.clone(),
             of(|a| a.member_id.clone()),
@@ -188,7 +188,7 @@ fn draw(rows: &[Row]) -> String {
             of(|a| a.raft_term.to_string()),
             of(|a| a.revision.to_string()),
             of(|a| a.raft_index.to_string()),
-            of(|a| words(&a.alarms)),
+            of(|a| join_or_dash(&a.alarms)),
             of(|a| format!("{:.1} ms", a.latency_ms)),
         ]);
         // Error messages are too long for a column, so they follow the table.
@@ -203,7 +203,7 @@ fn draw(rows: &[Row]) -> String {
     format!("{}\n{errors}", table.draw().trim_end())
 }
 
-fn role(response: &Answer) -> &'static str {
+fn role(response: &EndpointStatus) -> &'static str {
     match (response.leader, response.learner) {
         (true, _) => "yes",
         (false, true) => "learner",
@@ -211,7 +211,7 @@ fn role(response: &Answer) -> &'static str {
     }
 }
 
-fn words(list: &[String]) -> String {
+fn join_or_dash(list: &[String]) -> String {
     if list.is_empty() {
         "-".to_owned()
     } else {

@@ -47,9 +47,9 @@ impl Kind {
         };
         match self {
             Self::Text | Self::Ignored => Ok(()),
-            Self::Switch => parsed(truth(text).is_some()),
-            Self::Unsigned => Ok(whole(text, UNSIGNED)?),
-            Self::Signed => Ok(whole(text, SIGNED)?),
+            Self::Switch => parsed(parse_bool(text).is_some()),
+            Self::Unsigned => Ok(check_integer(text, UNSIGNED)?),
+            Self::Signed => Ok(check_integer(text, SIGNED)?),
             Self::Duration => parsed(is_duration(text)),
             Self::OneOf(words) if words.contains(&text) => Ok(()),
             Self::OneOf(_) => Err("invalid value".to_owned()),
@@ -65,15 +65,15 @@ impl Kind {
     pub(super) fn check_in_file(self, text: &str) -> Result<(), String> {
         match self {
             Self::OneOf(_) | Self::SomeOf(_) => Ok(()),
-            Self::Duration if whole(text, SIGNED).is_ok() => Ok(()),
-            Self::Switch if truth_in_file(text).is_some() => Ok(()),
+            Self::Duration if check_integer(text, SIGNED).is_ok() => Ok(()),
+            Self::Switch if parse_yaml_bool(text).is_some() => Ok(()),
             kind => kind.check(text),
         }
     }
 }
 
 /// Parses a boolean as Go does.
-pub(super) fn truth(text: &str) -> Option<bool> {
+pub(super) fn parse_bool(text: &str) -> Option<bool> {
     match text {
         "1" | "t" | "T" | "true" | "TRUE" | "True" => Some(true),
         "0" | "f" | "F" | "false" | "FALSE" | "False" => Some(false),
@@ -82,17 +82,17 @@ pub(super) fn truth(text: &str) -> Option<bool> {
 }
 
 /// Parses a boolean from a config file, where YAML allows more forms.
-pub(super) fn truth_in_file(text: &str) -> Option<bool> {
+pub(super) fn parse_yaml_bool(text: &str) -> Option<bool> {
     match text.to_lowercase().as_str() {
         "yes" | "on" => Some(true),
         "no" | "off" => Some(false),
-        _ => truth(text),
+        _ => parse_bool(text),
     }
 }
 
 /// Validates an integer in Go syntax, which includes `0x10`, `0b11`, `0o17`, `017` and single
 /// underscores between digits.
-fn whole(text: &str, range: RangeInclusive<i128>) -> Result<(), &'static str> {
+fn check_integer(text: &str, range: RangeInclusive<i128>) -> Result<(), &'static str> {
     let has_sign = range.contains(&-1) && text.starts_with(['+', '-']);
     let digits = if has_sign { &text[1..] } else { text };
     let lower = digits.to_lowercase();

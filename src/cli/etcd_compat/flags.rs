@@ -1,10 +1,10 @@
 //! etcd's flags, classified as supported, ignored or rejected, and a parser that matches etcd's.
 
-use super::flag_type::{Kind, truth_in_file};
+use super::flag_type::{Kind, parse_yaml_bool};
 use crate::server::settings::raw::{ALIASES, DEFAULTS};
 
 /// Prefixes of the settings that have no etcd flag. They are read from `KVTOOL_` variables.
-const OWN: [&str; 10] = [
+const KVTOOL_ONLY: [&str; 10] = [
     "compact-hash-check-enabled",
     "initial-corrupt-check",
     "set-member-localaddr",
@@ -23,11 +23,11 @@ pub(super) enum Meaning {
     /// The flag maps to this setting.
     Setting(&'static str),
     /// The flag is not a setting, but affects startup. Holds its name and help text.
-    Heeded(&'static str, &'static str),
+    Startup(&'static str, &'static str),
     /// A discovery flag. Holds its name and default.
     Registry(&'static str, &'static str),
     /// The flag is ignored for this reason.
-    Moot(&'static str),
+    Ignored(&'static str),
     /// The flag is rejected for this reason, because ignoring it would be harmful.
     Refused(&'static str),
 }
@@ -36,23 +36,23 @@ pub(super) enum Meaning {
 /// has it.
 pub(super) fn meaning(name: &str) -> Option<Meaning> {
     let name = current(name);
-    if let Some((key, _)) = taken().find(|(key, _)| *key == name) {
+    if let Some((key, _)) = supported().find(|(key, _)| *key == name) {
         return Some(Meaning::Setting(key));
     }
     if let Some(key) = GATES.iter().find(|(_, key)| *key == name) {
         return Some(Meaning::Setting(key.1));
     }
-    if let Some((name, description)) = HEEDED.iter().find(|(startup, _)| *startup == name) {
-        return Some(Meaning::Heeded(name, description));
+    if let Some((name, description)) = STARTUP_FLAGS.iter().find(|(startup, _)| *startup == name) {
+        return Some(Meaning::Startup(name, description));
     }
     if let Some((name, _, default)) = DISCOVERY.iter().find(|(flag, ..)| *flag == name) {
         return Some(Meaning::Registry(name, default));
     }
     if OLD.contains(&name) {
-        return Some(Meaning::Moot("etcd ignores it too"));
+        return Some(Meaning::Ignored("etcd ignores it too"));
     }
-    if let Some((_, _, reason)) = MOOT.iter().find(|(ignored, ..)| *ignored == name) {
-        return Some(Meaning::Moot(reason));
+    if let Some((_, _, reason)) = IGNORED_FLAGS.iter().find(|(ignored, ..)| *ignored == name) {
+        return Some(Meaning::Ignored(reason));
     }
     let refused = REFUSED.iter().find(|(refused, _)| *refused == name);
     refused.map(|(_, reason)| Meaning::Refused(reason))
@@ -67,18 +67,21 @@ fn current(name: &str) -> &str {
 }
 
 /// Returns the settings that are also etcd flags, with their defaults.
-pub(crate) fn taken() -> impl Iterator<Item = &'static (&'static str, &'static str)> {
+pub(crate) fn supported() -> impl Iterator<Item = &'static (&'static str, &'static str)> {
     DEFAULTS
         .iter()
-        .filter(|(key, _)| !OWN.iter().any(|own| key.starts_with(own)))
+        .filter(|(key, _)| !KVTOOL_ONLY.iter().any(|own| key.starts_with(own)))
 }
 
 /// Returns all etcd flags except the obsolete ones.
 pub(crate) fn all() -> impl Iterator<Item = &'static str> {
-    let tables = DISCOVERY.iter().chain(MOOT).map(|(name, ..)| *name);
+    let tables = DISCOVERY
+        .iter()
+        .chain(IGNORED_FLAGS)
+        .map(|(name, ..)| *name);
     let refused = REFUSED.iter().map(|(name, _)| *name);
-    let taken = taken().map(|(key, _)| *key);
-    let startup = HEEDED.map(|(name, _)| name);
+    let taken = supported().map(|(key, _)| *key);
+    let startup = STARTUP_FLAGS.map(|(name, _)| name);
     taken.chain(startup).chain(tables).chain(refused)
 }
 
@@ -88,7 +91,7 @@ pub(super) const LOGGER: &str = "logger";
 pub(super) const FEATURE_GATES: &str = "feature-gates";
 
 /// The startup flags, with their help texts.
-const HEEDED: [(&str, &str); 3] = [
+const STARTUP_FLAGS: [(&str, &str); 3] = [
     (
         FORCE_NEW_CLUSTER,
         "'false': make this member a single-member cluster",
@@ -108,7 +111,7 @@ pub(super) const GATES: [(&str, &str); 3] = [
 ];
 
 /// Cipher suites that etcd accepts and kvtool's TLS library does not support.
-pub(super) const CIPHERS_OF_GO: [&str; 16] = [
+pub(super) const GO_ONLY_CIPHERS: [&str; 16] = [
     "TLS_ECDHE_ECDSA_WITH_AES_128_CBC_SHA",
     "TLS_ECDHE_ECDSA_WITH_AES_256_CBC_SHA",
     "TLS_ECDHE_RSA_WITH_AES_128_CBC_SHA",
@@ -136,7 +139,7 @@ const TRACING: &str = "distributed tracing is not supported";
 const SLOW: &str = "request latencies are available at /metrics";
 
 /// Ignored flags, with the value type that is still validated and the reason.
-const MOOT: &[(&str, Kind, &str)] = &[
+const IGNORED_FLAGS: &[(&str, Kind, &str)] = &[
     (
         WAL_DIR,
         Kind::Text,
@@ -370,7 +373,7 @@ pub(crate) fn kind(name: &str) -> Kind {
     if SWITCHES.contains(&name) {
         return Kind::Switch;
     }
-    let mut tables = MOOT.iter().chain(DISCOVERY);
+    let mut tables = IGNORED_FLAGS.iter().chain(DISCOVERY);
     let found = tables.find(|(flag, ..)| *flag == name);
     found.map_or(Kind::Text, |(_, kind, _)| *kind)
 }
@@ -446,7 +449,7 @@ pub(super) fn variable(name: &str) -> String {
 
 /// Normalizes an already validated value, so that booleans are `true` or `false`.
 pub(super) fn as_flag(name: &str, text: String) -> String {
-    match truth_in_file(&text) {
+    match parse_yaml_bool(&text) {
         Some(value) if kind(name) == Kind::Switch => value.to_string(),
         _ => text,
     }
@@ -497,7 +500,7 @@ mod tests {
         let listed: Vec<_> = all().collect();
         let distinct: BTreeSet<_> = listed.iter().collect();
         assert_eq!(listed.len(), distinct.len(), "a flag has two meanings");
-        for (key, _) in taken() {
+        for (key, _) in supported() {
             assert!(etcd.contains(key), "{key} is not an etcd flag");
         }
         for (_, key) in GATES {

@@ -12,7 +12,7 @@ use crate::error::{EXIT_FAILURE, EXIT_USAGE, Error};
 use crate::mvcc::auth::COSTS;
 use crate::server::settings::layers::{from_environment, variable, variables};
 use crate::server::settings::{
-    GROUP_FLAGS, Home, Layers, Log, Settings, Source, WATCH_PROGRESS_INTERVAL_MIN, file,
+    Backend, CLUSTER_FLAGS, Layers, Log, Settings, Source, WATCH_PROGRESS_INTERVAL_MIN, file,
 };
 use crate::server::{self, logging, takeover};
 use crate::store::raft::{Raft, force_new_cluster};
@@ -52,7 +52,7 @@ const DEFAULT_IF_EMPTY: [&str; 7] = [
 ];
 
 /// Each self-signed certificate setting, with the certificate setting that overrides it.
-const OWN_CERTIFICATES: [(&str, &str); 2] = [
+const AUTO_TLS_SETTINGS: [(&str, &str); 2] = [
     ("auto-tls", "cert-file"),
     ("peer-auto-tls", "peer-cert-file"),
 ];
@@ -129,8 +129,8 @@ pub(crate) fn main(args: impl IntoIterator<Item = String>) -> ExitCode {
 }
 
 /// Merges all settings and starts logging.
-fn prepare(flags: Vec<(String, String)>) -> Result<(Given, Layers)> {
-    let mut given = Given::gather(flags, variables(&flags::variable(""))?)?;
+fn prepare(flags: Vec<(String, String)>) -> Result<(EtcdConfig, Layers)> {
+    let mut given = EtcdConfig::collect(flags, variables(&flags::variable(""))?)?;
     let own = variables(&variable(""))?;
     let layers = given.layers(|name| own.get(name).cloned());
     logging::start(&Log::validate(&layers)?)?;
@@ -158,11 +158,11 @@ fn help() -> String {
     let mut lines = String::from("\nFlags:\n");
     for name in flags::all() {
         let description = match flags::meaning(name) {
-            Some(Meaning::Setting(key)) => format!("'{}'", Given::default().default_of(key)),
+            Some(Meaning::Setting(key)) => format!("'{}'", EtcdConfig::default().default_of(key)),
             Some(Meaning::Registry(_, default)) => format!("'{default}'"),
-            Some(Meaning::Moot(reason)) => format!("ignored: {reason}"),
+            Some(Meaning::Ignored(reason)) => format!("ignored: {reason}"),
             Some(Meaning::Refused(reason)) => format!("rejected: {reason}"),
-            Some(Meaning::Heeded(_, description)) => description.to_owned(),
+            Some(Meaning::Startup(_, description)) => description.to_owned(),
             None => String::new(),
         };
         lines += &format!("  --{name} {description}\n");
@@ -174,22 +174,22 @@ fn help() -> String {
 
 /// The settings collected from flags, the environment or a config file.
 #[derive(Debug, Default, PartialEq)]
-struct Given {
+struct EtcdConfig {
     settings: BTreeMap<&'static str, (String, Source)>,
     forces_new_cluster: bool,
     /// The `--wal-dir` of an etcd whose data directory is taken over.
-    log: Option<PathBuf>,
+    wal_dir: Option<PathBuf>,
     discovery: Discovery,
     /// The name, value and reason of each ignored setting.
-    moot: Vec<(String, String, &'static str)>,
+    ignored: Vec<(String, String, &'static str)>,
     /// Variables and config keys that no etcd version recognizes.
     unknown: Vec<String>,
 }
 
-impl Given {
+impl EtcdConfig {
     /// Collects the settings from the config file if there is one, and otherwise from flags and the
     /// environment.
-    fn gather(
+    fn collect(
         flags: Vec<(String, String)>,
         mut environment: BTreeMap<String, String>,
     ) -> Result<Self> {
@@ -205,7 +205,7 @@ impl Given {
         {
             let path = PathBuf::from(path);
             for (name, text) in file::read_etcd(&path)? {
-                given.take(&name, text, Source::File(path.clone()), &name)?;
+                given.apply(&name, text, Source::File(path.clone()), &name)?;
             }
             return Ok(given);
         }
@@ -218,10 +218,10 @@ impl Given {
                 ));
             }
             let source = Source::Environment(variable.clone());
-            given.take(&name, text, source, &variable)?;
+            given.apply(&name, text, source, &variable)?;
         }
         for (name, text) in flags {
-            given.take(&name, text, Source::Flag, &name)?;
+            given.apply(&name, text, Source::Flag, &name)?;
         }
         if given.settings.contains_key("listen-client-urls")
             && !given.settings.contains_key("advertise-client-urls")
@@ -234,7 +234,7 @@ impl Given {
     }
 
     /// Applies one setting. `origin` names the flag, variable or key in messages.
-    fn take(&mut self, name: &str, text: String, source: Source, origin: &str) -> Result<()> {
+    fn apply(&mut self, name: &str, text: String, source: Source, origin: &str) -> Result<()> {
         let kind = flags::kind(name);
         let meaning = flags::meaning(name);
         let checked = match source {
@@ -253,20 +253,20 @@ impl Given {
             Some(Meaning::Setting(key))
                 if text.is_empty() && (is_in_file || DEFAULT_IF_EMPTY.contains(&key)) => {}
             Some(Meaning::Setting(key)) => {
-                let text = self.as_heeded(key, text, origin);
+                let text = self.normalize(key, text, origin);
                 self.settings.insert(key, (text, source));
             }
-            Some(Meaning::Heeded(flags::FORCE_NEW_CLUSTER, _)) => {
+            Some(Meaning::Startup(flags::FORCE_NEW_CLUSTER, _)) => {
                 self.forces_new_cluster = text == "true";
             }
-            Some(Meaning::Heeded(flags::FEATURE_GATES, _)) => {
+            Some(Meaning::Startup(flags::FEATURE_GATES, _)) => {
                 for gate in text.split(',').filter(|gate| !gate.is_empty()) {
-                    self.open_gate(gate, source.clone(), origin)?;
+                    self.apply_feature_gate(gate, source.clone(), origin)?;
                 }
             }
             // zap is the only logger that etcd accepts.
-            Some(Meaning::Heeded(..)) if text == "zap" => {}
-            Some(Meaning::Heeded(..)) => {
+            Some(Meaning::Startup(..)) if text == "zap" => {}
+            Some(Meaning::Startup(..)) => {
                 return Err(anyhow!(
                     "{origin}: unknown logger option \"{text}\": the logger is zap"
                 ));
@@ -275,11 +275,11 @@ impl Given {
             Some(Meaning::Registry(name, _)) => {
                 self.discovery.0.insert(name, text);
             }
-            Some(Meaning::Moot(reason)) => {
+            Some(Meaning::Ignored(reason)) => {
                 if name == flags::WAL_DIR && !text.is_empty() {
-                    self.log = Some(PathBuf::from(&text));
+                    self.wal_dir = Some(PathBuf::from(&text));
                 }
-                self.moot.push((origin.to_owned(), text, reason));
+                self.ignored.push((origin.to_owned(), text, reason));
             }
             Some(Meaning::Refused(_)) if flags::is_harmless(&text) => {}
             Some(Meaning::Refused(reason)) => {
@@ -291,9 +291,9 @@ impl Given {
     }
 
     /// Adjusts a value the way etcd does, for example by replacing 0 with the default.
-    fn as_heeded(&mut self, key: &str, text: String, origin: &str) -> String {
+    fn normalize(&mut self, key: &str, text: String, origin: &str) -> String {
         match key {
-            "cipher-suites" => self.spoken_ciphers(&text, origin),
+            "cipher-suites" => self.supported_ciphers(&text, origin),
             "watch-progress-notify-interval" | "warning-unary-request-duration"
                 if duration::parse(&text) == Ok(Duration::ZERO) =>
             {
@@ -310,17 +310,17 @@ impl Given {
                     && !text.parse().is_ok_and(|cost: u32| COSTS.contains(&cost)) =>
             {
                 let reason = "the cost is out of range, so the default is used";
-                self.moot.push((origin.to_owned(), text, reason));
+                self.ignored.push((origin.to_owned(), text, reason));
                 self.default_of(key)
             }
-            _ if key.ends_with("-urls") => each_once(&text),
+            _ if key.ends_with("-urls") => dedup_urls(&text),
             _ => text,
         }
     }
 
     /// Removes the cipher suites that only Go supports, unless none would remain.
-    fn spoken_ciphers(&mut self, names: &str, origin: &str) -> String {
-        let is_go_only = |name: &&str| flags::CIPHERS_OF_GO.contains(name);
+    fn supported_ciphers(&mut self, names: &str, origin: &str) -> String {
+        let is_go_only = |name: &&str| flags::GO_ONLY_CIPHERS.contains(name);
         let (unsupported, supported): (Vec<_>, Vec<_>) = names.split(',').partition(is_go_only);
         let supported = supported.join(",");
         // An empty list would allow all cipher suites.
@@ -329,17 +329,17 @@ impl Given {
         }
         let reason = "the TLS library does not support this cipher suite";
         let unsupported = unsupported.into_iter();
-        self.moot
+        self.ignored
             .extend(unsupported.map(|name| (origin.to_owned(), name.to_owned(), reason)));
         supported
     }
 
     /// Applies one `NAME=BOOL` feature gate.
-    fn open_gate(&mut self, gate: &str, source: Source, origin: &str) -> Result<()> {
+    fn apply_feature_gate(&mut self, gate: &str, source: Source, origin: &str) -> Result<()> {
         let Some((name, value)) = gate.split_once('=') else {
             return Err(anyhow!("{origin}: missing bool value for {gate}"));
         };
-        let Some(value) = flag_type::truth(value.trim()) else {
+        let Some(value) = flag_type::parse_bool(value.trim()) else {
             return Err(anyhow!("{origin}: invalid value of {gate}"));
         };
         let (name, value) = (name.trim(), value.to_string());
@@ -349,7 +349,8 @@ impl Given {
             }
             None => {
                 let reason = "this feature gate does not apply to kvtool";
-                self.moot.push((format!("{origin} {name}"), value, reason));
+                self.ignored
+                    .push((format!("{origin} {name}"), value, reason));
             }
         }
         Ok(())
@@ -359,10 +360,10 @@ impl Given {
     fn layers(&mut self, environment: impl Fn(&str) -> Option<String>) -> Layers {
         let own = |key: &str| from_environment(&environment, variable(key));
         let store = own("store").map(|(store, _)| store);
-        self.fit(store.as_deref().unwrap_or("raft"));
-        self.pass_over_own_certificates();
+        self.ignore_inapplicable(store.as_deref().unwrap_or("raft"));
+        self.prefer_certificate_files();
         self.advertise_own_address();
-        let is_etcd_flag = |key: &str| flags::taken().any(|(taken, _)| *taken == key);
+        let is_etcd_flag = |key: &str| flags::supported().any(|(taken, _)| *taken == key);
         Layers::of(|key| {
             if !is_etcd_flag(key) {
                 return self.settings.get(key).cloned().or_else(|| own(key));
@@ -374,16 +375,16 @@ impl Given {
 
     /// Ignores the settings that do not apply to this store, so that an existing etcd command line
     /// works with any backend.
-    fn fit(&mut self, store: &str) {
+    fn ignore_inapplicable(&mut self, store: &str) {
         const NO_USE: &str = "it does not apply to this store";
         let is_ignored = |key: &str| match store {
             "raft" => false,
-            "local" => GROUP_FLAGS.iter().any(|prefix| key.starts_with(prefix)),
-            _ => key == "data-dir" || GROUP_FLAGS.iter().any(|prefix| key.starts_with(prefix)),
+            "local" => CLUSTER_FLAGS.iter().any(|prefix| key.starts_with(prefix)),
+            _ => key == "data-dir" || CLUSTER_FLAGS.iter().any(|prefix| key.starts_with(prefix)),
         };
         let Self {
             settings,
-            moot,
+            ignored,
             discovery,
             ..
         } = self;
@@ -395,19 +396,19 @@ impl Given {
         if let Some(reason) = unused {
             let given = std::mem::take(&mut discovery.0).into_keys();
             // Do not log the values, because one is a password.
-            moot.extend(given.map(|name| (name.to_owned(), "...".to_owned(), reason)));
+            ignored.extend(given.map(|name| (name.to_owned(), "...".to_owned(), reason)));
         }
         settings.retain(|key, (text, _)| {
             if is_ignored(key) {
-                moot.push(((*key).to_owned(), text.clone(), NO_USE));
+                ignored.push(((*key).to_owned(), text.clone(), NO_USE));
             }
             !is_ignored(key)
         });
     }
 
     /// Ignores auto-TLS if a certificate file is set, as etcd does.
-    fn pass_over_own_certificates(&mut self) {
-        for (key, issued) in OWN_CERTIFICATES {
+    fn prefer_certificate_files(&mut self) {
+        for (key, issued) in AUTO_TLS_SETTINGS {
             let text = |key: &str| {
                 let given = self.settings.get(key);
                 given.map_or("", |(text, _)| text.as_str())
@@ -415,7 +416,7 @@ impl Given {
             if text(key) == "true" && !text(issued).is_empty() {
                 self.settings.remove(key);
                 let (key, value) = (key.to_owned(), "true".to_owned());
-                self.moot.push((key, value, "a certificate file is set"));
+                self.ignored.push((key, value, "a certificate file is set"));
             }
         }
     }
@@ -447,7 +448,7 @@ impl Given {
                 .map_or("default", |(name, _)| name)
         };
         let etcds = DEFAULTS.iter().find(|(name, _)| *name == key);
-        match etcds.or_else(|| flags::taken().find(|(taken, _)| *taken == key)) {
+        match etcds.or_else(|| flags::supported().find(|(taken, _)| *taken == key)) {
             _ if key == "data-dir" => format!("{}.etcd", name()),
             Some((_, default)) => (*default).to_owned(),
             None => String::new(),
@@ -457,13 +458,13 @@ impl Given {
     /// Returns the data directory that etcd would use, even if this store has none.
     fn data_dir(&self) -> PathBuf {
         const KEY: &str = "data-dir";
-        let unused = self.moot.iter().find(|(origin, ..)| origin == KEY);
+        let unused = self.ignored.iter().find(|(origin, ..)| origin == KEY);
         let path = unused.map(|(_, path, _)| path.clone());
         path.unwrap_or_else(|| self.default_of(KEY)).into()
     }
 
     fn run(&self, layers: &Layers) -> Result<()> {
-        for (origin, value, reason) in &self.moot {
+        for (origin, value, reason) in &self.ignored {
             tracing::warn!(
                 flag = origin,
                 value,
@@ -481,24 +482,24 @@ impl Given {
         let runtime = super::runtime()?;
         let name = &settings.options.name;
         let cluster = settings.group.as_ref();
-        let alone = cluster.map(|cluster| server::member::found_alone(name, cluster));
-        if let Home::Raft(path) | Home::Local(path) = &mut settings.home {
-            *path = runtime.block_on(takeover::home(
+        let alone = cluster.map(|cluster| server::member::bootstrap_single(name, cluster));
+        if let Backend::Raft(path) | Backend::Local(path) = &mut settings.home {
+            *path = runtime.block_on(takeover::resolve_data_dir(
                 path,
-                self.log.as_deref(),
+                self.wal_dir.as_deref(),
                 &settings.instance,
                 alone,
                 self.forces_new_cluster,
                 settings.options.quota_bytes,
             ))?;
         }
-        if let Home::Fdb(_) = settings.home {
+        if let Backend::Fdb(_) = settings.home {
             let given = self.data_dir();
-            let brought = takeover::check_brought(&given, &settings.home, &settings.instance);
+            let brought = takeover::check_migrated(&given, &settings.home, &settings.instance);
             runtime.block_on(brought)?;
         }
         // As in etcd, the flag may stay set after it has taken effect, and a new member ignores it.
-        if let Home::Raft(path) = &settings.home
+        if let Backend::Raft(path) = &settings.home
             && self.forces_new_cluster
             && Raft::is_member(path)
             && let Some(forced) = force_new_cluster(path, false).map_err(Error::from)?
@@ -514,7 +515,7 @@ impl Given {
 }
 
 /// Removes duplicates from a comma-separated list of URLs.
-fn each_once(urls: &str) -> String {
+fn dedup_urls(urls: &str) -> String {
     let mut found = Vec::new();
     for url in urls.split(',').map(str::trim) {
         if !found.contains(&url) {

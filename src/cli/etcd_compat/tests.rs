@@ -24,17 +24,17 @@ fn ignores_empty_values_and_duplicate_urls() {
         format!("--advertise-client-urls={url}"),
     ];
     args.extend(DEFAULT_IF_EMPTY.map(|name| format!("--{name}=")));
-    let mut given = Given::gather(flags::parse(args).unwrap(), BTreeMap::new()).unwrap();
+    let mut given = EtcdConfig::collect(flags::parse(args).unwrap(), BTreeMap::new()).unwrap();
     let settings = Settings::validate(&given.layers(|_| None)).unwrap();
     assert_eq!(settings.listen.len(), 1);
-    assert!(matches!(settings.home, Home::Raft(path) if path.ends_with("default.etcd")));
+    assert!(matches!(settings.home, Backend::Raft(path) if path.ends_with("default.etcd")));
 }
 
 #[test]
 fn accepts_uppercase_log_level_and_ignores_image_variables() {
     let environment = [("ETCD_VERSION", "3.7.1"), ("ETCD_LOG_LEVEL", "WARN")];
     let environment = environment.map(|(name, text)| (name.to_owned(), text.to_owned()));
-    let mut given = Given::gather(Vec::new(), BTreeMap::from(environment)).unwrap();
+    let mut given = EtcdConfig::collect(Vec::new(), BTreeMap::from(environment)).unwrap();
     assert_eq!(given.unknown, ["ETCD_VERSION"]);
     let log = Log::validate(&given.layers(|_| None)).unwrap();
     assert_eq!(log.level, tracing::Level::WARN);
@@ -44,7 +44,7 @@ fn accepts_uppercase_log_level_and_ignores_image_variables() {
 fn progress_interval_is_normalized_like_etcd() {
     for (interval, milliseconds) in [("0s", 600_000), ("1ns", 100), ("1s", 1000)] {
         let args = [format!("--watch-progress-notify-interval={interval}")];
-        let mut given = Given::gather(flags::parse(args).unwrap(), BTreeMap::new()).unwrap();
+        let mut given = EtcdConfig::collect(flags::parse(args).unwrap(), BTreeMap::new()).unwrap();
         let settings = Settings::validate(&given.layers(|_| None)).unwrap();
         let interval = settings.options.watch_progress_interval;
         assert_eq!(interval.as_millis(), milliseconds);
@@ -61,10 +61,10 @@ fn out_of_range_numbers_use_the_default() {
         ("bcrypt-cost", "4", "4"),
     ] {
         let args = [format!("--{name}={text}")];
-        let given = Given::gather(flags::parse(args).unwrap(), BTreeMap::new()).unwrap();
+        let given = EtcdConfig::collect(flags::parse(args).unwrap(), BTreeMap::new()).unwrap();
         assert_eq!(given.settings[name].0, taken);
         let is_logged = name == "bcrypt-cost" && text != taken;
-        assert_eq!(given.moot.len(), usize::from(is_logged), "{text}");
+        assert_eq!(given.ignored.len(), usize::from(is_logged), "{text}");
     }
 }
 
@@ -77,9 +77,9 @@ fn go_only_ciphers_are_dropped_if_others_remain() {
         (String::new(), "", &[]),
     ] {
         let args = [format!("--cipher-suites={names}")];
-        let given = Given::gather(flags::parse(args).unwrap(), BTreeMap::new()).unwrap();
+        let given = EtcdConfig::collect(flags::parse(args).unwrap(), BTreeMap::new()).unwrap();
         assert_eq!(given.settings["cipher-suites"].0, left);
-        let found: Vec<_> = given.moot.iter().map(|(_, name, _)| &**name).collect();
+        let found: Vec<_> = given.ignored.iter().map(|(_, name, _)| &**name).collect();
         assert_eq!(found, ignored);
     }
 }
@@ -97,7 +97,7 @@ fn config_file_accepts_yaml_booleans_nanoseconds_and_unknown_keys() {
                 peer-transport-security:\n  client-cert-auth: On\n  ca-file: x\n";
     std::fs::write(&path, file).unwrap();
     let flags = vec![("config-file".to_owned(), path.display().to_string())];
-    let given = Given::gather(flags, BTreeMap::new()).unwrap();
+    let given = EtcdConfig::collect(flags, BTreeMap::new()).unwrap();
     let settings = given.settings.iter();
     let settings: Vec<_> = settings.map(|(key, (text, _))| (*key, &**text)).collect();
     let expected = [
@@ -113,7 +113,7 @@ fn config_file_accepts_yaml_booleans_nanoseconds_and_unknown_keys() {
 #[test]
 fn empty_config_file_path_is_ignored() {
     let args = ["--config-file=", "--name=a"].map(str::to_owned);
-    let given = Given::gather(flags::parse(args).unwrap(), BTreeMap::new()).unwrap();
+    let given = EtcdConfig::collect(flags::parse(args).unwrap(), BTreeMap::new()).unwrap();
     assert_eq!(given.settings["name"].0, "a");
 }
 
@@ -124,7 +124,7 @@ fn advertises_a_routable_address_when_listening_on_all_interfaces() {
     };
     let advertised_url = |args: &[&str]| {
         let flags = flags::parse(args.iter().map(|arg| (*arg).to_owned())).unwrap();
-        let mut given = Given::gather(flags, BTreeMap::new()).unwrap();
+        let mut given = EtcdConfig::collect(flags, BTreeMap::new()).unwrap();
         let settings = Settings::validate(&given.layers(|_| None)).unwrap();
         settings.client_urls[0].to_string()
     };
@@ -157,9 +157,9 @@ fn auto_tls_applies_when_it_does_in_etcd() {
     for (args, ignored, is_own) in cases {
         let args = asked.iter().chain(args);
         let flags = flags::parse(args.map(|arg| (*arg).to_owned())).unwrap();
-        let mut given = Given::gather(flags, BTreeMap::new()).unwrap();
+        let mut given = EtcdConfig::collect(flags, BTreeMap::new()).unwrap();
         let settings = Settings::validate(&given.layers(|_| None)).unwrap();
-        let found: Vec<_> = given.moot.iter().map(|(place, ..)| &**place).collect();
+        let found: Vec<_> = given.ignored.iter().map(|(place, ..)| &**place).collect();
         assert_eq!(found, ignored);
         let made = settings.tls.map(|options| options.self_signed.is_some());
         assert_eq!(made, is_own);

@@ -21,7 +21,7 @@ mod tokens;
 
 pub use change::new_secret;
 pub use password::{COSTS, Passwords};
-pub use rules::{Need, Rules, Shelf, has_role};
+pub use rules::{Need, Rules, RulesCache, has_role};
 pub use tokens::{Jwt, TokenError, TokenOptions, Tokens};
 
 pub use crate::pb::kvtool::peer::v1::AuthChange;
@@ -29,6 +29,9 @@ pub use crate::pb::kvtool::peer::v1::auth_change::Change;
 
 use std::fmt;
 use std::sync::Arc;
+
+#[doc(hidden)]
+pub use crate::mvcc::compat::in_auth::*;
 
 /// The identity behind a request.
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -30,7 +30,7 @@ const QUEUED_MAX: usize = 4096;
 pub struct Passwords {
     cost: u32,
     /// Limits concurrent hashes to the number of CPUs.
-    places: Arc<Semaphore>,
+    workers: Arc<Semaphore>,
     /// Each queue lets at most one hash per CPU wait for a worker. Every queued hash holds a
     /// reference to its queue.
     queues: Vec<Arc<Semaphore>>,
@@ -44,7 +44,7 @@ impl Passwords {
         let new_semaphore = || Arc::new(Semaphore::new(cpus.as_ref().map_or(1, |it| it.get())));
         Self {
             cost,
-            places: new_semaphore(),
+            workers: new_semaphore(),
             queues: std::iter::repeat_with(new_semaphore).take(QUEUES).collect(),
             hasher: RandomState::new(),
         }
@@ -78,7 +78,7 @@ impl Passwords {
 
     /// Truncates a password to the bytes that bcrypt uses, so that a queued login does not hold on
     /// to a very long one.
-    pub fn counting(password: String) -> Vec<u8> {
+    pub fn truncate(password: String) -> Vec<u8> {
         let bytes = password.as_bytes();
         bytes[..bytes.len().min(PASSWORD_BYTES_MAX)].to_vec()
     }
@@ -111,7 +111,7 @@ impl Passwords {
         }
         let queue_permit = queue.clone().acquire_owned().await;
         let queue_permit = queue_permit.map_err(|_| Error::Stopped)?;
-        let worker_permit = self.places.clone().acquire_owned().await;
+        let worker_permit = self.workers.clone().acquire_owned().await;
         let worker_permit = worker_permit.map_err(|_| Error::Stopped)?;
         let working = tokio::task::spawn_blocking(move || {
             let done = work();

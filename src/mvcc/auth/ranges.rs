@@ -48,7 +48,7 @@ impl<'a> FromIterator<&'a Ranges> for Ranges {
 
 impl Ranges {
     /// Returns whether the set contains all of an etcd range.
-    pub fn hold(&self, key: &[u8], range_end: &[u8]) -> bool {
+    pub fn contains(&self, key: &[u8], range_end: &[u8]) -> bool {
         self.end(key).is_some_and(|end| match range_end {
             [] => true,
             [0] => end.is_none(),
@@ -119,9 +119,9 @@ mod tests {
             }
             let is_held = keys.iter().filter(|key| holds(&asked, key))
                 .all(|key| granted.iter().any(|one| holds(one, key)));
-            prop_assert_eq!(ranges.hold(&asked.0, &asked.1), is_held);
+            prop_assert_eq!(ranges.contains(&asked.0, &asked.1), is_held);
             prop_assert_eq!(ranges.end(&asked.0).is_some(), granted.iter().any(|one| holds(one, &asked.0)));
-            prop_assert_eq!(together.hold(&asked.0, &asked.1), is_held);
+            prop_assert_eq!(together.contains(&asked.0, &asked.1), is_held);
         }
     }
 
@@ -132,9 +132,9 @@ mod tests {
             .into_iter()
             .collect();
         assert_eq!(ranges.0.len(), 2);
-        assert!(ranges.hold(b"a", b"d"));
-        assert!(ranges.hold(b"x", b""));
-        assert!(!ranges.hold(b"x", b"y"));
-        assert!(!ranges.hold(b"a", &[0]));
+        assert!(ranges.contains(b"a", b"d"));
+        assert!(ranges.contains(b"x", b""));
+        assert!(!ranges.contains(b"x", b"y"));
+        assert!(!ranges.contains(b"a", &[0]));
     }
 }

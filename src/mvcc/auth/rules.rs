@@ -45,7 +45,7 @@ struct Access {
     /// The permissions of each of the user's roles.
     roles: Vec<Arc<Granted>>,
     /// The union of `roles`, built on the first request for a range that no single role covers.
-    together: OnceLock<Granted>,
+    combined: OnceLock<Granted>,
 }
 
 /// The permissions of one or more roles. They are shared, because a role can be large and have many
@@ -68,13 +68,13 @@ pub enum Need {
 impl Access {
     /// Returns whether the user has the needed access to the whole range.
     fn allows(&self, need: Need, key: &[u8], range_end: &[u8]) -> bool {
-        let holds = |granted: &Granted| granted.to(need).hold(key, range_end);
+        let holds = |granted: &Granted| granted.to(need).contains(key, range_end);
         if self.roles.iter().any(|role| holds(role)) {
             return true;
         }
         // A range of several keys can start in one role's permissions and end in another's.
         let may_be_split = self.roles.len() > 1 && !range_end.is_empty();
-        may_be_split && holds(self.together.get_or_init(|| Granted::by_all(&self.roles)))
+        may_be_split && holds(self.combined.get_or_init(|| Granted::union(&self.roles)))
     }
 }
 
@@ -86,7 +86,7 @@ impl Granted {
         }
     }
 
-    fn by_all(roles: &[Arc<Self>]) -> Self {
+    fn union(roles: &[Arc<Self>]) -> Self {
         Self {
             read: roles.iter().map(|role| &role.read).collect(),
             write: roles.iter().map(|role| &role.write).collect(),
@@ -116,18 +116,18 @@ impl Rules {
         loop {
             let page = view.scan(&from, &end, PAGE, Direction::Forward).await?;
             for (key, record) in &page.items {
-                rules.take(&key.slice(layout.head_bytes()..), record)?;
+                rules.add_record(&key.slice(layout.head_bytes()..), record)?;
             }
             match page.items.last() {
                 Some((key, _)) if page.more => from = successor(key),
                 _ => break,
             }
         }
-        rules.grant();
+        rules.rebuild_access();
         Ok(rules)
     }
 
-    fn take(&mut self, key: &[u8], record: &Bytes) -> Result<()> {
+    fn add_record(&mut self, key: &[u8], record: &Bytes) -> Result<()> {
         let corrupt = || Error::CorruptRecord {
             subspace: 'u',
             detail: "the auth record is not a valid user, role or secret",
@@ -162,7 +162,7 @@ impl Rules {
     }
 
     /// Rebuilds each user's permissions after users or roles have changed.
-    pub(crate) fn grant(&mut self) {
+    pub(crate) fn rebuild_access(&mut self) {
         let ranges = |role: &Role, wanted: Type| {
             let permissions = role.key_permission.iter();
             // An unknown type grants nothing.
@@ -182,7 +182,7 @@ impl Rules {
             Access {
                 is_root: has_role(user, ROOT),
                 roles: roles.cloned().collect(),
-                together: OnceLock::new(),
+                combined: OnceLock::new(),
             }
         };
         let users = self.users.iter();
@@ -196,7 +196,7 @@ impl Rules {
     ///
     /// Fails if authentication is enabled and the caller is not an existing user with that role.
     pub fn check_admin(&self, caller: &Caller) -> Result<()> {
-        let Some(name) = self.known(caller)? else {
+        let Some(name) = self.user_name(caller)? else {
             return Ok(());
         };
         match self.access.get(name) {
@@ -213,7 +213,7 @@ impl Rules {
     ///
     /// Fails if authentication is enabled and the caller has no valid credentials.
     pub fn check_known(&self, caller: &Caller) -> Result<()> {
-        self.known(caller).map(drop)
+        self.user_name(caller).map(drop)
     }
 
     /// Checks that the caller has the needed access to a key range.
@@ -244,7 +244,7 @@ impl Rules {
 
     /// Returns the caller's permissions, or `None` if the caller is unrestricted.
     fn access(&self, caller: &Caller) -> Result<Option<&Access>> {
-        let Some(name) = self.known(caller)? else {
+        let Some(name) = self.user_name(caller)? else {
             return Ok(None);
         };
         self.check_revision(caller)?;
@@ -281,7 +281,7 @@ impl Rules {
     }
 
     /// Returns the caller's user name, or `None` if the caller is exempt from checks.
-    fn known<'a>(&self, caller: &'a Caller) -> Result<Option<&'a str>> {
+    fn user_name<'a>(&self, caller: &'a Caller) -> Result<Option<&'a str>> {
         match caller {
             Caller::Server => Ok(None),
             _ if !self.state.enabled => Ok(None),
@@ -316,7 +316,7 @@ type Loading = Shared<BoxFuture<'static, Result<Arc<Rules>>>>;
 
 /// Caches the latest rules that this server has loaded.
 #[derive(Debug, Default)]
-pub struct Shelf {
+pub struct RulesCache {
     newest: RwLock<Arc<Rules>>,
     /// The load in progress, shared because all requests need the same rules after a change. Any
     /// waiter can drive it, since the one that started it may be a stream whose client has stopped
@@ -324,7 +324,7 @@ pub struct Shelf {
     loading: Mutex<Option<(AuthState, Loading)>>,
 }
 
-impl Shelf {
+impl RulesCache {
     /// Returns the rules for `state` if they are cached.
     pub fn get(&self, state: AuthState) -> Option<Arc<Rules>> {
         let rules = self.newest.read();
@@ -403,7 +403,7 @@ mod tests {
         store.slow_down(SOON / 8);
         let view = Store::Faulty(store).view(Consistency::Linearizable).await;
         let (view, layout) = (view.unwrap(), Layout::new(Bytes::from_static(b"i")));
-        let cache = Shelf::default();
+        let cache = RulesCache::default();
         let state = AuthState {
             enabled: true,
             revision: 2,
@@ -436,7 +436,7 @@ mod tests {
             };
             rules.users.insert(name.to_owned(), Arc::new(user));
         }
-        rules.grant();
+        rules.rebuild_access();
         let [one, other] = ["one", "other"].map(|name| &rules.access[name].roles[0]);
         assert!(Arc::ptr_eq(one, other));
     }
@@ -466,7 +466,7 @@ mod tests {
             };
             let allows = access.allows(Need::Read, b"a", range_end.as_bytes());
             assert_eq!(allows, is_allowed);
-            assert_eq!(access.together.get().is_some(), is_kept);
+            assert_eq!(access.combined.get().is_some(), is_kept);
         }
     }
 }

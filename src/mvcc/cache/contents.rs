@@ -1,6 +1,6 @@
 //! The cache's data, accessed under its lock.
 
-use super::segment::{STRETCH_ITEMS_MAX, Stretch, is_blob, size_bytes, stored};
+use super::segment::{SEGMENT_ITEMS_MAX, Segment, is_blob, size_bytes, stored};
 use super::snapshot::{Part, Snapshot};
 use super::{FILL_BYTES_MAX, FILL_CHANGES_MAX};
 use crate::error::Result;
@@ -22,21 +22,21 @@ const SCATTERED_MAX: usize = 256;
 pub(super) struct Contents {
     pub revision: i64,
     /// Segments by start key.
-    pub stretches: BTreeMap<Bytes, Stretch>,
+    pub segments: BTreeMap<Bytes, Segment>,
     pub bytes: usize,
-    pub fills: HashMap<u64, Missed>,
+    pub fills: HashMap<u64, FillBuffer>,
     pub next_fill: u64,
     /// The CLOCK hand: the key at which eviction resumes.
     pub hand: Bytes,
     /// The range to read ahead, which follows the last key that missed.
     pub missed: Option<KeyRange>,
     /// Number of segments evicted for lack of capacity.
-    pub forgotten: u64,
+    pub evictions: u64,
     pub counts: Counts,
 }
 
 /// The changes to a range since its fill began, in order.
-pub(super) struct Missed {
+pub(super) struct FillBuffer {
     pub range: KeyRange,
     pub since: i64,
     pub changes: Vec<(i64, Bytes, Option<Current>)>,
@@ -44,7 +44,7 @@ pub(super) struct Missed {
     pub bytes: usize,
 }
 
-impl Missed {
+impl FillBuffer {
     /// Buffers a change if it is in range. Returns `false` if the buffer is over its limits.
     fn note(&mut self, revision: i64, key: &Bytes, current: Option<&Current>) -> bool {
         if self.range.contains(key) {
@@ -64,21 +64,21 @@ impl Contents {
     }
 
     /// Drops all items but keeps the key counts.
-    pub fn forget_items(&mut self) {
-        self.stretches.clear();
+    pub fn clear_items(&mut self) {
+        self.segments.clear();
         self.fills.clear();
         self.bytes = 0;
     }
 
-    pub fn forget_all(&mut self, revision: i64) {
-        self.forget_items();
+    pub fn reset(&mut self, revision: i64) {
+        self.clear_items();
         self.revision = revision;
         self.counts = Counts::new(revision);
     }
 
     pub fn apply(&mut self, to: i64, changes: Vec<(Bytes, Option<Current>)>, adds: bool) {
         for (key, current) in changes {
-            let is_kept = adds || self.stretch_of(&key).is_some();
+            let is_kept = adds || self.segment_of(&key).is_some();
             if !is_kept && self.fills.is_empty() {
                 continue;
             }
@@ -95,23 +95,23 @@ impl Contents {
     }
 
     /// Splits the count bucket of `key` at its median, if the items up to the median are cached.
-    pub fn divide_bucket(&mut self, key: &[u8]) -> bool {
+    pub fn split_bucket(&mut self, key: &[u8]) -> bool {
         let (start, _, Some(keys)) = self.counts.bucket_of(key) else {
             return false;
         };
         let mut left = keys / 2;
         let mut expected = start;
-        let Some((first, _)) = self.stretch_of(start) else {
+        let Some((first, _)) = self.segment_of(start) else {
             return false;
         };
-        for (begin, segment) in self.stretches.range::<Bytes, _>(first..) {
-            let from = segment.place(start);
+        for (begin, segment) in self.segments.range::<Bytes, _>(first..) {
+            let from = segment.lower_bound(start);
             if begin > expected {
                 return false;
             }
             if let Some((middle, _)) = segment.items.get(from + left) {
                 let middle = Bytes::copy_from_slice(middle);
-                self.counts.divide(&middle, keys / 2);
+                self.counts.split_at(&middle, keys / 2);
                 return true;
             }
             left -= segment.count - from;
@@ -125,15 +125,15 @@ impl Contents {
 
     /// Returns the number of items in a range, if it is fully cached.
     pub fn count_items(&self, start: &Bytes, end: &Bytes) -> Option<usize> {
-        let (first, _) = self.stretch_of(start)?;
+        let (first, _) = self.segment_of(start)?;
         let mut count = 0;
         let mut expected = first;
-        for (begin, segment) in self.stretches.range::<Bytes, _>(first..) {
+        for (begin, segment) in self.segments.range::<Bytes, _>(first..) {
             if !is_same(begin, expected) {
                 return None;
             }
             segment.mark_used();
-            count += segment.place(end) - segment.place(start);
+            count += segment.lower_bound(end) - segment.lower_bound(start);
             match &segment.end {
                 Some(segment_end) if segment_end < end => expected = segment_end,
                 _ => return Some(count),
@@ -162,15 +162,15 @@ impl Contents {
     /// Returns the range from `key` up to the next densely cached range, or `None` if the keys
     /// directly after `key` are cached.
     pub fn gap(&self, key: &Bytes) -> Option<KeyRange> {
-        let from = match self.stretch_of(key) {
+        let from = match self.segment_of(key) {
             Some((_, segment)) => segment.end.as_ref()?,
             None => key,
         };
-        if self.stretch_of(from).is_some() {
+        if self.segment_of(from).is_some() {
             return None;
         }
         let after = (Bound::Excluded(from), Bound::Unbounded);
-        let mut after = self.stretches.range::<Bytes, _>(after);
+        let mut after = self.segments.range::<Bytes, _>(after);
         // Single-key segments are included in the read-ahead.
         let next = after
             .by_ref()
@@ -181,14 +181,14 @@ impl Contents {
     }
 
     /// Returns the segment that covers `key`.
-    pub fn stretch_of(&self, key: &[u8]) -> Option<(&Bytes, &Stretch)> {
+    pub fn segment_of(&self, key: &[u8]) -> Option<(&Bytes, &Segment)> {
         let up_to = (Bound::Unbounded, Bound::Included(key));
-        let last = self.stretches.range::<[u8], _>(up_to).next_back();
+        let last = self.segments.range::<[u8], _>(up_to).next_back();
         last.filter(|(_, segment)| segment.reaches_beyond(key))
     }
 
     pub fn get(&self, key: &[u8]) -> Option<Option<Current>> {
-        let (_, segment) = self.stretch_of(key)?;
+        let (_, segment) = self.segment_of(key)?;
         segment.mark_used();
         let index = segment.find(key).ok();
         Some(index.map(|index| segment.items[index].1.clone()))
@@ -197,13 +197,13 @@ impl Contents {
     /// Sets or deletes a key. A key and version being set must come from [`stored`].
     pub fn set(&mut self, key: Bytes, current: Option<Current>) {
         let up_to = (Bound::Unbounded, Bound::Included(key.as_ref()));
-        let last = self.stretches.range_mut::<[u8], _>(up_to).next_back();
+        let last = self.segments.range_mut::<[u8], _>(up_to).next_back();
         let Some((start, segment)) = last.filter(|(_, segment)| segment.reaches_beyond(&key))
         else {
             if let Some(current) = current {
                 let end = Some(successor(&key));
                 let start = Bytes::copy_from_slice(&key);
-                self.insert(start, Stretch::new(end, vec![(key, current)]));
+                self.insert(start, Segment::new(end, vec![(key, current)]));
             }
             return;
         };
@@ -213,59 +213,59 @@ impl Contents {
         if segment.is_idle() {
             let start = start.clone();
             self.remove(&start);
-        } else if segment.count > STRETCH_ITEMS_MAX {
+        } else if segment.count > SEGMENT_ITEMS_MAX {
             let middle = Bytes::copy_from_slice(&segment.items[segment.count / 2].0);
-            self.divide(&middle);
-        } else if segment.count < STRETCH_ITEMS_MAX / 4 && segment.bytes < before {
+            self.split_at(&middle);
+        } else if segment.count < SEGMENT_ITEMS_MAX / 4 && segment.bytes < before {
             let start = start.clone();
-            self.join(&start);
+            self.merge_with_next(&start);
         }
     }
 
-    pub fn insert(&mut self, start: Bytes, segment: Stretch) {
+    pub fn insert(&mut self, start: Bytes, segment: Segment) {
         self.bytes += segment.bytes;
-        if let Some(replaced) = self.stretches.insert(start, segment) {
+        if let Some(replaced) = self.segments.insert(start, segment) {
             self.bytes -= replaced.bytes;
         }
     }
 
-    pub fn remove(&mut self, start: &[u8]) -> Option<Stretch> {
-        let segment = self.stretches.remove(start)?;
+    pub fn remove(&mut self, start: &[u8]) -> Option<Segment> {
+        let segment = self.segments.remove(start)?;
         self.bytes -= segment.bytes;
         Some(segment)
     }
 
     /// Splits the segment that covers `key`, if any, so that a segment starts at `key`.
-    pub fn divide(&mut self, key: &Bytes) {
-        let Some((start, _)) = self.stretch_of(key).filter(|(start, _)| *start != key) else {
+    pub fn split_at(&mut self, key: &Bytes) {
+        let Some((start, _)) = self.segment_of(key).filter(|(start, _)| *start != key) else {
             return;
         };
         let start = start.clone();
         if let Some(segment) = self.remove(&start) {
-            let at = segment.place(key);
+            let at = segment.lower_bound(key);
             let used = segment.used.load(Ordering::Relaxed);
             let (lower, upper) = (segment.items[..at].to_vec(), segment.items[at..].to_vec());
             self.insert(
                 start,
-                Stretch::new(Some(key.clone()), lower).with_used(used),
+                Segment::new(Some(key.clone()), lower).with_used(used),
             );
             self.insert(
                 key.clone(),
-                Stretch::new(segment.end, upper).with_used(used),
+                Segment::new(segment.end, upper).with_used(used),
             );
         }
     }
 
     /// Merges a segment with the next one if they are adjacent and both small.
-    pub fn join(&mut self, start: &Bytes) {
-        let Some(segment) = self.stretches.get(start) else {
+    pub fn merge_with_next(&mut self, start: &Bytes) {
+        let Some(segment) = self.segments.get(start) else {
             return;
         };
         let Some(end) = segment.end.clone() else {
             return;
         };
-        let next = self.stretches.get(&end);
-        if next.is_none_or(|next| next.count + segment.count > STRETCH_ITEMS_MAX / 2) {
+        let next = self.segments.get(&end);
+        if next.is_none_or(|next| next.count + segment.count > SEGMENT_ITEMS_MAX / 2) {
             return;
         }
         if let (Some(lower), Some(upper)) = (self.remove(start), self.remove(&end)) {
@@ -274,20 +274,20 @@ impl Contents {
             items.extend(Arc::unwrap_or_clone(upper.items));
             self.insert(
                 start.clone(),
-                Stretch::new(upper.end, items).with_used(used),
+                Segment::new(upper.end, items).with_used(used),
             );
         }
     }
 
     pub fn cover(&mut self, range: &KeyRange, items: &[Item]) {
         let (start, end) = bounds(&range.detached());
-        self.divide(&start);
+        self.split_at(&start);
         if let Some(end) = &end {
-            self.divide(end);
+            self.split_at(end);
         }
         let to = end.as_ref().map_or(Bound::Unbounded, Bound::Excluded);
         let within = self
-            .stretches
+            .segments
             .range::<Bytes, _>((Bound::Included(&start), to));
         let known: Vec<Bytes> = within.map(|(start, _)| start.clone()).collect();
         for start in known {
@@ -296,10 +296,10 @@ impl Contents {
         let mut from = start;
         let mut rest = items;
         loop {
-            let (some, after) = rest.split_at(rest.len().min(STRETCH_ITEMS_MAX / 2));
+            let (some, after) = rest.split_at(rest.len().min(SEGMENT_ITEMS_MAX / 2));
             let next = after.first().map(|(key, _)| Bytes::copy_from_slice(key));
             let own = |(key, current): &Item| stored(key, current.clone());
-            let segment = Stretch::new(
+            let segment = Segment::new(
                 next.clone().or_else(|| end.clone()),
                 some.iter().map(own).collect(),
             );
@@ -322,7 +322,7 @@ impl Contents {
             return Some(snapshot);
         }
         if let KeyRange::Point(key) = range {
-            let (_, segment) = self.stretch_of(key)?;
+            let (_, segment) = self.segment_of(key)?;
             segment.mark_used();
             let (from, to) = match segment.find(key) {
                 Ok(index) => (index, index + 1),
@@ -334,7 +334,7 @@ impl Contents {
             }
             snapshot.count = to - from;
             snapshot.parts.push_back(Part {
-                stretch: items,
+                segment: items,
                 from,
                 to,
             });
@@ -347,9 +347,9 @@ impl Contents {
             return Some(Snapshot { count, ..snapshot });
         }
         let mut is_counted = true;
-        let (first, _) = self.stretch_of(&start)?;
+        let (first, _) = self.segment_of(&start)?;
         let mut expected = first;
-        for (begin, segment) in self.stretches.range::<Bytes, _>(first..) {
+        for (begin, segment) in self.segments.range::<Bytes, _>(first..) {
             if !is_same(begin, expected) {
                 return None;
             }
@@ -359,12 +359,12 @@ impl Contents {
                 (_, segment_end) => segment_end.is_none(),
             };
             let from = if begin < &start {
-                segment.place(&start)
+                segment.lower_bound(&start)
             } else {
                 0
             };
             let to = match &end {
-                Some(end) if is_last => segment.place(end),
+                Some(end) if is_last => segment.lower_bound(end),
                 _ => segment.count,
             };
             let is_enough = snapshot.count >= limit;
@@ -375,7 +375,7 @@ impl Contents {
                 && let Some(boundary) = self.counts.boundary(begin.max(&start), segment_end)
             {
                 if let Some(rest) = self.count(boundary, end.as_ref()) {
-                    snapshot.count += segment.place(boundary) - from + rest;
+                    snapshot.count += segment.lower_bound(boundary) - from + rest;
                     return Some(snapshot);
                 }
                 is_counted = false;
@@ -385,11 +385,7 @@ impl Contents {
                     return None;
                 }
                 let segment = segment.items.clone();
-                snapshot.parts.push_back(Part {
-                    stretch: segment,
-                    from,
-                    to,
-                });
+                snapshot.parts.push_back(Part { segment, from, to });
             }
             snapshot.count += to - from;
             if is_last {
@@ -414,12 +410,12 @@ impl Contents {
     /// Evicts segments with the CLOCK algorithm until the cache fits its capacity.
     pub fn shrink(&mut self, capacity_bytes: usize) {
         // The first pass may only clear the `used` flags.
-        let mut left = 2 * self.stretches.len() + 1;
+        let mut left = 2 * self.segments.len() + 1;
         while self.bytes > capacity_bytes && left > 0 {
             left -= 1;
             let after = (Bound::Excluded(&self.hand), Bound::Unbounded);
-            let next = self.stretches.range::<Bytes, _>(after).next();
-            let Some((start, segment)) = next.or_else(|| self.stretches.iter().next()) else {
+            let next = self.segments.range::<Bytes, _>(after).next();
+            let Some((start, segment)) = next.or_else(|| self.segments.iter().next()) else {
                 return;
             };
             let was_used = segment.used.swap(false, Ordering::Relaxed);
@@ -427,7 +423,7 @@ impl Contents {
             if !was_used {
                 let start = start.clone();
                 self.remove(&start);
-                self.forgotten += 1;
+                self.evictions += 1;
             }
         }
     }

@@ -21,10 +21,10 @@ use super::count::checkpoint::Checkpoint;
 use super::count::{Count, Counts};
 use super::keyspace::lookup::Item;
 use crate::error::Result;
-use crate::mvcc::keyspace::{Current, KeyRange, Turn};
+use crate::mvcc::keyspace::{Current, KeyRange, KeyTransition};
 use crate::stats::Counter;
 use bytes::Bytes;
-use contents::{Contents, Missed};
+use contents::{Contents, FillBuffer};
 use parking_lot::RwLock;
 use segment::{is_blob, size_bytes};
 use std::collections::{BTreeMap, HashMap};
@@ -48,21 +48,21 @@ pub struct Cache {
     misses: Counter,
     inner: RwLock<Contents>,
     /// Wakes the count loader when a bucket needs counting or splitting.
-    pub doubts: Notify,
+    pub recount_needed: Notify,
     /// Wakes the count loader to [read ahead](Self::take_read_ahead) after a miss.
-    pub missed: Notify,
+    pub read_ahead_needed: Notify,
 }
 
 /// Which of the keys touched by a batch are cached.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Intake {
+pub enum Admission {
     /// All touched keys.
     All,
     /// Only keys in ranges that are already cached.
     Known,
     /// No keys, because their new values are not available. The cache drops all items and keeps
     /// only the counts.
-    Untold,
+    CountsOnly,
 }
 
 /// Cache size and hit statistics.
@@ -102,17 +102,17 @@ impl Cache {
             misses: Counter::default(),
             inner: RwLock::new(Contents {
                 revision,
-                stretches: BTreeMap::new(),
+                segments: BTreeMap::new(),
                 bytes: 0,
                 fills: HashMap::new(),
                 next_fill: 0,
                 hand: Bytes::new(),
                 missed: None,
-                forgotten: 0,
+                evictions: 0,
                 counts: Counts::new(revision),
             }),
-            doubts: Notify::new(),
-            missed: Notify::new(),
+            recount_needed: Notify::new(),
+            read_ahead_needed: Notify::new(),
         }
     }
 
@@ -138,40 +138,40 @@ impl Cache {
         from: i64,
         to: i64,
         changes: Vec<(Bytes, Option<Current>)>,
-        turns: Vec<Turn>,
-        admission: Intake,
+        turns: Vec<KeyTransition>,
+        admission: Admission,
     ) {
         let inner = &mut *self.inner.write();
         if from != inner.revision {
-            inner.forget_all(to);
-            self.doubts.notify_one();
+            inner.reset(to);
+            self.recount_needed.notify_one();
             return;
         }
         let mut large = Vec::new();
         for turn in turns {
             let key = turn.key.clone();
-            if inner.counts.turn(turn) {
+            if inner.counts.record(turn) {
                 large.push(key);
             }
         }
         inner.counts.advance(to);
         match admission {
-            Intake::Untold => inner.forget_items(),
-            _ if self.is_enabled() => inner.apply(to, changes, admission == Intake::All),
+            Admission::CountsOnly => inner.clear_items(),
+            _ if self.is_enabled() => inner.apply(to, changes, admission == Admission::All),
             _ => {}
         }
         inner.revision = to;
         for key in large {
-            if !inner.divide_bucket(&key) {
-                self.doubts.notify_one();
+            if !inner.split_bucket(&key) {
+                self.recount_needed.notify_one();
             }
         }
         inner.shrink(self.capacity_bytes);
     }
 
     /// Drops all items but keeps the key counts.
-    pub fn forget_items(&self) {
-        self.inner.write().forget_items();
+    pub fn clear_items(&self) {
+        self.inner.write().clear_items();
     }
 
     /// Counts the keys from the bucket boundary `from` up to `end` at `revision`.
@@ -206,7 +206,7 @@ impl Cache {
 
     /// Takes the range that follows the last key that missed, if any. A client that reads one key
     /// usually reads its neighbours too.
-    pub fn take_missed(&self) -> Option<KeyRange> {
+    pub fn take_read_ahead(&self) -> Option<KeyRange> {
         self.inner.write().missed.take()
     }
 
@@ -225,7 +225,7 @@ impl Cache {
         let inner = self.inner.read();
         inner.check_at(revision)?;
         let known = inner.get(key);
-        self.note(known.is_some().into(), known.is_none().into());
+        self.record_lookups(known.is_some().into(), known.is_none().into());
         Ok(known)
     }
 
@@ -237,7 +237,7 @@ impl Cache {
         if found.as_ref().is_some_and(is_blob) {
             return None;
         }
-        self.note(1, 0);
+        self.record_lookups(1, 0);
         Some((inner.revision, found))
     }
 
@@ -247,7 +247,7 @@ impl Cache {
         inner.check_at(revision)?;
         let known: Vec<_> = keys.iter().map(|key| inner.get(key)).collect();
         let hits = known.iter().flatten().count();
-        self.note(hits, known.len() - hits);
+        self.record_lookups(hits, known.len() - hits);
         Ok(known)
     }
 
@@ -255,7 +255,7 @@ impl Cache {
     /// and has no blob values.
     pub fn snapshot(&self, range: &KeyRange, limit: usize) -> Option<Snapshot> {
         let snapshot = self.inner.read().snapshot(range, limit);
-        self.note(snapshot.is_some().into(), snapshot.is_none().into());
+        self.record_lookups(snapshot.is_some().into(), snapshot.is_none().into());
         snapshot
     }
 
@@ -273,11 +273,11 @@ impl Cache {
         let inner = self.inner.read();
         inner.check_at(revision)?;
         let snapshot = inner.snapshot(range, limit);
-        self.note(snapshot.is_some().into(), snapshot.is_none().into());
+        self.record_lookups(snapshot.is_some().into(), snapshot.is_none().into());
         Ok(snapshot)
     }
 
-    fn note(&self, hits: usize, misses: usize) {
+    fn record_lookups(&self, hits: usize, misses: usize) {
         for (counter, more) in [(&self.hits, hits), (&self.misses, misses)] {
             if more > 0 {
                 counter.add(more as u64);
@@ -286,7 +286,7 @@ impl Cache {
     }
 
     /// Returns the total number of lookups.
-    pub fn asked(&self) -> u64 {
+    pub fn lookups(&self) -> u64 {
         self.hits.get() + self.misses.get()
     }
 
@@ -296,11 +296,11 @@ impl Cache {
         Coverage {
             capacity_bytes: self.capacity_bytes,
             bytes: inner.bytes,
-            stretches: inner.stretches.len(),
-            items: inner.stretches.values().map(|known| known.count).sum(),
+            stretches: inner.segments.len(),
+            items: inner.segments.values().map(|known| known.count).sum(),
             hits: self.hits.get(),
             misses: self.misses.get(),
-            forgotten: inner.forgotten,
+            forgotten: inner.evictions,
         }
     }
 
@@ -315,14 +315,14 @@ impl Cache {
             && let Some(gap) = inner.gap(key)
         {
             inner.missed = Some(gap);
-            self.missed.notify_one();
+            self.read_ahead_needed.notify_one();
         }
         if inner.fills.len() >= FILLS_MAX {
             return self.fill_counts();
         }
         let id = inner.next_fill;
         inner.next_fill += 1;
-        let buffer = Missed {
+        let buffer = FillBuffer {
             range: range.clone(),
             since: inner.revision,
             changes: Vec::new(),
@@ -348,7 +348,7 @@ impl Cache {
 
 impl Fill {
     /// Returns whether this fill adds items as well as counts.
-    pub fn is_of_items(&self) -> bool {
+    pub fn adds_items(&self) -> bool {
         self.id.is_some()
     }
 

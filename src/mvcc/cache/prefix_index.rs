@@ -10,12 +10,12 @@ use crate::mvcc::keyspace::lookup::Item;
 const HEAD_BYTES: usize = size_of::<u64>();
 
 /// The common prefix of a sorted list of items, and the head of each key.
-pub(super) struct Heads {
+pub(super) struct PrefixIndex {
     common: Box<[u8]>,
     heads: Vec<u64>,
 }
 
-impl Heads {
+impl PrefixIndex {
     pub(super) fn of(items: &[Item]) -> Self {
         let common = match items {
             // A single key needs no prefix and does not predict the prefix of later keys.
@@ -109,7 +109,7 @@ mod tests {
             asked in prop::collection::vec(key(), 20),
         ) {
             let mut items: Vec<Item> = at_first.into_iter().map(item).collect();
-            let mut heads = Heads::of(&items);
+            let mut heads = PrefixIndex::of(&items);
             for turn in turns {
                 match items.binary_search_by(|(at, _)| at.as_ref().cmp(turn.as_slice())) {
                     Ok(index) => {

@@ -1,6 +1,6 @@
 //! A segment: the cached items of one contiguous key range.
 
-use super::prefix_index::Heads;
+use super::prefix_index::PrefixIndex;
 use crate::mvcc::keyspace::lookup::Item;
 use crate::mvcc::keyspace::{Current, Value};
 use bytes::Bytes;
@@ -9,21 +9,21 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 /// Maximum number of items per segment before it is split. Small segments are cheap to copy on
 /// write while a reader holds them, and large ones keep the segment count low.
-pub(super) const STRETCH_ITEMS_MAX: usize = 128;
+pub(super) const SEGMENT_ITEMS_MAX: usize = 128;
 /// Number of changes without a read after which a segment is evicted: several per item.
-pub(super) const UNREAD_CHANGES_MAX: u32 = 8 * STRETCH_ITEMS_MAX as u32;
+pub(super) const UNREAD_CHANGES_MAX: u32 = 8 * SEGMENT_ITEMS_MAX as u32;
 /// Memory per item besides its key and value: handles, numbers, its prefix index entry and
 /// allocator overhead.
 const ITEM_OVERHEAD_BYTES: usize = 200;
 /// Memory per segment besides its items and its start and end keys.
-const STRETCH_OVERHEAD_BYTES: usize = 320;
+const SEGMENT_OVERHEAD_BYTES: usize = 320;
 
 /// All live keys in one key range.
-pub(super) struct Stretch {
+pub(super) struct Segment {
     /// The exclusive end of the range, or `None` if it is unbounded.
     pub(super) end: Option<Bytes>,
     pub(super) items: Arc<Vec<Item>>,
-    heads: Heads,
+    prefix_index: PrefixIndex,
     /// A copy of `items.len()` that avoids a pointer dereference.
     pub(super) count: usize,
     pub(super) bytes: usize,
@@ -37,7 +37,7 @@ pub(super) struct Stretch {
     unread_changes: u32,
 }
 
-impl Stretch {
+impl Segment {
     pub(super) fn new(end: Option<Bytes>, items: Vec<Item>) -> Self {
         let item_bytes: usize = items
             .iter()
@@ -48,7 +48,7 @@ impl Stretch {
             bytes: overhead_bytes(end.as_ref()) + item_bytes,
             end,
             has_blobs: items.iter().any(|(_, current)| is_blob(current)),
-            heads: Heads::of(&items),
+            prefix_index: PrefixIndex::of(&items),
             items: Arc::new(items),
             used: AtomicBool::new(false),
             read: AtomicBool::new(true),
@@ -68,11 +68,11 @@ impl Stretch {
 
     /// Returns the index of `key`, or its insertion point as the error.
     pub(super) fn find(&self, key: &[u8]) -> Result<usize, usize> {
-        self.heads.find(&self.items, key)
+        self.prefix_index.find(&self.items, key)
     }
 
     /// Returns the number of keys before `key`.
-    pub(super) fn place(&self, key: &[u8]) -> usize {
+    pub(super) fn lower_bound(&self, key: &[u8]) -> usize {
         self.find(key).unwrap_or_else(|index| index)
     }
 
@@ -109,11 +109,11 @@ impl Stretch {
             (Ok(index), Some(current)) => items[index] = (key, current),
             (Ok(index), None) => {
                 items.remove(index);
-                self.heads.remove(index);
+                self.prefix_index.remove(index);
             }
             (Err(index), Some(current)) => {
                 items.insert(index, (key, current));
-                self.heads.insert(index, items);
+                self.prefix_index.insert(index, items);
             }
             (Err(_), None) => {}
         }
@@ -124,7 +124,7 @@ impl Stretch {
 /// Returns a segment's memory use besides its items, assuming that its start key is about as long
 /// as its end key.
 pub(super) fn overhead_bytes(end: Option<&Bytes>) -> usize {
-    STRETCH_OVERHEAD_BYTES + 2 * end.map_or(0, Bytes::len)
+    SEGMENT_OVERHEAD_BYTES + 2 * end.map_or(0, Bytes::len)
 }
 
 pub(super) fn is_blob(current: &Current) -> bool {

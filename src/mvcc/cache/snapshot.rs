@@ -17,7 +17,7 @@ pub struct Snapshot {
 /// A slice of a segment's items.
 #[derive(Clone)]
 pub struct Part {
-    pub(super) stretch: Arc<Vec<Item>>,
+    pub(super) segment: Arc<Vec<Item>>,
     /// The index of the first item.
     pub from: usize,
     /// The index after the last item.
@@ -29,7 +29,7 @@ impl Part {
     pub fn of(segment: Arc<Vec<Item>>) -> Self {
         let to = segment.len();
         Self {
-            stretch: segment,
+            segment,
             from: 0,
             to,
         }
@@ -37,7 +37,7 @@ impl Part {
 
     /// Returns the items in this part.
     pub fn items(&self) -> &[Item] {
-        &self.stretch[self.from..self.to]
+        &self.segment[self.from..self.to]
     }
 }
 

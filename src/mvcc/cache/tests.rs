@@ -13,7 +13,7 @@ const KEYS: u16 = 600;
 #[derive(Debug, Clone)]
 enum Step {
     /// Applies a batch. `true` puts the key and `false` deletes it.
-    Write(Vec<(u16, bool)>, Intake),
+    Write(Vec<(u16, bool)>, Admission),
     /// Reads a range and fills the cache immediately.
     Read(u16, u16),
     /// Reads a range, but fills the cache only at a later `EndRead`.
@@ -21,7 +21,7 @@ enum Step {
     EndRead,
     /// Simulates missed batches.
     Gap,
-    Look(u16, u16),
+    Check(u16, u16),
 }
 
 fn key(number: u16) -> Bytes {
@@ -73,9 +73,9 @@ fn step() -> impl Strategy<Value = Step> {
     let range = || (0..KEYS, prop_oneof![Just(0), 1..KEYS + 10]);
     let intake = || {
         prop_oneof![
-            8 => Just(Intake::All),
-            8 => Just(Intake::Known),
-            1 => Just(Intake::Untold),
+            8 => Just(Admission::All),
+            8 => Just(Admission::Known),
+            1 => Just(Admission::CountsOnly),
         ]
     };
     prop_oneof![
@@ -84,7 +84,7 @@ fn step() -> impl Strategy<Value = Step> {
         1 => range().prop_map(|(from, length)| Step::BeginRead(from, length)),
         1 => Just(Step::EndRead),
         1 => Just(Step::Gap),
-        4 => range().prop_map(|(from, length)| Step::Look(from, length)),
+        4 => range().prop_map(|(from, length)| Step::Check(from, length)),
     ]
 }
 
@@ -108,7 +108,7 @@ fn run(capacity_bytes: usize, steps: Vec<Step>) {
                         None => truth.remove(&key),
                     };
                     if before.is_some() != is_put {
-                        turns.push(Turn {
+                        turns.push(KeyTransition {
                             revision,
                             key: key.clone(),
                             came: is_put,
@@ -116,7 +116,7 @@ fn run(capacity_bytes: usize, steps: Vec<Step>) {
                     }
                     changes.push((key, current));
                 }
-                if intake == Intake::Untold {
+                if intake == Admission::CountsOnly {
                     changes.clear();
                 }
                 cache.apply(from, revision, changes, turns, intake);
@@ -143,11 +143,11 @@ fn run(capacity_bytes: usize, steps: Vec<Step>) {
                     revision + 5,
                     Vec::new(),
                     Vec::new(),
-                    Intake::All,
+                    Admission::All,
                 );
                 revision += 5;
             }
-            Step::Look(from, length) => {
+            Step::Check(from, length) => {
                 let range = range(from, length);
                 if let Some(snapshot) = cache.snapshot(&range, usize::MAX) {
                     assert_eq!(snapshot.revision, revision);
@@ -161,7 +161,7 @@ fn run(capacity_bytes: usize, steps: Vec<Step>) {
                     assert!(some.len() >= expected.len().min(10));
                     assert_eq!(some, expected[..some.len()]);
                 }
-                look_at_counts(&cache, &past, &range);
+                check_counts(&cache, &past, &range);
                 let key = key(from);
                 if let Some(known) = cache.get(&key, revision).unwrap() {
                     assert_eq!(known.as_ref(), truth.get(&key));
@@ -176,9 +176,9 @@ fn run(capacity_bytes: usize, steps: Vec<Step>) {
             assert!(keys.is_none_or(|keys| keys == found), "{range:?}");
         }
         assert!(inner.bytes <= capacity_bytes);
-        let counted: usize = inner.stretches.values().map(|segment| segment.bytes).sum();
+        let counted: usize = inner.segments.values().map(|segment| segment.bytes).sum();
         assert_eq!(inner.bytes, counted);
-        for segment in inner.stretches.values() {
+        for segment in inner.segments.values() {
             assert_eq!(segment.count, segment.items.len());
             let sizes = segment
                 .items
@@ -190,7 +190,7 @@ fn run(capacity_bytes: usize, steps: Vec<Step>) {
             );
         }
         let mut edge = Some(Bytes::new());
-        for (start, segment) in &inner.stretches {
+        for (start, segment) in &inner.segments {
             assert!(
                 edge.as_ref().is_some_and(|edge| edge <= start),
                 "segments overlap"
@@ -203,7 +203,7 @@ fn run(capacity_bytes: usize, steps: Vec<Step>) {
 
 /// Checks that the range's counts are correct at recent revisions, and loads the ranges reported as
 /// missing.
-fn look_at_counts(cache: &Arc<Cache>, past: &BTreeMap<i64, Truth>, range: &KeyRange) {
+fn check_counts(cache: &Arc<Cache>, past: &BTreeMap<i64, Truth>, range: &KeyRange) {
     let (newest, truth) = past.last_key_value().unwrap();
     let (start, end) = bounds(range);
     if let Some(snapshot) = cache.snapshot(range, 0) {
@@ -258,7 +258,7 @@ fn filled_range_is_cached_until_evicted() {
     assert_eq!(all(cache.snapshot(&everything, usize::MAX).unwrap()), some);
     assert_eq!(cache.get(b"absent", 1).unwrap(), Some(None));
     // Evict a segment in the middle.
-    let start = cache.inner.read().stretch_of(&key(300)).unwrap().0.clone();
+    let start = cache.inner.read().segment_of(&key(300)).unwrap().0.clone();
     cache.inner.write().remove(&start);
     assert!(cache.snapshot(&everything, usize::MAX).is_none());
     assert_eq!(cache.get(&key(300), 1).unwrap(), None);
@@ -279,8 +279,8 @@ fn does_not_retain_request_buffers() {
             .cover(1, &range, &[(range.start().clone(), put(1))]);
     }
     let inner = cache.inner.read();
-    assert_eq!(inner.stretches.len(), 2);
-    for (start, segment) in &inner.stretches {
+    assert_eq!(inner.segments.len(), 2);
+    for (start, segment) in &inner.segments {
         let keys = segment.items.iter().map(|(key, _)| key);
         assert!(!keys.chain(&segment.end).chain([start]).any(of_frame));
     }
@@ -300,7 +300,7 @@ fn segment_that_changes_without_reads_is_evicted() {
                 revision,
                 both.into(),
                 Vec::new(),
-                Intake::Known,
+                Admission::Known,
             );
             if is_read {
                 assert_eq!(
@@ -344,7 +344,7 @@ fn fill_that_buffers_too_many_bytes_is_abandoned() {
             revision,
             vec![change],
             Vec::new(),
-            Intake::Known,
+            Admission::Known,
         );
         assert_eq!(cache.inner.read().fills.len(), fills);
     }
@@ -387,7 +387,7 @@ fn one_fill_does_not_evict_everything() {
 #[test]
 fn adopting_older_counts_replays_later_changes() {
     let cache = Cache::new(0, 1);
-    let turn = |revision, key: &'static str, came| Turn {
+    let turn = |revision, key: &'static str, came| KeyTransition {
         revision,
         key: key.into(),
         came,
@@ -399,7 +399,7 @@ fn adopting_older_counts_replays_later_changes() {
         })
     };
     let first = vec![turn(2, "a", true), turn(3, "z", false), turn(4, "b", true)];
-    cache.apply(1, 4, Vec::new(), first, Intake::All);
+    cache.apply(1, 4, Vec::new(), first, Admission::All);
     assert!(cache.adopt(&mut restored()));
     assert_eq!(cache.total(), (4, Some(15)));
     let from = Bytes::new();
@@ -408,7 +408,7 @@ fn adopting_older_counts_replays_later_changes() {
     assert_eq!(cache.count(2, &"m".into(), None), Count::Known(5));
     // Create and delete enough keys to push the first changes out of the recent log.
     let many = (0..500).map(|number| turn(5 + number, "c", number % 2 == 0));
-    cache.apply(4, 504, Vec::new(), many.collect(), Intake::All);
+    cache.apply(4, 504, Vec::new(), many.collect(), Admission::All);
     assert!(!cache.adopt(&mut restored()));
     assert_eq!(cache.total(), (504, Some(15)));
     assert_eq!(cache.count(4, &from, None), Count::Unknowable);

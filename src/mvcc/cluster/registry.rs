@@ -4,7 +4,7 @@
 //! close. A record may be stale, which shows only when connecting to it.
 
 use crate::error::{Error, Result};
-use crate::mvcc::keyspace::background::{Job, in_parting, pause_after};
+use crate::mvcc::keyspace::background::{Job, pause_after, with_shutdown_timeout};
 use crate::mvcc::keyspace::clock;
 use crate::mvcc::keyspace::{Layout, PeerRecord, successor};
 use crate::store::{
@@ -31,7 +31,7 @@ const PAGE: PageLimit = PageLimit {
 
 /// This server's entry in the registry.
 #[derive(Clone)]
-pub struct Announcement {
+pub struct Registration {
     /// The store and layout of the instance.
     pub job: Job,
     /// This server's member ID.
@@ -40,7 +40,7 @@ pub struct Announcement {
     pub record: PeerRecord,
 }
 
-impl Announcement {
+impl Registration {
     fn key(&self) -> Bytes {
         self.job.layout.peer(self.member_id)
     }
@@ -101,7 +101,7 @@ impl Announcement {
             }
             Ok::<_, Error>(())
         };
-        if let Err(error) = in_parting(withdrawn).await {
+        if let Err(error) = with_shutdown_timeout(withdrawn).await {
             tracing::debug!(%error, "could not remove this server's registry record; leaving it to garbage \
                  collection");
         }

@@ -5,9 +5,9 @@
 //! garbage-collected, and the outcome of that writer's batches can no longer be determined.
 
 use crate::error::{Error, Result};
-use crate::mvcc::keyspace::background::{Job, in_parting};
+use crate::mvcc::keyspace::background::{Job, with_shutdown_timeout};
 use crate::mvcc::keyspace::blob::STALE_AGE_MS;
-use crate::mvcc::keyspace::identity::made_once;
+use crate::mvcc::keyspace::identity::get_or_create;
 use crate::mvcc::keyspace::{Layout, WriterRecord, successor};
 use crate::store::{
     ApplyError, Batch, BatchId, Consistency, Direction, Guard, Op, PageLimit, Store, View,
@@ -30,7 +30,7 @@ pub async fn register(store: &Store, layout: &Layout, now_ms: i64) -> Result<u64
         sequence: 0,
     };
     let mark = || vec![mark(layout, none_yet, now_ms, now_ms, false)];
-    made_once(store, &key, mark).await?;
+    get_or_create(store, &key, mark).await?;
     Ok(writer)
 }
 
@@ -78,7 +78,7 @@ pub async fn forget(store: &Store, layout: &Layout, writer: u64, saved: Option<W
             .collect(),
     };
     let removal = async { Ok(store.apply(batch).await?) };
-    if let Err(error) = in_parting(removal).await {
+    if let Err(error) = with_shutdown_timeout(removal).await {
         tracing::debug!(%error, "could not remove the writer record; leaving it to garbage collection");
     }
 }

@@ -8,13 +8,13 @@
 
 use crate::error::{Error, Result};
 use crate::mvcc::keyspace::background::Job;
-use crate::mvcc::keyspace::{CountsPiece, CountsRecord, Layout, State, successor};
+use crate::mvcc::keyspace::{CountsChunk, CountsRecord, Layout, State, successor};
 use crate::store::{ApplyError, Batch, Direction, Guard, Op, PageLimit, View};
 use bytes::Bytes;
 
 /// The target size of one record. Even with the longest key added, it is within every store's value
 /// limit.
-const PIECE_BYTES: usize = if cfg!(test) { 200 } else { 32 << 10 };
+const CHUNK_BYTES: usize = if cfg!(test) { 200 } else { 32 << 10 };
 /// The maximum size of the records in one batch.
 const BATCH_BYTES: usize = if cfg!(test) { 400 } else { 512 << 10 };
 /// The size of one store read.
@@ -48,7 +48,7 @@ pub async fn load(view: &View, layout: &Layout, state: &State) -> Result<Option<
         let page = view.scan(&from, &end, PAGE, Direction::Forward).await?;
         chunks += page.items.len();
         for (_, chunk) in &page.items {
-            buckets.extend(CountsPiece::decode(chunk.clone())?.buckets);
+            buckets.extend(CountsChunk::decode(chunk.clone())?.buckets);
         }
         match page.items.last() {
             Some((key, _)) if page.more => from = successor(key),
@@ -74,7 +74,7 @@ pub async fn save(job: &Job, view: &View, checkpoint: Checkpoint) -> Result<bool
     let token = rand::random();
     let mut ops = Vec::new();
     let mut chunks = 0;
-    for chunk in divided(checkpoint.buckets) {
+    for chunk in into_chunks(checkpoint.buckets) {
         let record = chunk.encode();
         let bytes: usize = ops.iter().map(Op::size_bytes).sum();
         if bytes + record.len() > BATCH_BYTES.min(job.store.limits().batch_bytes / 2)
@@ -117,15 +117,15 @@ async fn apply(job: &Job, before: &Option<Bytes>, ops: Vec<Op>) -> Result<bool> 
     }
 }
 
-fn divided(buckets: Vec<(Bytes, usize)>) -> Vec<CountsPiece> {
-    let mut chunks = vec![CountsPiece::default()];
+fn into_chunks(buckets: Vec<(Bytes, usize)>) -> Vec<CountsChunk> {
+    let mut chunks = vec![CountsChunk::default()];
     let mut bytes = 0;
     for (start, keys) in buckets {
-        if bytes > PIECE_BYTES {
-            chunks.push(CountsPiece::default());
+        if bytes > CHUNK_BYTES {
+            chunks.push(CountsChunk::default());
             bytes = 0;
         }
-        bytes += start.len() + CountsPiece::BUCKET_BYTES_MAX;
+        bytes += start.len() + CountsChunk::BUCKET_BYTES_MAX;
         if let Some(chunk) = chunks.last_mut() {
             chunk.buckets.push((start, keys));
         }

@@ -15,7 +15,7 @@
 pub(crate) mod checkpoint;
 
 use super::keyspace::lookup::Item;
-use crate::mvcc::keyspace::{KeyRange, Turn};
+use crate::mvcc::keyspace::{KeyRange, KeyTransition};
 use bytes::Bytes;
 use checkpoint::Checkpoint;
 use std::collections::VecDeque;
@@ -46,7 +46,7 @@ pub struct Counts {
     /// The key count of each bucket, or `None` if unknown.
     keys: Vec<Option<usize>>,
     /// All key creations and deletions after `since`, in revision order.
-    recent: VecDeque<Turn>,
+    recent: VecDeque<KeyTransition>,
     recent_bytes: usize,
     since: i64,
     /// Neighbours can be merged if they have at most this many keys together.
@@ -119,15 +119,15 @@ impl Counts {
         if !(self.since..=self.revision).contains(&others.revision) {
             return false;
         }
-        let later = |turn: &Turn| turn.revision <= others.revision;
+        let later = |turn: &KeyTransition| turn.revision <= others.revision;
         let later = self.recent.partition_point(later);
         for turn in self.recent.range(later..) {
-            others.turn(turn.clone());
+            others.record(turn.clone());
         }
         std::mem::swap(&mut self.starts, &mut others.starts);
         std::mem::swap(&mut self.keys, &mut others.keys);
         self.starts_bytes = self.starts.iter().map(Bytes::len).sum();
-        self.join();
+        self.merge();
         true
     }
 
@@ -137,7 +137,7 @@ impl Counts {
     }
 
     /// Records a key creation or deletion. Returns whether its bucket should be split.
-    pub fn turn(&mut self, turn: Turn) -> bool {
+    pub fn record(&mut self, turn: KeyTransition) -> bool {
         let bucket = self.bucket(&turn.key);
         let before = self.keys[bucket];
         let after = match (before, turn.came) {
@@ -157,7 +157,7 @@ impl Counts {
             self.recent_bytes -= oldest.key.len();
             self.since = oldest.revision;
         }
-        self.recent.push_back(Turn {
+        self.recent.push_back(KeyTransition {
             // Copy the key so that it does not pin the request's buffer.
             key: Bytes::copy_from_slice(&turn.key),
             ..turn
@@ -202,7 +202,7 @@ impl Counts {
         let bound = end.map(AsRef::as_ref);
         match self.sum(from, bound) {
             Some(Sum { whole, cut: None }) => {
-                let was = whole.checked_add_signed(-self.turned(revision, from, bound));
+                let was = whole.checked_add_signed(-self.delta_since(revision, from, bound));
                 was.map_or(Count::Unknowable, Count::Known)
             }
             _ => self.missing(from, end),
@@ -267,7 +267,7 @@ impl Counts {
         let now = |counts: &Self, from: &[u8], to: Option<&[u8]>| {
             let position = |key: &[u8]| items.partition_point(|(at, _)| at.as_ref() < key);
             let found = to.map_or(items.len(), position) - position(from);
-            found.checked_add_signed(counts.turned(revision, from, to))
+            found.checked_add_signed(counts.delta_since(revision, from, to))
         };
         let first = self.bucket(start);
         if self.starts[first] != *start {
@@ -313,15 +313,15 @@ impl Counts {
             }
             bucket += 1;
         }
-        self.join();
+        self.merge();
     }
 
     /// Splits the bucket that contains `key` at that key. `below` of its keys sort before `key`.
-    pub fn divide(&mut self, key: &[u8], below: usize) {
+    pub fn split_at(&mut self, key: &[u8], below: usize) {
         let bucket = self.bucket(key);
         if self.starts[bucket] != key {
             self.split(bucket, key, Some(below));
-            self.join();
+            self.merge();
         }
     }
 
@@ -345,7 +345,7 @@ impl Counts {
     }
 
     /// Merges neighbouring buckets if there are too many.
-    fn join(&mut self) {
+    fn merge(&mut self) {
         if self.starts.len() <= BUCKETS_MIN && self.starts_bytes <= STARTS_BYTES_MAX {
             return;
         }
@@ -355,7 +355,7 @@ impl Counts {
             return;
         }
         loop {
-            self.join_up_to(self.grain);
+            self.merge_up_to(self.grain);
             // Stop well below the limits so that merges are infrequent.
             if self.starts.len() <= limit / 4 * 3 && self.starts_bytes <= STARTS_BYTES_MAX / 4 * 3 {
                 return;
@@ -370,7 +370,7 @@ impl Counts {
         }
     }
 
-    fn join_up_to(&mut self, grain: usize) {
+    fn merge_up_to(&mut self, grain: usize) {
         let mut last = 0;
         for bucket in 1..self.starts.len() {
             let joined = match (self.keys[last], self.keys[bucket]) {
@@ -432,11 +432,11 @@ impl Counts {
     }
 
     /// Returns the net change in a range's key count since `revision`.
-    fn turned(&self, revision: i64, from: &[u8], end: Option<&[u8]>) -> isize {
+    fn delta_since(&self, revision: i64, from: &[u8], end: Option<&[u8]>) -> isize {
         let later = self
             .recent
             .partition_point(|turn| turn.revision <= revision);
-        let within = |turn: &&Turn| {
+        let within = |turn: &&KeyTransition| {
             turn.key.as_ref() >= from && end.is_none_or(|end| turn.key.as_ref() < end)
         };
         let turns = self.recent.range(later..).filter(within);

@@ -3,7 +3,7 @@
 use super::{Inner, Instance};
 use crate::error::{Error, Result};
 use crate::mvcc::auth::Caller;
-use crate::mvcc::tenant::limits::Allowance;
+use crate::mvcc::tenant::limits::TenantLimits;
 use crate::mvcc::tenant::quota::Quota;
 use crate::mvcc::txn;
 use crate::mvcc::write::request::{Call, Request, Response};
@@ -19,7 +19,7 @@ use tokio::time::sleep;
 /// `--max-request-bytes`.
 const LOG_ENVELOPE_BYTES: usize = 18;
 /// Interval between quota checks for writes that other members have replicated to this server.
-const LOOK_INTERVAL: Duration = Duration::from_secs(1);
+const QUOTA_CHECK_INTERVAL: Duration = Duration::from_secs(1);
 /// Interval at which a rate-limited new watcher tries again.
 const WATCH_PAUSE: Duration = Duration::from_millis(100);
 
@@ -33,7 +33,7 @@ impl Instance {
         let call = Call::new(self.caller.clone(), request);
         let cost = call.request.cost();
         match self.check(&call, cost) {
-            Ok(()) if self.has_room(cost) => Either::Left(self.inner.sequencer.submit(call)),
+            Ok(()) if self.has_space(cost) => Either::Left(self.inner.sequencer.submit(call)),
             // Box the slow path, or its state would enlarge the future of every request.
             checked => Either::Right(Box::pin(async move {
                 checked?;
@@ -42,7 +42,7 @@ impl Instance {
                 self.check_known().await?;
                 // Measuring usage can be slow, so the request counts against the backlog while it
                 // waits.
-                let reservation = self.inner.sequencer.hold_back(&call)?;
+                let reservation = self.inner.sequencer.reserve_backlog(&call)?;
                 self.check_space(cost).await?;
                 drop(reservation);
                 self.inner.sequencer.submit(call).await
@@ -61,9 +61,9 @@ impl Instance {
             _ => self.check_rate(if cost > 0 { call.size_bytes as u64 } else { 0 })?,
         }
         match &call.request {
-            Request::Put(put) => txn::check_put(put, &self.bounds()),
+            Request::Put(put) => txn::check_put(put, &self.request_limits()),
             Request::Delete(delete) => txn::check_delete(delete),
-            Request::Txn(txn) => txn::check_txn(txn, &self.bounds()),
+            Request::Txn(txn) => txn::check_txn(txn, &self.request_limits()),
             _ => Ok(()),
         }?;
         if call.size_bytes + LOG_ENVELOPE_BYTES > self.inner.options.max_request_bytes {
@@ -72,8 +72,8 @@ impl Instance {
         self.check_token()
     }
 
-    pub(super) fn bounds(&self) -> txn::Bounds<'_> {
-        txn::Bounds {
+    pub(super) fn request_limits(&self) -> txn::RequestLimits<'_> {
+        txn::RequestLimits {
             max_ops: self.inner.options.max_txn_ops,
             key_bytes: self.inner.store.limits().key_bytes,
             layout: &self.inner.layout,
@@ -81,13 +81,13 @@ impl Instance {
     }
 
     /// Returns the instance's limits, as last seen by this server.
-    pub fn allowance(&self) -> Allowance {
-        *self.inner.allowance.borrow()
+    pub fn allowance(&self) -> TenantLimits {
+        *self.inner.limits.borrow()
     }
 
     /// Returns this server's estimate of the instance's size in bytes.
     pub fn size_estimate(&self) -> Option<u64> {
-        self.inner.feed.size.estimate()
+        self.inner.publisher.size.estimate()
     }
 
     /// Returns the instance's own usage of a store that it shares with other instances.
@@ -95,10 +95,13 @@ impl Instance {
         let Inner {
             store,
             layout,
-            feed: publisher,
+            publisher,
             ..
         } = &*self.inner;
-        let bytes = publisher.size.get(store, layout, self.deleted()).await?;
+        let bytes = publisher
+            .size
+            .get(store, layout, self.deleted_revision())
+            .await?;
         Ok(Usage {
             allocated_bytes: bytes,
             live_bytes: bytes,
@@ -106,7 +109,7 @@ impl Instance {
     }
 
     /// Returns the revision up to which compaction has physically deleted the history.
-    fn deleted(&self) -> i64 {
+    fn deleted_revision(&self) -> i64 {
         self.inner.deletion.borrow().complete
     }
 
@@ -139,7 +142,7 @@ impl Instance {
     }
 
     /// Returns whether the write is known to fit without measuring usage.
-    fn has_room(&self, cost: u64) -> bool {
+    fn has_space(&self, cost: u64) -> bool {
         let is_allowed = || match self.allowance().size_bytes {
             Some(limit) => self.fits(cost, limit),
             None => true,
@@ -151,13 +154,13 @@ impl Instance {
 
     /// Returns whether the instance's estimated size plus `cost` is below its own limit.
     fn fits(&self, cost: u64, limit: u64) -> bool {
-        let used = self.inner.feed.size.estimate();
+        let used = self.inner.publisher.size.estimate();
         used.is_some_and(|used| used.saturating_add(cost) < limit)
     }
 
     /// Rejects a write that does not fit, and raises the NOSPACE alarm if a quota is exceeded.
     pub(super) async fn check_space(&self, cost: u64) -> Result<()> {
-        let checked = match self.check_allowance(cost).await {
+        let checked = match self.check_size_limit(cost).await {
             // A full disk raises no alarm, so writes resume by themselves once there is space.
             Ok(()) if cost > 0 && self.inner.store.is_full() => Err(Error::NoSpace),
             Ok(()) => self.check_quota(cost).await,
@@ -170,14 +173,14 @@ impl Instance {
     }
 
     /// Enforces the size limit of this instance.
-    async fn check_allowance(&self, cost: u64) -> Result<()> {
+    async fn check_size_limit(&self, cost: u64) -> Result<()> {
         let Some(limit) = self.allowance().size_bytes else {
             return Ok(());
         };
         let Inner {
             store,
             layout,
-            feed: publisher,
+            publisher,
             ..
         } = &*self.inner;
         if self.fits(cost, limit) {
@@ -185,11 +188,11 @@ impl Instance {
         }
         match publisher
             .size
-            .measured(store, layout, self.deleted())
+            .measured(store, layout, self.deleted_revision())
             .await?
         {
             Some(used) if used.saturating_add(cost) < limit => Ok(()),
-            Some(used) => self.refuse_space(&exceeded(used)).await,
+            Some(used) => self.reject_no_space(&exceeded(used)).await,
             // Another request measured the size while this one was waiting.
             None if self.fits(cost, limit) => Ok(()),
             None => Err(Error::NoSpace),
@@ -213,7 +216,7 @@ impl Instance {
         quota.prolong();
         let usage = match store.usage(layout.prefix()).await {
             Err(StoreError::ViewExpired | StoreError::Unavailable(_))
-                if quota.admit_unanswered(cost) =>
+                if quota.admit_unmeasured(cost) =>
             {
                 return Ok(());
             }
@@ -221,7 +224,7 @@ impl Instance {
         };
         match quota.admit_after(usage.live_bytes, cost) {
             true => Ok(()),
-            false => self.refuse_space(&exceeded(usage.live_bytes)).await,
+            false => self.reject_no_space(&exceeded(usage.live_bytes)).await,
         }
     }
 
@@ -235,14 +238,14 @@ impl Instance {
                 let revision = states.borrow_and_update().revision;
                 if revision > seen
                     && let Some(quota) = &self.inner.quota
-                    && self.inner.announcement.job.has_company()
+                    && self.inner.announcement.job.has_peers()
                 {
                     // Other members do not know this server's quota. Errors are ignored because the
                     // next write repeats the check.
                     let _ = self.measure(quota, 0).await;
                 }
                 seen = revision;
-                sleep(LOOK_INTERVAL).await;
+                sleep(QUOTA_CHECK_INTERVAL).await;
             }
         };
         let mut closing = self.inner.closing.subscribe();
@@ -261,7 +264,7 @@ impl Instance {
 
     /// Returns the maximum size of the keyspace, given its current size. Without a quota, the free
     /// disk space determines it.
-    pub(super) fn bound(&self, allocated_bytes: u64) -> Option<u64> {
+    pub(super) fn effective_quota(&self, allocated_bytes: u64) -> Option<u64> {
         let spare_bytes = || self.disk().as_ref().and_then(spare_bytes);
         match self.quota_bytes() {
             None if !self.inner.options.is_tenant => Some(allocated_bytes + spare_bytes()?),
@@ -269,7 +272,7 @@ impl Instance {
         }
     }
 
-    async fn refuse_space(&self, reason: &str) -> Result<()> {
+    async fn reject_no_space(&self, reason: &str) -> Result<()> {
         if !self.state().no_space {
             tracing::warn!(
                 reason,

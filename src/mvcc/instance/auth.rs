@@ -1,6 +1,6 @@
 //! Authentication and authorization of callers, and the user and role API.
 
-use super::{Inner, Instance, mismatched};
+use super::{Inner, Instance, unexpected_response};
 use crate::error::{Error, Result};
 use crate::mvcc::auth::{Caller, Change, Credentials, Need, Passwords, Rules, has_role};
 use crate::mvcc::keyspace::{AuthState, State};
@@ -19,7 +19,7 @@ const ROOT: &str = "root";
 /// A user or role name is stored twice: in the key and in the record.
 const NAME_COPIES: u64 = 2;
 /// Interval between attempts to authenticate the creator of a watcher.
-const RECOGNITION_PAUSE: Duration = Duration::from_millis(100);
+const AUTH_RETRY_PAUSE: Duration = Duration::from_millis(100);
 
 impl Instance {
     /// Returns a handle to this instance that acts as the owner of `credentials`. While
@@ -62,7 +62,7 @@ impl Instance {
 
     /// Returns a handle to this instance for an anonymous caller, who has access only while
     /// authentication is disabled.
-    pub fn unasked(&self) -> Self {
+    pub fn anonymous(&self) -> Self {
         Self {
             inner: self.inner.clone(),
             caller: Caller::Nobody,
@@ -76,7 +76,7 @@ impl Instance {
     /// Permissions are still checked. Operations on the handle are part of the original request and
     /// are not rate-limited again, because a rejection would cost the caller its position in a lock
     /// or election queue.
-    pub fn lasting(&self) -> Self {
+    pub fn long_lived(&self) -> Self {
         let mut handle = self.clone();
         handle.is_counted = true;
         if let Caller::User { revision, .. } = &mut handle.caller {
@@ -89,18 +89,18 @@ impl Instance {
     async fn caller(&self, credentials: &Credentials) -> Result<Caller> {
         match self.state().auth.enabled {
             // Box the slow path, or its state would enlarge the future of every call.
-            true => Box::pin(self.named_caller(credentials)).await,
+            true => Box::pin(self.identify_caller(credentials)).await,
             false => Ok(Caller::Nobody),
         }
     }
 
     /// Identifies the caller while authentication is enabled.
-    async fn named_caller(&self, credentials: &Credentials) -> Result<Caller> {
+    async fn identify_caller(&self, credentials: &Credentials) -> Result<Caller> {
         self.catch_up().await?;
         let rules = self.rules().await?;
         let Inner {
             tokens,
-            feed: publisher,
+            publisher,
             read_index,
             ..
         } = &*self.inner;
@@ -155,7 +155,7 @@ impl Instance {
 
     /// Returns the latest rules that this server knows, or `None` if the caller is unrestricted.
     async fn binding_rules(&self, caller: &Caller) -> Result<Option<Arc<Rules>>> {
-        match is_free(caller, self.inner.feed.state().auth) {
+        match is_unrestricted(caller, self.inner.publisher.state().auth) {
             true => Ok(None),
             false => self.rules().await.map(Some),
         }
@@ -163,7 +163,7 @@ impl Instance {
 
     /// Returns the latest rules that this server knows.
     async fn rules(&self) -> Result<Arc<Rules>> {
-        let publisher = &self.inner.feed;
+        let publisher = &self.inner.publisher;
         if let Some(rules) = publisher.rules.get(publisher.state().auth) {
             return Ok(rules);
         }
@@ -178,10 +178,10 @@ impl Instance {
 
     /// Returns the rules at the state of a view, or `None` if the caller is unrestricted.
     pub(super) async fn rules_at(&self, view: &View, state: &State) -> Result<Option<Arc<Rules>>> {
-        if is_free(&self.caller, state.auth) {
+        if is_unrestricted(&self.caller, state.auth) {
             return Ok(None);
         }
-        let rules = &self.inner.feed.rules;
+        let rules = &self.inner.publisher.rules;
         let rules = rules.load(state.auth, view, &self.inner.layout).await?;
         Ok(Some(rules))
     }
@@ -189,10 +189,10 @@ impl Instance {
     /// Checks that the caller may read a range under the rules at `state`. Returns `false` if those
     /// rules are not cached.
     pub(super) fn may_read(&self, state: AuthState, request: &RangeRequest) -> Result<bool> {
-        if is_free(&self.caller, state) {
+        if is_unrestricted(&self.caller, state) {
             return Ok(true);
         }
-        let Some(rules) = self.inner.feed.rules.get(state) else {
+        let Some(rules) = self.inner.publisher.rules.get(state) else {
             return Ok(false);
         };
         rules.check(&self.caller, Need::Read, &request.key, &request.range_end)?;
@@ -213,7 +213,7 @@ impl Instance {
         let first = Bytes::from_static(&[0]);
         let key = Some(&create.key).filter(|key| !key.is_empty());
         let key = key.unwrap_or(&first);
-        let check = async || match self.recognised(credentials).await {
+        let check = async || match self.identify_with_retry(credentials).await {
             (caller, Some(rules)) => rules.check(&caller, Need::Read, key, &create.range_end),
             (_, None) => Ok(()),
         };
@@ -226,7 +226,7 @@ impl Instance {
 
     /// Returns the owner of `credentials` and the rules that apply. Store errors are retried for as
     /// long as the stream lasts, because clients treat a rejection as the end of the watch.
-    async fn recognised(&self, credentials: &Credentials) -> (Caller, Option<Arc<Rules>>) {
+    async fn identify_with_retry(&self, credentials: &Credentials) -> (Caller, Option<Arc<Rules>>) {
         loop {
             let known = async {
                 let caller = self.caller(credentials).await?;
@@ -239,7 +239,7 @@ impl Instance {
                     tracing::debug!(%error, "could not authenticate a watch request; retrying")
                 }
             }
-            sleep(RECOGNITION_PAUSE).await;
+            sleep(AUTH_RETRY_PAUSE).await;
         }
     }
 
@@ -255,7 +255,10 @@ impl Instance {
         // As in etcd, users can be added to a full keyspace. Tenants are the exception, or they
         // could grow without limit.
         if self.inner.options.is_tenant && added_bytes > 0 {
-            let _reservation = self.inner.sequencer.hold_back_bytes(added_bytes as usize)?;
+            let _reservation = self
+                .inner
+                .sequencer
+                .reserve_backlog_bytes(added_bytes as usize)?;
             self.check_space(added_bytes).await?;
         }
         match &mut change {
@@ -263,13 +266,13 @@ impl Instance {
                 let password = std::mem::take(&mut add.password);
                 add.hashed_password.clear();
                 if !add.options.is_some_and(|options| options.no_password) {
-                    add.hashed_password = self.hash_of(&add.name, password).await?;
+                    add.hashed_password = self.hash_password(&add.name, password).await?;
                 }
             }
             Change::UserChangePassword(change) => {
                 let password = std::mem::take(&mut change.password);
                 if !password.is_empty() {
-                    change.hashed_password = self.hash_of(&change.name, password).await?;
+                    change.hashed_password = self.hash_password(&change.name, password).await?;
                 } else if self.inner.options.is_tenant && !change.hashed_password.is_empty() {
                     // etcd accepts a hash in place of a password. Tenants may not send one, because
                     // a high bcrypt cost can take hours to verify.
@@ -282,21 +285,21 @@ impl Instance {
             Response::Auth(revision) => {
                 // The leader may have applied the change, and it reports only key changes to this
                 // server.
-                self.inner.feed.size.add(NAME_COPIES * added_bytes);
+                self.inner.publisher.size.add(NAME_COPIES * added_bytes);
                 Ok(self.header_at(revision))
             }
-            other => mismatched(&other),
+            other => unexpected_response(&other),
         }
     }
 
     /// Hashes a password. Permissions are checked first, because hashing is expensive.
-    async fn hash_of(&self, user: &str, password: String) -> Result<String> {
+    async fn hash_password(&self, user: &str, password: String) -> Result<String> {
         let passwords = &self.inner.passwords;
         // As in etcd, an invalid password is reported even to unauthorized callers.
         passwords.check(&password)?;
         // The enclosing change has already passed the rate limit.
         self.check_token()?;
-        let (_, rules) = self.rules_for_all().await?;
+        let (_, rules) = self.newest_rules_unchecked().await?;
         rules.check_admin(&self.caller)?;
         passwords.hash(user, password).await
     }
@@ -325,16 +328,16 @@ impl Instance {
         self.check_rate(0)?;
         let AuthenticateRequest { name, password } = request;
         // Drop the part of the password that bcrypt ignores before waiting for anything.
-        let password = Passwords::counting(password);
+        let password = Passwords::truncate(password);
         let Inner {
             passwords,
             tokens,
-            feed: publisher,
+            publisher,
             ..
         } = &*self.inner;
         let mut verified = None;
         loop {
-            let (header, rules) = self.rules_for_all().await?;
+            let (header, rules) = self.newest_rules_unchecked().await?;
             if !rules.state.enabled {
                 return Err(Error::AuthNotEnabled);
             }
@@ -435,11 +438,11 @@ impl Instance {
     async fn newest_rules(&self) -> Result<(ResponseHeader, Arc<Rules>)> {
         self.check_rate(0)?;
         self.check_token()?;
-        self.rules_for_all().await
+        self.newest_rules_unchecked().await
     }
 
     /// Like [`newest_rules`](Self::newest_rules), but without the checks.
-    async fn rules_for_all(&self) -> Result<(ResponseHeader, Arc<Rules>)> {
+    async fn newest_rules_unchecked(&self) -> Result<(ResponseHeader, Arc<Rules>)> {
         let state = self.inner.read_index.newest().await?;
         Ok((self.header_at(state.revision), self.rules().await?))
     }
@@ -458,7 +461,7 @@ fn added_bytes(change: &Change) -> u64 {
 }
 
 /// Returns whether the caller is exempt from permission checks at `state`.
-fn is_free(caller: &Caller, state: AuthState) -> bool {
+fn is_unrestricted(caller: &Caller, state: AuthState) -> bool {
     !state.enabled || *caller == Caller::Server
 }
 
@@ -486,9 +489,9 @@ mod tests {
             admitted.check_token().is_ok()
         };
         let first = log_in(instance, "alice", "alice").await.unwrap();
-        let clock = &instance.inner.feed.clock;
+        let clock = &instance.inner.publisher.clock;
         let now_ms = clock.now_ms();
-        clock.confine(now_ms + TTL_MS, now_ms, now_ms);
+        clock.synchronize(now_ms + TTL_MS, now_ms, now_ms);
         let second = log_in(instance, "alice", "alice").await.unwrap();
         assert!(!is_good(&first).await);
         assert!(is_good(&second).await);
@@ -553,7 +556,7 @@ mod tests {
         let responses = other.instance.watch(Some(alice), stream::iter([create]));
         let mut responses = pin!(responses);
         let coming_back = async {
-            sleep(2 * RECOGNITION_PAUSE).await;
+            sleep(2 * AUTH_RETRY_PAUSE).await;
             other.store.set_rates(Rates::default());
         };
         let (response, ()) = tokio::join!(responses.next(), coming_back);

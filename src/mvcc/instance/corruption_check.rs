@@ -10,7 +10,7 @@
 
 use crate::error::Result;
 use crate::mvcc::Instance;
-pub use crate::mvcc::maintenance::hash::Told;
+pub use crate::mvcc::maintenance::hash::KvHash;
 use futures_util::future::BoxFuture;
 use std::collections::HashMap;
 use std::fmt;
@@ -20,19 +20,19 @@ use std::time::{Duration, Instant};
 /// Maximum number of checks after one compaction while some members are missing from the result.
 const ATTEMPTS_MAX: u32 = 5;
 /// The member ID reported when the corrupt member cannot be identified.
-const ANYBODY: u64 = 0;
+const UNKNOWN_MEMBER: u64 = 0;
 
 /// Fetches hashes from the other members.
-pub trait Others: fmt::Debug + Send + Sync {
+pub trait PeerHashes: fmt::Debug + Send + Sync {
     /// Returns each other member's ID and its hash at `revision`, or `None` if it did not respond.
-    fn ask(&self, revision: i64) -> BoxFuture<'_, Vec<(u64, Option<Told>)>>;
+    fn ask(&self, revision: i64) -> BoxFuture<'_, Vec<(u64, Option<KvHash>)>>;
 }
 
 /// The configuration of the corruption check.
 #[derive(Debug, Clone)]
-pub struct Audit {
+pub struct CorruptionCheck {
     /// The members to compare with.
-    pub others: Arc<dyn Others>,
+    pub others: Arc<dyn PeerHashes>,
     /// The interval of the periodic check.
     pub every: Option<Duration>,
     /// The interval of the check that runs only after a compaction.
@@ -50,8 +50,8 @@ pub struct Comparison {
 impl Comparison {
     /// Combines the hash of member `id` with those of `others` that have the same revision and
     /// compacted revision.
-    pub fn new(id: u64, own: Told, others: &[(u64, Option<Told>)]) -> Self {
-        let is_same = |reported: &Told| {
+    pub fn new(id: u64, own: KvHash, others: &[(u64, Option<KvHash>)]) -> Self {
+        let is_same = |reported: &KvHash| {
             (reported.revision, reported.compacted) == (own.revision, own.compacted)
         };
         let same = others
@@ -65,7 +65,7 @@ impl Comparison {
     }
 
     /// Returns whether all hashes are equal.
-    pub fn is_alike(&self) -> bool {
+    pub fn all_equal(&self) -> bool {
         self.hashes
             .iter()
             .all(|(_, hash)| *hash == self.hashes[0].1)
@@ -73,7 +73,7 @@ impl Comparison {
 
     /// Returns the members that differ from the majority, or [`UNKNOWN_MEMBER`] if there is no
     /// majority.
-    pub fn odd_ones(&self) -> Vec<u64> {
+    pub fn outliers(&self) -> Vec<u64> {
         let mut counts = HashMap::<u32, usize>::new();
         for (_, hash) in &self.hashes {
             *counts.entry(*hash).or_default() += 1;
@@ -86,13 +86,13 @@ impl Comparison {
                 let outliers = self.hashes.iter().filter(|(_, hash)| hash != majority);
                 outliers.map(|(id, _)| *id).collect()
             }
-            None => vec![ANYBODY],
+            None => vec![UNKNOWN_MEMBER],
         }
     }
 }
 
 /// Runs the check while this server is the leader, and raises the CORRUPT alarm on a mismatch.
-pub async fn audit_forever(instance: Instance, check: Audit) {
+pub async fn check_forever(instance: Instance, check: CorruptionCheck) {
     let intervals = [check.every, check.after_compactions];
     let Some(pause) = intervals.into_iter().flatten().min() else {
         return;
@@ -122,9 +122,9 @@ pub async fn audit_forever(instance: Instance, check: Audit) {
 }
 
 /// Compares hashes and raises alarms. Returns whether every member took part.
-async fn compare_and_raise(instance: &Instance, others: &dyn Others) -> Result<bool> {
+async fn compare_and_raise(instance: &Instance, others: &dyn PeerHashes) -> Result<bool> {
     let first = instance.compare(others).await?;
-    let outliers = first.odd_ones();
+    let outliers = first.outliers();
     tracing::debug!(
         members = first.hashes.len(),
         odd = outliers.len(),
@@ -135,7 +135,7 @@ async fn compare_and_raise(instance: &Instance, others: &dyn Others) -> Result<b
     }
     tracing::warn!(hashes = ?first.hashes, "member hashes differ; checking again");
     // Real corruption persists, so confirm it with a second comparison.
-    let second = instance.compare(others).await?.odd_ones();
+    let second = instance.compare(others).await?.outliers();
     for id in outliers.into_iter().filter(|id| second.contains(id)) {
         tracing::error!(
             member = format!("{id:x}"),
@@ -168,15 +168,15 @@ mod tests {
         }
     }
 
-    impl Others for Late {
-        fn ask(&self, revision: i64) -> BoxFuture<'_, Vec<(u64, Option<Told>)>> {
+    impl PeerHashes for Late {
+        fn ask(&self, revision: i64) -> BoxFuture<'_, Vec<(u64, Option<KvHash>)>> {
             async move {
                 if self.asked.fetch_add(1, Ordering::Relaxed) == 0 {
                     return vec![(2, None), (3, None)];
                 }
-                let good = self.instance.tell(revision).await.unwrap();
+                let good = self.instance.compute_hash(revision).await.unwrap();
                 let hash = good.hash ^ 1;
-                vec![(2, Some(good)), (3, Some(Told { hash, ..good }))]
+                vec![(2, Some(good)), (3, Some(KvHash { hash, ..good }))]
             }
             .boxed()
         }
@@ -187,7 +187,7 @@ mod tests {
         let store = Store::Memory(Memory::new());
         let opened = Instance::open(store, "test", Options::default()).await;
         let instance = opened.unwrap();
-        let check = Audit {
+        let check = CorruptionCheck {
             others: Arc::new(Late {
                 instance: instance.clone(),
                 asked: AtomicUsize::new(0),
@@ -195,7 +195,7 @@ mod tests {
             every: None,
             after_compactions: Some(Duration::from_millis(1)),
         };
-        let checking = tokio::spawn(audit_forever(instance.clone(), check));
+        let checking = tokio::spawn(check_forever(instance.clone(), check));
         for _ in 0..2 {
             let put = PutRequest {
                 key: "key".into(),
@@ -223,8 +223,8 @@ mod tests {
         instance.close().await;
     }
 
-    fn told(hash: u32) -> Told {
-        Told {
+    fn kv_hash(hash: u32) -> KvHash {
+        KvHash {
             revision: 7,
             compacted: 3,
             hash,
@@ -233,31 +233,34 @@ mod tests {
 
     #[test]
     fn member_that_differs_from_the_majority_is_reported() {
-        let compare = |others: &[(u64, Told)]| {
+        let compare = |others: &[(u64, KvHash)]| {
             let others: Vec<_> = others
                 .iter()
                 .map(|(id, reported)| (*id, Some(*reported)))
                 .collect();
-            Comparison::new(1, told(5), &others)
+            Comparison::new(1, kv_hash(5), &others)
         };
-        let compared = |others: &[(u64, Told)]| compare(others).odd_ones();
-        assert!(compare(&[(2, told(6))]).is_complete);
-        assert!(!Comparison::new(1, told(5), &[(2, None)]).is_complete);
+        let compared = |others: &[(u64, KvHash)]| compare(others).outliers();
+        assert!(compare(&[(2, kv_hash(6))]).is_complete);
+        assert!(!Comparison::new(1, kv_hash(5), &[(2, None)]).is_complete);
         assert!(compared(&[]).is_empty());
-        assert!(compared(&[(2, told(5)), (3, told(5))]).is_empty());
-        assert_eq!(compared(&[(2, told(5)), (3, told(6))]), [3]);
-        assert_eq!(compared(&[(2, told(6)), (3, told(6))]), [1]);
-        assert_eq!(compared(&[(2, told(6))]), [ANYBODY]);
-        assert_eq!(compared(&[(2, told(6)), (3, told(8))]), [ANYBODY]);
+        assert!(compared(&[(2, kv_hash(5)), (3, kv_hash(5))]).is_empty());
+        assert_eq!(compared(&[(2, kv_hash(5)), (3, kv_hash(6))]), [3]);
+        assert_eq!(compared(&[(2, kv_hash(6)), (3, kv_hash(6))]), [1]);
+        assert_eq!(compared(&[(2, kv_hash(6))]), [UNKNOWN_MEMBER]);
+        assert_eq!(
+            compared(&[(2, kv_hash(6)), (3, kv_hash(8))]),
+            [UNKNOWN_MEMBER]
+        );
         // Hashes at another revision or compacted revision are ignored.
         let elsewhere = [
-            Told {
+            KvHash {
                 revision: 6,
-                ..told(6)
+                ..kv_hash(6)
             },
-            Told {
+            KvHash {
                 compacted: 4,
-                ..told(6)
+                ..kv_hash(6)
             },
         ];
         for other in elsewhere {

@@ -1,15 +1,15 @@
 //! The KV API: range, put, delete, transaction and compact.
 
-use super::{Inner, Instance, mismatched};
+use super::{Inner, Instance, unexpected_response};
 use crate::error::{Error, Result};
 use crate::mvcc::auth::Need;
 use crate::mvcc::keyspace::{AuthState, KeyRange, State, lookup};
 use crate::mvcc::maintenance::compaction;
-use crate::mvcc::offload::apart;
-use crate::mvcc::overlay::Scratch;
+use crate::mvcc::offload::offload;
+use crate::mvcc::overlay::Overlay;
 use crate::mvcc::overlay::base::Base;
 use crate::mvcc::read::Cursor;
-use crate::mvcc::read::encoded_range::{Listing, Ranged};
+use crate::mvcc::read::encoded_range::{EncodedRange, RangeOutput};
 use crate::mvcc::read::range_stream::RangeChunks;
 use crate::mvcc::write::authorize;
 use crate::mvcc::write::request::{Request, Response};
@@ -45,21 +45,21 @@ impl Instance {
     ) -> impl Future<Output = Result<RangeResponse>> + Send + use<'_> {
         let admitted = self.admit_read(&request);
         let known = admitted.as_ref().ok().and_then(|admitted| match admitted {
-            Admitted::Cached(state) => self.known(&request, state.as_ref()?.auth),
+            Admitted::Cached(state) => self.cached_get(&request, state.as_ref()?.auth),
             Admitted::Stored => None,
         });
         match known {
             Some(result) => Either::Left(ready(result)),
             // Box the slow path, or its state would enlarge the future of every read.
             None => Either::Right(Box::pin(async move {
-                let rules = self.rules_of(admitted?, &request).await?;
+                let rules = self.authorize_cached_read(admitted?, &request).await?;
                 let (cursor, newest) = self.cursor(&request, rules).await?;
-                if cursor.known().is_some() || !self.inner.store.is_on_disk() {
-                    return self.answer(cursor, &request, newest).await;
+                if cursor.cached_snapshot().is_some() || !self.inner.store.is_on_disk() {
+                    return self.read_range(cursor, &request, newest).await;
                 }
                 // Disk reads block, and would stall the other requests of this task.
                 let instance = self.clone();
-                apart(async move { instance.answer(cursor, &request, newest).await }).await
+                offload(async move { instance.read_range(cursor, &request, newest).await }).await
             })),
         }
     }
@@ -70,23 +70,25 @@ impl Instance {
     /// # Errors
     ///
     /// Fails for the same reasons as [`range`](Self::range).
-    pub async fn list(&self, request: RangeRequest) -> Result<Ranged> {
-        let rules = self.rules_of(self.admit_read(&request)?, &request).await?;
+    pub async fn list(&self, request: RangeRequest) -> Result<RangeOutput> {
+        let rules = self
+            .authorize_cached_read(self.admit_read(&request)?, &request)
+            .await?;
         let (cursor, newest) = self.cursor(&request, rules).await?;
         let header = self.header_at(newest);
-        let known = cursor.known();
-        match known.and_then(|known| Listing::new(&request, header, known)) {
-            Some(encoded) => Ok(Ranged::Listing(encoded)),
+        let known = cursor.cached_snapshot();
+        match known.and_then(|known| EncodedRange::new(&request, header, known)) {
+            Some(encoded) => Ok(RangeOutput::Listing(encoded)),
             None => self
-                .answer(cursor, &request, newest)
+                .read_range(cursor, &request, newest)
                 .await
-                .map(Ranged::Whole),
+                .map(RangeOutput::Whole),
         }
     }
 
     /// Builds a range response from a cursor. A read of the current revision restarts if it is
     /// compacted: etcd reads from one snapshot and never fails such a read.
-    async fn answer<'a>(
+    async fn read_range<'a>(
         &'a self,
         mut cursor: Cursor<'a>,
         request: &RangeRequest,
@@ -109,9 +111,7 @@ impl Instance {
     /// Validates and rate-limits a read, and decides where to serve it from.
     fn admit_read(&self, request: &RangeRequest) -> Result<Admitted> {
         txn::check_range(request)?;
-        let Inner {
-            feed: publisher, ..
-        } = &*self.inner;
+        let Inner { publisher, .. } = &*self.inner;
         self.inner.stats.ranges.add(1);
         self.check_token()?;
         self.check_rate(0)?;
@@ -125,7 +125,7 @@ impl Instance {
 
     /// Waits until the cache is recent enough for the read and authorizes the caller. Returns the
     /// auth state that was used, or `None` if the cache must be bypassed.
-    async fn rules_of(
+    async fn authorize_cached_read(
         &self,
         admitted: Admitted,
         request: &RangeRequest,
@@ -153,21 +153,23 @@ impl Instance {
     }
 
     fn is_newest(&self, request: &RangeRequest) -> bool {
-        request.revision <= 0 || request.revision == self.inner.feed.state().revision
+        request.revision <= 0 || request.revision == self.inner.publisher.state().revision
     }
 
     /// Returns whether `rules` is the auth state for the cache at `revision`. The cache receives a
     /// batch before its state is published, and that batch may change the rules.
-    fn is_judged_by(&self, rules: AuthState, revision: i64) -> bool {
-        let published = self.inner.feed.state();
+    fn rules_apply_at(&self, rules: AuthState, revision: i64) -> bool {
+        let published = self.inner.publisher.state();
         published.auth == rules && published.revision >= revision
     }
 
     /// Serves a single-key read from the cache, if the key is cached.
-    fn known(&self, request: &RangeRequest, rules: AuthState) -> Option<Result<RangeResponse>> {
-        let Inner {
-            feed: publisher, ..
-        } = &*self.inner;
+    fn cached_get(
+        &self,
+        request: &RangeRequest,
+        rules: AuthState,
+    ) -> Option<Result<RangeResponse>> {
+        let Inner { publisher, .. } = &*self.inner;
         if !read::is_get(request) {
             return None;
         }
@@ -177,7 +179,7 @@ impl Instance {
             Err(error) => return Some(Err(error)),
         }
         let (revision, found) = publisher.cache.newest(&request.key)?;
-        if !self.is_judged_by(rules, revision) {
+        if !self.rules_apply_at(rules, revision) {
             return None;
         }
         let mut kvs = Vec::new();
@@ -200,9 +202,7 @@ impl Instance {
         rules: Option<AuthState>,
     ) -> Result<(Cursor<'static>, i64)> {
         let Inner {
-            layout,
-            feed: publisher,
-            ..
+            layout, publisher, ..
         } = &*self.inner;
         let range = KeyRange::new(request.key.clone(), request.range_end.clone());
         let wanted = read::items_wanted(request);
@@ -216,7 +216,7 @@ impl Instance {
                 }
             };
             // Use the cache only if the caller was authorized under the rules of the same state.
-            if let Some(snapshot) = snapshot.filter(|it| self.is_judged_by(rules, it.revision)) {
+            if let Some(snapshot) = snapshot.filter(|it| self.rules_apply_at(rules, it.revision)) {
                 let revision = snapshot.revision;
                 return Ok((
                     Cursor::cached(layout.clone(), snapshot, None, range),
@@ -236,9 +236,7 @@ impl Instance {
         wanted: usize,
     ) -> Result<(Cursor<'static>, i64)> {
         let Inner {
-            layout,
-            feed: publisher,
-            ..
+            layout, publisher, ..
         } = &*self.inner;
         let fill = self
             .is_newest(request)
@@ -250,7 +248,7 @@ impl Instance {
         lookup::check_revision(request.revision, &state)?;
         let store = self.inner.store.clone();
         let cursor = Cursor::open(store, layout.clone(), view, &state, range, request.revision);
-        let count_loader = self.inner.census.clone();
+        let count_loader = self.inner.count_loader.clone();
         Ok((
             cursor.filling(fill).counted_by(count_loader, wanted),
             state.revision,
@@ -278,7 +276,7 @@ impl Instance {
                 "RangeStream does not support revision filters",
             ));
         }
-        let rules = self.rules_of(admitted, &request).await?;
+        let rules = self.authorize_cached_read(admitted, &request).await?;
         let (cursor, newest) = self.cursor(&request, rules).await?;
         let chunks = RangeChunks::new(cursor, request, self.header_at(newest));
         Ok(chunks.into_stream())
@@ -300,7 +298,7 @@ impl Instance {
                 self.complete(&mut response.header);
                 Ok(response)
             }
-            other => mismatched(&other),
+            other => unexpected_response(&other),
         })
     }
 
@@ -319,7 +317,7 @@ impl Instance {
                 self.complete(&mut response.header);
                 Ok(response)
             }
-            other => mismatched(&other),
+            other => unexpected_response(&other),
         })
     }
 
@@ -342,7 +340,7 @@ impl Instance {
             false => Either::Right(self.submit(Request::Txn(request)).map(
                 |result| match result? {
                     Response::Txn(response) => Ok(response),
-                    other => mismatched(&other),
+                    other => unexpected_response(&other),
                 },
             )),
         };
@@ -356,14 +354,14 @@ impl Instance {
         let Inner {
             store,
             layout,
-            feed: publisher,
+            publisher,
             ..
         } = &*self.inner;
-        txn::check_txn(&request, &self.bounds())?;
+        txn::check_txn(&request, &self.request_limits())?;
         self.check_token()?;
         self.check_rate(0)?;
         let is_serializable = txn::is_serializable(&request);
-        let has_revision = txn::newest_old_revision(&request) > 0;
+        let has_revision = txn::max_read_revision(&request) > 0;
         let mut is_cached = publisher.cache.is_enabled();
         if is_serializable {
             self.catch_up().await?;
@@ -379,8 +377,8 @@ impl Instance {
             if is_serializable {
                 base.consistency = Consistency::Serializable;
             }
-            let mut overlay = Scratch::new(base, state);
-            match self.judged_txn(&mut overlay, &request).await {
+            let mut overlay = Overlay::new(base, state);
+            match self.run_read_txn(&mut overlay, &request).await {
                 // The cache advanced during the transaction.
                 Err(Error::Store(StoreError::ViewExpired)) => {}
                 Err(Error::Compacted) if !has_revision => {}
@@ -393,9 +391,9 @@ impl Instance {
         let mut restarts = 0;
         loop {
             let (view, state) = self.view(is_serializable).await?;
-            let base = Base::of_view(view, publisher.clone(), layout.clone(), state);
-            let mut overlay = Scratch::new(base, state);
-            match self.judged_txn(&mut overlay, &request).await {
+            let base = Base::from_view(view, publisher.clone(), layout.clone(), state);
+            let mut overlay = Overlay::new(base, state);
+            match self.run_read_txn(&mut overlay, &request).await {
                 Err(Error::Compacted) if !has_revision && restarts < RESTARTS_MAX => {
                     restarts += 1;
                 }
@@ -407,11 +405,15 @@ impl Instance {
         }
     }
 
-    async fn judged_txn(&self, overlay: &mut Scratch, request: &TxnRequest) -> Result<TxnResponse> {
-        overlay.lasting = Some(self.inner.store.clone());
+    async fn run_read_txn(
+        &self,
+        overlay: &mut Overlay,
+        request: &TxnRequest,
+    ) -> Result<TxnResponse> {
+        overlay.resume_from = Some(self.inner.store.clone());
         authorize::check_reads(overlay, &self.caller, request).await?;
         let result = txn::txn(overlay, request).await?;
-        overlay.check_answers()?;
+        overlay.check_response_size()?;
         Ok(result)
     }
 
@@ -424,7 +426,7 @@ impl Instance {
     pub async fn compact(&self, request: CompactionRequest) -> Result<CompactionResponse> {
         let newest = match self.submit(Request::Compact(request.revision)).await? {
             Response::Compact(newest) => newest,
-            other => return mismatched(&other),
+            other => return unexpected_response(&other),
         };
         if request.physical {
             compaction::wait(self.inner.deletion.clone(), request.revision).await?;

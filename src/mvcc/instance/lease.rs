@@ -1,6 +1,6 @@
 //! The Lease API.
 
-use super::{Instance, mismatched};
+use super::{Instance, unexpected_response};
 use crate::error::Result;
 use crate::mvcc::auth::{Need, Rules};
 use crate::mvcc::keyspace::{LeaseRecord, successor};
@@ -29,11 +29,11 @@ impl Instance {
             Response::LeaseGrant(mut response) => {
                 // The leader may have granted the lease, and it reports only key changes to this
                 // server.
-                self.inner.feed.size.add(LEASE_BYTES);
+                self.inner.publisher.size.add(LEASE_BYTES);
                 response.header = Some(self.header());
                 Ok(response)
             }
-            other => mismatched(&other),
+            other => unexpected_response(&other),
         }
     }
 
@@ -47,7 +47,7 @@ impl Instance {
             Response::LeaseRevoke(revision) => Ok(LeaseRevokeResponse {
                 header: Some(self.header_at(revision)),
             }),
-            other => mismatched(&other),
+            other => unexpected_response(&other),
         }
     }
 
@@ -67,7 +67,7 @@ impl Instance {
                 response.header = Some(header);
                 Ok(response)
             }
-            other => mismatched(&other),
+            other => unexpected_response(&other),
         }
     }
 
@@ -96,7 +96,7 @@ impl Instance {
         };
         if let Some(record) = view.get(&layout.lease(request.id)).await? {
             let lease = LeaseRecord::decode(record)?;
-            let left_ms = lease.deadline_ms - self.inner.feed.clock.now_ms();
+            let left_ms = lease.deadline_ms - self.inner.publisher.clock.now_ms();
             // A lease that is being revoked over several revisions has a deadline far in the past.
             response.ttl = (left_ms / 1000).max(-1);
             response.granted_ttl = lease.ttl_seconds;

@@ -1,10 +1,10 @@
 //! The Maintenance API: alarms, downgrades, hashes, snapshots and status.
 
-use super::corruption_check::{Comparison, Told};
-use super::{Inner, Instance, corruption_check, mismatched};
+use super::corruption_check::{Comparison, KvHash};
+use super::{Inner, Instance, corruption_check, unexpected_response};
 use crate::error::{Error, Result};
 use crate::mvcc::keyspace::{Layout, lookup};
-use crate::mvcc::maintenance::hash::Hashing;
+use crate::mvcc::maintenance::hash::KvHasher;
 use crate::mvcc::maintenance::{compaction, hash};
 use crate::mvcc::read::pinned::Views;
 use crate::mvcc::snapshot;
@@ -48,7 +48,7 @@ pub struct SnapshotFile {
     /// The open file.
     pub file: File,
     /// The snapshot permits of the instance and of the server, released on drop.
-    _places: [OwnedSemaphorePermit; 2],
+    _permits: [OwnedSemaphorePermit; 2],
 }
 
 impl Instance {
@@ -73,7 +73,7 @@ impl Instance {
                 response.header = Some(self.header());
                 Ok(response)
             }
-            other => mismatched(&other),
+            other => unexpected_response(&other),
         }
     }
 
@@ -110,7 +110,7 @@ impl Instance {
         };
         match self.submit(Request::Downgrade(request)).await? {
             Response::Downgrade(_) => Ok(()),
-            other => mismatched(&other),
+            other => unexpected_response(&other),
         }
     }
 
@@ -159,7 +159,7 @@ impl Instance {
         let (view, state) = self.view(true).await?;
         let remembered = &self.inner.hashes;
         let known = match request.revision <= state.compacted {
-            true => remembered.lock().of(request.revision),
+            true => remembered.lock().get(request.revision),
             false => None,
         };
         let digest = match known {
@@ -167,7 +167,7 @@ impl Instance {
             None => {
                 let digest = self.hash_at(request.revision, view, false).await?;
                 if digest.revision > state.compacted {
-                    remembered.lock().keep(digest);
+                    remembered.lock().insert(digest);
                 }
                 digest
             }
@@ -180,7 +180,7 @@ impl Instance {
         })
     }
 
-    async fn hash_at(&self, revision: i64, view: View, with_leases: bool) -> Result<Told> {
+    async fn hash_at(&self, revision: i64, view: View, with_leases: bool) -> Result<KvHash> {
         let Inner { store, layout, .. } = &*self.inner;
         let mut views = Views::begin(store, layout, view).await?;
         let mut in_progress = None;
@@ -190,7 +190,7 @@ impl Instance {
                     Some(hashing) => hashing,
                     None => in_progress.insert(begin_hash(&views, layout, revision).await?),
                 };
-                let mut digest = hashing.go_on(&views.view, layout).await?;
+                let mut digest = hashing.resume(&views.view, layout).await?;
                 if with_leases {
                     digest.hash = hash::with_leases(digest.hash, &views.view, layout).await?;
                 }
@@ -215,7 +215,7 @@ impl Instance {
     /// # Errors
     ///
     /// Fails if the revision is unavailable or the store cannot be read.
-    pub async fn tell(&self, revision: i64) -> Result<Told> {
+    pub async fn compute_hash(&self, revision: i64) -> Result<KvHash> {
         // A linearizable read ensures that this server has everything the requesting member saw
         // committed.
         self.inner.store.view(Consistency::Linearizable).await?;
@@ -228,8 +228,8 @@ impl Instance {
     /// # Errors
     ///
     /// Fails if this server's own hash cannot be computed.
-    pub async fn compare(&self, others: &dyn corruption_check::Others) -> Result<Comparison> {
-        let own = self.tell(0).await?;
+    pub async fn compare(&self, others: &dyn corruption_check::PeerHashes) -> Result<Comparison> {
+        let own = self.compute_hash(0).await?;
         let others_hashes = others.ask(own.revision).await;
         Ok(Comparison::new(self.inner.member_id, own, &others_hashes))
     }
@@ -249,7 +249,7 @@ impl Instance {
             member_id,
             alarm: alarm.into(),
         };
-        let call = Call::of_server(Request::Alarm(raised));
+        let call = Call::internal(Request::Alarm(raised));
         self.inner.sequencer.submit(call).await.map(drop)
     }
 
@@ -269,9 +269,9 @@ impl Instance {
             options,
             ..
         } = &*self.inner;
-        let permits = timeout(options.request_timeout, self.snapshot_places()).await;
+        let permits = timeout(options.request_timeout, self.acquire_snapshot_permits()).await;
         let permits = permits.unwrap_or(Err(Error::TooManySnapshots))?;
-        let about = snapshot::About {
+        let about = snapshot::SnapshotMeta {
             version,
             index: self.progress().applied,
             term: self.inner.leadership.borrow().term,
@@ -279,11 +279,11 @@ impl Instance {
         };
         Ok(SnapshotFile {
             file: snapshot::save(store, layout, &about, &options.scratch).await?,
-            _places: permits,
+            _permits: permits,
         })
     }
 
-    async fn snapshot_places(&self) -> Result<[OwnedSemaphorePermit; 2]> {
+    async fn acquire_snapshot_permits(&self) -> Result<[OwnedSemaphorePermit; 2]> {
         let own = self.inner.snapshots.clone().acquire_owned().await;
         let shared = self.inner.options.snapshots.clone().acquire_owned().await;
         Ok([
@@ -354,7 +354,7 @@ impl Instance {
             leadership,
             progress: self.progress_at(state.batch.sequence),
             usage,
-            quota_bytes: self.bound(usage.allocated_bytes),
+            quota_bytes: self.effective_quota(usage.allocated_bytes),
             alarms: self.alarms(&view).await?,
             downgrade: self.downgrade_at(&view).await?,
         })
@@ -362,7 +362,7 @@ impl Instance {
 }
 
 /// Starts a hash at a revision, or at the current one for 0.
-async fn begin_hash(views: &Views<'_>, layout: &Layout, revision: i64) -> Result<Hashing> {
+async fn begin_hash(views: &Views<'_>, layout: &Layout, revision: i64) -> Result<KvHasher> {
     let state = lookup::state(&views.view, layout).await?;
     let revision = match revision {
         0 => state.revision,
@@ -374,7 +374,7 @@ async fn begin_hash(views: &Views<'_>, layout: &Layout, revision: i64) -> Result
     if revision > state.revision {
         return Err(Error::FutureRevision);
     }
-    Ok(Hashing::new(layout, revision, state.compacted, views.next))
+    Ok(KvHasher::new(layout, revision, state.compacted, views.next))
 }
 
 #[cfg(test)]

@@ -42,7 +42,7 @@ pub(super) async fn publish(store: Store, name: String, client_urls: Vec<String>
     }
 }
 
-fn shown(member: raft::Member) -> Member {
+fn to_proto(member: raft::Member) -> Member {
     Member {
         id: member.id,
         name: member.name,
@@ -76,7 +76,7 @@ impl Instance {
             store.view(Consistency::Linearizable).await?;
         }
         let members = raft.members().borrow().members.clone();
-        Ok(members.into_values().map(shown).collect())
+        Ok(members.into_values().map(to_proto).collect())
     }
 
     /// Lists the servers that are registered in the store.
@@ -140,7 +140,7 @@ impl Instance {
             ..raft::Member::default()
         };
         raft.change(Change::Add(added.clone())).await?;
-        Ok(shown(added))
+        Ok(to_proto(added))
     }
 
     /// Removes a member permanently.

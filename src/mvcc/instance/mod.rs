@@ -15,33 +15,33 @@ pub use maintenance::{InstanceStatus, SnapshotFile};
 pub use observe::Observation;
 pub use options::{Advertised, Options};
 
-use super::cluster::registry::Announcement;
+use super::cluster::registry::Registration;
 use super::cluster::writer_record;
-use super::keyspace::background::{Job, in_parting};
+use super::keyspace::background::{Job, with_shutdown_timeout};
 use super::keyspace::{clock, identity, lookup, retention};
 use super::maintenance::compaction::Deletion;
-use super::maintenance::hash::Remembered;
+use super::maintenance::hash::HashCache;
 use super::maintenance::{compaction, gc};
-use super::publish::Feed;
+use super::publish::Publisher;
 use super::publish::relay::{Relay, Report};
-use super::publish::tailer::Follower;
-use super::read::count_loader::Census;
+use super::publish::tailer::Tailer;
+use super::read::count_loader::CountLoader;
 use super::read::read_index::ReadIndex;
-use super::tenant::limits::{self, Allowance, Overrides};
+use super::tenant::limits::{self, Overrides, TenantLimits};
 use super::tenant::quota::Quota;
 use super::tenant::rate_limit::{KeptValues, Rates};
 use super::tenant::usage::Size;
-use super::write::queue::{Handle, Places, Taken};
+use super::write::queue::{Handle, QueueSlots, Taken};
 use super::write::request::Response;
 use super::write::{forward, queue, sequencer};
 use crate::error::{Error, Result};
 use crate::mvcc::auth::{Caller, Credentials, Passwords, Tokens};
 use crate::mvcc::cache::Cache;
 use crate::mvcc::keyspace::{Layout, PeerRecord, State};
-use crate::mvcc::maintenance::clock_sync::keep_time_forever;
+use crate::mvcc::maintenance::clock_sync::sync_clock_forever;
 use crate::mvcc::maintenance::lease_expiry::expire_forever;
 use crate::mvcc::stats::Stats;
-use crate::mvcc::watch::{self, Hub, WatchAnswer, WatchContext};
+use crate::mvcc::watch::{self, Hub, WatchContext, WatchOutput};
 use crate::pb::etcdserverpb::*;
 use crate::store::{Consistency, Leadership, Store, View};
 use futures_util::future::ready;
@@ -67,7 +67,7 @@ const TENANT_WATCH_BYTES: usize = 256 << 20;
 /// forwarded write. About two of etcd's election timeouts.
 const ELECTION_GRACE: Duration = Duration::from_secs(2);
 /// Attempts to open an instance that is being deleted concurrently.
-const ENTER_ATTEMPTS: u32 = 10;
+const OPEN_ATTEMPTS: u32 = 10;
 
 /// A handle to one etcd keyspace in a store, bound to one caller. Clones are cheap and share the
 /// keyspace.
@@ -90,25 +90,25 @@ struct Inner {
     cluster_id: u64,
     member_id: u64,
     leadership: state_watch::Receiver<Leadership>,
-    announcement: Announcement,
+    announcement: Registration,
     sequencer: Handle,
     quota: Option<Quota>,
-    allowance: state_watch::Receiver<Allowance>,
+    limits: state_watch::Receiver<TenantLimits>,
     rates: Rates,
     /// A separate rate limiter for new watchers. They wait instead of failing, so other requests
     /// could starve them.
     watch_rates: Rates,
     /// The remaining memory budget for watch streams and watchers, in bytes.
-    watch_room: Arc<Semaphore>,
+    watch_budget: Arc<Semaphore>,
     hub: Arc<Hub>,
-    feed: Arc<Feed>,
+    publisher: Arc<Publisher>,
     read_index: ReadIndex,
     relay: Relay,
     stats: Arc<Stats>,
-    census: Arc<Census>,
+    count_loader: Arc<CountLoader>,
     tokens: Tokens,
     passwords: Passwords,
-    hashes: parking_lot::Mutex<Remembered>,
+    hashes: parking_lot::Mutex<HashCache>,
     /// This instance's snapshot permits. A snapshot also needs one of the server's.
     snapshots: Arc<Semaphore>,
     deletion: state_watch::Receiver<Deletion>,
@@ -125,9 +125,9 @@ impl Instance {
     /// Fails if the store cannot be read or written, or the instance's records are corrupt or in an
     /// unsupported format.
     pub async fn open(store: Store, name: &str, options: Options) -> Result<Self> {
-        let (layout, identity) = enter(&store, name, &options.name).await?;
+        let (layout, identity) = find_or_create(&store, name, &options.name).await?;
         let writer = writer_record::register(&store, &layout, clock::now_ms()).await?;
-        let (view, state) = lookup::look(&store, &layout, Consistency::Linearizable).await?;
+        let (view, state) = lookup::open_view(&store, &layout, Consistency::Linearizable).await?;
         let complete = retention::complete(&view, &layout).await?;
         let size = Size::load(&view, &layout, &state, complete).await?;
         let overrides = Overrides::load(&view, &layout).await?;
@@ -136,7 +136,7 @@ impl Instance {
 
         let hub = Arc::new(Hub::new(state));
         let cache = Arc::new(Cache::new(options.cache_bytes, state.revision));
-        let publisher = Arc::new(Feed::new(cache, hub.clone(), size));
+        let publisher = Arc::new(Publisher::new(cache, hub.clone(), size));
         if let Some(last) = writer_record::last_known(&view, &layout, state.batch.writer).await? {
             publisher.clock.resume(&last);
         }
@@ -154,7 +154,7 @@ impl Instance {
         let known = leadership.wait_for(Leadership::is_known);
         let _ = tokio::time::timeout(ELECTION_GRACE, known).await;
         let job = Job {
-            is_everybodys: options.is_tenant && store.member().is_some(),
+            runs_everywhere: options.is_tenant && store.member().is_some(),
             leadership,
             store,
             layout,
@@ -167,7 +167,7 @@ impl Instance {
             client_urls: options.advertised.client_urls.clone(),
             peer_urls: options.advertised.peer_urls.clone(),
         };
-        let announcement = Announcement {
+        let announcement = Registration {
             job: job.clone(),
             member_id: identity.member_id,
             record: peer,
@@ -178,13 +178,17 @@ impl Instance {
         let (links, link) = state_watch::channel(None);
         let is_shared = job.store.is_shared();
         let relay = Relay::new();
-        let tailer = || Arc::new(Follower::new(job.clone(), publisher.clone(), relay.clone()));
+        let tailer = || Arc::new(Tailer::new(job.clone(), publisher.clone(), relay.clone()));
         let tailer = is_shared.then(tailer);
-        let count_loader = Arc::new(Census::new(job.clone(), publisher.clone(), tailer.clone()));
+        let count_loader = Arc::new(CountLoader::new(
+            job.clone(),
+            publisher.clone(),
+            tailer.clone(),
+        ));
         let context = sequencer::Context {
             job: job.clone(),
-            feed: publisher.clone(),
-            follower: tailer.clone(),
+            publisher: publisher.clone(),
+            tailer: tailer.clone(),
             relay: relay.clone(),
             link: link.clone(),
             stats: stats.clone(),
@@ -234,7 +238,8 @@ impl Instance {
                 failed.send_replace(Some(reason));
             }));
             tasks.push(tokio::spawn(announcement.clone().renew_forever()));
-            let keeping_time = keep_time_forever(job.clone(), publisher.clone(), sequencer.clone());
+            let keeping_time =
+                sync_clock_forever(job.clone(), publisher.clone(), sequencer.clone());
             tasks.push(tokio::spawn(keeping_time));
             tasks.push(tokio::spawn(members::publish(
                 job.store.clone(),
@@ -258,10 +263,10 @@ impl Instance {
             store: job.store,
             layout: job.layout,
             quota: options.quota_bytes.map(Quota::new),
-            allowance: tenant_limits,
+            limits: tenant_limits,
             rates: Rates::default(),
             watch_rates: Rates::default(),
-            watch_room: Arc::new(Semaphore::new(match options.is_tenant {
+            watch_budget: Arc::new(Semaphore::new(match options.is_tenant {
                 true => TENANT_WATCH_BYTES,
                 false => Semaphore::MAX_PERMITS,
             })),
@@ -275,8 +280,8 @@ impl Instance {
             hub,
             read_index: ReadIndex::new(publisher.clone(), tailer, stats.clone()),
             relay,
-            census: count_loader,
-            feed: publisher,
+            count_loader,
+            publisher,
             stats,
             hashes: Default::default(),
             snapshots: Arc::new(Semaphore::new(OWN_SNAPSHOTS_MAX)),
@@ -295,7 +300,7 @@ impl Instance {
             instance.inner.tasks.lock().push(watching);
         }
         if let Some(check) = instance.inner.options.audit.clone() {
-            let checking = tokio::spawn(corruption_check::audit_forever(instance.clone(), check));
+            let checking = tokio::spawn(corruption_check::check_forever(instance.clone(), check));
             instance.inner.tasks.lock().push(checking);
         }
         Ok(instance)
@@ -332,7 +337,7 @@ impl Instance {
         }
         let Inner {
             store,
-            feed: publisher,
+            publisher,
             sequencer,
             read_index,
             ..
@@ -359,7 +364,7 @@ impl Instance {
     /// never newer than the published state.
     fn known_state(&self, serializable: bool) -> Option<State> {
         let Inner {
-            feed: publisher,
+            publisher,
             sequencer,
             read_index,
             ..
@@ -381,9 +386,9 @@ impl Instance {
             Consistency::Linearizable
         };
         let (view, state) =
-            lookup::look(&self.inner.store, &self.inner.layout, consistency).await?;
+            lookup::open_view(&self.inner.store, &self.inner.layout, consistency).await?;
         self.inner.sequencer.see(state);
-        self.inner.read_index.told(&state).await;
+        self.inner.read_index.wait_published(&state).await;
         Ok((view, state))
     }
 
@@ -396,7 +401,7 @@ impl Instance {
         &self,
         credentials: Option<Credentials>,
         requests: impl Stream<Item = WatchRequest> + Send + 'static,
-    ) -> impl Stream<Item = Result<WatchAnswer>> + Send + 'static {
+    ) -> impl Stream<Item = Result<WatchOutput>> + Send + 'static {
         let inner = &self.inner;
         let context = WatchContext {
             hub: inner.hub.clone(),
@@ -406,7 +411,7 @@ impl Instance {
             member_id: inner.member_id,
             leadership: inner.leadership.clone(),
             stats: inner.stats.clone(),
-            room: inner.watch_room.clone(),
+            room: inner.watch_budget.clone(),
             progress_interval: inner.options.watch_progress_interval,
             max_response_bytes: inner.options.max_request_bytes + GRPC_OVERHEAD_BYTES,
         };
@@ -442,7 +447,7 @@ impl Instance {
     }
 
     /// Returns a random ID that is unique to this open of the instance.
-    pub fn opening(&self) -> u128 {
+    pub fn open_id(&self) -> u128 {
         self.inner.announcement.record.token
     }
 
@@ -464,11 +469,11 @@ impl Instance {
 
     /// Accepts a request forwarded by another server, if this server is the leader. Each connection
     /// has its own `slots`.
-    pub fn take(&self, call: forward::Call, slots: &Places) -> Taken {
+    pub fn take(&self, call: forward::Call, slots: &QueueSlots) -> Taken {
         if !self.inner.leadership.borrow().leads() {
             return Taken::Later(ready(None).boxed());
         }
-        self.inner.sequencer.take(call, slots)
+        self.inner.sequencer.accept_forwarded(call, slots)
     }
 
     /// Subscribes to the batches that this server commits, on behalf of another server on the same
@@ -486,7 +491,7 @@ impl Instance {
 
     /// Returns a durable state that is at least as new as any response of this server.
     pub fn state(&self) -> State {
-        self.inner.sequencer.heard(self.inner.feed.state())
+        self.inner.sequencer.heard(self.inner.publisher.state())
     }
 
     /// Returns the cluster ID, which is the same on all servers of the instance.
@@ -517,7 +522,7 @@ impl Instance {
     /// Waits until all keys are counted and the count buckets are balanced.
     #[cfg(test)]
     pub async fn counted(&self) {
-        self.inner.census.settled().await;
+        self.inner.count_loader.settled().await;
     }
 
     /// Ends all current and future watch streams with a compaction error, because their history is
@@ -559,16 +564,18 @@ impl Instance {
             task.abort();
         }
         // Free the cache now, because an idle connection can keep the instance alive indefinitely.
-        self.inner.feed.cache.forget_items();
+        self.inner.publisher.cache.clear_items();
         if self.inner.failed.borrow().is_some() {
             // Write nothing more: the store has failed, or the instance has been deleted.
             return;
         }
-        if let Err(error) = in_parting(self.inner.census.save()).await {
+        if let Err(error) = with_shutdown_timeout(self.inner.count_loader.save()).await {
             tracing::debug!(%error, "could not save key counts; they will be recomputed");
         }
-        let (job, publisher) = (&self.inner.announcement.job, &self.inner.feed);
-        if let Err(error) = in_parting(publisher.size.save(job, &publisher.state())).await {
+        let (job, publisher) = (&self.inner.announcement.job, &self.inner.publisher);
+        if let Err(error) =
+            with_shutdown_timeout(publisher.size.save(job, &publisher.state())).await
+        {
             tracing::debug!(%error, "could not save the instance size; it will be measured again");
         }
         if self.inner.store.is_shared() {
@@ -582,8 +589,12 @@ impl Instance {
 ///
 /// The instance can be deleted before its first records are written, and later writes under that
 /// prefix would be lost. So the name is looked up again afterwards.
-async fn enter(store: &Store, name: &str, member: &str) -> Result<(Layout, open::Identity)> {
-    for _ in 0..ENTER_ATTEMPTS {
+async fn find_or_create(
+    store: &Store,
+    name: &str,
+    member: &str,
+) -> Result<(Layout, open::Identity)> {
+    for _ in 0..OPEN_ATTEMPTS {
         let layout = Layout::new(store.instance_prefix(name).await?);
         let identity = match open::establish(store, &layout, member).await {
             Err(Error::InstanceDeleted) => continue,
@@ -596,7 +607,7 @@ async fn enter(store: &Store, name: &str, member: &str) -> Result<(Layout, open:
     Err(Error::InstanceDeleted)
 }
 
-fn mismatched<T>(response: &Response) -> Result<T> {
+fn unexpected_response<T>(response: &Response) -> Result<T> {
     tracing::error!(?response, "the response type does not match the request");
     Err(Error::Stopped)
 }

@@ -4,7 +4,7 @@ use super::{Inner, Instance};
 use crate::mvcc::cache::Coverage;
 use crate::mvcc::keyspace::State;
 use crate::mvcc::stats::Stats;
-use crate::mvcc::watch::Audience;
+use crate::mvcc::watch::WatcherCounts;
 use crate::pb::etcdserverpb::DowngradeInfo;
 use crate::stats::Distribution;
 use crate::store::{Leadership, Usage};
@@ -13,7 +13,7 @@ use std::time::Duration;
 use tokio::sync::watch;
 
 /// How long to wait for the store when collecting metrics.
-const PATIENCE: Duration = Duration::from_secs(1);
+const STORE_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// The gauges of an instance at one point in time.
 #[derive(Debug, Clone)]
@@ -35,7 +35,7 @@ pub struct Observation {
     /// What the cache holds.
     pub coverage: Coverage,
     /// Numbers of watch streams and watchers.
-    pub audience: Audience,
+    pub audience: WatcherCounts,
     /// Number of queued requests.
     pub waiting: usize,
     /// Number of requests that are queued or being processed.
@@ -52,13 +52,13 @@ impl Instance {
 
     /// Returns the number of live keys, if known.
     pub fn keys(&self) -> Option<usize> {
-        self.inner.feed.cache.total().1
+        self.inner.publisher.cache.total().1
     }
 
     /// Returns the downgrade status, or "no downgrade" if the store fails or does not respond in
     /// time.
-    pub async fn told_downgrade(&self) -> DowngradeInfo {
-        let result = tokio::time::timeout(PATIENCE, self.downgrade()).await;
+    pub async fn downgrade_or_default(&self) -> DowngradeInfo {
+        let result = tokio::time::timeout(STORE_TIMEOUT, self.downgrade()).await;
         result.ok().and_then(Result::ok).unwrap_or_default()
     }
 
@@ -67,20 +67,20 @@ impl Instance {
         let Inner {
             store,
             layout,
-            feed: publisher,
+            publisher,
             hub,
             sequencer,
             stats,
             ..
         } = &*self.inner;
-        let usage = tokio::time::timeout(PATIENCE, store.usage(layout.prefix()));
-        let (usage, watchers) = tokio::join!(usage, hub.audience());
+        let usage = tokio::time::timeout(STORE_TIMEOUT, store.usage(layout.prefix()));
+        let (usage, watchers) = tokio::join!(usage, hub.watcher_counts());
         let usage = usage.ok().and_then(Result::ok);
         let waiting = sequencer.waiting();
         Observation {
             state: self.state(),
             leadership: *self.inner.leadership.borrow(),
-            quota_bytes: usage.and_then(|usage| self.bound(usage.allocated_bytes)),
+            quota_bytes: usage.and_then(|usage| self.effective_quota(usage.allocated_bytes)),
             usage,
             disk_times: store.disk_times(),
             commit_times: store.commit_times(),

@@ -3,10 +3,10 @@
 use crate::error::{Error, Result};
 use crate::mvcc::keyspace::identity::{
     MAX_ATTEMPTS, META_DENSE_UNTIL, META_FORMAT, RESTORED, UNFINISHED, first_records, fixed,
-    format, made_once, newest, number, of_format, random_id,
+    format, format_guard, get_or_create, newest_format, number, random_id,
 };
 use crate::mvcc::keyspace::{DENSE_FORMAT, Layout, State, lookup, retention};
-use crate::mvcc::snapshot::settle;
+use crate::mvcc::snapshot::initialize_restored;
 use crate::store::{ApplyError, Batch, BatchId, Op, Store, StoreError, View};
 use bytes::Bytes;
 
@@ -38,19 +38,19 @@ pub async fn establish(store: &Store, layout: &Layout, name: &str) -> Result<Ide
             layout.state(),
             State::new(BatchId::NOBODY).encode(),
         ));
-        records.push(retention::none(layout));
+        records.push(retention::initial_progress(layout));
         records
     };
     let key = layout.meta(META_FORMAT);
-    let (mut view, record) = made_once(store, &key, first).await?;
+    let (mut view, record) = get_or_create(store, &key, first).await?;
     let mut found = number(record)?;
     for _ in 0..MAX_ATTEMPTS {
         match found {
-            RESTORED => settle(store, layout).await?,
-            older if older < newest(store) => upgrade(store, layout, &view, older).await?,
+            RESTORED => initialize_restored(store, layout).await?,
+            older if older < newest_format(store) => upgrade(store, layout, &view, older).await?,
             _ => break,
         }
-        let (newer, record) = made_once(store, &key, first).await?;
+        let (newer, record) = get_or_create(store, &key, first).await?;
         (view, found) = (newer, number(record)?);
     }
     if found == UNFINISHED {
@@ -58,7 +58,7 @@ pub async fn establish(store: &Store, layout: &Layout, name: &str) -> Result<Ide
              finish or run it again";
         return Err(StoreError::Unreadable(message.into()).into());
     }
-    let supported = newest(store);
+    let supported = newest_format(store);
     if found > supported {
         return Err(Error::NewerFormat { found, supported });
     }
@@ -71,7 +71,7 @@ pub async fn establish(store: &Store, layout: &Layout, name: &str) -> Result<Ide
     let cluster_id = view.get(&layout.meta("cluster")).await?.unwrap_or_default();
     let member_key = layout.member(name);
     let first_record = || vec![Op::Set(member_key.clone(), random_id())];
-    let (_, member_id) = made_once(store, &member_key, first_record).await?;
+    let (_, member_id) = get_or_create(store, &member_key, first_record).await?;
     Ok(Identity {
         cluster_id: fixed(cluster_id, "cluster id").map(u64::from_be_bytes)?,
         member_id: fixed(member_id, "member id").map(u64::from_be_bytes)?,
@@ -81,7 +81,7 @@ pub async fn establish(store: &Store, layout: &Layout, name: &str) -> Result<Ide
 /// Marks a keyspace as having the newest format, because older builds would not find the versions
 /// written from now on.
 async fn upgrade(store: &Store, layout: &Layout, view: &View, older: u32) -> Result<()> {
-    let mut ops = vec![format(layout, newest(store))];
+    let mut ops = vec![format(layout, newest_format(store))];
     if older == DENSE_FORMAT {
         let revision = lookup::state(view, layout).await?.revision;
         let until = Bytes::copy_from_slice(&revision.to_be_bytes());
@@ -89,7 +89,7 @@ async fn upgrade(store: &Store, layout: &Layout, view: &View, older: u32) -> Res
     }
     let batch = Batch {
         id: BatchId::NOBODY,
-        guard: Some(of_format(layout, older)),
+        guard: Some(format_guard(layout, older)),
         ops,
     };
     match store.apply(batch).await {

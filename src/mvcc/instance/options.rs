@@ -1,9 +1,9 @@
 //! Configuration of an instance.
 
-use super::corruption_check::Audit;
+use super::corruption_check::CorruptionCheck;
 use crate::mvcc::auth;
 use crate::mvcc::maintenance::compaction::AutoCompaction;
-use crate::mvcc::tenant::limits::Allowance;
+use crate::mvcc::tenant::limits::TenantLimits;
 use crate::mvcc::write::forward::Peers;
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -35,7 +35,7 @@ pub struct Options {
     /// Maximum size of the keyspace in bytes, or `None` for no limit.
     pub quota_bytes: Option<u64>,
     /// Default limits, used where the instance has no overrides.
-    pub allowance: Allowance,
+    pub allowance: TenantLimits,
     /// The directory for temporary files.
     pub scratch: PathBuf,
     /// Permits for concurrent snapshots, shared by all instances of this server.
@@ -48,7 +48,7 @@ pub struct Options {
     /// Token and password settings.
     pub auth: auth::Options,
     /// The periodic corruption check, or `None` to disable it.
-    pub audit: Option<Audit>,
+    pub audit: Option<CorruptionCheck>,
     /// Whether the instance is one of many untrusted tenants. Its callers may not perform
     /// server-wide operations.
     pub is_tenant: bool,
@@ -76,7 +76,7 @@ impl Default for Options {
             min_ttl_seconds: 0,
             cache_bytes: 256 << 20,
             quota_bytes: None,
-            allowance: Allowance::default(),
+            allowance: TenantLimits::default(),
             scratch: std::env::temp_dir(),
             snapshots: Arc::new(Semaphore::new(SNAPSHOTS_MAX)),
             advertised: Advertised::default(),

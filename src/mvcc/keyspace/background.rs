@@ -14,25 +14,25 @@ use tokio::sync::watch;
 const RENEWAL_INTERVAL: Duration = Duration::from_millis(500);
 
 /// Pause after an error that is unlikely to be transient.
-const LASTING_PAUSE: Duration = Duration::from_secs(5);
+const PERMANENT_ERROR_PAUSE: Duration = Duration::from_secs(5);
 
 /// Returns how long a task should wait before retrying after `error`. For most errors this is
 /// `usual`.
 pub fn pause_after(error: &Error, usual: Duration) -> Duration {
     match error {
-        Error::Store(StoreError::Fatal(_) | StoreError::Unreadable(_)) => LASTING_PAUSE,
+        Error::Store(StoreError::Fatal(_) | StoreError::Unreadable(_)) => PERMANENT_ERROR_PAUSE,
         _ => usual,
     }
 }
 
 /// Time limit for each optional shutdown step. A server must stop promptly even if its store is
 /// unreachable.
-const PARTING_TIMEOUT: Duration = Duration::from_millis(500);
+const SHUTDOWN_STEP_TIMEOUT: Duration = Duration::from_millis(500);
 
 /// Runs an optional shutdown step, which only saves work for the next server, under a short
 /// timeout.
-pub async fn in_parting(work: impl Future<Output = Result<()>>) -> Result<()> {
-    let done = tokio::time::timeout(PARTING_TIMEOUT, work).await;
+pub async fn with_shutdown_timeout(work: impl Future<Output = Result<()>>) -> Result<()> {
+    let done = tokio::time::timeout(SHUTDOWN_STEP_TIMEOUT, work).await;
     done.unwrap_or(Err(Error::Timeout))
 }
 
@@ -49,7 +49,7 @@ pub struct Job {
     pub leadership: watch::Receiver<Leadership>,
     /// Whether every server that has the instance open runs its tasks. This is set for tenants,
     /// which the Raft leader may not have open.
-    pub is_everybodys: bool,
+    pub runs_everywhere: bool,
 }
 
 impl Job {
@@ -63,18 +63,18 @@ impl Job {
 
     /// Returns whether this server should run background work now.
     pub fn leads(&self) -> bool {
-        self.is_everybodys || self.leadership.borrow().leads()
+        self.runs_everywhere || self.leadership.borrow().leads()
     }
 
     /// Returns whether other servers may have the instance open.
-    pub fn has_company(&self) -> bool {
+    pub fn has_peers(&self) -> bool {
         let alone_since = |progress: Progress| progress.alone_since;
         self.store.is_shared() && self.store.progress().and_then(alone_since).is_none()
     }
 
     /// Returns whether other servers hold replicas, which may be intact where this copy is corrupt.
     pub fn has_replicas(&self) -> bool {
-        self.store.member().is_some() && self.has_company()
+        self.store.member().is_some() && self.has_peers()
     }
 
     /// Waits until this server should run background work. Returns `false` if the store was

@@ -39,7 +39,7 @@ const STAGE_ATTEMPTS: u32 = 5;
 ///
 /// IDs start with the time, so recent chunks are adjacent and an ordered store does not have to
 /// move older ones to insert them.
-pub fn name(value: &Bytes) -> BlobRef {
+pub fn new_ref(value: &Bytes) -> BlobRef {
     let since_epoch_ms = u128::from(clock::now_ms().unsigned_abs());
     let random = rand::random::<u128>() >> NAME_TIME_BITS;
     BlobRef {
@@ -50,7 +50,7 @@ pub fn name(value: &Bytes) -> BlobRef {
 
 /// Returns the blob reference for a restored value. Its ID is derived from the revision, and sorts
 /// before every time-based ID of this century.
-pub fn restored_name(at: Revision, value: &Bytes) -> BlobRef {
+pub fn restored_ref(at: Revision, value: &Bytes) -> BlobRef {
     let main = at.main.unsigned_abs();
     BlobRef {
         id: u128::from(main) << u32::BITS | u128::from(at.sub),
@@ -59,7 +59,7 @@ pub fn restored_name(at: Revision, value: &Bytes) -> BlobRef {
 }
 
 /// Returns the ops that write a blob's chunks.
-pub fn pieces(layout: &Layout, blob: &BlobRef, value: &Bytes) -> impl Iterator<Item = Op> {
+pub fn chunks(layout: &Layout, blob: &BlobRef, value: &Bytes) -> impl Iterator<Item = Op> {
     (0..value.len())
         .step_by(BLOB_CHUNK_BYTES)
         .zip(0u32..)
@@ -113,7 +113,7 @@ pub async fn stage(
     now_ms: i64,
 ) -> Result<BlobRef> {
     for _ in 0..STAGE_ATTEMPTS {
-        let blob = name(value);
+        let blob = new_ref(value);
         match stage_as(store, layout, id, &blob, value, now_ms).await {
             Ok(()) => return Ok(blob),
             Err(ApplyError::Unknown) => {}
@@ -135,7 +135,7 @@ async fn stage_as(
     let mut ops = vec![Op::Set(layout.staged(blob.id), mark)];
     let mut bytes = 0;
     let max_bytes = store.limits().batch_bytes / 2;
-    for chunk in pieces(layout, blob, value) {
+    for chunk in chunks(layout, blob, value) {
         if bytes + chunk.size_bytes() > max_bytes {
             let full = std::mem::take(&mut ops);
             store.apply(unguarded(id, full)).await?;
@@ -214,7 +214,7 @@ mod tests {
     /// Stages a two-chunk value at time 0 and returns the job of a leader.
     async fn staged(memory: &Memory) -> Job {
         let job = Job {
-            is_everybodys: false,
+            runs_everywhere: false,
             leadership: watch::channel(LEADS).1,
             store: Store::Memory(memory.clone()),
             layout: layout(memory).await,

@@ -15,12 +15,12 @@ const COMMIT_MS: i64 = 500;
 const TICK: Duration = Duration::from_millis(500);
 /// A gap between ticks of at least this length means that the process was stalled, for example
 /// frozen.
-const STANDSTILL_MIN: Duration = Duration::from_secs(2);
+const MIN_STALL: Duration = Duration::from_secs(2);
 /// How long lease expiry is suspended after a stall, so that clients can retry their keep-alives.
-const STANDSTILL_GRACE: Duration = Duration::from_secs(3);
+const STALL_GRACE: Duration = Duration::from_secs(3);
 /// Number of consecutive batches that must show this clock to be ahead before it is set back. Fewer
 /// could simply have been delayed.
-const WITNESSES: usize = 3;
+const SAMPLES_TO_SET_BACK: usize = 3;
 
 /// Returns the wall-clock time in milliseconds since the Unix epoch.
 #[cfg(not(test))]
@@ -50,25 +50,25 @@ pub fn now_ms() -> i64 {
 /// on its own wall clock.
 #[derive(Debug)]
 pub struct Clock {
-    begun: Instant,
+    started: Instant,
     /// The keyspace time at `started`.
-    begun_ms: AtomicI64,
+    started_ms: AtomicI64,
     /// Lower bounds on how far this clock is ahead, one per recent batch.
     ahead_ms: Mutex<Vec<i64>>,
     /// The end of the current grace period, during which no lease expires.
-    spared_until: Mutex<Instant>,
+    grace_until: Mutex<Instant>,
     /// The time of the last tick, if stall detection is running.
     ticked: Mutex<Option<Instant>>,
 }
 
 impl Default for Clock {
     fn default() -> Self {
-        let begun = Instant::now();
+        let started = Instant::now();
         Self {
-            begun,
-            begun_ms: AtomicI64::new(now_ms()),
+            started,
+            started_ms: AtomicI64::new(now_ms()),
             ahead_ms: Mutex::default(),
-            spared_until: Mutex::new(begun),
+            grace_until: Mutex::new(started),
             ticked: Mutex::default(),
         }
     }
@@ -77,27 +77,27 @@ impl Default for Clock {
 impl Clock {
     /// Returns the keyspace time, in approximate milliseconds since the Unix epoch.
     pub fn now_ms(&self) -> i64 {
-        self.begun_ms() + self.begun.elapsed().as_millis() as i64
+        self.started_ms() + self.started.elapsed().as_millis() as i64
     }
 
     /// Returns the keyspace time at which this server opened the keyspace.
-    pub fn begun_ms(&self) -> i64 {
-        self.begun_ms.load(Ordering::Relaxed)
+    pub fn started_ms(&self) -> i64 {
+        self.started_ms.load(Ordering::Relaxed)
     }
 
     /// Suspends lease expiry for the given time.
-    pub fn spare_leases(&self, time: Duration) {
-        *self.spared_until.lock() = Instant::now() + time;
+    pub fn suspend_expiry(&self, time: Duration) {
+        *self.grace_until.lock() = Instant::now() + time;
     }
 
     /// Returns whether lease expiry is suspended. Also suspends it after a stall, since keep-alives
     /// sent during the stall are only now being read.
-    pub fn spares_leases(&self) -> bool {
-        let (now, mut until) = (Instant::now(), self.spared_until.lock());
+    pub fn is_expiry_suspended(&self) -> bool {
+        let (now, mut until) = (Instant::now(), self.grace_until.lock());
         let mut ticked = self.ticked.lock();
-        if ticked.is_some_and(|at| now - at >= STANDSTILL_MIN) {
+        if ticked.is_some_and(|at| now - at >= MIN_STALL) {
             *ticked = Some(now);
-            *until = (*until).max(now + STANDSTILL_GRACE);
+            *until = (*until).max(now + STALL_GRACE);
         }
         now < *until
     }
@@ -105,7 +105,7 @@ impl Clock {
     /// Ticks periodically, so that a stall can be detected.
     pub async fn tick_forever(&self) {
         loop {
-            self.spares_leases();
+            self.is_expiry_suspended();
             *self.ticked.lock() = Some(Instant::now());
             tokio::time::sleep(TICK).await;
         }
@@ -113,8 +113,8 @@ impl Clock {
 
     /// Returns the keyspace time to compare lease deadlines with, for a request that was received
     /// at `at`.
-    pub fn judged_ms(&self, at: Instant) -> i64 {
-        if self.spares_leases() {
+    pub fn expiry_time_ms(&self, at: Instant) -> i64 {
+        if self.is_expiry_suspended() {
             // Only a lease that is already being revoked has deadline 0.
             return 0;
         }
@@ -130,14 +130,15 @@ impl Clock {
     /// wrong, and leases may expire late but never early.
     pub fn resume(&self, last: &WriterRecord) {
         let ahead_ms = last.time_ms.saturating_sub(last.written_ms);
-        self.begun_ms.fetch_add(ahead_ms.min(0), Ordering::Relaxed);
-        self.begun_ms.fetch_max(last.time_ms, Ordering::Relaxed);
+        self.started_ms
+            .fetch_add(ahead_ms.min(0), Ordering::Relaxed);
+        self.started_ms.fetch_max(last.time_ms, Ordering::Relaxed);
     }
 
     /// Moves the clock forward to a time seen on the leader's clock, if it is behind.
     pub fn advance(&self, time_ms: i64) {
-        let begun_ms = time_ms - self.begun.elapsed().as_millis() as i64;
-        self.begun_ms.fetch_max(begun_ms, Ordering::Relaxed);
+        let begun_ms = time_ms - self.started.elapsed().as_millis() as i64;
+        self.started_ms.fetch_max(begun_ms, Ordering::Relaxed);
     }
 
     /// Returns whether the timestamp `time_ms` is inconsistent with a batch committed between
@@ -151,17 +152,17 @@ impl Clock {
     ///
     /// The clock is moved forward immediately. It is set back only after several consecutive
     /// batches agree, because deadlines written by a slow clock expire early on other servers.
-    pub fn confine(&self, time_ms: i64, since_ms: i64, until_ms: i64) {
+    pub fn synchronize(&self, time_ms: i64, since_ms: i64, until_ms: i64) {
         let mut ahead_ms = self.ahead_ms.lock();
         ahead_ms.push(since_ms - time_ms - COMMIT_MS);
         let least_ms = ahead_ms.iter().copied().min().unwrap_or_default();
         if time_ms > until_ms {
             self.advance(time_ms);
         } else if least_ms > 0 {
-            if ahead_ms.len() < WITNESSES {
+            if ahead_ms.len() < SAMPLES_TO_SET_BACK {
                 return;
             }
-            self.begun_ms.fetch_sub(least_ms, Ordering::Relaxed);
+            self.started_ms.fetch_sub(least_ms, Ordering::Relaxed);
         }
         ahead_ms.clear();
     }
@@ -192,7 +193,7 @@ mod tests {
             (begin - 9000, -3000 + COMMIT_MS),
         ] {
             let before = clock.now_ms();
-            clock.confine(time_ms, before, before + 100);
+            clock.synchronize(time_ms, before, before + 100);
             assert_eq!(clock.now_ms() - begin, expected_ms, "{time_ms}");
         }
     }
@@ -204,11 +205,11 @@ mod tests {
             () = clock.tick_forever() => {}
             () = tokio::time::sleep(Duration::from_secs(60)) => {}
         }
-        assert!(!clock.spares_leases());
-        tokio::time::advance(STANDSTILL_MIN).await;
-        assert!(clock.spares_leases());
-        tokio::time::advance(STANDSTILL_GRACE).await;
-        assert!(clock.spares_leases());
+        assert!(!clock.is_expiry_suspended());
+        tokio::time::advance(MIN_STALL).await;
+        assert!(clock.is_expiry_suspended());
+        tokio::time::advance(STALL_GRACE).await;
+        assert!(clock.is_expiry_suspended());
     }
 
     #[tokio::test(start_paused = true)]

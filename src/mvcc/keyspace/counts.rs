@@ -18,7 +18,7 @@ pub struct CountsRecord {
 
 /// One chunk of a checkpoint.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct CountsPiece {
+pub struct CountsChunk {
     /// The start key and key count of each bucket.
     pub buckets: Vec<(Bytes, usize)>,
 }
@@ -50,7 +50,7 @@ impl CountsRecord {
     }
 }
 
-impl CountsPiece {
+impl CountsChunk {
     /// Maximum encoded size of a bucket, excluding its start key.
     pub const BUCKET_BYTES_MAX: usize = 20;
 

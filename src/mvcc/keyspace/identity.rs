@@ -35,7 +35,7 @@ pub async fn dense_until(view: &View, layout: &Layout) -> Result<i64> {
 }
 
 /// Returns the format in which new data is written to `store`.
-pub(crate) fn newest(store: &Store) -> u32 {
+pub(crate) fn newest_format(store: &Store) -> u32 {
     match store.packs() {
         true => PACKED_FORMAT,
         false => FORMAT,
@@ -45,7 +45,7 @@ pub(crate) fn newest(store: &Store) -> u32 {
 /// Returns the ops that create a keyspace's format and cluster ID records.
 pub fn first_records(store: &Store, layout: &Layout) -> Vec<Op> {
     vec![
-        format(layout, newest(store)),
+        format(layout, newest_format(store)),
         Op::Set(layout.meta("cluster"), random_id()),
     ]
 }
@@ -66,7 +66,7 @@ pub(crate) fn format(layout: &Layout, number: u32) -> Op {
 }
 
 /// Returns whether the keyspace was restored and has not been opened since.
-pub async fn is_unsettled(view: &View, layout: &Layout) -> Result<bool> {
+pub async fn awaits_first_open(view: &View, layout: &Layout) -> Result<bool> {
     has_format(view, layout, RESTORED).await
 }
 
@@ -80,7 +80,7 @@ async fn has_format(view: &View, layout: &Layout, wanted: u32) -> Result<bool> {
     Ok(record.map(number).transpose()? == Some(wanted))
 }
 
-pub(crate) fn of_format(layout: &Layout, number: u32) -> Guard {
+pub(crate) fn format_guard(layout: &Layout, number: u32) -> Guard {
     Guard {
         key: layout.meta(META_FORMAT),
         expected: Some(Bytes::copy_from_slice(&number.to_be_bytes())),
@@ -97,7 +97,7 @@ pub(crate) fn random_id() -> Bytes {
 
 /// Returns the record at `key` and a view that contains it, applying the ops from `make` if it is
 /// missing. If several servers race, one wins and all read its record.
-pub async fn made_once(
+pub async fn get_or_create(
     store: &Store,
     key: &Bytes,
     make: impl Fn() -> Vec<Op>,

@@ -20,7 +20,7 @@ pub fn decode_state(record: Option<Bytes>) -> Result<State> {
 
 /// Opens a view and returns it with its keyspace state. If the node that holds the data lags behind
 /// the view, waits for it.
-pub async fn look(
+pub async fn open_view(
     store: &Store,
     layout: &Layout,
     consistency: Consistency,
@@ -28,7 +28,7 @@ pub async fn look(
     let key = layout.state();
     let view = store.view(consistency).await?;
     let (view, record) = match view.get(&key).await {
-        Err(StoreError::ViewExpired) => store.look(&key, consistency).await?,
+        Err(StoreError::ViewExpired) => store.view_and_get(&key, consistency).await?,
         record => (view, record?),
     };
     Ok((view, decode_state(record)?))

@@ -33,17 +33,20 @@ mod peer;
 mod records;
 pub(crate) mod retention;
 
-pub use counts::{CountsPiece, CountsRecord};
+pub use counts::{CountsChunk, CountsRecord};
 pub use layout::Layout;
 pub use peer::PeerRecord;
 pub use records::{
-    AuthState, BlobRef, Change, Current, INDEX_STRIDE, LeaseRecord, Replaced, StagedBlob, State,
-    Turn, Value, WriterRecord,
+    AuthState, BlobRef, Change, Current, INDEX_STRIDE, KeyTransition, LeaseRecord, Replaced,
+    StagedBlob, State, Value, WriterRecord,
 };
 
 use crate::error::Error;
 use crate::store::APPENDED_SUBSPACE;
 use bytes::{BufMut, Bytes, BytesMut};
+
+#[doc(hidden)]
+pub use crate::mvcc::compat::in_keyspace::*;
 
 /// The newest record format of this build, for stores that do not
 /// [pack](crate::store::Store::packs) records.

@@ -100,7 +100,7 @@ pub struct Change {
 
 /// The creation or deletion of a key.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Turn {
+pub struct KeyTransition {
     /// The revision at which it happened.
     pub revision: i64,
     /// The key.
@@ -315,8 +315,8 @@ impl Change {
     }
 
     /// Returns the creation or deletion of the key, if this change at `revision` is one.
-    pub fn turn(&self, revision: Revision) -> Option<Turn> {
-        (self.put.is_some() != self.replaced.is_some()).then(|| Turn {
+    pub fn turn(&self, revision: Revision) -> Option<KeyTransition> {
+        (self.put.is_some() != self.replaced.is_some()).then(|| KeyTransition {
             revision: revision.main,
             key: self.key.clone(),
             came: self.put.is_some(),

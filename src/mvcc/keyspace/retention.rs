@@ -28,7 +28,7 @@ pub(crate) const PAGE: PageLimit = PageLimit {
 };
 
 /// How long deletion waits after it sees a new or renewed [hold].
-const HELD: Duration = Duration::from_secs(15);
+const HOLD_DURATION: Duration = Duration::from_secs(15);
 
 /// Attempts to write a hold while deletion keeps changing the progress record.
 const HOLD_ATTEMPTS: usize = 100;
@@ -92,7 +92,7 @@ impl Progress {
 
 /// Returns the write of the initial progress record. If the record could be absent, a deletion
 /// batch would still pass its guard after the instance is removed.
-pub fn none(layout: &Layout) -> Op {
+pub fn initial_progress(layout: &Layout) -> Op {
     Progress::START.write(layout)
 }
 
@@ -123,7 +123,7 @@ pub async fn hold(store: &Store, layout: &Layout, holder: u64) -> Result<()> {
         let batch = Batch {
             id: BatchId::NOBODY,
             guard: Some(Progress::guard(Some(before), layout)),
-            ops: vec![Op::Set(held(layout, holder), now)],
+            ops: vec![Op::Set(hold_key(layout, holder), now)],
         };
         match store.apply(batch).await {
             Ok(()) => return Ok(()),
@@ -140,12 +140,12 @@ pub async fn release(store: &Store, layout: &Layout, holder: u64) -> Result<()> 
     let batch = Batch {
         id: BatchId::NOBODY,
         guard: None,
-        ops: vec![Op::Clear(held(layout, holder))],
+        ops: vec![Op::Clear(hold_key(layout, holder))],
     };
     Ok(store.apply(batch).await?)
 }
 
-fn held(layout: &Layout, holder: u64) -> Bytes {
+fn hold_key(layout: &Layout, holder: u64) -> Bytes {
     layout.meta(&format!("{META_HELD}{holder:016x}"))
 }
 
@@ -159,19 +159,21 @@ pub(crate) async fn released(
     layout: &Layout,
     holders: &mut Holders,
 ) -> Result<Option<Vec<Op>>> {
-    let (start, end) = (held(layout, 0), held(layout, u64::MAX));
+    let (start, end) = (hold_key(layout, 0), hold_key(layout, u64::MAX));
     let found = view.scan(&start, &end, PAGE, Direction::Forward).await?;
     let known = std::mem::take(holders);
     holders.extend(found.items.into_iter().map(|record| {
         let since = known.get(&record).copied();
         (record, since.unwrap_or_else(Instant::now))
     }));
-    let is_held = holders.values().any(|since| since.elapsed() < HELD);
+    let is_held = holders
+        .values()
+        .any(|since| since.elapsed() < HOLD_DURATION);
     let clear = |(key, _): &(Bytes, Bytes)| Op::Clear(key.clone());
     Ok((!is_held).then(|| holders.keys().map(clear).collect()))
 }
 
 /// Returns whether the history from `revision` on is still complete.
-pub async fn is_whole_from(view: &View, layout: &Layout, revision: i64) -> Result<bool> {
+pub async fn is_complete_from(view: &View, layout: &Layout, revision: i64) -> Result<bool> {
     Ok(next(view, layout).await? <= Revision::first_of(revision))
 }

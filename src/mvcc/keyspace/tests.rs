@@ -88,7 +88,7 @@ proptest! {
         let _ = WriterRecord::decode(record.clone());
         let _ = PeerRecord::decode(record.clone());
         let _ = CountsRecord::decode(record.clone());
-        let _ = CountsPiece::decode(record.clone());
+        let _ = CountsChunk::decode(record.clone());
         let mut key = BytesMut::from(&b"\x01pk"[..]);
         key.put_slice(&record);
         let _ = layout().index_entry(&key.freeze());
@@ -155,10 +155,10 @@ fn count_records_round_trip() {
         pieces: 3,
     };
     assert_eq!(CountsRecord::decode(record.encode()).unwrap(), record);
-    let chunk = CountsPiece {
+    let chunk = CountsChunk {
         buckets: vec![(Bytes::new(), 0), (Bytes::from_static(b"key"), usize::MAX)],
     };
-    assert_eq!(CountsPiece::decode(chunk.encode()).unwrap(), chunk);
+    assert_eq!(CountsChunk::decode(chunk.encode()).unwrap(), chunk);
     let layout = layout();
     let (start, end) = layout.counts_pieces(9);
     assert_eq!(start, layout.counts_piece(9, 0));

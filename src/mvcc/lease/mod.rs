@@ -17,7 +17,7 @@ mod record;
 
 pub use record::{all, dated, undated};
 
-use super::overlay::Scratch;
+use super::overlay::Overlay;
 use crate::error::{Error, Result};
 use crate::mvcc::keyspace::{Due, LeaseRecord};
 use crate::pb::etcdserverpb::{
@@ -35,7 +35,7 @@ pub const MAX_TTL_SECONDS: i64 = 9_000_000_000;
 /// How often the expiry scan starts at the very first entry, in case clocks have jumped. Such a
 /// scan can be slow, because the store may have to skip the tombstones of every expired or renewed
 /// lease.
-pub(super) const WHOLE_INTERVAL: Duration = Duration::from_secs(300);
+pub(super) const FULL_SCAN_INTERVAL: Duration = Duration::from_secs(300);
 /// Maximum number of concurrent expiries, so that a mass expiry leaves capacity for client writes.
 pub(super) const MAX_EXPIRING_LEASES: usize = 256;
 /// Limit on the keys that an expiring lease deletes in one revision. Unit tests use a low value to
@@ -47,7 +47,7 @@ const EXPIRING_KEYS: PageLimit = PageLimit {
 /// Number of a revoked lease's keys that are read at a time, including their values.
 const READ_KEYS: usize = 256;
 /// How long expiry is suspended after a leader change, so that clients can retry their keep-alives.
-pub const SUCCESSION_GRACE: Duration = Duration::from_secs(3);
+pub const LEADER_CHANGE_GRACE: Duration = Duration::from_secs(3);
 /// How long expiry is suspended after the connection to the leader is lost, or after a store
 /// outage. It must cover the election, which is slowest on FoundationDB: 5.5 seconds after the
 /// leader is killed.
@@ -55,7 +55,7 @@ pub const LOST_LEADER_GRACE: Duration = Duration::from_secs(8);
 
 /// Grants a lease.
 pub async fn grant(
-    overlay: &mut Scratch,
+    overlay: &mut Overlay,
     request: &LeaseGrantRequest,
 ) -> Result<LeaseGrantResponse> {
     if request.ttl > MAX_TTL_SECONDS {
@@ -90,7 +90,7 @@ pub async fn grant(
 /// revoked here. If that takes more than one revision, the request times out and the client must
 /// retry.
 pub async fn keep_alive(
-    overlay: &mut Scratch,
+    overlay: &mut Overlay,
     request: &LeaseKeepAliveRequest,
     received_ms: i64,
 ) -> Result<LeaseKeepAliveResponse> {
@@ -119,11 +119,11 @@ pub async fn keep_alive(
 
 /// Revokes a lease and deletes its keys in one revision. Returns `false` if some keys are corrupt:
 /// the others are deleted, and the lease remains with the corrupt ones.
-pub async fn revoke(overlay: &mut Scratch, id: i64) -> Result<bool> {
+pub async fn revoke(overlay: &mut Overlay, id: i64) -> Result<bool> {
     let lease = overlay.lease(id).await?.ok_or(Error::LeaseNotFound)?;
     let keys = overlay.attached_keys(id).await?;
     if !delete(overlay, id, &keys).await? {
-        leave_ending(overlay, id, lease);
+        mark_revoking(overlay, id, lease);
         return Ok(false);
     }
     overlay.clear_due(due(id, &lease));
@@ -134,7 +134,7 @@ pub async fn revoke(overlay: &mut Scratch, id: i64) -> Result<bool> {
 }
 
 /// Leaves a partly revoked lease in place with its remaining keys.
-fn leave_ending(overlay: &mut Scratch, id: i64, lease: LeaseRecord) {
+fn mark_revoking(overlay: &mut Overlay, id: i64, lease: LeaseRecord) {
     // With deadline 0, no keep-alive can renew it, however early it was received.
     let revoking = LeaseRecord {
         deadline_ms: 0,
@@ -146,20 +146,20 @@ fn leave_ending(overlay: &mut Scratch, id: i64, lease: LeaseRecord) {
 
 /// Deletes keys attached to a lease, skipping corrupt ones. Returns whether none was corrupt. Fails
 /// if corruption prevents every deletion, so a retry either makes progress or reports the error.
-async fn delete(overlay: &mut Scratch, lease: i64, keys: &[Bytes]) -> Result<bool> {
+async fn delete(overlay: &mut Overlay, lease: i64, keys: &[Bytes]) -> Result<bool> {
     let (mut has_deleted, mut corruption) = (false, None);
     'keys: for keys in keys.chunks(READ_KEYS) {
         if overlay.is_too_large() {
             break;
         }
-        overlay.prefetch_ending(keys.to_vec()).await?;
+        overlay.prefetch_revoked_keys(keys.to_vec()).await?;
         for key in keys {
             match delete_attached(overlay, lease, key).await {
                 Ok(is_deleted) => has_deleted |= is_deleted,
                 // Failing disk reads block all writes, so stop at the deadline. The first failure
                 // alone may exceed it, so it does not stop the loop.
                 Err(_) if corruption.is_some() && overlay.check_deadline().is_err() => break 'keys,
-                Err(error) if error.is_lasting() => corruption = Some(error),
+                Err(error) if error.is_permanent() => corruption = Some(error),
                 Err(error) => return Err(error),
             }
         }
@@ -171,7 +171,7 @@ async fn delete(overlay: &mut Scratch, lease: i64, keys: &[Bytes]) -> Result<boo
 }
 
 /// Deletes a key if it is attached to `lease`. Returns whether it did.
-async fn delete_attached(overlay: &mut Scratch, lease: i64, key: &Bytes) -> Result<bool> {
+async fn delete_attached(overlay: &mut Overlay, lease: i64, key: &Bytes) -> Result<bool> {
     let before = overlay.get(key).await?;
     let Some(before) = before.filter(|before| before.lease == lease) else {
         return Ok(false);
@@ -185,18 +185,18 @@ async fn delete_attached(overlay: &mut Scratch, lease: i64, key: &Bytes) -> Resu
 /// of its keys. The failing disk reads would otherwise block all writes beyond their timeout.
 ///
 /// If there are replicas, it fails instead, so that one of them takes over.
-pub async fn expire_or_put_off(overlay: &mut Scratch, at: Due, received_ms: i64) -> Result<bool> {
+pub async fn expire_or_postpone(overlay: &mut Overlay, at: Due, received_ms: i64) -> Result<bool> {
     match expire(overlay, at, received_ms).await {
-        Err(error) if error.is_lasting() && !overlay.has_replicas => {
+        Err(error) if error.is_permanent() && !overlay.has_replicas => {
             // This read fails if the lease record itself is corrupt.
             let Some(lease) = overlay.lease(at.lease).await? else {
                 return Err(error);
             };
             tracing::warn!(lease = at.lease, %error, "could not delete the keys of an expired lease");
             let now_ms = overlay.clock().now_ms();
-            let due_ms = now_ms.saturating_add(WHOLE_INTERVAL.as_millis() as i64);
+            let due_ms = now_ms.saturating_add(FULL_SCAN_INTERVAL.as_millis() as i64);
             let postponed = move_entry(overlay, at.lease, lease, due_ms);
-            leave_ending(overlay, at.lease, postponed);
+            mark_revoking(overlay, at.lease, postponed);
             Ok(false)
         }
         result => result,
@@ -209,7 +209,7 @@ pub async fn expire_or_put_off(overlay: &mut Scratch, at: Due, received_ms: i64)
 /// A lease with time left is rescheduled for its deadline, so a keep-alive queued behind this check
 /// runs first. A lease with too many keys for one revision loses the first of them and stays due,
 /// as does one with corrupt keys.
-async fn expire(overlay: &mut Scratch, at: Due, received_ms: i64) -> Result<bool> {
+async fn expire(overlay: &mut Overlay, at: Due, received_ms: i64) -> Result<bool> {
     match overlay.lease(at.lease).await? {
         Some(lease) if lease.due_ms == at.due_ms && lease.deadline_ms > received_ms => {
             reschedule(overlay, at.lease, lease);
@@ -218,7 +218,7 @@ async fn expire(overlay: &mut Scratch, at: Due, received_ms: i64) -> Result<bool
             let first = overlay.first_attached(at.lease, EXPIRING_KEYS).await?;
             if let Some(keys) = first {
                 delete(overlay, at.lease, &keys).await?;
-                leave_ending(overlay, at.lease, lease);
+                mark_revoking(overlay, at.lease, lease);
                 return Ok(false);
             }
             let is_revoked = revoke(overlay, at.lease).await?;
@@ -232,13 +232,13 @@ async fn expire(overlay: &mut Scratch, at: Due, received_ms: i64) -> Result<bool
 }
 
 /// Writes a lease and reschedules its expiry check for its deadline.
-fn reschedule(overlay: &mut Scratch, id: i64, lease: LeaseRecord) {
+fn reschedule(overlay: &mut Overlay, id: i64, lease: LeaseRecord) {
     let moved = move_entry(overlay, id, lease, lease.deadline_ms);
     overlay.set_lease(id, Some(moved));
 }
 
 /// Reschedules a lease's expiry check. Returns the updated record, which the caller must write.
-fn move_entry(overlay: &mut Scratch, id: i64, lease: LeaseRecord, due_ms: i64) -> LeaseRecord {
+fn move_entry(overlay: &mut Overlay, id: i64, lease: LeaseRecord, due_ms: i64) -> LeaseRecord {
     overlay.clear_due(due(id, &lease));
     let moved = LeaseRecord { due_ms, ..lease };
     overlay.set_due(due(id, &moved));
@@ -246,7 +246,7 @@ fn move_entry(overlay: &mut Scratch, id: i64, lease: LeaseRecord, due_ms: i64) -
 }
 
 /// Returns the keyspace time `ttl_seconds` from now, in milliseconds.
-fn deadline_ms(overlay: &Scratch, ttl_seconds: i64) -> i64 {
+fn deadline_ms(overlay: &Overlay, ttl_seconds: i64) -> i64 {
     let now_ms = overlay.clock().now_ms();
     now_ms.saturating_add(ttl_seconds.saturating_mul(1000))
 }

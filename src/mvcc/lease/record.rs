@@ -6,7 +6,7 @@ use crate::mvcc::keyspace::{Due, Layout, LeaseRecord, successor};
 use crate::store::{Direction, PageLimit, View};
 
 /// The `due_ms` of a lease whose TTL has not started. It has no expiry check.
-const UNDATED: i64 = i64::MIN;
+const NOT_STARTED: i64 = i64::MIN;
 /// Page size for scanning leases.
 const PAGE: PageLimit = PageLimit {
     items: 1000,
@@ -18,7 +18,7 @@ pub fn undated(ttl_seconds: i64, left_seconds: i64) -> LeaseRecord {
     LeaseRecord {
         ttl_seconds,
         deadline_ms: left_seconds.saturating_mul(1000),
-        due_ms: UNDATED,
+        due_ms: NOT_STARTED,
     }
 }
 
@@ -31,7 +31,7 @@ pub fn dated(id: i64, lease: LeaseRecord) -> Option<(LeaseRecord, Due)> {
         due_ms: deadline_ms,
         ..lease
     };
-    (lease.due_ms == UNDATED).then(|| (dated, due(id, &dated)))
+    (lease.due_ms == NOT_STARTED).then(|| (dated, due(id, &dated)))
 }
 
 /// Returns a lease's scheduled expiry check.

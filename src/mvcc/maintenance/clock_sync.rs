@@ -4,7 +4,7 @@ use crate::mvcc::cluster::writer_record;
 use crate::mvcc::keyspace::Due;
 use crate::mvcc::keyspace::background::Job;
 use crate::mvcc::keyspace::clock::Clock;
-use crate::mvcc::publish::Feed;
+use crate::mvcc::publish::Publisher;
 use crate::mvcc::write::queue::Handle;
 use crate::mvcc::write::request::{Call, Request};
 use crate::store::Consistency;
@@ -20,7 +20,7 @@ const CLOCK_INTERVAL: Duration = Duration::from_secs(1);
 ///
 /// Other servers follow the timestamps in the leader's batches. If the leader sees a batch with an
 /// inconsistent timestamp, it commits a no-op batch for that server to synchronize to.
-pub async fn keep_time_forever(job: Job, publisher: Arc<Feed>, sequencer: Handle) {
+pub async fn sync_clock_forever(job: Job, publisher: Arc<Publisher>, sequencer: Handle) {
     /// Matches no lease, so checking it commits a batch without changing anything.
     const NOTHING_DUE: Due = Due {
         due_ms: 0,
@@ -52,10 +52,10 @@ pub async fn keep_time_forever(job: Job, publisher: Arc<Feed>, sequencer: Handle
             && let Ok(Some(last)) = writer_record::last(&view, &job.layout, writer).await
         {
             let until_ms = clock.now_ms();
-            if !is_leader && (last.leads || job.is_everybodys) {
-                clock.confine(last.time_ms, since_ms, until_ms);
+            if !is_leader && (last.leads || job.runs_everywhere) {
+                clock.synchronize(last.time_ms, since_ms, until_ms);
             } else if is_leader && Clock::contradicts(last.time_ms, since_ms, until_ms) {
-                let batch = Call::of_server(Request::LeaseExpire(NOTHING_DUE));
+                let batch = Call::internal(Request::LeaseExpire(NOTHING_DUE));
                 let _ = sequencer.submit(batch).await;
             }
         }

@@ -15,7 +15,7 @@ use crate::mvcc::keyspace::retention::{
     Holders, META_PROGRESS, META_TARGET, PAGE, Progress, complete, next, released,
 };
 use crate::mvcc::keyspace::{Change, Layout, Replaced, Revision, blob, changes, identity, lookup};
-use crate::mvcc::publish::Feed;
+use crate::mvcc::publish::Publisher;
 use crate::mvcc::write::queue::Handle;
 use crate::mvcc::write::request::{Call, Request};
 use crate::store::{ApplyError, Batch, Consistency, Direction, Op, PageLimit, StoreError, View};
@@ -49,7 +49,7 @@ pub(crate) const DELETION_DELAY: Duration =
 /// How often a server polls the leader's deletion progress, in addition to change notifications.
 const FOLLOW_INTERVAL: Duration = Duration::from_millis(500);
 /// How long the leader may make no progress before requests waiting on other servers fail.
-pub(crate) const STALLED: Duration = Duration::from_secs(120);
+pub(crate) const STALL_TIMEOUT: Duration = Duration::from_secs(120);
 /// Delay before a failed batch is retried.
 const RETRY_PAUSE: Duration = Duration::from_millis(500);
 
@@ -80,7 +80,7 @@ pub enum AutoCompaction {
 /// The set of changes that upcoming changes replace. On a store that
 /// [packs](crate::store::Store::packs) records, compaction rewrites every change that it passes and
 /// keeps, so it looks ahead for those it can delete right away.
-pub(crate) struct Ahead {
+pub(crate) struct Lookahead {
     /// Every change in `from..at` that is in `replaced` was deleted when compaction passed it.
     from: Revision,
     at: Revision,
@@ -88,9 +88,9 @@ pub(crate) struct Ahead {
     replaced: HashSet<Revision>,
 }
 
-impl Ahead {
+impl Lookahead {
     /// Scans the changes from `from` through revision `target`, or until a limit is reached.
-    async fn look(view: &View, layout: &Layout, from: Revision, target: i64) -> Result<Self> {
+    async fn scan(view: &View, layout: &Layout, from: Revision, target: i64) -> Result<Self> {
         let mut ahead = Self {
             from,
             at: from,
@@ -155,7 +155,7 @@ pub async fn wait(mut deletion: watch::Receiver<Deletion>, revision: i64) -> Res
 }
 
 /// Returns whether an error is transient, in which case waiters are not notified.
-fn is_passing(error: &Error) -> bool {
+fn is_transient(error: &Error) -> bool {
     matches!(
         error,
         Error::NoLeader | Error::Store(StoreError::ViewExpired | StoreError::Unavailable(_))
@@ -182,7 +182,7 @@ pub async fn delete_forever(
                 Ok(compacted) => target = *compacted,
                 Err(_) => return,
             }
-            if job.has_company() {
+            if job.has_peers() {
                 tokio::time::sleep(DELETION_DELAY).await;
             }
         }
@@ -207,7 +207,7 @@ pub async fn delete_forever(
             Err(error) => {
                 tracing::warn!(%error, "compaction failed; retrying");
                 let pause = pause_after(&error, RETRY_PAUSE);
-                if !is_passing(&error) {
+                if !is_transient(&error) {
                     done.send_modify(|deletion| deletion.failure = Some(error));
                 }
                 tokio::time::sleep(pause).await;
@@ -224,7 +224,7 @@ pub async fn delete_forever(
 pub(crate) async fn delete_page(
     job: &Job,
     target: i64,
-    ahead: &mut Option<Ahead>,
+    ahead: &mut Option<Lookahead>,
     holders: &mut Holders,
 ) -> Result<i64> {
     let layout = &job.layout;
@@ -258,10 +258,12 @@ pub(crate) async fn delete_page(
         .take()
         .filter(|it| it.at == before.next && it.at < it.until);
     *ahead = match known {
-        None if job.store.packs() => Some(Ahead::look(&view, layout, before.next, target).await?),
+        None if job.store.packs() => {
+            Some(Lookahead::scan(&view, layout, before.next, target).await?)
+        }
         known => known,
     };
-    let (mut ops, after) = doomed(&view, layout, before, target, ahead.as_ref()).await?;
+    let (mut ops, after) = plan_deletions(&view, layout, before, target, ahead.as_ref()).await?;
     ops.extend(released);
     ops.push(after.write(layout));
     let record = Bytes::copy_from_slice(&target.to_be_bytes());
@@ -308,7 +310,7 @@ async fn follow(
             Some((before, since)) if before == found && !is_held => since,
             _ => Instant::now(),
         };
-        if since.elapsed() >= STALLED {
+        if since.elapsed() >= STALL_TIMEOUT {
             return Err(Error::NotDeleted);
         }
         *last = Some((found, since));
@@ -322,12 +324,12 @@ async fn follow(
 }
 
 /// Returns the next deletions of a compaction to `target`, and the progress after them.
-async fn doomed(
+async fn plan_deletions(
     view: &View,
     layout: &Layout,
     progress: Progress,
     target: i64,
-    ahead: Option<&Ahead>,
+    ahead: Option<&Lookahead>,
 ) -> Result<(Vec<Op>, Progress)> {
     let start = layout.history(progress.next);
     let last = Revision::first_of(target + 1);
@@ -402,7 +404,7 @@ async fn doomed(
 pub async fn compact_automatically(
     mut job: Job,
     sequencer: Handle,
-    publisher: Arc<Feed>,
+    publisher: Arc<Publisher>,
     mode: AutoCompaction,
     is_tenant: bool,
 ) {
@@ -428,7 +430,7 @@ pub async fn compact_automatically(
 async fn compact_old(
     job: &Job,
     sequencer: &Handle,
-    publisher: &Feed,
+    publisher: &Publisher,
     mode: AutoCompaction,
     is_tenant: bool,
 ) -> Result<()> {
@@ -438,7 +440,7 @@ async fn compact_old(
         AutoCompaction::Periodic(age) => older_than(job, publisher, age, is_tenant).await?,
     };
     if revision > publisher.state().compacted.max(0) {
-        let request = Call::of_server(Request::Compact(revision));
+        let request = Call::internal(Request::Compact(revision));
         sequencer.submit(request).await?;
         tracing::info!(revision, "compacted automatically");
     }
@@ -451,15 +453,20 @@ async fn compact_old(
 /// Samples are persisted because a tenant's keyspace may never stay open on one server for the
 /// whole retention period. Other instances ignore samples taken before they were opened, because
 /// the clock may have been different then.
-async fn older_than(job: &Job, publisher: &Feed, age: Duration, is_tenant: bool) -> Result<i64> {
+async fn older_than(
+    job: &Job,
+    publisher: &Publisher,
+    age: Duration,
+    is_tenant: bool,
+) -> Result<i64> {
     let Job { store, layout, .. } = job;
     let key = layout.meta(META_SAMPLES);
-    let (view, state) = lookup::look(store, layout, Consistency::Linearizable).await?;
+    let (view, state) = lookup::open_view(store, layout, Consistency::Linearizable).await?;
     let record = view.get(&key).await?.unwrap_or_default();
     let (now_ms, age_ms) = (publisher.clock.now_ms(), age.as_millis() as i64);
     let since_ms = match is_tenant {
         true => i64::MIN,
-        false => publisher.clock.begun_ms(),
+        false => publisher.clock.started_ms(),
     };
     let samples = record.chunks_exact(SAMPLE_BYTES);
     let samples = samples.map(|mut sample| (sample.get_i64(), sample.get_i64()));

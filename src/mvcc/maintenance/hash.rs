@@ -19,7 +19,7 @@ const REMEMBERED_MAX: usize = 64;
 
 /// A member's keyspace hash at a revision.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Told {
+pub struct KvHash {
     /// The revision that was hashed.
     pub revision: i64,
     /// The compacted revision at the time.
@@ -31,18 +31,18 @@ pub struct Told {
 /// Recently returned hashes. A compaction deletes the inputs of hashes up to its revision, so
 /// repeated requests for those are served from here.
 #[derive(Debug, Default)]
-pub struct Remembered(VecDeque<Told>);
+pub struct HashCache(VecDeque<KvHash>);
 
-impl Remembered {
+impl HashCache {
     /// Stores a hash, replacing any earlier one for the same revision.
-    pub fn keep(&mut self, hash: Told) {
+    pub fn insert(&mut self, hash: KvHash) {
         self.0.retain(|known| known.revision != hash.revision);
         self.0.truncate(REMEMBERED_MAX - 1);
         self.0.push_front(hash);
     }
 
     /// Returns the cached hash for `revision`.
-    pub fn of(&self, revision: i64) -> Option<Told> {
+    pub fn get(&self, revision: i64) -> Option<KvHash> {
         self.0
             .iter()
             .find(|known| known.revision == revision)
@@ -55,7 +55,7 @@ impl Remembered {
 /// The hash covers the changes up to that revision in etcd's storage encoding. Changes up to the
 /// compacted revision count only if they are still live at the revision. If no key is live there,
 /// etcd instead counts all changes that the compaction kept.
-pub struct Hashing {
+pub struct KvHasher {
     revision: i64,
     compacted: i64,
     /// Where the first pass resumes. It finds the changes that replace others.
@@ -72,7 +72,7 @@ pub struct Hashing {
     hashes: [u32; 2],
 }
 
-impl Hashing {
+impl KvHasher {
     /// Starts hashing at `revision`. `next` is the first change that the compaction to `compacted`
     /// has not yet examined.
     pub fn new(layout: &Layout, revision: i64, compacted: i64, next: Revision) -> Self {
@@ -88,7 +88,7 @@ impl Hashing {
     }
 
     /// Continues hashing to the end. After an error, it can be called again with a new view.
-    pub async fn go_on(&mut self, view: &View, layout: &Layout) -> Result<Told> {
+    pub async fn resume(&mut self, view: &View, layout: &Layout) -> Result<KvHash> {
         // A negative revision covers no changes.
         let until = self.revision.max(-1);
         while let Some(start) = &self.replacing {
@@ -116,7 +116,7 @@ impl Hashing {
             self.rest = next;
             tokio::task::yield_now().await;
         }
-        Ok(Told {
+        Ok(KvHash {
             revision: self.revision,
             compacted: self.compacted,
             hash: self.hashes[usize::from(self.live == 0)],
@@ -198,7 +198,7 @@ mod tests {
         let store = Store::Memory(Memory::new());
         let view = store.view(Consistency::Linearizable).await.unwrap();
         let layout = Layout::new(Bytes::from_static(b"i"));
-        let mut hashing = Hashing::new(&layout, 1, 0, Revision::first_of(0));
-        assert!(hashing.go_on(&view, &layout).now_or_never().is_none());
+        let mut hashing = KvHasher::new(&layout, 1, 0, Revision::first_of(0));
+        assert!(hashing.resume(&view, &layout).now_or_never().is_none());
     }
 }

@@ -5,9 +5,9 @@ use crate::mvcc::keyspace::Due;
 use crate::mvcc::keyspace::background::{Job, pause_after};
 use crate::mvcc::keyspace::clock::Clock;
 use crate::mvcc::lease::{
-    LOST_LEADER_GRACE, MAX_EXPIRING_LEASES, SUCCESSION_GRACE, WHOLE_INTERVAL,
+    FULL_SCAN_INTERVAL, LEADER_CHANGE_GRACE, LOST_LEADER_GRACE, MAX_EXPIRING_LEASES,
 };
-use crate::mvcc::publish::Feed;
+use crate::mvcc::publish::Publisher;
 use crate::mvcc::write::queue::Handle;
 use crate::mvcc::write::request::{Call, Request, Response};
 use crate::store::{Consistency, Direction, Leadership, PageLimit, StoreError};
@@ -39,7 +39,7 @@ const OUTAGE_MIN: Duration = Duration::from_secs(2);
 /// change. `granted` is notified when this server grants a lease.
 pub async fn expire_forever(
     job: Job,
-    publisher: Arc<Feed>,
+    publisher: Arc<Publisher>,
     sequencer: Handle,
     granted: Arc<Notify>,
 ) {
@@ -48,7 +48,7 @@ pub async fn expire_forever(
         let leader_change = async {
             let is_new_leader = |now: &Leadership| {
                 let before = std::mem::replace(&mut leader, now.leader);
-                leader.is_some() && leader != before && job.has_company()
+                leader.is_some() && leader != before && job.has_peers()
             };
             leadership.wait_for(is_new_leader).await.is_ok()
         };
@@ -62,7 +62,7 @@ pub async fn expire_forever(
             () = publisher.clock.tick_forever(), if job.store.is_shared() => {}
         }
         // This applies to every server, since non-leaders can renew leases too.
-        publisher.clock.spare_leases(SUCCESSION_GRACE);
+        publisher.clock.suspend_expiry(LEADER_CHANGE_GRACE);
     }
 }
 
@@ -74,7 +74,7 @@ struct Expiry<'a> {
     /// Where the next scan starts.
     from: Due,
     /// When a scan last started at the very first entry.
-    whole: Instant,
+    last_full_scan: Instant,
     /// When the current store outage began, if there is one.
     outage: Option<Instant>,
 }
@@ -86,7 +86,7 @@ impl<'a> Expiry<'a> {
             clock,
             sequencer,
             from: shortly_before(0),
-            whole: Instant::now(),
+            last_full_scan: Instant::now(),
             outage: None,
         }
     }
@@ -94,11 +94,11 @@ impl<'a> Expiry<'a> {
     /// Revokes expired leases while this server is the leader, until the store is dropped.
     async fn run(mut self, granted: &Notify) {
         while self.job.wait_to_lead().await {
-            if self.whole.elapsed() >= WHOLE_INTERVAL {
-                (self.from, self.whole) = (shortly_before(0), Instant::now());
+            if self.last_full_scan.elapsed() >= FULL_SCAN_INTERVAL {
+                (self.from, self.last_full_scan) = (shortly_before(0), Instant::now());
             }
             let begin = Instant::now();
-            let pause = match self.look().await {
+            let pause = match self.scan().await {
                 Ok(pause) => pause,
                 Err(Error::Stopped) => return,
                 Err(error) => {
@@ -106,7 +106,7 @@ impl<'a> Expiry<'a> {
                     if let Error::Store(StoreError::Unavailable(_)) = error {
                         // Protect keep-alives that get through before the next scan.
                         let since = *self.outage.get_or_insert(begin);
-                        self.spare_after_outage(since);
+                        self.suspend_after_outage(since);
                     }
                     Some(pause_after(&error, RETRY_PAUSE))
                 }
@@ -125,9 +125,9 @@ impl<'a> Expiry<'a> {
 
     /// Suspends expiry briefly after a long outage, during which clients could not renew their
     /// leases.
-    fn spare_after_outage(&self, since: Instant) {
+    fn suspend_after_outage(&self, since: Instant) {
         if since.elapsed() >= OUTAGE_MIN {
-            self.clock.spare_leases(LOST_LEADER_GRACE);
+            self.clock.suspend_expiry(LOST_LEADER_GRACE);
         }
     }
 
@@ -136,7 +136,7 @@ impl<'a> Expiry<'a> {
     ///
     /// The next scan starts shortly before the first due lease that is not corrupt or, without one,
     /// shortly before the current time.
-    async fn look(&mut self) -> Result<Option<Duration>> {
+    async fn scan(&mut self) -> Result<Option<Duration>> {
         let view = self.job.store.view(Consistency::Linearizable).await?;
         if self.from.due_ms > self.clock.now_ms() {
             // The clock was set back since the last scan.
@@ -146,7 +146,7 @@ impl<'a> Expiry<'a> {
         let (_, end) = self.job.layout.subspace(b'd');
         let page = view.scan(&start, &end, PAGE, Direction::Forward).await?;
         if let Some(since) = self.outage.take() {
-            self.spare_after_outage(since);
+            self.suspend_after_outage(since);
         }
         let (now_ms, mut due) = (self.clock.now_ms(), Vec::new());
         let mut next = None;
@@ -162,16 +162,16 @@ impl<'a> Expiry<'a> {
         if due.is_empty() || !self.job.leads() {
             return Ok(next);
         }
-        if self.clock.spares_leases() {
+        if self.clock.is_expiry_suspended() {
             return Ok(Some(POLL_INTERVAL));
         }
-        self.end(&due, now_ms).await.map(Some)
+        self.expire_due(&due, now_ms).await.map(Some)
     }
 
     /// Expires the leases that were due at `now_ms`. Returns the time until the next scan.
-    async fn end(&mut self, due: &[Due], now_ms: i64) -> Result<Duration> {
+    async fn expire_due(&mut self, due: &[Due], now_ms: i64) -> Result<Duration> {
         let expiries = due.iter().map(|entry| {
-            let call = Call::of_server(Request::LeaseExpire(*entry));
+            let call = Call::internal(Request::LeaseExpire(*entry));
             self.sequencer.submit(call)
         });
         let outcomes = join_all(expiries).await;
@@ -189,7 +189,7 @@ impl<'a> Expiry<'a> {
                     pause = RETRY_PAUSE;
                     // Failing disk reads block all writes, so leave a corrupt lease to the next
                     // full scan.
-                    if error.is_lasting() {
+                    if error.is_permanent() {
                         continue;
                     }
                 }

@@ -5,7 +5,7 @@ use crate::mvcc::auth::Rules;
 use crate::mvcc::cache::Snapshot;
 use crate::mvcc::keyspace::clock::Clock;
 use crate::mvcc::keyspace::{Current, KeyRange, Layout, State, lookup};
-use crate::mvcc::publish::Feed;
+use crate::mvcc::publish::Publisher;
 use crate::store::{Consistency, Store, StoreError, View};
 use bytes::Bytes;
 use std::sync::{Arc, OnceLock};
@@ -19,17 +19,17 @@ pub struct Base {
     /// The consistency of the view that is opened on demand. A view at any other state is rejected.
     pub consistency: Consistency,
     state: State,
-    feed: Arc<Feed>,
+    feed: Arc<Publisher>,
     /// The store to read on a cache miss, or `None` if the cache is not used.
     cached: Option<Store>,
     view: OnceCell<View>,
     /// When the first attempt to open `view` started.
-    opening: OnceLock<Instant>,
+    open_started: OnceLock<Instant>,
 }
 
 impl Base {
     /// Creates a base that reads only from `view`.
-    pub fn of_view(view: View, publisher: Arc<Feed>, layout: Layout, state: State) -> Self {
+    pub fn from_view(view: View, publisher: Arc<Publisher>, layout: Layout, state: State) -> Self {
         Self {
             layout,
             consistency: Consistency::Linearizable,
@@ -37,13 +37,13 @@ impl Base {
             feed: publisher,
             cached: None,
             view: OnceCell::new_with(Some(view)),
-            opening: OnceLock::new(),
+            open_started: OnceLock::new(),
         }
     }
 
     /// Creates a base that reads from the cache, which must be at `state`, and falls back to the
     /// store.
-    pub fn cached(store: Store, publisher: Arc<Feed>, layout: Layout, state: State) -> Self {
+    pub fn cached(store: Store, publisher: Arc<Publisher>, layout: Layout, state: State) -> Self {
         Self {
             layout,
             consistency: Consistency::Linearizable,
@@ -51,7 +51,7 @@ impl Base {
             feed: publisher,
             cached: Some(store),
             view: OnceCell::new(),
-            opening: OnceLock::new(),
+            open_started: OnceLock::new(),
         }
     }
 
@@ -72,7 +72,7 @@ impl Base {
             let Some(store) = &self.cached else {
                 return Err(StoreError::ViewExpired.into());
             };
-            self.opening.get_or_init(Instant::now);
+            self.open_started.get_or_init(Instant::now);
             let view = store.view(self.consistency).await?;
             if lookup::state(&view, &self.layout).await? != self.state {
                 return Err(StoreError::ViewExpired.into());
@@ -85,7 +85,7 @@ impl Base {
     /// Returns the end of the time spent reading. This is now, unless a view is still being opened
     /// or failed to open: that time is the store's delay and is not counted.
     pub fn read_until(&self) -> Instant {
-        let opening = self.opening.get().filter(|_| !self.view.initialized());
+        let opening = self.open_started.get().filter(|_| !self.view.initialized());
         opening.copied().unwrap_or_else(Instant::now)
     }
 

@@ -1,6 +1,6 @@
 //! Leases and their attached keys, including the batch's uncommitted changes.
 
-use super::{KEYS_AT_ONCE, Scratch};
+use super::{MAX_PREFETCH_KEYS, Overlay};
 use crate::error::Result;
 use crate::mvcc::keyspace::{Due, Layout, LeaseRecord, successor};
 use crate::mvcc::tenant::usage::LEASE_BYTES;
@@ -17,7 +17,7 @@ const PAGE: PageLimit = PageLimit {
 
 /// Page size per lease when many leases are prefetched together. Most leases have no more keys than
 /// this.
-const FEW: PageLimit = PageLimit {
+const PREFETCH_PAGE: PageLimit = PageLimit {
     items: 16,
     bytes: 16 << 10,
 };
@@ -26,7 +26,7 @@ const FEW: PageLimit = PageLimit {
 /// needs them for its permission check.
 const ATTACHED_BYTES_MAX: usize = 16 << 20;
 
-impl Scratch {
+impl Overlay {
     /// Returns a lease, if it exists.
     pub async fn lease(&mut self, id: i64) -> Result<Option<LeaseRecord>> {
         if let Some(known) = self.leases.get(&id) {
@@ -87,11 +87,11 @@ impl Scratch {
 
     /// Returns the first key at or after `from` that is attached to a lease.
     pub async fn next_attached(&mut self, lease: i64, from: &Bytes) -> Result<Option<Bytes>> {
-        let mut existing = self.next_hung(lease, from.clone()).await?;
+        let mut existing = self.next_attached_in_base(lease, from.clone()).await?;
         while let Some(key) = &existing
             && self.attachments.get(&(lease, key.clone())) == Some(&false)
         {
-            existing = self.next_hung(lease, successor(key)).await?;
+            existing = self.next_attached_in_base(lease, successor(key)).await?;
         }
         let changed = self.attachments.range((lease, from.clone())..);
         let mut changed = changed.take_while(|((id, _), _)| *id == lease);
@@ -102,7 +102,7 @@ impl Scratch {
 
     /// Like [`next_attached`](Self::next_attached), but ignores this batch's changes. Pages are
     /// cached for later requests on the same lease.
-    async fn next_hung(&mut self, lease: i64, from: Bytes) -> Result<Option<Bytes>> {
+    async fn next_attached_in_base(&mut self, lease: i64, from: Bytes) -> Result<Option<Bytes>> {
         let at = (lease, from);
         if let Some(((id, _), (keys, more))) = self.attached.range(..=&at).next_back()
             && *id == lease
@@ -135,7 +135,7 @@ impl Scratch {
         // A longer cached list might not fit in one page.
         let first = (lease, Bytes::new());
         if let Some((keys, false)) = self.attached.get(&first)
-            && keys.len() <= FEW.items
+            && keys.len() <= PREFETCH_PAGE.items
         {
             return Ok(None);
         }
@@ -180,30 +180,30 @@ impl Scratch {
         let (view, layout) = (self.base.view().await?, &self.layout);
         let pages = wanted
             .iter()
-            .map(|(id, _)| first_attached(view, layout, *id, &[], FEW));
+            .map(|(id, _)| first_attached(view, layout, *id, &[], PREFETCH_PAGE));
         let pages = try_join_all(pages).await?;
         let mut revoked_keys = Vec::new();
         for ((id, is_revoked), (keys, more)) in wanted.into_iter().zip(pages) {
             if is_revoked {
-                let remaining = KEYS_AT_ONCE - revoked_keys.len();
+                let remaining = MAX_PREFETCH_KEYS - revoked_keys.len();
                 revoked_keys.extend(keys.iter().take(remaining).cloned());
             }
             self.attached.insert((id, Bytes::new()), (keys, more));
         }
-        self.prefetch_ending(revoked_keys).await
+        self.prefetch_revoked_keys(revoked_keys).await
     }
 
     /// Prefetches keys that are about to be deleted with their lease.
     ///
     /// If any of them is corrupt, the caller reads them one by one, and this batch stops
     /// prefetching such keys because a failing disk read can be slow.
-    pub async fn prefetch_ending(&mut self, keys: Vec<Bytes>) -> Result<()> {
-        if self.is_ending_damaged {
+    pub async fn prefetch_revoked_keys(&mut self, keys: Vec<Bytes>) -> Result<()> {
+        if self.has_corrupt_lease_keys {
             return Ok(());
         }
         match self.prefetch(keys, Vec::new()).await {
-            Err(error) if error.is_lasting() => {
-                self.is_ending_damaged = true;
+            Err(error) if error.is_permanent() => {
+                self.has_corrupt_lease_keys = true;
                 Ok(())
             }
             read => read,

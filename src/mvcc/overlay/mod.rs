@@ -9,13 +9,13 @@ use super::keyspace::lookup::{self, Item};
 use crate::error::{Error, Result};
 use crate::mvcc::auth::Rules;
 use crate::mvcc::cache::Snapshot;
-use crate::mvcc::keyspace::arena::Pieces;
+use crate::mvcc::keyspace::arena::Arena;
 use crate::mvcc::keyspace::clock::Clock;
 use crate::mvcc::keyspace::{
-    BLOB_THRESHOLD_BYTES, BlobRef, Change, Current, KeyRange, Layout, LeaseRecord, Revision, State,
-    Turn, Value, blob,
+    BLOB_THRESHOLD_BYTES, BlobRef, Change, Current, KeyRange, KeyTransition, Layout, LeaseRecord,
+    Revision, State, Value, blob,
 };
-use crate::mvcc::read::{self, Cursor, Overlay};
+use crate::mvcc::read::{self, Cursor, KeyOverlay};
 use crate::mvcc::stats::Tally;
 use crate::mvcc::tenant::usage::change_bytes;
 use crate::mvcc::watch::{Commit, event_bytes};
@@ -41,7 +41,7 @@ const EVENTS_BYTES_MAX: usize = 32 << 20;
 
 /// Limit on the memory used by a batch's responses. A small transaction can read the same keys many
 /// times.
-const ANSWERS_BYTES_MAX: usize = 256 << 20;
+const RESPONSES_BYTES_MAX: usize = 256 << 20;
 
 /// A large value whose chunks were written to the store before its request was queued.
 #[derive(Debug, Clone)]
@@ -53,7 +53,7 @@ pub struct Staged {
 }
 
 /// Uncommitted changes on top of a [`Base`], and the store ops that will commit them.
-pub struct Scratch {
+pub struct Overlay {
     base: Base,
     layout: Layout,
     /// The state including all changes so far.
@@ -62,7 +62,7 @@ pub struct Scratch {
     pub tally: Tally,
     /// If set, a range that outlives its view resumes from this store at the same revision. Only
     /// for read-only use.
-    pub lasting: Option<Store>,
+    pub resume_from: Option<Store>,
     /// The time after which the current request may not start another read. `None` if it blocks no
     /// other requests.
     pub deadline: Option<Instant>,
@@ -74,11 +74,11 @@ pub struct Scratch {
     /// Whether other servers hold replicas, which may be intact where this copy is corrupt.
     pub has_replicas: bool,
     /// The changed keys.
-    keys: Overlay,
+    keys: KeyOverlay,
     /// The current version of every key that was read or changed.
     known: HashMap<Bytes, Option<Current>>,
     /// Key creations and deletions, in revision order.
-    turns: Vec<Turn>,
+    turns: Vec<KeyTransition>,
     leases: HashMap<i64, Option<LeaseRecord>>,
     /// Cached pages of the keys that were attached to leases before this batch. Maps a lease and a
     /// start key to the page and whether more keys follow.
@@ -86,7 +86,7 @@ pub struct Scratch {
     /// Approximate size of the cached pages of large leases.
     attached_bytes: usize,
     /// Whether prefetching the keys of a revoked lease hit corrupt data.
-    is_ending_damaged: bool,
+    has_corrupt_lease_keys: bool,
     /// The auth rules, if the batch has changed them.
     rules: Option<Arc<Rules>>,
     /// Keys that the batch attached to (`true`) or detached from (`false`) a lease.
@@ -98,12 +98,12 @@ pub struct Scratch {
     /// Approximate size of the live records, whose ops are only built in [`finish`](Self::finish).
     live_bytes: usize,
     /// Approximate size of the key-value pairs in the responses.
-    answer_bytes: usize,
+    response_bytes: usize,
     /// The arena from which store keys and records are allocated.
-    pieces: Pieces,
+    arena: Arena,
     added_bytes: u64,
     /// The revision of the base.
-    from: i64,
+    base_revision: i64,
     /// Number of changes in the current transaction.
     written: u32,
     /// Whether events are being collected for watchers.
@@ -127,43 +127,43 @@ pub struct Outcome {
     /// The new version of each changed key, or `None` if it was deleted.
     pub changes: Vec<(Bytes, Option<Current>)>,
     /// Key creations and deletions, in revision order.
-    pub turns: Vec<Turn>,
+    pub turns: Vec<KeyTransition>,
     /// Events for watchers. Empty if there were no watchers or the events were too large.
     pub commits: Vec<Commit>,
     /// Growth of the instance in bytes.
     pub added_bytes: u64,
 }
 
-impl Scratch {
+impl Overlay {
     /// Creates an empty overlay over `base`, which must be at `state`.
     pub fn new(base: Base, state: State) -> Self {
         Self {
             layout: base.layout.clone(),
             is_watched: base.is_watched(),
             base,
-            from: state.revision,
+            base_revision: state.revision,
             state,
             tally: Tally::default(),
-            lasting: None,
+            resume_from: None,
             deadline: None,
             batch_bytes: usize::MAX,
             kept_bytes_max: u64::MAX,
             has_replicas: false,
-            keys: Overlay::new(),
+            keys: KeyOverlay::new(),
             known: HashMap::with_capacity(KEYS_EXPECTED),
             turns: Vec::new(),
             leases: HashMap::new(),
             attached: BTreeMap::new(),
             attached_bytes: 0,
-            is_ending_damaged: false,
+            has_corrupt_lease_keys: false,
             rules: None,
             attachments: BTreeMap::new(),
             staged: Vec::new(),
             ops: Vec::new(),
             ops_bytes: 0,
             live_bytes: 0,
-            answer_bytes: 0,
-            pieces: Pieces::new(),
+            response_bytes: 0,
+            arena: Arena::new(),
             added_bytes: 0,
             written: 0,
             commits: Vec::new(),
@@ -235,7 +235,7 @@ impl Scratch {
 
     /// Drops keys that were read but not changed, to free their values. They can be read again.
     pub fn forget_unchanged(&mut self) {
-        let is_changed = |current: &Current| current.mod_revision > self.from;
+        let is_changed = |current: &Current| current.mod_revision > self.base_revision;
         self.known
             .retain(|_, found| found.as_ref().is_none_or(is_changed));
     }
@@ -248,7 +248,7 @@ impl Scratch {
 
     /// Returns the approximate size of the batch's ops and responses so far.
     pub fn bytes(&self) -> usize {
-        self.ops_bytes + self.live_bytes + self.answer_bytes
+        self.ops_bytes + self.live_bytes + self.response_bytes
     }
 
     /// Returns whether the batch is already certain to be rejected as too large.
@@ -256,12 +256,12 @@ impl Scratch {
     /// Its requests will then be retried in smaller batches or rejected. The responses computed
     /// here are discarded, so evaluation can stop early.
     pub fn is_too_large(&self) -> bool {
-        self.ops_bytes > self.batch_bytes || self.answer_bytes > ANSWERS_BYTES_MAX
+        self.ops_bytes > self.batch_bytes || self.response_bytes > RESPONSES_BYTES_MAX
     }
 
     /// Fails if the responses use too much memory.
-    pub fn check_answers(&self) -> Result<()> {
-        let (bytes, max) = (self.answer_bytes, ANSWERS_BYTES_MAX);
+    pub fn check_response_size(&self) -> Result<()> {
+        let (bytes, max) = (self.response_bytes, RESPONSES_BYTES_MAX);
         match bytes > max {
             true => Err(Error::AnswerTooLarge { bytes, max }),
             false => Ok(()),
@@ -270,7 +270,7 @@ impl Scratch {
 
     /// Returns whether a read at `revision` would need uncommitted changes.
     pub fn is_ahead_of(&self, revision: i64) -> bool {
-        revision > self.from && self.state.revision > self.from
+        revision > self.base_revision && self.state.revision > self.base_revision
     }
 
     /// Returns the revision that reads see. Once the current transaction has written, this is its
@@ -318,12 +318,12 @@ impl Scratch {
     /// Returns the `prev_kv` for a response and counts its size.
     pub async fn prev_kv(&mut self, key: &Bytes, before: &Current) -> Result<KeyValue> {
         let prev_kv = self.key_value(key, before).await?;
-        self.answer_bytes += key_value_bytes(&prev_kv);
+        self.response_bytes += key_value_bytes(&prev_kv);
         Ok(prev_kv)
     }
 
     /// Returns a copy of the uncommitted changes within `range`.
-    pub fn changed(&self, range: &KeyRange) -> Overlay {
+    pub fn changed(&self, range: &KeyRange) -> KeyOverlay {
         let tail = self.keys.range::<Bytes, _>(range.start()..);
         let changed = tail.take_while(|(key, _)| range.contains(key));
         changed
@@ -333,7 +333,7 @@ impl Scratch {
 
     /// Returns a cursor over the live keys in `range`, given the result of
     /// [`changed`](Self::changed). It does not see later changes.
-    pub async fn items<'a>(&self, range: KeyRange, changed: &'a Overlay) -> Result<Cursor<'a>> {
+    pub async fn items<'a>(&self, range: KeyRange, changed: &'a KeyOverlay) -> Result<Cursor<'a>> {
         self.cursor(changed, range, 0, usize::MAX).await
     }
 
@@ -344,7 +344,7 @@ impl Scratch {
         let cursor = self.cursor(&self.keys, range, request.revision, wanted);
         let cursor = cursor.await?;
         let response = read::range(cursor, request, self.read_revision()).await?;
-        self.answer_bytes += response.kvs.iter().map(key_value_bytes).sum::<usize>();
+        self.response_bytes += response.kvs.iter().map(key_value_bytes).sum::<usize>();
         Ok(response)
     }
 
@@ -365,7 +365,7 @@ impl Scratch {
     /// Returns a cursor that can yield the first `wanted` items of `range` and its total count.
     async fn cursor<'a>(
         &self,
-        overlay: &'a Overlay,
+        overlay: &'a KeyOverlay,
         range: KeyRange,
         revision: i64,
         wanted: usize,
@@ -391,7 +391,7 @@ impl Scratch {
             return Ok(cursor.until(self.deadline));
         }
         let view = self.base.view().await?.clone();
-        if let Some(store) = self.lasting.clone() {
+        if let Some(store) = self.resume_from.clone() {
             let state = &self.state;
             return Ok(Cursor::open(store, layout, view, state, range, revision));
         }
@@ -433,9 +433,9 @@ impl Scratch {
             let event = Event {
                 r#type: EventType::Put.into(),
                 kv: Some(put.to_key_value(key.clone(), value)),
-                prev_kv: self.seen_before(&key, before.as_ref()).await?,
+                prev_kv: self.event_prev_kv(&key, before.as_ref()).await?,
             };
-            self.tell(event);
+            self.push_event(event);
         }
         self.record(revision, key, Some(put), before.as_ref());
         Ok(before)
@@ -455,9 +455,9 @@ impl Scratch {
                     mod_revision: revision.main,
                     ..Default::default()
                 }),
-                prev_kv: self.seen_before(&key, Some(before)).await?,
+                prev_kv: self.event_prev_kv(&key, Some(before)).await?,
             };
-            self.tell(event);
+            self.push_event(event);
         }
         // Make changes only after every read that can fail, so that a corrupt key is left
         // untouched.
@@ -466,7 +466,7 @@ impl Scratch {
         Ok(())
     }
 
-    fn tell(&mut self, event: Event) {
+    fn push_event(&mut self, event: Event) {
         self.events_bytes += event_bytes(&event);
         if self.events_bytes > EVENTS_BYTES_MAX {
             self.is_watched = false;
@@ -490,7 +490,7 @@ impl Scratch {
 
     /// Returns the `prev_kv` for a watch event. This is the version before the transaction, even if
     /// the transaction has already written the key.
-    async fn seen_before(
+    async fn event_prev_kv(
         &mut self,
         key: &Bytes,
         before: Option<&Current>,
@@ -580,9 +580,9 @@ impl Scratch {
         let changes: Vec<_> = std::mem::take(&mut self.keys).into_iter().collect();
         for (key, change) in &changes {
             let layout = &self.layout;
-            let at = self.pieces.make(|buffer| layout.put_current(key, buffer));
+            let at = self.arena.alloc(|buffer| layout.put_current(key, buffer));
             let op = match change {
-                Some(current) => Op::Set(at, self.pieces.make(|buffer| current.put(buffer))),
+                Some(current) => Op::Set(at, self.arena.alloc(|buffer| current.put(buffer))),
                 None => Op::Clear(at),
             };
             self.push(op);
@@ -635,9 +635,9 @@ impl Scratch {
         self.turns.extend(change.turn(revision));
         let layout = &self.layout;
         let at = self
-            .pieces
-            .make(|buffer| layout.put_history(revision, buffer));
-        let record = self.pieces.make(|buffer| change.put(buffer));
+            .arena
+            .alloc(|buffer| layout.put_history(revision, buffer));
+        let record = self.arena.alloc(|buffer| change.put(buffer));
         self.push(Op::Set(at, record));
         if let Some(record) = change.index_record() {
             self.push(Op::Set(self.layout.index(&change.key, revision), record));
@@ -660,9 +660,9 @@ impl Scratch {
             *used = true;
             return Value::Fresh(Box::new((staged.blob, value.clone())));
         }
-        let blob = blob::name(value);
+        let blob = blob::new_ref(value);
         let layout = self.layout.clone();
-        for chunk in blob::pieces(&layout, &blob, value) {
+        for chunk in blob::chunks(&layout, &blob, value) {
             self.push(chunk);
         }
         Value::Fresh(Box::new((blob, value.clone())))
@@ -681,7 +681,7 @@ fn key_value_bytes(kv: &KeyValue) -> usize {
 
 /// Number of keys at which a prefetch stops adding requests; enough for a full batch of puts. A
 /// prefetch also loads the values, and those of all queued transactions might not fit in memory.
-pub const KEYS_AT_ONCE: usize = 1024;
+pub const MAX_PREFETCH_KEYS: usize = 1024;
 
 #[cfg(test)]
 #[allow(clippy::unwrap_used)]

@@ -2,7 +2,7 @@
 
 use super::*;
 use crate::mvcc::cache::Cache;
-use crate::mvcc::publish::Feed;
+use crate::mvcc::publish::Publisher;
 use crate::mvcc::tenant::usage::Size;
 use crate::mvcc::watch::Hub;
 use crate::mvcc::{Instance, Options, txn};
@@ -27,7 +27,7 @@ fn live(value: Value) -> Current {
 }
 
 /// Returns an overlay over a store with `keys` keys.
-fn scratch(keys: u32) -> Scratch {
+fn overlay_with_keys(keys: u32) -> Overlay {
     let layout = Layout::new(Bytes::from_static(b"i"));
     let record = live(Value::Inline(Bytes::new())).encode();
     let op = |key: u32| Op::Set(layout.current(&key.to_be_bytes()), record.clone());
@@ -40,10 +40,10 @@ fn scratch(keys: u32) -> Scratch {
     store.apply(batch).unwrap();
     let state = State::new(BatchId::NOBODY);
     let (cache, hub) = (Cache::new(0, state.revision), Hub::new(state));
-    let publisher = Feed::new(Arc::new(cache), Arc::new(hub), Size::default());
+    let publisher = Publisher::new(Arc::new(cache), Arc::new(hub), Size::default());
     let view = View::Memory(store.view().unwrap());
-    Scratch::new(
-        Base::of_view(view, Arc::new(publisher), layout, state),
+    Overlay::new(
+        Base::from_view(view, Arc::new(publisher), layout, state),
         state,
     )
 }
@@ -51,7 +51,7 @@ fn scratch(keys: u32) -> Scratch {
 /// Later requests in a batch must see the changes of earlier ones.
 #[tokio::test]
 async fn prefetch_keeps_uncommitted_lease_changes() {
-    let mut overlay = scratch(0);
+    let mut overlay = overlay_with_keys(0);
     let lease = Some(LeaseRecord {
         ttl_seconds: 5,
         deadline_ms: 1,
@@ -75,7 +75,7 @@ fn delete_all() -> DeleteRangeRequest {
 async fn oversized_delete_stops_early() {
     const KEYS: u32 = 5000;
     for (batch_bytes, is_too_large) in [(1 << 20, false), (10_000, true)] {
-        let mut overlay = scratch(KEYS);
+        let mut overlay = overlay_with_keys(KEYS);
         overlay.batch_bytes = batch_bytes;
         let deleted = txn::delete(&mut overlay, &delete_all()).await;
         let deleted = deleted.unwrap().deleted;
@@ -88,7 +88,7 @@ async fn oversized_delete_stops_early() {
 #[tokio::test]
 async fn txn_with_many_short_ranges_yields() {
     const RANGES: usize = 1000;
-    let mut overlay = scratch(1);
+    let mut overlay = overlay_with_keys(1);
     let range = RequestOp {
         request: Some(Request::RequestRange(RangeRequest {
             key: Bytes::from_static(b"\0"),
@@ -108,7 +108,7 @@ async fn txn_with_many_short_ranges_yields() {
 #[tokio::test]
 async fn oversized_txn_of_puts_stops_early() {
     const KEYS: u32 = 100;
-    let mut overlay = scratch(0);
+    let mut overlay = overlay_with_keys(0);
     overlay.batch_bytes = 100_000;
     let value = Value::Inline(vec![b'v'; 10_000].into());
     let put = |number: u32| {
@@ -135,8 +135,8 @@ async fn oversized_txn_of_puts_stops_early() {
 /// The blob's chunks are missing, so any read of the value fails.
 #[tokio::test]
 async fn compare_reads_blob_only_for_value_target() {
-    let mut overlay = scratch(0);
-    let value = Value::Blob(blob::name(&Bytes::from_static(b"value")));
+    let mut overlay = overlay_with_keys(0);
+    let value = Value::Blob(blob::new_ref(&Bytes::from_static(b"value")));
     overlay.learn("key".into(), Some(live(value)));
     for (target, is_read) in [
         (CompareTarget::Version, false),
@@ -163,7 +163,7 @@ async fn compare_reads_blob_only_for_value_target() {
 #[tokio::test]
 async fn prev_kv_lookup_is_fast_in_large_txn() {
     const KEYS: u32 = 20_000;
-    let mut overlay = scratch(1);
+    let mut overlay = overlay_with_keys(1);
     overlay.is_watched = true;
     let key = |number: u32| Bytes::from(number.to_be_bytes().to_vec());
     let before = overlay.get(&key(0)).await.unwrap().unwrap();
@@ -184,7 +184,7 @@ async fn prev_kv_lookup_is_fast_in_large_txn() {
 /// memory.
 #[tokio::test]
 async fn delete_does_not_retain_read_buffer() {
-    let mut overlay = scratch(0);
+    let mut overlay = overlay_with_keys(0);
     let block = Bytes::from(b"key value".to_vec());
     let before = live(Value::Inline(Bytes::new()));
     overlay.delete(block.slice(..3), &before).await.unwrap();
@@ -193,7 +193,7 @@ async fn delete_does_not_retain_read_buffer() {
 
 #[tokio::test]
 async fn forget_unchanged_keeps_only_changed_keys() {
-    let mut overlay = scratch(2);
+    let mut overlay = overlay_with_keys(2);
     let [read, written] = [0u32, 1].map(|key| Bytes::from(key.to_be_bytes().to_vec()));
     for key in [&read, &written] {
         assert!(overlay.get(key).await.unwrap().is_some());
@@ -206,7 +206,7 @@ async fn forget_unchanged_keeps_only_changed_keys() {
 
 #[tokio::test]
 async fn events_are_dropped_above_size_limit() {
-    let mut overlay = scratch(0);
+    let mut overlay = overlay_with_keys(0);
     overlay.is_watched = true;
     let value = Bytes::from(vec![0u8; EVENTS_BYTES_MAX / 4]);
     for key in ["a", "b", "c", "d", "e"] {
@@ -214,7 +214,7 @@ async fn events_are_dropped_above_size_limit() {
         overlay.end_transaction();
     }
     // Reading this value would fail, so the delete must not build an event.
-    let before = live(Value::Blob(blob::name(&value)));
+    let before = live(Value::Blob(blob::new_ref(&value)));
     overlay.delete("f".into(), &before).await.unwrap();
     overlay.end_transaction();
     assert!(overlay.finish().commits.is_empty());

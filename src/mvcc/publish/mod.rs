@@ -4,7 +4,7 @@ pub(crate) mod relay;
 pub(crate) mod tailer;
 
 use super::commit::Committed;
-use crate::mvcc::auth::Shelf;
+use crate::mvcc::auth::RulesCache;
 use crate::mvcc::cache::Cache;
 use crate::mvcc::keyspace::State;
 use crate::mvcc::keyspace::clock::Clock;
@@ -16,11 +16,11 @@ use tokio::sync::watch;
 
 /// Distributes committed batches. Several tasks may publish concurrently; each batch is published
 /// once.
-pub struct Feed {
+pub struct Publisher {
     /// Live key versions as of [`Publisher::state`] or, briefly during a publish, a newer revision.
     pub cache: Arc<Cache>,
     /// Cached auth rules.
-    pub rules: Shelf,
+    pub rules: RulesCache,
     /// Storage used by the instance.
     pub size: Size,
     /// The clock that lease deadlines refer to.
@@ -29,12 +29,12 @@ pub struct Feed {
     order: Mutex<()>,
 }
 
-impl Feed {
+impl Publisher {
     /// Creates a publisher. The cache, the hub and the size must all be at the same state.
     pub fn new(cache: Arc<Cache>, hub: Arc<Hub>, size: Size) -> Self {
         Self {
             cache,
-            rules: Shelf::default(),
+            rules: RulesCache::default(),
             size,
             clock: Clock::default(),
             hub,
@@ -45,7 +45,7 @@ impl Feed {
     /// Publishes a batch, unless it or a newer one has already been published.
     pub fn publish(&self, batch: Committed) {
         let _order = self.order.lock();
-        self.tell(batch);
+        self.publish_locked(batch);
     }
 
     /// Publishes a batch only if `known` is still the latest published state. Returns whether it
@@ -54,12 +54,12 @@ impl Feed {
         let _order = self.order.lock();
         let is_last = self.state() == *known;
         if is_last {
-            self.tell(batch);
+            self.publish_locked(batch);
         }
         is_last
     }
 
-    fn tell(&self, batch: Committed) {
+    fn publish_locked(&self, batch: Committed) {
         if batch.state.batch.sequence <= self.hub.state().batch.sequence {
             return;
         }

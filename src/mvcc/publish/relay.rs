@@ -5,8 +5,8 @@
 //! store.
 
 use crate::error::{Error, Result};
-use crate::mvcc::commit::{Committed, NOWHERE};
-use crate::mvcc::keyspace::{Change, Layout, Revision, State, Turn, changes};
+use crate::mvcc::commit::{Committed, NO_REVISION};
+use crate::mvcc::keyspace::{Change, KeyTransition, Layout, Revision, State, changes};
 use crate::pb::kvtool::peer::v1;
 use crate::store::{APPENDED_SUBSPACE, Op};
 use bytes::Bytes;
@@ -28,12 +28,12 @@ pub struct Relay(broadcast::Sender<Arc<Report>>);
 
 /// A batch in the form that is sent to other servers.
 pub struct Report {
-    full: Told,
-    summary: Option<Told>,
+    full: LazyMessage,
+    summary: Option<LazyMessage>,
 }
 
 /// A message that is encoded once, on first use.
-struct Told {
+struct LazyMessage {
     batch: v1::Batch,
     encoded: OnceLock<Bytes>,
 }
@@ -45,20 +45,20 @@ pub struct Relayed {
     /// The state after the batch.
     pub state: State,
     /// The batch's changes, or a summary of them.
-    pub news: News,
+    pub payload: Payload,
     /// A store version that includes the batch, for stores whose views can lag.
     pub version: Option<i64>,
 }
 
 /// The contents of a relayed batch.
 #[derive(Debug, PartialEq, Eq)]
-pub enum News {
+pub enum Payload {
     /// All changes.
     Changes(Vec<(Revision, Change)>),
     /// Just enough to keep the key counts and the size up to date.
     Summary {
         /// Key creations and deletions, in order.
-        turns: Vec<Turn>,
+        turns: Vec<KeyTransition>,
         /// Growth of the instance in bytes.
         added_bytes: u64,
     },
@@ -93,7 +93,7 @@ impl Relay {
         let size = |record: &v1::Record| record.key.len() + record.change.len();
         let bytes: usize = records.iter().map(size).sum();
         if bytes > BATCH_BYTES_MAX {
-            return Some(Report::unread(&batch.state));
+            return Some(Report::state_only(&batch.state));
         }
         let message = v1::Batch {
             from: batch.from,
@@ -105,8 +105,8 @@ impl Relay {
             ..message.clone()
         });
         Some(Report {
-            full: Told::new(v1::Batch { records, ..message }),
-            summary: summary.map(Told::new),
+            full: LazyMessage::new(v1::Batch { records, ..message }),
+            summary: summary.map(LazyMessage::new),
         })
     }
 
@@ -114,7 +114,7 @@ impl Relay {
     /// from the store.
     pub fn nudge(&self, state: &State) {
         if self.0.receiver_count() > 0 {
-            self.send(Report::unread(state), None);
+            self.send(Report::state_only(state), None);
         }
     }
 
@@ -131,14 +131,14 @@ impl Relay {
 
 impl Report {
     /// Returns a report that has only the new state. Its changes must be read from the store.
-    fn unread(state: &State) -> Self {
+    fn state_only(state: &State) -> Self {
         let batch = v1::Batch {
-            from: NOWHERE,
+            from: NO_REVISION,
             state: state.encode(),
             ..v1::Batch::default()
         };
         Self {
-            full: Told::new(batch),
+            full: LazyMessage::new(batch),
             summary: None,
         }
     }
@@ -146,12 +146,12 @@ impl Report {
     /// Returns the encoded batch, or its summary if there is one and `is_summary_enough` is set.
     pub fn encoded(&self, is_summary_enough: bool) -> Bytes {
         let summary = self.summary.as_ref().filter(|_| is_summary_enough);
-        let Told { batch, encoded } = summary.unwrap_or(&self.full);
+        let LazyMessage { batch, encoded } = summary.unwrap_or(&self.full);
         encoded.get_or_init(|| batch.encode_to_vec().into()).clone()
     }
 }
 
-impl Told {
+impl LazyMessage {
     fn new(batch: v1::Batch) -> Self {
         Self {
             batch,
@@ -161,7 +161,7 @@ impl Told {
 }
 
 fn summary(batch: &Committed) -> v1::Summary {
-    let turn = |turn: &Turn| v1::Turn {
+    let turn = |turn: &KeyTransition| v1::Turn {
         revision: turn.revision,
         key: turn.key.clone(),
         came: turn.came,
@@ -188,25 +188,25 @@ impl Relayed {
             changes::decode(layout, &key, change)
         };
         // Copy the key, so that it does not keep the whole message alive.
-        let turn = |turn: v1::Turn| Turn {
+        let turn = |turn: v1::Turn| KeyTransition {
             revision: turn.revision,
             key: Bytes::copy_from_slice(&turn.key),
             came: turn.came,
         };
         let payload = match batch.summary {
-            Some(summary) => News::Summary {
+            Some(summary) => Payload::Summary {
                 turns: summary.turns.into_iter().map(turn).collect(),
                 added_bytes: summary.added_bytes,
             },
             None => {
                 let changes = batch.records.into_iter().map(change);
-                News::Changes(changes.collect::<Result<_>>()?)
+                Payload::Changes(changes.collect::<Result<_>>()?)
             }
         };
         Ok(Self {
             from: batch.from,
             state: State::decode(batch.state)?,
-            news: payload,
+            payload,
             version: batch.version,
         })
     }
@@ -216,7 +216,7 @@ impl Relayed {
 #[allow(clippy::unwrap_used)]
 mod tests {
     use super::*;
-    use crate::mvcc::cache::Intake;
+    use crate::mvcc::cache::Admission;
     use crate::store::BatchId;
     use proptest::prelude::*;
 
@@ -246,12 +246,12 @@ mod tests {
         Op::Set(layout.history(revision), change.encode())
     }
 
-    fn batch(turns: Vec<Turn>) -> Committed {
+    fn batch(turns: Vec<KeyTransition>) -> Committed {
         Committed {
             state: state(),
             from: 8,
             changes: Vec::new(),
-            intake: Intake::All,
+            intake: Admission::All,
             turns,
             commits: Vec::new(),
             added_bytes: 77,
@@ -285,13 +285,13 @@ mod tests {
         let batch = Relayed::decode(&layout, batch).unwrap();
         assert_eq!((batch.from, batch.version), (8, Some(5)));
         assert_eq!(batch.state, state());
-        assert_eq!(batch.news, News::Changes(vec![(revision, change)]));
+        assert_eq!(batch.payload, Payload::Changes(vec![(revision, change)]));
     }
 
     #[test]
     fn summary_is_sent_for_large_batch_if_accepted() {
         let layout = layout(1);
-        let turns = vec![Turn {
+        let turns = vec![KeyTransition {
             revision: 9,
             key: "k".into(),
             came: false,
@@ -305,18 +305,18 @@ mod tests {
                 (message.from, message.state, message.version),
                 (8, state(), Some(5))
             );
-            message.news
+            message.payload
         };
-        let summary = News::Summary {
+        let summary = Payload::Summary {
             turns: turns.clone(),
             added_bytes: 77,
         };
         assert_eq!(payload(SMALL_BATCH_BYTES, true), summary);
         assert!(matches!(
             payload(SMALL_BATCH_BYTES, false),
-            News::Changes(_)
+            Payload::Changes(_)
         ));
-        assert!(matches!(payload(1, true), News::Changes(_)));
+        assert!(matches!(payload(1, true), Payload::Changes(_)));
     }
 
     #[test]
@@ -325,8 +325,8 @@ mod tests {
         let change = deletion(vec![b'k'; BATCH_BYTES_MAX]);
         let ops = [op(&layout, Revision::first_of(9), &change)];
         let batch = Relayed::decode(&layout, relayed(&layout, &ops)).unwrap();
-        assert_eq!((batch.from, batch.state), (NOWHERE, state()));
-        assert_eq!(batch.news, News::Changes(Vec::new()));
+        assert_eq!((batch.from, batch.state), (NO_REVISION, state()));
+        assert_eq!(batch.payload, Payload::Changes(Vec::new()));
     }
 
     #[test]

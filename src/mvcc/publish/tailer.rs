@@ -1,11 +1,11 @@
 //! Tails the writes of other servers and publishes them locally.
 
-use super::Feed;
-use super::relay::{News, Relay, Relayed};
+use super::Publisher;
+use super::relay::{Payload, Relay, Relayed};
 use crate::error::{Error, Result};
-use crate::mvcc::cache::Intake;
+use crate::mvcc::cache::Admission;
 use crate::mvcc::cluster::writer_record;
-use crate::mvcc::commit::{Committed, NOWHERE};
+use crate::mvcc::commit::{Committed, NO_REVISION};
 use crate::mvcc::keyspace::background::{Job, pause_after};
 use crate::mvcc::keyspace::{Change, Current, Revision, State, changes, lookup, retention};
 use crate::mvcc::tenant::usage::{CHANGE_BYTES, change_bytes};
@@ -25,19 +25,19 @@ use tokio::time::Instant;
 
 /// How long to wait for this server's sequencer or the leader's relay to publish a state that the
 /// store already shows. They have the batch in memory, which saves reading it.
-const TOLD_GRACE: Duration = Duration::from_millis(100);
+const PUBLISH_GRACE: Duration = Duration::from_millis(100);
 /// Pause before the store is read again after an error.
 const RETRY_PAUSE: Duration = Duration::from_millis(100);
 /// Interval of fallback polls: while the leader relays batches, in case the relay fails silently,
 /// and while there are watchers.
-const LOOK_INTERVAL: Duration = Duration::from_millis(500);
+const POLL_INTERVAL: Duration = Duration::from_millis(500);
 /// How long after the last read this server still wants full batches instead of summaries. Unit
 /// tests use a low value to exercise both.
-const READING: Duration = Duration::from_millis(if cfg!(test) { 10 } else { 5000 });
+const READER_IDLE_TIMEOUT: Duration = Duration::from_millis(if cfg!(test) { 10 } else { 5000 });
 /// Sentinel for "no log index".
 const NEVER: u64 = u64::MAX;
 /// Sentinel for "no writer".
-const NOBODY: u64 = u64::MAX;
+const NO_WRITER: u64 = u64::MAX;
 /// Maximum number of changes to read when catching up. Further behind, the cache is reset instead.
 const PULL_CHANGES_MAX: usize = 16 * 1024;
 /// Maximum size of the keys and values in those changes.
@@ -46,9 +46,9 @@ const PULL_BYTES_MAX: usize = 32 << 20;
 const PULL_TIME: Duration = Duration::from_secs(2);
 
 /// Keeps the published state up to date with the store.
-pub struct Follower {
+pub struct Tailer {
     job: Job,
-    pub(crate) feed: Arc<Feed>,
+    pub(crate) publisher: Arc<Publisher>,
     relay: Relay,
     pulling: tokio::sync::Mutex<()>,
     /// The log index since which this server was the only member when it last caught up with the
@@ -59,23 +59,23 @@ pub struct Follower {
     /// Notified when the relay ends or skips a batch.
     missed: Notify,
     /// The cache's lookup count at the last check, and when it last changed.
-    asked: Mutex<(u64, Instant)>,
+    last_read: Mutex<(u64, Instant)>,
     is_read: watch::Sender<bool>,
 }
 
-impl Follower {
+impl Tailer {
     /// Creates a tailer for an instance. Subscribers of `relay` are notified of the states that it
     /// publishes.
-    pub fn new(job: Job, publisher: Arc<Feed>, relay: Relay) -> Self {
+    pub fn new(job: Job, publisher: Arc<Publisher>, relay: Relay) -> Self {
         Self {
             job,
-            feed: publisher,
+            publisher,
             relay,
             pulling: tokio::sync::Mutex::default(),
             alone_since: AtomicU64::new(NEVER),
-            relaying: AtomicU64::new(NOBODY),
+            relaying: AtomicU64::new(NO_WRITER),
             missed: Notify::new(),
-            asked: Mutex::new((0, Instant::now())),
+            last_read: Mutex::new((0, Instant::now())),
             is_read: watch::Sender::new(true),
         }
     }
@@ -88,12 +88,12 @@ impl Follower {
 
     /// Updates the value behind [`is_read`](Self::is_read).
     pub fn look_for_readers(&self) {
-        let lookups = self.feed.cache.asked();
-        let mut last = self.asked.lock();
-        if last.0 != lookups || self.feed.is_watched() {
+        let lookups = self.publisher.cache.lookups();
+        let mut last = self.last_read.lock();
+        if last.0 != lookups || self.publisher.is_watched() {
             *last = (lookups, Instant::now());
         }
-        let is_read = last.1.elapsed() < READING;
+        let is_read = last.1.elapsed() < READER_IDLE_TIMEOUT;
         self.is_read
             .send_if_modified(|before| std::mem::replace(before, is_read) != is_read);
     }
@@ -103,15 +103,15 @@ impl Follower {
         loop {
             // Subscribe before reading, so that no write after the read is missed.
             let changed = match self.relaying() {
-                NOBODY => self.job.store.changed_elsewhere(&self.job.layout.state()),
-                _ => tokio::time::sleep(LOOK_INTERVAL).boxed(),
+                NO_WRITER => self.job.store.changed_elsewhere(&self.job.layout.state()),
+                _ => tokio::time::sleep(POLL_INTERVAL).boxed(),
             };
-            match self.take(Consistency::Serializable).await {
+            match self.poll_store(Consistency::Serializable).await {
                 Ok(_) => tokio::select! {
                     () = changed => {}
                     () = self.missed.notified() => {}
                     // This limits the delay for watchers if the store ever fails to notify.
-                    () = tokio::time::sleep(LOOK_INTERVAL), if self.feed.is_watched() => {}
+                    () = tokio::time::sleep(POLL_INTERVAL), if self.publisher.is_watched() => {}
                 },
                 Err(error @ (Error::InstanceDeleted | Error::InstanceRestored)) => return error,
                 Err(error) => {
@@ -127,7 +127,7 @@ impl Follower {
     /// it responds.
     pub fn known(&self) -> Option<State> {
         let alone_since = self.alone_since()?;
-        (self.alone_since.load(Ordering::Acquire) == alone_since).then(|| self.feed.state())
+        (self.alone_since.load(Ordering::Acquire) == alone_since).then(|| self.publisher.state())
     }
 
     /// Returns whether this server is the only writer. After catching up once, it can then serve
@@ -164,16 +164,16 @@ impl Follower {
     ///
     /// Fails if the store cannot be read, or the instance was deleted or restored.
     pub async fn catch_up(&self) -> Result<State> {
-        self.take(Consistency::Linearizable).await
+        self.poll_store(Consistency::Linearizable).await
     }
 
     /// Reads the store's state and publishes at least up to it.
-    async fn take(&self, consistency: Consistency) -> Result<State> {
+    async fn poll_store(&self, consistency: Consistency) -> Result<State> {
         // The published state is durable, so a read that starts now sees it. Only a Raft member can
         // lag.
-        let last_published = self.feed.state();
+        let last_published = self.publisher.state();
         let state = self.job.layout.state();
-        let (view, record) = self.job.store.look(&state, consistency).await?;
+        let (view, record) = self.job.store.view_and_get(&state, consistency).await?;
         let state = lookup::decode_state(record)?;
         if state.lacks(&last_published) && self.job.store.member().is_none() {
             return Err(Error::InstanceRestored);
@@ -181,11 +181,11 @@ impl Follower {
         if self.has(&state) {
             return Ok(state);
         }
-        if self.is_told(&state) {
-            let mut states = self.feed.states();
+        if self.will_be_published(&state) {
+            let mut states = self.publisher.states();
             let published =
                 states.wait_for(|published| published.batch.sequence >= state.batch.sequence);
-            if let Ok(Ok(_)) = tokio::time::timeout(TOLD_GRACE, published).await {
+            if let Ok(Ok(_)) = tokio::time::timeout(PUBLISH_GRACE, published).await {
                 return Ok(state);
             }
             self.end_relay();
@@ -195,7 +195,7 @@ impl Follower {
     }
 
     /// Returns whether the local sequencer or the relay is expected to publish `state`.
-    fn is_told(&self, state: &State) -> bool {
+    fn will_be_published(&self, state: &State) -> bool {
         let writer = state.batch.writer;
         writer == self.job.writer || writer == self.relaying()
     }
@@ -206,7 +206,7 @@ impl Follower {
 
     /// Stops relying on the relay and goes back to reading the store.
     pub fn end_relay(&self) {
-        self.relaying.store(NOBODY, Ordering::Relaxed);
+        self.relaying.store(NO_WRITER, Ordering::Relaxed);
         self.missed.notify_one();
     }
 
@@ -223,7 +223,7 @@ impl Follower {
         if self.has(&batch.state) {
             return;
         }
-        if batch.from != self.feed.state().revision {
+        if batch.from != self.publisher.state().revision {
             self.end_relay();
             return;
         }
@@ -231,16 +231,16 @@ impl Follower {
             self.job.store.note_version(version);
         }
         let writer = batch.state.batch.writer;
-        match batch.news {
-            News::Changes(changes) => {
+        match batch.payload {
+            Payload::Changes(changes) => {
                 let batch = self.committed(batch.from, batch.state, changes);
-                self.feed.publish(batch);
+                self.publisher.publish(batch);
             }
-            News::Summary { turns, added_bytes } => self.feed.publish(Committed {
+            Payload::Summary { turns, added_bytes } => self.publisher.publish(Committed {
                 state: batch.state,
                 from: batch.from,
                 changes: Vec::new(),
-                intake: Intake::Untold,
+                intake: Admission::CountsOnly,
                 turns,
                 // Any watchers read the events from the store.
                 commits: Vec::new(),
@@ -258,11 +258,11 @@ impl Follower {
         let _guard = self.pulling.lock().await;
         loop {
             // Others keep publishing, and may get ahead of the view.
-            let known = self.feed.state();
+            let known = self.publisher.state();
             if state.batch.sequence <= known.batch.sequence {
                 return Ok(());
             }
-            let rollback_check = self.check_joins(view, state, &known);
+            let rollback_check = self.check_not_rolled_back(view, state, &known);
             let pull = self.pull(view, known.revision, state);
             let pull = tokio::time::timeout(PULL_TIME, pull);
             let last = writer_record::last(view, &self.job.layout, state.batch.writer);
@@ -273,15 +273,15 @@ impl Follower {
             if let Some(last) = last?
                 && last.leads
             {
-                self.feed.clock.advance(last.time_ms);
+                self.publisher.clock.advance(last.time_ms);
             }
             let batch = match pulled.unwrap_or(Ok(None))? {
                 Some(changes) => self.committed(known.revision, *state, changes),
-                None => self.committed(NOWHERE, *state, Vec::new()),
+                None => self.committed(NO_REVISION, *state, Vec::new()),
             };
             // If the local sequencer published concurrently, start over so that nothing is
             // published twice.
-            if self.feed.publish_after(&known, batch) {
+            if self.publisher.publish_after(&known, batch) {
                 self.relay.nudge(state);
             }
         }
@@ -289,7 +289,7 @@ impl Follower {
 
     /// Fails if the store was rolled back to before `known`, even if other servers have since
     /// written past it.
-    async fn check_joins(&self, view: &View, state: &State, known: &State) -> Result<()> {
+    async fn check_not_rolled_back(&self, view: &View, state: &State, known: &State) -> Result<()> {
         // The writer's record would only name the batch of `state` itself.
         if state.batch.writer == known.batch.writer {
             return Ok(());
@@ -308,7 +308,7 @@ impl Follower {
     ///
     /// Fails if the store cannot be read or was rolled back to an older state.
     pub async fn bring(&self, view: &View, state: &State) -> Result<()> {
-        if state.lacks(&self.feed.state()) {
+        if state.lacks(&self.publisher.state()) {
             // Either the view lags and the guard will fail, or the store was rolled back and the
             // guard would wrongly pass.
             self.catch_up().await?;
@@ -319,12 +319,12 @@ impl Follower {
     /// Builds the batch to publish for the changes between revision `from` and `state`.
     fn committed(&self, from: i64, state: State, changes: Vec<(Revision, Change)>) -> Committed {
         // For users and roles, only the number of changes is known.
-        let known = self.feed.state().auth.revision;
+        let known = self.publisher.state().auth.revision;
         let auth_changes = state.auth.revision.saturating_sub(known);
         let added = changes
             .iter()
             .map(|(_, it)| change_bytes(&it.key, it.put.as_ref()));
-        let is_watched = self.feed.is_watched();
+        let is_watched = self.publisher.is_watched();
         let commits = is_watched.then(|| self.commits(from, &changes));
         Committed {
             state,
@@ -340,14 +340,14 @@ impl Follower {
                 .collect(),
             // Watchers need previous versions, so cache every change.
             intake: match is_watched {
-                true => Intake::All,
-                false => Intake::Known,
+                true => Admission::All,
+                false => Admission::Known,
             },
         }
     }
 
     fn has(&self, state: &State) -> bool {
-        state.batch.sequence <= self.feed.state().batch.sequence
+        state.batch.sequence <= self.publisher.state().batch.sequence
     }
 
     /// Reads the changes after revision `from`. Returns `None` if there are too many or some may
@@ -364,7 +364,7 @@ impl Follower {
         }
         // Compaction deletes superseded versions, including those of revisions that can still be
         // watched and of the last revision it processed.
-        if from < state.compacted && !retention::is_whole_from(view, layout, from).await? {
+        if from < state.compacted && !retention::is_complete_from(view, layout, from).await? {
             return Ok(None);
         }
         let mut next = Some(changes::after(layout, from));
@@ -397,7 +397,7 @@ impl Follower {
                 if !before.contains_key(&change.key) {
                     let known = match change.replaced {
                         None => None,
-                        Some(_) => self.feed.cache.get(&change.key, from).ok()??,
+                        Some(_) => self.publisher.cache.get(&change.key, from).ok()??,
                     };
                     before.insert(change.key.clone(), known);
                 }

@@ -5,8 +5,8 @@ use crate::mvcc::cache::{Cache, Fill};
 use crate::mvcc::count::{Count, Counts, checkpoint};
 use crate::mvcc::keyspace::background::Job;
 use crate::mvcc::keyspace::{KeyRange, changes, lookup};
-use crate::mvcc::publish::Feed;
-use crate::mvcc::publish::tailer::Follower;
+use crate::mvcc::publish::Publisher;
+use crate::mvcc::publish::tailer::Tailer;
 use crate::mvcc::read::Cursor;
 use crate::store::{Consistency, StoreError};
 use bytes::Bytes;
@@ -36,30 +36,30 @@ const CHECKPOINT_REVISIONS: i64 = 64 * 1024;
 const REPLAY_REVISIONS: i64 = 4 * CHECKPOINT_REVISIONS;
 
 /// Reads the store to fill an instance's cache and key counts.
-pub struct Census {
+pub struct CountLoader {
     job: Job,
-    feed: Arc<Feed>,
+    publisher: Arc<Publisher>,
     /// Tails the changes of other servers, if there are any.
-    follower: Option<Arc<Follower>>,
+    tailer: Option<Arc<Tailer>>,
     readers: Semaphore,
     /// The revision of the last checkpoint that this server read or wrote.
     checkpoint: AtomicI64,
 }
 
-impl Census {
+impl CountLoader {
     /// Creates a loader for the cache of `publisher`.
-    pub fn new(job: Job, publisher: Arc<Feed>, tailer: Option<Arc<Follower>>) -> Self {
+    pub fn new(job: Job, publisher: Arc<Publisher>, tailer: Option<Arc<Tailer>>) -> Self {
         Self {
             job,
-            feed: publisher,
-            follower: tailer,
+            publisher,
+            tailer,
             readers: Semaphore::new(READERS_MAX),
             checkpoint: AtomicI64::new(0),
         }
     }
 
     fn cache(&self) -> &Arc<Cache> {
-        &self.feed.cache
+        &self.publisher.cache
     }
 
     /// Returns the first bucket boundary in `from..=to`.
@@ -131,19 +131,19 @@ impl Census {
         let mut interval = pin!(tokio::time::sleep(INTERVAL));
         loop {
             tokio::select! {
-                () = self.cache().doubts.notified() => return Ok(()),
+                () = self.cache().recount_needed.notified() => return Ok(()),
                 () = &mut interval => return Ok(()),
-                () = self.cache().missed.notified() => self.read_on().await?,
+                () = self.cache().read_ahead_needed.notified() => self.read_ahead().await?,
             }
         }
     }
 
-    async fn read_on(&self) -> Result<()> {
-        let Some(range) = self.cache().take_missed() else {
+    async fn read_ahead(&self) -> Result<()> {
+        let Some(range) = self.cache().take_read_ahead() else {
             return Ok(());
         };
         let fill = self.cache().fill(&range);
-        if fill.is_of_items() {
+        if fill.adds_items() {
             self.read_some(range, fill, 1).await?;
         }
         Ok(())
@@ -154,7 +154,7 @@ impl Census {
         if self.cache().unknown().is_some() {
             self.restore().await?;
         }
-        while let Some(range) = cold.clone().filter(|_| self.is_read()) {
+        while let Some(range) = cold.clone().filter(|_| self.has_readers()) {
             // Loading more would evict other items.
             if self.cache().is_nearly_full() {
                 *cold = None;
@@ -182,8 +182,8 @@ impl Census {
 
     /// Returns whether the cache will keep preloaded items. On a server without readers, the next
     /// batch summary clears them.
-    fn is_read(&self) -> bool {
-        let Some(tailer) = &self.follower else {
+    fn has_readers(&self) -> bool {
+        let Some(tailer) = &self.tailer else {
             return true;
         };
         let is_read = tailer.is_read();
@@ -197,7 +197,8 @@ impl Census {
     /// Initializes the counts from the checkpoint and the history after it, if both are available.
     async fn restore(&self) -> Result<()> {
         let Job { store, layout, .. } = &self.job;
-        let (mut view, mut state) = lookup::look(store, layout, Consistency::Linearizable).await?;
+        let (mut view, mut state) =
+            lookup::open_view(store, layout, Consistency::Linearizable).await?;
         let checkpoint = match checkpoint::load(&view, layout, &state).await {
             Ok(Some(checkpoint)) => checkpoint,
             Ok(None) => return Ok(()),
@@ -220,7 +221,7 @@ impl Census {
                 Ok((changes, more)) => {
                     let turns = changes.iter().filter_map(|(at, it)| it.turn(*at));
                     turns.for_each(|turn| {
-                        counts.turn(turn);
+                        counts.record(turn);
                     });
                     if let Some(more) = more {
                         next = more;
@@ -239,7 +240,7 @@ impl Census {
                 }
                 Err(error) => return Err(error),
             }
-            match lookup::look(store, layout, Consistency::Linearizable).await {
+            match lookup::open_view(store, layout, Consistency::Linearizable).await {
                 // Retry with the previous view. If it has expired, the loop ends up here again.
                 Err(Error::Store(StoreError::ViewExpired | StoreError::Unavailable(_))) => {
                     tokio::time::sleep(RETRY_PAUSE).await;
@@ -321,11 +322,11 @@ impl Census {
 
     /// Waits for the cache to reach a revision seen in a view. Returns whether it did.
     async fn reach(&self, revision: i64) -> bool {
-        let mut states = self.feed.states();
+        let mut states = self.publisher.states();
         if states.borrow().revision >= revision {
             return true;
         }
-        if let Some(tailer) = &self.follower
+        if let Some(tailer) = &self.tailer
             && tailer.look().await.is_err()
         {
             return false;

@@ -1,9 +1,9 @@
 //! Iterates over the keys of a range at the latest or an older revision.
 
-use super::count_loader::Census;
+use super::count_loader::CountLoader;
 use crate::error::{Error, Result};
 use crate::mvcc::cache::{Fill, Snapshot};
-use crate::mvcc::keyspace::lookup::{Item, current, look, missing_change, value};
+use crate::mvcc::keyspace::lookup::{Item, current, missing_change, open_view, value};
 use crate::mvcc::keyspace::{Change, Current, KeyRange, Layout, Revision, State, Value, successor};
 use crate::store::{Consistency, Direction, PageLimit, Store, StoreError, View};
 use bytes::Bytes;
@@ -34,7 +34,7 @@ const TO_BOUNDARY_ITEMS: usize = 250;
 const CACHED_KEYS: usize = 10_000;
 
 /// Changes that are not in the view yet. `None` marks a deleted key.
-pub type Overlay = BTreeMap<Bytes, Option<Current>>;
+pub type KeyOverlay = BTreeMap<Bytes, Option<Current>>;
 
 /// Which version of each key a cursor returns.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -54,7 +54,7 @@ pub struct Cursor<'a> {
     store: Option<Store>,
     layout: Layout,
     source: Source,
-    overlay: Option<&'a Overlay>,
+    overlay: Option<&'a KeyOverlay>,
     at: At,
     /// The revision that `Latest` refers to.
     pinned: i64,
@@ -63,7 +63,7 @@ pub struct Cursor<'a> {
     /// The cache fill that receives the items read.
     fill: Option<Fill>,
     /// Counts the remaining keys without scanning them.
-    census: Option<Arc<Census>>,
+    count_loader: Option<Arc<CountLoader>>,
     /// Number of keys returned so far.
     walked: usize,
     /// The last count bucket boundary passed, and the number of keys returned before it.
@@ -74,7 +74,7 @@ pub struct Cursor<'a> {
     pages: usize,
     /// The minimum page size, in keys, at an older revision. It grows after each page that yields
     /// no keys.
-    least: usize,
+    min_items: usize,
     /// The time after which reads fail.
     deadline: Option<tokio::time::Instant>,
 }
@@ -83,7 +83,7 @@ enum Source {
     View(View),
     Cached(Snapshot),
     /// The view was released by [`Cursor::release_view`].
-    Gone,
+    Released,
 }
 
 impl Cursor<'static> {
@@ -114,7 +114,7 @@ impl<'a> Cursor<'a> {
     pub fn cached(
         layout: Layout,
         snapshot: Snapshot,
-        overlay: Option<&'a Overlay>,
+        overlay: Option<&'a KeyOverlay>,
         range: KeyRange,
     ) -> Self {
         let revision = snapshot.revision;
@@ -126,7 +126,7 @@ impl<'a> Cursor<'a> {
     pub fn over(
         layout: Layout,
         view: View,
-        overlay: &'a Overlay,
+        overlay: &'a KeyOverlay,
         state: &State,
         range: KeyRange,
         revision: i64,
@@ -147,7 +147,7 @@ impl<'a> Cursor<'a> {
         store: Option<Store>,
         layout: Layout,
         source: Source,
-        overlay: Option<&'a Overlay>,
+        overlay: Option<&'a KeyOverlay>,
         newest: i64,
         range: KeyRange,
         revision: i64,
@@ -166,12 +166,12 @@ impl<'a> Cursor<'a> {
             pinned: newest,
             rest: (!range.is_empty()).then_some(range),
             fill: None,
-            census: None,
+            count_loader: None,
             walked: 0,
             mark: None,
             wanted: usize::MAX,
             pages: 1,
-            least: 1,
+            min_items: 1,
             deadline: None,
         }
     }
@@ -191,11 +191,11 @@ impl<'a> Cursor<'a> {
 
     /// Uses `count_loader` for [`count`](Self::count), so that only `wanted` keys need to be
     /// scanned. Has no effect with an overlay, because the counts cover only committed data.
-    pub fn counted_by(mut self, count_loader: Arc<Census>, wanted: usize) -> Self {
+    pub fn counted_by(mut self, count_loader: Arc<CountLoader>, wanted: usize) -> Self {
         if let (Some(KeyRange::Span(start, _)), None) = (&self.rest, self.overlay) {
             let boundary = count_loader.boundary(start, start);
             self.mark = boundary.map(|boundary| (boundary, 0));
-            self.census = Some(count_loader);
+            self.count_loader = Some(count_loader);
             self.wanted = wanted;
         }
         self
@@ -204,10 +204,10 @@ impl<'a> Cursor<'a> {
     fn page_limit(&self) -> PageLimit {
         let items = match self.wanted.saturating_sub(self.walked) {
             _ if matches!(self.rest, Some(KeyRange::Point(_))) => 1,
-            _ if self.census.is_none() => PAGE.items * self.pages,
+            _ if self.count_loader.is_none() => PAGE.items * self.pages,
             0 => TO_BOUNDARY_ITEMS,
             // One extra key shows whether there are more.
-            wanted => (wanted.saturating_add(1).max(self.least)).min(PAGE.items * self.pages),
+            wanted => (wanted.saturating_add(1).max(self.min_items)).min(PAGE.items * self.pages),
         };
         PageLimit {
             items,
@@ -224,7 +224,7 @@ impl<'a> Cursor<'a> {
     }
 
     /// Returns the cache snapshot, if it alone makes up the result.
-    pub fn known(&self) -> Option<&Snapshot> {
+    pub fn cached_snapshot(&self) -> Option<&Snapshot> {
         match (&self.source, self.overlay) {
             (Source::Cached(snapshot), None) => Some(snapshot),
             _ => None,
@@ -248,19 +248,19 @@ impl<'a> Cursor<'a> {
 
     /// Returns the number of keys in the whole range, if it is available without scanning the rest.
     pub async fn count(&mut self) -> Result<Option<usize>> {
-        if let Some(snapshot) = self.known() {
+        if let Some(snapshot) = self.cached_snapshot() {
             return Ok(Some(snapshot.count));
         }
         let Some(rest) = &self.rest else {
             return Ok(Some(self.walked));
         };
         let revision = self.revision();
-        match (&self.census, &self.mark) {
+        match (&self.count_loader, &self.mark) {
             (Some(count_loader), Some((from, before))) => {
                 let rest_count = Box::pin(count_loader.count(revision, from, rest.end())).await?;
                 let count = rest_count.map(|rest_count| before + rest_count);
                 // Drop the loader after a failed count, or it would be retried for every page.
-                self.census = self.census.take().filter(|_| count.is_some());
+                self.count_loader = self.count_loader.take().filter(|_| count.is_some());
                 Ok(count)
             }
             _ => Ok(None),
@@ -270,15 +270,15 @@ impl<'a> Cursor<'a> {
     fn view(&self) -> Result<&View> {
         match &self.source {
             Source::View(view) => Ok(view),
-            Source::Cached(_) | Source::Gone => Err(StoreError::ViewExpired.into()),
+            Source::Cached(_) | Source::Released => Err(StoreError::ViewExpired.into()),
         }
     }
 
     /// Releases the view if the cursor can open another, because an open view keeps an on-disk
     /// store from deleting data.
-    pub fn let_go(&mut self) {
+    pub fn release_view(&mut self) {
         if matches!(self.source, Source::View(_)) && self.store.is_some() {
-            self.source = Source::Gone;
+            self.source = Source::Released;
             self.fill = None;
         }
     }
@@ -312,10 +312,10 @@ impl<'a> Cursor<'a> {
                 (page, _) => {
                     let page = page?;
                     let before = self.walked;
-                    self.handed_out(rest.start(), &page);
+                    self.record_page(rest.start(), &page);
                     let should_yield = match self.source {
                         Source::Cached(_) => self.walked / CACHED_KEYS > before / CACHED_KEYS,
-                        Source::View(_) | Source::Gone => true,
+                        Source::View(_) | Source::Released => true,
                     };
                     if self.rest.is_some() && should_yield {
                         // Reads from memory or a local disk never suspend, so yield to other tasks.
@@ -327,8 +327,8 @@ impl<'a> Cursor<'a> {
         }
     }
 
-    fn handed_out(&mut self, start: &Bytes, page: &[Item]) {
-        if let (Some(count_loader), Some(rest)) = (&self.census, &self.rest)
+    fn record_page(&mut self, start: &Bytes, page: &[Item]) {
+        if let (Some(count_loader), Some(rest)) = (&self.count_loader, &self.rest)
             && let Some(boundary) = count_loader.boundary(start, rest.start())
         {
             let before = page.partition_point(|(key, _)| *key < boundary);
@@ -363,21 +363,21 @@ impl<'a> Cursor<'a> {
                 None => self.current(key).await?,
             };
             let items: Vec<Item> = found.into_iter().collect();
-            self.found(&rest, &items);
+            self.fill_cache(&rest, &items);
             self.rest = None;
             return Ok(items);
         }
         let (mut items, more) = match &mut self.source {
             Source::Cached(snapshot) => snapshot.next_page(),
-            Source::View(_) | Source::Gone => Box::pin(self.live_page(&rest)).await?,
+            Source::View(_) | Source::Released => Box::pin(self.live_page(&rest)).await?,
         };
         let covered = items.last().filter(|_| more).map(|(key, _)| key.clone());
         match &covered {
             Some(last) => {
                 let walked = KeyRange::Span(rest.start().clone(), Some(successor(last)));
-                self.found(&walked, &items);
+                self.fill_cache(&walked, &items);
             }
-            None => self.found(&rest, &items),
+            None => self.fill_cache(&rest, &items),
         }
         if let Some(overlay) = self.overlay {
             items = overlaid(items, overlay, &rest, covered.as_ref());
@@ -405,14 +405,14 @@ impl<'a> Cursor<'a> {
     async fn current(&mut self, key: &Bytes) -> Result<Option<Item>> {
         match &mut self.source {
             Source::Cached(snapshot) => Ok(snapshot.next_page().0.pop()),
-            Source::View(_) | Source::Gone => {
+            Source::View(_) | Source::Released => {
                 let found = Box::pin(current(self.view()?, &self.layout, key)).await?;
                 Ok(found.map(|found| (key.clone(), found)))
             }
         }
     }
 
-    fn found(&self, range: &KeyRange, items: &[Item]) {
+    fn fill_cache(&self, range: &KeyRange, items: &[Item]) {
         if let Some(fill) = &self.fill {
             fill.cover(self.pinned, range, items);
         }
@@ -451,8 +451,8 @@ impl<'a> Cursor<'a> {
             items.sort_unstable_by(|(a, _), (b, _)| a.cmp(b));
         }
         self.rest = beyond.and_then(|key| at_or_after(&rest, key));
-        self.least = match items.is_empty() {
-            true => (4 * self.least).min(PAGE.items * OLD_PAGES_MAX),
+        self.min_items = match items.is_empty() {
+            true => (4 * self.min_items).min(PAGE.items * OLD_PAGES_MAX),
             false => 1,
         };
         self.pages = match begin.elapsed() < QUICK {
@@ -524,7 +524,7 @@ impl<'a> Cursor<'a> {
 
 /// Opens a view in which `revision` has not been compacted.
 async fn view_of(store: &Store, layout: &Layout, revision: i64) -> Result<View> {
-    let (view, state) = look(store, layout, Consistency::Linearizable).await?;
+    let (view, state) = open_view(store, layout, Consistency::Linearizable).await?;
     match revision < state.compacted {
         true => Err(Error::Compacted),
         false => Ok(view),
@@ -535,7 +535,7 @@ async fn view_of(store: &Store, layout: &Layout, revision: i64) -> Result<View> 
 /// `None`.
 fn overlaid(
     items: Vec<Item>,
-    overlay: &Overlay,
+    overlay: &KeyOverlay,
     range: &KeyRange,
     covered: Option<&Bytes>,
 ) -> Vec<Item> {

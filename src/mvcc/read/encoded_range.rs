@@ -13,9 +13,9 @@ use std::collections::VecDeque;
 use std::hint::black_box;
 
 /// The target chunk size. A chunk can exceed it by one key-value pair.
-pub const PIECE_BYTES: usize = 64 * 1024;
+pub const CHUNK_BYTES: usize = 64 * 1024;
 /// The largest response whose length every gRPC implementation can represent.
-pub const ANSWER_BYTES_MAX: usize = i32::MAX as usize;
+pub const RESPONSE_BYTES_MAX: usize = i32::MAX as usize;
 /// Protobuf field numbers of `RangeResponse.kvs` and of the `KeyValue` fields.
 const KVS: u32 = 2;
 const KEY: u32 = 1;
@@ -26,15 +26,15 @@ const VALUE: u32 = 5;
 const LEASE: u32 = 6;
 
 /// How many items are prefetched into the CPU cache at a time, and how many bytes of each.
-const TOUCHED_ITEMS: usize = 16;
-const TOUCHED_BYTES: usize = 512;
+const PREFETCH_ITEMS: usize = 16;
+const PREFETCH_BYTES: usize = 512;
 const LINE_BYTES: usize = 64;
 
 static EMPTY: Bytes = Bytes::new();
 
 /// A `RangeResponse` that is encoded incrementally.
 #[derive(Clone)]
-pub struct Listing {
+pub struct EncodedRange {
     left_bytes: usize,
     /// The fields that precede the keys.
     begin: Option<RangeResponse>,
@@ -44,14 +44,14 @@ pub struct Listing {
 }
 
 /// The result of a range request.
-pub enum Ranged {
+pub enum RangeOutput {
     /// A complete message.
     Whole(RangeResponse),
     /// A message that is encoded in chunks.
-    Listing(Listing),
+    Listing(EncodedRange),
 }
 
-impl Listing {
+impl EncodedRange {
     /// Builds the response from a cache snapshot. Returns `None` unless the request asks for plain
     /// keys and values in key order, all values are inline and the response fits the size limit.
     pub fn new(
@@ -91,7 +91,7 @@ impl Listing {
             let length = key_value_len(key, current, current.value.inline()?);
             left_bytes += key_len(KVS) + encoded_len_varint(length as u64) + length;
         }
-        (left_bytes <= ANSWER_BYTES_MAX).then_some(Self {
+        (left_bytes <= RESPONSE_BYTES_MAX).then_some(Self {
             left_bytes,
             begin: Some(begin),
             parts,
@@ -105,7 +105,7 @@ impl Listing {
     }
 
     /// Encodes the next chunk. Returns `false` if nothing is left.
-    pub fn encode_piece(&mut self, chunk: &mut BytesMut) -> bool {
+    pub fn encode_chunk(&mut self, chunk: &mut BytesMut) -> bool {
         let before = chunk.len();
         let has_chunk = self.encode_next(chunk);
         self.left_bytes -= chunk.len() - before;
@@ -121,11 +121,11 @@ impl Listing {
         }
         while let Some(part) = self.parts.front_mut() {
             while let Some((key, current)) = part.items().first() {
-                if chunk.len() >= PIECE_BYTES {
+                if chunk.len() >= CHUNK_BYTES {
                     return true;
                 }
-                if part.from.is_multiple_of(TOUCHED_ITEMS) {
-                    touch(part.items());
+                if part.from.is_multiple_of(PREFETCH_ITEMS) {
+                    prefetch(part.items());
                 }
                 // `new` checked that all values are inline.
                 let value = current.value.inline().unwrap_or(&EMPTY);
@@ -144,10 +144,11 @@ impl Listing {
 
 /// Prefetches the next items into the CPU cache. Items written individually are scattered in
 /// memory, and overlapping their cache misses costs little more than a single miss.
-fn touch(items: &[Item]) {
-    let values = items.iter().take(TOUCHED_ITEMS);
+fn prefetch(items: &[Item]) {
+    let values = items.iter().take(PREFETCH_ITEMS);
     let values = values.filter_map(|(_, current)| current.value.inline());
-    let lines = values.flat_map(|value| value[..value.len().min(TOUCHED_BYTES)].chunks(LINE_BYTES));
+    let lines =
+        values.flat_map(|value| value[..value.len().min(PREFETCH_BYTES)].chunks(LINE_BYTES));
     black_box(lines.fold(0, |sum, line| sum ^ line[0]));
 }
 
@@ -200,7 +201,7 @@ mod tests {
     use crate::pb::etcdserverpb::range_request::SortOrder;
     use std::sync::Arc;
 
-    impl Ranged {
+    impl RangeOutput {
         /// Returns the message as a client would decode it.
         pub fn into_message(self) -> RangeResponse {
             let mut encoded = match self {
@@ -211,7 +212,7 @@ mod tests {
             let mut message = BytesMut::new();
             loop {
                 let mut chunk = BytesMut::new();
-                if !encoded.encode_piece(&mut chunk) {
+                if !encoded.encode_chunk(&mut chunk) {
                     break;
                 }
                 assert!(!chunk.is_empty());
@@ -260,13 +261,13 @@ mod tests {
             revision: 7,
             ..Default::default()
         };
-        let sizes = [0, 1, 127, 128, 300, 20_000, PIECE_BYTES + 1];
+        let sizes = [0, 1, 127, 128, 300, 20_000, CHUNK_BYTES + 1];
         let items: Vec<_> = (0..700).map(|n| item(n, sizes[n % sizes.len()])).collect();
         let parts = items.chunks(100).map(<[_]>::to_vec).collect();
         let snapshot = snapshot(parts);
         for limit in [0, 1, 100, 250, 699, 700, 900] {
             let request = RangeRequest { limit, ..all() };
-            let mut encoded = Listing::new(&request, header, &snapshot).unwrap();
+            let mut encoded = EncodedRange::new(&request, header, &snapshot).unwrap();
             let wanted = if limit == 0 {
                 700
             } else {
@@ -283,10 +284,10 @@ mod tests {
                 more: wanted < 700,
                 count: 700,
             };
-            assert!(Ranged::Listing(encoded.clone()).into_message() == expected);
+            assert!(RangeOutput::Listing(encoded.clone()).into_message() == expected);
             let mut chunk = BytesMut::new();
-            while encoded.encode_piece(&mut chunk) {
-                let longest = PIECE_BYTES + sizes[sizes.len() - 1] + 100;
+            while encoded.encode_chunk(&mut chunk) {
+                let longest = CHUNK_BYTES + sizes[sizes.len() - 1] + 100;
                 assert!(chunk.len() <= longest, "{}", chunk.len());
                 chunk.clear();
             }
@@ -297,7 +298,7 @@ mod tests {
     fn only_plain_ranges_are_encoded_incrementally() {
         let header = ResponseHeader::default();
         let of = |request: &RangeRequest| {
-            Listing::new(request, header, &snapshot(vec![vec![item(1, 10)]])).is_some()
+            EncodedRange::new(request, header, &snapshot(vec![vec![item(1, 10)]])).is_some()
         };
         assert!(of(&all()));
         let others = [
@@ -328,6 +329,6 @@ mod tests {
             id: 1,
             len_bytes: 9,
         });
-        assert!(Listing::new(&all(), header, &snapshot(vec![vec![blob_item]])).is_none());
+        assert!(EncodedRange::new(&all(), header, &snapshot(vec![vec![blob_item]])).is_none());
     }
 }

@@ -7,7 +7,7 @@ pub(crate) mod pinned;
 pub(crate) mod range_stream;
 pub(crate) mod read_index;
 
-pub use cursor::{Cursor, Overlay};
+pub use cursor::{Cursor, KeyOverlay};
 
 use super::keyspace::lookup::{Item, value};
 use crate::error::Result;
@@ -35,7 +35,7 @@ pub fn has_custom_order(request: &RangeRequest) -> bool {
     }
 }
 
-fn passes(request: &RangeRequest, item: &Current) -> bool {
+fn matches_filter(request: &RangeRequest, item: &Current) -> bool {
     (request.max_mod_revision == 0 || item.mod_revision <= request.max_mod_revision)
         && (request.min_mod_revision == 0 || item.mod_revision >= request.min_mod_revision)
         && (request.max_create_revision == 0 || item.create_revision <= request.max_create_revision)
@@ -107,7 +107,7 @@ pub async fn range(
         let remaining = keep - kept.len();
         kept.extend(
             page.into_iter()
-                .filter(|(_, item)| passes(request, item))
+                .filter(|(_, item)| matches_filter(request, item))
                 .take(remaining),
         );
     }

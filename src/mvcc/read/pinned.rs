@@ -43,7 +43,7 @@ pub struct Views<'a> {
 impl<'a> Views<'a> {
     /// Starts the sequence with `view`.
     pub async fn begin(store: &'a Store, layout: &'a Layout, view: View) -> Result<Self> {
-        let (view, state, next) = look(store, layout, view).await?;
+        let (view, state, next) = read_progress(store, layout, view).await?;
         Ok(Self {
             store,
             layout,
@@ -66,7 +66,7 @@ impl<'a> Views<'a> {
     pub async fn renew(&mut self, error: Error) -> Result<bool> {
         match error {
             Error::Store(StoreError::ViewExpired) => self.outage = None,
-            error => self.wait_out(error).await?,
+            error => self.back_off(error).await?,
         }
         if self.views == VIEWS_MAX {
             return Err(StoreError::ViewExpired.into());
@@ -75,7 +75,7 @@ impl<'a> Views<'a> {
         let (view, state, next) = loop {
             match self.open().await {
                 Ok(opened) => break opened,
-                Err(error) => self.wait_out(error).await?,
+                Err(error) => self.back_off(error).await?,
             }
         };
         if state.lacks(&self.state) {
@@ -98,12 +98,12 @@ impl<'a> Views<'a> {
     async fn open(&self) -> Result<(View, State, Revision)> {
         retention::hold(self.store, self.layout, self.holder).await?;
         let view = self.store.view(Consistency::Linearizable).await?;
-        look(self.store, self.layout, view).await
+        read_progress(self.store, self.layout, view).await
     }
 
     /// Backs off if the store is unavailable. A Raft member returns the error instead, because it
     /// may have lost quorum permanently.
-    async fn wait_out(&mut self, error: Error) -> Result<()> {
+    async fn back_off(&mut self, error: Error) -> Result<()> {
         let is_outage = matches!(error, Error::Store(StoreError::Unavailable(_)));
         let since = *self.outage.get_or_insert_with(Instant::now);
         if !is_outage || self.store.member().is_some() || since.elapsed() >= OUTAGE_MAX {
@@ -125,7 +125,11 @@ impl<'a> Views<'a> {
 
 /// Reads the keyspace state and compaction progress from `view`, or from a new view if it has
 /// expired.
-async fn look(store: &Store, layout: &Layout, mut view: View) -> Result<(View, State, Revision)> {
+async fn read_progress(
+    store: &Store,
+    layout: &Layout,
+    mut view: View,
+) -> Result<(View, State, Revision)> {
     for _ in 0..EXPIRED_MAX {
         let found = tokio::try_join!(lookup::state(&view, layout), retention::next(&view, layout));
         match found {

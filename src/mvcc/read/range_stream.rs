@@ -20,9 +20,9 @@ const CHUNK_BYTES: usize = 256 * 1024;
 const CHUNKS_AHEAD: usize = 1;
 /// How long a view is kept while the client reads nothing. An on-disk store cannot delete data that
 /// an open view can see.
-const PATIENCE: Duration = Duration::from_secs(10);
+const IDLE_TIMEOUT: Duration = Duration::from_secs(10);
 /// How long a view is kept while the client reads slowly.
-const VIEW_TIME: Duration = Duration::from_secs(60);
+const VIEW_AGE_MAX: Duration = Duration::from_secs(60);
 
 /// The chunks of one range response. The last chunk carries the header, `more` and the count.
 ///
@@ -70,14 +70,14 @@ impl RangeChunks {
     async fn send(&mut self, chunks: &mpsc::Sender<Result<RangeResponse>>) {
         let mut held_since = Instant::now();
         loop {
-            if held_since.elapsed() >= VIEW_TIME {
-                self.cursor.let_go();
+            if held_since.elapsed() >= VIEW_AGE_MAX {
+                self.cursor.release_view();
                 held_since = Instant::now();
             }
-            let permit = match tokio::time::timeout(PATIENCE, chunks.reserve()).await {
+            let permit = match tokio::time::timeout(IDLE_TIMEOUT, chunks.reserve()).await {
                 Ok(permit) => permit,
                 Err(_) => {
-                    self.cursor.let_go();
+                    self.cursor.release_view();
                     chunks.reserve().await
                 }
             };
@@ -110,7 +110,7 @@ impl RangeChunks {
         let mut bytes = 0;
         // The chunk that reaches the limit must be the last one, whatever its size, because a
         // client may stop reading once it has the number of keys it requested.
-        while bytes < CHUNK_BYTES || self.room() == 0 {
+        while bytes < CHUNK_BYTES || self.remaining() == 0 {
             if let Some(item) = self.read.pop_front() {
                 let kv = read::key_value(&self.cursor, &self.request, item).await?;
                 bytes += kv.key.len() + kv.value.len();
@@ -118,7 +118,7 @@ impl RangeChunks {
                 self.sent += 1;
                 continue;
             }
-            let count = match self.room() {
+            let count = match self.remaining() {
                 0 => self.cursor.count().await?,
                 _ => None,
             };
@@ -132,13 +132,13 @@ impl RangeChunks {
                 chunk.more = !self.request.count_only && self.sent < chunk.count;
                 return Ok((chunk, true));
             };
-            self.read.extend(page.into_iter().take(self.room()));
+            self.read.extend(page.into_iter().take(self.remaining()));
         }
         Ok((chunk, false))
     }
 
     /// Returns how many more keys the limit allows.
-    fn room(&self) -> usize {
+    fn remaining(&self) -> usize {
         match self.request.limit {
             _ if self.request.count_only => 0,
             1.. => usize::try_from(self.request.limit - self.sent).unwrap_or(0),
@@ -210,7 +210,7 @@ mod tests {
         let instance = open(KEYS).await;
         let before = instance.range_stream(all()).await.unwrap();
         let behind = instance.range_stream(all()).await.unwrap();
-        tokio::time::sleep(2 * PATIENCE).await;
+        tokio::time::sleep(2 * IDLE_TIMEOUT).await;
         let revision = put(&instance, KEYS - 1).await;
         let chunks: Vec<_> = before.map(Result::unwrap).collect().await;
         let kvs = chunks.iter().flat_map(|chunk| &chunk.kvs);

@@ -3,8 +3,8 @@
 
 use crate::error::{Error, Result};
 use crate::mvcc::keyspace::State;
-use crate::mvcc::publish::Feed;
-use crate::mvcc::publish::tailer::Follower;
+use crate::mvcc::publish::Publisher;
+use crate::mvcc::publish::tailer::Tailer;
 use crate::mvcc::stats::Stats;
 use parking_lot::Mutex;
 use std::sync::Arc;
@@ -14,17 +14,17 @@ use tokio::time::{Instant, timeout};
 
 /// How long a read waits for a state that it saw in the store to be published. The wait is brief
 /// unless the sequencer is resolving an unknown commit outcome.
-const TOLD_WITHIN: Duration = Duration::from_secs(1);
+const PUBLISH_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// Provides states that include every write acknowledged before the call.
 #[derive(Clone)]
 pub struct ReadIndex(Arc<Shared>);
 
 struct Shared {
-    feed: Arc<Feed>,
+    publisher: Arc<Publisher>,
     /// `None` if this server is the only writer, in which case every acknowledged write has been
     /// published.
-    follower: Option<Arc<Follower>>,
+    tailer: Option<Arc<Tailer>>,
     stats: Arc<Stats>,
     rounds: Mutex<Rounds>,
 }
@@ -37,10 +37,10 @@ struct Rounds {
 
 impl ReadIndex {
     /// Creates a read index. `tailer` is required if other servers also write to the instance.
-    pub fn new(publisher: Arc<Feed>, tailer: Option<Arc<Follower>>, stats: Arc<Stats>) -> Self {
+    pub fn new(publisher: Arc<Publisher>, tailer: Option<Arc<Tailer>>, stats: Arc<Stats>) -> Self {
         Self(Arc::new(Shared {
-            feed: publisher,
-            follower: tailer,
+            publisher,
+            tailer,
             stats,
             rounds: Mutex::default(),
         }))
@@ -49,9 +49,9 @@ impl ReadIndex {
     /// Returns a state no older than the call, if one is known without reading the store. The
     /// publisher is at or past that state.
     pub fn known(&self) -> Option<State> {
-        match &self.0.follower {
+        match &self.0.tailer {
             Some(tailer) => tailer.known(),
-            None => Some(self.0.feed.state()),
+            None => Some(self.0.publisher.state()),
         }
     }
 
@@ -66,7 +66,7 @@ impl ReadIndex {
             rounds.waiting.push(sender);
             !std::mem::replace(&mut rounds.is_running, true)
         };
-        if is_first && let Some(tailer) = &self.0.follower {
+        if is_first && let Some(tailer) = &self.0.tailer {
             tokio::spawn(self.clone().serve(tailer.clone()));
         }
         state.await.unwrap_or(Err(Error::Stopped))
@@ -75,20 +75,20 @@ impl ReadIndex {
     /// Waits until a state seen in the store has been published, so that a later read cannot
     /// observe an older one. This applies only if reads are served from published state alone, or
     /// will be once a pending store read completes.
-    pub async fn told(&self, seen: &State) {
-        let publisher = &self.0.feed;
+    pub async fn wait_published(&self, seen: &State) {
+        let publisher = &self.0.publisher;
         let is_published = |published: &State| published.batch.sequence >= seen.batch.sequence;
-        let is_alone = |tailer: &Arc<Follower>| tailer.is_alone();
-        if !is_published(&publisher.state()) && self.0.follower.as_ref().is_none_or(is_alone) {
+        let is_alone = |tailer: &Arc<Tailer>| tailer.is_alone();
+        if !is_published(&publisher.state()) && self.0.tailer.as_ref().is_none_or(is_alone) {
             let mut states = publisher.states();
-            if let Err(error) = timeout(TOLD_WITHIN, states.wait_for(is_published)).await {
+            if let Err(error) = timeout(PUBLISH_TIMEOUT, states.wait_for(is_published)).await {
                 tracing::warn!(%error, "timed out waiting for a state seen by a read to be published");
             }
         }
     }
 
     /// Reads the store once for all current waiters, and repeats while new ones arrive.
-    async fn serve(self, tailer: Arc<Follower>) {
+    async fn serve(self, tailer: Arc<Tailer>) {
         loop {
             let waiting = {
                 let mut rounds = self.0.rounds.lock();
@@ -117,7 +117,7 @@ impl ReadIndex {
 #[allow(clippy::unwrap_used)]
 mod tests {
     use super::*;
-    use crate::mvcc::cache::{Cache, Intake};
+    use crate::mvcc::cache::{Admission, Cache};
     use crate::mvcc::commit::Committed;
     use crate::mvcc::keyspace::Layout;
     use crate::mvcc::keyspace::background::Job;
@@ -139,16 +139,20 @@ mod tests {
         }
     }
 
-    fn feed() -> Arc<Feed> {
+    fn publisher() -> Arc<Publisher> {
         let (cache, hub) = (Cache::new(0, 1), Hub::new(state(1)));
-        Arc::new(Feed::new(Arc::new(cache), Arc::new(hub), Size::default()))
+        Arc::new(Publisher::new(
+            Arc::new(cache),
+            Arc::new(hub),
+            Size::default(),
+        ))
     }
 
     #[tokio::test]
     async fn later_read_never_sees_older_state() {
-        let publisher = feed();
+        let publisher = publisher();
         let index = ReadIndex::new(publisher.clone(), None, Arc::default());
-        shows_no_less_later(&index, &publisher).await;
+        assert_monotonic_reads(&index, &publisher).await;
     }
 
     /// Here the first read goes to the store, and other reads may arrive before it completes.
@@ -171,26 +175,26 @@ mod tests {
             store,
             layout,
             writer: 1,
-            is_everybodys: false,
+            runs_everywhere: false,
         };
-        let publisher = feed();
-        let tailer = Arc::new(Follower::new(job, publisher.clone(), Relay::new()));
+        let publisher = publisher();
+        let tailer = Arc::new(Tailer::new(job, publisher.clone(), Relay::new()));
         let index = ReadIndex::new(publisher.clone(), Some(tailer), Arc::default());
-        shows_no_less_later(&index, &publisher).await;
+        assert_monotonic_reads(&index, &publisher).await;
     }
 
     /// A read that goes to the store can see a batch before it is published, while the next read is
     /// served from published state.
-    async fn shows_no_less_later(index: &ReadIndex, publisher: &Feed) {
-        index.told(&state(1)).await;
+    async fn assert_monotonic_reads(index: &ReadIndex, publisher: &Publisher) {
+        index.wait_published(&state(1)).await;
         let seen = state(2);
-        let mut published = Box::pin(index.told(&seen));
+        let mut published = Box::pin(index.wait_published(&seen));
         assert!(published.as_mut().now_or_never().is_none());
         publisher.publish(Committed {
             state: seen,
             from: 1,
             changes: Vec::new(),
-            intake: Intake::Known,
+            intake: Admission::Known,
             turns: Vec::new(),
             commits: Vec::new(),
             added_bytes: 0,

@@ -22,7 +22,7 @@ const PAGE: PageLimit = PageLimit {
 };
 
 /// The batch ID in the state record of a keyspace that has just been initialized.
-const SETTLED: BatchId = BatchId {
+const INITIALIZED: BatchId = BatchId {
     writer: 0,
     sequence: 1,
 };
@@ -33,9 +33,9 @@ const SETTLED: BatchId = BatchId {
 /// # Errors
 ///
 /// Fails if the store cannot be read or written, or a record is corrupt.
-pub async fn settle(store: &Store, layout: &Layout) -> Result<()> {
-    let (view, state) = lookup::look(store, layout, Consistency::Linearizable).await?;
-    if !identity::is_unsettled(&view, layout).await? {
+pub async fn initialize_restored(store: &Store, layout: &Layout) -> Result<()> {
+    let (view, state) = lookup::open_view(store, layout, Consistency::Linearizable).await?;
+    if !identity::awaits_first_open(&view, layout).await? {
         return Ok(());
     }
     let begun = State {
@@ -71,13 +71,13 @@ pub async fn settle(store: &Store, layout: &Layout) -> Result<()> {
         }
     }
     let mut last = identity::first_records(store, layout);
-    last.push(retention::none(layout));
+    last.push(retention::initial_progress(layout));
     // Tokens issued by the source cluster must not be valid here.
     last.push(Op::Set(layout.secret(), new_secret()));
     last.push(Op::Clear(layout.meta(identity::META_SOURCE)));
     last.push(Op::Clear(layout.meta(identity::META_BUMPED)));
     let initialized = State {
-        batch: SETTLED,
+        batch: INITIALIZED,
         ..state
     };
     last.push(Op::Set(layout.state(), initialized.encode()));

@@ -1,6 +1,6 @@
 //! Loads a keyspace into a store, one change at a time.
 
-use super::damaged;
+use super::corrupt_file;
 use crate::error::Result;
 use crate::mvcc::keyspace::{
     BLOB_THRESHOLD_BYTES, Change, Current, Layout, Replaced, Revision, State, Value,
@@ -21,11 +21,11 @@ const LARGE_BATCH_OPS_MAX: usize = 1 << 15;
 const BATCH_ATTEMPTS_MAX: usize = 10;
 
 /// Writes a keyspace in batches. The keyspace cannot be opened while it is incomplete.
-pub struct Filling<'a> {
+pub struct KeyspaceLoader<'a> {
     store: &'a Store,
     layout: &'a Layout,
     /// The maximum bytes and operations per batch.
-    room: (usize, usize),
+    batch_limits: (usize, usize),
     ops: Vec<Op>,
     bytes: usize,
     /// The ID of the last batch written, and the state record that refers to it.
@@ -40,7 +40,7 @@ pub struct Filling<'a> {
     pub changes: usize,
 }
 
-impl<'a> Filling<'a> {
+impl<'a> KeyspaceLoader<'a> {
     /// Starts with an empty keyspace, or continues from `state`. When continuing, batches may grow
     /// to the store's limit, so that the keyspace is complete between batches.
     pub fn new(store: &'a Store, layout: &'a Layout, state: Option<&State>) -> Self {
@@ -48,7 +48,7 @@ impl<'a> Filling<'a> {
         Self {
             store,
             layout,
-            room: match state {
+            batch_limits: match state {
                 None => (BATCH_BYTES_MAX.min(bytes), BATCH_OPS_MAX),
                 Some(_) => (bytes, LARGE_BATCH_OPS_MAX),
             },
@@ -119,15 +119,15 @@ impl<'a> Filling<'a> {
         let value = if stored.value.len() <= BLOB_THRESHOLD_BYTES {
             Value::Inline(stored.value)
         } else {
-            let name = blob::restored_name(at, &stored.value);
+            let name = blob::restored_ref(at, &stored.value);
             let layout = self.layout;
-            for chunk in blob::pieces(layout, &name, &stored.value) {
+            for chunk in blob::chunks(layout, &name, &stored.value) {
                 self.add(chunk).await?;
             }
             Value::Blob(name)
         };
         if stored.create_revision < 1 || stored.create_revision > at.main || stored.version < 1 {
-            return Err(damaged("invalid create revision or version of a key"));
+            return Err(corrupt_file("invalid create revision or version of a key"));
         }
         Ok(Current {
             create_revision: stored.create_revision,
@@ -147,7 +147,7 @@ impl<'a> Filling<'a> {
     /// Adds a store operation, first committing the pending batch if it is full.
     pub async fn add(&mut self, op: Op) -> Result<()> {
         let size = op.size_bytes();
-        if self.bytes + size > self.room.0 || self.ops.len() >= self.room.1 {
+        if self.bytes + size > self.batch_limits.0 || self.ops.len() >= self.batch_limits.1 {
             self.commit().await?;
         }
         self.bytes += size;
@@ -202,7 +202,11 @@ impl<'a> Filling<'a> {
                 Err(ApplyError::Conflict | ApplyError::Unknown) => {}
                 Err(error) => return Err(error.into()),
             }
-            match self.store.look(&key, Consistency::Linearizable).await {
+            match self
+                .store
+                .view_and_get(&key, Consistency::Linearizable)
+                .await
+            {
                 Ok((_, found)) if found.as_ref() == Some(&state) => return Ok(()),
                 Ok((_, found)) if found != before => {
                     let message = "another process is writing to this keyspace: a server has opened \

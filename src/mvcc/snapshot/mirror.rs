@@ -4,14 +4,14 @@
 //! a server opens it. That server then takes it over, even during a write; see
 //! [`initialize_restored`](super::initialize_restored).
 
-use super::damaged;
-use super::loader::Filling;
+use super::corrupt_file;
+use super::loader::KeyspaceLoader;
 use super::restore::{check_key, check_roles, rules};
 use crate::bolt::Database;
 use crate::error::{Error, Result};
 use crate::mvcc::keyspace::{Current, Layout, Revision, State, identity, lookup};
 use crate::mvcc::lease;
-use crate::mvcc::maintenance::hash::Hashing;
+use crate::mvcc::maintenance::hash::KvHasher;
 use crate::mvcc::tenant::limits::Overrides;
 use crate::mvcc::write::apply::alarm;
 use crate::pb::etcdserverpb::AlarmMember;
@@ -30,7 +30,7 @@ const KEYS_AT_ONCE: usize = 256;
 const UNKNOWN_LEASE_SECONDS: i64 = 60;
 
 /// A running restore writes at least this often.
-const AT_WORK_WITHIN: Duration = Duration::from_secs(10);
+const RESTORE_ACTIVITY_WINDOW: Duration = Duration::from_secs(10);
 
 /// A lease as reported by the source.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -60,7 +60,7 @@ pub async fn has_copy(store: &Store, name: &str) -> Result<bool> {
     if identity::is_unfinished(&view, &layout).await? {
         if store.is_shared() {
             let before = view.get(&layout.state()).await?;
-            tokio::time::sleep(AT_WORK_WITHIN).await;
+            tokio::time::sleep(RESTORE_ACTIVITY_WINDOW).await;
             let view = store.view(Consistency::Linearizable).await?;
             if view.get(&layout.state()).await? != before {
                 return Err(refused(
@@ -86,7 +86,7 @@ pub async fn has_copy(store: &Store, name: &str) -> Result<bool> {
 pub struct Mirror<'a> {
     store: &'a Store,
     layout: &'a Layout,
-    filling: Filling<'a>,
+    loader: KeyspaceLoader<'a>,
     state: State,
     /// The IDs of the leases in the copy.
     leases: HashSet<i64>,
@@ -100,8 +100,8 @@ impl<'a> Mirror<'a> {
     /// Fails if the keyspace is a copy of another cluster, a server has opened it, or the store
     /// fails.
     pub async fn open(store: &'a Store, layout: &'a Layout, source: u64) -> Result<Self> {
-        let (view, state) = lookup::look(store, layout, Consistency::Linearizable).await?;
-        if !identity::is_unsettled(&view, layout).await? {
+        let (view, state) = lookup::open_view(store, layout, Consistency::Linearizable).await?;
+        if !identity::awaits_first_open(&view, layout).await? {
             return Err(refused(
                 "a server has opened this keyspace and may have written to it, so it cannot \
                  be copied into: use a new data directory or another --instance",
@@ -120,11 +120,11 @@ impl<'a> Mirror<'a> {
         let mut mirror = Self {
             store,
             layout,
-            filling: Filling::new(store, layout, Some(&state)),
+            loader: KeyspaceLoader::new(store, layout, Some(&state)),
             state,
             leases: leases.into_iter().map(|(id, _)| id).collect(),
         };
-        mirror.filling.set(key, source).await?;
+        mirror.loader.set(key, source).await?;
         mirror.end(state.revision).await?;
         Ok(mirror)
     }
@@ -135,7 +135,7 @@ impl<'a> Mirror<'a> {
     ///
     /// Fails if the store cannot be written or another process has taken over the keyspace.
     pub async fn abandon(&mut self) -> Result<()> {
-        self.filling.commit().await
+        self.loader.commit().await
     }
 
     /// Returns the latest revision in the copy.
@@ -156,13 +156,16 @@ impl<'a> Mirror<'a> {
     /// Fails if the store cannot be read.
     pub async fn has_sources_hash(&self) -> Result<bool> {
         let key = self.layout.meta(identity::META_BUMPED);
-        let (_, bumped) = self.store.look(&key, Consistency::Linearizable).await?;
+        let (_, bumped) = self
+            .store
+            .view_and_get(&key, Consistency::Linearizable)
+            .await?;
         Ok(bumped.is_none())
     }
 
     /// Returns the number of changes applied.
     pub fn changes(&self) -> usize {
-        self.filling.changes
+        self.loader.changes
     }
 
     /// Returns whether the copy has this auth state.
@@ -178,8 +181,9 @@ impl<'a> Mirror<'a> {
     /// Fails if the key differs, which means that the histories have diverged, or if the store
     /// cannot be read.
     pub async fn check(&self, Event { r#type, kv, .. }: Event) -> Result<()> {
-        let kv = kv.ok_or(damaged("event without a key"))?;
-        let (view, _) = lookup::look(self.store, self.layout, Consistency::Linearizable).await?;
+        let kv = kv.ok_or(corrupt_file("event without a key"))?;
+        let (view, _) =
+            lookup::open_view(self.store, self.layout, Consistency::Linearizable).await?;
         let found = match view.get(&self.layout.current(&kv.key)).await? {
             Some(record) => {
                 let current = Current::decode(record)?;
@@ -206,11 +210,11 @@ impl<'a> Mirror<'a> {
     /// Fails if events are missing or out of order, a key is too long, or the keyspace cannot be
     /// written.
     pub async fn take(&mut self, events: Vec<Event>) -> Result<()> {
-        self.know(&events).await?;
+        self.load_replaced(&events).await?;
         let key_bytes_max = self.store.limits().key_bytes;
         let mut at = Revision::first_of(self.state.revision);
         for Event { r#type, kv, .. } in events {
-            let kv = kv.ok_or(damaged("event without a key"))?;
+            let kv = kv.ok_or(corrupt_file("event without a key"))?;
             if kv.mod_revision > at.main + 1 {
                 return Err(refused(
                     "the source skipped changes, as older etcd versions do during a \
@@ -219,14 +223,14 @@ impl<'a> Mirror<'a> {
                 ));
             }
             if kv.mod_revision > at.main {
-                if self.filling.is_full() {
+                if self.loader.is_full() {
                     self.end(at.main).await?;
                 }
                 at = Revision::first_of(kv.mod_revision);
             } else if kv.mod_revision == at.main && at.main > self.state.revision {
                 at = at.next();
             } else {
-                return Err(damaged("events are out of order"));
+                return Err(corrupt_file("events are out of order"));
             }
             check_key(&kv.key, self.layout, key_bytes_max)?;
             if kv.lease != 0 && !self.leases.contains(&kv.lease) {
@@ -239,27 +243,27 @@ impl<'a> Mirror<'a> {
                 .await?;
             }
             let is_deletion = r#type == EventType::Delete as i32;
-            self.filling.change(at, kv, is_deletion).await?;
+            self.loader.change(at, kv, is_deletion).await?;
         }
         self.end(at.main).await
     }
 
     /// Loads the versions that these events replace.
-    async fn know(&mut self, events: &[Event]) -> Result<()> {
+    async fn load_replaced(&mut self, events: &[Event]) -> Result<()> {
         let keys = events
             .iter()
             .filter_map(|event| Some(&event.kv.as_ref()?.key));
         let keys: Vec<_> = keys.collect::<HashSet<_>>().into_iter().collect();
-        self.filling.live.clear();
+        self.loader.live.clear();
         for keys in keys.chunks(KEYS_AT_ONCE) {
             let (view, _) =
-                lookup::look(self.store, self.layout, Consistency::Linearizable).await?;
+                lookup::open_view(self.store, self.layout, Consistency::Linearizable).await?;
             let records: Vec<_> = keys.iter().map(|key| self.layout.current(key)).collect();
             for (key, record) in keys.iter().zip(view.get_many(&records).await?) {
                 if let Some(record) = record {
                     let current = Current::decode(record)?;
                     let known = (current.as_replaced(), current.lease);
-                    self.filling.live.insert(Box::from(&key[..]), known);
+                    self.loader.live.insert(Box::from(&key[..]), known);
                 }
             }
         }
@@ -276,7 +280,7 @@ impl<'a> Mirror<'a> {
         let ids: HashSet<_> = leases.iter().map(|lease| lease.id).collect();
         let before = std::mem::take(&mut self.leases);
         for id in before.difference(&ids) {
-            self.filling.add(Op::Clear(self.layout.lease(*id))).await?;
+            self.loader.add(Op::Clear(self.layout.lease(*id))).await?;
             self.end_if_full().await?;
         }
         for lease in leases {
@@ -284,15 +288,15 @@ impl<'a> Mirror<'a> {
             self.end_if_full().await?;
         }
         let alarm = self.layout.meta(alarm::META);
-        self.filling.set(alarm, alarm::encode(alarms)).await?;
-        alarm::note(&mut self.state, alarms);
+        self.loader.set(alarm, alarm::encode(alarms)).await?;
+        alarm::set_flags(&mut self.state, alarms);
         self.end(self.state.revision).await
     }
 
     async fn set_lease(&mut self, lease: Lease) -> Result<()> {
         self.leases.insert(lease.id);
         let record = lease::undated(lease.ttl_seconds, lease.left_seconds).encode();
-        self.filling.set(self.layout.lease(lease.id), record).await
+        self.loader.set(self.layout.lease(lease.id), record).await
     }
 
     /// Replaces all users and roles with those of a snapshot file.
@@ -303,8 +307,8 @@ impl<'a> Mirror<'a> {
     pub async fn set_rules(&mut self, database: &Arc<Database>) -> Result<()> {
         check_roles(database, self.store.limits().value_bytes)?;
         let (start, end) = self.layout.subspace(b'u');
-        self.filling.add(Op::ClearRange(start, end)).await?;
-        self.state.auth = rules(&mut self.filling, self.layout, database).await?;
+        self.loader.add(Op::ClearRange(start, end)).await?;
+        self.state.auth = rules(&mut self.loader, self.layout, database).await?;
         self.end(self.state.revision).await
     }
 
@@ -315,11 +319,11 @@ impl<'a> Mirror<'a> {
     /// Fails if the store cannot be read or a record is corrupt.
     pub async fn hash(&self, compacted: i64) -> Result<u32> {
         let beginning = Revision::first_of(0);
-        let mut hashing = Hashing::new(self.layout, self.state.revision, compacted, beginning);
+        let mut hashing = KvHasher::new(self.layout, self.state.revision, compacted, beginning);
         loop {
             let (view, _) =
-                lookup::look(self.store, self.layout, Consistency::Linearizable).await?;
-            match hashing.go_on(&view, self.layout).await {
+                lookup::open_view(self.store, self.layout, Consistency::Linearizable).await?;
+            match hashing.resume(&view, self.layout).await {
                 // Hashing resumes in a new view.
                 Err(Error::Store(StoreError::ViewExpired)) => {}
                 result => return result.map(|result| result.hash),
@@ -328,7 +332,7 @@ impl<'a> Mirror<'a> {
     }
 
     async fn end_if_full(&mut self) -> Result<()> {
-        match self.filling.is_full() {
+        match self.loader.is_full() {
             true => self.end(self.state.revision).await,
             false => Ok(()),
         }
@@ -337,8 +341,8 @@ impl<'a> Mirror<'a> {
     /// Commits the pending operations, which include all changes through `revision`.
     async fn end(&mut self, revision: i64) -> Result<()> {
         self.state.revision = revision;
-        self.state.batch = self.filling.next_batch();
-        self.filling.end(&self.state).await
+        self.state.batch = self.loader.next_batch();
+        self.loader.end(&self.state).await
     }
 }
 
@@ -472,10 +476,10 @@ mod tests {
         assert_eq!(has_copy(&store, NAME).await, Ok(false));
         let layout = restored(&store).await;
         assert_eq!(has_copy(&store, NAME).await, Ok(true));
-        let (_, state) = lookup::look(&store, &layout, Consistency::Linearizable)
+        let (_, state) = lookup::open_view(&store, &layout, Consistency::Linearizable)
             .await
             .unwrap();
-        let mut loader = Filling::new(&store, &layout, Some(&state));
+        let mut loader = KeyspaceLoader::new(&store, &layout, Some(&state));
         loader.commit().await.unwrap();
         assert_eq!(has_copy(&store, NAME).await, Ok(false));
         restored(&store).await;

@@ -10,14 +10,17 @@ mod mirror;
 mod restore;
 mod save;
 
-pub use first_open::settle;
+pub use first_open::initialize_restored;
 pub use mirror::{Lease, Mirror, has_copy};
 pub use restore::{Bump, Restored, restore};
-pub use save::{About, Modest, save};
+pub use save::{SnapshotMeta, SpaceCheckedFile, save};
 
 use crate::bolt::BoltError;
 use crate::error::Error;
 use crate::store::StoreError;
+
+#[doc(hidden)]
+pub use crate::mvcc::compat::in_snapshot::*;
 
 /// The names of etcd's buckets, in sorted order.
 mod bucket {
@@ -67,6 +70,6 @@ fn failed(error: &std::io::Error) -> Error {
     ))
 }
 
-fn damaged(what: &'static str) -> Error {
+fn corrupt_file(what: &'static str) -> Error {
     BoltError::Damaged(what).into()
 }

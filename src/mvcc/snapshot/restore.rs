@@ -1,6 +1,6 @@
 //! Restores a keyspace from an etcd snapshot file.
 
-use super::loader::Filling;
+use super::loader::KeyspaceLoader;
 use super::*;
 use crate::bolt::Database;
 use crate::error::Result;
@@ -66,7 +66,7 @@ pub async fn restore(
 ) -> Result<Restored> {
     for required in [bucket::KEY, bucket::META] {
         if database.bucket(required)?.is_none() {
-            return Err(damaged("the key or meta bucket is missing"));
+            return Err(corrupt_file("the key or meta bucket is missing"));
         }
     }
     let layout = Layout::new(store.instance_prefix(name).await?);
@@ -86,20 +86,22 @@ pub async fn restore(
         check_keys(&file, &within, limits.key_bytes)
     });
     checking.await.unwrap_or(Err(Error::Stopped))?;
-    let mut loader = Filling::new(store, &layout, None);
+    let mut loader = KeyspaceLoader::new(store, &layout, None);
     loader.commit().await?;
     let records = |bucket| read(&database, bucket);
 
     let mut changes = records(bucket::KEY);
     while let Some((at, value)) = changes.next().await? {
-        let (at, is_deletion) = revision(&at).ok_or(damaged("invalid revision"))?;
-        let stored = KeyValue::decode(value).map_err(|_| damaged("invalid key-value record"))?;
+        let (at, is_deletion) = revision(&at).ok_or(corrupt_file("invalid revision"))?;
+        let stored =
+            KeyValue::decode(value).map_err(|_| corrupt_file("invalid key-value record"))?;
         loader.change(at, stored, is_deletion).await?;
     }
     let mut count = 0;
     let mut leases = records(bucket::LEASE);
     while let Some((_, lease)) = leases.next().await? {
-        let stored = StoredLease::decode(lease).map_err(|_| damaged("invalid lease record"))?;
+        let stored =
+            StoredLease::decode(lease).map_err(|_| corrupt_file("invalid lease record"))?;
         let left = match stored.remaining_ttl {
             0 => stored.ttl,
             left => left,
@@ -111,7 +113,7 @@ pub async fn restore(
     let mut raised = Vec::new();
     let mut alarms = records(bucket::ALARM);
     while let Some((alarm, _)) = alarms.next().await? {
-        raised.push(AlarmMember::decode(alarm).map_err(|_| damaged("invalid alarm record"))?);
+        raised.push(AlarmMember::decode(alarm).map_err(|_| corrupt_file("invalid alarm record"))?);
     }
     loader
         .set(layout.meta(alarm::META), alarm::encode(&raised))
@@ -123,7 +125,7 @@ pub async fn restore(
         if key == SCHEDULED_COMPACTION || key == FINISHED_COMPACTION {
             compacted = compacted.max(
                 revision(&value)
-                    .ok_or(damaged("invalid compaction revision"))?
+                    .ok_or(corrupt_file("invalid compaction revision"))?
                     .0
                     .main,
             );
@@ -132,7 +134,7 @@ pub async fn restore(
     let newest = loader.newest.max(compacted);
     let revision = newest
         .checked_add(bump.by)
-        .ok_or(damaged("the bumped revision overflows"))?;
+        .ok_or(corrupt_file("the bumped revision overflows"))?;
     if bump.mark_compacted {
         compacted = revision;
     }
@@ -142,7 +144,7 @@ pub async fn restore(
         auth,
         ..State::new(BatchId::NOBODY)
     };
-    alarm::note(&mut state, &raised);
+    alarm::set_flags(&mut state, &raised);
     let restored = Restored {
         revision,
         compacted,
@@ -156,7 +158,7 @@ pub async fn restore(
 
 /// Loads the users and roles of a file and returns its auth state.
 pub async fn rules(
-    loader: &mut Filling<'_>,
+    loader: &mut KeyspaceLoader<'_>,
     layout: &Layout,
     database: &Arc<Database>,
 ) -> Result<AuthState> {
@@ -168,7 +170,7 @@ pub async fn rules(
         } else if key == AUTH_REVISION {
             let revision = value
                 .first_chunk()
-                .ok_or(damaged("invalid auth revision"))?;
+                .ok_or(corrupt_file("invalid auth revision"))?;
             auth.revision = u64::from_be_bytes(*revision);
         }
     }
@@ -208,7 +210,7 @@ fn check_keys(database: &Database, layout: &Layout, key_bytes_max: usize) -> Res
     };
     changes.walk::<Error>(|_, value, _| {
         let KeyValue { key, .. } =
-            KeyValue::decode(value).map_err(|_| damaged("invalid key-value record"))?;
+            KeyValue::decode(value).map_err(|_| corrupt_file("invalid key-value record"))?;
         check_key(&key, layout, key_bytes_max)
     })
 }
@@ -415,7 +417,7 @@ mod tests {
     async fn live_key_map_does_not_retain_records() {
         let store = Store::Memory(Memory::new());
         let layout = Layout::new(store.instance_prefix("restored").await.unwrap());
-        let mut loader = Filling::new(&store, &layout, None);
+        let mut loader = KeyspaceLoader::new(&store, &layout, None);
         let stored = KeyValue {
             key: "a".into(),
             value: "v".into(),

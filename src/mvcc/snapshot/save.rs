@@ -27,7 +27,7 @@ const BUFFER_BYTES: usize = 1 << 20;
 
 /// The metadata stored in a snapshot alongside the keyspace.
 #[derive(Debug, Clone)]
-pub struct About {
+pub struct SnapshotMeta {
     /// etcd's storage version, such as `3.7.0`.
     pub version: String,
     /// The server's log index, stored as `consistent_index`.
@@ -50,7 +50,12 @@ type Record = (Vec<u8>, Vec<u8>);
 /// # Errors
 ///
 /// Returns `SnapshotUnwritten` if the file cannot be written, or the error of a failed store read.
-pub async fn save(store: &Store, layout: &Layout, about: &About, temp_dir: &Path) -> Result<File> {
+pub async fn save(
+    store: &Store,
+    layout: &Layout,
+    about: &SnapshotMeta,
+    temp_dir: &Path,
+) -> Result<File> {
     let saved = make(store, layout, about, temp_dir).await;
     if let Err(Error::SnapshotUnwritten(reason)) = &saved {
         let directory = temp_dir.display();
@@ -59,7 +64,12 @@ pub async fn save(store: &Store, layout: &Layout, about: &About, temp_dir: &Path
     saved
 }
 
-async fn make(store: &Store, layout: &Layout, about: &About, temp_dir: &Path) -> Result<File> {
+async fn make(
+    store: &Store,
+    layout: &Layout,
+    about: &SnapshotMeta,
+    temp_dir: &Path,
+) -> Result<File> {
     let view = match store.view(Consistency::Linearizable).await {
         // A cluster that has lost quorum is recovered from one member's local state.
         Err(StoreError::Unavailable(_)) if store.member().is_some() => {
@@ -87,9 +97,9 @@ async fn make(store: &Store, layout: &Layout, about: &About, temp_dir: &Path) ->
 }
 
 /// A file that checks for enough free disk space before each write.
-pub struct Modest(pub File);
+pub struct SpaceCheckedFile(pub File);
 
-impl Write for Modest {
+impl Write for SpaceCheckedFile {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
         check_room(&fstatvfs(&self.0)?, bytes.len() as u64)?;
         self.0.write(bytes)
@@ -100,7 +110,7 @@ impl Write for Modest {
     }
 }
 
-impl Seek for Modest {
+impl Seek for SpaceCheckedFile {
     fn seek(&mut self, position: SeekFrom) -> io::Result<u64> {
         self.0.seek(position)
     }
@@ -108,32 +118,33 @@ impl Seek for Modest {
 
 /// A snapshot file whose `key` bucket is being written in revision order.
 struct Changes {
-    out: Writer<BufWriter<Modest>>,
+    out: Writer<BufWriter<SpaceCheckedFile>>,
     /// The history key of the next change to copy.
     from: Bytes,
 }
 
 /// The records of every bucket except `key`.
-type Others = Vec<(&'static str, Vec<Record>)>;
+type OtherBuckets = Vec<(&'static str, Vec<Record>)>;
 
 /// Copies the remaining changes of the current view and reads the other buckets.
 async fn copy(
     changes: &mut Changes,
     Views { view, state, .. }: &Views<'_>,
     layout: &Layout,
-    about: &About,
-) -> Result<Others> {
+    about: &SnapshotMeta,
+) -> Result<OtherBuckets> {
     let end = layout.history(Revision::first_of(state.revision + 1));
     changes.copy(view, layout, &end).await?;
-    others(view, layout, state, about).await
+    other_buckets(view, layout, state, about).await
 }
 
 impl Changes {
     fn begin(temp_dir: &Path, from: Bytes) -> Result<Self> {
-        let file = tempfile::tempfile_in(temp_dir).map_err(|error| unwritten(&error))?;
-        let file = BufWriter::with_capacity(BUFFER_BYTES, Modest(file));
-        let mut out = Writer::new(file).map_err(|error| unwritten(&error))?;
-        out.bucket(bucket::KEY).map_err(|error| unwritten(&error))?;
+        let file = tempfile::tempfile_in(temp_dir).map_err(|error| write_error(&error))?;
+        let file = BufWriter::with_capacity(BUFFER_BYTES, SpaceCheckedFile(file));
+        let mut out = Writer::new(file).map_err(|error| write_error(&error))?;
+        out.bucket(bucket::KEY)
+            .map_err(|error| write_error(&error))?;
         Ok(Self { out, from })
     }
 
@@ -163,7 +174,7 @@ impl Changes {
                 };
                 let key = revision_key(at.main, at.sub, !is_put);
                 let put = self.out.put(key, stored.encode_to_vec());
-                put.map_err(|error| unwritten(&error))?;
+                put.map_err(|error| write_error(&error))?;
                 self.from = successor(store_key);
             }
             if !page.more {
@@ -176,7 +187,12 @@ impl Changes {
 }
 
 /// Returns the records of every bucket except `key`.
-async fn others(view: &View, layout: &Layout, state: &State, about: &About) -> Result<Others> {
+async fn other_buckets(
+    view: &View,
+    layout: &Layout,
+    state: &State,
+    about: &SnapshotMeta,
+) -> Result<OtherBuckets> {
     let record = |key: &str, value: &[u8]| (key.into(), value.to_vec());
     let raised = alarm::decode(view.get(&layout.meta(alarm::META)).await?)?;
     let mut alarms: Vec<Record> = raised
@@ -216,8 +232,14 @@ async fn others(view: &View, layout: &Layout, state: &State, about: &About) -> R
             bucket::AUTH,
             auth.map(|(name, value)| (name.to_vec(), value)).into(),
         ),
-        (bucket::AUTH_ROLES, named(view, &layout.role("")).await?),
-        (bucket::AUTH_USERS, named(view, &layout.user("")).await?),
+        (
+            bucket::AUTH_ROLES,
+            scan_prefix(view, &layout.role("")).await?,
+        ),
+        (
+            bucket::AUTH_USERS,
+            scan_prefix(view, &layout.user("")).await?,
+        ),
         (
             bucket::CLUSTER,
             vec![record("clusterVersion", about.version.as_bytes())],
@@ -230,7 +252,7 @@ async fn others(view: &View, layout: &Layout, state: &State, about: &About) -> R
 }
 
 /// Returns the records whose keys start with `prefix`, with the prefix removed.
-async fn named(view: &View, prefix: &Bytes) -> Result<Vec<Record>> {
+async fn scan_prefix(view: &View, prefix: &Bytes) -> Result<Vec<Record>> {
     let mut end = prefix.to_vec();
     if let Some(last) = end.last_mut() {
         *last += 1;
@@ -249,21 +271,21 @@ async fn named(view: &View, prefix: &Bytes) -> Result<Vec<Record>> {
 }
 
 /// Writes the remaining buckets and finishes the file.
-fn finish(mut changes: Changes, others: Others) -> Result<File> {
+fn finish(mut changes: Changes, others: OtherBuckets) -> Result<File> {
     let out = &mut changes.out;
     for (name, records) in others {
-        out.bucket(name).map_err(|error| unwritten(&error))?;
+        out.bucket(name).map_err(|error| write_error(&error))?;
         for (key, value) in records {
-            out.put(key, value).map_err(|error| unwritten(&error))?;
+            out.put(key, value).map_err(|error| write_error(&error))?;
         }
     }
-    let file = changes.out.finish().map_err(|error| unwritten(&error))?;
+    let file = changes.out.finish().map_err(|error| write_error(&error))?;
     let file = file.into_inner();
-    Ok(file.map_err(|error| unwritten(error.error()))?.0)
+    Ok(file.map_err(|error| write_error(error.error()))?.0)
 }
 
 /// Wraps a file error. It is not a store failure, because the store may be on another disk.
-fn unwritten(error: &io::Error) -> Error {
+fn write_error(error: &io::Error) -> Error {
     Error::SnapshotUnwritten(error.to_string().into())
 }
 

@@ -8,7 +8,7 @@ use crate::store::{Consistency, Store};
 use futures_util::future::try_join_all;
 
 /// Number of instances that are read concurrently.
-const TOGETHER: usize = 64;
+const CONCURRENT_READS: usize = 64;
 
 /// The stored description of an instance.
 #[derive(Debug, Clone)]
@@ -35,7 +35,7 @@ pub async fn list(store: &Store) -> Result<Vec<Entry>> {
     let mut found = store.instances().await?;
     found.sort_unstable();
     let mut entries = Vec::with_capacity(found.len());
-    for chunk in found.chunks(TOGETHER) {
+    for chunk in found.chunks(CONCURRENT_READS) {
         let chunk = chunk
             .iter()
             .map(|(name, prefix)| entry(store, name, Layout::new(prefix.clone())));

@@ -14,14 +14,14 @@ pub const META: &str = "allowance";
 /// The length of that record.
 const RECORD_BYTES: usize = 24;
 /// Encodes a limit that is not overridden. Older builds read it as a limit that is never reached.
-const UNSAID: u64 = u64::MAX;
+const UNSET: u64 = u64::MAX;
 /// How often a server reloads the limits. Polling costs one small read, whereas change
 /// notifications would add a cost to every batch.
-const LOOK_INTERVAL: Duration = Duration::from_secs(1);
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
 
 /// The limits of one instance. `None` means unlimited.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub struct Allowance {
+pub struct TenantLimits {
     /// Maximum size of the keys, values and history.
     pub size_bytes: Option<u64>,
     /// Maximum requests per second on each server.
@@ -44,12 +44,12 @@ pub struct Overrides {
 
 impl Overrides {
     /// Returns the effective limits after applying these overrides to `default`.
-    pub fn over(self, default: Allowance) -> Allowance {
+    pub fn over(self, default: TenantLimits) -> TenantLimits {
         let limit = |value: Option<u64>, default| match value {
             None => default,
             Some(limit) => Some(limit).filter(|limit| *limit > 0),
         };
-        Allowance {
+        TenantLimits {
             size_bytes: limit(self.size_bytes, default.size_bytes),
             requests_per_second: limit(self.requests_per_second, default.requests_per_second),
             write_bytes_per_second: limit(
@@ -77,7 +77,7 @@ impl Overrides {
                 detail: "tenant limits record has the wrong length",
             });
         }
-        let mut limit = || Some(record.get_u64()).filter(|limit| *limit != UNSAID);
+        let mut limit = || Some(record.get_u64()).filter(|limit| *limit != UNSET);
         Ok(Self {
             size_bytes: limit(),
             requests_per_second: limit(),
@@ -92,7 +92,7 @@ impl Overrides {
             self.requests_per_second,
             self.write_bytes_per_second,
         ] {
-            out.put_u64(limit.map_or(UNSAID, |limit| limit.min(UNSAID - 1)));
+            out.put_u64(limit.map_or(UNSET, |limit| limit.min(UNSET - 1)));
         }
         out.freeze()
     }
@@ -126,8 +126,8 @@ impl Overrides {
 }
 
 /// Polls the instance's overrides and sends the effective limits to `limits`.
-pub async fn follow_forever(job: Job, default: Allowance, limits: watch::Sender<Allowance>) {
-    let mut ticks = tokio::time::interval(LOOK_INTERVAL);
+pub async fn follow_forever(job: Job, default: TenantLimits, limits: watch::Sender<TenantLimits>) {
+    let mut ticks = tokio::time::interval(POLL_INTERVAL);
     loop {
         ticks.tick().await;
         let found = async {

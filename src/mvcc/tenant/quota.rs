@@ -22,7 +22,7 @@ pub struct Quota {
 struct Used {
     bytes: u64,
     /// When the store was last measured, if ever.
-    asked: Option<Instant>,
+    measured: Option<Instant>,
 }
 
 impl Quota {
@@ -30,7 +30,7 @@ impl Quota {
     pub fn new(bytes: u64) -> Self {
         let used = Used {
             bytes: 0,
-            asked: None,
+            measured: None,
         };
         Self {
             bytes,
@@ -55,11 +55,11 @@ impl Quota {
     /// one runs.
     pub fn prolong(&self) {
         let mut used = self.used.lock();
-        used.asked = used.asked.map(|_| Instant::now());
+        used.measured = used.measured.map(|_| Instant::now());
     }
 
     /// Admits a write by the last measurement, after a new one has failed.
-    pub fn admit_unanswered(&self, cost: u64) -> bool {
+    pub fn admit_unmeasured(&self, cost: u64) -> bool {
         self.prolong();
         self.admit(cost)
     }
@@ -69,7 +69,7 @@ impl Quota {
         let mut used = self.used.lock();
         *used = Used {
             bytes: used_bytes,
-            asked: Some(Instant::now()),
+            measured: Some(Instant::now()),
         };
         used.admit(cost, self.bytes)
     }
@@ -77,7 +77,7 @@ impl Quota {
 
 impl Used {
     fn is_fresh(&self) -> bool {
-        self.asked
+        self.measured
             .is_some_and(|measured| measured.elapsed() < FRESH_FOR)
     }
 
@@ -113,13 +113,13 @@ mod tests {
     async fn last_measurement_is_used_when_measuring_fails() {
         let quota = Quota::new(100);
         assert!(
-            !quota.admit_unanswered(1),
+            !quota.admit_unmeasured(1),
             "there is no earlier measurement"
         );
         assert!(quota.admit_after(50, 30));
         tokio::time::sleep(FRESH_FOR).await;
         assert!(!quota.admit(1));
-        assert!(quota.admit_unanswered(1));
-        assert!(!quota.admit_unanswered(19));
+        assert!(quota.admit_unmeasured(1));
+        assert!(!quota.admit_unmeasured(19));
     }
 }

@@ -3,7 +3,7 @@
 //! A bucket holds up to one second's worth of tokens. A larger request is admitted too, since it
 //! could otherwise never succeed. It leaves the bucket in debt, which later requests must wait out.
 
-use super::limits::Allowance;
+use super::limits::TenantLimits;
 use parking_lot::Mutex;
 use tokio::sync::watch;
 use tokio::time::Instant;
@@ -24,7 +24,7 @@ struct Buckets {
 /// bytes could use up the tokens for its rewritten values on every attempt.
 #[derive(Debug)]
 pub struct KeptValues {
-    allowance: watch::Receiver<Allowance>,
+    limits: watch::Receiver<TenantLimits>,
     bucket: Mutex<Bucket>,
 }
 
@@ -37,14 +37,14 @@ struct Bucket {
 
 impl Rates {
     /// Admits a request that writes `write_bytes`, if the limits allow it now.
-    pub fn admit(&self, limits: &Allowance, write_bytes: u64) -> bool {
+    pub fn admit(&self, limits: &TenantLimits, write_bytes: u64) -> bool {
         // Fast path for most requests: no lock and no clock read.
         let is_unlimited = limits.requests_per_second.is_none()
             && (limits.write_bytes_per_second.is_none() || write_bytes == 0);
         is_unlimited || self.admit_at(limits, write_bytes, Instant::now())
     }
 
-    fn admit_at(&self, limits: &Allowance, write_bytes: u64, now: Instant) -> bool {
+    fn admit_at(&self, limits: &TenantLimits, write_bytes: u64, now: Instant) -> bool {
         let bytes_rate = limits.write_bytes_per_second.filter(|_| write_bytes > 0);
         let mut buckets = self.0.lock();
         let Buckets { requests, bytes } = &mut *buckets;
@@ -55,7 +55,7 @@ impl Rates {
         ];
         let has_tokens = wanted
             .iter_mut()
-            .all(|(bucket, rate, _)| rate.is_none_or(|rate| bucket.has_room(rate as f64, now)));
+            .all(|(bucket, rate, _)| rate.is_none_or(|rate| bucket.has_tokens(rate as f64, now)));
         if has_tokens {
             for (bucket, rate, amount) in wanted {
                 if rate.is_some() {
@@ -69,21 +69,18 @@ impl Rates {
 
 impl KeptValues {
     /// Creates a limiter that follows an instance's limits.
-    pub fn new(limits: watch::Receiver<Allowance>) -> Self {
+    pub fn new(limits: watch::Receiver<TenantLimits>) -> Self {
         let bucket = Mutex::default();
-        Self {
-            allowance: limits,
-            bucket,
-        }
+        Self { limits, bucket }
     }
 
     /// Returns the number of bytes that may be rewritten now.
-    pub fn room_bytes(&self) -> u64 {
-        let Some(rate) = self.allowance.borrow().write_bytes_per_second else {
+    pub fn available_bytes(&self) -> u64 {
+        let Some(rate) = self.limits.borrow().write_bytes_per_second else {
             return u64::MAX;
         };
         let mut bucket = self.bucket.lock();
-        match bucket.has_room(rate as f64, Instant::now()) {
+        match bucket.has_tokens(rate as f64, Instant::now()) {
             true => bucket.level.ceil() as u64,
             false => 0,
         }
@@ -91,14 +88,14 @@ impl KeptValues {
 
     /// Charges for committed bytes.
     pub fn count(&self, bytes: u64) {
-        if bytes > 0 && self.allowance.borrow().write_bytes_per_second.is_some() {
+        if bytes > 0 && self.limits.borrow().write_bytes_per_second.is_some() {
             self.bucket.lock().level -= bytes as f64;
         }
     }
 }
 
 impl Bucket {
-    fn has_room(&mut self, rate: f64, now: Instant) -> bool {
+    fn has_tokens(&mut self, rate: f64, now: Instant) -> bool {
         let gained = self.filled.map_or(rate, |filled| {
             now.saturating_duration_since(filled).as_secs_f64() * rate
         });
@@ -115,10 +112,10 @@ mod tests {
 
     #[test]
     fn burst_is_one_second_and_large_request_goes_into_debt() {
-        let limits = Allowance {
+        let limits = TenantLimits {
             requests_per_second: Some(3),
             write_bytes_per_second: Some(100),
-            ..Allowance::default()
+            ..TenantLimits::default()
         };
         let (rates, start) = (Rates::default(), Instant::now());
         let after = |ms| start + Duration::from_millis(ms);
@@ -145,6 +142,6 @@ mod tests {
     #[test]
     fn everything_is_admitted_without_limits() {
         let rates = Rates::default();
-        assert!((0..10_000).all(|_| rates.admit(&Allowance::default(), u64::MAX)));
+        assert!((0..10_000).all(|_| rates.admit(&TenantLimits::default(), u64::MAX)));
     }
 }

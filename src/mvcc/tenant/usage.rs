@@ -12,7 +12,7 @@
 //! - when the size is queried after a compaction, using at most 1/[`QUERY_SHARE`] of the time.
 
 use crate::error::{Error, Result};
-use crate::mvcc::commit::{Committed, NOWHERE};
+use crate::mvcc::commit::{Committed, NO_REVISION};
 use crate::mvcc::keyspace::background::Job;
 use crate::mvcc::keyspace::{Current, Layout, State};
 use crate::store::{ApplyError, Batch, Guard, Op, Store, View};
@@ -30,10 +30,10 @@ const META_DELETED: &str = "size deleted";
 /// Measurements for writes take at most one part in this many of the time.
 const MEASURING_SHARE: u32 = 10;
 /// The corresponding limit for size queries, which may be repeated across many instances.
-const ASKING_SHARE: u32 = 100;
+const QUERY_SHARE: u32 = 100;
 /// How long a query waits for a measurement before it uses the running total. etcd's client times
 /// out after five seconds in total.
-const MEASURING_PATIENCE: Duration = Duration::from_secs(1);
+const MEASURE_TIMEOUT: Duration = Duration::from_secs(1);
 /// Overhead of one change's records beyond its key and value: two revisions and the key prefixes.
 pub const CHANGE_BYTES: u64 = 96;
 /// Size of a lease's record and its expiry entry.
@@ -102,7 +102,7 @@ impl Size {
 
     /// Adds the growth from a committed batch.
     pub fn note(&self, batch: &Committed) {
-        if batch.from == NOWHERE {
+        if batch.from == NO_REVISION {
             // Changes were skipped, so the size is unknown.
             *self.sum.lock() = Sum::default();
         }
@@ -161,11 +161,11 @@ impl Size {
             let known = self.sum.lock().known;
             let measured = self.measured(store, layout, deleted);
             match known {
-                Some(known) if known.deleted >= deleted || known.is_early(ASKING_SHARE) => {
+                Some(known) if known.deleted >= deleted || known.is_early(QUERY_SHARE) => {
                     return Ok(known.bytes);
                 }
                 Some(known) => {
-                    return match tokio::time::timeout(MEASURING_PATIENCE, measured).await {
+                    return match tokio::time::timeout(MEASURE_TIMEOUT, measured).await {
                         Ok(Ok(Some(bytes))) => Ok(bytes),
                         _ => Ok(known.bytes),
                     };

@@ -25,8 +25,8 @@ const ALL: (&str, &str) = ("k", "l");
 /// A request and its response, both expressed as transactions.
 #[derive(Debug)]
 struct Done {
-    asked: TxnRequest,
-    answered: TxnResponse,
+    request: TxnRequest,
+    response: TxnResponse,
 }
 
 fn range(key: &'static str, range_end: &'static str) -> RangeRequest {
@@ -99,8 +99,8 @@ async fn send(instance: &Instance, txn: TxnRequest) -> Done {
         _ => {
             let txn_response = instance.txn(txn.clone()).await.unwrap();
             return Done {
-                asked: txn,
-                answered: txn_response,
+                request: txn,
+                response: txn_response,
             };
         }
     };
@@ -112,8 +112,8 @@ async fn send(instance: &Instance, txn: TxnRequest) -> Done {
         }],
     };
     Done {
-        asked: txn,
-        answered: txn_response,
+        request: txn,
+        response: txn_response,
     }
 }
 
@@ -136,11 +136,11 @@ struct Seen {
 
 impl Done {
     fn revision(&self) -> i64 {
-        self.answered.header.as_ref().unwrap().revision
+        self.response.header.as_ref().unwrap().revision
     }
 
     fn seen(&self) -> Seen {
-        let response = self.answered.responses[0].response.clone().unwrap();
+        let response = self.response.responses[0].response.clone().unwrap();
         let (kvs, count) = match response {
             OpResponse::ResponsePut(put) => (put.prev_kv.into_iter().collect(), 0),
             OpResponse::ResponseDeleteRange(deleted) => (deleted.prev_kvs, deleted.deleted),
@@ -148,14 +148,14 @@ impl Done {
             OpResponse::ResponseTxn(_) => unreachable!("no nested transaction is generated"),
         };
         Seen {
-            succeeded: self.answered.succeeded,
+            succeeded: self.response.succeeded,
             kvs,
             count,
         }
     }
 
     fn has_written(&self) -> bool {
-        match self.answered.responses[0].response.as_ref().unwrap() {
+        match self.response.responses[0].response.as_ref().unwrap() {
             OpResponse::ResponsePut(_) => true,
             OpResponse::ResponseDeleteRange(deleted) => deleted.deleted > 0,
             _ => false,
@@ -221,7 +221,7 @@ async fn check(instance: &Instance) {
         let (mut done, mut known) = (Vec::new(), 0);
         for _ in 0..REQUESTS_PER_CLIENT {
             let sent = send(instance, draw(&mut random, known)).await;
-            known = seen(&sent.answered).unwrap_or(0);
+            known = seen(&sent.response).unwrap_or(0);
             done.push(sent);
         }
         done
@@ -238,8 +238,8 @@ async fn check(instance: &Instance) {
             newest += 1;
         }
         assert_eq!(done.revision(), newest, "{done:?}");
-        let expected = replay(&mut model, &done.asked, newest);
-        assert_eq!(done.seen(), expected, "at {newest}: {:?}", done.asked);
+        let expected = replay(&mut model, &done.request, newest);
+        assert_eq!(done.seen(), expected, "at {newest}: {:?}", done.request);
     }
     let left = instance.range(range(ALL.0, ALL.1)).await.unwrap();
     assert_eq!(left.kvs, model.into_values().collect::<Vec<_>>());

@@ -6,9 +6,9 @@ use crate::mvcc::auth::Change;
 use crate::mvcc::cluster::registry;
 use crate::mvcc::keyspace::{PeerRecord, clock};
 use crate::mvcc::tenant::usage::LEASE_BYTES;
-use crate::mvcc::write::forward::{Call, Handover, Link, Peers};
-use crate::mvcc::write::queue::{Places, Taken};
-use crate::mvcc::{Advertised, Follower, Instance, Options, Overrides};
+use crate::mvcc::write::forward::{Call, ForwardOutcome, Link, Peers};
+use crate::mvcc::write::queue::{QueueSlots, Taken};
+use crate::mvcc::{Advertised, Instance, Options, Overrides, Tailer};
 use crate::pb::etcdserverpb::alarm_request::AlarmAction;
 use crate::pb::etcdserverpb::*;
 use crate::store::memory::Memory;
@@ -28,12 +28,12 @@ use tokio::time::{sleep, timeout};
 
 /// The simulated network condition for forwarded requests.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Way {
+enum LinkState {
     Open,
     /// Requests are lost.
     LosesRequests,
     /// Requests are executed, but their responses are lost.
-    LosesAnswers,
+    LosesResponses,
     /// Some requests and some responses are lost at random.
     LosesSome,
     /// No server is reachable.
@@ -48,7 +48,7 @@ struct Wire(Arc<Shared>);
 
 struct Shared {
     servers: Mutex<HashMap<String, Instance>>,
-    way: Mutex<Way>,
+    link_state: Mutex<LinkState>,
     /// The number of forwarded requests.
     calls: AtomicUsize,
 }
@@ -63,7 +63,7 @@ impl fmt::Debug for Wire {
 struct WireLink {
     wire: Wire,
     to: Instance,
-    places: Places,
+    places: QueueSlots,
     closed: watch::Sender<bool>,
 }
 
@@ -71,13 +71,13 @@ impl Wire {
     fn new() -> Self {
         Self(Arc::new(Shared {
             servers: Mutex::default(),
-            way: Mutex::new(Way::Open),
+            link_state: Mutex::new(LinkState::Open),
             calls: AtomicUsize::new(0),
         }))
     }
 
-    fn set(&self, link_state: Way) {
-        *self.0.way.lock() = link_state;
+    fn set(&self, link_state: LinkState) {
+        *self.0.link_state.lock() = link_state;
     }
 
     fn calls(&self) -> usize {
@@ -106,18 +106,19 @@ impl Peers for Wire {
     fn connect(
         &self,
         peer: PeerRecord,
-        tailer: Arc<Follower>,
+        tailer: Arc<Tailer>,
     ) -> BoxFuture<'_, Result<Arc<dyn Link>, String>> {
         async move {
             let to = self.0.servers.lock().get(&peer.client_urls[0]).cloned();
-            let to = to.filter(|to| to.admits(peer.token) && *self.0.way.lock() != Way::Cut);
+            let to = to
+                .filter(|to| to.admits(peer.token) && *self.0.link_state.lock() != LinkState::Cut);
             let to = to.ok_or("the server is unreachable")?;
             let wire = self.clone();
             let mut relayed = to.relayed().unwrap();
             tokio::spawn(async move {
                 let is_read = tailer.is_read();
                 while let Ok(batch) = relayed.recv().await {
-                    if *wire.0.way.lock() == Way::Open {
+                    if *wire.0.link_state.lock() == LinkState::Open {
                         let is_read = *is_read.borrow();
                         tailer.hear(batch.encoded(!is_read));
                     }
@@ -126,7 +127,7 @@ impl Peers for Wire {
             let link = WireLink {
                 wire: self.clone(),
                 to,
-                places: Places::default(),
+                places: QueueSlots::default(),
                 closed: watch::Sender::new(false),
             };
             Ok(Arc::new(link) as Arc<dyn Link>)
@@ -136,21 +137,21 @@ impl Peers for Wire {
 }
 
 impl WireLink {
-    async fn hand_over(self, call: Call) -> Handover {
+    async fn forward(self, call: Call) -> ForwardOutcome {
         self.wire.0.calls.fetch_add(1, Ordering::Relaxed);
-        let mut link_state = *self.wire.0.way.lock();
-        if link_state == Way::LosesSome {
+        let mut link_state = *self.wire.0.link_state.lock();
+        if link_state == LinkState::LosesSome {
             link_state = match rand::rng().random_range(0..20) {
-                0 => Way::LosesRequests,
-                1 => Way::LosesAnswers,
-                _ => Way::Open,
+                0 => LinkState::LosesRequests,
+                1 => LinkState::LosesResponses,
+                _ => LinkState::Open,
             };
         }
-        if link_state == Way::Silent {
+        if link_state == LinkState::Silent {
             return std::future::pending().await;
         }
-        if matches!(link_state, Way::LosesRequests | Way::Cut) {
-            return Handover::Lost;
+        if matches!(link_state, LinkState::LosesRequests | LinkState::Cut) {
+            return ForwardOutcome::Lost;
         }
         let outcome = match self.to.take(call, &self.places) {
             Taken::Queued(queued) => queued.await,
@@ -159,18 +160,18 @@ impl WireLink {
         match (link_state, outcome) {
             (_, None) => {
                 self.closed.send_replace(true);
-                Handover::Refused
+                ForwardOutcome::Refused
             }
-            (Way::LosesAnswers, _) => Handover::Lost,
-            (_, Some(response)) => Handover::Answered(response, self.to.state()),
+            (LinkState::LosesResponses, _) => ForwardOutcome::Lost,
+            (_, Some(response)) => ForwardOutcome::Answered(response, self.to.state()),
         }
     }
 }
 
 impl Link for WireLink {
-    fn call(&self, call: Call) -> oneshot::Receiver<Handover> {
+    fn call(&self, call: Call) -> oneshot::Receiver<ForwardOutcome> {
         let (reply, outcome) = oneshot::channel();
-        let forwarded = self.clone().hand_over(call);
+        let forwarded = self.clone().forward(call);
         tokio::spawn(async move { reply.send(forwarded.await) });
         outcome
     }
@@ -383,7 +384,10 @@ async fn idle_server_gets_summaries_and_misses_nothing_later() {
 
 #[tokio::test(start_paused = true)]
 async fn request_without_response_is_not_retried() {
-    for (link_state, version) in [(Way::LosesAnswers, 1), (Way::LosesRequests, 0)] {
+    for (link_state, version) in [
+        (LinkState::LosesResponses, 1),
+        (LinkState::LosesRequests, 0),
+    ] {
         let memory = Memory::shared();
         let (wire, leader, other) = pair(&memory).await;
         let id = other.grant(100).await;
@@ -412,11 +416,11 @@ async fn leases_survive_leader_failure_during_keep_alive() {
     elect(&all, 0, 2).await;
     let (of_other, of_gone) = (other.grant(2).await, other.grant(2).await);
     other.grant(2).await;
-    wire.set(Way::Silent);
+    wire.set(LinkState::Silent);
     gone.store.elect(FOLLOWS);
     let succession = async {
         sleep(Duration::from_secs(3)).await;
-        wire.set(Way::Open);
+        wire.set(LinkState::Open);
         elect(&all, 2, 3).await;
     };
     let (ttl, ()) = tokio::join!(other.keep_alive(of_other), succession);
@@ -489,13 +493,13 @@ async fn writes_succeed_when_leader_rejects_or_is_unreachable() {
     assert_eq!(wire.calls(), 3);
 
     // The leader disappears, and its address is unreachable.
-    wire.set(Way::Cut);
+    wire.set(LinkState::Cut);
     elect(&[&leader, &other], 0, 3).await;
     other.put("k", "v", 0).await;
     assert_eq!(wire.calls(), 3);
 
     // No leader at all.
-    wire.set(Way::Open);
+    wire.set(LinkState::Open);
     other.store.elect(FOLLOWS);
     sleep(Duration::from_secs(1)).await;
     other.put("k", "v", 0).await;
@@ -507,14 +511,14 @@ async fn writes_succeed_when_leader_rejects_or_is_unreachable() {
 async fn conflicting_writes_are_forwarded_once_leader_is_reachable() {
     let memory = Memory::shared();
     let (wire, leader, other) = pair(&memory).await;
-    wire.set(Way::Cut);
+    wire.set(LinkState::Cut);
     elect(&[&leader, &other], 0, 3).await;
     let puts = join_all((0..10).map(|_| other.put("k", "v", 0)));
     tokio::pin!(puts);
     // Every local commit conflicts.
     let early = timeout(Duration::from_millis(500), &mut puts).await;
     assert!(early.is_err());
-    wire.set(Way::Open);
+    wire.set(LinkState::Open);
     timeout(FOREVER, puts).await.unwrap();
     assert_eq!(wire.calls(), 10);
     assert_eq!(leader.get("k").await.unwrap().unwrap().version, 10);
@@ -568,7 +572,7 @@ async fn member_list_omits_only_stale_servers() {
     }
     let stale_ms = 900_000;
     let job = crate::mvcc::keyspace::background::Job {
-        is_everybodys: false,
+        runs_everywhere: false,
         leadership: watch::channel(LEADS).1,
         store: Store::Memory(memory.clone()),
         layout: layout(&memory).await,
@@ -629,7 +633,7 @@ async fn no_write_is_lost_or_duplicated_across_leader_changes() {
             ..Rates::ALL
         });
     }
-    wire.set(Way::LosesSome);
+    wire.set(LinkState::LosesSome);
     let ended = AtomicBool::new(false);
     let work = servers.iter().enumerate().flat_map(|(number, server)| {
         let ended = &ended;
@@ -669,7 +673,7 @@ async fn no_write_is_lost_or_duplicated_across_leader_changes() {
     for server in &servers {
         server.store.set_rates(Rates::default());
     }
-    wire.set(Way::Open);
+    wire.set(LinkState::Open);
     let newest = revision(&servers[0].put("end", "", 0).await.header);
     let (mut acknowledged, mut unknown) = (0, 0);
     for (watch, server) in watches.iter_mut().zip(&servers) {

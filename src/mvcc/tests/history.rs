@@ -209,7 +209,7 @@ impl Written {
 
 /// A test case: writes, a compaction at some revision, and more writes.
 #[derive(Debug, Clone)]
-struct Story {
+struct Scenario {
     before: Vec<Changes>,
     /// Whether the writes in `before` use the older dense format.
     is_dense: bool,
@@ -219,13 +219,13 @@ struct Story {
     after: Vec<Changes>,
 }
 
-fn stories() -> impl Strategy<Value = Story> {
+fn scenarios() -> impl Strategy<Value = Scenario> {
     // Deletions are rare, so that a key reaches dozens of versions between them.
     let value = prop_oneof![24 => any::<u8>().prop_map(Some), 1 => Just(None)];
     let changes = prop::collection::btree_map(0..KEYS, value, 1..3);
     let some = || prop::collection::vec(changes.clone(), 0..40);
     let all = (some(), any::<bool>(), some(), 0..=1000i64, some());
-    all.prop_map(|(before, is_dense, between, compacted, after)| Story {
+    all.prop_map(|(before, is_dense, between, compacted, after)| Scenario {
         before,
         is_dense,
         between,
@@ -234,7 +234,7 @@ fn stories() -> impl Strategy<Value = Story> {
     })
 }
 
-async fn check(store: Store, scenario: &Story) {
+async fn check(store: Store, scenario: &Scenario) {
     let mut written = Written::open(store).await;
     for changes in &scenario.before {
         written.write(changes).await;
@@ -274,7 +274,7 @@ fn run(open: impl Fn() -> Store, cases: u32) {
         failure_persistence: None,
         ..ProptestConfig::default()
     };
-    let result = TestRunner::new(config).run(&stories(), |scenario| {
+    let result = TestRunner::new(config).run(&scenarios(), |scenario| {
         let runtime = tokio::runtime::Runtime::new().unwrap();
         runtime.block_on(check(open(), &scenario));
         Ok(())

@@ -53,7 +53,7 @@ const MANY: usize = 50;
 
 /// The result of a step, in a form that both the model and the instance can produce.
 #[derive(Debug, Clone, PartialEq)]
-enum Answer {
+enum StepResult {
     Range(RangeResponse),
     Put(PutResponse),
     Delete(DeleteRangeResponse),
@@ -285,27 +285,27 @@ impl Model {
         self.pending = 0;
     }
 
-    fn apply(&mut self, step: &Step) -> Answer {
-        let result = self.try_apply(step).unwrap_or_else(Answer::Failed);
+    fn apply(&mut self, step: &Step) -> StepResult {
+        let result = self.try_apply(step).unwrap_or_else(StepResult::Failed);
         self.commit();
         result
     }
 
-    fn try_apply(&mut self, step: &Step) -> Result<Answer, Error> {
+    fn try_apply(&mut self, step: &Step) -> Result<StepResult, Error> {
         Ok(match step {
-            Step::Range(range) => Answer::Range(self.range(range)?),
+            Step::Range(range) => StepResult::Range(self.range(range)?),
             Step::Put(put) => {
                 self.check_put(put)?;
-                Answer::Put(self.put(put))
+                StepResult::Put(self.put(put))
             }
-            Step::Delete(delete) => Answer::Delete(self.delete(delete)),
+            Step::Delete(delete) => StepResult::Delete(self.delete(delete)),
             Step::Txn(txn) => {
                 check_duplicates(txn)?;
                 let (succeeded, ops) = self.plan(txn);
                 self.check(&ops)?;
                 let mut response = self.run(succeeded, &ops);
                 response.header = self.header();
-                Answer::Txn(response)
+                StepResult::Txn(response)
             }
             Step::Compact(revision) => {
                 if *revision <= self.compacted {
@@ -315,13 +315,13 @@ impl Model {
                     return Err(Error::FutureRevision);
                 }
                 self.compacted = *revision;
-                Answer::Revision(self.revision)
+                StepResult::Revision(self.revision)
             }
             Step::Grant(id) => {
                 if !self.leases.insert(*id) {
                     return Err(Error::LeaseExists);
                 }
-                Answer::Revision(self.revision)
+                StepResult::Revision(self.revision)
             }
             Step::Revoke(id) => {
                 if !self.leases.remove(id) {
@@ -331,9 +331,9 @@ impl Model {
                     self.versions.push((self.revision + 1, key, None));
                     self.pending += 1;
                 }
-                Answer::Revision(self.revision + i64::from(self.pending > 0))
+                StepResult::Revision(self.revision + i64::from(self.pending > 0))
             }
-            Step::TimeToLive(id) => Answer::Keys(self.attached(*id)),
+            Step::TimeToLive(id) => StepResult::Keys(self.attached(*id)),
         })
     }
 
@@ -357,7 +357,7 @@ type Placed = (Vec<usize>, Request);
 /// The model's independent duplicate key check: no path through the branches may put a key twice,
 /// or both put and delete it.
 fn check_duplicates(txn: &TxnRequest) -> Result<(), Error> {
-    for path in ways(&txn.success).into_iter().chain(ways(&txn.failure)) {
+    for path in paths(&txn.success).into_iter().chain(paths(&txn.failure)) {
         for (first, (at, request)) in path.iter().enumerate() {
             for (other_at, other) in &path[first + 1..] {
                 let writes_twice = match (request, other) {
@@ -395,12 +395,12 @@ fn is_overlooked(put: &[usize], delete: &[usize]) -> bool {
 }
 
 /// Returns all execution paths through a branch.
-fn ways(ops: &[RequestOp]) -> Vec<Vec<Placed>> {
+fn paths(ops: &[RequestOp]) -> Vec<Vec<Placed>> {
     let mut all: Vec<Vec<Placed>> = vec![Vec::new()];
     for (position, op) in ops.iter().enumerate() {
         let Some(request) = &op.request else { continue };
         let nested = match request {
-            Request::RequestTxn(txn) => [ways(&txn.success), ways(&txn.failure)].concat(),
+            Request::RequestTxn(txn) => [paths(&txn.success), paths(&txn.failure)].concat(),
             one => vec![vec![(Vec::new(), one.clone())]],
         };
         let placed = nested.into_iter().map(|path| {
@@ -420,15 +420,15 @@ fn ways(ops: &[RequestOp]) -> Vec<Vec<Placed>> {
     all
 }
 
-async fn apply(instance: &Instance, step: &Step) -> Answer {
+async fn apply(instance: &Instance, step: &Step) -> StepResult {
     let result = try_apply(instance, step).await;
-    let mut result = result.unwrap_or_else(Answer::Failed);
+    let mut result = result.unwrap_or_else(StepResult::Failed);
     // The model has no IDs.
     let header = match &mut result {
-        Answer::Range(response) => &mut response.header,
-        Answer::Put(response) => &mut response.header,
-        Answer::Delete(response) => &mut response.header,
-        Answer::Txn(response) => &mut response.header,
+        StepResult::Range(response) => &mut response.header,
+        StepResult::Put(response) => &mut response.header,
+        StepResult::Delete(response) => &mut response.header,
+        StepResult::Txn(response) => &mut response.header,
         _ => return result,
     };
     if let Some(header) = header {
@@ -437,20 +437,20 @@ async fn apply(instance: &Instance, step: &Step) -> Answer {
     result
 }
 
-async fn try_apply(instance: &Instance, step: &Step) -> Result<Answer, Error> {
+async fn try_apply(instance: &Instance, step: &Step) -> Result<StepResult, Error> {
     let revision = |header: Option<ResponseHeader>| {
-        Answer::Revision(header.map_or(0, |header| header.revision))
+        StepResult::Revision(header.map_or(0, |header| header.revision))
     };
     Ok(match step.clone() {
         Step::Range(range) => {
             let whole = instance.range(range.clone()).await?;
             let listed = instance.list(range).await?;
             assert_eq!(listed.into_message(), whole);
-            Answer::Range(whole)
+            StepResult::Range(whole)
         }
-        Step::Put(put) => Answer::Put(instance.put(put).await?),
-        Step::Delete(delete) => Answer::Delete(instance.delete_range(delete).await?),
-        Step::Txn(txn) => Answer::Txn(instance.txn(txn).await?),
+        Step::Put(put) => StepResult::Put(instance.put(put).await?),
+        Step::Delete(delete) => StepResult::Delete(instance.delete_range(delete).await?),
+        Step::Txn(txn) => StepResult::Txn(instance.txn(txn).await?),
         Step::Compact(revision_wanted) => {
             let request = CompactionRequest {
                 revision: revision_wanted,
@@ -468,7 +468,7 @@ async fn try_apply(instance: &Instance, step: &Step) -> Result<Answer, Error> {
         }
         Step::TimeToLive(id) => {
             let request = LeaseTimeToLiveRequest { id, keys: true };
-            Answer::Keys(instance.lease_time_to_live(request).await?.keys)
+            StepResult::Keys(instance.lease_time_to_live(request).await?.keys)
         }
     })
 }
@@ -690,14 +690,14 @@ fn check(stores: &[Store], reopen: bool, cache_bytes: usize, steps: &[Step]) {
             let result = loop {
                 match apply(&instances[turn], step).await {
                     // Reads report an unavailable store. The injected outage is brief, so retry.
-                    Answer::Failed(Error::Store(_)) => {}
+                    StepResult::Failed(Error::Store(_)) => {}
                     result => break result,
                 }
             };
             assert_eq!(result, expected, "step {number}: {step:?}");
         }
         set_rates(stores, Rates::default());
-        check_what_compaction_leaves(&stores[0], &name, &instances, &mut model).await;
+        check_records_after_compaction(&stores[0], &name, &instances, &mut model).await;
         for instance in instances {
             instance.close().await;
         }
@@ -729,7 +729,7 @@ fn fdb(cluster: &Cluster) -> Store {
 }
 
 /// Checks that after compacting to the latest revision, the store holds only the live keys.
-async fn check_what_compaction_leaves(
+async fn check_records_after_compaction(
     store: &Store,
     name: &str,
     servers: &[Instance],

@@ -2,7 +2,7 @@
 
 use crate::error::Result;
 use crate::mvcc::keyspace::{Current, KeyRange};
-use crate::mvcc::overlay::Scratch;
+use crate::mvcc::overlay::Overlay;
 use crate::pb::etcdserverpb::Compare;
 use crate::pb::etcdserverpb::compare::{CompareResult, CompareTarget, TargetUnion};
 use crate::pb::mvccpb::KeyValue;
@@ -10,7 +10,7 @@ use bytes::Bytes;
 use std::cmp::Ordering;
 
 /// Returns whether a compare holds for every key in its range.
-pub async fn holds(overlay: &mut Scratch, compare: &Compare) -> Result<bool> {
+pub async fn holds(overlay: &mut Overlay, compare: &Compare) -> Result<bool> {
     overlay.tally.add_ranges(1);
     let mut is_missing = true;
     match KeyRange::new(compare.key.clone(), compare.range_end.clone()) {
@@ -33,17 +33,17 @@ pub async fn holds(overlay: &mut Scratch, compare: &Compare) -> Result<bool> {
         }
     }
     // A value compare fails on a missing key. Its version, revisions and lease count as 0.
-    Ok(!is_missing || (!is_of_value(compare) && compare_one(compare, &KeyValue::default())))
+    Ok(!is_missing || (!targets_value(compare) && compare_one(compare, &KeyValue::default())))
 }
 
-fn is_of_value(compare: &Compare) -> bool {
+fn targets_value(compare: &Compare) -> bool {
     compare.target == CompareTarget::Value as i32
 }
 
 /// Returns whether a compare holds for an existing key. A blob is read only if the compare targets
 /// the value.
-async fn holds_for(overlay: &Scratch, compare: &Compare, found: &Current) -> Result<bool> {
-    let value = match is_of_value(compare) {
+async fn holds_for(overlay: &Overlay, compare: &Compare, found: &Current) -> Result<bool> {
+    let value = match targets_value(compare) {
         true => overlay.value(&found.value).await?,
         false => Bytes::new(),
     };

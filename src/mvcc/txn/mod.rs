@@ -7,7 +7,7 @@ mod compare;
 mod write_set;
 
 use super::keyspace::lookup::check_revision;
-use super::overlay::Scratch;
+use super::overlay::Overlay;
 use crate::error::{Error, Result};
 use crate::mvcc::keyspace::{Current, KeyRange, Layout, State};
 use crate::pb::etcdserverpb::range_request::{SortOrder, SortTarget};
@@ -19,7 +19,7 @@ use crate::pb::etcdserverpb::{
 };
 use bytes::Bytes;
 use compare::holds;
-use write_set::Writes;
+use write_set::WriteSet;
 
 /// Validates a range request.
 pub fn check_range(request: &RangeRequest) -> Result<()> {
@@ -35,7 +35,7 @@ pub fn check_range(request: &RangeRequest) -> Result<()> {
 }
 
 /// Size limits for a request.
-pub struct Bounds<'a> {
+pub struct RequestLimits<'a> {
     /// Maximum number of operations in a transaction.
     pub max_ops: usize,
     /// The store's maximum key length.
@@ -46,7 +46,7 @@ pub struct Bounds<'a> {
 
 /// Validates a put request. The key must be short enough for every record that contains it, or it
 /// could never be deleted.
-pub fn check_put(request: &PutRequest, limits: &Bounds<'_>) -> Result<()> {
+pub fn check_put(request: &PutRequest, limits: &RequestLimits<'_>) -> Result<()> {
     if request.key.is_empty() {
         return Err(Error::EmptyKey);
     }
@@ -71,12 +71,12 @@ pub fn check_delete(request: &DeleteRangeRequest) -> Result<()> {
 }
 
 /// Validates a transaction.
-pub fn check_txn(request: &TxnRequest, limits: &Bounds<'_>) -> Result<()> {
+pub fn check_txn(request: &TxnRequest, limits: &RequestLimits<'_>) -> Result<()> {
     check_branches(request, limits, limits.max_ops)?;
     for branch in [&request.success, &request.failure] {
         // A single operation cannot write a key twice, unless it is a nested transaction.
         if branch.len() > 1 || branch.iter().any(is_txn) {
-            Writes::of(branch)?;
+            WriteSet::of(branch)?;
         }
     }
     Ok(())
@@ -88,7 +88,7 @@ fn is_txn(op: &RequestOp) -> bool {
 
 /// Validates both branches. A nested transaction may use the operations that its parent leaves of
 /// `max_ops`.
-fn check_branches(request: &TxnRequest, limits: &Bounds<'_>, max_ops: usize) -> Result<()> {
+fn check_branches(request: &TxnRequest, limits: &RequestLimits<'_>, max_ops: usize) -> Result<()> {
     let ops = request
         .compare
         .len()
@@ -150,10 +150,10 @@ pub fn cost(request: &TxnRequest) -> usize {
 }
 
 /// Returns the highest revision that any range of the transaction specifies, or 0 if none does.
-pub fn newest_old_revision(request: &TxnRequest) -> i64 {
+pub fn max_read_revision(request: &TxnRequest) -> i64 {
     let revision = |op: &RequestOp| match &op.request {
         Some(Request::RequestRange(range)) => range.revision,
-        Some(Request::RequestTxn(txn)) => newest_old_revision(txn),
+        Some(Request::RequestTxn(txn)) => max_read_revision(txn),
         _ => 0,
     };
     let ops = request.success.iter().chain(&request.failure);
@@ -161,14 +161,14 @@ pub fn newest_old_revision(request: &TxnRequest) -> i64 {
 }
 
 /// Appends the key and lease that a put will read. Returns whether it reads nothing but the key.
-pub fn put_points(put: &PutRequest, keys: &mut Vec<Bytes>, leases: &mut Vec<i64>) -> bool {
+pub fn collect_put_reads(put: &PutRequest, keys: &mut Vec<Bytes>, leases: &mut Vec<i64>) -> bool {
     keys.push(put.key.clone());
     leases.extend((put.lease != 0).then_some(put.lease));
     put.lease == 0 && !put.ignore_lease
 }
 
 /// Appends the key if the range is a single key, and returns whether it is.
-pub fn point(key: &Bytes, range_end: &Bytes, keys: &mut Vec<Bytes>) -> bool {
+pub fn collect_single_key(key: &Bytes, range_end: &Bytes, keys: &mut Vec<Bytes>) -> bool {
     if range_end.is_empty() {
         keys.push(key.clone());
     }
@@ -177,21 +177,21 @@ pub fn point(key: &Bytes, range_end: &Bytes, keys: &mut Vec<Bytes>) -> bool {
 
 /// Appends the single keys and the leases that a transaction may read, as far as they are known
 /// before evaluation. Returns whether it reads nothing but those keys.
-pub fn points(request: &TxnRequest, keys: &mut Vec<Bytes>, leases: &mut Vec<i64>) -> bool {
+pub fn collect_reads(request: &TxnRequest, keys: &mut Vec<Bytes>, leases: &mut Vec<i64>) -> bool {
     let mut only_keys = true;
     for compare in &request.compare {
-        only_keys &= point(&compare.key, &compare.range_end, keys);
+        only_keys &= collect_single_key(&compare.key, &compare.range_end, keys);
     }
     for op in request.success.iter().chain(&request.failure) {
         only_keys &= match &op.request {
-            Some(Request::RequestPut(put)) => put_points(put, keys, leases),
+            Some(Request::RequestPut(put)) => collect_put_reads(put, keys, leases),
             Some(Request::RequestDeleteRange(delete)) => {
-                point(&delete.key, &delete.range_end, keys)
+                collect_single_key(&delete.key, &delete.range_end, keys)
             }
             Some(Request::RequestRange(range)) => {
-                range.revision <= 0 && point(&range.key, &range.range_end, keys)
+                range.revision <= 0 && collect_single_key(&range.key, &range.range_end, keys)
             }
-            Some(Request::RequestTxn(txn)) => points(txn, keys, leases),
+            Some(Request::RequestTxn(txn)) => collect_reads(txn, keys, leases),
             None => true,
         };
     }
@@ -210,7 +210,7 @@ pub fn collect_values<'a>(request: &'a TxnRequest, values: &mut Vec<&'a Bytes>) 
 }
 
 /// Executes a put as its own transaction.
-pub async fn put(overlay: &mut Scratch, request: &PutRequest) -> Result<PutResponse> {
+pub async fn put(overlay: &mut Overlay, request: &PutRequest) -> Result<PutResponse> {
     precheck_put(overlay, request).await?;
     let response = do_put(overlay, request).await?;
     overlay.end_transaction();
@@ -219,7 +219,7 @@ pub async fn put(overlay: &mut Scratch, request: &PutRequest) -> Result<PutRespo
 
 /// Executes a delete as its own transaction.
 pub async fn delete(
-    overlay: &mut Scratch,
+    overlay: &mut Overlay,
     request: &DeleteRangeRequest,
 ) -> Result<DeleteRangeResponse> {
     let response = do_delete(overlay, request).await?;
@@ -228,8 +228,8 @@ pub async fn delete(
 }
 
 /// Executes a transaction. All compares, including nested ones, see the state before it.
-pub async fn txn(overlay: &mut Scratch, request: &TxnRequest) -> Result<TxnResponse> {
-    let path = choose(overlay, request).await?;
+pub async fn txn(overlay: &mut Overlay, request: &TxnRequest) -> Result<TxnResponse> {
+    let path = choose_path(overlay, request).await?;
     let checked = precheck(overlay, request, &path).await;
     // For the metrics: etcd does its checks in a separate read transaction before it starts
     // writing.
@@ -259,7 +259,7 @@ impl Path {
     }
 }
 
-async fn choose(overlay: &mut Scratch, request: &TxnRequest) -> Result<Path> {
+async fn choose_path(overlay: &mut Overlay, request: &TxnRequest) -> Result<Path> {
     let mut succeeded = true;
     for compare in &request.compare {
         if !holds(overlay, compare).await? {
@@ -273,13 +273,13 @@ async fn choose(overlay: &mut Scratch, request: &TxnRequest) -> Result<Path> {
     };
     for op in path.ops(request) {
         if let Some(Request::RequestTxn(txn)) = &op.request {
-            path.nested.push(Box::pin(choose(overlay, txn)).await?);
+            path.nested.push(Box::pin(choose_path(overlay, txn)).await?);
         }
     }
     Ok(path)
 }
 
-async fn precheck(overlay: &mut Scratch, request: &TxnRequest, path: &Path) -> Result<()> {
+async fn precheck(overlay: &mut Overlay, request: &TxnRequest, path: &Path) -> Result<()> {
     let mut nested = path.nested.iter();
     for op in path.ops(request) {
         match &op.request {
@@ -287,7 +287,7 @@ async fn precheck(overlay: &mut Scratch, request: &TxnRequest, path: &Path) -> R
                 check_txn_revision(range.revision, &overlay.state)?
             }
             Some(Request::RequestPut(put)) => {
-                overlay.tally.add_ranges(keeps_something(put).into());
+                overlay.tally.add_ranges(keeps_value_or_lease(put).into());
                 precheck_put(overlay, put).await?;
             }
             Some(Request::RequestTxn(txn)) => {
@@ -309,11 +309,11 @@ fn check_txn_revision(revision: i64, state: &State) -> Result<()> {
     check_revision(revision, state)
 }
 
-async fn precheck_put(overlay: &mut Scratch, request: &PutRequest) -> Result<()> {
+async fn precheck_put(overlay: &mut Overlay, request: &PutRequest) -> Result<()> {
     if request.lease != 0 && overlay.lease(request.lease).await?.is_none() {
         return Err(Error::LeaseNotFound);
     }
-    if keeps_something(request) && overlay.get(&request.key).await?.is_none() {
+    if keeps_value_or_lease(request) && overlay.get(&request.key).await?.is_none() {
         return Err(Error::KeyNotFound);
     }
     if request.ignore_value && overlay.tally.kept_bytes >= overlay.kept_bytes_max {
@@ -323,11 +323,11 @@ async fn precheck_put(overlay: &mut Scratch, request: &PutRequest) -> Result<()>
 }
 
 /// Returns whether a put keeps the existing value or lease.
-fn keeps_something(put: &PutRequest) -> bool {
+fn keeps_value_or_lease(put: &PutRequest) -> bool {
     put.ignore_value || put.ignore_lease
 }
 
-async fn run(overlay: &mut Scratch, request: &TxnRequest, path: &Path) -> Result<TxnResponse> {
+async fn run(overlay: &mut Overlay, request: &TxnRequest, path: &Path) -> Result<TxnResponse> {
     let mut responses = Vec::with_capacity(path.ops(request).len());
     let mut nested = path.nested.iter();
     for op in path.ops(request) {
@@ -360,14 +360,14 @@ async fn run(overlay: &mut Scratch, request: &TxnRequest, path: &Path) -> Result
     })
 }
 
-async fn do_put(overlay: &mut Scratch, request: &PutRequest) -> Result<PutResponse> {
+async fn do_put(overlay: &mut Overlay, request: &PutRequest) -> Result<PutResponse> {
     let mut value = request.value.clone();
     let mut lease = request.lease;
     overlay
         .tally
-        .add_ranges((keeps_something(request) || request.prev_kv).into());
+        .add_ranges((keeps_value_or_lease(request) || request.prev_kv).into());
     overlay.tally.add_put();
-    if keeps_something(request)
+    if keeps_value_or_lease(request)
         && let Some(before) = overlay.get(&request.key).await?
     {
         if request.ignore_value {
@@ -390,7 +390,7 @@ async fn do_put(overlay: &mut Scratch, request: &PutRequest) -> Result<PutRespon
 }
 
 async fn do_delete(
-    overlay: &mut Scratch,
+    overlay: &mut Overlay,
     request: &DeleteRangeRequest,
 ) -> Result<DeleteRangeResponse> {
     overlay.tally.add_ranges(request.prev_kv.into());
@@ -420,7 +420,7 @@ async fn do_delete(
 }
 
 async fn delete_key(
-    overlay: &mut Scratch,
+    overlay: &mut Overlay,
     request: &DeleteRangeRequest,
     key: Bytes,
     before: &Current,

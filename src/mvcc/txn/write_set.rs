@@ -10,7 +10,7 @@ use std::collections::{BTreeMap, BTreeSet};
 /// When two sets are compared or merged, the smaller one is iterated. This keeps the check fast for
 /// large, deeply nested transactions.
 #[derive(Default)]
-pub struct Writes<'a> {
+pub struct WriteSet<'a> {
     puts: BTreeSet<&'a [u8]>,
     deletes: Deletes<'a>,
 }
@@ -23,7 +23,7 @@ struct Deletes<'a> {
     spans: BTreeMap<&'a [u8], &'a [u8]>,
 }
 
-impl<'a> Writes<'a> {
+impl<'a> WriteSet<'a> {
     /// Returns the write set of a branch, including its nested transactions.
     pub fn of(ops: &'a [RequestOp]) -> Result<Self> {
         let mut all = Self::default();
@@ -39,16 +39,16 @@ impl<'a> Writes<'a> {
             let then = Self::of(&txn.success)?;
             let otherwise = Self::of(&txn.failure)?;
             // Only one of the two branches runs, so they may share keys.
-            all.add_puts(united(then.puts, otherwise.puts))?;
-            all.deletes.unite(then.deletes);
-            all.deletes.unite(otherwise.deletes);
+            all.add_puts(union(then.puts, otherwise.puts))?;
+            all.deletes.merge(then.deletes);
+            all.deletes.merge(otherwise.deletes);
         }
         let puts = ops.iter().filter_map(|op| match &op.request {
             Some(Request::RequestPut(put)) => Some(put.key.as_ref()),
             _ => None,
         });
         for key in puts {
-            if all.deletes.hold(key) || !all.puts.insert(key) {
+            if all.deletes.contains(key) || !all.puts.insert(key) {
                 return Err(Error::DuplicateKey);
             }
         }
@@ -56,10 +56,10 @@ impl<'a> Writes<'a> {
     }
 
     fn add_puts(&mut self, puts: BTreeSet<&'a [u8]>) -> Result<()> {
-        if !self.puts.is_disjoint(&puts) || self.deletes.hold_any(&puts) {
+        if !self.puts.is_disjoint(&puts) || self.deletes.contains_any(&puts) {
             return Err(Error::DuplicateKey);
         }
-        self.puts = united(std::mem::take(&mut self.puts), puts);
+        self.puts = union(std::mem::take(&mut self.puts), puts);
         Ok(())
     }
 }
@@ -86,24 +86,24 @@ impl<'a> Deletes<'a> {
         self.spans.insert(start, end);
     }
 
-    fn unite(&mut self, mut other: Self) {
+    fn merge(&mut self, mut other: Self) {
         if self.spans.len() < other.spans.len() {
             std::mem::swap(&mut self.spans, &mut other.spans);
         }
         for (start, end) in other.spans {
             self.add_span(start, end);
         }
-        self.points = united(std::mem::take(&mut self.points), other.points);
+        self.points = union(std::mem::take(&mut self.points), other.points);
     }
 
-    fn hold(&self, key: &[u8]) -> bool {
+    fn contains(&self, key: &[u8]) -> bool {
         let last = self.spans.range(..=key).next_back();
         last.is_some_and(|(_, end)| key < *end) || self.points.contains(key)
     }
 
-    fn hold_any(&self, keys: &BTreeSet<&[u8]>) -> bool {
+    fn contains_any(&self, keys: &BTreeSet<&[u8]>) -> bool {
         if keys.len() < self.spans.len() {
-            return keys.iter().any(|key| self.hold(key));
+            return keys.iter().any(|key| self.contains(key));
         }
         let mut spans = self.spans.iter();
         !self.points.is_disjoint(keys)
@@ -111,7 +111,7 @@ impl<'a> Deletes<'a> {
     }
 }
 
-fn united<'a>(mut one: BTreeSet<&'a [u8]>, mut other: BTreeSet<&'a [u8]>) -> BTreeSet<&'a [u8]> {
+fn union<'a>(mut one: BTreeSet<&'a [u8]>, mut other: BTreeSet<&'a [u8]>) -> BTreeSet<&'a [u8]> {
     if one.len() < other.len() {
         std::mem::swap(&mut one, &mut other);
     }
@@ -161,7 +161,7 @@ mod tests {
         let ranges = [("b", "d"), ("f", "h"), ("d", "e"), ("x", "c"), ("g", "k")];
         let deletes = ranges.map(|(start, end)| delete(text(start), text(end)));
         let deletes = branch(deletes.into_iter().chain([delete(text("m"), text(""))]));
-        let writes = Writes::of(&deletes).unwrap_or_default();
+        let writes = WriteSet::of(&deletes).unwrap_or_default();
         assert_eq!(writes.deletes.spans.len(), 2);
         for (key, is_deleted) in [
             ("a", false),
@@ -175,9 +175,9 @@ mod tests {
             ("mm", false),
             ("x", false),
         ] {
-            assert_eq!(writes.deletes.hold(key.as_bytes()), is_deleted, "{key}");
+            assert_eq!(writes.deletes.contains(key.as_bytes()), is_deleted, "{key}");
             let keys = BTreeSet::from([key.as_bytes()]);
-            assert_eq!(writes.deletes.hold_any(&keys), is_deleted, "{key}");
+            assert_eq!(writes.deletes.contains_any(&keys), is_deleted, "{key}");
         }
     }
 
@@ -196,9 +196,9 @@ mod tests {
             ops = branch([own, nested(ops, Vec::new())]);
         }
         let begin = Instant::now();
-        assert!(Writes::of(&ops).is_ok());
+        assert!(WriteSet::of(&ops).is_ok());
         assert!(begin.elapsed() < Duration::from_secs(5));
         ops.extend(branch([put("00007b".to_owned())]));
-        assert!(Writes::of(&ops).is_err());
+        assert!(WriteSet::of(&ops).is_err());
     }
 }

@@ -22,7 +22,7 @@ const COHORT_WATCHERS: usize = 4096;
 const RETRY_PAUSE: Duration = Duration::from_millis(100);
 
 /// A watcher that is behind. It stores its position, not the events it missed.
-pub(super) struct Laggard {
+pub(super) struct UnsyncedWatcher {
     pub stream: StreamId,
     pub watch_id: i64,
     pub selector: Arc<Selector>,
@@ -31,7 +31,7 @@ pub(super) struct Laggard {
     pub outbox: Arc<Outbox>,
     /// Whether the watcher was synced until the hub skipped some commits. Compaction then does not
     /// cancel it or hide `prev_kv` from it, as long as the records it missed still exist.
-    pub is_owed: bool,
+    pub was_synced: bool,
     /// Cleared when the watcher is canceled.
     pub open: Arc<AtomicBool>,
     pub history: Arc<History>,
@@ -43,11 +43,11 @@ pub(super) enum Outcome {
     /// The watcher can continue, or has caught up.
     Ready,
     /// The watcher's outbox is full, and its cursor did not move.
-    Refused,
+    OutboxFull,
     /// Compaction has deleted history that the watcher needs.
-    Outlived,
+    Compacted,
     /// The history that the watcher needs is corrupt.
-    Damaged,
+    Corrupt,
 }
 
 /// Unsynced watchers waiting for a history read, ordered by cursor.
@@ -57,16 +57,16 @@ pub(super) enum Outcome {
 /// reads serve the watchers closest to the latest revision, which therefore do not wait for the
 /// sweep.
 #[derive(Default)]
-pub(super) struct Behind {
-    waiting: BTreeMap<i64, Vec<Laggard>>,
+pub(super) struct CatchUpQueue {
+    waiting: BTreeMap<i64, Vec<UnsyncedWatcher>>,
     /// The rest of the sweep. It ends after the highest cursor that was waiting when it started.
     sweep: Range<i64>,
     /// Whether a sweep read is in progress.
     pub is_sweeping: bool,
 }
 
-impl Behind {
-    pub fn push(&mut self, watcher: Laggard) {
+impl CatchUpQueue {
+    pub fn push(&mut self, watcher: UnsyncedWatcher) {
         self.waiting
             .entry(watcher.cursor)
             .or_default()
@@ -89,7 +89,7 @@ impl Behind {
         };
         let (from, here) = self.waiting.range(start..).next()?;
         let (from, first) = (*from, here.first()?);
-        let (was_synced, history) = (first.is_owed, first.history.clone());
+        let (was_synced, history) = (first.was_synced, first.history.clone());
         if is_sweep {
             self.sweep.start = from + 1;
             self.is_sweeping = true;
@@ -110,7 +110,7 @@ impl Behind {
         }
         let (watchers, others): (Vec<_>, Vec<_>) = watchers
             .into_iter()
-            .partition(|watcher| watcher.is_owed == was_synced);
+            .partition(|watcher| watcher.was_synced == was_synced);
         for watcher in others {
             self.push(watcher);
         }
@@ -119,7 +119,7 @@ impl Behind {
             from,
             newest: further.map_or(newest, |(cursor, _)| cursor - 1),
             page_revisions,
-            is_owed: was_synced,
+            was_synced,
         };
         Some(Cohort::new(watchers, history, span, is_sweep))
     }
@@ -135,7 +135,7 @@ pub(super) enum Source {
 
 /// Watchers that share one catch-up read.
 pub(super) struct Cohort {
-    laggards: Vec<Laggard>,
+    watchers: Vec<UnsyncedWatcher>,
     /// Group members are indices into `watchers`.
     groups: Groups<Vec<usize>>,
     history: Arc<History>,
@@ -147,13 +147,18 @@ pub(super) struct Cohort {
 }
 
 impl Cohort {
-    fn new(watchers: Vec<Laggard>, history: Arc<History>, span: Span, is_sweep: bool) -> Self {
+    fn new(
+        watchers: Vec<UnsyncedWatcher>,
+        history: Arc<History>,
+        span: Span,
+        is_sweep: bool,
+    ) -> Self {
         let mut groups = Groups::<Vec<usize>>::default();
         for (index, watcher) in watchers.iter().enumerate() {
             groups.members_of(&watcher.selector).push(index);
         }
         Self {
-            laggards: watchers,
+            watchers,
             groups,
             history,
             span,
@@ -163,7 +168,7 @@ impl Cohort {
 
     /// Delivers the next page of missed events to each watcher. Also returns the store's compacted
     /// revision if it stopped any of them.
-    pub async fn advance(self, source: Source) -> (Vec<(Laggard, Outcome)>, Option<i64>) {
+    pub async fn advance(self, source: Source) -> (Vec<(UnsyncedWatcher, Outcome)>, Option<i64>) {
         let commits = match source {
             Source::Memory(commits) => {
                 let commits: Vec<_> = commits.iter().map(AsRef::as_ref).collect();
@@ -182,23 +187,23 @@ impl Cohort {
                 oldest,
             }) => {
                 let commits: Vec<_> = commits.iter().collect();
-                let expired = self.outlived_by(&incomplete);
+                let expired = self.missing_prev_kv(&incomplete);
                 let compacted = (!expired.is_empty()).then_some(oldest);
                 (self.distribute(&commits, next, &expired), compacted)
             }
             Ok(Page::Compacted {
                 oldest,
-                whole_from: complete_from,
+                complete_from,
             }) => {
-                let step = |watcher: Laggard| {
+                let step = |watcher: UnsyncedWatcher| {
                     let is_whole = complete_from <= Revision::first_of(watcher.cursor);
-                    match watcher.is_owed && !is_whole {
-                        true => (watcher, Outcome::Outlived),
+                    match watcher.was_synced && !is_whole {
+                        true => (watcher, Outcome::Compacted),
                         // The dispatcher checks the others against the compacted revision.
                         false => (watcher, Outcome::Ready),
                     }
                 };
-                let watchers = self.laggards.into_iter();
+                let watchers = self.watchers.into_iter();
                 (watchers.map(step).collect(), Some(oldest))
             }
             // The error is transient, and ending the streams would also end their synced watchers.
@@ -206,31 +211,31 @@ impl Cohort {
                 tracing::debug!(%error, "failed to read watch history; retrying");
                 tokio::time::sleep(RETRY_PAUSE).await;
                 let step = |watcher| (watcher, Outcome::Ready);
-                (self.laggards.into_iter().map(step).collect(), None)
+                (self.watchers.into_iter().map(step).collect(), None)
             }
             Err(error) => {
                 let from = self.span.from;
                 tracing::warn!(%error, from, "watch history is unreadable; canceling the affected watchers as compacted");
-                let step = |watcher: Laggard| match watcher.cursor == from {
-                    true => (watcher, Outcome::Damaged),
+                let step = |watcher: UnsyncedWatcher| match watcher.cursor == from {
+                    true => (watcher, Outcome::Corrupt),
                     // The corrupt record may precede the other watchers' cursors, so they retry
                     // without the first.
                     false => (watcher, Outcome::Ready),
                 };
-                (self.laggards.into_iter().map(step).collect(), None)
+                (self.watchers.into_iter().map(step).collect(), None)
             }
         }
     }
 
     /// Returns the indices of watchers that need a `prev_kv` that compaction has deleted.
-    fn outlived_by(&self, incomplete: &[Commit]) -> HashSet<usize> {
+    fn missing_prev_kv(&self, incomplete: &[Commit]) -> HashSet<usize> {
         let mut indices = HashSet::new();
         for commit in incomplete {
             for (group, _) in self.groups.pick(commit) {
                 if let Some((selector, members)) = self.groups.group(group)
                     && selector.prev_kv
                 {
-                    let misses = |index: &&usize| self.laggards[**index].cursor <= commit.revision;
+                    let misses = |index: &&usize| self.watchers[**index].cursor <= commit.revision;
                     indices.extend(members.iter().filter(misses));
                 }
             }
@@ -244,7 +249,7 @@ impl Cohort {
         commits: &[&Commit],
         next: i64,
         compacted: &HashSet<usize>,
-    ) -> Vec<(Laggard, Outcome)> {
+    ) -> Vec<(UnsyncedWatcher, Outcome)> {
         let mut batches = HashMap::<_, Vec<(i64, Vec<Event>)>>::new();
         for commit in commits {
             for (group, events) in self.groups.pick(commit) {
@@ -256,26 +261,26 @@ impl Cohort {
         for (group, batch) in batches {
             if let Some((_, members)) = self.groups.group(group) {
                 let members = members.iter().filter(|index| !compacted.contains(*index));
-                refused.extend(self.hand_over(members, &batch, next));
+                refused.extend(self.enqueue(members, &batch, next));
             }
         }
-        let step = |(index, mut watcher): (usize, Laggard)| {
+        let step = |(index, mut watcher): (usize, UnsyncedWatcher)| {
             if compacted.contains(&index) {
-                return (watcher, Outcome::Outlived);
+                return (watcher, Outcome::Compacted);
             }
             if refused.contains(&index) {
-                return (watcher, Outcome::Refused);
+                return (watcher, Outcome::OutboxFull);
             }
             watcher.cursor = watcher.cursor.max(next);
             (watcher, Outcome::Ready)
         };
-        let watchers = std::mem::take(&mut self.laggards);
+        let watchers = std::mem::take(&mut self.watchers);
         watchers.into_iter().enumerate().map(step).collect()
     }
 
     /// Queues `batch`, whose events precede revision `next`, for one group's watchers and returns
     /// those whose outbox is full. Watchers with the same stream and cursor share an outbox entry.
-    fn hand_over<'a>(
+    fn enqueue<'a>(
         &self,
         members: impl Iterator<Item = &'a usize>,
         batch: &[(i64, Vec<Event>)],
@@ -283,7 +288,7 @@ impl Cohort {
     ) -> Vec<usize> {
         let mut alike = BTreeMap::<(i64, StreamId), Vec<usize>>::new();
         for index in members {
-            let unsynced = &self.laggards[*index];
+            let unsynced = &self.watchers[*index];
             let key = (unsynced.cursor, unsynced.stream);
             alike.entry(key).or_default().push(*index);
         }
@@ -295,7 +300,7 @@ impl Cohort {
                 _ => delivery(batch, cursor, next),
             };
             shared = Some((cursor, delivery.clone()));
-            let watchers: Vec<_> = indices.iter().map(|index| &self.laggards[*index]).collect();
+            let watchers: Vec<_> = indices.iter().map(|index| &self.watchers[*index]).collect();
             let open = watchers
                 .iter()
                 .map(|watcher| (watcher.watch_id, &*watcher.open));

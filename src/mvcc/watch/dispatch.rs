@@ -1,8 +1,8 @@
 //! The task that delivers commits to watchers and tracks each watcher's position.
 
-use super::catchup::{Behind, Laggard, Outcome, Source};
+use super::catchup::{CatchUpQueue, Outcome, Source, UnsyncedWatcher};
 use super::history::History;
-use super::hub::{Audience, Inbox, Limits, Message, Request, StreamId};
+use super::hub::{Inbox, Limits, Message, Request, StreamId, WatcherCounts};
 use super::outbox::{Delivery, Outbox};
 use super::selector::{Groups, Selector};
 use super::{Commit, event_bytes};
@@ -33,7 +33,7 @@ pub(super) struct Dispatcher {
     /// Watchers of future revisions, by start revision.
     future: BTreeMap<i64, BTreeSet<(StreamId, i64)>>,
     /// Unsynced watchers whose outboxes have space.
-    behind: Behind,
+    behind: CatchUpQueue,
     catch_ups: usize,
 }
 
@@ -48,7 +48,7 @@ struct Stream {
     history: Arc<History>,
     watchers: HashMap<i64, Watcher>,
     /// Unsynced watchers waiting for space in the outbox.
-    parked: Vec<Laggard>,
+    parked: Vec<UnsyncedWatcher>,
 }
 
 struct Watcher {
@@ -81,7 +81,7 @@ impl Dispatcher {
             live: Groups::default(),
             streams: HashMap::new(),
             future: BTreeMap::new(),
-            behind: Behind::default(),
+            behind: CatchUpQueue::default(),
             catch_ups: 0,
         }
     }
@@ -117,10 +117,10 @@ impl Dispatcher {
                         self.behind.is_sweeping &= !is_sweep;
                         self.stepped(watchers, compacted);
                     }
-                    Message::Gone(stream) => self.gone(stream),
+                    Message::StreamClosed(stream) => self.close_stream(stream),
                     Message::Count(reply) => {
                         // The caller may have been cancelled.
-                        let _ = reply.send(self.audience());
+                        let _ = reply.send(self.watcher_counts());
                     }
                 }
             }
@@ -137,10 +137,10 @@ impl Dispatcher {
         }
     }
 
-    fn audience(&self) -> Audience {
-        let mut counts = Audience {
+    fn watcher_counts(&self) -> WatcherCounts {
+        let mut counts = WatcherCounts {
             streams: self.streams.len(),
-            ..Audience::default()
+            ..WatcherCounts::default()
         };
         for stream in self.streams.values() {
             counts.pending_events += stream.outbox.events();
@@ -370,7 +370,7 @@ impl Dispatcher {
         );
     }
 
-    fn gone(&mut self, stream: StreamId) {
+    fn close_stream(&mut self, stream: StreamId) {
         let Some(entry) = self.streams.remove(&stream) else {
             return;
         };
@@ -443,13 +443,13 @@ impl Dispatcher {
         };
         let open = Arc::new(AtomicBool::new(true));
         watcher.phase = Phase::Behind(open.clone());
-        let unsynced = Laggard {
+        let unsynced = UnsyncedWatcher {
             stream,
             watch_id,
             selector: watcher.selector.clone(),
             cursor,
             outbox: entry.outbox.clone(),
-            is_owed: was_synced,
+            was_synced,
             open,
             history: entry.history.clone(),
         };
@@ -457,9 +457,9 @@ impl Dispatcher {
     }
 
     /// Parks an unsynced watcher until its outbox has space, or schedules it if there is space now.
-    fn park(&mut self, unsynced: Laggard) {
+    fn park(&mut self, unsynced: UnsyncedWatcher) {
         if unsynced.outbox.has_drained() {
-            self.place(unsynced);
+            self.schedule(unsynced);
         } else if let Some(entry) = self.streams.get_mut(&unsynced.stream) {
             entry.parked.push(unsynced);
         }
@@ -468,33 +468,33 @@ impl Dispatcher {
     fn drained(&mut self, stream: StreamId) {
         if let Some(entry) = self.streams.get_mut(&stream) {
             for unsynced in std::mem::take(&mut entry.parked) {
-                self.place(unsynced);
+                self.schedule(unsynced);
             }
         }
     }
 
-    fn stepped(&mut self, watchers: Vec<(Laggard, Outcome)>, compacted: Option<i64>) {
+    fn stepped(&mut self, watchers: Vec<(UnsyncedWatcher, Outcome)>, compacted: Option<i64>) {
         self.catch_ups -= 1;
         // The store may report a compaction before it is published to the hub.
         self.state.compacted = self.state.compacted.max(compacted.unwrap_or(i64::MIN));
         for (unsynced, outcome) in watchers {
             match outcome {
-                Outcome::Ready => self.place(unsynced),
-                Outcome::Refused => self.park(unsynced),
+                Outcome::Ready => self.schedule(unsynced),
+                Outcome::OutboxFull => self.park(unsynced),
                 // The watcher was canceled during the read.
                 _ if !unsynced.open.load(Ordering::Acquire) => {}
-                Outcome::Outlived => self.outlived(&unsynced, self.state.compacted),
+                Outcome::Compacted => self.cancel_as_compacted(&unsynced, self.state.compacted),
                 // After most errors, etcd clients repeat the same watch or give up. After a
                 // compaction they list again. Some resume from the compact revision, so report one
                 // that is past the corrupt record.
-                Outcome::Damaged => self.outlived(&unsynced, self.state.revision),
+                Outcome::Corrupt => self.cancel_as_compacted(&unsynced, self.state.revision),
             }
         }
     }
 
     /// Routes an unsynced watcher: makes it live if it missed little, cancels it if its history is
     /// compacted, and otherwise queues it for a catch-up read.
-    fn place(&mut self, unsynced: Laggard) {
+    fn schedule(&mut self, unsynced: UnsyncedWatcher) {
         if !unsynced.open.load(Ordering::Acquire) {
             return;
         }
@@ -502,10 +502,10 @@ impl Dispatcher {
         if unsynced.cursor > self.state.revision {
             return self.attach(unsynced.stream, unsynced.watch_id);
         }
-        if unsynced.cursor < self.state.compacted && !unsynced.is_owed {
-            return self.outlived(&unsynced, self.state.compacted);
+        if unsynced.cursor < self.state.compacted && !unsynced.was_synced {
+            return self.cancel_as_compacted(&unsynced, self.state.compacted);
         }
-        let Some(events) = self.little_missed(&unsynced) else {
+        let Some(events) = self.inline_catch_up(&unsynced) else {
             return self.behind.push(unsynced);
         };
         if !events.is_empty() {
@@ -520,7 +520,7 @@ impl Dispatcher {
 
     /// Returns the events that an unsynced watcher missed, or `None` if there are too many commits,
     /// they are not in memory, or they do not fit one response.
-    fn little_missed(&self, unsynced: &Laggard) -> Option<Vec<Event>> {
+    fn inline_catch_up(&self, unsynced: &UnsyncedWatcher) -> Option<Vec<Event>> {
         let missed = self.recent_since(unsynced.cursor)?;
         let events = missed.clone().map(|commit| commit.events.len());
         if missed.len() > self.limits.attach_commits
@@ -536,7 +536,7 @@ impl Dispatcher {
     }
 
     /// Cancels a watcher with `compacted` as its compact revision.
-    fn outlived(&mut self, unsynced: &Laggard, compacted: i64) {
+    fn cancel_as_compacted(&mut self, unsynced: &UnsyncedWatcher, compacted: i64) {
         let Some(entry) = self.streams.get_mut(&unsynced.stream) else {
             return;
         };

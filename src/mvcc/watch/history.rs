@@ -61,7 +61,7 @@ pub(super) struct Span {
     /// Maximum number of revisions with watched events per page.
     pub page_revisions: usize,
     /// Whether to return previous versions even at or below the compacted revision.
-    pub is_owed: bool,
+    pub was_synced: bool,
 }
 
 /// The result of reading one page of history.
@@ -82,7 +82,7 @@ pub(super) enum Page {
         /// The compacted revision.
         oldest: i64,
         /// The requested history is complete from this revision on.
-        whole_from: Revision,
+        complete_from: Revision,
     },
 }
 
@@ -151,7 +151,7 @@ impl History {
         span: &Span,
         groups: &Groups<M>,
     ) -> Result<Page> {
-        let (view, state) = &self.look(consistency).await?;
+        let (view, state) = &self.open_view(consistency).await?;
         if span.from < state.compacted {
             // Compaction keeps the changes at the compacted revision itself.
             let complete_from = retention::next(view, &self.layout).await?;
@@ -160,7 +160,7 @@ impl History {
                 let oldest = state.compacted;
                 return Ok(Page::Compacted {
                     oldest,
-                    whole_from: complete_from,
+                    complete_from,
                 });
             }
         }
@@ -169,7 +169,9 @@ impl History {
             ..*span
         };
         let (found, mut next) = self.scan(view, &readable, groups).await?;
-        let before = self.before_all(view, span, state, &found).await?;
+        let before = self
+            .page_previous_versions(view, span, state, &found)
+            .await?;
         if let Some(beyond) = found.get(before.len()) {
             next = beyond.revision.main;
         }
@@ -196,8 +198,11 @@ impl History {
     }
 
     /// Opens a view and returns it with its keyspace state, waiting for a lagging store.
-    async fn look(&self, consistency: Consistency) -> Result<(View, State)> {
-        let (view, record) = self.store.look(&self.layout.state(), consistency).await?;
+    async fn open_view(&self, consistency: Consistency) -> Result<(View, State)> {
+        let (view, record) = self
+            .store
+            .view_and_get(&self.layout.state(), consistency)
+            .await?;
         Ok((view, lookup::decode_state(record)?))
     }
 
@@ -264,7 +269,7 @@ impl History {
     /// Returns the [previous version](Self::previous_versions) of each change, stopping after the
     /// revision that fills the page. The scan cannot apply this limit because it does not know the
     /// sizes.
-    async fn before_all(
+    async fn page_previous_versions(
         &self,
         view: &View,
         span: &Span,
@@ -281,7 +286,7 @@ impl History {
             let alike = alike.take_while(|one| one.revision.main == main).count();
             let batch = &rest[..alike.max(LOADS_AT_ONCE).min(rest.len())];
             let before = self
-                .before(view, span, state, &first_changes, batch)
+                .previous_versions(view, span, state, &first_changes, batch)
                 .await?;
             for (one, before) in batch.iter().zip(before) {
                 let revision = one.revision.main;
@@ -303,7 +308,7 @@ impl History {
     /// For each change that needs `prev_kv`, returns the version before its transaction and whether
     /// compaction has deleted that version. All changes step back together, with one batched read
     /// per step.
-    async fn before(
+    async fn previous_versions(
         &self,
         view: &View,
         span: &Span,
@@ -318,7 +323,7 @@ impl History {
             let creates = |put: &Current| put.create_revision == put.mod_revision;
             let is_created = change.put.as_ref().is_some_and(creates);
             // `prev_kv` is a read at the preceding revision, which must not be compacted.
-            let is_shown = span.is_owed || main > state.compacted;
+            let is_shown = span.was_synced || main > state.compacted;
             let is_wanted = found.wanted.prev_kv && is_shown && !is_created;
             let replaced = change.replaced.filter(|_| is_wanted);
             chains.extend(replaced.map(|version| (index, version.revision)));
@@ -328,7 +333,7 @@ impl History {
             let keys: Vec<_> = keys.collect();
             let records = match view.get_many(&keys).await {
                 Err(StoreError::ViewExpired) => {
-                    let view = self.view_again(span, state).await?;
+                    let view = self.renew_view(span, state).await?;
                     view.get_many(&keys).await?
                 }
                 records => records?,
@@ -360,8 +365,8 @@ impl History {
     /// Replaces an expired view that had `state`, unless a new compaction has reached the page. The
     /// new view has all the page's records, except those that an earlier compaction has deleted
     /// since.
-    async fn view_again(&self, span: &Span, state: &State) -> Result<View> {
-        let (view, State { compacted, .. }) = self.look(Consistency::Linearizable).await?;
+    async fn renew_view(&self, span: &Span, state: &State) -> Result<View> {
+        let (view, State { compacted, .. }) = self.open_view(Consistency::Linearizable).await?;
         match compacted < span.from || compacted == state.compacted {
             true => Ok(view),
             false => Err(StoreError::ViewExpired.into()),
@@ -412,7 +417,7 @@ impl History {
     ) -> Result<KeyValue> {
         let value = match lookup::value(view, &self.layout, &version.value).await {
             Err(Error::Store(StoreError::ViewExpired)) => {
-                let view = self.view_again(span, state).await?;
+                let view = self.renew_view(span, state).await?;
                 match lookup::value(&view, &self.layout, &version.value).await {
                     // Compaction may have deleted the blob. Restart the page to find the affected
                     // watchers.

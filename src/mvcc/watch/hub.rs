@@ -6,7 +6,7 @@
 //! revisions, without further locking. Writers only enqueue their commits and never wait.
 
 use super::Commit;
-use super::catchup::{Laggard, Outcome};
+use super::catchup::{Outcome, UnsyncedWatcher};
 use super::dispatch::Dispatcher;
 use super::history::History;
 use super::outbox::Outbox;
@@ -140,7 +140,8 @@ impl Hub {
             if state.batch.sequence <= last.batch.sequence {
                 return false;
             }
-            let is_complete = self.is_watched() && joins(last.revision, &commits, state.revision);
+            let is_complete =
+                self.is_watched() && is_contiguous(last.revision, &commits, state.revision);
             let commits = if is_complete { commits } else { Vec::new() };
             self.inbox.push_published(state, commits);
             // Check again, because a stream may have been opened and registered since the first
@@ -201,7 +202,7 @@ impl Hub {
 
     pub(super) fn close_stream(&self, stream: StreamId) {
         self.streams.fetch_sub(1, Ordering::AcqRel);
-        self.inbox.push(Message::Gone(stream));
+        self.inbox.push(Message::StreamClosed(stream));
     }
 
     /// Forwards a client request to the dispatcher, waiting while too many are queued.
@@ -222,7 +223,7 @@ impl Hub {
     }
 
     /// Returns the current watcher counts, which are zero once the hub is closed.
-    pub async fn audience(&self) -> Audience {
+    pub async fn watcher_counts(&self) -> WatcherCounts {
         let (reply, counts) = oneshot::channel();
         self.inbox.push(Message::Count(reply));
         counts.await.unwrap_or_default()
@@ -236,7 +237,7 @@ impl Hub {
 
 /// The numbers of watch streams, watchers and queued events at one moment.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub struct Audience {
+pub struct WatcherCounts {
     /// Open streams.
     pub streams: usize,
     /// Watchers on those streams.
@@ -248,7 +249,7 @@ pub struct Audience {
 }
 
 /// Returns whether `commits` are exactly the revisions after `last` through `newest`.
-fn joins(last: i64, commits: &[Commit], newest: i64) -> bool {
+fn is_contiguous(last: i64, commits: &[Commit], newest: i64) -> bool {
     let revisions = commits.iter().map(|commit| commit.revision);
     revisions.eq(last + 1..=newest)
 }
@@ -301,14 +302,14 @@ pub(super) enum Message {
     },
     Drained(StreamId),
     Stepped {
-        watchers: Vec<(Laggard, Outcome)>,
+        watchers: Vec<(UnsyncedWatcher, Outcome)>,
         /// The store's compacted revision, if it has passed any of these watchers.
         compacted: Option<i64>,
         /// Whether this was the sweep's read, so that the next one may start.
         is_sweep: bool,
     },
-    Gone(StreamId),
-    Count(oneshot::Sender<Audience>),
+    StreamClosed(StreamId),
+    Count(oneshot::Sender<WatcherCounts>),
     Close(Error),
 }
 

@@ -125,7 +125,7 @@ impl<T> Node<T> {
             .then_with(|| end.cmp(&self.end))
     }
 
-    fn measure(&mut self) {
+    fn update_furthest(&mut self) {
         let below = [&self.left, &self.right];
         let furthest = below
             .into_iter()
@@ -159,12 +159,12 @@ fn split<T>(tree: Tree<T>, start: &[u8], end: &End) -> (Tree<T>, Tree<T>) {
     if node.order(start, end) == Ordering::Greater {
         let (before, after) = split(node.right.take(), start, end);
         node.right = before;
-        node.measure();
+        node.update_furthest();
         (Some(node), after)
     } else {
         let (before, after) = split(node.left.take(), start, end);
         node.left = after;
-        node.measure();
+        node.update_furthest();
         (before, Some(node))
     }
 }
@@ -175,12 +175,12 @@ fn merge<T>(left: Tree<T>, right: Tree<T>) -> Tree<T> {
         (None, tree) | (tree, None) => tree,
         (Some(mut left), Some(right)) if left.priority >= right.priority => {
             left.right = merge(left.right.take(), Some(right));
-            left.measure();
+            left.update_furthest();
             Some(left)
         }
         (left, Some(mut right)) => {
             right.left = merge(left, right.left.take());
-            right.measure();
+            right.update_furthest();
             Some(right)
         }
     }
@@ -197,7 +197,7 @@ fn remove<T>(tree: &mut Tree<T>, start: &[u8], end: &End) -> Option<T> {
             return Some(found.value);
         }
     };
-    node.measure();
+    node.update_furthest();
     removed
 }
 

@@ -26,8 +26,8 @@ mod stream;
 #[allow(clippy::unwrap_used)]
 mod tests;
 
-pub use hub::{Audience, Hub};
-pub use response::WatchAnswer;
+pub use hub::{Hub, WatcherCounts};
+pub use response::WatchOutput;
 pub use stream::serve;
 
 use crate::mvcc::keyspace::Layout;
@@ -38,6 +38,9 @@ use crate::store::{Leadership, Store};
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
+
+#[doc(hidden)]
+pub use crate::mvcc::compat::in_watch::*;
 
 /// The events of one revision.
 #[derive(Debug, Clone, PartialEq)]
@@ -91,7 +94,7 @@ pub struct WatchContext {
 
 impl WatchContext {
     /// Reserves `bytes` of the memory budget, if available, until the permit is dropped.
-    fn hold(&self, bytes: usize) -> Option<OwnedSemaphorePermit> {
+    fn reserve(&self, bytes: usize) -> Option<OwnedSemaphorePermit> {
         let bytes = u32::try_from(bytes).ok()?;
         self.room.clone().try_acquire_many_owned(bytes).ok()
     }

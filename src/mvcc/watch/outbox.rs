@@ -105,7 +105,7 @@ impl Outbox {
 
     /// Queues events for watchers of the stream. Returns `false` if the queue is full.
     pub fn push_events(&self, watch_ids: Arc<Vec<i64>>, delivery: Arc<Delivery>) -> bool {
-        self.push_when_room(delivery, || watch_ids)
+        self.try_push(delivery, || watch_ids)
     }
 
     /// Like [`Outbox::push_events`], but skips watchers whose `open` flag is cleared. The flag is
@@ -115,17 +115,13 @@ impl Outbox {
         watchers: impl Iterator<Item = (i64, &'a AtomicBool)>,
         delivery: Arc<Delivery>,
     ) -> bool {
-        self.push_when_room(delivery, || {
+        self.try_push(delivery, || {
             let open = watchers.filter(|(_, open)| open.load(Ordering::Acquire));
             Arc::new(open.map(|(watch_id, _)| watch_id).collect())
         })
     }
 
-    fn push_when_room(
-        &self,
-        delivery: Arc<Delivery>,
-        watch_ids: impl FnOnce() -> Arc<Vec<i64>>,
-    ) -> bool {
+    fn try_push(&self, delivery: Arc<Delivery>, watch_ids: impl FnOnce() -> Arc<Vec<i64>>) -> bool {
         let mut inner = self.inner.lock();
         if inner.items.len() >= self.items_max || inner.bytes >= self.bytes_max {
             inner.refused = true;
@@ -196,7 +192,7 @@ impl Outbox {
     }
 
     /// Returns whether there is space for the response to another request.
-    pub fn has_room(&self) -> bool {
+    pub fn has_capacity(&self) -> bool {
         self.inner.lock().items.len() < self.items_max
     }
 

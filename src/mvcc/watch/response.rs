@@ -10,7 +10,7 @@ const WATCH_ID: u32 = 2;
 
 /// One message of a watch stream.
 #[derive(Debug, Clone)]
-pub enum WatchAnswer {
+pub enum WatchOutput {
     /// A response for a single watcher or stream.
     Own(WatchResponse),
     /// Events encoded once for all watchers that receive them.
@@ -22,7 +22,7 @@ pub enum WatchAnswer {
     },
 }
 
-impl WatchAnswer {
+impl WatchOutput {
     /// Converts the message to a [`WatchResponse`].
     ///
     /// # Errors
@@ -57,8 +57,8 @@ impl WatchAnswer {
 }
 
 #[cfg(test)]
-impl From<WatchAnswer> for WatchResponse {
-    fn from(output: WatchAnswer) -> Self {
+impl From<WatchOutput> for WatchResponse {
+    fn from(output: WatchOutput) -> Self {
         let mut bytes = Vec::new();
         let read = output.encode(&mut bytes).map(|()| Self::decode(&*bytes));
         match read {

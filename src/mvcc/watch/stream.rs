@@ -5,7 +5,7 @@ use super::dispatch::NO_WATCHER;
 use super::history::History;
 use super::hub::{Request, StreamId};
 use super::outbox::{Delivery, Item, Outbox, Popped};
-use super::response::WatchAnswer;
+use super::response::WatchOutput;
 use super::selector::Selector;
 use crate::error::Error;
 use crate::pb::etcdserverpb::watch_request::RequestUnion;
@@ -32,8 +32,8 @@ const WATCHER_BYTES: usize = 1 << 10;
 pub fn serve(
     context: WatchContext,
     requests: impl Stream<Item = (WatchRequest, Permitted)> + Send + 'static,
-) -> impl Stream<Item = Result<WatchAnswer, Error>> + Send + 'static {
-    let Some(memory) = context.hold(STREAM_BYTES) else {
+) -> impl Stream<Item = Result<WatchOutput, Error>> + Send + 'static {
+    let Some(memory) = context.reserve(STREAM_BYTES) else {
         return stream::iter([Err(Error::TooManyRequests)]).left_stream();
     };
     let session = Session::new(context, Box::pin(requests), memory);
@@ -64,7 +64,7 @@ struct Session {
     sending: Option<(Arc<Vec<i64>>, Arc<Delivery>, usize)>,
     fragments: VecDeque<WatchResponse>,
     ended: bool,
-    _room: OwnedSemaphorePermit,
+    _memory: OwnedSemaphorePermit,
 }
 
 struct Watcher {
@@ -72,7 +72,7 @@ struct Watcher {
     progress_notify: bool,
     /// Whether the watcher received no event since the last tick.
     quiet: bool,
-    _room: OwnedSemaphorePermit,
+    _memory: OwnedSemaphorePermit,
 }
 
 impl Session {
@@ -93,22 +93,22 @@ impl Session {
             sending: None,
             fragments: VecDeque::new(),
             ended: false,
-            _room: memory,
+            _memory: memory,
         }
     }
 
-    async fn next(&mut self) -> Option<Result<WatchAnswer, Error>> {
+    async fn next(&mut self) -> Option<Result<WatchOutput, Error>> {
         loop {
             if self.ended {
                 return None;
             }
-            let fragment = self.fragments.pop_front().map(WatchAnswer::Own);
-            if let Some(output) = fragment.or_else(|| self.send_on()) {
+            let fragment = self.fragments.pop_front().map(WatchOutput::Own);
+            if let Some(output) = fragment.or_else(|| self.next_delivery_output()) {
                 return Some(Ok(output));
             }
             // Stop reading requests from a client that is not reading responses, or they would pile
             // up.
-            let listen = self.outbox.has_room();
+            let listen = self.outbox.has_capacity();
             tokio::select! {
                 popped = self.outbox.pop() => match popped {
                     Popped::Item { item, drained } => {
@@ -116,7 +116,7 @@ impl Session {
                             self.context.hub.drained(self.stream);
                         }
                         if let Some(response) = self.open(item) {
-                            return Some(Ok(WatchAnswer::Own(response)));
+                            return Some(Ok(WatchOutput::Own(response)));
                         }
                     }
                     Popped::End(error) => {
@@ -150,7 +150,7 @@ impl Session {
     }
 
     /// Returns the message for the next recipient of the delivery being sent.
-    fn send_on(&mut self) -> Option<WatchAnswer> {
+    fn next_delivery_output(&mut self) -> Option<WatchOutput> {
         let (watch_ids, delivery, index) = self.sending.as_mut()?;
         let (watch_id, accepts_fragments) = loop {
             let Some(watch_id) = watch_ids.get(*index).copied() else {
@@ -174,7 +174,7 @@ impl Session {
         self.context.stats.events.add(events);
         if !accepts_fragments {
             let response = delivery.encoded(|revision| self.context.header(revision));
-            return Some(WatchAnswer::Shared { watch_id, response });
+            return Some(WatchOutput::Shared { watch_id, response });
         }
         let response = WatchResponse {
             header: Some(self.context.header(delivery.revision)),
@@ -183,7 +183,7 @@ impl Session {
             ..WatchResponse::default()
         };
         self.fragments = fragments(response, self.context.max_response_bytes);
-        self.fragments.pop_front().map(WatchAnswer::Own)
+        self.fragments.pop_front().map(WatchOutput::Own)
     }
 
     async fn handle(&mut self, request: Option<(WatchRequest, Permitted)>) {
@@ -215,7 +215,7 @@ impl Session {
         }
         let bytes = WATCHER_BYTES + create.key.len() + create.range_end.len();
         let memory =
-            permitted.and_then(|()| self.context.hold(bytes).ok_or(Error::TooManyRequests));
+            permitted.and_then(|()| self.context.reserve(bytes).ok_or(Error::TooManyRequests));
         let memory = match memory {
             Ok(memory) => memory,
             Err(error) => {
@@ -238,7 +238,7 @@ impl Session {
             fragment: create.fragment,
             progress_notify: create.progress_notify,
             quiet: true,
-            _room: memory,
+            _memory: memory,
         };
         self.watchers.insert(watch_id, watcher);
         Request::Create {

@@ -2,7 +2,7 @@
 
 use crate::error::Result;
 use crate::mvcc::auth::{Caller, Need, Rules};
-use crate::mvcc::overlay::Scratch;
+use crate::mvcc::overlay::Overlay;
 use crate::mvcc::write::request::Request;
 use crate::pb::etcdserverpb::request_op::Request as Op;
 use crate::pb::etcdserverpb::{DeleteRangeRequest, PutRequest, RangeRequest, TxnRequest};
@@ -14,15 +14,15 @@ use std::collections::HashSet;
 /// # Errors
 ///
 /// Fails if the caller is not authorized or the store cannot be read.
-pub async fn check(overlay: &mut Scratch, caller: &Caller, request: &Request) -> Result<()> {
+pub async fn check(overlay: &mut Overlay, caller: &Caller, request: &Request) -> Result<()> {
     if !overlay.state.auth.enabled || *caller == Caller::Server {
         return Ok(());
     }
     let rules = overlay.rules().await?;
-    let mut authorizer = Judge {
+    let mut authorizer = Authorizer {
         rules: &rules,
         caller,
-        scratch: overlay,
+        overlay,
         leases: HashSet::new(),
     };
     match request {
@@ -45,15 +45,15 @@ pub async fn check(overlay: &mut Scratch, caller: &Caller, request: &Request) ->
 /// # Errors
 ///
 /// Fails if the caller is not authorized or the store cannot be read.
-pub async fn check_reads(overlay: &mut Scratch, caller: &Caller, txn: &TxnRequest) -> Result<()> {
+pub async fn check_reads(overlay: &mut Overlay, caller: &Caller, txn: &TxnRequest) -> Result<()> {
     if !overlay.state.auth.enabled || *caller == Caller::Server {
         return Ok(());
     }
     let rules = overlay.rules().await?;
-    let mut authorizer = Judge {
+    let mut authorizer = Authorizer {
         rules: &rules,
         caller,
-        scratch: overlay,
+        overlay,
         leases: HashSet::new(),
     };
     authorizer.txn(txn).await?;
@@ -61,16 +61,16 @@ pub async fn check_reads(overlay: &mut Scratch, caller: &Caller, txn: &TxnReques
     rules.check_revision(caller)
 }
 
-struct Judge<'a> {
+struct Authorizer<'a> {
     rules: &'a Rules,
     caller: &'a Caller,
-    scratch: &'a mut Scratch,
+    overlay: &'a mut Overlay,
     /// Leases already checked. Once is enough, because nothing changes until the whole request is
     /// authorized.
     leases: HashSet<i64>,
 }
 
-impl Judge<'_> {
+impl Authorizer<'_> {
     fn keys(&self, need: Need, key: &[u8], range_end: &[u8]) -> Result<()> {
         self.rules.check(self.caller, need, key, range_end)
     }
@@ -120,13 +120,13 @@ impl Judge<'_> {
             return Ok(());
         }
         self.rules.check_known(self.caller)?;
-        if self.rules.check_admin(self.caller).is_ok() || self.scratch.lease(id).await?.is_none() {
+        if self.rules.check_admin(self.caller).is_ok() || self.overlay.lease(id).await?.is_none() {
             return Ok(());
         }
         // A lease can have many keys and this check blocks all writes, so skip each permitted range
         // in one step.
         let mut from = Bytes::new();
-        while let Some(key) = self.scratch.next_attached(id, &from).await? {
+        while let Some(key) = self.overlay.next_attached(id, &from).await? {
             match self.rules.reach(self.caller, Need::Write, &key)? {
                 Some(end) => from = end,
                 None => break,

@@ -8,8 +8,8 @@ use crate::error::Result;
 use crate::mvcc::cluster::registry;
 use crate::mvcc::keyspace::background::Job;
 use crate::mvcc::keyspace::{PeerRecord, State};
-use crate::mvcc::lease::{LOST_LEADER_GRACE, SUCCESSION_GRACE};
-use crate::mvcc::publish::tailer::Follower;
+use crate::mvcc::lease::{LEADER_CHANGE_GRACE, LOST_LEADER_GRACE};
+use crate::mvcc::publish::tailer::Tailer;
 use crate::mvcc::stats::Stats;
 pub use crate::mvcc::write::request::{Call, Request, Response};
 use crate::store::Consistency;
@@ -28,11 +28,11 @@ const RETRY_PAUSE: Duration = Duration::from_millis(500);
 const RETRY_PAUSE_MAX: Duration = Duration::from_secs(8);
 
 /// Longer than a killed earlier process of this server can still appear to be the leader.
-const NAMESAKE_PATIENCE: Duration = Duration::from_secs(30);
+const DUPLICATE_NAME_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// The outcome of a forwarded request.
 #[derive(Debug)]
-pub enum Handover {
+pub enum ForwardOutcome {
     /// The request was not queued and never will be.
     Refused,
     /// No response will arrive. The request may or may not be applied.
@@ -43,23 +43,23 @@ pub enum Handover {
 
 impl Stats {
     /// Counts the outcome of a forwarded request.
-    pub fn count_handover(&self, outcome: &Handover) {
+    pub fn count_handover(&self, outcome: &ForwardOutcome) {
         match outcome {
-            Handover::Answered(..) => self.forwarded.add(1),
-            Handover::Refused => self.forwards_refused.add(1),
-            Handover::Lost => self.forwards_lost.add(1),
+            ForwardOutcome::Answered(..) => self.forwarded.add(1),
+            ForwardOutcome::Refused => self.forwards_refused.add(1),
+            ForwardOutcome::Lost => self.forwards_lost.add(1),
         }
     }
 }
 
 /// Maximum number of forwarded requests that one server may have in flight.
-pub const UNDER_WAY_MAX: usize = 5000;
+pub const MAX_IN_FLIGHT: usize = 5000;
 
 /// A connection to the leader.
 pub trait Link: Send + Sync {
     /// Forwards a request without waiting; up to [`MAX_IN_FLIGHT`] may be in flight. The receiver
     /// yields the outcome, or is closed if the request is lost.
-    fn call(&self, call: Call) -> oneshot::Receiver<Handover>;
+    fn call(&self, call: Call) -> oneshot::Receiver<ForwardOutcome>;
 
     /// Completes when the link accepts no more requests.
     fn closed(&self) -> BoxFuture<'_, ()>;
@@ -79,7 +79,7 @@ pub trait Peers: fmt::Debug + Send + Sync {
     fn connect(
         &self,
         peer: PeerRecord,
-        follower: Arc<Follower>,
+        follower: Arc<Tailer>,
     ) -> BoxFuture<'_, Result<Arc<dyn Link>, String>>;
 }
 
@@ -136,7 +136,7 @@ pub async fn connect_forever(
     mut job: Job,
     member_id: u64,
     peers: Arc<dyn Peers>,
-    tailer: Arc<Follower>,
+    tailer: Arc<Tailer>,
     links: watch::Sender<Option<Arc<dyn Link>>>,
 ) {
     let mut pause = RETRY_PAUSE;
@@ -148,7 +148,7 @@ pub async fn connect_forever(
             let changed = job.leadership.changed();
             let changed = match leadership.leader {
                 Some(leader) if leader == member_id && !leadership.is_leader => {
-                    warn_of_namesake(changed).await
+                    warn_of_duplicate_name(changed).await
                 }
                 _ => changed.await,
             };
@@ -168,12 +168,12 @@ pub async fn connect_forever(
                     () = link.closed() => false,
                 };
                 let grace = match is_change {
-                    true => SUCCESSION_GRACE,
+                    true => LEADER_CHANGE_GRACE,
                     false => LOST_LEADER_GRACE,
                 };
                 // Suspend expiry first, because this server evaluates keep-alives itself from now
                 // on.
-                tailer.feed.clock.spare_leases(grace);
+                tailer.publisher.clock.suspend_expiry(grace);
                 // Requests in flight keep the link alive until their responses arrive.
                 links.send_replace(None);
                 tailer.end_relay();
@@ -200,9 +200,9 @@ pub async fn connect_forever(
 }
 
 /// Awaits `change`, and warns if a server with this server's name stays leader for too long.
-async fn warn_of_namesake<T>(change: impl Future<Output = T>) -> T {
+async fn warn_of_duplicate_name<T>(change: impl Future<Output = T>) -> T {
     let mut change = pin!(change);
-    if let Ok(change) = tokio::time::timeout(NAMESAKE_PATIENCE, &mut change).await {
+    if let Ok(change) = tokio::time::timeout(DUPLICATE_NAME_TIMEOUT, &mut change).await {
         return change;
     }
     tracing::warn!(
@@ -216,7 +216,7 @@ async fn connect(
     job: &Job,
     leader: u64,
     peers: &dyn Peers,
-    tailer: &Arc<Follower>,
+    tailer: &Arc<Tailer>,
 ) -> Result<Arc<dyn Link>, String> {
     let found = async {
         let view = job.store.view(Consistency::Linearizable).await?;

@@ -8,79 +8,81 @@
 use std::time::Duration;
 
 /// Linger time as a fraction of the commit latency, when at least [`MANY_REQUESTS`] requests are expected.
-const PATIENCE: f64 = 0.75;
+const LINGER_FRACTION: f64 = 0.75;
 /// The fraction used for fewer requests, where waiting mostly adds latency, and after a wait that
 /// did not pay off.
-const PATIENCE_DOUBTFUL: f64 = 0.25;
+const SHORT_LINGER_FRACTION: f64 = 0.25;
 /// The request count and commit latency from which larger batches pay off. Commits to a local disk
 /// are usually faster.
-const CROWD: usize = 32;
+const MANY_REQUESTS: usize = 32;
 const LONG_COMMIT: Duration = Duration::from_millis(3);
 /// Number of batches that use the short linger after a wait that did not pay off. Not every client
 /// sends again right away.
-const DOUBTS: u32 = 8;
+const BACKOFF_BATCHES: u32 = 8;
 /// Shortest linger time. Less gains nothing and is below the timer's resolution.
-const PATIENCE_MIN: Duration = Duration::from_micros(500);
+const MIN_LINGER: Duration = Duration::from_micros(500);
 /// Maximum number of requests to wait for. A batch of this size is worth its own commit, and
 /// waiting longer leaves the store idle.
-const COMPANY_MAX: usize = 128;
+const MAX_TARGET_REQUESTS: usize = 128;
 /// The batch size and commit latency from which a batch is sent before the previous one is
 /// published. Unit tests use low values to exercise this path.
-const SENT_FIRST_REQUESTS: usize = if cfg!(test) { 2 } else { COMPANY_MAX };
-const SENT_FIRST_COMMIT: Duration = Duration::from_millis(if cfg!(test) { 0 } else { 2 });
+const PIPELINE_MIN_REQUESTS: usize = if cfg!(test) { 2 } else { MAX_TARGET_REQUESTS };
+const PIPELINE_MIN_LATENCY: Duration = Duration::from_millis(if cfg!(test) { 0 } else { 2 });
 /// Longest linger time.
-const PATIENCE_MAX: Duration = Duration::from_millis(10);
+const MAX_LINGER: Duration = Duration::from_millis(10);
 
 /// Predicts the size and latency of the next commit from recent ones.
 #[derive(Debug, Default)]
-pub struct Pace {
+pub struct Linger {
     /// Moving average of the commit latency.
-    commit: Duration,
+    commit_latency: Duration,
     /// Number of requests in the last commit.
-    answered: usize,
+    last_batch_requests: usize,
     /// Number of batches that will still use the short linger.
-    doubts: u32,
+    backoff: u32,
     /// Number of requests that were queued when the last commit finished.
-    left: usize,
+    queued: usize,
 }
 
-impl Pace {
+impl Linger {
     /// Records the latency and request count of a commit.
-    pub fn committed(&mut self, latency: Duration, requests: usize) {
-        self.doubts = self.doubts.saturating_sub(1);
-        self.commit = (self.commit * 3 + latency) / 4;
-        self.answered = requests;
+    pub fn record_commit(&mut self, latency: Duration, requests: usize) {
+        self.backoff = self.backoff.saturating_sub(1);
+        self.commit_latency = (self.commit_latency * 3 + latency) / 4;
+        self.last_batch_requests = requests;
     }
 
     /// Records the number of requests queued after a commit.
-    pub fn left(&mut self, waiting: usize) {
-        self.left = waiting;
+    pub fn record_queued(&mut self, waiting: usize) {
+        self.queued = waiting;
     }
 
     /// Returns whether a batch of this size should be sent before the previous batch is published.
-    pub fn is_sent_first(&self, requests: usize) -> bool {
-        requests >= SENT_FIRST_REQUESTS && self.commit >= SENT_FIRST_COMMIT
+    pub fn should_pipeline(&self, requests: usize) -> bool {
+        requests >= PIPELINE_MIN_REQUESTS && self.commit_latency >= PIPELINE_MIN_LATENCY
     }
 
     /// Records that the linger time ran out with only `arrived` requests.
-    pub fn waited(&mut self, arrived: usize) {
-        if self.doubts == 0 && arrived < most_of(self.answered + self.left).min(COMPANY_MAX) {
-            self.doubts = DOUBTS;
+    pub fn record_timeout(&mut self, arrived: usize) {
+        if self.backoff == 0
+            && arrived < most_of(self.last_batch_requests + self.queued).min(MAX_TARGET_REQUESTS)
+        {
+            self.backoff = BACKOFF_BATCHES;
         }
     }
 
     /// Returns the number of requests to wait for and the time limit, or `None` if waiting would
     /// not pay off.
-    pub fn patience(&self) -> Option<(usize, Duration)> {
-        let expected = self.answered + self.left;
-        let pays_off = expected >= CROWD && self.commit >= LONG_COMMIT;
-        let (wanted, fraction) = match self.doubts == 0 && pays_off {
-            true => (expected, PATIENCE),
-            false => (most_of(expected), PATIENCE_DOUBTFUL),
+    pub fn target(&self) -> Option<(usize, Duration)> {
+        let expected = self.last_batch_requests + self.queued;
+        let pays_off = expected >= MANY_REQUESTS && self.commit_latency >= LONG_COMMIT;
+        let (wanted, fraction) = match self.backoff == 0 && pays_off {
+            true => (expected, LINGER_FRACTION),
+            false => (most_of(expected), SHORT_LINGER_FRACTION),
         };
-        let wanted = wanted.min(COMPANY_MAX);
-        let timeout = self.commit.mul_f64(fraction).min(PATIENCE_MAX);
-        (timeout >= PATIENCE_MIN && wanted > 1).then_some((wanted, timeout))
+        let wanted = wanted.min(MAX_TARGET_REQUESTS);
+        let timeout = self.commit_latency.mul_f64(fraction).min(MAX_LINGER);
+        (timeout >= MIN_LINGER && wanted > 1).then_some((wanted, timeout))
     }
 }
 
@@ -93,18 +95,18 @@ fn most_of(expected: usize) -> usize {
 mod tests {
     use super::*;
 
-    fn after(commit: Duration, requests: usize, waiting: usize) -> Pace {
-        let mut linger = Pace::default();
+    fn after(commit: Duration, requests: usize, waiting: usize) -> Linger {
+        let mut linger = Linger::default();
         for _ in 0..20 {
-            linger.committed(commit, requests);
-            linger.left(waiting);
+            linger.record_commit(commit, requests);
+            linger.record_queued(waiting);
         }
         linger
     }
 
     #[test]
     fn slow_commits_wait_for_all_expected_requests() {
-        let timeout = after(Duration::from_millis(8), 30, 34).patience();
+        let timeout = after(Duration::from_millis(8), 30, 34).target();
         let (wanted, timeout) = timeout.expect("lingering should pay off");
         assert_eq!(wanted, 64);
         assert!(timeout > Duration::from_micros(5900) && timeout <= Duration::from_millis(6));
@@ -113,27 +115,27 @@ mod tests {
     #[test]
     fn backs_off_after_an_unsuccessful_wait() {
         let mut linger = after(Duration::from_millis(8), 30, 34);
-        linger.waited(56);
-        assert_eq!(linger.patience().map(|(wanted, _)| wanted), Some(64));
-        linger.waited(55);
+        linger.record_timeout(56);
+        assert_eq!(linger.target().map(|(wanted, _)| wanted), Some(64));
+        linger.record_timeout(55);
         let targets = std::iter::repeat_with(|| {
-            let timeout = linger.patience().expect("lingering should pay off");
-            linger.committed(Duration::from_millis(8), 30);
+            let timeout = linger.target().expect("lingering should pay off");
+            linger.record_commit(Duration::from_millis(8), 30);
             timeout
         });
         let is_short =
             |(wanted, timeout): &_| *wanted == 56 && *timeout <= Duration::from_millis(2);
         assert_eq!(
             targets.take_while(is_short).take(100).count(),
-            DOUBTS as usize
+            BACKOFF_BATCHES as usize
         );
     }
 
     #[test]
     fn few_requests_or_short_commits_use_the_short_linger() {
-        let short = after(Duration::from_micros(2500), 30, 34).patience();
+        let short = after(Duration::from_micros(2500), 30, 34).target();
         assert_eq!(short.map(|(wanted, _)| wanted), Some(56));
-        let timeout = after(Duration::from_millis(8), 3, 2).patience();
+        let timeout = after(Duration::from_millis(8), 3, 2).target();
         let (wanted, timeout) = timeout.expect("lingering should pay off");
         assert_eq!(wanted, 5);
         assert!(timeout <= Duration::from_millis(2));
@@ -141,21 +143,21 @@ mod tests {
 
     #[test]
     fn target_request_count_is_capped() {
-        let timeout = after(Duration::from_millis(20), 500, 400).patience();
-        assert!(timeout.is_some_and(|(wanted, _)| wanted == COMPANY_MAX));
+        let timeout = after(Duration::from_millis(20), 500, 400).target();
+        assert!(timeout.is_some_and(|(wanted, _)| wanted == MAX_TARGET_REQUESTS));
     }
 
     #[test]
     fn small_batches_are_not_pipelined() {
         let slow = after(Duration::from_millis(20), 500, 400);
-        assert!(slow.is_sent_first(SENT_FIRST_REQUESTS));
-        assert!(!slow.is_sent_first(SENT_FIRST_REQUESTS - 1));
+        assert!(slow.should_pipeline(PIPELINE_MIN_REQUESTS));
+        assert!(!slow.should_pipeline(PIPELINE_MIN_REQUESTS - 1));
     }
 
     #[test]
     fn no_linger_for_fast_commits_or_a_single_client() {
-        assert_eq!(after(Duration::from_micros(300), 30, 34).patience(), None);
-        assert_eq!(after(Duration::from_millis(8), 1, 0).patience(), None);
-        assert_eq!(Pace::default().patience(), None);
+        assert_eq!(after(Duration::from_micros(300), 30, 34).target(), None);
+        assert_eq!(after(Duration::from_millis(8), 1, 0).target(), None);
+        assert_eq!(Linger::default().target(), None);
     }
 }

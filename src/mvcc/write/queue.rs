@@ -5,7 +5,7 @@
 //! in a bounded backlog. Beyond these limits requests are rejected, except for lease keep-alives,
 //! which wait.
 
-use super::forward::{self, Handover, Heard};
+use super::forward::{self, ForwardOutcome, Heard};
 use super::request::{Call, Request, Response};
 use crate::error::{Error, Result};
 use crate::mvcc::keyspace::background::Job;
@@ -45,7 +45,7 @@ pub struct Pending {
     reply: oneshot::Sender<Outcome>,
     bytes: OwnedSemaphorePermit,
     /// The request's queue slot, held until the sequencer dequeues it.
-    place: Option<OwnedSemaphorePermit>,
+    slot: Option<OwnedSemaphorePermit>,
 }
 
 /// Queue slots for the requests of one server's clients: either local requests or those forwarded
@@ -53,15 +53,15 @@ pub struct Pending {
 ///
 /// A cancelled request keeps its slot until the sequencer dequeues it. Clones share the same slots.
 #[derive(Clone)]
-pub struct Places(Arc<Semaphore>);
+pub struct QueueSlots(Arc<Semaphore>);
 
-impl Default for Places {
+impl Default for QueueSlots {
     fn default() -> Self {
         Self(Arc::new(Semaphore::new(MAX_QUEUED_REQUESTS)))
     }
 }
 
-impl Places {
+impl QueueSlots {
     /// Acquires a slot, or fails if none is free.
     fn try_take(&self) -> Result<OwnedSemaphorePermit> {
         let slot = self.0.clone().try_acquire_owned();
@@ -70,7 +70,7 @@ impl Places {
 
     /// Acquires a slot for `call`. Only a keep-alive waits for one.
     async fn take(&self, call: &Call) -> Result<OwnedSemaphorePermit> {
-        if !waits_for_room(call) {
+        if !waits_for_capacity(call) {
             return self.try_take();
         }
         let slot = self.0.clone().acquire_owned().await;
@@ -81,14 +81,14 @@ impl Places {
 /// The sequencer's reply to a request.
 enum Outcome {
     /// The request succeeded or failed.
-    Answer(Result<Response>),
+    Completed(Result<Response>),
     /// The request was not applied, and should be forwarded because the leader has become
     /// reachable.
-    Elsewhere(Call, OwnedSemaphorePermit),
+    Redirected(Call, OwnedSemaphorePermit),
 }
 
 /// The result of trying to queue a request without waiting.
-enum Begun {
+enum Submission {
     /// The request is queued.
     Queued(oneshot::Receiver<Outcome>),
     /// The request was rejected.
@@ -98,17 +98,17 @@ enum Begun {
 }
 
 /// A request that was forwarded to the leader. If the leader refuses it, this server executes it.
-struct HandedOver {
-    outcome: oneshot::Receiver<Handover>,
+struct Forwarded {
+    outcome: oneshot::Receiver<ForwardOutcome>,
     /// Signals a change of the link to the leader. Set only for idempotent requests, which are then
     /// retried.
     link: Option<forward::Current>,
-    _place: OwnedSemaphorePermit,
+    _slot: OwnedSemaphorePermit,
 }
 
 /// A request that was either forwarded (kept with its byte permit in case it comes back) or
 /// submitted locally.
-type Anywhere = Either<Box<(Call, OwnedSemaphorePermit, HandedOver)>, Begun>;
+type Routed = Either<Box<(Call, OwnedSemaphorePermit, Forwarded)>, Submission>;
 
 /// A request forwarded by another server. It resolves to the response, or to `None` if the request
 /// was not applied and never will be.
@@ -139,8 +139,8 @@ impl Future for Queued {
         // One task polls thousands of these. Opt out of tokio's cooperative budget: once it is
         // spent, a ready response would appear to be pending.
         match unconstrained(&mut self.outcome).poll_unpin(context) {
-            Poll::Ready(Ok(Outcome::Answer(response))) => Poll::Ready(Some(response)),
-            Poll::Ready(Ok(Outcome::Elsewhere(..))) => Poll::Ready(None),
+            Poll::Ready(Ok(Outcome::Completed(response))) => Poll::Ready(Some(response)),
+            Poll::Ready(Ok(Outcome::Redirected(..))) => Poll::Ready(None),
             Poll::Ready(Err(_)) => Poll::Ready(Some(Err(Error::Stopped))),
             Poll::Pending => {
                 let timed_out = unconstrained(&mut self.deadline).poll_unpin(context);
@@ -155,7 +155,7 @@ impl Future for Queued {
 pub struct Handle {
     queue: mpsc::Sender<Pending>,
     /// Queue slots for this server's own clients.
-    places: Places,
+    slots: QueueSlots,
     bytes: Arc<Semaphore>,
     backlog: Arc<Semaphore>,
     /// Slots for requests that are being forwarded to the leader.
@@ -184,10 +184,10 @@ pub fn open(
     let (sender, receiver) = mpsc::channel(Semaphore::MAX_PERMITS);
     let handle = Handle {
         queue: sender,
-        places: Places::default(),
+        slots: QueueSlots::default(),
         bytes: Arc::new(Semaphore::new(MAX_QUEUED_BYTES)),
         backlog: Arc::new(Semaphore::new(MAX_BACKLOG_BYTES)),
-        forwards: Arc::new(Semaphore::new(forward::UNDER_WAY_MAX)),
+        forwards: Arc::new(Semaphore::new(forward::MAX_IN_FLIGHT)),
         link,
         heard: Arc::new(Heard::new(known)),
         job: job.clone(),
@@ -203,9 +203,9 @@ impl Handle {
     /// If there is capacity, the request is queued before the future is first polled. After
     /// `Timeout`, it may or may not be applied.
     pub fn submit(&self, call: Call) -> impl Future<Output = Result<Response>> + Send + use<'_> {
-        let submission = self.begin_anywhere(call);
+        let submission = self.route(call);
         async move {
-            let response = pin!(self.end(submission));
+            let response = pin!(self.await_response(submission));
             let outcome = timeout(self.timeout, response).await;
             let outcome = outcome.unwrap_or(Err(Error::Timeout));
             if let Err(Error::Timeout | Error::LeaderLost | Error::LeaderChanged) = outcome {
@@ -216,53 +216,53 @@ impl Handle {
     }
 
     /// Queues the request immediately if there is capacity and it has no values to stage.
-    fn begin(&self, call: Call, slots: &Places) -> Begun {
-        if call.size_bytes <= self.stage_above()
+    fn try_enqueue(&self, call: Call, slots: &QueueSlots) -> Submission {
+        if call.size_bytes <= self.staging_threshold()
             && let Ok(permit) = self.try_permit(&call)
         {
             let queued = match slots.try_take() {
                 Ok(slot) => self.enqueue(slot, call, Vec::new(), permit),
-                Err(_) if waits_for_room(&call) => return Begun::Waiting(Box::new(call)),
+                Err(_) if waits_for_capacity(&call) => return Submission::Waiting(Box::new(call)),
                 Err(error) => Err(error),
             };
-            return queued.map_or_else(Begun::Refused, Begun::Queued);
+            return queued.map_or_else(Submission::Refused, Submission::Queued);
         }
-        Begun::Waiting(Box::new(call))
+        Submission::Waiting(Box::new(call))
     }
 
     /// Forwards the request if another server is the leader, and otherwise tries to queue it
     /// locally.
-    fn begin_anywhere(&self, call: Call) -> Anywhere {
+    fn route(&self, call: Call) -> Routed {
         if self.link.borrow().is_none() {
-            return Either::Right(self.begin(call, &self.places));
+            return Either::Right(self.try_enqueue(call, &self.slots));
         }
         let Ok(bytes) = self.try_permit(&call) else {
-            return Either::Right(Begun::Waiting(Box::new(call)));
+            return Either::Right(Submission::Waiting(Box::new(call)));
         };
-        match self.hand_over(&call) {
+        match self.try_forward(&call) {
             Ok(Some(forwarded)) => Either::Left(Box::new((call, bytes, forwarded))),
-            Ok(None) => Either::Right(Begun::Waiting(Box::new(call))),
-            Err(error) => Either::Right(Begun::Refused(error)),
+            Ok(None) => Either::Right(Submission::Waiting(Box::new(call))),
+            Err(error) => Either::Right(Submission::Refused(error)),
         }
     }
 
-    async fn end(&self, submission: Anywhere) -> Result<Response> {
+    async fn await_response(&self, submission: Routed) -> Result<Response> {
         let (call, permit) = match submission {
             Either::Left(mut submission) => {
                 let (call, _, forwarded) = &mut *submission;
-                if let Some(response) = self.answer(call, forwarded).await {
+                if let Some(response) = self.await_leader(call, forwarded).await {
                     return response;
                 }
                 let (call, bytes, _) = *submission;
                 (call, Some(bytes))
             }
-            Either::Right(Begun::Queued(outcome)) => match outcome.await {
-                Ok(Outcome::Answer(response)) => return response,
-                Ok(Outcome::Elsewhere(back, permit)) => (back, Some(permit)),
+            Either::Right(Submission::Queued(outcome)) => match outcome.await {
+                Ok(Outcome::Completed(response)) => return response,
+                Ok(Outcome::Redirected(back, permit)) => (back, Some(permit)),
                 Err(_) => return Err(Error::Stopped),
             },
-            Either::Right(Begun::Refused(error)) => return Err(error),
-            Either::Right(Begun::Waiting(call)) => (*call, None),
+            Either::Right(Submission::Refused(error)) => return Err(error),
+            Either::Right(Submission::Waiting(call)) => (*call, None),
         };
         // Box the slow path, or its state would enlarge the future of every request.
         Box::pin(self.submit_slowly(call, permit)).await
@@ -288,18 +288,18 @@ impl Handle {
             None => self.permit(&call).await?,
         };
         loop {
-            if let Some(mut forwarded) = self.hand_over(&call)?
-                && let Some(response) = self.answer(&call, &mut forwarded).await
+            if let Some(mut forwarded) = self.try_forward(&call)?
+                && let Some(response) = self.await_leader(&call, &mut forwarded).await
             {
                 return response;
             }
             // Acquire the slot before staging, so that a rejected request leaves nothing in the
             // store.
-            let slot = self.places.take(&call).await?;
-            let staged = self.staged(&call.request, &permit).await?;
+            let slot = self.slots.take(&call).await?;
+            let staged = self.stage_if_large(&call.request, &permit).await?;
             match self.enqueue(slot, call, staged, permit)?.await {
-                Ok(Outcome::Answer(response)) => return response,
-                Ok(Outcome::Elsewhere(back, bytes)) => (call, permit) = (back, bytes),
+                Ok(Outcome::Completed(response)) => return response,
+                Ok(Outcome::Redirected(back, bytes)) => (call, permit) = (back, bytes),
                 Err(_) => return Err(Error::Stopped),
             }
         }
@@ -307,31 +307,35 @@ impl Handle {
 
     /// Forwards the request if another server is the leader and is reachable. Returns `None` if it
     /// must be executed locally.
-    fn hand_over(&self, call: &Call) -> Result<Option<HandedOver>> {
+    fn try_forward(&self, call: &Call) -> Result<Option<Forwarded>> {
         // Subscribe before reading the link, so that no change is missed.
-        let current = call.request.can_be_repeated().then(|| {
+        let current = call.request.is_idempotent().then(|| {
             let mut current = self.link.clone();
             current.mark_unchanged();
             current
         });
         let link = self.link.borrow();
-        let Some(link) = link.as_ref().filter(|_| call.request.can_be_handed_over()) else {
+        let Some(link) = link.as_ref().filter(|_| call.request.is_forwardable()) else {
             return Ok(None);
         };
         match self.forwards.clone().try_acquire_owned() {
-            Ok(slot) => Ok(Some(HandedOver {
+            Ok(slot) => Ok(Some(Forwarded {
                 outcome: link.call(call.clone()),
                 link: current,
-                _place: slot,
+                _slot: slot,
             })),
             // All forwarding slots are in use, so execute the keep-alive locally.
-            Err(_) if waits_for_room(call) => Ok(None),
+            Err(_) if waits_for_capacity(call) => Ok(None),
             Err(_) => Err(Error::TooManyRequests),
         }
     }
 
     /// Waits for the leader's response. Returns `None` if the request must be submitted again.
-    async fn answer(&self, call: &Call, forwarded: &mut HandedOver) -> Option<Result<Response>> {
+    async fn await_leader(
+        &self,
+        call: &Call,
+        forwarded: &mut Forwarded,
+    ) -> Option<Result<Response>> {
         let outcome = match &mut forwarded.link {
             None => (&mut forwarded.outcome).await,
             Some(link) => tokio::select! {
@@ -339,46 +343,50 @@ impl Handle {
                 outcome = &mut forwarded.outcome => outcome,
                 // The leader may be gone. Retry now instead of waiting for the connection to time
                 // out.
-                _ = link.changed() => Ok(Handover::Lost),
+                _ = link.changed() => Ok(ForwardOutcome::Lost),
             },
         };
-        let outcome = outcome.unwrap_or(Handover::Lost);
-        if matches!(outcome, Handover::Lost) && call.request.can_be_repeated() {
+        let outcome = outcome.unwrap_or(ForwardOutcome::Lost);
+        if matches!(outcome, ForwardOutcome::Lost) && call.request.is_idempotent() {
             // The retry is invisible to the client, so the request is not counted as lost.
             return None;
         }
         self.stats.count_handover(&outcome);
         match outcome {
-            Handover::Answered(response, state) => {
+            ForwardOutcome::Answered(response, state) => {
                 self.heard.note(state);
                 Some(response)
             }
-            Handover::Lost => Some(Err(Error::LeaderLost)),
-            Handover::Refused => None,
+            ForwardOutcome::Lost => Some(Err(Error::LeaderLost)),
+            ForwardOutcome::Refused => None,
         }
     }
 
     /// Accepts a request forwarded by another server, over the connection that owns `slots`.
-    pub fn take(&self, call: Call, slots: &Places) -> Taken {
-        match self.begin(call, slots) {
-            Begun::Queued(outcome) => {
+    pub fn accept_forwarded(&self, call: Call, slots: &QueueSlots) -> Taken {
+        match self.try_enqueue(call, slots) {
+            Submission::Queued(outcome) => {
                 self.stats.taken.add(1);
                 Taken::Queued(Queued::new(outcome, Instant::now() + self.timeout))
             }
-            Begun::Refused(error) => Taken::Later(ready(refused(error)).boxed()),
-            Begun::Waiting(call) => {
-                let taken = self.clone().take_slowly(*call, slots.clone());
+            Submission::Refused(error) => Taken::Later(ready(refused(error)).boxed()),
+            Submission::Waiting(call) => {
+                let taken = self.clone().accept_forwarded_slowly(*call, slots.clone());
                 Taken::Later(taken.boxed())
             }
         }
     }
 
-    async fn take_slowly(self, call: Call, slots: Places) -> Option<Result<Response>> {
+    async fn accept_forwarded_slowly(
+        self,
+        call: Call,
+        slots: QueueSlots,
+    ) -> Option<Result<Response>> {
         let deadline = Instant::now() + self.timeout;
         let queued = pin!(async {
             let permit = self.permit(&call).await?;
             let slot = slots.take(&call).await?;
-            let staged = self.staged(&call.request, &permit).await?;
+            let staged = self.stage_if_large(&call.request, &permit).await?;
             self.enqueue(slot, call, staged, permit)
         });
         match timeout_at(deadline, queued).await {
@@ -419,15 +427,15 @@ impl Handle {
 
     /// Reserves backlog space for a request that cannot be queued yet. Returns `None` for a
     /// keep-alive that finds the backlog full, since it waits regardless.
-    pub fn hold_back(&self, call: &Call) -> Result<Option<SemaphorePermit<'_>>> {
-        match self.hold_back_bytes(call.size_bytes) {
-            Err(_) if waits_for_room(call) => Ok(None),
+    pub fn reserve_backlog(&self, call: &Call) -> Result<Option<SemaphorePermit<'_>>> {
+        match self.reserve_backlog_bytes(call.size_bytes) {
+            Err(_) if waits_for_capacity(call) => Ok(None),
             held => held.map(Some),
         }
     }
 
     /// Reserves `bytes` of backlog space for data that is not a request yet.
-    pub fn hold_back_bytes(&self, bytes: usize) -> Result<SemaphorePermit<'_>> {
+    pub fn reserve_backlog_bytes(&self, bytes: usize) -> Result<SemaphorePermit<'_>> {
         // Charge a minimum size, so that the backlog holds no more requests than the queue.
         let min_bytes = MAX_BACKLOG_BYTES / MAX_QUEUED_REQUESTS;
         let backlog_bytes = bytes.clamp(min_bytes, MAX_BACKLOG_BYTES) as u32;
@@ -437,7 +445,7 @@ impl Handle {
 
     /// Acquires queue bytes for the request, which counts against the backlog while it waits.
     async fn permit(&self, call: &Call) -> Result<OwnedSemaphorePermit> {
-        let _reservation = self.hold_back(call)?;
+        let _reservation = self.reserve_backlog(call)?;
         let bytes = self.bytes.clone();
         let permit = bytes.acquire_many_owned(counted_bytes(call)).await;
         permit.map_err(|_| Error::Stopped)
@@ -445,13 +453,17 @@ impl Handle {
 
     /// Returns the size above which a value is staged, that is, written to the store before its
     /// request is queued.
-    fn stage_above(&self) -> usize {
+    fn staging_threshold(&self) -> usize {
         self.job.store.limits().batch_bytes / 4
     }
 
     /// Stages the request's large values, if the request is big enough to have any.
-    async fn staged(&self, request: &Request, bytes: &OwnedSemaphorePermit) -> Result<Vec<Staged>> {
-        let threshold = self.stage_above();
+    async fn stage_if_large(
+        &self,
+        request: &Request,
+        bytes: &OwnedSemaphorePermit,
+    ) -> Result<Vec<Staged>> {
+        let threshold = self.staging_threshold();
         match bytes.num_permits() > threshold {
             true => self.stage(request, threshold).await,
             false => Ok(Vec::new()),
@@ -472,7 +484,7 @@ impl Handle {
             staged,
             reply,
             bytes,
-            place: Some(slot),
+            slot: Some(slot),
         });
         queued.map_err(|_| Error::Stopped)?;
         Ok(outcome)
@@ -497,7 +509,7 @@ impl Handle {
 /// Returns whether the request waits for capacity instead of being rejected. Keep-alives do, so
 /// that a lease is not lost to other clients' load. etcd does not count them against its limit
 /// either.
-fn waits_for_room(call: &Call) -> bool {
+fn waits_for_capacity(call: &Call) -> bool {
     matches!(call.request, Request::LeaseKeepAlive(_))
 }
 
@@ -517,22 +529,22 @@ fn counted_bytes(call: &Call) -> u32 {
 impl Pending {
     /// Releases the request's queue slot.
     pub fn leave_queue(&mut self) {
-        self.place = None;
+        self.slot = None;
     }
 
     /// Sends the response to the caller.
-    pub fn answer(self, response: Result<Response>) {
+    pub fn respond(self, response: Result<Response>) {
         // The client may have cancelled the request.
-        let _ = self.reply.send(Outcome::Answer(response));
+        let _ = self.reply.send(Outcome::Completed(response));
     }
 
     /// Returns the unapplied request to its submitter, to be forwarded to the leader.
-    pub fn hand_back(self) {
-        let _ = self.reply.send(Outcome::Elsewhere(self.call, self.bytes));
+    pub fn redirect(self) {
+        let _ = self.reply.send(Outcome::Redirected(self.call, self.bytes));
     }
 
     /// Returns whether the caller has stopped waiting for the response.
-    pub fn is_given_up(&self) -> bool {
+    pub fn is_cancelled(&self) -> bool {
         self.reply.is_closed()
     }
 }
@@ -573,7 +585,7 @@ mod tests {
     /// Returns a queue without a sequencer.
     fn queue() -> (Handle, Receiver) {
         let job = Job {
-            is_everybodys: false,
+            runs_everywhere: false,
             leadership: watch::channel(LEADS).1,
             store: Store::Memory(Memory::shared()),
             layout: Layout::new("test".into()),
@@ -588,12 +600,15 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn forwarded_requests_do_not_use_local_slots() {
         let (handle, _receiver) = queue();
-        let put = || Call::of_server(Request::Put(PutRequest::default()));
-        for slots in [Places::default(), Places::default()] {
+        let put = || Call::internal(Request::Put(PutRequest::default()));
+        for slots in [QueueSlots::default(), QueueSlots::default()] {
             for _ in 0..MAX_QUEUED_REQUESTS {
-                assert!(matches!(handle.take(put(), &slots), Taken::Queued(_)));
+                assert!(matches!(
+                    handle.accept_forwarded(put(), &slots),
+                    Taken::Queued(_)
+                ));
             }
-            let Taken::Later(refused) = handle.take(put(), &slots) else {
+            let Taken::Later(refused) = handle.accept_forwarded(put(), &slots) else {
                 panic!("the request should not get a slot");
             };
             let refused = refused.await;
@@ -608,20 +623,23 @@ mod tests {
     async fn rejected_request_does_not_stage_its_value() {
         let (handle, _receiver) = queue();
         let put = |bytes: usize| {
-            Call::of_server(Request::Put(PutRequest {
+            Call::internal(Request::Put(PutRequest {
                 value: vec![b'v'; bytes].into(),
                 ..PutRequest::default()
             }))
         };
-        let slots = Places::default();
+        let slots = QueueSlots::default();
         for _ in 0..MAX_QUEUED_REQUESTS {
             assert!(handle.submit(put(0)).now_or_never().is_none());
-            assert!(matches!(handle.take(put(0), &slots), Taken::Queued(_)));
+            assert!(matches!(
+                handle.accept_forwarded(put(0), &slots),
+                Taken::Queued(_)
+            ));
         }
-        let large_bytes = handle.stage_above() + 1;
+        let large_bytes = handle.staging_threshold() + 1;
         let refused = handle.submit(put(large_bytes)).await;
         assert_eq!(refused.err(), Some(Error::TooManyRequests));
-        let Taken::Later(refused) = handle.take(put(large_bytes), &slots) else {
+        let Taken::Later(refused) = handle.accept_forwarded(put(large_bytes), &slots) else {
             panic!("the request should not get a slot");
         };
         assert!(matches!(refused.await, Some(Err(Error::TooManyRequests))));
@@ -633,14 +651,17 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn timed_out_keep_alive_is_not_left_in_queue() {
         let (handle, mut receiver) = queue();
-        let renewal = || Call::of_server(Request::LeaseKeepAlive(LeaseKeepAliveRequest { id: 7 }));
-        let slots = Places::default();
+        let renewal = || Call::internal(Request::LeaseKeepAlive(LeaseKeepAliveRequest { id: 7 }));
+        let slots = QueueSlots::default();
         for _ in 0..MAX_QUEUED_REQUESTS {
             assert!(handle.submit(renewal()).now_or_never().is_none());
-            assert!(matches!(handle.take(renewal(), &slots), Taken::Queued(_)));
+            assert!(matches!(
+                handle.accept_forwarded(renewal(), &slots),
+                Taken::Queued(_)
+            ));
         }
         assert_eq!(handle.submit(renewal()).await.err(), Some(Error::Timeout));
-        let Taken::Later(late) = handle.take(renewal(), &slots) else {
+        let Taken::Later(late) = handle.accept_forwarded(renewal(), &slots) else {
             panic!("the request should not get a slot");
         };
         assert!(matches!(late.await, Some(Err(Error::Timeout))));

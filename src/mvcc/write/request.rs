@@ -5,7 +5,7 @@ use super::authorize;
 use crate::error::{Error, Result};
 use crate::mvcc::auth::{Caller, Change};
 use crate::mvcc::keyspace::Due;
-use crate::mvcc::overlay::Scratch;
+use crate::mvcc::overlay::Overlay;
 use crate::mvcc::{lease, txn};
 use crate::pb::etcdserverpb::*;
 use bytes::Bytes;
@@ -16,7 +16,7 @@ const LEASE_BYTES: usize = 64;
 /// Maximum nesting depth of a forwarded transaction; deeper ones are executed locally. Each level
 /// adds two levels of protobuf messages and decoding stops at 100, so a much deeper request or
 /// response could not be decoded.
-const NESTED_MAX: usize = 40;
+const MAX_FORWARDED_DEPTH: usize = 40;
 
 /// A request together with its caller.
 #[derive(Debug, Clone)]
@@ -103,13 +103,13 @@ impl Call {
     }
 
     /// Creates a call on behalf of the server itself.
-    pub fn of_server(request: Request) -> Self {
+    pub fn internal(request: Request) -> Self {
         Self::new(Caller::Server, request)
     }
 
     /// Checks alarms and permissions, then applies the request on top of the batch's earlier
     /// changes.
-    pub async fn evaluate(&self, overlay: &mut Scratch) -> Result<Response> {
+    pub async fn evaluate(&self, overlay: &mut Overlay) -> Result<Response> {
         self.request.check_alarms(overlay)?;
         authorize::check(overlay, &self.caller, &self.request).await?;
         self.request.evaluate(overlay, self.since).await
@@ -140,11 +140,13 @@ impl Request {
 
     /// Appends the single keys and the leases that the request will read, as far as they are known
     /// before evaluation. Returns whether it reads nothing but those keys.
-    pub fn points(&self, keys: &mut Vec<Bytes>, leases: &mut Vec<i64>) -> bool {
+    pub fn collect_reads(&self, keys: &mut Vec<Bytes>, leases: &mut Vec<i64>) -> bool {
         match self {
-            Request::Put(put) => txn::put_points(put, keys, leases),
-            Request::Delete(delete) => txn::point(&delete.key, &delete.range_end, keys),
-            Request::Txn(txn) => txn::points(txn, keys, leases),
+            Request::Put(put) => txn::collect_put_reads(put, keys, leases),
+            Request::Delete(delete) => {
+                txn::collect_single_key(&delete.key, &delete.range_end, keys)
+            }
+            Request::Txn(txn) => txn::collect_reads(txn, keys, leases),
             Request::LeaseGrant(LeaseGrantRequest { id, .. })
             | Request::LeaseKeepAlive(LeaseKeepAliveRequest { id })
             | Request::LeaseRevoke(id)
@@ -160,16 +162,16 @@ impl Request {
 
     /// Returns whether the request can be forwarded to the leader. Requests of background tasks
     /// stay local.
-    pub fn can_be_handed_over(&self) -> bool {
+    pub fn is_forwardable(&self) -> bool {
         match self {
-            Request::Txn(txn) => !is_nested_deeper(txn, NESTED_MAX),
+            Request::Txn(txn) => !is_nested_deeper(txn, MAX_FORWARDED_DEPTH),
             Request::LeaseExpire(_) => false,
             _ => true,
         }
     }
 
     /// Returns whether executing the request twice is indistinguishable from executing it once.
-    pub fn can_be_repeated(&self) -> bool {
+    pub fn is_idempotent(&self) -> bool {
         matches!(self, Request::LeaseKeepAlive(_))
     }
 
@@ -185,7 +187,7 @@ impl Request {
     }
 
     /// Rejects the request if an active alarm forbids it.
-    fn check_alarms(&self, overlay: &Scratch) -> Result<()> {
+    fn check_alarms(&self, overlay: &Overlay) -> Result<()> {
         let is_alarm_or_lease_upkeep = matches!(
             self,
             Request::Alarm(_)
@@ -205,14 +207,14 @@ impl Request {
 
     /// Returns whether the request reads at a revision that this batch has yet to commit. If so, it
     /// must start the next batch.
-    pub fn reads_ahead(&self, overlay: &Scratch) -> bool {
+    pub fn reads_uncommitted_revision(&self, overlay: &Overlay) -> bool {
         match self {
-            Request::Txn(txn) => overlay.is_ahead_of(txn::newest_old_revision(txn)),
+            Request::Txn(txn) => overlay.is_ahead_of(txn::max_read_revision(txn)),
             _ => false,
         }
     }
 
-    async fn evaluate(&self, overlay: &mut Scratch, since: Instant) -> Result<Response> {
+    async fn evaluate(&self, overlay: &mut Overlay, since: Instant) -> Result<Response> {
         Ok(match self {
             Request::Put(put) => Response::Put(txn::put(overlay, put).await?),
             Request::Delete(delete) => Response::Delete(txn::delete(overlay, delete).await?),
@@ -220,7 +222,7 @@ impl Request {
             Request::Compact(revision) => Response::Compact(compaction::begin(overlay, *revision)?),
             Request::LeaseGrant(grant) => Response::LeaseGrant(lease::grant(overlay, grant).await?),
             Request::LeaseKeepAlive(keep_alive) => {
-                let received_ms = overlay.clock().judged_ms(since);
+                let received_ms = overlay.clock().expiry_time_ms(since);
                 Response::LeaseKeepAlive(lease::keep_alive(overlay, keep_alive, received_ms).await?)
             }
             Request::LeaseRevoke(id) => match lease::revoke(overlay, *id).await? {
@@ -229,8 +231,8 @@ impl Request {
                 false => return Err(Error::Timeout),
             },
             Request::LeaseExpire(due) => {
-                let received_ms = overlay.clock().judged_ms(since);
-                Response::LeaseExpire(lease::expire_or_put_off(overlay, *due, received_ms).await?)
+                let received_ms = overlay.clock().expiry_time_ms(since);
+                Response::LeaseExpire(lease::expire_or_postpone(overlay, *due, received_ms).await?)
             }
             Request::Alarm(alarm) => Response::Alarm(alarm::change(overlay, alarm).await?),
             Request::Downgrade(request) => {

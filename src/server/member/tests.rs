@@ -2,9 +2,9 @@ use super::*;
 use crate::store::raft::Policy;
 use std::time::Duration;
 
-fn group(initial: &[(&str, &str)], own: &str) -> Group {
+fn group(initial: &[(&str, &str)], own: &str) -> ClusterConfig {
     let urls = |url: &str| vec![url.parse::<HostUrl>().unwrap()];
-    Group {
+    ClusterConfig {
         listen: Vec::new(),
         advertised: urls(own),
         initial: initial
@@ -31,36 +31,36 @@ fn all_at(all: &[(&str, &str)]) -> BTreeMap<String, Vec<HostUrl>> {
 #[test]
 fn initial_members_agree_and_the_token_changes_the_cluster_id() {
     let all = [("a", "http://a:1"), ("b", "http://b:1")];
-    let (a, group_a) = found("a", &all_at(&all), "t");
-    let (b, group_b) = found("b", &all_at(&all), "t");
+    let (a, group_a) = bootstrap("a", &all_at(&all), "t");
+    let (b, group_b) = bootstrap("b", &all_at(&all), "t");
     assert_eq!(group_a, group_b);
     assert_ne!(a, b);
     assert_eq!(group_a.members[&a].name, "a");
-    let other = found("a", &all_at(&all), "other").1;
+    let other = bootstrap("a", &all_at(&all), "other").1;
     assert_ne!(other.cluster_id, group_a.cluster_id);
 }
 
 #[test]
 fn cluster_id_depends_on_the_restored_snapshot() {
     let all = [("a", "http://a:1"), ("b", "http://b:1")];
-    let initial_members = |name: &str| Founders {
+    let initial_members = |name: &str| InitialMembers {
         name: name.to_owned(),
         initial: all_at(&all),
         token: "t".to_owned(),
     };
-    let (a, group) = found_with_state(&initial_members("a"), 5);
-    let (b, same) = found_with_state(&initial_members("b"), 5);
+    let (a, group) = bootstrap_from_snapshot(&initial_members("a"), 5);
+    let (b, same) = bootstrap_from_snapshot(&initial_members("b"), 5);
     assert_ne!(a, b);
     assert_eq!(group, same);
-    let (_, other) = found_with_state(&initial_members("a"), 6);
-    let (_, without) = found("a", &all_at(&all), "t");
+    let (_, other) = bootstrap_from_snapshot(&initial_members("a"), 6);
+    let (_, without) = bootstrap("a", &all_at(&all), "t");
     assert_ne!(group.cluster_id, other.cluster_id);
     assert_ne!(group.cluster_id, without.cluster_id);
 }
 
 /// Opens a member of the configured cluster. A joining member has no state yet.
-fn open_port(root: &Path, name: &str, group: &Group, listener: Listener) -> PeerPort {
-    let (id, known) = found(name, &group.initial, &group.token);
+fn open_port(root: &Path, name: &str, group: &ClusterConfig, listener: Listener) -> PeerPort {
+    let (id, known) = bootstrap(name, &group.initial, &group.token);
     let options = Options {
         id,
         cluster_id: known.cluster_id,
@@ -88,7 +88,7 @@ async fn join_skips_members_without_state() {
     let own = "http://127.0.0.1:1";
     let all = [("a", url_a.as_str()), ("b", url_b.as_str()), ("c", own)];
     let joining = group(&all, own);
-    let bootstrapping = Group {
+    let bootstrapping = ClusterConfig {
         joins: false,
         ..joining.clone()
     };
@@ -96,7 +96,7 @@ async fn join_skips_members_without_state() {
         open_port(root.path(), "a", &joining, a),
         open_port(root.path(), "b", &bootstrapping, b),
     ];
-    let (id, known) = found("c", &joining.initial, &joining.token);
+    let (id, known) = bootstrap("c", &joining.initial, &joining.token);
     let dialer = Dialer::default();
     let joined = join(&joining, &joining.advertised, &dialer).await.unwrap();
     assert_eq!(joined, (id, known.clone()));
@@ -110,7 +110,7 @@ async fn restored_member_serves_alone_unless_a_cluster_waits_for_it() {
     let url = listener.url();
     let named = |own| group(&[("a", url.as_str()), ("b", own)], own);
     let awaited = named("http://127.0.0.1:1");
-    let bootstrapping = Group {
+    let bootstrapping = ClusterConfig {
         joins: false,
         ..awaited.clone()
     };
@@ -132,7 +132,7 @@ async fn bootstrap_fails_if_a_peer_belongs_to_another_cluster() {
     let alone = group(&[("a", url.as_str())], &url).alone("a");
     let _port = open_port(root.path(), "a", &alone, listener);
     let all = [("a", url.as_str()), ("b", "http://127.0.0.1:1")];
-    let (id, known) = found("b", &all_at(&all), "t");
+    let (id, known) = bootstrap("b", &all_at(&all), "t");
     let refused = check_new(id, &known, &Dialer::default()).await;
     let message = refused.unwrap_err().to_string();
     assert!(message.contains("already belongs to cluster"), "{message}");
@@ -142,7 +142,7 @@ async fn bootstrap_fails_if_a_peer_belongs_to_another_cluster() {
 fn join_requires_the_full_member_list() {
     let all = [("a", "http://a:1"), ("b", "http://b:1")];
     let urls_b = group(&all, "http://b:1").advertised;
-    let (_, known) = found("a", &all_at(&all), "t");
+    let (_, known) = bootstrap("a", &all_at(&all), "t");
     let (b, _) = check(&group(&all, "http://b:1"), &urls_b, known.clone()).unwrap();
     assert_eq!(known.members[&b].name, "b");
     // A member that has started before and joins again has lost its log.

@@ -2,7 +2,7 @@
 
 use super::fdb::foundationdb;
 use super::layers::{Layers, Source};
-use super::{FdbArgs, RawSettings, filled, parse};
+use super::{FdbArgs, RawSettings, non_empty, parse};
 use crate::error::UsageError;
 use crate::store::fdb;
 use std::env;
@@ -10,7 +10,7 @@ use std::path::{Path, PathBuf};
 
 /// The storage backend.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum Home {
+pub enum Backend {
     /// A data directory replicated with Raft.
     Raft(PathBuf),
     /// A data directory without replication.
@@ -21,18 +21,18 @@ pub enum Home {
     Memory,
 }
 
-impl Home {
+impl Backend {
     /// Returns the data directory, if the backend has one.
     pub fn directory(&self) -> Option<&Path> {
         match self {
-            Home::Raft(path) | Home::Local(path) => Some(path),
-            Home::Fdb(_) | Home::Memory => None,
+            Backend::Raft(path) | Backend::Local(path) => Some(path),
+            Backend::Fdb(_) | Backend::Memory => None,
         }
     }
 
     /// Returns the directory for large temporary files. The data directory is preferred, because
     /// the system's temporary directory may be in memory.
-    pub fn scratch(&self) -> PathBuf {
+    pub fn temp_dir(&self) -> PathBuf {
         self.directory().map_or_else(env::temp_dir, Path::to_owned)
     }
 
@@ -47,13 +47,13 @@ impl Home {
         data_dir: Option<String>,
         fdb: FdbArgs,
     ) -> Result<Self, UsageError> {
-        let flags = RawSettings::of_home(store, data_dir, fdb);
-        home(&Layers::of_process(&flags, None)?)
+        let flags = RawSettings::from_backend(store, data_dir, fdb);
+        backend(&Layers::of_process(&flags, None)?)
     }
 }
 
 /// Key prefixes of the settings that apply only to the Raft backend.
-pub const GROUP_FLAGS: [&str; 11] = [
+pub const CLUSTER_FLAGS: [&str; 11] = [
     "corrupt-check-time",
     "compact-hash-check-",
     "initial-corrupt-check",
@@ -67,7 +67,7 @@ pub const GROUP_FLAGS: [&str; 11] = [
     "peer-",
 ];
 
-pub(super) fn home(layers: &Layers) -> Result<Home, UsageError> {
+pub(super) fn backend(layers: &Layers) -> Result<Backend, UsageError> {
     let directory = layers.get("data-dir");
     let store = layers.get("store");
     if !["raft", "local", "fdb", "memory"].contains(&store.text.as_str()) {
@@ -84,21 +84,21 @@ pub(super) fn home(layers: &Layers) -> Result<Home, UsageError> {
         return Err(directory.refuse(problem));
     }
     if store.text != "fdb"
-        && let Some(setting) = layers.asked_for("fdb-")
+        && let Some(setting) = layers.find_explicit("fdb-")
     {
         return Err(setting.refuse("requires --store fdb: add that flag or remove this setting"));
     }
     if store.text != "raft"
-        && let Some(setting) = GROUP_FLAGS
+        && let Some(setting) = CLUSTER_FLAGS
             .iter()
-            .find_map(|prefix| layers.asked_for(prefix))
+            .find_map(|prefix| layers.find_explicit(prefix))
     {
         return Err(setting.refuse("requires --store raft: add that flag or remove this setting"));
     }
     match store.text.as_str() {
-        "raft" => parse(directory, filled).map(|path| Home::Raft(path.into())),
-        "local" => parse(directory, filled).map(|path| Home::Local(path.into())),
-        "fdb" => foundationdb(layers).map(|options| Home::Fdb(Box::new(options))),
-        _ => Ok(Home::Memory),
+        "raft" => parse(directory, non_empty).map(|path| Backend::Raft(path.into())),
+        "local" => parse(directory, non_empty).map(|path| Backend::Local(path.into())),
+        "fdb" => foundationdb(layers).map(|options| Backend::Fdb(Box::new(options))),
+        _ => Ok(Backend::Memory),
     }
 }

@@ -2,11 +2,11 @@
 
 use super::layers::{Layers, variable};
 use super::{
-    HostUrl, RawSettings, at_least_one, duration, filled, listen_urls, parse, positive, tls_files,
-    values,
+    HostUrl, RawSettings, at_least_one, duration, listen_urls, non_empty, parse, positive,
+    tls_files, values,
 };
 use crate::api::tls::{self, Side};
-use crate::api::transport::listener::Place;
+use crate::api::transport::listener::ListenAddress;
 use crate::error::UsageError;
 use crate::store::raft::Policy;
 use clap::Args;
@@ -24,7 +24,7 @@ const PEER_URL: &str = "http://localhost:2380";
 
 /// The validated cluster settings of a Raft member.
 #[derive(Debug, Clone)]
-pub struct Group {
+pub struct ClusterConfig {
     /// Peer listen URLs. May be empty.
     pub listen: Vec<HostUrl>,
     /// Advertised peer URLs. Never empty.
@@ -45,7 +45,7 @@ pub struct Group {
     /// The restrictions on membership changes.
     pub policy: Policy,
     /// When corruption checks run.
-    pub audit: Audit,
+    pub audit: CorruptionCheck,
     /// The source address of outgoing peer connections, if one is required.
     pub calls_from: Option<IpAddr>,
     /// TLS options, if peers use TLS.
@@ -55,7 +55,7 @@ pub struct Group {
 }
 
 /// Returns the certificate and key files for outgoing peer connections.
-fn calls_as(layers: &Layers) -> Result<Option<(PathBuf, PathBuf)>, UsageError> {
+fn client_identity(layers: &Layers) -> Result<Option<(PathBuf, PathBuf)>, UsageError> {
     let certificate = layers.get("peer-client-cert-file");
     let key = layers.get("peer-client-key-file");
     match (certificate.text.as_str(), key.text.as_str()) {
@@ -70,13 +70,13 @@ fn calls_as(layers: &Layers) -> Result<Option<(PathBuf, PathBuf)>, UsageError> {
 }
 
 /// Returns the source address for peer connections: the first routable advertised IP address.
-fn calls_from(layers: &Layers, advertised: &[HostUrl]) -> Result<Option<IpAddr>, UsageError> {
+fn source_address(layers: &Layers, advertised: &[HostUrl]) -> Result<Option<IpAddr>, UsageError> {
     if !parse(layers.get("set-member-localaddr"), str::parse::<bool>)? {
         return Ok(None);
     }
     let address = |url: &HostUrl| match &url.place {
-        Place::Tcp { host, .. } => host.parse::<IpAddr>().ok(),
-        Place::Unix(_) => None,
+        ListenAddress::Tcp { host, .. } => host.parse::<IpAddr>().ok(),
+        ListenAddress::Unix(_) => None,
     };
     let mut addresses = advertised.iter().filter_map(address);
     let found = addresses.find(|it| !it.is_loopback() && !it.is_unspecified());
@@ -91,7 +91,7 @@ fn calls_from(layers: &Layers, advertised: &[HostUrl]) -> Result<Option<IpAddr>,
 
 /// The schedule of corruption checks, which compare the members' keyspaces.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub struct Audit {
+pub struct CorruptionCheck {
     /// The interval of periodic checks.
     pub every: Option<Duration>,
     /// The interval of checks that run only if there has been a compaction.
@@ -100,7 +100,7 @@ pub struct Audit {
     pub at_start: bool,
 }
 
-impl Audit {
+impl CorruptionCheck {
     fn validate(layers: &Layers) -> Result<Self, UsageError> {
         let every = parse(layers.get("corrupt-check-time"), duration::parse)?;
         let after = parse(layers.get("compact-hash-check-time"), |text| {
@@ -117,7 +117,7 @@ impl Audit {
 
 /// The bootstrap configuration of a cluster, as given to one member.
 #[derive(Debug, Clone)]
-pub struct Founders {
+pub struct InitialMembers {
     /// The name of this member.
     pub name: String,
     /// The names and peer URLs of all initial members.
@@ -129,7 +129,7 @@ pub struct Founders {
 /// Flags for bootstrapping a cluster from a snapshot.
 #[derive(Debug, Clone, Args)]
 #[command(next_help_heading = "Cluster")]
-pub struct FoundersArgs {
+pub struct InitialMembersArgs {
     /// Name of the member to restore [default: default]
     #[arg(long, requires = "initial_cluster")]
     pub(super) name: Option<String>,
@@ -149,7 +149,7 @@ pub struct FoundersArgs {
     pub(super) initial_cluster_token: Option<String>,
 }
 
-impl FoundersArgs {
+impl InitialMembersArgs {
     /// Returns whether flags request a cluster. The environment does not count, because it may be
     /// meant for a server on this machine.
     pub fn are_flags(&self) -> bool {
@@ -164,18 +164,18 @@ impl FoundersArgs {
     }
 }
 
-impl Founders {
+impl InitialMembers {
     /// Validates the flags and environment variables. Returns `None` if no cluster is requested.
     ///
     /// # Errors
     ///
     /// Fails if a value is invalid or this member is not in the list.
-    pub fn given(args: FoundersArgs) -> Result<Option<Self>, UsageError> {
+    pub fn given(args: InitialMembersArgs) -> Result<Option<Self>, UsageError> {
         if args.initial_cluster.is_none() {
             return Ok(None);
         }
-        let layers = Layers::of_process(&RawSettings::of_founders(args), None)?;
-        let name = parse(layers.get("name"), filled)?;
+        let layers = Layers::of_process(&RawSettings::from_initial_members(args), None)?;
+        let name = parse(layers.get("name"), non_empty)?;
         let mut advertised = parse(layers.get("initial-advertise-peer-urls"), values::urls)?;
         if advertised.is_empty() {
             advertised = values::urls(PEER_URL).unwrap_or_default();
@@ -195,22 +195,22 @@ impl Founders {
         if initial.is_empty() {
             initial.insert(name.to_owned(), advertised.to_vec());
         }
-        let listed = check_own(&initial, name, advertised);
+        let listed = check_member_listed(&initial, name, advertised);
         let members = Self {
             name: name.to_owned(),
             initial,
-            token: parse(layers.get("initial-cluster-token"), filled)?,
+            token: parse(layers.get("initial-cluster-token"), non_empty)?,
         };
         Ok((members, listed.err().map(|problem| cluster.refuse(problem))))
     }
 }
 
-impl Group {
+impl ClusterConfig {
     /// Validates the cluster settings of the member `name`.
     pub(super) fn validate(
         layers: &Layers,
         name: &str,
-        seen: &mut HashSet<Place>,
+        seen: &mut HashSet<ListenAddress>,
     ) -> Result<Self, UsageError> {
         let listening = layers.get("listen-peer-urls");
         let listen = listen_urls(listening, seen)?;
@@ -227,8 +227,8 @@ impl Group {
             "existing" => Ok(true),
             _ => Err("the cluster state must be new or existing"),
         })?;
-        let (members, unlisted) = Founders::validate(layers, name, &advertised)?;
-        let Founders { initial, token, .. } = members;
+        let (members, unlisted) = InitialMembers::validate(layers, name, &advertised)?;
+        let InitialMembers { initial, token, .. } = members;
         // As in etcd, a joining member uses the URLs that it was added with, regardless of its
         // flags.
         let unlisted = unlisted.filter(|_| !(joins && initial.contains_key(name)));
@@ -242,7 +242,7 @@ impl Group {
         let is_encrypted = listen.iter().any(|url| url.tls)
             || !layers.get("peer-cert-file").text.is_empty() && others.any(|url| url.tls);
         let tls = tls_files(layers, Side::Peer, is_encrypted.then_some(listening))?;
-        let (heartbeat, election_heartbeats) = times(layers)?;
+        let (heartbeat, election_heartbeats) = raft_timing(layers)?;
         Ok(Self {
             listen,
             initial,
@@ -255,11 +255,11 @@ impl Group {
                 is_strict: parse(layers.get("strict-reconfig-check"), str::parse)?,
                 learners_max: parse(layers.get("max-learners"), at_least_one::<u16>)?.into(),
             },
-            audit: Audit::validate(layers)?,
-            calls_from: calls_from(layers, &advertised)?,
+            audit: CorruptionCheck::validate(layers)?,
+            calls_from: source_address(layers, &advertised)?,
             tls,
             advertised,
-            calls_as: calls_as(layers)?,
+            calls_as: client_identity(layers)?,
         })
     }
 
@@ -287,9 +287,14 @@ impl Group {
     /// # Errors
     ///
     /// Fails if the list is malformed or does not match the member `name`.
-    pub fn founded_by(&self, name: &str, members: &str, token: &str) -> Result<Self, String> {
+    pub fn with_initial_members(
+        &self,
+        name: &str,
+        members: &str,
+        token: &str,
+    ) -> Result<Self, String> {
         let initial = initial_cluster(members)?;
-        check_own(&initial, name, &self.advertised)?;
+        check_member_listed(&initial, name, &self.advertised)?;
         Ok(Self {
             initial,
             unlisted: None,
@@ -327,7 +332,7 @@ fn initial_cluster(text: &str) -> Result<BTreeMap<String, Vec<HostUrl>>, String>
 }
 
 /// Checks that the member `name` is listed with its advertised URLs.
-fn check_own(
+fn check_member_listed(
     initial: &BTreeMap<String, Vec<HostUrl>>,
     name: &str,
     advertised: &[HostUrl],
@@ -347,7 +352,7 @@ fn check_own(
 }
 
 /// Returns the heartbeat interval, and the election timeout in heartbeats.
-fn times(layers: &Layers) -> Result<(Duration, usize), UsageError> {
+fn raft_timing(layers: &Layers) -> Result<(Duration, usize), UsageError> {
     let milliseconds = |text: &str| match text.parse::<u64>() {
         Ok(time) if time > 0 => Ok(time),
         _ => Err("expected 1 or more milliseconds"),

@@ -76,7 +76,7 @@ impl FdbArgs {
     ///
     /// Fails if a value is invalid or two settings conflict.
     pub fn options(&self) -> Result<fdb::Options, UsageError> {
-        let flags = RawSettings::of_home(None, None, self.clone());
+        let flags = RawSettings::from_backend(None, None, self.clone());
         foundationdb(&Layers::of_process(&flags, None)?)
     }
 }

@@ -52,18 +52,18 @@ pub(super) fn read(path: &Path) -> Result<BTreeMap<&'static str, String>, UsageE
 pub(crate) fn read_etcd(path: &Path) -> Result<Vec<(String, String)>, UsageError> {
     let refused = |problem| UsageError::new(format!("{}: {problem}", path.display()));
     let mut given = Vec::new();
-    for (key, value) in flat(&text(path)?).map_err(refused)? {
+    for (key, value) in flatten(&text(path)?).map_err(refused)? {
         let value = match value {
             Value::Null => continue,
             Value::Sequence(values) => {
-                let texts = values.iter().map(|value| one(&key, value));
+                let texts = values.iter().map(|value| flag_value(&key, value));
                 texts
                     .collect::<Result<Vec<_>, _>>()
                     .map(|texts| texts.join(","))
             }
             // The TLS sections are already flattened, and no other nested setting is supported.
             Value::Mapping(_) => Ok("{...}".to_owned()),
-            value => one(&key, &value),
+            value => flag_value(&key, &value),
         };
         given.push((key, value.map_err(refused)?));
     }
@@ -89,9 +89,9 @@ fn text(path: &Path) -> Result<String, UsageError> {
 
 fn parse(text: &str) -> Result<BTreeMap<&'static str, String>, String> {
     let mut settings = BTreeMap::new();
-    for (key, value) in flat(text)? {
-        let key = known(&key)?;
-        if settings.insert(key, one(key, &value)?).is_some() {
+    for (key, value) in flatten(text)? {
+        let key = canonical_key(&key)?;
+        if settings.insert(key, flag_value(key, &value)?).is_some() {
             return Err(format!("{key} is given twice"));
         }
     }
@@ -99,7 +99,7 @@ fn parse(text: &str) -> Result<BTreeMap<&'static str, String>, String> {
 }
 
 /// Returns all keys and values, with etcd's TLS sections flattened to flag names.
-fn flat(text: &str) -> Result<Vec<(String, Value)>, String> {
+fn flatten(text: &str) -> Result<Vec<(String, Value)>, String> {
     let top = match serde_yaml::from_str(text) {
         Ok(Value::Null) => Mapping::new(),
         Ok(Value::Mapping(mapping)) => mapping,
@@ -138,7 +138,7 @@ fn flat(text: &str) -> Result<Vec<(String, Value)>, String> {
     Ok(flat)
 }
 
-fn known(key: &str) -> Result<&'static str, String> {
+fn canonical_key(key: &str) -> Result<&'static str, String> {
     let alias = ALIASES.iter().find(|(old, _)| *old == key);
     let key = alias.map_or(key, |(_, name)| name);
     let found = DEFAULTS.iter().find(|(name, _)| *name == key);
@@ -148,7 +148,7 @@ fn known(key: &str) -> Result<&'static str, String> {
 }
 
 /// Converts a YAML value to a flag value. `key` may be a deprecated name.
-fn one(key: &str, value: &Value) -> Result<String, String> {
+fn flag_value(key: &str, value: &Value) -> Result<String, String> {
     let is_duration = DURATION_KEYS.contains(&key.trim_start_matches("experimental-"));
     Ok(match value {
         Value::String(text) => text.clone(),

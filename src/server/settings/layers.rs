@@ -118,7 +118,7 @@ impl Layers {
 
     /// Returns a setting with this key prefix that a flag or the config file sets explicitly. The
     /// environment does not count, because several servers may share it.
-    pub(super) fn asked_for(&self, prefix: &str) -> Option<&Setting> {
+    pub(super) fn find_explicit(&self, prefix: &str) -> Option<&Setting> {
         let is_asked_for = |setting: &Setting| match setting.source {
             Source::Flag => true,
             Source::File(_) => !setting.is_default(),

@@ -12,8 +12,8 @@ mod tokens;
 mod values;
 
 pub use crate::client::host_url::HostUrl;
-pub use backend::{GROUP_FLAGS, Home};
-pub use cluster::{Founders, FoundersArgs, Group};
+pub use backend::{Backend, CLUSTER_FLAGS};
+pub use cluster::{ClusterConfig, InitialMembers, InitialMembersArgs};
 pub use fdb::FdbArgs;
 pub use layers::{Layers, Source};
 pub use log::{Log, Output};
@@ -24,13 +24,13 @@ use crate::api::gateway::{Access, Web};
 use crate::api::limits::Limits;
 use crate::api::tenant::Rule;
 use crate::api::tls::{Options as TlsOptions, Side};
-use crate::api::transport::listener::Place;
+use crate::api::transport::listener::ListenAddress;
 use crate::api::version::EtcdVersion;
 use crate::error::UsageError;
-use crate::mvcc::{Allowance, Options, auth};
+use crate::mvcc::{Options, TenantLimits, auth};
 use crate::store::local::BlockCache;
 use crate::units::{duration, limit};
-use backend::home;
+use backend::backend;
 use layers::Setting;
 use std::collections::HashSet;
 use std::fmt::Display;
@@ -53,18 +53,18 @@ pub struct Tenants {
     /// The maximum number of open instances.
     pub open_max: usize,
     /// The limits of instances that have none of their own.
-    pub allowance: Allowance,
+    pub allowance: TenantLimits,
 }
 
 /// The validated, mutually consistent settings of a server.
 #[derive(Debug, Clone)]
 pub struct Settings {
     /// The storage backend.
-    pub home: Home,
+    pub home: Backend,
     /// The block cache of a disk backend.
     pub blocks: BlockCache,
     /// The cluster configuration, for the Raft backend.
-    pub group: Option<Group>,
+    pub group: Option<ClusterConfig>,
     /// The instance to serve.
     pub instance: String,
     /// Multi-tenancy settings, if `--instance-from` is set.
@@ -141,24 +141,24 @@ impl Settings {
         // As in etcd, pings are disabled if either value is 0.
         let has_pings = !keepalive_interval.is_zero() && !keepalive_timeout.is_zero();
         let mode = layers.get("auto-compaction-mode");
-        let backend = home(layers)?;
-        let name = parse(layers.get("name"), filled)?;
+        let backend = backend(layers)?;
+        let name = parse(layers.get("name"), non_empty)?;
         let cluster = match backend {
-            Home::Raft(_) => Some(Group::validate(layers, &name, &mut seen)?),
+            Backend::Raft(_) => Some(ClusterConfig::validate(layers, &name, &mut seen)?),
             _ => None,
         };
-        let min_ttl_seconds = cluster.as_ref().map_or(0, Group::min_ttl_seconds);
+        let min_ttl_seconds = cluster.as_ref().map_or(0, ClusterConfig::min_ttl_seconds);
         let tls = tls_files(layers, Side::Client, encrypted)?;
         let cache_bytes = parse(layers.get("cache-bytes"), values::cache_bytes)?;
         let (blocks, cache_bytes) = match backend {
-            Home::Raft(_) | Home::Local(_) => BlockCache::divide(cache_bytes),
-            Home::Fdb(_) | Home::Memory => (BlockCache::default(), cache_bytes),
+            Backend::Raft(_) | Backend::Local(_) => BlockCache::divide(cache_bytes),
+            Backend::Fdb(_) | Backend::Memory => (BlockCache::default(), cache_bytes),
         };
         Ok(Self {
             home: backend,
             blocks,
             group: cluster,
-            instance: parse(layers.get("instance"), filled)?,
+            instance: parse(layers.get("instance"), non_empty)?,
             tenants: tenants(layers, tls.as_ref())?,
             options: Options {
                 name,
@@ -228,7 +228,7 @@ fn parse<T, E: Display>(
     parse(&setting.text).map_err(|problem| setting.refuse(problem))
 }
 
-fn filled(text: &str) -> Result<String, &'static str> {
+fn non_empty(text: &str) -> Result<String, &'static str> {
     match text {
         "" => Err("must not be empty"),
         name => Ok(name.to_owned()),
@@ -292,14 +292,20 @@ fn watch_progress_interval(text: &str) -> Result<Duration, String> {
 }
 
 /// Parses listen URLs, rejects addresses already in `seen`, and adds the new ones to it.
-fn listen_urls(setting: &Setting, seen: &mut HashSet<Place>) -> Result<Vec<HostUrl>, UsageError> {
+fn listen_urls(
+    setting: &Setting,
+    seen: &mut HashSet<ListenAddress>,
+) -> Result<Vec<HostUrl>, UsageError> {
     let urls = parse(setting, values::urls)?;
     check_listen_urls(setting, &urls, seen)?;
     Ok(urls)
 }
 
 /// Like [`listen_urls`], but lets a TLS URL and a plaintext URL share a port.
-fn client_urls(setting: &Setting, seen: &mut HashSet<Place>) -> Result<Vec<HostUrl>, UsageError> {
+fn client_urls(
+    setting: &Setting,
+    seen: &mut HashSet<ListenAddress>,
+) -> Result<Vec<HostUrl>, UsageError> {
     let urls = parse(setting, values::urls)?;
     let mut ports: Vec<HostUrl> = Vec::new();
     for url in &urls {
@@ -314,7 +320,7 @@ fn client_urls(setting: &Setting, seen: &mut HashSet<Place>) -> Result<Vec<HostU
 fn check_listen_urls(
     setting: &Setting,
     urls: &[HostUrl],
-    seen: &mut HashSet<Place>,
+    seen: &mut HashSet<ListenAddress>,
 ) -> Result<(), UsageError> {
     for url in urls {
         if !url.is_local() {
@@ -324,7 +330,7 @@ fn check_listen_urls(
             )));
         }
         // Port 0 selects a free port, so it may be repeated.
-        let is_any = matches!(url.place, Place::Tcp { port: 0, .. });
+        let is_any = matches!(url.place, ListenAddress::Tcp { port: 0, .. });
         if !is_any && !seen.insert(url.place.clone()) {
             return Err(setting.refuse(format!("{url} is given twice")));
         }
@@ -349,7 +355,7 @@ fn tenants(layers: &Layers, tls: Option<&TlsOptions>) -> Result<Option<Tenants>,
     Ok(Some(Tenants {
         rule: parse(setting, str::parse)?,
         open_max: parse(layers.get("instances-max"), at_least_one)?,
-        allowance: Allowance {
+        allowance: TenantLimits {
             size_bytes: bound("instances-size", limit::size)?,
             requests_per_second: bound("instances-requests", limit::count)?,
             write_bytes_per_second: bound("instances-write-bytes", limit::size)?,

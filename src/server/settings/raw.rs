@@ -1,6 +1,6 @@
 //! Unvalidated server settings, one string per flag, and their defaults.
 
-use super::{FdbArgs, FoundersArgs};
+use super::{FdbArgs, InitialMembersArgs};
 use clap::Args;
 use serde::Serialize;
 
@@ -458,7 +458,7 @@ pub struct RawSettings {
 
 impl RawSettings {
     /// Returns settings with only the cluster bootstrap flags set.
-    pub(super) fn of_founders(args: FoundersArgs) -> Self {
+    pub(super) fn from_initial_members(args: InitialMembersArgs) -> Self {
         Self {
             name: args.name,
             initial_cluster: args.initial_cluster,
@@ -469,7 +469,11 @@ impl RawSettings {
     }
 
     /// Returns settings with only the backend flags set.
-    pub(super) fn of_home(store: Option<String>, data_dir: Option<String>, fdb: FdbArgs) -> Self {
+    pub(super) fn from_backend(
+        store: Option<String>,
+        data_dir: Option<String>,
+        fdb: FdbArgs,
+    ) -> Self {
         Self {
             store,
             data_dir,

@@ -15,7 +15,7 @@ fn settings(args: &[&str]) -> Result<Settings, UsageError> {
 fn defaults_match_etcd() {
     let settings = settings(&[]).unwrap();
     assert_eq!(settings.options.name, "default");
-    assert_eq!(settings.home, Home::Raft("./kvtool.data".into()));
+    assert_eq!(settings.home, Backend::Raft("./kvtool.data".into()));
     let group = settings.group.unwrap();
     assert_eq!(group.advertised[0].to_string(), "http://localhost:2380");
     assert_eq!(group.initial["default"], group.advertised);

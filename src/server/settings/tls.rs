@@ -5,7 +5,7 @@
 use super::layers::{Layers, Setting};
 use super::{at_least_one, parse, values};
 use crate::api::tls::{self, Side};
-use crate::api::transport::listener::Place;
+use crate::api::transport::listener::ListenAddress;
 use crate::error::UsageError;
 use crate::store::local::CERTIFICATES;
 use std::path::PathBuf;
@@ -68,7 +68,7 @@ pub(super) fn tls_files(
             key: key.text.clone().into(),
             authorities: authorities.map(|setting| setting.text.clone().into()),
             names_users: certified.is_some(),
-            ..strictness(layers, prefix, authorities.is_some())?
+            ..restrictions(layers, prefix, authorities.is_some())?
         })),
         (Some(one), None) => Err(one.refuse(format!(
             "a certificate needs its key: add --{prefix}key-file"
@@ -84,7 +84,7 @@ pub(super) fn tls_files(
 }
 
 /// Returns the options that restrict accepted certificates, TLS versions and ciphers.
-fn strictness(
+fn restrictions(
     layers: &Layers,
     prefix: &str,
     requires_certificate: bool,
@@ -148,7 +148,7 @@ fn self_signed(layers: &Layers, side: Side, setting: &Setting) -> Result<tls::Op
         .iter()
         .flat_map(|key| values::urls(&layers.get(key).text).unwrap_or_default())
     {
-        if let Place::Tcp { host, .. } = url.place
+        if let ListenAddress::Tcp { host, .. } = url.place
             && !hosts.contains(&host)
         {
             hosts.push(host);

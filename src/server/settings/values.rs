@@ -91,7 +91,7 @@ pub fn auto_compaction(mode: &str, retention: &str) -> Result<AutoCompaction, St
 #[allow(clippy::unwrap_used)]
 mod tests {
     use super::*;
-    use crate::api::transport::listener::Place;
+    use crate::api::transport::listener::ListenAddress;
 
     #[test]
     fn parses_valid_urls() {
@@ -102,7 +102,7 @@ mod tests {
         ] {
             let url: HostUrl = text.parse().unwrap();
             let host = host.to_owned();
-            let place = Place::Tcp { host, port };
+            let place = ListenAddress::Tcp { host, port };
             assert_eq!(url, HostUrl { tls, place });
             assert_eq!(url.to_string(), text.trim_end_matches('/'));
         }
@@ -112,7 +112,7 @@ mod tests {
             ("unixs://localhost:2379", true, "localhost:2379"),
         ] {
             let url: HostUrl = text.parse().unwrap();
-            let place = Place::Unix(path.into());
+            let place = ListenAddress::Unix(path.into());
             assert_eq!(url, HostUrl { tls, place });
             assert_eq!(url.to_string(), text);
         }

@@ -5,7 +5,7 @@
 
 mod wal;
 
-use super::settings::Home;
+use super::settings::Backend;
 use super::systemd;
 use crate::bolt::{BoltError, Database};
 use crate::error::Error;
@@ -17,9 +17,9 @@ use crate::server;
 use crate::store::Store;
 use crate::store::disk::check_room;
 use crate::store::local::{
-    BlockCache, ETCD_DATABASE, FORMAT, JOURNALS_BYTES, LOCK, TAKEN_OVER, stranger,
+    BlockCache, ETCD_DATABASE, FORMAT, JOURNALS_BYTES, LOCK, TAKEOVER_DIR, foreign_entry,
 };
-use crate::store::raft::{Members, found_with_state, removed};
+use crate::store::raft::{Members, bootstrap_with_state, removed};
 use anyhow::{Context, Result, bail};
 use bytes::Bytes;
 use prost::Message;
@@ -66,7 +66,7 @@ const TERM: &[u8] = b"term";
 /// membership overrides the flags from then on.
 ///
 /// If `given` contains unrelated files, a new store goes in a subdirectory.
-pub(crate) async fn home(
+pub(crate) async fn resolve_data_dir(
     given: &Path,
     log: Option<&Path>,
     instance: &str,
@@ -74,9 +74,9 @@ pub(crate) async fn home(
     is_to_be_alone: bool,
     quota: Option<u64>,
 ) -> Result<PathBuf> {
-    let own = given.join(TAKEN_OVER);
+    let own = given.join(TAKEOVER_DIR);
     if own.join(FORMAT).is_file() {
-        check_left_alone(given, &own)?;
+        check_etcd_unchanged(given, &own)?;
         return Ok(own);
     }
     if !given.join(ETCD_DATABASE).is_file() {
@@ -85,7 +85,7 @@ pub(crate) async fn home(
         let is_used = left.any(|name| given.join(name).symlink_metadata().is_ok());
         if given.is_dir()
             && !is_used
-            && let Some(file) = stranger(given).map_err(Error::from)?
+            && let Some(file) = foreign_entry(given).map_err(Error::from)?
         {
             tracing::warn!(
                 file = %given.join(file).display(),
@@ -113,8 +113,8 @@ pub(crate) async fn home(
 /// Fails if the directory `given` contains etcd or kvtool data but the remote store lacks the
 /// instance. Data is not taken over into a remote store, so the server would start with an empty
 /// keyspace.
-pub(crate) async fn check_brought(given: &Path, backend: &Home, instance: &str) -> Result<()> {
-    let own = given.join(TAKEN_OVER);
+pub(crate) async fn check_migrated(given: &Path, backend: &Backend, instance: &str) -> Result<()> {
+    let own = given.join(TAKEOVER_DIR);
     let is_own = given.join(FORMAT).is_file() || own.join(FORMAT).is_file();
     if !is_own && !given.join(ETCD_DATABASE).is_file() {
         return Ok(());
@@ -143,7 +143,7 @@ async fn take_over(
     is_to_be_alone: bool,
     quota: Option<u64>,
 ) -> Result<()> {
-    let own = given.join(TAKEN_OVER);
+    let own = given.join(TAKEOVER_DIR);
     // The directory was emptied or its disk is not mounted. Its data may have been newer than
     // etcd's.
     if own.symlink_metadata().is_ok() {
@@ -188,7 +188,7 @@ async fn take_over(
     tracing::info!(bytes, "reading the etcd database");
     // Keep the database open until the end, because its lock prevents etcd from starting.
     let database = Arc::new(database);
-    check_room_in(given, &database, bytes).await?;
+    check_space_in(given, &database, bytes).await?;
     let copied = copy(given, instance, &database, alone, &progress, quota).await;
     if copied.is_err() {
         // The partial copy may have filled the disk. If removal fails too, the first error is more
@@ -200,7 +200,7 @@ async fn take_over(
 
 /// Fails unless the disk of `directory`, which need not exist yet, has space for a copy of
 /// `database`. `file_bytes` is the size of the database file.
-pub(crate) async fn check_room_in(
+pub(crate) async fn check_space_in(
     directory: &Path,
     database: &Arc<Database>,
     file_bytes: u64,
@@ -209,11 +209,11 @@ pub(crate) async fn check_room_in(
     let found = directory.ancestors().find(|above| above.exists());
     let (disk, read) = (statvfs(found.unwrap_or(&directory))?, database.clone());
     // The check may read the whole database, so it runs on a blocking thread.
-    tokio::task::spawn_blocking(move || check_room_for(&read, file_bytes, &disk)).await?
+    tokio::task::spawn_blocking(move || check_space_for(&read, file_bytes, &disk)).await?
 }
 
 /// Fails unless `disk` has space for a copy of `database`, whose file size is `file_bytes`.
-fn check_room_for(database: &Database, file_bytes: u64, disk: &StatVfs) -> Result<()> {
+fn check_space_for(database: &Database, file_bytes: u64, disk: &StatVfs) -> Result<()> {
     // Until the copy is complete, the latest writes are also in the journals.
     let check = |bytes: u64| check_room(disk, bytes + bytes.min(JOURNALS_BYTES));
     // Outside the journals, nothing is stored more than twice.
@@ -250,7 +250,7 @@ async fn copy(
     quota: Option<u64>,
 ) -> Result<()> {
     let new = given.join(OWN_NEW);
-    let store = server::open_store(Home::Raft(new.clone()), BlockCache::default()).await?;
+    let store = server::open_store(Backend::Raft(new.clone()), BlockCache::default()).await?;
     let restoring = async {
         let restored = restore(&store, instance, database.clone(), Bump::default()).await?;
         if let Some(quota) = quota {
@@ -263,14 +263,14 @@ async fn copy(
     let restored = restored?;
     if let Some((id, group)) = alone {
         let path = new.clone();
-        let found = move || found_with_state(&path, id, group).map_err(Error::from);
+        let found = move || bootstrap_with_state(&path, id, group).map_err(Error::from);
         tokio::task::spawn_blocking(found).await??;
     }
     let mut note = File::create_new(new.join(PROGRESS))?;
     note.write_all(&serde_json::to_vec(progress)?)?;
     note.sync_all()?;
     File::open(&new)?.sync_all()?;
-    fs::rename(&new, given.join(TAKEN_OVER))?;
+    fs::rename(&new, given.join(TAKEOVER_DIR))?;
     File::open(given)?.sync_all()?;
     tracing::info!(
         keys = restored.keys,
@@ -308,14 +308,14 @@ async fn check_quota(store: &Store, quota: u64) -> Result<()> {
 /// Fails if the etcd is one of several members or was removed, because its database may lack the
 /// other members' writes.
 fn check_alone(database: &Database, log: &Log) -> Result<()> {
-    let members = match log.founders.is_empty() {
+    let members = match log.initial_members.is_empty() {
         true => members(database)?,
         // Before 3.5, `etcdctl snapshot restore` leaves the snapshot's old members in the database.
-        false => log.founders.clone(),
+        false => log.initial_members.clone(),
     };
     // If the WAL is ahead of the database, the member may have been added only there. `progress`
     // rejects that case.
-    let is_whole = log.last <= number(database, APPLIED)?;
+    let is_whole = log.last <= meta_number(database, APPLIED)?;
     if let Some(id) = log.member
         && is_whole
         && !members.contains(&id)
@@ -355,7 +355,7 @@ pub(crate) fn hold_stopped(database: &Path) -> Result<Option<File>> {
     if !is_etcds || !database.is_file() {
         return Ok(None);
     }
-    let taken = database.with_file_name("../..").join(TAKEN_OVER);
+    let taken = database.with_file_name("../..").join(TAKEOVER_DIR);
     // Next to a copied database, a directory with this name may be unrelated, so check the marker
     // file.
     if taken.join(PROGRESS).is_file() {
@@ -389,7 +389,7 @@ pub(crate) fn hold_stopped(database: &Path) -> Result<Option<File>> {
 }
 
 /// Fails if etcd has run in `given` since kvtool's directory `own` was created.
-fn check_left_alone(given: &Path, own: &Path) -> Result<()> {
+fn check_etcd_unchanged(given: &Path, own: &Path) -> Result<()> {
     let (etcd, ours) = (given.display(), own.display());
     let has_advanced = match fs::read(own.join(PROGRESS)) {
         // There was no takeover: either there was no etcd, or a snapshot was restored next to it.
@@ -398,7 +398,7 @@ fn check_left_alone(given: &Path, own: &Path) -> Result<()> {
             let note = note.with_context(|| format!("cannot read {PROGRESS} in {ours}"))?;
             let then: Progress = serde_json::from_slice(&note)
                 .with_context(|| format!("{PROGRESS} in {ours} is corrupt"))?;
-            then.has_gone_on(given)
+            then.has_advanced(given)
         }
     };
     if has_advanced.with_context(|| format!("cannot inspect the etcd in {etcd}"))? {
@@ -429,7 +429,7 @@ pub(crate) fn etcd_digest(own: &Path) -> io::Result<Option<Digest>> {
 /// Marks `own` as restored from a snapshot. `etcd` is the [digest](etcd_digest) of the adjacent
 /// etcd database when the restore began, if there is one. Without this marker, the data is not
 /// served in place of that etcd.
-pub(crate) fn note_restored(own: &Path, etcd: Option<&Digest>) -> io::Result<()> {
+pub(crate) fn mark_restored(own: &Path, etcd: Option<&Digest>) -> io::Result<()> {
     let mut note = File::create(own.join(RESTORED))?;
     note.write_all(&rand::random::<u64>().to_be_bytes())?;
     if let Some(etcd) = etcd {
@@ -470,7 +470,7 @@ fn has_written_since(own: &Path) -> Result<bool> {
 /// Returns whether the database contains only what etcd creates before it bootstraps or joins a
 /// cluster.
 fn has_never_started(database: &Database) -> Result<bool, Error> {
-    if number(database, APPLIED)? != 0 || !members(database)?.is_empty() {
+    if meta_number(database, APPLIED)? != 0 || !members(database)?.is_empty() {
         return Ok(false);
     }
     let mut is_empty = true;
@@ -498,7 +498,7 @@ fn members(database: &Database) -> Result<Vec<u64>, Error> {
 }
 
 /// Returns a number from etcd's `meta` bucket, or 0 if it is missing.
-fn number(database: &Database, name: &[u8]) -> Result<u64, Error> {
+fn meta_number(database: &Database, name: &[u8]) -> Result<u64, Error> {
     let mut found = 0;
     if let Some(meta) = database.bucket(META)? {
         meta.walk::<Error>(|key, value, _| {
@@ -527,7 +527,7 @@ struct Progress {
 impl Progress {
     /// Returns whether the etcd in `given` has written anything since this position. On every
     /// start, etcd appends to its WAL before serving, while the database may be updated later.
-    fn has_gone_on(&self, given: &Path) -> Result<bool> {
+    fn has_advanced(&self, given: &Path) -> Result<bool> {
         let file = match File::open(given.join(ETCD_DATABASE)) {
             // The database was deleted to free space, or moved to continue without it.
             Err(error) if error.kind() == ErrorKind::NotFound => return Ok(false),
@@ -544,17 +544,17 @@ impl Progress {
         }
         let bytes = file.metadata()?.len();
         let database = Database::open(file, bytes).map_err(Error::from)?;
-        Ok(number(&database, APPLIED)? != self.applied)
+        Ok(meta_number(&database, APPLIED)? != self.applied)
     }
 }
 
 /// Returns the position of a stopped etcd. Fails if its WAL is ahead of its database.
 fn progress(database: &Database, log: Log) -> Result<Progress> {
-    let applied = number(database, APPLIED)?;
+    let applied = meta_number(database, APPLIED)?;
     // A single member has committed, or will commit, every entry in its WAL.
     if log.last > applied {
         // Before 3.5, etcd saves its applied index when it writes keys, but not when it stops.
-        let last_write = match number(database, TERM)? {
+        let last_write = match meta_number(database, TERM)? {
             0 => " write any key last (`etcdctl put`),",
             _ => "",
         };

@@ -131,7 +131,7 @@ fn etcd() -> tempfile::TempDir {
 fn directory_without_a_marker_is_not_a_takeover() {
     let directory = etcd();
     let database = directory.path().join(ETCD_DATABASE);
-    let own = directory.path().join(TAKEN_OVER);
+    let own = directory.path().join(TAKEOVER_DIR);
     fs::create_dir(directory.path().join(LOG)).unwrap();
     fs::create_dir(&own).unwrap();
     assert!(hold_stopped(&database).unwrap().is_some());
@@ -145,9 +145,9 @@ async fn empty_remote_store_does_not_replace_local_data() {
     let own = tempfile::tempdir().unwrap();
     Local::open(own.path(), BlockCache::default()).unwrap();
     let nothing = tempfile::tempdir().unwrap();
-    fs::create_dir(nothing.path().join(TAKEN_OVER)).unwrap();
+    fs::create_dir(nothing.path().join(TAKEOVER_DIR)).unwrap();
     for (directory, is_served) in [(etcd(), false), (own, false), (nothing, true)] {
-        let checked = check_brought(directory.path(), &Home::Memory, "default").await;
+        let checked = check_migrated(directory.path(), &Backend::Memory, "default").await;
         assert_eq!(checked.is_ok(), is_served, "{checked:?}");
     }
 }
@@ -158,17 +158,17 @@ async fn failed_takeover_leaves_the_disk_unchanged() {
     let path = directory.path();
     fs::create_dir(path.join(LOG)).unwrap();
     let refusal = async || {
-        let result = home(path, None, "default", None, false, None).await;
+        let result = resolve_data_dir(path, None, "default", None, false, None).await;
         format!("{:#}", result.unwrap_err())
     };
     let message = refusal().await;
     assert!(message.contains("there is no keyspace in it"), "{message}");
     assert!(!path.join(OWN_NEW).exists());
     // The data was lost, or its disk is not mounted.
-    fs::create_dir(path.join(TAKEN_OVER)).unwrap();
+    fs::create_dir(path.join(TAKEOVER_DIR)).unwrap();
     let message = refusal().await;
     assert!(message.contains("has no data"), "{message}");
-    assert!(path.join(TAKEN_OVER).exists());
+    assert!(path.join(TAKEOVER_DIR).exists());
 }
 
 #[tokio::test]
@@ -186,7 +186,7 @@ async fn deletion_is_suggested_only_for_an_etcd_that_never_started() {
         writer.bucket(bucket).unwrap();
         writer.put(key.to_vec(), value).unwrap();
         writer.finish().unwrap();
-        let result = home(directory.path(), None, "default", None, false, None).await;
+        let result = resolve_data_dir(directory.path(), None, "default", None, false, None).await;
         let message = format!("{:#}", result.unwrap_err());
         assert_eq!(
             message.contains("has never bootstrapped or joined"),
@@ -219,7 +219,7 @@ fn space_check_counts_current_values_twice_and_skips_free_pages() {
     // The copy needs 130,000 bytes, and as much again for the journals.
     for (free, has_space) in [(255_000, false), (265_000, true), (5 * bytes, true)] {
         disk.f_bavail = free;
-        let checked = check_room_for(&database, bytes, &disk);
+        let checked = check_space_for(&database, bytes, &disk);
         assert_eq!(checked.is_ok(), has_space, "{checked:?}");
     }
 }
@@ -249,8 +249,8 @@ async fn takeover_fails_if_the_data_exceeds_the_quota() {
         writer.put(at.clone(), version.encode_to_vec()).unwrap();
         writer.bucket(META).unwrap();
         writer.finish().unwrap();
-        let begun = home(path, None, "default", None, false, Some(quota)).await;
-        assert_eq!(path.join(TAKEN_OVER).exists(), begun.is_ok());
+        let begun = resolve_data_dir(path, None, "default", None, false, Some(quota)).await;
+        assert_eq!(path.join(TAKEOVER_DIR).exists(), begun.is_ok());
         begun
     };
     let refusal = format!("{:#}", begin(quota).await.unwrap_err());
@@ -261,8 +261,8 @@ async fn takeover_fails_if_the_data_exceeds_the_quota() {
 #[tokio::test]
 async fn restored_data_is_served_unless_etcd_has_run_since() {
     let directory = etcd();
-    let own = directory.path().join(TAKEN_OVER);
-    let begin = || home(directory.path(), None, "default", None, false, None);
+    let own = directory.path().join(TAKEOVER_DIR);
+    let begin = || resolve_data_dir(directory.path(), None, "default", None, false, None);
     // A failed restore leaves only an empty store.
     Local::open(&own, BlockCache::default()).unwrap();
     let refusal = begin().await.unwrap_err().to_string();
@@ -271,7 +271,7 @@ async fn restored_data_is_served_unless_etcd_has_run_since() {
     let database = directory.path().join(ETCD_DATABASE);
     fs::write(&database, "damaged").unwrap();
     let etcd = etcd_digest(&own).unwrap().unwrap();
-    note_restored(&own, Some(&etcd)).unwrap();
+    mark_restored(&own, Some(&etcd)).unwrap();
     // Copying the directory may change modification times in any order.
     let note = File::open(own.join(RESTORED)).unwrap();
     note.set_modified(SystemTime::UNIX_EPOCH).unwrap();
@@ -294,7 +294,7 @@ fn restore_ids_are_unique_and_old_markers_have_one() {
     let mut before = id();
     assert!(before.is_some());
     for _ in 0..2 {
-        note_restored(own, None).unwrap();
+        mark_restored(own, None).unwrap();
         assert_ne!(id(), before);
         before = id();
     }
@@ -305,7 +305,8 @@ async fn directory_with_both_kvtool_and_etcd_data_is_rejected() {
     let directory = etcd();
     let path = directory.path();
     fs::write(path.join(FORMAT), "").unwrap();
-    let begin = |is_to_be_alone| home(path, None, "default", None, is_to_be_alone, None);
+    let begin =
+        |is_to_be_alone| resolve_data_dir(path, None, "default", None, is_to_be_alone, None);
     for is_to_be_alone in [false, true] {
         let refusal = begin(is_to_be_alone).await.unwrap_err().to_string();
         assert!(refusal.contains("to keep kvtool's data"), "{refusal}");
@@ -319,7 +320,7 @@ async fn new_store_uses_a_subdirectory_only_next_to_unrelated_files() {
     let cases: [(&[&str], bool); 5] = [
         (&["lost+found"], false),
         (&["lost+found", "config"], true),
-        (&[TAKEN_OVER], true),
+        (&[TAKEOVER_DIR], true),
         (&[MEMBER, "config"], false),
         (&[LOCK, "config"], false),
     ];
@@ -329,7 +330,7 @@ async fn new_store_uses_a_subdirectory_only_next_to_unrelated_files() {
             // A dangling link simulates an unmounted disk.
             symlink("nowhere", directory.path().join(name)).unwrap();
         }
-        let result = home(directory.path(), None, "default", None, false, None).await;
+        let result = resolve_data_dir(directory.path(), None, "default", None, false, None).await;
         assert_eq!(result.unwrap() != directory.path(), is_below, "{names:?}");
     }
 }
@@ -344,7 +345,7 @@ fn restart_is_detected_in_an_external_wal() {
     };
     for (written, has_advanced) in [([0u8; 8], false), ([1; 8], true)] {
         fs::write(&log, written).unwrap();
-        let found = progress.has_gone_on(directory.path()).unwrap();
+        let found = progress.has_advanced(directory.path()).unwrap();
         assert_eq!(found, has_advanced);
     }
 }

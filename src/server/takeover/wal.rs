@@ -56,7 +56,7 @@ pub(super) struct Log {
     pub(super) member: Option<u64>,
     /// The members that the WAL adds, if it contains nothing else. That is the case after a
     /// bootstrap or restore, before the first election.
-    pub(super) founders: Vec<u64>,
+    pub(super) initial_members: Vec<u64>,
     /// The index of the last entry.
     pub(super) last: u64,
     /// The name of the newest file. `bytes` is the length of its written part.
@@ -125,11 +125,11 @@ impl Log {
 
     fn take(&mut self, entry: Entry) -> io::Result<()> {
         self.last = entry.index;
-        if entry.kind == CONF_CHANGE && entry.index == self.founders.len() as u64 + 1 {
+        if entry.kind == CONF_CHANGE && entry.index == self.initial_members.len() as u64 + 1 {
             let added = ConfChange::decode(entry.data)?;
-            self.founders.push(added.member);
+            self.initial_members.push(added.member);
         } else {
-            self.founders.clear();
+            self.initial_members.clear();
         }
         Ok(())
     }

@@ -21,9 +21,9 @@ pub(crate) enum Call {
 
 /// The calls of one store. Recording starts at the first `take`.
 #[derive(Default)]
-pub(crate) struct Costs(Mutex<Option<Vec<Call>>>);
+pub(crate) struct CallLog(Mutex<Option<Vec<Call>>>);
 
-impl Costs {
+impl CallLog {
     pub(super) fn note(&self, call: impl FnOnce() -> Call) {
         if let Some(calls) = self.0.lock().as_mut() {
             calls.push(call());

@@ -19,13 +19,13 @@ use std::time::{Duration, Instant};
 use tokio::sync::watch;
 
 /// Interval between heartbeats, and between reads of the record.
-const BEAT: Duration = Duration::from_millis(500);
+const HEARTBEAT_INTERVAL: Duration = Duration::from_millis(500);
 /// How long leadership remains valid after a heartbeat.
-const TENURE: Duration = Duration::from_secs(3);
+const LEASE_DURATION: Duration = Duration::from_secs(3);
 /// How long other servers wait for a heartbeat before taking over.
-const PATIENCE: Duration = Duration::from_secs(4);
+const ELECTION_TIMEOUT: Duration = Duration::from_secs(4);
 /// The election timeout if the record names this server, which has most likely been restarted.
-const PATIENCE_WITH_ITSELF: Duration = Duration::from_millis(1500);
+const RESTART_ELECTION_TIMEOUT: Duration = Duration::from_millis(1500);
 
 /// The elections that this process takes part in. Each runs while a caller holds its receiver.
 #[derive(Default)]
@@ -33,7 +33,7 @@ pub(super) struct Elections(Mutex<HashMap<Bytes, watch::Receiver<Leadership>>>);
 
 impl Elections {
     /// Joins the election for `key`, unless this process has already joined it.
-    pub(super) fn stand(
+    pub(super) fn join(
         &self,
         store: &Fdb,
         key: &Bytes,
@@ -95,7 +95,7 @@ struct Record {
     term: u64,
     /// The leader's ID, or 0 if there is no leader.
     leader: u64,
-    beat: u64,
+    heartbeat: u64,
 }
 
 impl Record {
@@ -103,7 +103,7 @@ impl Record {
         let mut out = BytesMut::with_capacity(24);
         out.put_u64(self.term);
         out.put_u64(self.leader);
-        out.put_u64(self.beat);
+        out.put_u64(self.heartbeat);
         out.freeze()
     }
 
@@ -116,7 +116,7 @@ impl Record {
         Ok(Self {
             term: record.get_u64(),
             leader: record.get_u64(),
-            beat: record.get_u64(),
+            heartbeat: record.get_u64(),
         })
     }
 }
@@ -134,7 +134,7 @@ struct Candidacy {
 
 impl Candidacy {
     async fn run(mut self, store: Weak<super::Shared>, sender: watch::Sender<Leadership>) {
-        let mut ticker = tokio::time::interval(BEAT);
+        let mut ticker = tokio::time::interval(HEARTBEAT_INTERVAL);
         ticker.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
         let mut last_read = Instant::now();
         loop {
@@ -151,7 +151,7 @@ impl Candidacy {
                 }
                 return;
             }
-            match tokio::time::timeout(TENURE, self.turn(&store)).await {
+            match tokio::time::timeout(LEASE_DURATION, self.tick(&store)).await {
                 Ok(Ok(leadership)) => {
                     last_read = Instant::now();
                     publish(&sender, leadership);
@@ -168,7 +168,7 @@ impl Candidacy {
                     leadership.leader = None;
                 });
             }
-            if last_read.elapsed() > PATIENCE && sender.borrow().leader.is_some() {
+            if last_read.elapsed() > ELECTION_TIMEOUT && sender.borrow().leader.is_some() {
                 // The last known leader may have been replaced.
                 sender.send_modify(|leadership| leadership.leader = None);
             }
@@ -176,7 +176,7 @@ impl Candidacy {
     }
 
     /// Reads the record, then sends a heartbeat or takes over if appropriate.
-    async fn turn(&mut self, store: &Fdb) -> Result<Leadership, StoreError> {
+    async fn tick(&mut self, store: &Fdb) -> Result<Leadership, StoreError> {
         let begin = Instant::now();
         let (_, stored) = store.fresh_view(Mode::Urgent, Some(&self.key)).await?;
         let record = stored.clone().map(Record::decode).transpose()?;
@@ -193,18 +193,18 @@ impl Candidacy {
             .is_some_and(|(own, record)| (own.term, own.leader) == (record.term, record.leader));
         let is_vacant = record.is_none_or(|record| record.leader == 0);
         let timeout = match record {
-            Some(record) if record.leader == self.candidate => PATIENCE_WITH_ITSELF,
-            _ => PATIENCE,
+            Some(record) if record.leader == self.candidate => RESTART_ELECTION_TIMEOUT,
+            _ => ELECTION_TIMEOUT,
         };
         let next = match record {
             Some(record) if leads => Record {
-                beat: record.beat + 1,
+                heartbeat: record.heartbeat + 1,
                 ..record
             },
             _ if is_vacant || begin.duration_since(since) > timeout => Record {
                 term: record.map_or(0, |record| record.term) + 1,
                 leader: self.candidate,
-                beat: 0,
+                heartbeat: 0,
             },
             _ => {
                 self.own = None;
@@ -225,7 +225,7 @@ impl Candidacy {
                     leader: Some(self.candidate),
                     is_heard: true,
                     term: next.term,
-                    until: Some(begin + TENURE),
+                    until: Some(begin + LEASE_DURATION),
                 })
             }
             // The next tick reads the record again. Existing leadership lasts until its lease
@@ -258,7 +258,7 @@ async fn write(
     let batch = Batch {
         id: BatchId {
             writer: record.leader,
-            sequence: record.beat,
+            sequence: record.heartbeat,
         },
         guard: Some(Guard {
             key: key.clone(),

@@ -19,7 +19,7 @@ pub(super) const LOCKED: i32 = 1038;
 /// `transaction_rejected_range_locked`. Nothing was committed, so a retry is safe. They are listed
 /// because an older client library does not know all of them, but can receive them from a newer
 /// external client.
-const LATER: [i32; 4] = [1078, 1223, 1235, 1242];
+const RETRYABLE: [i32; 4] = [1078, 1223, 1235, 1242];
 /// `no_cluster_file_found`.
 const NO_CLUSTER_FILE: i32 = 1515;
 /// `connection_string_invalid`.
@@ -32,8 +32,8 @@ const VALUE_TOO_LARGE: i32 = 2103;
 
 /// Returns whether the error is transient, so that a retry after FoundationDB's backoff may
 /// succeed.
-pub(super) fn is_passing(error: FdbError) -> bool {
-    LATER.contains(&error.code()) || error.is_retryable()
+pub(super) fn is_transient(error: FdbError) -> bool {
+    RETRYABLE.contains(&error.code()) || error.is_retryable()
 }
 
 /// Converts the error of a read.
@@ -41,42 +41,42 @@ pub(super) fn read(error: FdbError) -> StoreError {
     match error.code() {
         TOO_OLD | FUTURE_VERSION => StoreError::ViewExpired,
         TIMED_OUT => unavailable("the request to FoundationDB timed out"),
-        _ if is_passing(error) => unavailable(error.message()),
-        code => StoreError::Fatal(sentence(error.message(), code).into()),
+        _ if is_transient(error) => unavailable(error.message()),
+        code => StoreError::Fatal(error_message(error.message(), code).into()),
     }
 }
 
 /// The outcome of a failed commit.
 pub(super) enum Outcome {
     /// The commit failed with this error for the caller.
-    Answer(ApplyError),
+    Failed(ApplyError),
     /// The commit was not applied and can be retried after FoundationDB's backoff.
-    Later,
+    Retry,
 }
 
 /// Classifies the error of a commit.
 pub(super) fn commit(error: FdbError) -> Outcome {
-    Outcome::Answer(match error.code() {
+    Outcome::Failed(match error.code() {
         NOT_COMMITTED | TOO_OLD => ApplyError::Conflict,
         // The client's timeout expired while the commit was in flight.
         TIMED_OUT => ApplyError::Unknown,
         TRANSACTION_TOO_LARGE | KEY_TOO_LARGE | VALUE_TOO_LARGE => ApplyError::TooLarge,
-        code if LATER.contains(&code) => return Outcome::Later,
+        code if RETRYABLE.contains(&code) => return Outcome::Retry,
         _ if error.is_maybe_committed() => ApplyError::Unknown,
-        _ if error.is_retryable_not_committed() => return Outcome::Later,
-        code => ApplyError::Fatal(sentence(error.message(), code).into()),
+        _ if error.is_retryable_not_committed() => return Outcome::Retry,
+        code => ApplyError::Fatal(error_message(error.message(), code).into()),
     })
 }
 
 /// How the operator specified the cluster.
-pub(super) enum Name<'a> {
+pub(super) enum ClusterSource<'a> {
     /// A cluster file, or FoundationDB's default one.
     File(Option<&'a Path>),
     /// A connection string.
     String,
 }
 
-impl std::fmt::Display for Name<'_> {
+impl std::fmt::Display for ClusterSource<'_> {
     fn fmt(&self, out: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         match self {
             Self::File(Some(path)) => write!(out, "{}", path.display()),
@@ -87,7 +87,7 @@ impl std::fmt::Display for Name<'_> {
 }
 
 /// Converts an error from connecting to a cluster.
-pub(super) fn open(error: FdbError, name: &Name) -> StoreError {
+pub(super) fn open(error: FdbError, name: &ClusterSource) -> StoreError {
     let message = match (error.code(), name) {
         (LOCKED, _) => {
             return unavailable(&format!(
@@ -99,22 +99,22 @@ pub(super) fn open(error: FdbError, name: &Name) -> StoreError {
             "{name} cannot be read: specify the FoundationDB cluster file with \
              --fdb-cluster-file"
         ),
-        (BAD_CONNECTION_STRING, Name::String) => {
+        (BAD_CONNECTION_STRING, ClusterSource::String) => {
             format!("{name} is not of the form DESCRIPTION:ID@HOST:PORT,...")
         }
-        (BAD_CONNECTION_STRING, Name::File(_)) => {
+        (BAD_CONNECTION_STRING, ClusterSource::File(_)) => {
             format!(
                 "{name} is not a valid cluster file: expected one line of the form \
                  DESCRIPTION:ID@HOST:PORT,..."
             )
         }
-        (code, _) => sentence(error.message(), code),
+        (code, _) => error_message(error.message(), code),
     };
     StoreError::Fatal(message.into())
 }
 
 /// Returns the error for a cluster that did not respond to the first request.
-pub(super) fn unreachable(name: &Name, waited: Duration) -> StoreError {
+pub(super) fn unreachable(name: &ClusterSource, waited: Duration) -> StoreError {
     unavailable(&format!(
         "the FoundationDB cluster of {name} did not respond within {} s: check that it is \
          running and reachable, that the TLS settings are correct, and that the client \
@@ -127,7 +127,7 @@ fn unavailable(message: &str) -> StoreError {
     StoreError::Unavailable(message.into())
 }
 
-fn sentence(message: &str, code: i32) -> String {
+fn error_message(message: &str, code: i32) -> String {
     format!("FoundationDB request failed: {message} (error {code})")
 }
 
@@ -138,10 +138,10 @@ mod tests {
     /// This must hold even if the client library does not know the codes, so it is not loaded here.
     #[test]
     fn throttling_errors_are_retried() {
-        for code in LATER {
+        for code in RETRYABLE {
             let error = FdbError::from_code(code);
-            assert!(is_passing(error));
-            assert!(matches!(commit(error), Outcome::Later));
+            assert!(is_transient(error));
+            assert!(matches!(commit(error), Outcome::Retry));
         }
     }
 }

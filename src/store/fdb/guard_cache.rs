@@ -18,7 +18,7 @@ const GUARDS_MAX: usize = 1024;
 /// restore of the cluster.
 const AGE_MAX: Duration = Duration::from_secs(3);
 
-struct Known {
+struct CacheEntry {
     value: Option<Bytes>,
     /// The version of `value`, or `None` if the key has not been read yet.
     version: Option<i64>,
@@ -33,11 +33,11 @@ struct Known {
 
 /// The guard cache. A stale entry can cause a conflict, but never an incorrect write.
 #[derive(Default)]
-pub(super) struct Guards(Mutex<HashMap<Bytes, Known>>);
+pub(super) struct GuardCache(Mutex<HashMap<Bytes, CacheEntry>>);
 
 /// Marks a batch as in flight until dropped, which also covers cancellation.
 pub(super) struct Writing<'a> {
-    guards: &'a Guards,
+    guards: &'a GuardCache,
     key: &'a Bytes,
     /// A version at which the batch's guard is known to hold.
     pub(super) seen_at: Option<i64>,
@@ -51,7 +51,7 @@ impl Drop for Writing<'_> {
     }
 }
 
-impl Guards {
+impl GuardCache {
     /// Marks a batch with this guard as in flight.
     pub(super) fn begin<'a>(&'a self, guard: &'a Guard) -> Writing<'a> {
         Writing {
@@ -143,11 +143,11 @@ impl Guards {
 }
 
 /// Adds an empty entry for `key`, clearing the cache first if it is full.
-fn remember<'a>(guards: &'a mut HashMap<Bytes, Known>, key: &[u8]) -> &'a mut Known {
+fn remember<'a>(guards: &'a mut HashMap<Bytes, CacheEntry>, key: &[u8]) -> &'a mut CacheEntry {
     if guards.len() >= GUARDS_MAX {
         guards.clear();
     }
-    let unknown = || Known {
+    let unknown = || CacheEntry {
         value: None,
         version: None,
         is_steady: false,
@@ -208,7 +208,7 @@ mod tests {
 
     #[test]
     fn value_stays_own_until_another_value_is_read() {
-        let guards = Guards::default();
+        let guards = GuardCache::default();
         let key = Bytes::from_static(b"k");
         let value = |text: &'static str| Some(Bytes::from_static(text.as_bytes()));
         let guard = Guard {

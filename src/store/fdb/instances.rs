@@ -34,14 +34,14 @@ impl Fdb {
             Err(DirectoryError::DirectoryDoesNotExists | DirectoryError::PathDoesNotExists) => {
                 return Ok(Vec::new());
             }
-            Err(error) => return Err(unread(error)),
+            Err(error) => return Err(read_error(error)),
         };
         let mut instances = Vec::with_capacity(names.len());
         for names in names.chunks(OPENED_AT_ONCE) {
             let prefixes = names
                 .iter()
                 .map(|name| self.0.prefix_of(&transaction, name));
-            let prefixes = try_join_all(prefixes).await.map_err(unread)?;
+            let prefixes = try_join_all(prefixes).await.map_err(read_error)?;
             let found = names.iter().cloned().zip(prefixes);
             instances.extend(found.filter_map(|(name, prefix)| Some((name, prefix?))));
         }
@@ -56,7 +56,7 @@ impl Fdb {
     pub async fn find_instance(&self, name: &str) -> Result<Option<Bytes>, StoreError> {
         let (transaction, ..) = self.0.begin(Mode::Buffered, None).await?;
         let prefix = self.0.prefix_of(&transaction, name).await;
-        prefix.map_err(unread)
+        prefix.map_err(read_error)
     }
 
     /// Returns the prefix of the directory `("kvtool", name)`, creating it on first use.
@@ -209,13 +209,13 @@ impl Shared {
                 Ok(_) => return Ok(ControlFlow::Break(changed)),
                 Err(failed) => {
                     let error = *failed;
-                    (error, self.again(Mode::Buffered, failed.on_error()).await)
+                    (error, self.retry(Mode::Buffered, failed.on_error()).await)
                 }
             },
             Err(error) => {
-                let error = of_cluster(error)?;
+                let error = to_fdb_error(error)?;
                 let backoff = transaction.on_error(error);
-                (error, self.again(Mode::Buffered, backoff).await)
+                (error, self.retry(Mode::Buffered, backoff).await)
             }
         };
         let retry = retry.map_err(|_| errors::read(error))?;
@@ -236,15 +236,15 @@ fn prefix(directory: DirectoryOutput) -> Result<Bytes, DirectoryError> {
     directory.bytes().map(Bytes::copy_from_slice)
 }
 
-fn unread(error: DirectoryError) -> StoreError {
-    match of_cluster(error) {
+fn read_error(error: DirectoryError) -> StoreError {
+    match to_fdb_error(error) {
         Ok(error) => errors::read(error),
         Err(error) => error,
     }
 }
 
 /// Extracts the FoundationDB error, which may be transient. Any other directory error is fatal.
-fn of_cluster(error: DirectoryError) -> Result<FdbError, StoreError> {
+fn to_fdb_error(error: DirectoryError) -> Result<FdbError, StoreError> {
     match error {
         DirectoryError::FdbError(error) | DirectoryError::HcaError(HcaError::FdbError(error)) => {
             Ok(error)
@@ -267,8 +267,8 @@ mod tests {
             DirectoryError::HcaError(HcaError::FdbError(conflict)),
         ];
         for error in errors {
-            assert!(of_cluster(error).is_ok_and(|error| error.code() == 1020));
+            assert!(to_fdb_error(error).is_ok_and(|error| error.code() == 1020));
         }
-        assert!(of_cluster(DirectoryError::PrefixNotEmpty).is_err());
+        assert!(to_fdb_error(DirectoryError::PrefixNotEmpty).is_err());
     }
 }

@@ -42,7 +42,7 @@ use errors::Outcome;
 use foundationdb::options::{ConflictRangeType, DatabaseOption, TransactionOption};
 use foundationdb::{Database, FdbError, Transaction};
 use futures_util::future::BoxFuture;
-use guard_cache::{Guards, Prefixes};
+use guard_cache::{GuardCache, Prefixes};
 use parking_lot::Mutex;
 use std::io::Write;
 use std::path::PathBuf;
@@ -50,10 +50,13 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 use tempfile::NamedTempFile;
-use throttle::Admission;
+use throttle::Throttle;
 use tokio::sync::watch;
 pub use view::FdbView;
-use watches::Notices;
+use watches::Watches;
+
+#[doc(hidden)]
+pub use crate::store::compat::in_fdb::*;
 
 /// FoundationDB limits keys to 10,000 bytes, values to 100,000 and transactions to 10,000,000. The
 /// transaction limit counts keys several times, because it includes conflict ranges.
@@ -71,7 +74,7 @@ const TRANSACTION_TIMEOUT: Duration = Duration::from_secs(6);
 /// Maximum age of a cached version that serves serializable reads.
 const LAG_MAX: Duration = Duration::from_secs(1);
 /// Maximum attempts of a commit that fails with retryable errors.
-const LATER_MAX: u32 = 20;
+const COMMIT_ATTEMPTS_MAX: u32 = 20;
 /// Minimum reported usage. An instance always has metadata records, so it is never empty.
 const USAGE_MIN_BYTES: u64 = 4096;
 
@@ -118,15 +121,15 @@ struct Shared {
     connection: Connection,
     tag: Option<String>,
     batch_priority: bool,
-    admission: Admission,
-    guards: Guards,
+    admission: Throttle,
+    guards: GuardCache,
     prefixes: Prefixes,
-    notices: Notices,
+    notices: Watches,
     elections: election::Elections,
     newest: Mutex<Option<Newest>>,
     closed: AtomicBool,
     #[cfg(test)]
-    costs: call_counter::Costs,
+    costs: call_counter::CallLog,
 }
 
 /// Selects the options of a transaction.
@@ -203,7 +206,7 @@ impl Shared {
 
     /// Waits for FoundationDB's retry backoff and returns the transaction to retry with. The
     /// backoff resets its options, except for the timeout, so they are set again.
-    async fn again(
+    async fn retry(
         &self,
         mode: Mode,
         backoff: impl Future<Output = Result<Transaction, FdbError>>,
@@ -222,7 +225,7 @@ impl Shared {
     ) -> Result<(Transaction, i64, Option<Bytes>), StoreError> {
         let mut transaction = self.transaction(mode)?;
         loop {
-            let error = match self.ask(&transaction, key).await {
+            let error = match self.read_version_and_value(&transaction, key).await {
                 Ok((version, value)) => {
                     self.note_version(version);
                     if let Some(key) = key {
@@ -232,13 +235,13 @@ impl Shared {
                 }
                 Err(error) => error,
             };
-            let retry = self.again(mode, transaction.on_error(error)).await;
+            let retry = self.retry(mode, transaction.on_error(error)).await;
             transaction = retry.map_err(|_| errors::read(error))?;
         }
     }
 
     /// Returns the read version of a transaction and the value of `key` in it.
-    async fn ask(
+    async fn read_version_and_value(
         &self,
         transaction: &Transaction,
         key: Option<&[u8]>,
@@ -287,23 +290,23 @@ impl Shared {
         known: Option<i64>,
         packing: Packing,
     ) -> Result<i64, ApplyError> {
-        let mut transaction = self.new_transaction(mode).map_err(refused)?;
-        for _ in 0..LATER_MAX {
+        let mut transaction = self.new_transaction(mode).map_err(not_applied)?;
+        for _ in 0..COMMIT_ATTEMPTS_MAX {
             let error = match self
                 .prepare(&transaction, mode, batch, known, packing)
                 .await
             {
                 Ok(None) => match transaction.commit().await {
-                    Ok(committed) => return committed.committed_version().map_err(refused),
+                    Ok(committed) => return committed.committed_version().map_err(not_applied),
                     Err(failed) => {
                         let error = *failed;
                         match errors::commit(error) {
-                            Outcome::Answer(rejection) => return Err(rejection),
-                            Outcome::Later => {}
+                            Outcome::Failed(rejection) => return Err(rejection),
+                            Outcome::Retry => {}
                         }
                         // Wait for FoundationDB's backoff before retrying.
-                        let retry = self.again(mode, failed.on_error()).await;
-                        transaction = retry.map_err(refused)?;
+                        let retry = self.retry(mode, failed.on_error()).await;
+                        transaction = retry.map_err(not_applied)?;
                         continue;
                     }
                 },
@@ -311,11 +314,11 @@ impl Shared {
                 Err(error) => error,
             };
             // A read failed, so nothing was written.
-            if !errors::is_passing(error) || error.code() == errors::TIMED_OUT {
-                return Err(refused(error));
+            if !errors::is_transient(error) || error.code() == errors::TIMED_OUT {
+                return Err(not_applied(error));
             }
-            let retry = self.again(mode, transaction.on_error(error)).await;
-            transaction = retry.map_err(refused)?;
+            let retry = self.retry(mode, transaction.on_error(error)).await;
+            transaction = retry.map_err(not_applied)?;
         }
         Err(ApplyError::Conflict)
     }
@@ -383,7 +386,7 @@ impl Shared {
 }
 
 /// Converts the error of a batch that was definitely not written.
-fn refused(error: FdbError) -> ApplyError {
+fn not_applied(error: FdbError) -> ApplyError {
     match errors::read(error) {
         StoreError::ViewExpired | StoreError::Unavailable(_) => ApplyError::Conflict,
         StoreError::Fatal(message) | StoreError::Unreadable(message) => ApplyError::Fatal(message),
@@ -415,8 +418,8 @@ impl Connection {
             None => options.cluster_file.as_deref(),
         };
         let name = match file {
-            Some(_) => errors::Name::String,
-            None => errors::Name::File(cluster_file),
+            Some(_) => errors::ClusterSource::String,
+            None => errors::ClusterSource::File(cluster_file),
         };
         let failed = |error| errors::open(error, &name);
         let path = cluster_file.map(|path| path.to_string_lossy());
@@ -429,7 +432,7 @@ impl Connection {
         for option in wanted {
             database.set_option(option).map_err(failed)?;
         }
-        match tokio::time::timeout(OPEN_TIMEOUT, first_answer(&database)).await {
+        match tokio::time::timeout(OPEN_TIMEOUT, first_response(&database)).await {
             Ok(Ok(())) => {}
             Ok(Err(error)) if error.code() == errors::LOCKED || !error.is_retryable() => {
                 return Err(failed(error));
@@ -462,7 +465,7 @@ impl Fdb {
 
     /// Returns the log of this store's requests to the cluster.
     #[cfg(test)]
-    pub(crate) fn costs(&self) -> &call_counter::Costs {
+    pub(crate) fn costs(&self) -> &call_counter::CallLog {
         &self.0.costs
     }
 
@@ -477,15 +480,15 @@ impl Fdb {
             connection,
             tag: options.tag.clone(),
             batch_priority: options.batch_priority,
-            admission: Admission::default(),
-            guards: Guards::default(),
+            admission: Throttle::default(),
+            guards: GuardCache::default(),
             prefixes: Prefixes::default(),
-            notices: Notices::default(),
+            notices: Watches::default(),
             elections: election::Elections::default(),
             newest: Mutex::new(None),
             closed: AtomicBool::new(false),
             #[cfg(test)]
-            costs: call_counter::Costs::default(),
+            costs: call_counter::CallLog::default(),
         })))
     }
 
@@ -512,7 +515,7 @@ impl Fdb {
     /// # Errors
     ///
     /// Fails if the cluster is unavailable or the store is closed.
-    pub async fn look(&self, key: &[u8]) -> Result<(FdbView, Option<Bytes>), StoreError> {
+    pub async fn view_and_get(&self, key: &[u8]) -> Result<(FdbView, Option<Bytes>), StoreError> {
         self.fresh_view(Mode::Direct, Some(key)).await
     }
 
@@ -607,7 +610,7 @@ impl Fdb {
 
     /// Joins the election whose record is stored under `key`.
     pub fn leadership(&self, key: &Bytes, candidate: u64) -> watch::Receiver<Leadership> {
-        self.0.elections.stand(self, key, candidate)
+        self.0.elections.join(self, key, candidate)
     }
 
     /// Returns the size limits of a batch.
@@ -658,7 +661,7 @@ impl Fdb {
 
 /// Waits for the cluster's first response. The client library returns retryable errors while it
 /// detects the cluster's protocol version.
-async fn first_answer(database: &Database) -> Result<(), FdbError> {
+async fn first_response(database: &Database) -> Result<(), FdbError> {
     let mut transaction = database.create_trx()?;
     loop {
         match transaction.get_read_version().await {

@@ -20,7 +20,7 @@ const VERSION_KNOB: &str = "future_version_retry_delay=0.001";
 
 /// Disables the library's batching of read version requests, which delays each by half of the
 /// previous latency. These requests are already batched in `mvcc/read_index.rs`.
-const QUESTION_KNOB: &str = "grv_batch_timeout=0";
+const GRV_BATCH_KNOB: &str = "grv_batch_timeout=0";
 
 static NETWORK: Mutex<Option<Network>> = Mutex::new(None);
 
@@ -93,7 +93,7 @@ pub(super) fn start(options: &Options) -> Result<(), StoreError> {
     let (runner, running) = builder.build().map_err(refused("the network setup"))?;
     let thread = std::thread::Builder::new().name("kvtool-fdb".into());
     let thread = thread.spawn(move || {
-        give_way();
+        use_batch_scheduling();
         // SAFETY: `stop` runs before the process ends, or the process is killed.
         if let Err(error) = unsafe { runner.run() } {
             tracing::error!(%error, "the FoundationDB network thread failed");
@@ -110,7 +110,7 @@ pub(super) fn start(options: &Options) -> Result<(), StoreError> {
 
 /// Keeps this thread from preempting the thread that wakes it. That thread usually has more
 /// operations to submit, and a context switch for each costs more than the submission.
-fn give_way() {
+fn use_batch_scheduling() {
     #[cfg(target_os = "linux")]
     // SAFETY: the arguments are plain values and affect only this thread. If the call fails, the
     // thread keeps the default policy.
@@ -162,7 +162,7 @@ fn network_options(options: &Options) -> Vec<(&'static str, NetworkOption)> {
     let knob = |setting: &str| Some(NetworkOption::Knob(setting.into()));
     let named = [
         ("a knob setting", knob(VERSION_KNOB)),
-        ("a knob setting", knob(QUESTION_KNOB)),
+        ("a knob setting", knob(GRV_BATCH_KNOB)),
         (
             "the TLS certificate",
             path(&tls.certificate_file).map(NetworkOption::TLSCertPath),

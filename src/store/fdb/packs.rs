@@ -17,7 +17,7 @@ use std::collections::BTreeSet;
 const PACK_BYTES: usize = 4 * 1024;
 /// Size of the header before each value in a pack: the key after the subspace byte, and the value's
 /// length.
-const HEAD_BYTES: usize = APPENDED_KEY_BYTES + size_of::<u32>();
+const HEADER_BYTES: usize = APPENDED_KEY_BYTES + size_of::<u32>();
 /// Keys whose first eight bytes differ by at most this much are usually in the same or a nearby
 /// pack.
 const NEAR: u64 = 64;
@@ -25,7 +25,7 @@ const NEAR: u64 = 64;
 /// The appended keys of one instance.
 pub(super) struct Appended {
     /// The common prefix of the keys.
-    head: Bytes,
+    prefix: Bytes,
 }
 
 impl Shared {
@@ -38,40 +38,40 @@ impl Shared {
 impl Appended {
     pub(super) fn new(prefix: &[u8]) -> Self {
         let head = [prefix, &[APPENDED_SUBSPACE]].concat().into();
-        Self { head }
+        Self { prefix: head }
     }
 
     /// Returns the exclusive end of the appended keys.
     pub(super) fn end(&self) -> Vec<u8> {
-        let mut end = self.head.to_vec();
+        let mut end = self.prefix.to_vec();
         end.push(u8::MAX);
         end
     }
 
     /// Returns whether `key` is an appended key of this instance.
     pub(super) fn has(&self, key: &[u8]) -> bool {
-        self.is_of(key, APPENDED_KEY_BYTES)
+        self.has_suffix_len(key, APPENDED_KEY_BYTES)
     }
 
     /// Returns whether appended keys can exist both before and after `key`.
     pub(super) fn surround(&self, key: &[u8]) -> bool {
-        key.len() > self.head.len() && key.starts_with(&self.head)
+        key.len() > self.prefix.len() && key.starts_with(&self.prefix)
     }
 
     /// Returns whether `key` is the key of a pack.
     pub(super) fn is_pack(&self, key: &[u8]) -> bool {
-        self.is_of(key, APPENDED_KEY_BYTES + 1)
+        self.has_suffix_len(key, APPENDED_KEY_BYTES + 1)
     }
 
-    fn is_of(&self, key: &[u8], bytes: usize) -> bool {
-        key.len() == self.head.len() + bytes && key.starts_with(&self.head)
+    fn has_suffix_len(&self, key: &[u8], bytes: usize) -> bool {
+        key.len() == self.prefix.len() + bytes && key.starts_with(&self.prefix)
     }
 
     /// Returns whether one range read from `key` to the later key `other` is cheaper than separate
     /// reads.
     pub(super) fn are_near(&self, key: &[u8], other: &[u8]) -> bool {
         let number = |key: &[u8]| {
-            key[self.head.len()..]
+            key[self.prefix.len()..]
                 .first_chunk()
                 .copied()
                 .map(u64::from_be_bytes)
@@ -87,22 +87,22 @@ impl Appended {
         for op in ops {
             match op {
                 Op::Set(key, value) if self.has(key) => {
-                    if !pack.takes(key, value) {
-                        records.extend(pack.end());
+                    if !pack.accepts(key, value) {
+                        records.extend(pack.finish());
                     }
                     pack.add(self, key, value);
                 }
                 op => records.push(op.clone()),
             }
         }
-        records.extend(pack.end());
+        records.extend(pack.finish());
         records
     }
 
     /// Returns the keys and values in a pack.
     pub(super) fn unpack(&self, pack: &[u8]) -> Result<Vec<(Bytes, Bytes)>, StoreError> {
         let owned = |(key, value)| {
-            let key = [&self.head[..], key].concat();
+            let key = [&self.prefix[..], key].concat();
             (key.into(), Bytes::copy_from_slice(value))
         };
         entries(pack).map(|entry| entry.map(owned)).collect()
@@ -167,7 +167,7 @@ pub(super) fn prune(
                 ops.push(Op::Set(key, value));
             }
         }
-        ops.extend(rest.end());
+        ops.extend(rest.finish());
     }
     ops.extend(to_delete.into_iter().map(Op::Clear));
     Ok(ops)
@@ -182,14 +182,14 @@ struct Pack {
 }
 
 impl Pack {
-    fn takes(&self, key: &Bytes, value: &Bytes) -> bool {
-        self.body.len() + HEAD_BYTES + value.len() <= PACK_BYTES
+    fn accepts(&self, key: &Bytes, value: &Bytes) -> bool {
+        self.body.len() + HEADER_BYTES + value.len() <= PACK_BYTES
             && self.last.as_ref().is_none_or(|(last, _)| last < key)
     }
 
     fn add(&mut self, appended: &Appended, key: &Bytes, value: &Bytes) {
         self.keys += 1;
-        self.body.put_slice(&key[appended.head.len()..]);
+        self.body.put_slice(&key[appended.prefix.len()..]);
         self.body.put_u32(value.len() as u32);
         self.body.put_slice(value);
         self.last = Some((key.clone(), value.clone()));
@@ -197,7 +197,7 @@ impl Pack {
 
     /// Returns the finished record, or `None` if the pack is empty. A single key is stored
     /// unpacked.
-    fn end(&mut self) -> Option<Op> {
+    fn finish(&mut self) -> Option<Op> {
         let (key, value) = self.last.take()?;
         let body = self.body.split().freeze();
         Some(match std::mem::take(&mut self.keys) {
@@ -230,7 +230,7 @@ mod tests {
         let set = |number: u32, length: usize| Op::Set(key(number), value(length));
         // Two values fit in a pack. A large value and an out-of-order key each get their own
         // record.
-        let half = PACK_BYTES / 2 - HEAD_BYTES;
+        let half = PACK_BYTES / 2 - HEADER_BYTES;
         let ops = [
             set(1, half),
             other.clone(),

@@ -263,11 +263,11 @@ async fn locked_database_is_retried() {
         cluster_file: Some(cluster.file()),
         ..Options::default()
     };
-    let message = refusal(late).await;
+    let message = open_error(late).await;
     assert!(message.contains("is locked"), "{message}");
     let (view, look, ()) = tokio::join!(
         store.view(Consistency::Linearizable),
-        store.look(&key),
+        store.view_and_get(&key),
         lock(false)
     );
     assert!(view.is_ok() && look.is_ok());
@@ -283,7 +283,7 @@ async fn retried_transaction_keeps_its_options() {
     let key = key(&store, "options", "a").await;
     let transaction = store.0.transaction(Mode::Direct).unwrap();
     let conflict = FdbError::from_code(1020);
-    let again = store.0.again(Mode::Direct, transaction.on_error(conflict));
+    let again = store.0.retry(Mode::Direct, transaction.on_error(conflict));
     let transaction = again.await.unwrap();
     transaction.set(&key, b"1");
     assert!(transaction.get(&key, false).await.unwrap().is_none());
@@ -536,7 +536,7 @@ async fn restarted_leader_is_reelected_quickly() {
 }
 
 /// Returns the error message of an open that must fail.
-async fn refusal(options: Options) -> String {
+async fn open_error(options: Options) -> String {
     let begin = Instant::now();
     let error = Fdb::open(&options).await.map(|_| ()).unwrap_err();
     assert!(begin.elapsed() < 2 * OPEN_TIMEOUT, "{error}");
@@ -561,24 +561,24 @@ async fn invalid_cluster_settings_give_clear_errors() {
         cluster_file: Some("/nowhere/fdb.cluster".into()),
         ..Options::default()
     };
-    let message = refusal(missing).await;
+    let message = open_error(missing).await;
     assert!(
         message.starts_with("/nowhere/fdb.cluster cannot be read"),
         "{message}"
     );
-    let message = refusal(file("words", "these are words\n")).await;
+    let message = open_error(file("words", "these are words\n")).await;
     assert!(
         message.contains("words is not a valid cluster file"),
         "{message}"
     );
     // Port 9 is the discard service, so nothing responds there.
-    let message = refusal(file("dead", "test:test@127.0.0.1:9\n")).await;
+    let message = open_error(file("dead", "test:test@127.0.0.1:9\n")).await;
     assert!(message.contains("did not respond within 5 s"), "{message}");
     let garbage = Options {
         connection_string: Some("these are words".into()),
         ..Options::default()
     };
-    let message = refusal(garbage).await;
+    let message = open_error(garbage).await;
     assert!(
         message.starts_with("the connection string is not of the form"),
         "{message}"

@@ -12,9 +12,9 @@ use std::collections::VecDeque;
 /// Read version requests that no commit has consumed yet. Their number is limited by the peak
 /// number of concurrent commits.
 #[derive(Default)]
-pub(super) struct Admission(Mutex<VecDeque<BoxFuture<'static, FdbResult<()>>>>);
+pub(super) struct Throttle(Mutex<VecDeque<BoxFuture<'static, FdbResult<()>>>>);
 
-impl Admission {
+impl Throttle {
     /// Waits until FoundationDB admits one transaction of the kind that `begin` creates.
     pub(super) async fn wait(&self, begin: impl Fn() -> FdbResult<Transaction>) -> FdbResult<()> {
         let pending = self.0.lock().pop_front();
@@ -23,16 +23,16 @@ impl Admission {
             None => false,
         };
         if !is_admitted {
-            ask(begin()?).await?;
+            request_read_version(begin()?).await?;
         }
-        let next = ask(begin()?);
+        let next = request_read_version(begin()?);
         self.0.lock().push_back(next);
         Ok(())
     }
 }
 
 /// Requests a read version. The request is sent before this function returns.
-fn ask(transaction: Transaction) -> BoxFuture<'static, FdbResult<()>> {
+fn request_read_version(transaction: Transaction) -> BoxFuture<'static, FdbResult<()>> {
     let version = transaction.get_read_version();
     Box::pin(async move {
         let version = version.await;

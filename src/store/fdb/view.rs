@@ -13,10 +13,10 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 /// A view of this age may expire at any moment, so its reader must be prepared to open another.
-const OLD: Duration = Duration::from_secs(3);
+const EXPIRY_AGE: Duration = Duration::from_secs(3);
 /// Maximum number of nearby appended keys, and maximum bytes, fetched by one range read.
-const TOGETHER_MAX: usize = 32;
-const TOGETHER_BYTES: usize = 64 << 10;
+const GROUP_KEYS_MAX: usize = 32;
+const GROUP_BYTES: usize = 64 << 10;
 
 /// A snapshot of an [`Fdb`](super::Fdb). It expires after FoundationDB's five seconds.
 #[derive(Clone)]
@@ -47,9 +47,9 @@ impl FdbView {
     /// Converts the error of a read that started when the view had this age. A transaction times
     /// out even while idle, and even if its version is still readable, so a timeout of an old view
     /// does not mean that the cluster is unavailable.
-    fn failed(&self, age: Duration, error: FdbError) -> StoreError {
+    fn read_error(&self, age: Duration, error: FdbError) -> StoreError {
         match error.code() {
-            errors::TIMED_OUT if age >= OLD => StoreError::ViewExpired,
+            errors::TIMED_OUT if age >= EXPIRY_AGE => StoreError::ViewExpired,
             _ => errors::read(error),
         }
     }
@@ -70,7 +70,7 @@ impl FdbView {
         }
         let age = self.begun.elapsed();
         let value = self.transaction.get(key, true).await;
-        let value = value.map_err(|error| self.failed(age, error))?;
+        let value = value.map_err(|error| self.read_error(age, error))?;
         let value = value.map(|value| Bytes::copy_from_slice(&value));
         self.shared.guards.seen(key, &value, self.version);
         Ok(value)
@@ -100,8 +100,8 @@ impl FdbView {
         indexes.sort_unstable_by_key(|index| &keys[*index]);
         let groups = indexes
             .chunk_by(|one, next| appended.are_near(&keys[*one], &keys[*next]))
-            .flat_map(|near| near.chunks(TOGETHER_MAX))
-            .map(|indexes| self.get_together(appended, keys, indexes));
+            .flat_map(|near| near.chunks(GROUP_KEYS_MAX))
+            .map(|indexes| self.get_group(appended, keys, indexes));
         let found = try_join_all(groups).await?;
         let mut values = vec![None; keys.len()];
         for (index, value) in indexes.into_iter().zip(found.into_iter().flatten()) {
@@ -111,7 +111,7 @@ impl FdbView {
     }
 
     /// Returns the values of the appended keys at `indexes`, in that order.
-    async fn get_together(
+    async fn get_group(
         &self,
         appended: &Appended,
         keys: &[Bytes],
@@ -120,8 +120,8 @@ impl FdbView {
         let mut values = Vec::with_capacity(indexes.len());
         while let (Some(first), Some(last)) = (indexes.get(values.len()), indexes.last()) {
             let mut span = Span::new(&keys[*first], &keys[*last]);
-            span.reaches_over = true;
-            let records = self.read(&span, usize::MAX, TOGETHER_BYTES, Direction::Forward);
+            span.includes_next = true;
+            let records = self.read(&span, usize::MAX, GROUP_BYTES, Direction::Forward);
             let records = records.await?;
             for record in records.iter() {
                 let missing = indexes[values.len()..].iter().map(|index| &keys[*index]);
@@ -195,7 +195,7 @@ impl FdbView {
         let appended = self.shared.appended(start);
         let mut span = Span::new(start, end);
         // Keys before `end` may be in a pack whose own key is at or after `end`.
-        span.reaches_over = appended
+        span.includes_next = appended
             .as_ref()
             .is_some_and(|appended| appended.surround(end));
         let (mut items, mut bytes) = (Vec::new(), 0);
@@ -225,7 +225,7 @@ impl FdbView {
             let is_past_limit = items.len() > 1 && bytes - last_bytes >= limit.bytes;
             match records.last().filter(|_| records.more()) {
                 Some(last) if !is_past_limit && items.len() <= limit.items.max(1) => {
-                    span.pass(last.key(), direction);
+                    span.advance(last.key(), direction);
                 }
                 _ => break,
             }
@@ -249,7 +249,7 @@ impl FdbView {
             return Ok(keys.into_iter().map(Op::Clear).collect());
         };
         let mut span = Span::new(start, end);
-        span.reaches_over = true;
+        span.includes_next = true;
         let mut packs = Vec::new();
         loop {
             let forward = Direction::Forward;
@@ -259,7 +259,7 @@ impl FdbView {
                 .filter(|record| appended.is_pack(record.key()));
             packs.extend(found.map(copied));
             match records.last().filter(|_| records.more()) {
-                Some(last) => span.pass(last.key(), forward),
+                Some(last) => span.advance(last.key(), forward),
                 None => return packs::prune(&appended, packs, end, keys),
             }
         }
@@ -281,7 +281,7 @@ impl FdbView {
             end: KeySelector::new(
                 Cow::Borrowed(&span.end),
                 false,
-                1 + i32::from(span.reaches_over),
+                1 + i32::from(span.includes_next),
             ),
             limit: Some(limit.min(i32::MAX as usize)),
             target_bytes: target_bytes.min(i32::MAX as usize),
@@ -291,7 +291,7 @@ impl FdbView {
         };
         let age = self.begun.elapsed();
         let records = self.transaction.get_range(&options, 1, true).await;
-        records.map_err(|error| self.failed(age, error))
+        records.map_err(|error| self.read_error(age, error))
     }
 }
 
@@ -309,7 +309,7 @@ struct Span {
     start: Vec<u8>,
     end: Vec<u8>,
     /// Whether to include the first record at or after `end`.
-    reaches_over: bool,
+    includes_next: bool,
 }
 
 impl Span {
@@ -317,17 +317,17 @@ impl Span {
         Self {
             start: start.to_vec(),
             end: end.to_vec(),
-            reaches_over: false,
+            includes_next: false,
         }
     }
 
     /// Shrinks the range to exclude all records up to and including `last` in scan order.
-    fn pass(&mut self, last: &[u8], direction: Direction) {
+    fn advance(&mut self, last: &[u8], direction: Direction) {
         match direction {
             Direction::Forward => self.start = [last, b"\0".as_slice()].concat(),
             Direction::Backward => {
                 self.end = last.to_vec();
-                self.reaches_over = false;
+                self.includes_next = false;
             }
         }
     }

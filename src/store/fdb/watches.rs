@@ -26,7 +26,7 @@ const RETRY_PAUSE: Duration = Duration::from_millis(100);
 
 /// Counts of the observed changes of a key.
 #[derive(Default)]
-pub(super) struct Noticed {
+pub(super) struct ChangeCounts {
     /// All changes.
     pub(super) any: u64,
     /// Changes other than this process's own batches guarded by the key. The writer of such a batch
@@ -36,25 +36,25 @@ pub(super) struct Noticed {
 
 /// The watched keys.
 #[derive(Default)]
-pub(super) struct Notices(Mutex<HashMap<Bytes, watch::Sender<Noticed>>>);
+pub(super) struct Watches(Mutex<HashMap<Bytes, watch::Sender<ChangeCounts>>>);
 
-impl Notices {
+impl Watches {
     /// Completes when the counter that `count` selects changes after this call, or when the store
     /// closes.
     pub(super) fn next(
         &self,
         shared: &Arc<Shared>,
         key: &[u8],
-        count: fn(&Noticed) -> u64,
+        count: fn(&ChangeCounts) -> u64,
     ) -> BoxFuture<'static, ()> {
         let mut keys = self.0.lock();
         let mut receiver = match keys.get(key) {
             Some(sender) => sender.subscribe(),
             None => {
-                let (sender, receiver) = watch::channel(Noticed::default());
+                let (sender, receiver) = watch::channel(ChangeCounts::default());
                 let key = Bytes::copy_from_slice(key);
                 keys.insert(key.clone(), sender.clone());
-                tokio::spawn(follow(Arc::downgrade(shared), key, sender));
+                tokio::spawn(watch_key(Arc::downgrade(shared), key, sender));
                 receiver
             }
         };
@@ -84,7 +84,7 @@ impl Notices {
 }
 
 /// Publishes changes of a key until the store closes or no waiters remain.
-async fn follow(shared: Weak<Shared>, key: Bytes, sender: watch::Sender<Noticed>) {
+async fn watch_key(shared: Weak<Shared>, key: Bytes, sender: watch::Sender<ChangeCounts>) {
     let mut last = None;
     let mut has_fired = false;
     loop {
@@ -97,8 +97,8 @@ async fn follow(shared: Weak<Shared>, key: Bytes, sender: watch::Sender<Noticed>
         // If this process made the change, resume watching from the version of that write.
         let own = last
             .as_ref()
-            .and_then(|last: &Look| strong.guards.own_since(&key, last.version));
-        let observed = look(&strong, &key, own).await;
+            .and_then(|last: &Observation| strong.guards.own_since(&key, last.version));
+        let observed = read_and_watch(&strong, &key, own).await;
         match observed {
             Ok((look, changed)) => {
                 let is_own = own.is_some() || strong.guards.is_own(&key, &look.value);
@@ -139,17 +139,17 @@ async fn pause(mut writing: watch::Receiver<bool>) {
 }
 
 /// The value of a key at a version.
-struct Look {
+struct Observation {
     value: Option<Bytes>,
     version: i64,
 }
 
 /// Reads a key at version `at`, or at a fresh version, and returns a future for its next change.
-async fn look(
+async fn read_and_watch(
     shared: &Shared,
     key: &[u8],
     at: Option<i64>,
-) -> Result<(Look, BoxFuture<'static, FdbResult<()>>), StoreError> {
+) -> Result<(Observation, BoxFuture<'static, FdbResult<()>>), StoreError> {
     let transaction = shared.transaction(Mode::Buffered)?;
     if let Some(version) = at {
         transaction.set_read_version(version);
@@ -163,5 +163,5 @@ async fn look(
     transaction.set_option(unlimited).map_err(errors::read)?;
     let committed = transaction.commit().await;
     committed.map_err(|failed| errors::read(*failed))?;
-    Ok((Look { value, version }, Box::pin(changed)))
+    Ok((Observation { value, version }, Box::pin(changed)))
 }

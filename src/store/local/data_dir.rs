@@ -43,7 +43,7 @@ const ACKNOWLEDGED: &str = "ACKNOWLEDGED";
 const DATA: &str = "data";
 const DATA_NEW: &str = "data.new";
 const DATA_STAGE: &str = "data.stage";
-const DATA_WHOLE: &str = "data.whole";
+const DATA_SNAPSHOT: &str = "data.whole";
 const DATA_OLD: &str = "data.old";
 
 /// Entries that a directory may contain and still count as empty: leftovers of an interrupted first
@@ -54,12 +54,12 @@ const NEW_STORE_NAMES: [&str; 5] = [LOCK, FORMAT_NEW, DATA_NEW, CERTIFICATES, "l
 pub const ETCD_DATABASE: &str = "member/snap/db";
 /// The subdirectory that kvtool uses when it replaces etcd in a directory that holds etcd's data or
 /// other files.
-pub const TAKEN_OVER: &str = "kvtool";
+pub const TAKEOVER_DIR: &str = "kvtool";
 
 /// The subdirectory for self-signed certificates, named as in etcd.
 pub const CERTIFICATES: &str = "fixtures";
 
-const FORMAT_WORDS: &str = "kvtool data format ";
+const FORMAT_PREFIX: &str = "kvtool data format ";
 const FIRST_FORMAT: u64 = 1;
 /// The format of a cluster member: an optional journal next to kvtool's Raft log, key-value
 /// separation, and a separate tree for appended keys.
@@ -95,7 +95,7 @@ pub fn make_directory(path: &Path) -> Result<(), StoreError> {
         let mut directory = DirBuilder::new();
         directory.recursive(true).mode(OWNER_ONLY).create(path)
     };
-    make().map_err(|error| errors::not_made(path, &error))
+    make().map_err(|error| errors::create_failed(path, &error))
 }
 
 /// Removes the store in a directory and leaves other files alone. The directory can then be used
@@ -106,7 +106,7 @@ pub fn make_directory(path: &Path) -> Result<(), StoreError> {
 /// Fails if the directory holds no store, is in use, or its files cannot be removed.
 pub fn remove_store(path: &Path) -> Result<(), StoreError> {
     // Hold the lock during the removal.
-    let dir = Home::claim_existing(path)?;
+    let dir = DataDir::claim_existing(path)?;
     let remove = || {
         remove_tree(&dir.data())?;
         fs::remove_file(path.join(ACKNOWLEDGED))?;
@@ -116,13 +116,13 @@ pub fn remove_store(path: &Path) -> Result<(), StoreError> {
 }
 
 /// A locked data directory, which is released on drop.
-pub(super) struct Home {
+pub(super) struct DataDir {
     path: PathBuf,
     lock: File,
     acknowledged: File,
 }
 
-impl Home {
+impl DataDir {
     /// Checks the format, takes the lock and initializes the directory if it is new or empty.
     pub(super) fn claim(path: &Path) -> Result<Self, StoreError> {
         make_directory(path)?;
@@ -134,7 +134,7 @@ impl Home {
             .write(true)
             .open(path.join(LOCK))
             .map_err(fatal(path, "opening its lock file"))?;
-        take(&lock, path)?;
+        try_lock(&lock, path)?;
         // Check again, because another process may have created and closed a store in between.
         if format(path)?.is_none() {
             make_staging(path).map_err(fatal(path, "creating the directory"))?;
@@ -154,7 +154,7 @@ impl Home {
         }
         let lock = OpenOptions::new().write(true).open(path.join(LOCK));
         let lock = lock.map_err(fatal(path, "opening its lock file"))?;
-        take(&lock, path)?;
+        try_lock(&lock, path)?;
         let dir = Self::locked(path, lock)?;
         if !dir.holds_data()? {
             return Err(missing());
@@ -185,7 +185,7 @@ impl Home {
 
     /// Raises the format version. Call this before writing data in that format, so that older
     /// versions refuse the directory.
-    pub(super) fn name_format(&self, number: u64) -> Result<(), StoreError> {
+    pub(super) fn upgrade_format(&self, number: u64) -> Result<(), StoreError> {
         match format(&self.path)? {
             Some(named) if named >= number => Ok(()),
             _ => write_format(&self.path, number).map_err(fatal(&self.path, "writing its format")),
@@ -299,10 +299,10 @@ impl Home {
     }
 
     /// Makes the staged state, which must be durable, the authoritative one.
-    pub(super) fn prefer_stage(&self) -> Result<(), StoreError> {
+    pub(super) fn commit_stage(&self) -> Result<(), StoreError> {
         let stage = self.path.join(DATA_STAGE);
         let renamed = sync_directory(&stage)
-            .and_then(|()| fs::rename(stage, self.path.join(DATA_WHOLE)))
+            .and_then(|()| fs::rename(stage, self.path.join(DATA_SNAPSHOT)))
             .and_then(|()| sync_directory(&self.path));
         renamed.map_err(fatal(&self.path, "committing a Raft snapshot"))
     }
@@ -310,11 +310,11 @@ impl Home {
     /// Replaces the engine's directory with its subdirectory `part`, which must hold all data.
     pub(super) fn adopt(&self, part: &Path) -> Result<(), StoreError> {
         let fatal = fatal(&self.path, "removing its journal");
-        match fs::rename(part, self.path.join(DATA_WHOLE)) {
+        match fs::rename(part, self.path.join(DATA_SNAPSHOT)) {
             // A directory from a container's image layer cannot be renamed.
             Err(error) if error.kind() == ErrorKind::CrossesDevices => {
                 copy_tree(part, &self.empty_stage()?).map_err(&fatal)?;
-                self.prefer_stage()?;
+                self.commit_stage()?;
             }
             renamed => renamed
                 .and_then(|()| sync_directory(&self.path))
@@ -327,7 +327,7 @@ impl Home {
     /// Moves a committed staged state into place, if there is one. The previous state must no
     /// longer be in use.
     pub(super) fn adopt_stage(&self) -> Result<(), StoreError> {
-        let snapshot = self.path.join(DATA_WHOLE);
+        let snapshot = self.path.join(DATA_SNAPSHOT);
         let adopt = || {
             if !snapshot.try_exists()? {
                 return Ok(());
@@ -366,7 +366,7 @@ impl Home {
     }
 }
 
-impl Drop for Home {
+impl Drop for DataDir {
     fn drop(&mut self) {
         // Closing the file is not enough if a forked process has a copy of the descriptor. An error
         // can be ignored, because the lock ends with the process.
@@ -390,7 +390,7 @@ fn make_staging(path: &Path) -> io::Result<()> {
 }
 
 /// Takes the directory's lock without blocking.
-fn take(lock: &File, path: &Path) -> Result<(), StoreError> {
+fn try_lock(lock: &File, path: &Path) -> Result<(), StoreError> {
     lock.try_lock().map_err(|error| match error {
         TryLockError::WouldBlock => errors::in_use(path),
         TryLockError::Error(error) => fatal(path, "locking it")(error),
@@ -408,13 +408,13 @@ fn format(path: &Path) -> Result<Option<u64>, StoreError> {
             text
         }
         Err(error) if error.kind() == ErrorKind::NotFound => {
-            return refuse_strangers(path).map(|()| None);
+            return reject_foreign_entries(path).map(|()| None);
         }
         Err(error) => return Err(fatal(error)),
     };
     let number = std::str::from_utf8(&text)
         .ok()
-        .and_then(|text| text.strip_prefix(FORMAT_WORDS))
+        .and_then(|text| text.strip_prefix(FORMAT_PREFIX))
         .and_then(|number| number.trim_end().parse::<u64>().ok());
     match number {
         Some(FIRST_FORMAT..=MEMBER_FORMAT) => Ok(number),
@@ -433,8 +433,8 @@ fn format(path: &Path) -> Result<Option<u64>, StoreError> {
     }
 }
 
-fn refuse_strangers(path: &Path) -> Result<(), StoreError> {
-    let Some(name) = stranger(path)? else {
+fn reject_foreign_entries(path: &Path) -> Result<(), StoreError> {
+    let Some(name) = foreign_entry(path)? else {
         return Ok(());
     };
     Err(StoreError::Fatal(
@@ -442,7 +442,7 @@ fn refuse_strangers(path: &Path) -> Result<(), StoreError> {
             "{} contains {} and no kvtool data: {}",
             path.display(),
             name.display(),
-            instead(path)
+            foreign_directory_hint(path)
         )
         .into(),
     ))
@@ -453,7 +453,7 @@ fn refuse_strangers(path: &Path) -> Result<(), StoreError> {
 /// # Errors
 ///
 /// Fails if the directory cannot be listed.
-pub fn stranger(path: &Path) -> Result<Option<OsString>, StoreError> {
+pub fn foreign_entry(path: &Path) -> Result<Option<OsString>, StoreError> {
     let fatal = fatal(path, "listing it");
     for entry in fs::read_dir(path).map_err(&fatal)? {
         let name = entry.map_err(&fatal)?.file_name();
@@ -465,9 +465,9 @@ pub fn stranger(path: &Path) -> Result<Option<OsString>, StoreError> {
 }
 
 /// Returns advice for a non-empty directory that holds no kvtool store.
-fn instead(path: &Path) -> String {
+fn foreign_directory_hint(path: &Path) -> String {
     let database = path.join(ETCD_DATABASE);
-    let taken = path.join(TAKEN_OVER);
+    let taken = path.join(TAKEOVER_DIR);
     match (taken.is_dir(), database.is_file()) {
         (true, _) => format!("the data is in {}; specify that directory", taken.display()),
         (false, true) => format!(
@@ -482,7 +482,7 @@ fn instead(path: &Path) -> String {
 fn write_format(path: &Path, number: u64) -> io::Result<()> {
     let new = path.join(FORMAT_NEW);
     let mut file = File::create(&new)?;
-    writeln!(file, "{FORMAT_WORDS}{number}")?;
+    writeln!(file, "{FORMAT_PREFIX}{number}")?;
     file.sync_all()?;
     fs::rename(new, path.join(FORMAT))?;
     sync_directory(path)

@@ -1,13 +1,13 @@
 //! The storage engine: an LSM tree in a data directory, with a commit counter.
 
-use super::data_dir::Home;
+use super::data_dir::DataDir;
 use super::errors;
 use super::staging::Staged;
 use super::tree::unjournaled::MEMTABLE_BYTES;
 use super::tree::{BlockCache, Snapshot, Tree, spare_bytes};
 use crate::stats::Histogram;
 use crate::store::apply::{Base, ChangeSet};
-use crate::store::{DISK_TIMES, StoreError, Usage};
+use crate::store::{DISK_LATENCY_BUCKETS, StoreError, Usage};
 use bytes::Bytes;
 use parking_lot::Mutex;
 use std::collections::BTreeMap;
@@ -37,7 +37,7 @@ pub(in crate::store) struct Engine {
     last_commit: Mutex<u64>,
     /// Commit latencies, including fsync.
     pub(super) commit_times: Histogram,
-    home: Home,
+    dir: DataDir,
 }
 
 pub(super) fn entry(key: &'static [u8], number: u64) -> (Bytes, Option<Bytes>) {
@@ -53,13 +53,13 @@ impl Engine {
     }
 
     /// Creates an empty engine without a journal, for a caller that has its own log.
-    pub(super) fn create_bare(dir: &Path, data: &Path) -> Result<(), StoreError> {
+    pub(super) fn create_unjournaled(dir: &Path, data: &Path) -> Result<(), StoreError> {
         let made = Tree::open(data, BlockCache::default()).map(drop);
         made.map_err(|error| errors::engine(dir, "creating the store", &error))
     }
 
     /// Converts a journaled engine to an unjournaled one, for a caller that has its own log.
-    pub(super) fn drop_journal(dir: &Home) -> Result<(), StoreError> {
+    pub(super) fn drop_journal(dir: &DataDir) -> Result<(), StoreError> {
         let taken = Tree::take_from_journal(&dir.data());
         let tree =
             taken.map_err(|error| errors::engine(dir.path(), "removing its journal", &error));
@@ -70,34 +70,34 @@ impl Engine {
     }
 
     /// Opens the engine and begins a new term.
-    pub(super) fn open(dir: Home, blocks: BlockCache) -> Result<(Self, u64), StoreError> {
+    pub(super) fn open(dir: DataDir, blocks: BlockCache) -> Result<(Self, u64), StoreError> {
         let engine = Self::open_replica(dir, blocks)?;
         // Check before writing anything, because only the owner of the Raft log may write a
         // member's state.
-        engine.check_complete()?;
-        let fault = |error| engine.fault("reading its counters", &error);
+        engine.check_standalone()?;
+        let fault = |error| engine.store_error("reading its counters", &error);
         let term = engine.number(TERM_KEY).map_err(fault)? + 1;
         engine
             .commit(BTreeMap::from([entry(TERM_KEY, term)]))
-            .map_err(|error| engine.fault("starting a new term", &error))?;
+            .map_err(|error| engine.store_error("starting a new term", &error))?;
         Ok((engine, term))
     }
 
     /// Opens the engine without committing anything.
-    pub(super) fn open_replica(dir: Home, blocks: BlockCache) -> Result<Self, StoreError> {
+    pub(super) fn open_replica(dir: DataDir, blocks: BlockCache) -> Result<Self, StoreError> {
         let tree = Tree::open(&dir.data(), blocks);
         Self::with_tree(tree, dir, blocks)
     }
 
     /// Opens the engine read-only, without flushes or compactions.
-    pub(super) fn open_read_only(dir: Home, blocks: BlockCache) -> Result<Self, StoreError> {
+    pub(super) fn open_read_only(dir: DataDir, blocks: BlockCache) -> Result<Self, StoreError> {
         let tree = Tree::open_read_only(&dir.data(), blocks);
         Self::with_tree(tree, dir, blocks)
     }
 
     fn with_tree(
         tree: fjall::Result<Tree>,
-        dir: Home,
+        dir: DataDir,
         blocks: BlockCache,
     ) -> Result<Self, StoreError> {
         let tree = tree.map_err(|error| errors::engine(dir.path(), "opening it", &error))?;
@@ -105,24 +105,24 @@ impl Engine {
             tree,
             blocks,
             last_commit: Mutex::new(0),
-            commit_times: Histogram::of_times(DISK_TIMES.0, DISK_TIMES.1),
-            home: dir,
+            commit_times: Histogram::of_times(DISK_LATENCY_BUCKETS.0, DISK_LATENCY_BUCKETS.1),
+            dir,
         };
-        let fault = |error| engine.fault("reading its counters", &error);
+        let fault = |error| engine.store_error("reading its counters", &error);
         let last_commit = engine.number(COMMIT_KEY).map_err(fault)?;
-        engine.home.check_complete(last_commit)?;
+        engine.dir.check_complete(last_commit)?;
         *engine.last_commit.lock() = last_commit;
         Ok(engine)
     }
 
     /// Rejects the state of a cluster member, which is incomplete without its Raft log.
-    fn check_complete(&self) -> Result<(), StoreError> {
+    fn check_standalone(&self) -> Result<(), StoreError> {
         let record = self.record(POINT_KEY);
-        let record = record.map_err(|error| self.fault("reading its store type", &error))?;
+        let record = record.map_err(|error| self.store_error("reading its store type", &error))?;
         if record.is_none() && matches!(self.tree, Tree::Journaled(_)) {
             return Ok(());
         }
-        let directory = self.home.path().display();
+        let directory = self.dir.path().display();
         let message = format!(
             "{directory} belongs to a cluster member and cannot be opened as a standalone \
              store"
@@ -132,17 +132,17 @@ impl Engine {
 
     /// Rejects a state whose two trees were left at different log positions by a crash. Only
     /// replaying the log can repair it.
-    pub(super) fn check_even(&self) -> Result<(), StoreError> {
-        let read = || Ok((self.reach()?, self.record(POINT_KEY)?));
+    pub(super) fn check_trees_aligned(&self) -> Result<(), StoreError> {
+        let read = || Ok((self.watermark()?, self.record(POINT_KEY)?));
         let (watermark, point) =
-            read().map_err(|error| self.fault("reading its applied index", &error))?;
+            read().map_err(|error| self.store_error("reading its applied index", &error))?;
         // Both records start with the log index, so they can be compared as bytes.
         if watermark.is_none() || watermark <= point {
             return Ok(());
         }
         let message = format!(
             "{} needs crash recovery: open it once with `kvtool serve`",
-            self.home.path().display()
+            self.dir.path().display()
         );
         Err(StoreError::Unreadable(message.into()))
     }
@@ -162,13 +162,13 @@ impl Engine {
     }
 
     /// Converts an error that occurred while `doing` something into a store error.
-    pub(in crate::store) fn fault(&self, doing: &str, error: &fjall::Error) -> StoreError {
-        errors::engine(self.home.path(), doing, error)
+    pub(in crate::store) fn store_error(&self, doing: &str, error: &fjall::Error) -> StoreError {
+        errors::engine(self.dir.path(), doing, error)
     }
 
     /// Converts an error from reading a view into a store error.
-    pub(super) fn read_fault(&self, error: &fjall::Error) -> StoreError {
-        errors::reading(self.home.path(), error)
+    pub(super) fn read_error(&self, error: &fjall::Error) -> StoreError {
+        errors::reading(self.dir.path(), error)
     }
 
     /// Returns a snapshot of all committed changes.
@@ -181,7 +181,7 @@ impl Engine {
         let mut last_commit = self.last_commit.lock();
         let write = |changes| self.tree.write(changes, true);
         self.count(&mut last_commit, changes, write)?;
-        Ok(self.home.acknowledge(*last_commit)?)
+        Ok(self.dir.acknowledge(*last_commit)?)
     }
 
     /// Makes changes visible atomically, but not durable: a crash may lose them and all later ones.
@@ -191,26 +191,26 @@ impl Engine {
         changes: ChangeSet,
         notify: impl FnOnce(),
     ) -> fjall::Result<()> {
-        let write = |changes| self.tree.write_telling(changes, notify);
+        let write = |changes| self.tree.write_and_notify(changes, notify);
         self.count(&mut self.last_commit.lock(), changes, write)
     }
 
     /// Records that a Raft log entry is committed and durable. Call this before acknowledging the
     /// entry.
     pub(in crate::store) fn acknowledge(&self, index: u64) -> fjall::Result<()> {
-        Ok(self.home.acknowledge_entry(index)?)
+        Ok(self.dir.acknowledge_entry(index)?)
     }
 
     /// Fails if the member's log and state end before an acknowledged entry.
     pub(in crate::store) fn check_log(&self, last_index: u64) -> Result<(), StoreError> {
-        self.home.check_log(last_index)
+        self.dir.check_log(last_index)
     }
 
     /// Makes all visible changes durable.
     pub(in crate::store) fn sync(&self) -> fjall::Result<()> {
         let last_commit = self.last_commit.lock();
         self.tree.persist()?;
-        Ok(self.home.acknowledge(*last_commit)?)
+        Ok(self.dir.acknowledge(*last_commit)?)
     }
 
     fn count(
@@ -235,31 +235,31 @@ impl Engine {
 
     /// Returns the watermark of an unjournaled tree: the [`POINT_KEY`] record that part of the
     /// state may have reached. It is ahead of the stored record after a crash between two flushes.
-    pub(in crate::store) fn reach(&self) -> fjall::Result<Option<Bytes>> {
-        self.tree.reach()
+    pub(in crate::store) fn watermark(&self) -> fjall::Result<Option<Bytes>> {
+        self.tree.watermark()
     }
 
     /// Rotates the memtable if it is full. An unjournaled tree returns the number of the sealed
     /// memtable.
-    pub(in crate::store) fn make_room(&self) -> fjall::Result<Option<u64>> {
-        self.tree.make_room()
+    pub(in crate::store) fn rotate_if_full(&self) -> fjall::Result<Option<u64>> {
+        self.tree.rotate_if_full()
     }
 
     /// Returns whether [`rotate_if_full`](Self::rotate_if_full) can run without waiting for the
     /// disk.
-    pub(in crate::store) fn has_room(&self) -> bool {
+    pub(in crate::store) fn has_capacity(&self) -> bool {
         match &self.tree {
             // A journaled tree has a dedicated writer thread, which may block.
             Tree::Journaled(_) => true,
-            Tree::Bare(tree) => tree.has_room(),
+            Tree::Unjournaled(tree) => tree.has_capacity(),
         }
     }
 
     /// Returns a notifier that fires when a write stall of an unjournaled tree may have ended.
-    pub(super) fn room(&self) -> Arc<Notify> {
+    pub(super) fn capacity_notifier(&self) -> Arc<Notify> {
         match &self.tree {
             Tree::Journaled(_) => Arc::default(),
-            Tree::Bare(tree) => tree.room(),
+            Tree::Unjournaled(tree) => tree.capacity_notifier(),
         }
     }
 
@@ -268,7 +268,7 @@ impl Engine {
     pub(in crate::store) fn stall(&self, is_stalled: bool) {
         match &self.tree {
             Tree::Journaled(tree) => tree.stall(is_stalled),
-            Tree::Bare(tree) => tree.stall(is_stalled),
+            Tree::Unjournaled(tree) => tree.stall(is_stalled),
         }
     }
 
@@ -276,7 +276,7 @@ impl Engine {
     pub(in crate::store) fn flushed(&self) -> u64 {
         match &self.tree {
             Tree::Journaled(_) => 0,
-            Tree::Bare(tree) => tree.flushed(),
+            Tree::Unjournaled(tree) => tree.flushed(),
         }
     }
 
@@ -289,11 +289,14 @@ impl Engine {
         };
         // The output of a failed compaction stays on disk until the next start, so check for space
         // first.
-        let spare = spare_bytes(self.home.path(), self.tree.merged_bytes());
+        let spare = spare_bytes(self.dir.path(), self.tree.major_compaction_bytes());
         let spare = spare.map_err(|error| refused(&error))?;
-        let flush = || self.flush().map_err(|error| self.fault("flushing", &error));
+        let flush = || {
+            self.flush()
+                .map_err(|error| self.store_error("flushing", &error))
+        };
         flush()?;
-        let merged = self.tree.merge_all(spare);
+        let merged = self.tree.major_compact(spare);
         merged.map_err(|error| refused(&error))?;
         // The engine deletes the old tables only when it rotates a memtable.
         flush()
@@ -302,7 +305,7 @@ impl Engine {
     /// Returns whether the disk has space for this many more memtables, plus a reserve for
     /// concurrent writes.
     pub(in crate::store) fn has_disk_for(&self, memtables: usize) -> bool {
-        spare_bytes(self.home.path(), memtables as u64 * MEMTABLE_BYTES).is_ok()
+        spare_bytes(self.dir.path(), memtables as u64 * MEMTABLE_BYTES).is_ok()
     }
 
     /// Flushes all memtables to tables.
@@ -315,39 +318,36 @@ impl Engine {
 
     /// Disables write stalls of a journaled tree, so that the writer can finish without waiting
     /// minutes for compactions.
-    pub(super) fn end_waits(&self) {
+    pub(super) fn disable_stalls(&self) {
         if let Tree::Journaled(tree) = &self.tree {
-            tree.end_waits();
+            tree.disable_stalls();
         }
     }
 
     /// Cancels compactions before shutdown. A journaled engine must not be written afterwards.
-    pub(super) fn end_merges(&self) {
-        self.tree.end_merges();
+    pub(super) fn cancel_compactions(&self) {
+        self.tree.cancel_compactions();
     }
 
     /// Starts staging a Raft snapshot next to the current state.
     pub(in crate::store) fn stage(&self) -> Result<Staged, StoreError> {
-        Staged::begin(self.home.path(), self.home.empty_stage()?)
+        Staged::begin(self.dir.path(), self.dir.empty_stage()?)
     }
 
     /// Commits a staged state, so that the next open of the directory uses it. This engine remains
     /// readable, but must not be written.
-    pub(super) fn prefer(&self, staged: Staged) -> Result<(), StoreError> {
+    pub(super) fn commit_staged(&self, staged: Staged) -> Result<(), StoreError> {
         // Continue the commit count, so that no acknowledged commit appears to be missing.
         staged.finish(*self.last_commit.lock() + 1)?;
-        self.home.prefer_stage()?;
-        self.tree.end_threads();
+        self.dir.commit_stage()?;
+        self.tree.stop_threads();
         Ok(())
     }
 
     /// Closes this engine and opens the committed staged state in its place.
     pub(super) fn replace(self) -> Result<Self, StoreError> {
         let Self {
-            tree,
-            blocks,
-            home: dir,
-            ..
+            tree, blocks, dir, ..
         } = self;
         let closed = tree.close();
         closed.map_err(|error| errors::engine(dir.path(), "closing the previous state", &error))?;
@@ -357,13 +357,13 @@ impl Engine {
 
     /// Removes the state that this engine replaced.
     pub(super) fn remove_replaced(&self) -> Result<(), StoreError> {
-        self.home.remove_replaced()
+        self.dir.remove_replaced()
     }
 
     /// Returns the directory's size plus unflushed data as allocated, and the tables and memtables
     /// as live.
     pub(super) fn usage(&self) -> Result<Usage, StoreError> {
-        let allocated_bytes = self.home.allocated_bytes()? + self.tree.unwritten_bytes();
+        let allocated_bytes = self.dir.allocated_bytes()? + self.tree.unwritten_bytes();
         let live_bytes = self.tree.bytes();
         Ok(Usage {
             allocated_bytes,

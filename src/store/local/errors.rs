@@ -87,7 +87,7 @@ pub(super) fn in_use(directory: &Path) -> StoreError {
 }
 
 /// Returns the error for a directory that cannot be created.
-pub(super) fn not_made(directory: &Path, error: &io::Error) -> StoreError {
+pub(super) fn create_failed(directory: &Path, error: &io::Error) -> StoreError {
     if error.kind() == ErrorKind::NotFound {
         let directory = directory.display();
         let message = format!("{directory} cannot be created: specify another data directory");

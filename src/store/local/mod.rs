@@ -18,19 +18,20 @@ mod writer;
 
 use super::disk::Disk;
 use super::{
-    ApplyError, Batch, Changes, Direction, Leadership, Limits, Page, PageLimit, StoreError, Usage,
-    closed, collect,
+    ApplyError, Batch, ChangeNotifier, Direction, Leadership, Limits, Page, PageLimit, StoreError,
+    Usage, closed, collect,
 };
 use crate::stats::Distribution;
 use bytes::Bytes;
 pub use data_dir::{
-    CERTIFICATES, ETCD_DATABASE, FORMAT, LOCK, TAKEN_OVER, make_directory, remove_store, stranger,
+    CERTIFICATES, ETCD_DATABASE, FORMAT, LOCK, TAKEOVER_DIR, foreign_entry, make_directory,
+    remove_store,
 };
 pub(super) use engine::{Engine, POINT_KEY};
 use futures_util::future::BoxFuture;
 
 pub(super) use data_dir::sync_directory;
-use data_dir::{Home, MEMBER_FORMAT};
+use data_dir::{DataDir, MEMBER_FORMAT};
 use parking_lot::{Mutex, RwLock};
 pub(super) use staging::Staged;
 use std::ops::Bound;
@@ -42,6 +43,9 @@ use tokio::sync::{mpsc, oneshot, watch};
 use tree::Snapshot;
 pub use tree::{BlockCache, JOURNALS_BYTES, OPEN_FILES_MAX};
 use writer::Work;
+
+#[doc(hidden)]
+pub use crate::store::compat::in_local::*;
 
 /// The key limit is the engine's 16-bit length field, minus one byte because a range end may be one
 /// byte longer than a key. A batch is held in memory several times while it is written.
@@ -76,7 +80,7 @@ pub(super) struct Shared {
     reclaimed: Arc<tokio::sync::Mutex<Option<Instant>>>,
     /// Incremented each time the engine is replaced, under the `engine` write lock.
     generation: AtomicU64,
-    changes: Changes,
+    changes: ChangeNotifier,
     leadership: watch::Sender<Leadership>,
     pub(super) disk: Mutex<Disk>,
 }
@@ -100,16 +104,16 @@ impl Shared {
     }
 
     /// Completes when a write stall may have ended, or the engine has stopped.
-    pub(super) async fn room(&self) {
+    pub(super) async fn wait_for_capacity(&self) {
         // Do not hold the engine while waiting, because it may be replaced.
-        if let Ok(room) = self.engine().map(|engine| engine.room()) {
+        if let Ok(room) = self.engine().map(|engine| engine.capacity_notifier()) {
             room.notified().await;
         }
     }
 
     /// Notifies waiters of a write.
-    pub(super) fn announce(&self) {
-        self.changes.announce();
+    pub(super) fn notify(&self) {
+        self.changes.notify();
     }
 
     /// Rewrites the tables without obsolete data.
@@ -123,9 +127,11 @@ impl Shared {
     pub(super) fn replace(&self, staged: Staged) -> Result<(), StoreError> {
         // Otherwise a running major compaction would hold the lock until it finishes, which can
         // take minutes.
-        self.end_merges();
+        self.cancel_compactions();
         let _reclaiming = self.reclaiming.lock();
-        self.engine().map_err(StoreError::Fatal)?.prefer(staged)?;
+        self.engine()
+            .map_err(StoreError::Fatal)?
+            .commit_staged(staged)?;
         let mut held = self.engine.write();
         let replaced =
             std::mem::replace(&mut *held, Err("a Raft snapshot is being installed".into()));
@@ -141,7 +147,7 @@ impl Shared {
         *held = Ok(engine.clone());
         self.generation.fetch_add(1, Ordering::Relaxed);
         drop(held);
-        self.announce();
+        self.notify();
         if let Err(error) = engine.remove_replaced() {
             // NFS keeps a deleted file in its directory while a view has it open.
             tracing::warn!(%error, "cannot remove the previous state; it uses disk space until the next start");
@@ -151,19 +157,19 @@ impl Shared {
 
     /// Cancels compactions, so that the writer of an unjournaled tree can finish without waiting
     /// minutes for them.
-    pub(super) fn end_merges(&self) {
+    pub(super) fn cancel_compactions(&self) {
         if let Ok(engine) = &*self.engine.read() {
-            engine.end_merges();
+            engine.cancel_compactions();
         }
     }
 
     /// Removes the engine. All later calls fail with `message`.
-    pub(super) fn end(&self, message: Arc<str>) {
+    pub(super) fn shut_down(&self, message: Arc<str>) {
         let engine = std::mem::replace(&mut *self.engine.write(), Err(message));
-        self.changes.announce();
+        self.changes.notify();
         if let Ok(engine) = &engine {
             // A running major compaction also holds a reference to the engine.
-            engine.end_merges();
+            engine.cancel_compactions();
         }
         // Drop outside the lock, because this joins the engine's threads and releases the
         // directory.
@@ -179,7 +185,7 @@ impl Local {
     /// Returns [`StoreError::Fatal`] if the directory is in use, holds other files or is not
     /// writable, and [`StoreError::Unreadable`] if its data is corrupt or has a newer format.
     pub fn open(path: &Path, blocks: BlockCache) -> Result<Self, StoreError> {
-        let dir = Home::claim(path)?;
+        let dir = DataDir::claim(path)?;
         if !dir.holds_data()? {
             dir.create(Engine::create)?;
         }
@@ -190,7 +196,7 @@ impl Local {
             reclaiming: Mutex::default(),
             reclaimed: Arc::default(),
             generation: AtomicU64::new(0),
-            changes: Changes::new(),
+            changes: ChangeNotifier::new(),
             leadership: watch::Sender::new(Leadership::alone(term)),
             disk: Mutex::new(Disk::of(path)),
         });
@@ -210,18 +216,18 @@ impl Local {
     ///
     /// Fails as [`open`](Self::open) does, and if the directory holds no store.
     pub fn open_read_only(path: &Path) -> Result<Self, StoreError> {
-        let engine = Engine::open_read_only(Home::claim_existing(path)?, BlockCache::default())?;
-        engine.check_even()?;
+        let engine = Engine::open_read_only(DataDir::claim_existing(path)?, BlockCache::default())?;
+        engine.check_trees_aligned()?;
         Ok(Self::without_writer(path, engine))
     }
 
     /// Opens the state of a cluster member, which the owner of the Raft log writes. Creates it if
     /// the directory is empty or missing.
     pub(super) fn open_replica(path: &Path, blocks: BlockCache) -> Result<Self, StoreError> {
-        let dir = Home::claim(path)?;
-        dir.name_format(MEMBER_FORMAT)?;
+        let dir = DataDir::claim(path)?;
+        dir.upgrade_format(MEMBER_FORMAT)?;
         if !dir.holds_data()? {
-            dir.create(Engine::create_bare)?;
+            dir.create(Engine::create_unjournaled)?;
         }
         Engine::drop_journal(&dir)?;
         Ok(Self::without_writer(
@@ -237,7 +243,7 @@ impl Local {
             reclaiming: Mutex::default(),
             reclaimed: Arc::default(),
             generation: AtomicU64::new(0),
-            changes: Changes::new(),
+            changes: ChangeNotifier::new(),
             leadership: watch::Sender::new(Leadership::alone(0)),
             disk: Mutex::new(Disk::of(path)),
         });
@@ -267,12 +273,12 @@ impl Local {
     pub async fn apply(&self, batch: Batch) -> Result<(), ApplyError> {
         LIMITS.check(&batch)?;
         let (reply, response) = oneshot::channel();
-        let response = self.ask(Work::Apply(batch, reply), response).await;
+        let response = self.submit(Work::Apply(batch, reply), response).await;
         response.map_err(ApplyError::Fatal)?
     }
 
     /// Sends work to the writer and waits for the response. The error says why the writer stopped.
-    async fn ask<T>(&self, work: Work, response: oneshot::Receiver<T>) -> Result<T, Arc<str>> {
+    async fn submit<T>(&self, work: Work, response: oneshot::Receiver<T>) -> Result<T, Arc<str>> {
         if self.work.send(work).await.is_ok()
             && let Ok(response) = response.await
         {
@@ -312,7 +318,7 @@ impl Local {
     /// Returns whether the disk is nearly full.
     pub fn is_full(&self) -> bool {
         let mut disk = self.shared.disk.lock();
-        disk.look();
+        disk.refresh();
         disk.is_full
     }
 
@@ -345,7 +351,7 @@ impl Local {
             .await
             .unwrap_or_else(|error| Err(StoreError::Unavailable(error.to_string().into())));
         if let Err(StoreError::Fatal(message) | StoreError::Unreadable(message)) = &reclaimed {
-            self.shared.end(message.clone());
+            self.shared.shut_down(message.clone());
         }
         reclaimed
     }
@@ -359,10 +365,10 @@ impl Local {
     pub async fn close(&self) -> Result<(), StoreError> {
         // Do this first, because the writer may be stalled waiting for compactions.
         if let Ok(engine) = &*self.shared.engine.read() {
-            engine.end_waits();
+            engine.disable_stalls();
         }
         let (reply, response) = oneshot::channel();
-        let closed = self.ask(Work::Close(reply), response).await;
+        let closed = self.submit(Work::Close(reply), response).await;
         closed.map_err(StoreError::Fatal)
     }
 }
@@ -384,7 +390,7 @@ pub struct LocalView {
 
 impl LocalView {
     /// Returns whether the disk has enough free space for the writes made while this view is open.
-    pub(super) fn has_room(&self) -> bool {
+    pub(super) fn has_disk_space(&self) -> bool {
         let has_room = self.shared.read(|engine| Ok(engine.has_disk_for(0)));
         has_room.unwrap_or(false)
     }
@@ -425,7 +431,7 @@ impl LocalView {
                 return Ok(None);
             }
             let value = self.snapshot.get(key);
-            value.map_err(|error| engine.read_fault(&error))
+            value.map_err(|error| engine.read_error(&error))
         })
     }
 
@@ -466,7 +472,7 @@ impl LocalView {
     ) -> Result<Page, StoreError> {
         self.read(|engine| {
             let items = self.snapshot.range(range, direction);
-            let items = items.map(|item| item.map_err(|error| engine.read_fault(&error)));
+            let items = items.map(|item| item.map_err(|error| engine.read_error(&error)));
             collect(items, limit)
         })
     }

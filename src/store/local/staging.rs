@@ -12,7 +12,7 @@ use std::path::{Path, PathBuf};
 /// A partially received state. If it is dropped, its files are removed later.
 pub(in crate::store) struct Staged {
     tree: Tree,
-    home: PathBuf,
+    dir: PathBuf,
     stage: PathBuf,
     last_key: Bytes,
 }
@@ -23,7 +23,7 @@ impl Staged {
         let tree = Tree::open(&stage, BlockCache::default(), true);
         Ok(Self {
             tree: tree.map_err(|error| errors::engine(dir, "staging a Raft snapshot", &error))?,
-            home: dir.to_owned(),
+            dir: dir.to_owned(),
             stage,
             last_key: Bytes::new(),
         })
@@ -45,7 +45,7 @@ impl Staged {
         }
         let last_key = last_key.clone();
         // Check first, because a full disk would stop the member.
-        spare_bytes(&self.home, self.tree.memtable_bytes()).map_err(|error| {
+        spare_bytes(&self.dir, self.tree.memtable_bytes()).map_err(|error| {
             let message = format!("not enough disk space for a Raft snapshot: {error}");
             StoreError::Unavailable(message.into())
         })?;
@@ -54,8 +54,8 @@ impl Staged {
         let kept = items.into_iter().filter(|(key, _)| !is_counter(key));
         // Smaller memtables would create more tables, and each new table is compared with all
         // others.
-        let room = self.tree.make_room(MEMTABLE_BYTES);
-        room.map_err(|error| self.fault(&error))?;
+        let room = self.tree.rotate_if_full(MEMTABLE_BYTES);
+        room.map_err(|error| self.store_error(&error))?;
         self.tree
             .write(kept.map(|(key, value)| (key, Some(value))).collect());
         self.last_key = last_key;
@@ -64,7 +64,7 @@ impl Staged {
 
     /// Makes everything added so far durable.
     pub(in crate::store) fn sync(&mut self) -> Result<(), StoreError> {
-        self.tree.flush().map_err(|error| self.fault(&error))
+        self.tree.flush().map_err(|error| self.store_error(&error))
     }
 
     /// Removes the staged state immediately. After an error it is unusable and may be what is
@@ -79,10 +79,10 @@ impl Staged {
     /// Sets the commit counter to `commits` and makes the state durable.
     pub(super) fn finish(self, commits: u64) -> Result<(), StoreError> {
         self.tree.write([entry(COMMIT_KEY, commits)].into());
-        self.tree.flush().map_err(|error| self.fault(&error))
+        self.tree.flush().map_err(|error| self.store_error(&error))
     }
 
-    fn fault(&self, error: &fjall::Error) -> StoreError {
-        errors::engine(&self.home, "staging a Raft snapshot", error)
+    fn store_error(&self, error: &fjall::Error) -> StoreError {
+        errors::engine(&self.dir, "staging a Raft snapshot", error)
     }
 }

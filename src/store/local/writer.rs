@@ -6,7 +6,7 @@
 
 use super::engine::Engine;
 use super::{LIMITS, Shared, closed, errors};
-use crate::store::apply::{Answer, Overlay};
+use crate::store::apply::{ApplyResult, Overlay};
 use crate::store::{Batch, Op, StoreError};
 use std::path::Path;
 use std::sync::Arc;
@@ -14,13 +14,13 @@ use tokio::sync::{mpsc, oneshot};
 
 /// Limits of one commit group, which ends with the batch that reaches either. Bytes are limited
 /// because a group is in memory, the journal buffer and the memtable at the same time.
-const ROUND_BATCHES_MAX: usize = 256;
-const ROUND_BYTES: usize = 16 << 20;
+const GROUP_BATCHES_MAX: usize = 256;
+const GROUP_BYTES: usize = 16 << 20;
 
 /// A request to the writer thread.
 pub(super) enum Work {
     /// Apply a batch.
-    Apply(Batch, oneshot::Sender<Answer>),
+    Apply(Batch, oneshot::Sender<ApplyResult>),
     /// Finish the earlier requests, then release the directory.
     Close(oneshot::Sender<()>),
 }
@@ -40,14 +40,14 @@ pub(super) fn start(
 
 fn run(shared: &Shared, mut waiting: mpsc::Receiver<Work>) {
     while let Some(first) = waiting.blocking_recv() {
-        let group = Round::gather(first, &mut waiting);
+        let group = CommitGroup::collect(first, &mut waiting);
         let committed = shared.engine().and_then(|engine| {
             let results = commit(&engine, group.batches);
-            results.map_err(|error| engine.fault("writing", &error).to_string().into())
+            results.map_err(|error| engine.store_error("writing", &error).to_string().into())
         });
         match committed {
             Ok(results) => {
-                shared.changes.announce();
+                shared.changes.notify();
                 for (reply, result) in group.replies.into_iter().zip(results) {
                     // The caller may have been cancelled.
                     let _ = reply.send(result);
@@ -55,10 +55,10 @@ fn run(shared: &Shared, mut waiting: mpsc::Receiver<Work>) {
             }
             // This thread's exit closes the channels, and all callers, including queued ones, then
             // read the stored message.
-            Err(message) => return shared.end(message),
+            Err(message) => return shared.shut_down(message),
         }
         if let Some(reply) = group.close {
-            shared.end(closed());
+            shared.shut_down(closed());
             let _ = reply.send(());
             return;
         }
@@ -67,15 +67,15 @@ fn run(shared: &Shared, mut waiting: mpsc::Receiver<Work>) {
 
 /// The batches that share one fsync.
 #[derive(Default)]
-struct Round {
+struct CommitGroup {
     batches: Vec<Batch>,
-    replies: Vec<oneshot::Sender<Answer>>,
+    replies: Vec<oneshot::Sender<ApplyResult>>,
     close: Option<oneshot::Sender<()>>,
 }
 
-impl Round {
-    fn gather(first: Work, waiting: &mut mpsc::Receiver<Work>) -> Self {
-        let mut group = Round::default();
+impl CommitGroup {
+    fn collect(first: Work, waiting: &mut mpsc::Receiver<Work>) -> Self {
+        let mut group = CommitGroup::default();
         let mut bytes = 0;
         let mut next = Some(first);
         while let Some(work) = next {
@@ -90,7 +90,7 @@ impl Round {
                     break;
                 }
             }
-            let is_full = group.batches.len() >= ROUND_BATCHES_MAX || bytes >= ROUND_BYTES;
+            let is_full = group.batches.len() >= GROUP_BATCHES_MAX || bytes >= GROUP_BYTES;
             next = if is_full {
                 None
             } else {
@@ -102,8 +102,8 @@ impl Round {
 }
 
 /// Commits the batches that pass their checks, and returns the result of each.
-pub(super) fn commit(engine: &Engine, batches: Vec<Batch>) -> fjall::Result<Vec<Answer>> {
-    engine.make_room()?;
+pub(super) fn commit(engine: &Engine, batches: Vec<Batch>) -> fjall::Result<Vec<ApplyResult>> {
+    engine.rotate_if_full()?;
     let mut state = Overlay::new(engine, LIMITS.batch_bytes);
     let mut results = Vec::with_capacity(batches.len());
     for batch in batches {

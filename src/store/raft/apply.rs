@@ -4,7 +4,7 @@ use super::entry::{self, Malformed};
 use super::members::{MEMBERS_KEY, Member, Members};
 use super::ready::{Committed, Payload};
 use super::{Point, Token};
-use crate::store::apply::{Answer, Base, ChangeSet, Overlay};
+use crate::store::apply::{ApplyResult, Base, ChangeSet, Overlay};
 use crate::store::local::LIMITS;
 use bytes::Bytes;
 use prost::Message as _;
@@ -16,12 +16,12 @@ pub(super) struct Outcome {
     /// The applied position after these entries.
     pub(super) point: Point,
     /// Responses to send to local callers once the changes are applied.
-    pub(super) answers: Vec<(Token, Answer)>,
+    pub(super) responses: Vec<(Token, ApplyResult)>,
 }
 
 /// An error that prevents entries from being applied. The member must stop.
 #[derive(Debug)]
-pub(super) enum Stop<E> {
+pub(super) enum ApplyFailure<E> {
     /// Reading the state machine failed.
     State(E),
     /// An entry cannot be decoded.
@@ -33,7 +33,7 @@ pub(super) fn evaluate<B: Base>(
     base: &B,
     point: &Point,
     committed: Vec<Committed>,
-) -> Result<Outcome, Stop<B::Error>> {
+) -> Result<Outcome, ApplyFailure<B::Error>> {
     let mut state = Overlay::new(base, LIMITS.batch_bytes);
     let mut point = point.clone();
     let mut responses = Vec::new();
@@ -43,13 +43,16 @@ pub(super) fn evaluate<B: Base>(
         let response = match entry.payload {
             Payload::Nothing => Ok(()),
             Payload::Data(data) => {
-                let batch = entry::decode(data, LIMITS.batch_bytes).map_err(Stop::Entry)?;
-                state.add(batch).map_err(Stop::State)?
+                let batch = entry::decode(data, LIMITS.batch_bytes).map_err(ApplyFailure::Entry)?;
+                state.add(batch).map_err(ApplyFailure::State)?
             }
             Payload::Members(Some(roles), context) => {
                 let key = Bytes::from_static(MEMBERS_KEY);
-                let record = state.get(&key).map_err(Stop::State)?.unwrap_or_default();
-                let malformed = |_| Stop::Entry(Malformed);
+                let record = state
+                    .get(&key)
+                    .map_err(ApplyFailure::State)?
+                    .unwrap_or_default();
+                let malformed = |_| ApplyFailure::Entry(Malformed);
                 let mut members = Members::decode(record).map_err(malformed)?;
                 members.change(&roles, Member::decode(context).map_err(malformed)?);
                 state.changes.insert(key, Some(members.encode()));
@@ -63,6 +66,6 @@ pub(super) fn evaluate<B: Base>(
     Ok(Outcome {
         changes: state.changes,
         point,
-        answers: responses,
+        responses,
     })
 }

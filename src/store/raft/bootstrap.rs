@@ -1,7 +1,7 @@
 //! Bootstraps a cluster from existing data. Every initial member must be given the same data.
 
 use super::members::Members;
-use super::{FIRST, Home, LOG, Local, POINT_KEY, Point, Wal};
+use super::{DataDir, FIRST, LOG, Local, POINT_KEY, Point, Wal};
 use crate::store::StoreError;
 use crate::store::local::BlockCache;
 use std::path::Path;
@@ -17,10 +17,10 @@ const FIRST_WITH_STATE: u64 = FIRST + 1;
 /// # Errors
 ///
 /// Fails if the directory already belongs to a member or cannot be read or written.
-pub fn found_with_state(path: &Path, id: u64, cluster: Members) -> Result<(), StoreError> {
+pub fn bootstrap_with_state(path: &Path, id: u64, cluster: Members) -> Result<(), StoreError> {
     let local = Local::open_replica(path, BlockCache::default())?;
     let engine = local.shared().engine().map_err(StoreError::Fatal)?;
-    let fault = |error| engine.fault("checking for existing Raft state", &error);
+    let fault = |error| engine.store_error("checking for existing Raft state", &error);
     if engine.record(POINT_KEY).map_err(fault)?.is_some() || path.join(LOG).exists() {
         let message = "the data directory already belongs to a cluster member";
         return Err(StoreError::Fatal(message.into()));
@@ -32,5 +32,5 @@ pub fn found_with_state(path: &Path, id: u64, cluster: Members) -> Result<(), St
         ..Point::default()
     };
     point.members.voters = cluster.members.keys().copied().collect();
-    Home::begin(&engine, &wal, id, point, cluster).map(drop)
+    DataDir::initialize(&engine, &wal, id, point, cluster).map(drop)
 }

@@ -125,7 +125,7 @@ impl From<NotProposed> for NotChanged {
 impl Refused {
     /// Returns the reason with this wire code. An unknown code comes from a newer member and maps
     /// to `Busy`.
-    pub(super) fn of(number: u64) -> Self {
+    pub(super) fn from_code(number: u64) -> Self {
         use Refused::*;
         let all = [
             NoSuchMember,
@@ -145,7 +145,7 @@ impl Refused {
 
 /// The leader's current view of member health.
 #[derive(Debug, Default)]
-pub(super) struct Vitals {
+pub(super) struct PeerHealth {
     /// Members that were recently active, including the leader.
     pub(super) active: BTreeSet<u64>,
     /// Active members that have been connected for at least [`HEALTH_INTERVAL`].
@@ -162,7 +162,7 @@ impl Change {
     }
 
     /// Decodes a change forwarded by another member.
-    pub(super) fn of_bytes(bytes: &[u8]) -> Option<Self> {
+    pub(super) fn from_bytes(bytes: &[u8]) -> Option<Self> {
         Envelope::decode(bytes).ok()?.change
     }
 }
@@ -172,7 +172,7 @@ impl Members {
     pub(super) fn plan(
         &self,
         change: Change,
-        health: &Vitals,
+        health: &PeerHealth,
         policy: Policy,
     ) -> Result<Vec<u8>, Refused> {
         use ConfChangeType::{AddLearnerNode, AddNode, RemoveNode};
@@ -227,7 +227,12 @@ impl Members {
         Ok(bytes.expect("encoding a message without required fields cannot fail"))
     }
 
-    fn check_added(&self, added: &Member, health: &Vitals, policy: Policy) -> Result<(), Refused> {
+    fn check_added(
+        &self,
+        added: &Member,
+        health: &PeerHealth,
+        policy: Policy,
+    ) -> Result<(), Refused> {
         // Always allow a second voter: it may be needed to recover a cluster that lost all other
         // members.
         let (started, voters) = self.started(None);
@@ -254,7 +259,7 @@ impl Members {
         Ok(())
     }
 
-    fn check_removed(&self, id: u64, health: &Vitals, policy: Policy) -> Result<(), Refused> {
+    fn check_removed(&self, id: u64, health: &PeerHealth, policy: Policy) -> Result<(), Refused> {
         if self.get(id)?.is_learner {
             return Ok(());
         }
@@ -275,7 +280,12 @@ impl Members {
         Ok(())
     }
 
-    fn check_promoted(&self, id: u64, health: &Vitals, policy: Policy) -> Result<Member, Refused> {
+    fn check_promoted(
+        &self,
+        id: u64,
+        health: &PeerHealth,
+        policy: Policy,
+    ) -> Result<Member, Refused> {
         let learner = self.get(id)?;
         if !learner.is_learner {
             return Err(Refused::NotLearner);

@@ -10,17 +10,21 @@ use prost::Message as _;
 use raft::eraftpb::HardState;
 
 /// The Raft state stored in a member's data directory.
-pub(super) struct Home {
+pub(super) struct DataDir {
     pub(super) log: GroupLog,
     pub(super) hard_state: HardState,
     pub(super) point: Point,
     pub(super) members: Members,
 }
 
-impl Home {
+impl DataDir {
     /// Initializes the directory for a new member. The log is written before the state, so a state
     /// without a log always means that the log was lost.
-    pub(super) fn found(engine: &Engine, wal: &Wal, options: &Options) -> Result<Self, StoreError> {
+    pub(super) fn bootstrap(
+        engine: &Engine,
+        wal: &Wal,
+        options: &Options,
+    ) -> Result<Self, StoreError> {
         let Options { id, founders, .. } = options;
         let is_alone = founders.len() == 1 && founders[0].id == *id;
         if !is_alone && !engine.is_empty() {
@@ -48,26 +52,26 @@ impl Home {
             point.members.voters = founders.iter().map(|member| member.id).collect();
             point.members.voters.sort_unstable();
         }
-        let members = Members::founded(options.cluster_id, founders);
-        Self::begin(engine, wal, *id, point, members)
+        let members = Members::initial(options.cluster_id, founders);
+        Self::initialize(engine, wal, *id, point, members)
     }
 
     /// Initializes the directory for a member whose log starts at `point`.
-    pub(super) fn begin(
+    pub(super) fn initialize(
         engine: &Engine,
         wal: &Wal,
         id: u64,
         point: Point,
         members: Members,
     ) -> Result<Self, StoreError> {
-        let (log, hard_state) = wal.begin(GROUP, id, &point)?;
+        let (log, hard_state) = wal.reset(GROUP, id, &point)?;
         let record = wal::encode_point(&point).into();
         let changes = [
             (POINT_KEY.into(), Some(record)),
             (MEMBERS_KEY.into(), Some(members.encode())),
         ];
         let made = engine.commit(changes.into());
-        made.map_err(|error| engine.fault("bootstrapping the cluster", &error))?;
+        made.map_err(|error| engine.store_error("bootstrapping the cluster", &error))?;
         Ok(Self {
             log,
             hard_state,
@@ -77,11 +81,12 @@ impl Home {
     }
 
     /// Loads the Raft state of an existing member.
-    pub(super) fn known(engine: &Engine, wal: &Wal, point: &[u8]) -> Result<Self, StoreError> {
+    pub(super) fn load(engine: &Engine, wal: &Wal, point: &[u8]) -> Result<Self, StoreError> {
         let corrupt = || unreadable("the applied index record is corrupt");
         let point = wal::decode_point(point).ok_or_else(corrupt)?;
         let record = engine.record(MEMBERS_KEY);
-        let record = record.map_err(|error| engine.fault("reading the membership", &error))?;
+        let record =
+            record.map_err(|error| engine.store_error("reading the membership", &error))?;
         let members = Members::decode(record.unwrap_or_default())
             .map_err(|_| unreadable("the membership record is corrupt"))?;
         let (log, hard_state) = wal.group(GROUP)?.ok_or_else(log_lost)?;
@@ -89,10 +94,10 @@ impl Home {
         let fit = point.fit(&log);
         let (log, mut hard_state) = match fit.map_err(|error| unreadable(&error.to_string()))? {
             Fit::Whole => (log, hard_state),
-            Fit::LogBehind => wal.begin(GROUP, log.owner, &point)?,
+            Fit::LogBehind => wal.reset(GROUP, log.owner, &point)?,
             Fit::Gap => return Err(log_lost()),
         };
-        let reach = reach(engine)?.max(point.index);
+        let reach = max_applied_index(engine)?.max(point.index);
         if reach > log.last_index() {
             return Err(log_lost());
         }
@@ -111,10 +116,10 @@ impl Home {
 
 /// Returns the highest index that any part of the state may have applied. The whole store must
 /// catch up to it before serving reads.
-fn reach(engine: &Engine) -> Result<u64, StoreError> {
-    let record = engine.reach();
+fn max_applied_index(engine: &Engine) -> Result<u64, StoreError> {
+    let record = engine.watermark();
     let record =
-        record.map_err(|error| engine.fault("reading the highest applied index", &error))?;
+        record.map_err(|error| engine.store_error("reading the highest applied index", &error))?;
     let point = record.as_deref().and_then(wal::decode_point);
     Ok(point.map_or(0, |point| point.index))
 }

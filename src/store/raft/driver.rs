@@ -8,21 +8,21 @@
 //! queued and the thread keeps running. If it blocked, followers would miss heartbeats and start an
 //! election.
 
-use super::apply::{Stop, evaluate};
+use super::apply::{ApplyFailure, evaluate};
 use super::conf_change::{Change, HEALTH_INTERVAL, NotChanged, Policy, Refused};
 use super::members::{MEMBERS_KEY, Members};
-use super::node::{Core, Role};
+use super::node::{Node, Role};
 use super::ready::{Committed, Payload};
 use super::snapshot::{Arrived, Report};
 use super::validate::Refusal;
 use super::wal::{GroupLog, encode_point};
 use super::{
-    Carrier, Incoming, MessageReceiver, NotProposed, Outgoing, POINT_KEY, Point, Stage, Token,
-    encode, removed,
+    Incoming, MessageReceiver, NotProposed, Outgoing, POINT_KEY, Point, RaftTransport, Stage,
+    Token, encode, removed,
 };
-use crate::store::apply::Answer;
+use crate::store::apply::ApplyResult;
 use crate::store::local::{Engine, LocalView, Shared};
-use crate::store::{ApplyError, Batch, Changes, Leadership, Progress, StoreError, closed};
+use crate::store::{ApplyError, Batch, ChangeNotifier, Leadership, Progress, StoreError, closed};
 use arc_swap::ArcSwap;
 use bytes::Bytes;
 use prost::Message as _;
@@ -36,10 +36,10 @@ use tokio::sync::{Mutex, mpsc, oneshot, watch};
 use tokio::time::MissedTickBehavior;
 
 /// Maximum number of requests, and of messages, handled in one iteration.
-const TURN_ASKS_MAX: usize = 1024;
+const BATCH_REQUESTS_MAX: usize = 1024;
 /// Maximum bytes of messages handled in one iteration. All their entries go into a single log
 /// write.
-const TURN_BYTES_MAX: usize = 16 << 20;
+const BATCH_MESSAGE_BYTES_MAX: usize = 16 << 20;
 /// Maximum number of proposals held back while the cluster accepts none. Further requests stay in
 /// the queue.
 const HELD_MAX: usize = 256;
@@ -50,7 +50,7 @@ const UNAPPLIED_BYTES_MAX: usize = 32 << 20;
 /// may be faster. Shorter in tests.
 const UNAPPLIED_TIMEOUT: Duration = Duration::from_secs(if cfg!(test) { 3 } else { 10 });
 /// Minimum interval between attempts to transfer leadership because of a full disk.
-const YIELD_PAUSE: Duration = Duration::from_secs(30);
+const TRANSFER_RETRY_INTERVAL: Duration = Duration::from_secs(30);
 /// How long a proposal is held back while there is no leader.
 const LEADERLESS_TIMEOUT: Duration = Duration::from_secs(5);
 /// How much log is kept before the last durable entry, measured in memtables. A member that lags
@@ -66,29 +66,29 @@ const SPARE_MEMTABLES_MIN: usize = 16;
 
 /// How many election timeouts a removed member keeps running without serving clients. The remaining
 /// members may need its vote to learn that it was removed.
-const GOODBYE_TENURES: u32 = 4;
+const REMOVAL_GRACE_TIMEOUTS: u32 = 4;
 
 /// A request to the driver thread.
-pub(super) enum Ask {
+pub(super) enum DriverRequest {
     /// Proposes a batch.
-    Apply(Batch, oneshot::Sender<Answer>),
+    Apply(Batch, oneshot::Sender<ApplyResult>),
     /// Proposes a membership change.
     Change(Change, oneshot::Sender<Result<(), NotChanged>>),
     /// Transfers leadership to the given member.
     Transfer(u64, oneshot::Sender<()>),
     /// Returns the best candidate for a leadership transfer.
-    Heir(oneshot::Sender<Option<u64>>),
+    Transferee(oneshot::Sender<Option<u64>>),
     /// Responds once a linearizable read is safe.
     Read(oneshot::Sender<()>),
     /// Stops the member for a reason that its peers reported.
-    End(Arc<str>),
+    Stop(Arc<str>),
     /// Finishes earlier requests, then releases the data directory.
     Close(oneshot::Sender<()>),
 }
 
 /// A caller that is waiting for a response.
 enum Waiter {
-    Write(oneshot::Sender<Answer>),
+    Write(oneshot::Sender<ApplyResult>),
     Change(oneshot::Sender<Result<(), NotChanged>>),
     Read(oneshot::Sender<()>),
 }
@@ -96,18 +96,18 @@ enum Waiter {
 /// A Raft node with its storage, transport and pending requests.
 pub(super) struct Driver {
     pub(super) id: u64,
-    pub(super) core: Core<GroupLog>,
+    pub(super) node: Node<GroupLog>,
     pub(super) shared: Arc<Shared>,
-    pub(super) carrier: Arc<dyn Carrier>,
+    pub(super) transport: Arc<dyn RaftTransport>,
     pub(super) policy: Policy,
     pub(super) leadership: watch::Sender<Leadership>,
     pub(super) progress: Arc<ArcSwap<Progress>>,
-    pub(super) elsewhere: Arc<Changes>,
+    pub(super) remote_changes: Arc<ChangeNotifier>,
     pub(super) members: watch::Sender<Members>,
     /// The interval between ticks.
     pub(super) tick: Duration,
     /// How long a leader stays leader without hearing from a quorum.
-    pub(super) tenure: Duration,
+    pub(super) election_timeout: Duration,
     pub(super) waiting: HashMap<Token, Waiting>,
     pub(super) next_token: Token,
     pub(super) held: VecDeque<Held>,
@@ -130,7 +130,7 @@ pub(super) struct Driver {
     /// Rejections that were already logged, by sender. Rejected messages tend to repeat.
     pub(super) refused: HashSet<(u64, Refusal)>,
     /// When the member stops, if it was removed.
-    pub(super) ends_at: Option<Instant>,
+    pub(super) stop_deadline: Option<Instant>,
     /// Whether too few voters have free disk space to form a quorum.
     pub(super) is_full: Arc<AtomicBool>,
     /// When a leadership transfer was last attempted because of a full disk.
@@ -146,14 +146,14 @@ pub(super) struct Waiting(Waiter);
 /// A proposal that is held back until the cluster can accept it.
 pub(super) struct Held {
     data: Bytes,
-    reply: oneshot::Sender<Answer>,
+    reply: oneshot::Sender<ApplyResult>,
     since: Instant,
 }
 
 /// The driver's input queues. Peer messages have their own queue, because pending local requests
 /// may depend on them.
 pub(super) struct Inbox {
-    pub(super) asks: mpsc::Receiver<Ask>,
+    pub(super) requests: mpsc::Receiver<DriverRequest>,
     pub(super) messages: MessageReceiver,
     pub(super) states: mpsc::Receiver<Arrived>,
     pub(super) reports: mpsc::UnboundedReceiver<Report>,
@@ -184,7 +184,7 @@ pub(super) fn start(mut driver: Driver, mut inbox: Inbox) -> Result<(), StoreErr
                 {
                     tracing::warn!(%error, "failed to sync the state on shutdown; the Raft log is durable");
                 }
-                shared.end(closed());
+                shared.shut_down(closed());
                 if let Some(reply) = close {
                     let _ = reply.send(());
                 }
@@ -193,7 +193,7 @@ pub(super) fn start(mut driver: Driver, mut inbox: Inbox) -> Result<(), StoreErr
             Ok(Err(error)) => error.to_string().into(),
             Err(_) => "the Raft log or state could not be maintained: restart kvtool".into(),
         };
-        shared.end(message);
+        shared.shut_down(message);
     };
     thread.spawn(run).map_err(fault)?;
     Ok(())
@@ -203,7 +203,7 @@ impl Driver {
     /// Runs until a close request arrives or all handles are dropped.
     async fn run(&mut self, inbox: &mut Inbox) -> Result<Option<oneshot::Sender<()>>, StoreError> {
         let Inbox {
-            asks,
+            requests,
             messages,
             states,
             reports,
@@ -221,55 +221,58 @@ impl Driver {
                     self.step(message)?;
                 }
                 Some(report) = reports.recv() => {
-                    self.core.snapshot_sent(report.member, report.term, report.has_arrived);
+                    self.node.snapshot_sent(report.member, report.term, report.has_arrived);
                 }
-                request = asks.recv(), if self.held.len() < HELD_MAX => match request {
+                request = requests.recv(), if self.held.len() < HELD_MAX => match request {
                     Some(request) => next = Some(request),
                     None => return Ok(None),
                 },
-                () = self.shared.room(), if !self.unapplied.is_empty() => {
+                () = self.shared.wait_for_capacity(), if !self.unapplied.is_empty() => {
                     self.apply_committed(false)?;
                 }
                 _ = ticks.tick() => {
-                    self.core.tick();
-                    self.yield_if_stuck();
+                    self.node.tick();
+                    self.transfer_if_stalled();
                     self.watch_disks();
-                    self.forget_reads();
-                    self.forget_state();
+                    self.drop_cancelled_reads();
+                    self.discard_stale_snapshot();
                 }
             };
-            if self.ends_at.is_some_and(|at| at <= Instant::now()) {
+            if self.stop_deadline.is_some_and(|at| at <= Instant::now()) {
                 return Err(StoreError::Fatal(removed(self.id)));
             }
-            for message in messages.up_to(TURN_BYTES_MAX).take(TURN_ASKS_MAX) {
+            for message in messages
+                .up_to(BATCH_MESSAGE_BYTES_MAX)
+                .take(BATCH_REQUESTS_MAX)
+            {
                 self.step(message)?;
             }
             self.propose_held();
             let mut close = None;
             let mut taken = 0;
             while let Some(request) = next {
-                if let Ask::Close(reply) = request {
+                if let DriverRequest::Close(reply) = request {
                     close = Some(reply);
                     break;
                 }
-                if let Ask::End(reason) = request {
+                if let DriverRequest::Stop(reason) = request {
                     tracing::warn!("{reason}");
                     return Err(StoreError::Fatal(reason));
                 }
-                self.take(request);
+                self.handle_request(request);
                 taken += 1;
-                let is_full = taken >= TURN_ASKS_MAX || self.held.len() >= HELD_MAX;
+                let is_full = taken >= BATCH_REQUESTS_MAX || self.held.len() >= HELD_MAX;
                 next = match is_full {
                     true => None,
-                    false => asks.try_recv().ok(),
+                    false => requests.try_recv().ok(),
                 };
             }
-            while self.turn()? {}
+            while self.process_ready()? {}
             if let Some(taken) = taken_state {
                 // The snapshot is still here if the node ignored it as stale.
                 let _ = taken.send(self.arrived.take());
             }
-            if self.ends_at.is_some() {
+            if self.stop_deadline.is_some() {
                 // Peers no longer respond to a removed member, so its callers must retry on another
                 // one.
                 self.waiting.clear();
@@ -285,8 +288,8 @@ impl Driver {
 
     /// Applies the log up to `index`, which must be known to be committed.
     pub(super) fn catch_up(&mut self, index: u64) -> Result<(), StoreError> {
-        while self.core.point().index < index {
-            if !self.turn()? && self.unapplied.is_empty() {
+        while self.node.point().index < index {
+            if !self.process_ready()? && self.unapplied.is_empty() {
                 let message = "committed Raft log entries cannot be applied";
                 return Err(StoreError::Unreadable(message.into()));
             }
@@ -301,26 +304,26 @@ impl Driver {
         self.next_token
     }
 
-    fn take(&mut self, request: Ask) {
+    fn handle_request(&mut self, request: DriverRequest) {
         match request {
-            Ask::Apply(batch, reply) => self.propose(Held {
+            DriverRequest::Apply(batch, reply) => self.propose(Held {
                 data: encode(&batch),
                 reply,
                 since: Instant::now(),
             }),
-            Ask::Read(reply) => {
+            DriverRequest::Read(reply) => {
                 let token = self.token(Waiter::Read(reply));
-                self.core.read(token);
+                self.node.read(token);
             }
-            Ask::Change(change, reply) => self.change(change, reply),
-            Ask::Transfer(to, reply) => {
-                self.core.transfer(to);
+            DriverRequest::Change(change, reply) => self.change(change, reply),
+            DriverRequest::Transfer(to, reply) => {
+                self.node.transfer(to);
                 let _ = reply.send(());
             }
-            Ask::Heir(reply) => {
-                let _ = reply.send(self.core.heir(|_| true));
+            DriverRequest::Transferee(reply) => {
+                let _ = reply.send(self.node.transferee(|_| true));
             }
-            Ask::Close(_) | Ask::End(_) => {}
+            DriverRequest::Close(_) | DriverRequest::Stop(_) => {}
         }
     }
 
@@ -330,21 +333,21 @@ impl Driver {
             return Ok(());
         }
         let from = message.from;
-        match self.core.step(message) {
+        match self.node.step(message) {
             Ok(()) => {
-                self.decide();
+                self.handle_forwarded_changes();
                 Ok(())
             }
             Err(refusal @ Refusal::LogLost) => Err(StoreError::Fatal(refusal.to_string().into())),
             Err(refusal) => {
-                self.tell_refused(from, refusal);
+                self.log_refusal(from, refusal);
                 Ok(())
             }
         }
     }
 
     /// Logs a rejected message, once per sender and reason.
-    fn tell_refused(&mut self, from: u64, refusal: Refusal) {
+    fn log_refusal(&mut self, from: u64, refusal: Refusal) {
         let member = self.members.borrow().members.get(&from).cloned();
         // All non-members share one entry, which keeps the set small.
         let member = member.unwrap_or_default();
@@ -356,7 +359,7 @@ impl Driver {
 
     /// Proposes a membership change, forwarding it if this member is not the leader.
     fn change(&mut self, change: Change, reply: oneshot::Sender<Result<(), NotChanged>>) {
-        let is_leading = self.core.standing().role == Role::Leader;
+        let is_leading = self.node.status().role == Role::Leader;
         let planned = match is_leading {
             true => self.plan(change),
             false => Ok(change.to_bytes()),
@@ -364,7 +367,7 @@ impl Driver {
         self.next_token += 1;
         let token = self.next_token;
         let proposed = planned.map_err(NotChanged::Refused).and_then(|data| {
-            let proposed = self.core.propose_change(data.into(), token);
+            let proposed = self.node.propose_change(data.into(), token);
             proposed.map_err(NotChanged::from)
         });
         match proposed {
@@ -379,12 +382,13 @@ impl Driver {
 
     /// Validates a change on the leader and returns the data of its log entry.
     fn plan(&self, change: Change) -> Result<Vec<u8>, Refused> {
-        match self.core.is_changing() {
+        match self.node.is_changing() {
             true => Err(Refused::Busy),
             false => {
-                let mut health = self.core.vitals();
-                let is_steady =
-                    |id: &u64| *id == self.id || self.carrier.connected_for(*id) >= HEALTH_INTERVAL;
+                let mut health = self.node.peer_health();
+                let is_steady = |id: &u64| {
+                    *id == self.id || self.transport.connected_for(*id) >= HEALTH_INTERVAL
+                };
                 let active = health.active.iter().copied();
                 health.steady = active.filter(is_steady).collect();
                 self.members.borrow().plan(change, &health, self.policy)
@@ -393,16 +397,16 @@ impl Driver {
     }
 
     /// Accepts or rejects the membership changes that other members forwarded.
-    fn decide(&mut self) {
-        for (from, mut entry) in self.core.asked() {
+    fn handle_forwarded_changes(&mut self) {
+        for (from, mut entry) in self.node.asked() {
             let name = entry.context.clone();
-            let change = Change::of_bytes(&entry.data).ok_or(Refused::Busy);
+            let change = Change::from_bytes(&entry.data).ok_or(Refused::Busy);
             let granted = change.and_then(|change| {
                 entry.data = self.plan(change)?.into();
-                self.core.grant(entry).map_err(|_| Refused::Busy)
+                self.node.grant(entry).map_err(|_| Refused::Busy)
             });
             if let Err(refused) = granted {
-                self.core.refuse(from, name, refused as u64);
+                self.node.refuse(from, name, refused as u64);
             }
         }
     }
@@ -414,7 +418,7 @@ impl Driver {
         }
         self.next_token += 1;
         let token = self.next_token;
-        match self.core.propose(held.data.clone(), token) {
+        match self.node.propose(held.data.clone(), token) {
             Ok(()) => {
                 let waiter = Waiter::Write(held.reply);
                 self.waiting.insert(token, Waiting(waiter));
@@ -432,7 +436,7 @@ impl Driver {
         }
     }
 
-    fn answer(&mut self, token: Token, response: Answer) {
+    fn respond(&mut self, token: Token, response: ApplyResult) {
         // A send fails only if the caller is gone, which is harmless.
         match self.waiting.remove(&token) {
             Some(Waiting(Waiter::Write(reply))) => {
@@ -446,29 +450,29 @@ impl Driver {
     }
 
     /// Processes one `Ready`. Returns whether there was one.
-    fn turn(&mut self) -> Result<bool, StoreError> {
-        let Some(mut ready) = self.core.begin() else {
-            self.answer_lost();
-            self.answer_reads();
+    fn process_ready(&mut self) -> Result<bool, StoreError> {
+        let Some(mut ready) = self.node.begin() else {
+            self.respond_to_lost();
+            self.respond_to_reads();
             return Ok(false);
         };
         let mut unreached = self.send(std::mem::take(&mut ready.send))?;
         if let Some(snapshot) = &ready.write.install {
             self.install(&Point::of(snapshot))?;
         }
-        self.core.log_mut().write(&ready.write)?;
-        let effects = self.core.end(ready);
+        self.node.log_mut().write(&ready.write)?;
+        let effects = self.node.end(ready);
         unreached.extend(self.send(effects.send)?);
         if !effects.committed.is_empty() {
             self.take_committed(effects.committed)?;
         }
         for member in unreached {
-            self.core.unreachable(member);
+            self.node.unreachable(member);
         }
-        self.answer_lost();
-        self.answer_reads();
-        self.tell_progress();
-        self.tell_leadership();
+        self.respond_to_lost();
+        self.respond_to_reads();
+        self.publish_progress();
+        self.publish_leadership();
         Ok(true)
     }
 
@@ -481,11 +485,11 @@ impl Driver {
                 let view = LocalView::of(&self.shared)?;
                 // Use the position of this view. The state may have advanced since the message was
                 // created.
-                message.set_snapshot(self.core.point().snapshot());
+                message.set_snapshot(self.node.point().snapshot());
                 let reporting = self.reporting.clone();
-                self.carrier
+                self.transport
                     .send_state(Outgoing::new(message, view, reporting));
-            } else if !self.carrier.send(message) {
+            } else if !self.transport.send(message) {
                 unreached.push(member);
             }
         }
@@ -495,38 +499,39 @@ impl Driver {
 
     /// Durably replaces the state with the received snapshot.
     fn install(&mut self, point: &Point) -> Result<(), StoreError> {
-        let Some(state) = self.arrived.take_if(|state| state.is(point)) else {
+        let Some(state) = self.arrived.take_if(|state| state.is_at(point)) else {
             let message = "cannot install a snapshot that was not received";
             return Err(StoreError::Fatal(message.into()));
         };
         self.shared.replace(state.into_staged())?;
-        self.elsewhere.announce();
+        self.remote_changes.notify();
         self.sealed.clear();
         self.durable = [point.index].into();
         // The snapshot includes these entries, but not their individual results.
         self.unapplied_bytes = 0;
         let replaced = std::mem::take(&mut self.unapplied).into_iter().flatten();
         for token in replaced.filter_map(|entry| entry.token) {
-            self.answer(token, Err(ApplyError::Unknown));
+            self.respond(token, Err(ApplyError::Unknown));
         }
         let engine = self.shared.engine().map_err(StoreError::Fatal)?;
         let record = engine.record(MEMBERS_KEY);
-        let record = record.map_err(|error| engine.fault("reading the membership", &error))?;
-        self.tell_members(decode_members(record.unwrap_or_default())?);
+        let record =
+            record.map_err(|error| engine.store_error("reading the membership", &error))?;
+        self.publish_members(decode_members(record.unwrap_or_default())?);
         tracing::info!(index = point.index, "installed a snapshot from the leader");
         Ok(())
     }
 
     /// Transfers leadership if a write stall has lasted too long.
-    fn yield_if_stuck(&mut self) {
+    fn transfer_if_stalled(&mut self) {
         if self.unapplied.is_empty() {
             self.applied_at = Instant::now();
         } else if self.applied_at.elapsed() >= UNAPPLIED_TIMEOUT
-            && self.core.standing().role == Role::Leader
-            && let Some(transferee) = self.core.heir(|_| true)
+            && self.node.status().role == Role::Leader
+            && let Some(transferee) = self.node.transferee(|_| true)
         {
             tracing::warn!("the disk is too slow to apply entries; transferring leadership");
-            self.core.transfer(transferee);
+            self.node.transfer(transferee);
             self.applied_at = Instant::now();
         }
     }
@@ -537,14 +542,14 @@ impl Driver {
     fn watch_disks(&mut self) {
         let is_full = {
             let mut disk = self.shared.disk.lock();
-            if !disk.look() {
+            if !disk.refresh() {
                 return;
             }
             disk.is_full
         };
         let room = |id: u64| match id == self.id {
             true => Some(!is_full),
-            false => self.carrier.has_room(id),
+            false => self.transport.has_room(id),
         };
         let has_room = |id: u64| room(id) == Some(true);
         let is_cluster_full = {
@@ -565,14 +570,16 @@ impl Driver {
             _ => {}
         }
         // Limit the rate: each transfer that fails blocks writes for a while.
-        let may_yield = self.yielded_at.is_none_or(|at| at.elapsed() >= YIELD_PAUSE);
+        let may_yield = self
+            .yielded_at
+            .is_none_or(|at| at.elapsed() >= TRANSFER_RETRY_INTERVAL);
         if is_full
             && may_yield
-            && let Some(transferee) = self.core.heir(has_room)
+            && let Some(transferee) = self.node.transferee(has_room)
         {
             tracing::warn!("the disk is nearly full; transferring leadership");
             self.yielded_at = Some(Instant::now());
-            self.core.transfer(transferee);
+            self.node.transfer(transferee);
         }
     }
 
@@ -591,7 +598,7 @@ impl Driver {
     fn apply_committed(&mut self, may_wait: bool) -> Result<(), StoreError> {
         while let Some(committed) = self.unapplied.pop_front() {
             let engine = self.shared.engine().map_err(StoreError::Fatal)?;
-            if !may_wait && !engine.has_room() {
+            if !may_wait && !engine.has_capacity() {
                 self.unapplied.push_front(committed);
                 break;
             }
@@ -603,18 +610,18 @@ impl Driver {
     }
 
     fn apply(&mut self, engine: &Engine, committed: Vec<Committed>) -> Result<(), StoreError> {
-        let fault = |error| engine.fault("applying", &error);
-        let sealed = engine.make_room().map_err(fault)?;
-        let applied = self.core.point().index;
+        let fault = |error| engine.store_error("applying", &error);
+        let sealed = engine.rotate_if_full().map_err(fault)?;
+        let applied = self.node.point().index;
         self.sealed.extend(sealed.map(|number| (number, applied)));
         let is_data = |entry: &&Committed| matches!(entry.payload, Payload::Data(_));
         let mut batches = committed.iter().filter(is_data).peekable();
         let has_batches = batches.peek().is_some();
         let has_remote_batches = batches.any(|entry| entry.token.is_none());
-        let outcome = evaluate(engine, self.core.point(), committed);
+        let outcome = evaluate(engine, self.node.point(), committed);
         let mut outcome = outcome.map_err(|stop| match stop {
-            Stop::State(error) => fault(error),
-            Stop::Entry(error) => StoreError::Unreadable(error.to_string().into()),
+            ApplyFailure::State(error) => fault(error),
+            ApplyFailure::Entry(error) => StoreError::Unreadable(error.to_string().into()),
         })?;
         let members = outcome.changes.get(MEMBERS_KEY).cloned().flatten();
         let members = members.map(decode_members).transpose()?;
@@ -624,52 +631,53 @@ impl Driver {
         engine.acknowledge(outcome.point.index).map_err(fault)?;
         // Callers may continue as soon as every new view includes the changes.
         let notify = || {
-            self.core.applied(outcome.point);
+            self.node.applied(outcome.point);
             // Publish progress first: a notified caller may check it, including whether this is the
             // only member.
-            self.tell_progress();
+            self.publish_progress();
             if let Some(members) = members {
-                self.tell_members(members);
+                self.publish_members(members);
             }
-            for (token, response) in outcome.answers {
-                self.answer(token, response);
+            for (token, response) in outcome.responses {
+                self.respond(token, response);
             }
         };
         engine.apply(outcome.changes, notify).map_err(fault)?;
         if has_batches {
-            self.shared.announce();
+            self.shared.notify();
         }
         if has_remote_batches {
-            self.elsewhere.announce();
+            self.remote_changes.notify();
         }
-        self.cut_log(engine)
+        self.compact_log(engine)
     }
 
-    fn tell_members(&mut self, members: Members) {
+    fn publish_members(&mut self, members: Members) {
         self.members.send_replace(members);
         self.leave_if_removed();
     }
 
     /// Schedules the shutdown of a removed member. Until then it only votes.
     pub(super) fn leave_if_removed(&mut self) {
-        if self.ends_at.is_none() && self.members.borrow().was_removed(self.id) {
+        if self.stop_deadline.is_none() && self.members.borrow().was_removed(self.id) {
             tracing::warn!("{}", removed(self.id));
-            self.ends_at = Some(Instant::now() + self.tenure * GOODBYE_TENURES);
+            self.stop_deadline =
+                Some(Instant::now() + self.election_timeout * REMOVAL_GRACE_TIMEOUTS);
         }
     }
 
     /// Compacts the log, keeping some entries before the durable applied index.
-    fn cut_log(&mut self, engine: &Engine) -> Result<(), StoreError> {
+    fn compact_log(&mut self, engine: &Engine) -> Result<(), StoreError> {
         let flushed = engine.flushed();
         while let Some(&(_, index)) = self.sealed.front().filter(|(number, _)| *number <= flushed) {
             self.sealed.pop_front();
             self.durable.push_back(index);
         }
-        let spare = self.core.spare_index();
+        let spare = self.node.spare_index();
         let mut cut = None;
         while let Some(&index) = self.durable.front() {
             let kept = match index > spare {
-                true if self.core.keeps_log(index) && engine.has_disk_for(LOG_MEMTABLES_MAX) => {
+                true if self.node.keeps_log(index) && engine.has_disk_for(LOG_MEMTABLES_MAX) => {
                     usize::MAX
                 }
                 true if engine.has_disk_for(SPARE_MEMTABLES_MIN) => LOG_MEMTABLES_MAX,
@@ -681,62 +689,62 @@ impl Driver {
             cut = self.durable.pop_front();
         }
         match cut {
-            Some(index) => self.core.log_mut().cut_behind(index),
+            Some(index) => self.node.log_mut().compact_to(index),
             None => Ok(()),
         }
     }
 
-    fn answer_lost(&mut self) {
-        for token in self.core.lost() {
-            self.answer(token, Err(ApplyError::Unknown));
+    fn respond_to_lost(&mut self) {
+        for token in self.node.lost() {
+            self.respond(token, Err(ApplyError::Unknown));
         }
-        for (token, reason) in self.core.refused() {
+        for (token, reason) in self.node.refused() {
             if let Some(Waiting(Waiter::Change(reply))) = self.waiting.remove(&token) {
-                let _ = reply.send(Err(NotChanged::Refused(Refused::of(reason))));
+                let _ = reply.send(Err(NotChanged::Refused(Refused::from_code(reason))));
             }
         }
     }
 
     /// Drops cancelled reads, which would otherwise accumulate while there is no leader.
-    fn forget_reads(&mut self) {
+    fn drop_cancelled_reads(&mut self) {
         self.waiting.retain(|_, Waiting(waiter)| match waiter {
             Waiter::Read(reply) => !reply.is_closed(),
             Waiter::Write(_) | Waiter::Change(_) => true,
         });
-        self.core
+        self.node
             .retain_reads(|token| self.waiting.contains_key(&token));
     }
 
     /// Discards a partly received snapshot once the state has caught up without it. This happens
     /// when a new leader has the missing entries, so the rest of the snapshot is never sent.
-    fn forget_state(&self) {
-        let applied = self.core.point();
+    fn discard_stale_snapshot(&self) {
+        let applied = self.node.point();
         if let Ok(mut slot) = self.staged.clone().try_lock_owned()
-            && let Some(state) = slot.take_if(|state| !state.is_news(applied))
+            && let Some(state) = slot.take_if(|state| !state.is_newer_than(applied))
         {
             let state = Some(state);
-            let stage = Stage { place: slot, state };
+            let stage = Stage { slot, state };
             // Discarding blocks on the disk. The lock prevents another snapshot from starting until
             // it is done.
             tokio::task::spawn_blocking(move || stage.discard());
         }
     }
 
-    fn answer_reads(&mut self) {
-        for token in self.core.safe_reads() {
+    fn respond_to_reads(&mut self) {
+        for token in self.node.safe_reads() {
             if let Some(Waiting(Waiter::Read(reply))) = self.waiting.remove(&token) {
                 let _ = reply.send(());
             }
         }
     }
 
-    fn tell_progress(&self) {
+    fn publish_progress(&self) {
         let Point {
             index,
             term,
             members,
-        } = self.core.point();
-        let status = self.core.standing();
+        } = self.node.point();
+        let status = self.node.status();
         let is_alone = members.voters == [self.id]
             && members.voters_outgoing.is_empty()
             && members.learners.is_empty();
@@ -744,17 +752,17 @@ impl Driver {
         let is_leading = status.role == Role::Leader && status.term == *term;
         let before = self.progress.load().alone_since;
         self.progress.store(Arc::new(Progress {
-            committed: self.core.committed_index(),
+            committed: self.node.committed_index(),
             applied: *index,
             is_learner: members.learners.contains(&self.id),
             alone_since: (is_alone && is_leading).then(|| before.unwrap_or(*index)),
         }));
     }
 
-    fn tell_leadership(&mut self) {
-        let status = self.core.standing();
+    fn publish_leadership(&mut self) {
+        let status = self.node.status();
         let is_leader = status.role == Role::Leader;
-        let is_alone = self.core.point().members.voters == [self.id];
+        let is_alone = self.node.point().members.voters == [self.id];
         let now = Leadership {
             is_leader,
             leader: status.leader,
@@ -762,7 +770,7 @@ impl Driver {
             term: status.term,
             // A leader that has not heard from a quorum for this long steps down at its next tick.
             // A paused process does not tick, so leadership also needs a deadline.
-            until: (is_leader && !is_alone).then(|| Instant::now() + self.tenure),
+            until: (is_leader && !is_alone).then(|| Instant::now() + self.election_timeout),
         };
         self.leadership.send_if_modified(|published| {
             let is_same = published.is_leader == now.is_leader

@@ -59,7 +59,7 @@ pub fn encode(batch: &Batch) -> Bytes {
     let mut ends = HashMap::with_capacity(batch.ops.len());
     for (number, op) in batch.ops.iter().enumerate() {
         match op {
-            Op::Set(key, value) => match shared(&mut ends, &batch.ops, number, value) {
+            Op::Set(key, value) => match find_shared_suffix(&mut ends, &batch.ops, number, value) {
                 Some((earlier, length)) => {
                     out.put_u8(SET_SHARED);
                     put_bytes(&mut out, key);
@@ -88,7 +88,7 @@ pub fn encode(batch: &Batch) -> Bytes {
 }
 
 /// Returns an earlier op whose value shares a suffix with `value`, and the length of that suffix.
-fn shared<'a>(
+fn find_shared_suffix<'a>(
     ends: &mut HashMap<&'a [u8], usize>,
     ops: &'a [Op],
     number: usize,
@@ -99,11 +99,11 @@ fn shared<'a>(
     let Op::Set(_, other) = ops.get(earlier).filter(|_| earlier < number)? else {
         return None;
     };
-    Some((earlier, common_end_bytes(value, other)))
+    Some((earlier, common_suffix_len(value, other)))
 }
 
 /// Returns the length of the common suffix of two values. It usually covers most of one value.
-fn common_end_bytes(one: &[u8], other: &[u8]) -> usize {
+fn common_suffix_len(one: &[u8], other: &[u8]) -> usize {
     let is_same = |(one, other): &(&[u8], &[u8])| one == other;
     let blocks = one.rchunks_exact(COMPARED_BYTES);
     let blocks = blocks.zip(other.rchunks_exact(COMPARED_BYTES));
@@ -285,9 +285,9 @@ mod tests {
         for length in 0..=one.len() {
             let other = [b"other", &one[one.len() - length..]].concat();
             let longer = usize::from(length < one.len() && other[4] == one[one.len() - length - 1]);
-            assert_eq!(common_end_bytes(&one, &other), length + longer);
-            assert_eq!(common_end_bytes(&other, &one), length + longer);
-            assert_eq!(common_end_bytes(&one[one.len() - length..], &one), length);
+            assert_eq!(common_suffix_len(&one, &other), length + longer);
+            assert_eq!(common_suffix_len(&other, &one), length + longer);
+            assert_eq!(common_suffix_len(&one[one.len() - length..], &one), length);
         }
     }
 

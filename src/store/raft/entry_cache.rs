@@ -10,18 +10,18 @@ const BYTES_MAX: u64 = if cfg!(test) { 4 << 10 } else { 8 << 20 };
 
 /// The most recently written entries, with consecutive indexes.
 #[derive(Default)]
-pub(super) struct Recent {
+pub(super) struct EntryCache {
     entries: VecDeque<Entry>,
     bytes: u64,
 }
 
-impl Recent {
+impl EntryCache {
     /// Appends `entries`, replacing any cached entries from the first one's index onward.
     pub(super) fn write(&mut self, entries: &[Entry]) {
         let Some(first) = entries.first() else {
             return;
         };
-        let kept = self.place(first.index).unwrap_or(0);
+        let kept = self.position(first.index).unwrap_or(0);
         self.entries
             .drain(kept..)
             .for_each(|entry| self.bytes -= size(&entry));
@@ -36,14 +36,14 @@ impl Recent {
 
     /// Returns the term of an entry, if it is cached.
     pub(super) fn term(&self, index: u64) -> Option<u64> {
-        let entry = self.entries.get(self.place(index)?)?;
+        let entry = self.entries.get(self.position(index)?)?;
         Some(entry.term)
     }
 
     /// Returns the entries in `[low, high)` like [`Log::entries`](super::Log::entries), if all are
     /// cached.
     pub(super) fn entries(&self, low: u64, high: u64, bytes_max: u64) -> Option<Vec<Entry>> {
-        let (start, end) = (self.place(low)?, self.place(high)?);
+        let (start, end) = (self.position(low)?, self.position(high)?);
         // Stop at the limit to avoid copying entries that would be dropped.
         let mut bytes = 0;
         let within = |entry: &&Entry| {
@@ -56,7 +56,7 @@ impl Recent {
     }
 
     /// Returns the cache position of an index. The index may be one past the last entry.
-    fn place(&self, index: u64) -> Option<usize> {
+    fn position(&self, index: u64) -> Option<usize> {
         let position = index.checked_sub(self.entries.front()?.index)?;
         let position = usize::try_from(position).ok()?;
         (position <= self.entries.len()).then_some(position)
@@ -86,7 +86,7 @@ mod tests {
         /// Cache hits return the same results as a complete log.
         #[test]
         fn cache_matches_complete_log(writes in prop::collection::vec(written(), 1..20), limit in 0_u64..3000) {
-            let (mut recent, mut whole) = (Recent::default(), Vec::<Entry>::new());
+            let (mut recent, mut whole) = (EntryCache::default(), Vec::<Entry>::new());
             for (term, (at, sizes)) in writes.into_iter().enumerate() {
                 let position = at.index(whole.len() + 1);
                 let entries = sizes.into_iter().enumerate().map(|(behind, size)| Entry {

@@ -1,10 +1,10 @@
 //! Recovers from permanent quorum loss by turning one member into a single-member cluster.
 
-use super::apply::{Stop, evaluate};
+use super::apply::{ApplyFailure, evaluate};
 use super::data_dir::unreadable;
 use super::log::Log;
 use super::members::{MEMBERS_KEY, Member, Members};
-use super::{Committed, GROUP, Home, Local, POINT_KEY, Payload, Raft, Wal, removed, wal};
+use super::{Committed, DataDir, GROUP, Local, POINT_KEY, Payload, Raft, Wal, removed, wal};
 use crate::store::StoreError;
 use crate::store::local::BlockCache;
 use bytes::Bytes;
@@ -15,7 +15,7 @@ use std::path::Path;
 
 /// The result of [`force_new_cluster`].
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Survivor {
+pub struct ForcedCluster {
     /// The cluster ID, which is unchanged.
     pub cluster_id: u64,
     /// The remaining member.
@@ -46,7 +46,7 @@ pub struct Survivor {
 ///
 /// Fails if `path` is not the data directory of a current member, is in use, or cannot be read or
 /// written.
-pub fn force_new_cluster(path: &Path, dry_run: bool) -> Result<Option<Survivor>, StoreError> {
+pub fn force_new_cluster(path: &Path, dry_run: bool) -> Result<Option<ForcedCluster>, StoreError> {
     if !Raft::is_member(path) {
         let directory = path.display();
         let message = format!("{directory} is not the data directory of a cluster member");
@@ -54,13 +54,13 @@ pub fn force_new_cluster(path: &Path, dry_run: bool) -> Result<Option<Survivor>,
     }
     let local = Local::open_replica(path, BlockCache::default())?;
     let engine = local.shared().engine().map_err(StoreError::Fatal)?;
-    let fault = |error| engine.fault("forcing a new cluster", &error);
+    let fault = |error| engine.store_error("forcing a new cluster", &error);
     let wal = Wal::open(&path.join(super::LOG))?;
     let Some(record) = engine.record(POINT_KEY).map_err(fault)? else {
         return Err(unreadable("the member's state is missing"));
     };
-    let data_dir = Home::known(&engine, &wal, &record)?;
-    let Home {
+    let data_dir = DataDir::load(&engine, &wal, &record)?;
+    let DataDir {
         log,
         hard_state,
         point,
@@ -75,7 +75,7 @@ pub fn force_new_cluster(path: &Path, dry_run: bool) -> Result<Option<Survivor>,
     let entries = entries.map_err(|error| unreadable(&error.to_string()))?;
     // After a crash, the state may predate member additions that are in the log.
     let mut known = members;
-    for member in named(&entries)? {
+    for member in changed_members(&entries)? {
         known.members.insert(member.id, member);
     }
     let Some(own) = known.members.get(&id).filter(|_| point.index > 0) else {
@@ -96,8 +96,8 @@ pub fn force_new_cluster(path: &Path, dry_run: bool) -> Result<Option<Survivor>,
     let uncertain = last_index - hard_state.commit.clamp(point.index, last_index);
     let committed = entries.into_iter().map(committed).collect();
     let mut outcome = evaluate(&*engine, &point, committed).map_err(|stop| match stop {
-        Stop::State(error) => fault(error),
-        Stop::Entry(error) => unreadable(&error.to_string()),
+        ApplyFailure::State(error) => fault(error),
+        ApplyFailure::Entry(error) => unreadable(&error.to_string()),
     })?;
     outcome.point.members = ConfState {
         voters: vec![id],
@@ -117,7 +117,7 @@ pub fn force_new_cluster(path: &Path, dry_run: bool) -> Result<Option<Survivor>,
     }
     let Members { mut members, .. } = known;
     members.remove(&id);
-    Ok(Some(Survivor {
+    Ok(Some(ForcedCluster {
         cluster_id: alone.cluster_id,
         member: own,
         removed: members.into_values().collect(),
@@ -128,7 +128,7 @@ pub fn force_new_cluster(path: &Path, dry_run: bool) -> Result<Option<Survivor>,
 }
 
 /// Returns the members that the entries add or update, as recorded in each change.
-fn named(entries: &[Entry]) -> Result<Vec<Member>, StoreError> {
+fn changed_members(entries: &[Entry]) -> Result<Vec<Member>, StoreError> {
     let is_change = |entry: &&Entry| entry.get_entry_type() == EntryType::EntryConfChangeV2;
     let corrupt = || unreadable("cannot decode a membership change in the Raft log");
     let mut changed = Vec::new();

@@ -50,7 +50,7 @@ pub struct Point {
 }
 
 /// Adapts a log to raft-rs's [`Storage`] trait.
-pub(super) struct View<L> {
+pub(super) struct LogStorage<L> {
     pub(super) log: L,
     /// The applied position of the state machine.
     pub(super) point: Point,
@@ -62,7 +62,7 @@ fn failed(error: LogError) -> raft::Error {
     raft::Error::Store(StorageError::Other(error.0))
 }
 
-impl<L: Log> Storage for View<L> {
+impl<L: Log> Storage for LogStorage<L> {
     fn initial_state(&self) -> raft::Result<RaftState> {
         Ok(RaftState {
             hard_state: self.first_hard_state.clone(),

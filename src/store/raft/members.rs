@@ -50,7 +50,7 @@ pub struct Members {
 
 impl Members {
     /// Returns the membership of a new cluster.
-    pub fn founded(cluster_id: u64, initial_members: &[Member]) -> Self {
+    pub fn initial(cluster_id: u64, initial_members: &[Member]) -> Self {
         let by_id = |member: &Member| (member.id, member.clone());
         Self {
             cluster_id,
@@ -182,7 +182,7 @@ mod tests {
 
     #[test]
     fn learners_do_not_count_toward_quorum() {
-        let mut cluster = Members::founded(7, &[1, 2, 3].map(|id| member(id, &id.to_string())));
+        let mut cluster = Members::initial(7, &[1, 2, 3].map(|id| member(id, &id.to_string())));
         assert!(cluster.have_quorum(|id| id != 2));
         cluster.members.get_mut(&3).unwrap().is_learner = true;
         assert!(!cluster.have_quorum(|id| id != 2));
@@ -191,7 +191,7 @@ mod tests {
 
     #[test]
     fn changes_track_roles_and_removed_members() {
-        let mut members = Members::founded(7, &[member(1, "a"), member(2, "b")]);
+        let mut members = Members::initial(7, &[member(1, "a"), member(2, "b")]);
         let roles = |voters: &[u64], learners: &[u64]| ConfState {
             voters: voters.to_vec(),
             learners: learners.to_vec(),

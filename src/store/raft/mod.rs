@@ -55,24 +55,24 @@ pub use self::members::{Member, Members, cluster_id, member_id};
 pub use self::proposals::NotProposed;
 pub use self::queue::{MessageReceiver, MessageSender, message_queue};
 pub use ::raft::eraftpb;
-pub use bootstrap::found_with_state;
+pub use bootstrap::bootstrap_with_state;
 pub use conf_change::{Change, NotChanged, Policy, Refused};
-pub use force_new_cluster::{Survivor, force_new_cluster};
-pub use node::{Core, Role, Settings, Standing};
-pub use ready::{Committed, Effects, Payload, Turn, Write};
+pub use force_new_cluster::{ForcedCluster, force_new_cluster};
+pub use node::{Node, NodeStatus, Role, Settings};
+pub use ready::{Committed, Effects, Payload, ReadyBatch, Write};
 pub use snapshot::{Incoming, Outgoing};
 pub use validate::Refusal;
 
 use super::local::{BlockCache, Local, LocalView, POINT_KEY, sync_directory};
 use super::{
-    ApplyError, Batch, Changes, Consistency, Leadership, Limits, Progress, StoreError, Usage,
-    closed,
+    ApplyError, Batch, ChangeNotifier, Consistency, Leadership, Limits, Progress, StoreError,
+    Usage, closed,
 };
 use crate::stats::{Distribution, Histogram};
 use ::raft::eraftpb::Message;
 use arc_swap::ArcSwap;
-use data_dir::Home;
-use driver::{Ask, Driver, Inbox};
+use data_dir::DataDir;
+use driver::{Driver, DriverRequest, Inbox};
 use futures_util::future::BoxFuture;
 use snapshot::Arrived;
 use std::collections::{HashMap, HashSet, VecDeque};
@@ -84,6 +84,9 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 use tokio::sync::{Mutex, OwnedMutexGuard, mpsc, oneshot, watch};
 use wal::Wal;
+
+#[doc(hidden)]
+pub use crate::store::compat::in_raft::*;
 
 /// Identifies a pending request. The caller chooses the value, and the node returns it with the
 /// result.
@@ -102,7 +105,7 @@ const ALREADY_STARTED: &str = "ALREADY_STARTED";
 /// The initial index and term of a new cluster.
 const FIRST: u64 = 1;
 /// The capacity of the driver's request queue. Further callers wait.
-const QUEUE_ASKS: usize = 1024;
+const QUEUE_REQUESTS: usize = 1024;
 /// The capacity of the driver's queue of peer messages. Further messages are dropped.
 const QUEUE_MESSAGES: usize = 1024;
 /// How long a read waits for a quorum.
@@ -111,12 +114,12 @@ const READ_TIMEOUT: Duration = Duration::from_secs(5);
 /// timeout of a leadership transfer.
 const CHANGE_TIMEOUT: Duration = Duration::from_secs(5);
 /// How long a member that is shutting down waits for its leadership transfer.
-const HAND_OVER_TIMEOUT: Duration = Duration::from_secs(1);
+const STEP_DOWN_TIMEOUT: Duration = Duration::from_secs(1);
 /// The delay before retrying a membership change that was blocked by another one.
 const CHANGE_PAUSE: Duration = Duration::from_millis(100);
 
 /// The transport to other members. Messages may be lost, delayed or duplicated.
-pub trait Carrier: Send + Sync {
+pub trait RaftTransport: Send + Sync {
     /// Sends a message to its recipient without blocking. Returns `false` if the message was
     /// dropped.
     fn send(&self, message: Message) -> bool;
@@ -139,9 +142,9 @@ pub trait Carrier: Send + Sync {
 
 /// A transport that drops everything, for single-member clusters.
 #[derive(Debug, Clone, Copy)]
-pub struct Nobody;
+pub struct NullTransport;
 
-impl Carrier for Nobody {
+impl RaftTransport for NullTransport {
     fn send(&self, _: Message) -> bool {
         false
     }
@@ -177,7 +180,7 @@ pub struct Raft {
     /// The data directory.
     path: Arc<Path>,
     local: Local,
-    asks: mpsc::Sender<Ask>,
+    requests: mpsc::Sender<DriverRequest>,
     messages: MessageSender,
     states: mpsc::Sender<Arrived>,
     /// A partly received snapshot.
@@ -185,10 +188,10 @@ pub struct Raft {
     leadership: watch::Receiver<Leadership>,
     members: watch::Receiver<Members>,
     /// The initial index of the log, if the log had no entries when it was opened.
-    begins_behind: Option<u64>,
+    empty_log_start: Option<u64>,
     progress: Arc<ArcSwap<Progress>>,
     /// Notifies of applied batches that other members proposed.
-    elsewhere: Arc<Changes>,
+    remote_changes: Arc<ChangeNotifier>,
     write_times: Arc<Histogram>,
     /// Whether too few voters have free disk space to form a quorum.
     is_full: Arc<AtomicBool>,
@@ -197,7 +200,7 @@ pub struct Raft {
 /// Exclusive access to an incoming snapshot. When this is dropped, the received data is kept so
 /// that the transfer can resume.
 pub struct Stage {
-    place: OwnedMutexGuard<Option<Incoming>>,
+    slot: OwnedMutexGuard<Option<Incoming>>,
     state: Option<Incoming>,
 }
 
@@ -217,7 +220,7 @@ impl Stage {
 
 impl Drop for Stage {
     fn drop(&mut self) {
-        *self.place = self.state.take();
+        *self.slot = self.state.take();
     }
 }
 
@@ -233,12 +236,12 @@ impl Raft {
     pub fn open(
         path: &Path,
         options: &Options,
-        transport: Arc<dyn Carrier>,
+        transport: Arc<dyn RaftTransport>,
     ) -> Result<Self, StoreError> {
         let local = Local::open_replica(path, options.blocks)?;
         let shared = local.shared().clone();
         let engine = shared.engine().map_err(StoreError::Fatal)?;
-        let fault = |error| engine.fault("reading the applied index", &error);
+        let fault = |error| engine.store_error("reading the applied index", &error);
         let beginning = path.join(BEGINNING);
         let failed = |error: io::Error| {
             let directory = path.display();
@@ -252,15 +255,15 @@ impl Raft {
         }
         let wal = Wal::open(&path.join(LOG))?;
         let data_dir = match engine.record(POINT_KEY).map_err(fault)? {
-            Some(point) => Home::known(&engine, &wal, &point)?,
-            None => Home::found(&engine, &wal, options)?,
+            Some(point) => DataDir::load(&engine, &wal, &point)?,
+            None => DataDir::bootstrap(&engine, &wal, options)?,
         };
         if beginning.exists() {
             let done = fs::remove_file(&beginning).and_then(|()| sync_directory(path));
             done.map_err(failed)?;
         }
         drop(engine);
-        let Home {
+        let DataDir {
             log,
             hard_state,
             point,
@@ -271,7 +274,7 @@ impl Raft {
         }
         let id = log.owner;
         if path.join(ALREADY_STARTED).exists() {
-            return Err(StoreError::Fatal(founded_again(id).into()));
+            return Err(StoreError::Fatal(bootstrapped_again(id).into()));
         }
         let committed = hard_state.commit;
         let (cut, cut_term) = log.cut();
@@ -288,9 +291,9 @@ impl Raft {
         // Without this, a member that always restarts before filling enough memtables would never
         // compact its log.
         let durable = log.file_ends(point.index).collect();
-        let mut core = Core::new(&settings, log, hard_state, point);
+        let mut node = Node::new(&settings, log, hard_state, point);
         if is_alone {
-            core.campaign();
+            node.campaign();
         }
         let (leadership, leadership_receiver) = watch::channel(Leadership {
             is_leader: false,
@@ -301,26 +304,26 @@ impl Raft {
         });
         let progress = Arc::new(ArcSwap::from_pointee(Progress::default()));
         let (members, members_receiver) = watch::channel(members);
-        let (asks, received) = mpsc::channel(QUEUE_ASKS);
+        let (requests, received) = mpsc::channel(QUEUE_REQUESTS);
         let (messages, message_receiver) = message_queue(QUEUE_MESSAGES);
         let (states, arrived) = mpsc::channel(1);
         let staged = Arc::new(Mutex::new(None));
         let (reporting, reports) = mpsc::unbounded_channel();
-        let elsewhere = Arc::new(Changes::new());
+        let remote_changes = Arc::new(ChangeNotifier::new());
         let election = options.election_heartbeats as u32;
         let is_full = Arc::<AtomicBool>::default();
         let mut driver = Driver {
             id,
-            core,
+            node,
             shared,
-            carrier: transport,
+            transport,
             policy: options.policy,
             leadership,
             progress: progress.clone(),
-            elsewhere: elsewhere.clone(),
+            remote_changes: remote_changes.clone(),
             members,
             tick: options.heartbeat,
-            tenure: options.heartbeat * election,
+            election_timeout: options.heartbeat * election,
             waiting: HashMap::new(),
             next_token: 0,
             held: VecDeque::new(),
@@ -333,13 +336,13 @@ impl Raft {
             staged: staged.clone(),
             arrived: None,
             refused: HashSet::new(),
-            ends_at: None,
+            stop_deadline: None,
             is_full: is_full.clone(),
             yielded_at: None,
             closing: None,
         };
         let inbox = Inbox {
-            asks: received,
+            requests: received,
             messages: message_receiver,
             states: arrived,
             reports,
@@ -353,15 +356,15 @@ impl Raft {
             id,
             path: path.into(),
             local,
-            asks,
+            requests,
             messages,
             states,
             staged,
             leadership: leadership_receiver,
             members: members_receiver,
-            begins_behind: is_new.then_some(cut),
+            empty_log_start: is_new.then_some(cut),
             progress,
-            elsewhere,
+            remote_changes,
             write_times,
             is_full,
         })
@@ -409,7 +412,7 @@ impl Raft {
         };
         let point = Point::of(message.get_snapshot());
         let state = match slot.take() {
-            Some(state) if state.is(&point) => state,
+            Some(state) if state.is_at(&point) => state,
             other => {
                 // Drop the old snapshot first, because both use the same location on disk.
                 drop(other);
@@ -419,7 +422,7 @@ impl Raft {
             }
         };
         Ok(Some(Stage {
-            place: slot,
+            slot,
             state: Some(state),
         }))
     }
@@ -468,7 +471,12 @@ impl Raft {
         // ReadIndex.
         if consistency == Consistency::Linearizable && self.progress().alone_since.is_none() {
             let (reply, safe) = oneshot::channel();
-            match tokio::time::timeout(READ_TIMEOUT, self.ask(Ask::Read(reply), safe)).await {
+            match tokio::time::timeout(
+                READ_TIMEOUT,
+                self.call_driver(DriverRequest::Read(reply), safe),
+            )
+            .await
+            {
                 Ok(safe) => safe.map_err(StoreError::Fatal)?,
                 Err(_) => {
                     let reason = "the linearizable read timed out waiting for a quorum";
@@ -488,7 +496,9 @@ impl Raft {
     pub async fn apply(&self, batch: Batch) -> Result<(), ApplyError> {
         self.limits().check(&batch)?;
         let (reply, response) = oneshot::channel();
-        let response = self.ask(Ask::Apply(batch, reply), response).await;
+        let response = self
+            .call_driver(DriverRequest::Apply(batch, reply), response)
+            .await;
         response.map_err(ApplyError::Fatal)?
     }
 
@@ -505,7 +515,9 @@ impl Raft {
         loop {
             members.mark_unchanged();
             let (reply, response) = oneshot::channel();
-            let received = self.ask(Ask::Change(change.clone(), reply), response).await;
+            let received = self
+                .call_driver(DriverRequest::Change(change.clone(), reply), response)
+                .await;
             match received.map_err(NotChanged::Fatal)? {
                 Err(NotChanged::Refused(Refused::Busy) | NotChanged::NoLeader)
                     if Instant::now() < deadline =>
@@ -523,7 +535,7 @@ impl Raft {
     /// removal is left running: it stops by itself after a grace period in which it still votes.
     pub async fn expel(&self) {
         if !self.members.borrow().was_removed(self.id) {
-            self.end(removed(self.id)).await;
+            self.stop(removed(self.id)).await;
         }
     }
 
@@ -538,37 +550,37 @@ impl Raft {
         // later.
         let progress = self.progress();
         let is_new = |begin: u64| progress.applied <= begin;
-        let reason = if self.has_added_nobody() {
+        let reason = if self.has_never_had_peers() {
             if progress.alone_since.is_none() {
                 return Err(
                     "the Raft log may contain member additions that are not applied yet".to_owned(),
                 );
             }
-            let reason = founded_again(self.id);
+            let reason = bootstrapped_again(self.id);
             // Without the marker, each restart would serve clients until a peer connects. If this
             // write fails, the next start tries again.
             let _ = std::fs::write(self.path.join(ALREADY_STARTED), &reason);
             reason
-        } else if self.begins_behind.is_some_and(is_new) {
+        } else if self.empty_log_start.is_some_and(is_new) {
             already_started(self.id)
         } else {
             return Ok(());
         };
-        self.end(reason.as_str().into()).await;
+        self.stop(reason.as_str().into()).await;
         Err(reason)
     }
 
     /// Returns whether this member bootstrapped alone and never added a member, so that no peer can
     /// know it. After force-new-cluster a member may have missed additions, but it has removed
     /// members.
-    fn has_added_nobody(&self) -> bool {
+    fn has_never_had_peers(&self) -> bool {
         let members = self.members.borrow();
         members.members.keys().eq([&self.id]) && members.removed.is_empty()
     }
 
-    async fn end(&self, reason: Arc<str>) {
+    async fn stop(&self, reason: Arc<str>) {
         // A send fails only if the member has already stopped.
-        let _ = self.asks.send(Ask::End(reason)).await;
+        let _ = self.requests.send(DriverRequest::Stop(reason)).await;
     }
 
     /// Returns whether the member has stopped because it was removed.
@@ -586,7 +598,8 @@ impl Raft {
     pub async fn transfer(&self, to: u64) -> Result<bool, Arc<str>> {
         let mut leadership = self.leadership();
         let (reply, response) = oneshot::channel();
-        self.ask(Ask::Transfer(to, reply), response).await?;
+        self.call_driver(DriverRequest::Transfer(to, reply), response)
+            .await?;
         let is_leading = |now: &Leadership| match to == self.id {
             true => now.is_leader,
             false => now.leader == Some(to),
@@ -597,21 +610,28 @@ impl Raft {
 
     /// Transfers leadership to the best candidate, if this member is the leader. Call this before
     /// shutdown so that the cluster does not have to wait for an election timeout.
-    pub async fn hand_over(&self) {
+    pub async fn step_down(&self) {
         let (reply, response) = oneshot::channel();
         let transfer = async {
-            if let Ok(Some(transferee)) = self.ask(Ask::Heir(reply), response).await {
+            if let Ok(Some(transferee)) = self
+                .call_driver(DriverRequest::Transferee(reply), response)
+                .await
+            {
                 let _ = self.transfer(transferee).await;
             }
         };
         // If the transfer fails, the other members fall back to an election.
-        let _ = tokio::time::timeout(HAND_OVER_TIMEOUT, transfer).await;
+        let _ = tokio::time::timeout(STEP_DOWN_TIMEOUT, transfer).await;
     }
 
     /// Sends a request to the driver thread and waits for the response. The error is the reason the
     /// thread exited.
-    async fn ask<T>(&self, request: Ask, response: oneshot::Receiver<T>) -> Result<T, Arc<str>> {
-        if self.asks.send(request).await.is_ok()
+    async fn call_driver<T>(
+        &self,
+        request: DriverRequest,
+        response: oneshot::Receiver<T>,
+    ) -> Result<T, Arc<str>> {
+        if self.requests.send(request).await.is_ok()
             && let Ok(response) = response.await
         {
             return Ok(response);
@@ -647,7 +667,7 @@ impl Raft {
 
     /// Completes after this member next applies a batch that another member proposed.
     pub fn changed_elsewhere(&self) -> BoxFuture<'static, ()> {
-        self.elsewhere.next()
+        self.remote_changes.next()
     }
 
     /// Returns a receiver for the current leadership and its changes.
@@ -701,9 +721,11 @@ impl Raft {
     /// Fails if the store has already stopped.
     pub async fn close(&self) -> Result<(), StoreError> {
         // Stop table compactions first, because the driver thread may be waiting for them.
-        self.local.shared().end_merges();
+        self.local.shared().cancel_compactions();
         let (reply, response) = oneshot::channel();
-        let closed = self.ask(Ask::Close(reply), response).await;
+        let closed = self
+            .call_driver(DriverRequest::Close(reply), response)
+            .await;
         closed.map_err(StoreError::Fatal)
     }
 }
@@ -723,7 +745,7 @@ pub fn already_started(id: u64) -> String {
 
 /// Like [`already_started`], for a member that has bootstrapped a single-member cluster a second
 /// time.
-fn founded_again(id: u64) -> String {
+fn bootstrapped_again(id: u64) -> String {
     let reason = already_started(id);
     format!(
         "{reason}; or, if the members connecting to it belong to another cluster, stop \
@@ -745,6 +767,6 @@ pub fn removed(id: u64) -> Arc<str> {
 }
 
 /// Returns whether an error message reports that the member was removed.
-pub fn tells_removal(reason: &str) -> bool {
+pub fn is_removal_message(reason: &str) -> bool {
     reason.starts_with(REMOVED)
 }

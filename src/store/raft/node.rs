@@ -18,13 +18,13 @@
 //!   Applying may be deferred, except for a membership change, which the node uses immediately.
 //! - Provide no input between `begin` and `end`.
 
-use super::conf_change::Vitals;
-use super::log::{Log, Point, View};
-use super::proposals::{NotProposed, PassedOn, Proposals};
+use super::conf_change::PeerHealth;
+use super::log::{Log, LogStorage, Point};
+use super::proposals::{ForwardedProposals, NotProposed, Proposals};
 use super::read_index::Reads;
-use super::ready::{Committed, Effects, Payload, Turn, Write};
+use super::ready::{Committed, Effects, Payload, ReadyBatch, Write};
 use super::validate;
-use super::validate::{Own, Refusal};
+use super::validate::{LocalState, Refusal};
 use super::{Token, logger};
 use bytes::Bytes;
 use protobuf::Message as _;
@@ -54,7 +54,7 @@ const CATCH_UP_TIMEOUTS: u64 = 30;
 const LOG_ENTRIES_MAX: u64 = 16 << 20;
 /// How many election timeouts after startup the log is kept for peers that are still connecting or
 /// electing a leader.
-const OPENING_TIMEOUTS: u64 = 5;
+const STARTUP_TIMEOUTS: u64 = 5;
 
 /// The fixed configuration of a node.
 #[derive(Debug, Clone)]
@@ -83,7 +83,7 @@ pub enum Role {
 
 /// The role, leader and term of a member.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Standing {
+pub struct NodeStatus {
     /// The member's role.
     pub role: Role,
     /// The ID of the leader, if known. This may be the member itself.
@@ -93,12 +93,12 @@ pub struct Standing {
 }
 
 /// The Raft state machine of one member.
-pub struct Core<L: Log> {
-    node: RawNode<View<L>>,
+pub struct Node<L: Log> {
+    raw: RawNode<LogStorage<L>>,
     proposals: Proposals,
     /// Deduplicates the proposals forwarded to this member while it is the leader.
-    passed_on: PassedOn,
-    asked: Vec<(u64, Entry)>,
+    forwarded: ForwardedProposals,
+    forwarded_changes: Vec<(u64, Entry)>,
     refused: Vec<(Token, u64)>,
     reads: Reads,
     outbox: Vec<Message>,
@@ -113,14 +113,14 @@ pub struct Core<L: Log> {
     timeout: usize,
     /// The election timer's value at the last check.
     waited: usize,
-    last_standing: Standing,
+    last_status: NodeStatus,
     /// Whether the commit index has advanced since the last write.
     is_commit_unwritten: bool,
     /// The term and the vote of the last write.
     written: (u64, u64),
 }
 
-impl<L: Log> Core<L> {
+impl<L: Log> Node<L> {
     /// Creates a node from its log, with a state machine that has applied the log up to `point`.
     ///
     /// All initial members must have the same `point`, with their logs compacted up to it. A
@@ -144,19 +144,19 @@ impl<L: Log> Core<L> {
             ..Config::default()
         };
         let written = (hard_state.term, hard_state.vote);
-        let view = View {
+        let view = LogStorage {
             log,
             point,
             first_hard_state: hard_state,
         };
-        let node = RawNode::new(&config, view, &logger::logger());
-        let node = node.expect("the Raft configuration is valid");
+        let raw = RawNode::new(&config, view, &logger::logger());
+        let raw = raw.expect("the Raft configuration is valid");
         let mut core = Self {
-            last_standing: standing(&node),
-            node,
+            last_status: node_status(&raw),
+            raw,
             proposals: Proposals::new(settings.opening),
-            passed_on: PassedOn::default(),
-            asked: Vec::new(),
+            forwarded: ForwardedProposals::default(),
+            forwarded_changes: Vec::new(),
             refused: Vec::new(),
             outbox: Vec::new(),
             ticks: 0,
@@ -179,10 +179,10 @@ impl<L: Log> Core<L> {
         self.ticks += 1;
         self.reads.tick();
         self.proposals.tick(self.is_leader());
-        self.node.tick();
-        self.show_life();
+        self.raw.tick();
+        self.send_keepalives();
         self.restoring = self.restoring();
-        self.settle_timeout();
+        self.override_timeout();
     }
 
     /// Sends each peer a keepalive, so that it hears from the leader while a large entry is in
@@ -191,11 +191,11 @@ impl<L: Log> Core<L> {
     /// Heartbeats must stay ordered after that entry: on a heartbeat response, raft-rs assumes that
     /// unacknowledged entries were lost and resends them. The keepalive is instead an empty append
     /// at index 0. It matches every log, so it can safely overtake other messages.
-    fn show_life(&mut self) {
+    fn send_keepalives(&mut self) {
         if !self.is_leader() {
             return;
         }
-        let raft = &mut self.node.raft;
+        let raft = &mut self.raw.raft;
         let (from, term) = (raft.id, raft.term);
         let others = raft.prs().iter().map(|(id, _)| *id);
         let keepalives = others.filter(|id| *id != from).map(|to| {
@@ -215,8 +215,8 @@ impl<L: Log> Core<L> {
     /// Starts an election immediately, as the only voter of a cluster can.
     pub fn campaign(&mut self) {
         // This has no effect on a leader or on a member that cannot be elected.
-        let _ = self.node.campaign();
-        self.settle_timeout();
+        let _ = self.raw.campaign();
+        self.override_timeout();
     }
 
     /// Processes a message from a peer.
@@ -225,16 +225,16 @@ impl<L: Log> Core<L> {
     ///
     /// Fails if the message is invalid or shows that a member has lost log entries.
     pub fn step(&mut self, message: Message) -> Result<(), Refusal> {
-        let own = Own {
-            id: self.node.raft.id,
-            term: self.node.raft.term,
-            last_index: self.node.raft.raft_log.last_index(),
+        let own = LocalState {
+            id: self.raw.raft.id,
+            term: self.raw.raft.term,
+            last_index: self.raw.raft.raft_log.last_index(),
             is_leader: self.is_leader(),
         };
         validate::check(&message, &own)?;
         self.heard.insert(message.from, self.ticks);
         if message.get_msg_type() == MessageType::MsgPropose {
-            self.take_over(message);
+            self.handle_forwarded(message);
             return Ok(());
         }
         // raft-rs would forward the request under the original sender's ID. Drop it instead, and
@@ -243,14 +243,14 @@ impl<L: Log> Core<L> {
             return Ok(());
         }
         if message.get_msg_type() == MessageType::MsgAppendResponse && !message.reject {
-            if self.take_sign(&message) {
+            if self.handle_keepalive_response(&message) {
                 return Ok(());
             }
             self.fit_window(message.from, message.index);
         }
         // raft-rs rejects responses from removed members, which is expected.
-        let _ = self.node.step(message);
-        self.settle_timeout();
+        let _ = self.raw.step(message);
+        self.override_timeout();
         Ok(())
     }
 
@@ -259,8 +259,8 @@ impl<L: Log> Core<L> {
     ///
     /// The response carries the peer's commit index. raft-rs would mistake it for the end of the
     /// peer's log and resend the entries in transit.
-    fn take_sign(&mut self, response: &Message) -> bool {
-        let raft = &mut self.node.raft;
+    fn handle_keepalive_response(&mut self, response: &Message) -> bool {
+        let raft = &mut self.raw.raft;
         if response.term == raft.term
             && let Some(progress) = raft.mut_prs().get_mut(response.from)
             && progress.state == ProgressState::Probe
@@ -276,7 +276,7 @@ impl<L: Log> Core<L> {
 
     /// Sets the in-flight message limit of a peer whose log matches up to `matched`.
     fn fit_window(&mut self, id: u64, matched: u64) {
-        let progress = self.node.raft.prs().get(id);
+        let progress = self.raw.raft.prs().get(id);
         let is_probed = progress.is_some_and(|progress| progress.state == ProgressState::Probe);
         let window = match self.log().is_recent(matched) {
             true => INFLIGHT_MESSAGES_MAX,
@@ -285,7 +285,7 @@ impl<L: Log> Core<L> {
             // them arrive.
             false => return,
         };
-        self.node.raft.adjust_max_inflight_msgs(id, window);
+        self.raw.raft.adjust_max_inflight_msgs(id, window);
     }
 
     /// Proposes an entry through the leader. `token` is returned when the entry is committed or its
@@ -311,7 +311,7 @@ impl<L: Log> Core<L> {
     /// Takes the membership changes forwarded to this leader. The caller must [grant](Self::grant)
     /// or [refuse](Self::refuse) each one immediately.
     pub fn asked(&mut self) -> Vec<(u64, Entry)> {
-        std::mem::take(&mut self.asked)
+        std::mem::take(&mut self.forwarded_changes)
     }
 
     /// Appends a forwarded membership change, which the caller has converted to a `ConfChangeV2`.
@@ -327,9 +327,9 @@ impl<L: Log> Core<L> {
     pub fn refuse(&mut self, to: u64, name: Bytes, reason: u64) {
         let mut message = Message::default();
         message.set_msg_type(MessageType::MsgPropose);
-        message.from = self.node.raft.id;
+        message.from = self.raw.raft.id;
         message.to = to;
-        message.term = self.node.raft.term;
+        message.term = self.raw.raft.term;
         message.reject = true;
         message.reject_hint = reason;
         let entry = Entry {
@@ -351,24 +351,24 @@ impl<L: Log> Core<L> {
         data: Bytes,
         token: Token,
     ) -> Result<(), NotProposed> {
-        let Standing { leader, term, .. } = self.standing();
+        let NodeStatus { leader, term, .. } = self.status();
         let leader = leader.ok_or(NotProposed::NoLeader)?;
         let mut entry = Entry::default();
         entry.set_entry_type(kind);
         entry.data = data;
-        entry.context = self.proposals.name();
-        if leader == self.node.raft.id {
+        entry.context = self.proposals.next_id();
+        if leader == self.raw.raft.id {
             self.append(entry)?;
         } else {
             let mut message = Message::default();
             message.set_msg_type(MessageType::MsgPropose);
-            message.from = self.node.raft.id;
+            message.from = self.raw.raft.id;
             message.to = leader;
             message.term = term;
             message.set_entries(vec![entry].into());
             self.outbox.push(message);
         }
-        self.proposals.made(term, token);
+        self.proposals.record(term, token);
         Ok(())
     }
 
@@ -377,7 +377,7 @@ impl<L: Log> Core<L> {
         if entry.get_entry_type() == EntryType::EntryConfChangeV2 && self.is_changing() {
             return Err(NotProposed::Busy);
         }
-        let raft = &mut self.node.raft;
+        let raft = &mut self.raw.raft;
         let mut message = Message::default();
         message.set_msg_type(MessageType::MsgPropose);
         message.from = raft.id;
@@ -390,7 +390,7 @@ impl<L: Log> Core<L> {
     /// A proposal that cannot be accepted in its own term is dropped. It must not be appended in a
     /// later term, because messages can be delayed and duplicated, and the leader deduplicates only
     /// within a term.
-    fn take_over(&mut self, message: Message) {
+    fn handle_forwarded(&mut self, message: Message) {
         if message.reject {
             for entry in message.entries {
                 let token = self.proposals.committed(entry.context);
@@ -399,16 +399,16 @@ impl<L: Log> Core<L> {
             }
             return;
         }
-        let term = self.node.raft.term;
+        let term = self.raw.raft.term;
         if !self.is_leader() || message.term != term {
             return;
         }
         for entry in message.entries {
-            if !self.passed_on.is_news(term, &entry.context) {
+            if !self.forwarded.is_new(term, &entry.context) {
                 continue;
             }
             match entry.get_entry_type() {
-                EntryType::EntryConfChangeV2 => self.asked.push((message.from, entry)),
+                EntryType::EntryConfChangeV2 => self.forwarded_changes.push((message.from, entry)),
                 _ => {
                     let _ = self.append(entry);
                 }
@@ -418,7 +418,7 @@ impl<L: Log> Core<L> {
 
     /// Returns whether a membership change or a leadership transfer is in progress.
     pub fn is_changing(&self) -> bool {
-        let raft = &self.node.raft;
+        let raft = &self.raw.raft;
         let conf = raft.prs().conf().to_conf_state();
         raft.has_pending_conf()
             || !conf.voters_outgoing.is_empty()
@@ -426,13 +426,13 @@ impl<L: Log> Core<L> {
     }
 
     /// Returns the leader's view of member health.
-    pub(super) fn vitals(&self) -> Vitals {
-        let raft = &self.node.raft;
+    pub(super) fn peer_health(&self) -> PeerHealth {
+        let raft = &self.raw.raft;
         let last_index = raft.raft_log.last_index();
         let is_close = |matched: u64| matched * 10 >= last_index * 9;
         let all = || raft.prs().iter();
         let is_active = |id: &u64| *id == raft.id || self.is_heard(*id, 1);
-        Vitals {
+        PeerHealth {
             active: all().map(|(id, _)| *id).filter(is_active).collect(),
             // The node knows nothing about connections. The driver fills this in.
             steady: BTreeSet::new(),
@@ -457,9 +457,9 @@ impl<L: Log> Core<L> {
     /// is active or catching up after a snapshot needs those after its match index. Shortly after
     /// startup, a peer that has not been heard from may need the whole log.
     pub fn spare_index(&self) -> u64 {
-        let raft = &self.node.raft;
+        let raft = &self.raw.raft;
         let is_unheard = |id: &u64| *id != raft.id && !self.heard.contains_key(id);
-        if self.ticks < OPENING_TIMEOUTS * self.election_ticks as u64
+        if self.ticks < STARTUP_TIMEOUTS * self.election_ticks as u64
             && raft.prs().iter().any(|(id, _)| is_unheard(id))
         {
             return 0;
@@ -483,7 +483,7 @@ impl<L: Log> Core<L> {
 
     fn restoring(&self) -> HashSet<u64> {
         let (cut, _) = self.log().cut();
-        let all = self.node.raft.prs().iter();
+        let all = self.raw.raft.prs().iter();
         let restoring = all.filter_map(|(id, progress)| {
             let is_restoring = match progress.state {
                 // If the log starts after the snapshot, the peer will need another snapshot anyway.
@@ -512,9 +512,9 @@ impl<L: Log> Core<L> {
 
     /// Returns the best target for a leadership transfer: the active voter with the longest log
     /// among those that `may` accepts. Returns `None` if this member is not the leader.
-    pub fn heir(&self, may: impl Fn(u64) -> bool) -> Option<u64> {
-        let raft = &self.node.raft;
-        let active = self.vitals().active;
+    pub fn transferee(&self, may: impl Fn(u64) -> bool) -> Option<u64> {
+        let raft = &self.raw.raft;
+        let active = self.peer_health().active;
         let is_eligible = |id: u64| {
             let is_voter = self.point().members.voters.contains(&id);
             id != raft.id && is_voter && active.contains(&id) && may(id)
@@ -527,58 +527,58 @@ impl<L: Log> Core<L> {
     /// Starts a leadership transfer, if this member is the leader.
     pub fn transfer(&mut self, to: u64) {
         if self.is_leader() {
-            self.node.transfer_leader(to);
-            self.settle_timeout();
+            self.raw.transfer_leader(to);
+            self.override_timeout();
         }
     }
 
     /// Reports that messages to a peer were dropped.
     pub fn unreachable(&mut self, id: u64) {
-        self.node.report_unreachable(id);
+        self.raw.report_unreachable(id);
     }
 
     /// Reports whether a snapshot sent to a peer in `term` was delivered.
     pub fn snapshot_sent(&mut self, id: u64, term: u64, has_arrived: bool) {
         // raft-rs would attribute the report to the snapshot of the current term.
-        if term != self.node.raft.term {
+        if term != self.raw.raft.term {
             return;
         }
         let status = match has_arrived {
             true => SnapshotStatus::Finish,
             false => SnapshotStatus::Failure,
         };
-        self.node.report_snapshot(id, status);
+        self.raw.report_snapshot(id, status);
     }
 
     /// Starts processing the next `Ready`. Returns `None` if there is nothing to do.
-    pub fn begin(&mut self) -> Option<Turn> {
-        self.ask_for_reads();
+    pub fn begin(&mut self) -> Option<ReadyBatch> {
+        self.request_read_index();
         let mut send = std::mem::take(&mut self.outbox);
-        if !self.node.has_ready() {
-            return (!send.is_empty()).then(|| Turn {
+        if !self.raw.has_ready() {
+            return (!send.is_empty()).then(|| ReadyBatch {
                 send,
                 write: Write::default(),
                 ready: None,
                 late: Vec::new(),
             });
         }
-        let mut ready = self.node.ready();
+        let mut ready = self.raw.ready();
         let install = Some(ready.snapshot().clone()).filter(|snapshot| !snapshot.is_empty());
         // raft-rs reports a commit index that advances in `end` only once, in the `LightReady`. It
         // must be written no later than the entries that follow. A member that stores an entry
         // proposed after a membership change must remember that the change was committed, or the
         // old configuration could elect it.
         let is_due = ready.hs().is_some() || self.is_commit_unwritten;
-        let hard_state = is_due.then(|| self.node.raft.hard_state());
+        let hard_state = is_due.then(|| self.raw.raft.hard_state());
         self.is_commit_unwritten = false;
         let mut late = ready.take_messages();
         // A sole voter becomes leader immediately, in a term that a crash could still undo. Hold
         // its messages until the term and vote are durable.
-        let term_and_vote = (self.node.raft.term, self.node.raft.vote);
+        let term_and_vote = (self.raw.raft.term, self.raw.raft.vote);
         if std::mem::replace(&mut self.written, term_and_vote) == term_and_vote {
             send.append(&mut late);
         }
-        Some(Turn {
+        Some(ReadyBatch {
             send,
             write: Write {
                 install,
@@ -593,8 +593,8 @@ impl<L: Log> Core<L> {
 
     /// Finishes a `Ready` whose write is complete. Returns the messages to send and the entries to
     /// apply.
-    pub fn end(&mut self, turn: Turn) -> Effects {
-        let Turn {
+    pub fn end(&mut self, turn: ReadyBatch) -> Effects {
+        let ReadyBatch {
             write,
             ready,
             late: mut send,
@@ -604,11 +604,11 @@ impl<L: Log> Core<L> {
             return Effects::default();
         };
         for read in ready.take_read_states() {
-            self.reads.answered(&read.request_ctx, read.index);
+            self.reads.confirm(&read.request_ctx, read.index);
         }
         send.append(&mut ready.take_persisted_messages());
         let mut entries = ready.take_committed_entries();
-        let mut light = self.node.advance_append(ready);
+        let mut light = self.raw.advance_append(ready);
         self.is_commit_unwritten |= light.commit_index().is_some();
         send.append(&mut light.take_messages());
         entries.append(&mut light.take_committed_entries());
@@ -617,19 +617,19 @@ impl<L: Log> Core<L> {
         }
         let committed = entries.into_iter().map(|entry| self.committed(entry));
         let committed = committed.collect();
-        let status = self.standing();
-        if self.last_standing != status {
-            self.last_standing = status;
+        let status = self.status();
+        if self.last_status != status {
+            self.last_status = status;
             self.reads.retry();
         }
-        self.settle_timeout();
+        self.override_timeout();
         Effects { send, committed }
     }
 
     /// Takes the proposals whose outcome this member will never learn. They may or may not be
     /// applied.
     pub fn lost(&mut self) -> Vec<Token> {
-        let Standing { leader, term, .. } = self.standing();
+        let NodeStatus { leader, term, .. } = self.status();
         self.proposals.lost(leader.map(|_| term))
     }
 
@@ -655,7 +655,7 @@ impl<L: Log> Core<L> {
         let Ok(change) = ConfChangeV2::parse_from_bytes(data) else {
             return Payload::Members(None, Bytes::new());
         };
-        let mut members = self.node.apply_conf_change(&change).ok();
+        let mut members = self.raw.apply_conf_change(&change).ok();
         if let Some(members) = &mut members {
             // raft-rs keeps the IDs unordered, but the state must be identical on all members.
             members.voters.sort_unstable();
@@ -666,9 +666,9 @@ impl<L: Log> Core<L> {
         // A removed leader steps down, or it could serve ReadIndex without consulting a quorum. It
         // still votes, because the remaining members may need its vote to learn that it was
         // removed.
-        if self.is_leader() && !self.node.raft.promotable() {
-            let term = self.node.raft.term;
-            self.node.raft.become_follower(term, 0);
+        if self.is_leader() && !self.raw.raft.promotable() {
+            let term = self.raw.raft.term;
+            self.raw.raft.become_follower(term, 0);
         }
         Payload::Members(members, change.context)
     }
@@ -676,78 +676,78 @@ impl<L: Log> Core<L> {
     /// Reports that the state machine has applied the log up to `point`.
     pub fn applied(&mut self, point: Point) {
         let index = point.index;
-        self.node.mut_store().point = point;
-        self.node.advance_apply_to(index);
+        self.raw.mut_store().point = point;
+        self.raw.advance_apply_to(index);
     }
 
     /// Takes the reads that can be served from the current state or any later one.
     pub fn safe_reads(&mut self) -> Vec<Token> {
-        self.reads.safe(self.node.store().point.index)
+        self.reads.safe(self.raw.store().point.index)
     }
 
     /// Returns the member's role, leader and term.
-    pub fn standing(&self) -> Standing {
-        standing(&self.node)
+    pub fn status(&self) -> NodeStatus {
+        node_status(&self.raw)
     }
 
     /// Returns the commit index.
     pub fn committed_index(&self) -> u64 {
-        self.node.raft.raft_log.committed
+        self.raw.raft.raft_log.committed
     }
 
     /// Returns the applied position.
     pub fn point(&self) -> &Point {
-        &self.node.store().point
+        &self.raw.store().point
     }
 
     /// Returns the log.
     pub fn log(&self) -> &L {
-        &self.node.store().log
+        &self.raw.store().log
     }
 
     /// Returns the log for writing. It may be compacted only up to a durably applied entry.
     pub fn log_mut(&mut self) -> &mut L {
-        &mut self.node.mut_store().log
+        &mut self.raw.mut_store().log
     }
 
     fn is_leader(&self) -> bool {
-        self.node.raft.state == StateRole::Leader
+        self.raw.raft.state == StateRole::Leader
     }
 
     /// Starts the next ReadIndex round, if one is due and can succeed.
-    fn ask_for_reads(&mut self) {
-        let raft = &self.node.raft;
+    fn request_read_index(&mut self) {
+        let raft = &self.raw.raft;
         let can_succeed = match raft.state {
             StateRole::Leader => raft.commit_to_current_term(),
             _ => raft.leader_id != 0,
         };
         if can_succeed && let Some(name) = self.reads.next_round() {
-            self.node.read_index(name);
+            self.raw.read_index(name);
         }
     }
 
     fn draw_timeout(&mut self) {
         let ticks = self.election_ticks;
         self.timeout = self.random.random_range(ticks..2 * ticks);
-        self.waited = self.node.raft.election_elapsed;
-        self.node.raft.set_randomized_election_timeout(self.timeout);
+        self.waited = self.raw.raft.election_elapsed;
+        self.raw.raft.set_randomized_election_timeout(self.timeout);
     }
 
     /// Overrides raft-rs's randomized election timeout with one derived from the seed, which keeps
     /// simulations deterministic. A new timeout is drawn whenever the timer is reset.
-    fn settle_timeout(&mut self) {
-        let elapsed = self.node.raft.election_elapsed;
+    fn override_timeout(&mut self) {
+        let elapsed = self.raw.raft.election_elapsed;
         if elapsed < self.waited {
             return self.draw_timeout();
         }
         self.waited = elapsed;
-        self.node.raft.set_randomized_election_timeout(self.timeout);
+        self.raw.raft.set_randomized_election_timeout(self.timeout);
     }
 }
 
-fn standing<L: Log>(node: &RawNode<View<L>>) -> Standing {
+fn node_status<L: Log>(node: &RawNode<LogStorage<L>>) -> NodeStatus {
     let raft = &node.raft;
-    Standing {
+    NodeStatus {
         role: match raft.state {
             StateRole::Leader => Role::Leader,
             StateRole::Follower => Role::Follower,

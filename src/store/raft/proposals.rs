@@ -5,9 +5,9 @@ use bytes::{Buf, BufMut, Bytes, BytesMut};
 use std::collections::{BTreeMap, HashMap};
 
 /// The size of a proposal ID: an incarnation and a sequence number.
-pub(super) const NAME_BYTES: usize = 16;
+pub(super) const PROPOSAL_ID_BYTES: usize = 16;
 /// How long a forwarded proposal may be pending before its outcome is reported as unknown.
-const PATIENCE_TICKS: u64 = 50;
+const FORWARD_TIMEOUT_TICKS: u64 = 50;
 
 /// The reason an entry was not proposed. It will not be applied.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
@@ -25,17 +25,17 @@ pub enum NotProposed {
 /// term. Otherwise the outcome is unknown.
 pub(super) struct Proposals {
     /// Distinguishes this run's proposals from those of other runs and members.
-    opening: u64,
+    incarnation: u64,
     next: u64,
     /// The term of all pending proposals.
     term: u64,
-    under_way: BTreeMap<u64, UnderWay>,
+    pending: BTreeMap<u64, PendingProposal>,
     /// Proposals with an unknown outcome that have not been reported yet.
     lost: Vec<Token>,
     ticks: u64,
 }
 
-struct UnderWay {
+struct PendingProposal {
     token: Token,
     since: u64,
 }
@@ -43,10 +43,10 @@ struct UnderWay {
 impl Proposals {
     pub(super) fn new(incarnation: u64) -> Self {
         Self {
-            opening: incarnation,
+            incarnation,
             next: 0,
             term: 0,
-            under_way: BTreeMap::new(),
+            pending: BTreeMap::new(),
             lost: Vec::new(),
             ticks: 0,
         }
@@ -58,27 +58,28 @@ impl Proposals {
         if is_leader {
             return;
         }
-        while let Some(first) = self.under_way.first_entry()
-            && first.get().since + PATIENCE_TICKS < self.ticks
+        while let Some(first) = self.pending.first_entry()
+            && first.get().since + FORWARD_TIMEOUT_TICKS < self.ticks
         {
             self.lost.push(first.remove().token);
         }
     }
 
     /// Returns the ID of the next proposal.
-    pub(super) fn name(&self) -> Bytes {
-        let mut id = BytesMut::with_capacity(NAME_BYTES);
-        id.put_u64(self.opening);
+    pub(super) fn next_id(&self) -> Bytes {
+        let mut id = BytesMut::with_capacity(PROPOSAL_ID_BYTES);
+        id.put_u64(self.incarnation);
         id.put_u64(self.next);
         id.freeze()
     }
 
     /// Records that the proposal with the next ID was made in `term`.
-    pub(super) fn made(&mut self, term: u64, token: Token) {
-        self.is_led_in(Some(term));
+    pub(super) fn record(&mut self, term: u64, token: Token) {
+        self.expire_unless_term(Some(term));
         self.term = term;
         let since = self.ticks;
-        self.under_way.insert(self.next, UnderWay { token, since });
+        self.pending
+            .insert(self.next, PendingProposal { token, since });
         self.next += 1;
     }
 
@@ -86,22 +87,22 @@ impl Proposals {
     pub(super) fn committed(&mut self, mut id: Bytes) -> Option<Token> {
         let incarnation = id.try_get_u64().ok()?;
         let number = id.try_get_u64().ok()?;
-        if incarnation != self.opening {
+        if incarnation != self.incarnation {
             return None;
         }
-        Some(self.under_way.remove(&number)?.token)
+        Some(self.pending.remove(&number)?.token)
     }
 
     /// Takes the proposals whose outcome is unknown. `term` is the term of the current leader, if
     /// there is one.
     pub(super) fn lost(&mut self, term: Option<u64>) -> Vec<Token> {
-        self.is_led_in(term);
+        self.expire_unless_term(term);
         std::mem::take(&mut self.lost)
     }
 
-    fn is_led_in(&mut self, term: Option<u64>) {
+    fn expire_unless_term(&mut self, term: Option<u64>) {
         if term != Some(self.term) {
-            let under_way = std::mem::take(&mut self.under_way).into_values();
+            let under_way = std::mem::take(&mut self.pending).into_values();
             self.lost.extend(under_way.map(|proposal| proposal.token));
         }
     }
@@ -109,16 +110,16 @@ impl Proposals {
 
 /// The forwarded proposals that the leader has accepted in its term.
 #[derive(Default)]
-pub(super) struct PassedOn {
+pub(super) struct ForwardedProposals {
     term: u64,
     /// The next expected sequence number of each incarnation.
     next: HashMap<u64, u64>,
 }
 
-impl PassedOn {
+impl ForwardedProposals {
     /// Returns whether the proposal with this ID is new. One that arrives after a later proposal
     /// counts as a duplicate and is dropped.
-    pub(super) fn is_news(&mut self, term: u64, mut id: &[u8]) -> bool {
+    pub(super) fn is_new(&mut self, term: u64, mut id: &[u8]) -> bool {
         let (Ok(incarnation), Ok(number)) = (id.try_get_u64(), id.try_get_u64()) else {
             return false;
         };

@@ -11,8 +11,11 @@ const BYTES_MAX: usize = 64 << 20;
 /// Creates a queue that holds at most `messages_max` messages.
 pub fn message_queue(messages_max: usize) -> (MessageSender, MessageReceiver) {
     let (messages, waiting) = mpsc::channel(messages_max);
-    let room = Arc::new(Semaphore::new(BYTES_MAX));
-    (MessageSender { messages, room }, MessageReceiver(waiting))
+    let capacity = Arc::new(Semaphore::new(BYTES_MAX));
+    (
+        MessageSender { messages, capacity },
+        MessageReceiver(waiting),
+    )
 }
 
 /// A queued message and the permit for its bytes.
@@ -22,14 +25,14 @@ type Waiting = (Message, OwnedSemaphorePermit);
 #[derive(Clone)]
 pub struct MessageSender {
     messages: mpsc::Sender<Waiting>,
-    room: Arc<Semaphore>,
+    capacity: Arc<Semaphore>,
 }
 
 impl MessageSender {
     /// Queues a message. Drops it and returns `false` if the queue is full.
     pub fn send(&self, message: Message) -> bool {
         let bytes = size_bytes(&message).min(BYTES_MAX) as u32;
-        let room = self.room.clone().try_acquire_many_owned(bytes);
+        let room = self.capacity.clone().try_acquire_many_owned(bytes);
         room.is_ok_and(|room| self.messages.try_send((message, room)).is_ok())
     }
 }

@@ -9,14 +9,14 @@ use bytes::{BufMut, BytesMut};
 use std::collections::{BTreeMap, VecDeque};
 
 /// How many ticks to wait for the latest round before starting another one.
-const PATIENCE_TICKS: u32 = 5;
+const READ_RETRY_TICKS: u32 = 5;
 /// Maximum number of pending rounds. Beyond it, the reads of the oldest round move to the newest.
 const ROUNDS_MAX: usize = 64;
 
 /// Pending linearizable reads.
 pub(super) struct Reads {
     member: u64,
-    opening: u64,
+    incarnation: u64,
     next_attempt: u64,
     /// Reads that are not assigned to a round yet.
     waiting: Vec<Token>,
@@ -38,7 +38,7 @@ impl Reads {
     pub(super) fn new(member: u64, incarnation: u64) -> Self {
         Self {
             member,
-            opening: incarnation,
+            incarnation,
             next_attempt: 0,
             waiting: Vec::new(),
             rounds: VecDeque::new(),
@@ -67,7 +67,7 @@ impl Reads {
     /// Lets the next round start immediately, because the latest one may never complete.
     pub(super) fn retry(&mut self) {
         if let Some(last) = self.rounds.back_mut() {
-            last.ticks = PATIENCE_TICKS;
+            last.ticks = READ_RETRY_TICKS;
         }
     }
 
@@ -80,7 +80,7 @@ impl Reads {
             self.rounds.pop_front();
         }
         let is_due = match self.rounds.back() {
-            Some(last) => last.ticks >= PATIENCE_TICKS,
+            Some(last) => last.ticks >= READ_RETRY_TICKS,
             None => !self.waiting.is_empty(),
         };
         if !is_due {
@@ -95,7 +95,7 @@ impl Reads {
         self.next_attempt += 1;
         let mut name = BytesMut::with_capacity(24);
         name.put_u64(self.member);
-        name.put_u64(self.opening);
+        name.put_u64(self.incarnation);
         name.put_u64(self.next_attempt);
         let name = name.to_vec();
         self.rounds.push_back(Round {
@@ -108,7 +108,7 @@ impl Reads {
 
     /// Completes a round and all earlier ones. Every write acknowledged before the round started is
     /// at or before `index`.
-    pub(super) fn answered(&mut self, name: &[u8], index: u64) {
+    pub(super) fn confirm(&mut self, name: &[u8], index: u64) {
         if let Some(position) = self.rounds.iter().position(|round| round.name == name) {
             let completed = self.rounds.drain(..=position);
             let tokens = completed.flat_map(|round| round.tokens);
@@ -136,14 +136,14 @@ mod tests {
         let first = reads.next_round().expect("a read is waiting");
         reads.add(2);
         assert_eq!(reads.next_round(), None, "the first round is still pending");
-        (0..PATIENCE_TICKS).for_each(|_| reads.tick());
+        (0..READ_RETRY_TICKS).for_each(|_| reads.tick());
         let second = reads.next_round().expect("two reads are waiting");
         assert_ne!(first, second);
-        reads.answered(&first, 10);
+        reads.confirm(&first, 10);
         assert_eq!(reads.safe(u64::MAX - 1), [1]);
-        reads.answered(&first, 10);
+        reads.confirm(&first, 10);
         assert_eq!(reads.safe(u64::MAX - 1), [0; 0]);
-        reads.answered(&second, 12);
+        reads.confirm(&second, 12);
         assert_eq!(reads.safe(11), [0; 0]);
         assert_eq!(reads.safe(12), [2]);
         // Another incarnation uses different IDs.
@@ -166,7 +166,7 @@ mod tests {
         }
         assert_eq!(reads.rounds.len(), ROUNDS_MAX);
         // The earlier rounds were lost, but their reads were waiting when the last one started.
-        reads.answered(&last, 10);
+        reads.confirm(&last, 10);
         let mut safe = reads.safe(10);
         safe.sort_unstable();
         assert!(safe.into_iter().eq(0..ROUNDS));

@@ -23,7 +23,7 @@ pub struct Write {
 
 /// The first phase of a `Ready`, up to the log write.
 #[derive(Debug)]
-pub struct Turn {
+pub struct ReadyBatch {
     /// Messages that may be sent before or after the write.
     pub send: Vec<Message>,
     /// The data to persist.

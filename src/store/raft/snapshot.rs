@@ -22,12 +22,12 @@ const PAGE: PageLimit = PageLimit {
 pub struct Outgoing {
     message: Message,
     view: LocalView,
-    errand: Errand,
+    request: SnapshotRequest,
 }
 
 /// A pending request to send a snapshot. Dropping it reports the result to the leader, which sends
 /// another snapshot if this one was not delivered.
-pub struct Errand {
+pub struct SnapshotRequest {
     member: u64,
     term: u64,
     reports: mpsc::UnboundedSender<Report>,
@@ -49,7 +49,7 @@ impl Outgoing {
         view: LocalView,
         reports: mpsc::UnboundedSender<Report>,
     ) -> Self {
-        let request = Errand {
+        let request = SnapshotRequest {
             member: message.to,
             term: message.term,
             reports,
@@ -58,7 +58,7 @@ impl Outgoing {
         Self {
             message,
             view,
-            errand: request,
+            request,
         }
     }
 
@@ -80,22 +80,22 @@ impl Outgoing {
     /// Returns whether the local disk has space for further writes during the transfer. The view
     /// pins every table that has existed since it was opened.
     pub fn has_room(&self) -> bool {
-        self.view.has_room()
+        self.view.has_disk_space()
     }
 
     /// Reports that the peer received the snapshot and installed it, unless it was stale.
     pub fn arrived(mut self) {
-        self.errand.has_arrived = true;
+        self.request.has_arrived = true;
     }
 
     /// Releases the view and the tables that it pins. The leader sends another snapshot after the
     /// returned request is dropped.
-    pub fn put_off(self) -> Errand {
-        self.errand
+    pub fn put_off(self) -> SnapshotRequest {
+        self.request
     }
 }
 
-impl Drop for Errand {
+impl Drop for SnapshotRequest {
     fn drop(&mut self) {
         // A send fails only if the store has stopped.
         let _ = self.reports.send(Report {
@@ -118,12 +118,12 @@ impl Incoming {
     }
 
     /// Returns whether this is the snapshot at `point`.
-    pub(super) fn is(&self, point: &Point) -> bool {
+    pub(super) fn is_at(&self, point: &Point) -> bool {
         (self.point.index, self.point.term) == (point.index, point.term)
     }
 
     /// Returns whether the snapshot is ahead of the applied position.
-    pub(super) fn is_news(&self, applied: &Point) -> bool {
+    pub(super) fn is_newer_than(&self, applied: &Point) -> bool {
         applied.index < self.point.index
     }
 

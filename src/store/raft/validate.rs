@@ -3,7 +3,7 @@
 //! raft-rs trusts its peers. It panics on an inconsistent message, or when a peer knows of entries
 //! that this member has lost. This module detects and distinguishes both cases first.
 
-use super::proposals::NAME_BYTES;
+use super::proposals::PROPOSAL_ID_BYTES;
 use raft::eraftpb::{Entry, Message, MessageType};
 
 /// The reason a peer's message was rejected.
@@ -32,7 +32,7 @@ pub enum Refusal {
 }
 
 /// The local state that messages are validated against.
-pub(super) struct Own {
+pub(super) struct LocalState {
     pub(super) id: u64,
     pub(super) term: u64,
     pub(super) last_index: u64,
@@ -40,7 +40,7 @@ pub(super) struct Own {
 }
 
 /// Rejects a message that would be unsafe to pass to raft-rs.
-pub(super) fn check(message: &Message, own: &Own) -> Result<(), Refusal> {
+pub(super) fn check(message: &Message, own: &LocalState) -> Result<(), Refusal> {
     if message.to != own.id || message.from == own.id || message.from == 0 {
         return Err(Refusal::Misdirected);
     }
@@ -85,7 +85,7 @@ pub(super) fn check(message: &Message, own: &Own) -> Result<(), Refusal> {
         | MessageType::MsgHeartbeatResponse
         | MessageType::MsgTimeoutNow => {}
         MessageType::MsgPropose => {
-            let is_named = |entry: &Entry| entry.context.len() == NAME_BYTES;
+            let is_named = |entry: &Entry| entry.context.len() == PROPOSAL_ID_BYTES;
             if message.entries.is_empty() || !message.entries.iter().all(is_named) {
                 return Err(Refusal::Senseless);
             }

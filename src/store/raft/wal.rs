@@ -1,11 +1,11 @@
 //! The write-ahead log. All Raft groups of a process share one set of files and one fsync.
 
 use super::Log;
-use super::entry_cache::Recent;
+use super::entry_cache::EntryCache;
 use super::log::{LogError, Point};
 use super::ready::Write;
 use crate::stats::Histogram;
-use crate::store::{DISK_TIMES, StoreError};
+use crate::store::{DISK_LATENCY_BUCKETS, StoreError};
 use protobuf::Message as _;
 use raft::eraftpb::{Entry, HardState};
 use raft_engine::internals::LogQueue;
@@ -56,7 +56,7 @@ pub(super) struct GroupLog {
     forced: u64,
     cut: (u64, u64),
     last_index: u64,
-    recent: Recent,
+    recent: EntryCache,
     /// Empty between writes. Kept to reuse its allocation.
     batch: LogBatch,
     /// The latencies of synced writes.
@@ -113,7 +113,7 @@ fn read_newest(directory: &Path) -> io::Result<()> {
 
 /// Removes the files before the engine's first active file. The engine keeps old files for reuse,
 /// but leaks them if it crashes before reusing them.
-fn remove_passed_over(directory: &Path, engine: &Engine) -> io::Result<()> {
+fn remove_leaked_files(directory: &Path, engine: &Engine) -> io::Result<()> {
     let (first, _) = engine.file_span(LogQueue::Append);
     for (number, path) in files(directory)? {
         if number < first {
@@ -138,7 +138,7 @@ impl Wal {
         let read = read_newest(directory).map_err(raft_engine::Error::from);
         let opened = read.and_then(|()| {
             let engine = Engine::open(config)?;
-            remove_passed_over(directory, &engine)?;
+            remove_leaked_files(directory, &engine)?;
             // Earlier versions rewrote live data from old files. Purge those rewrites once they are
             // mostly obsolete.
             engine.purge_expired_files()?;
@@ -174,23 +174,26 @@ impl Wal {
             forced: forced.ok_or_else(corrupt)?,
             cut: (index, term),
             last_index: self.0.last_index(group).unwrap_or(index).max(index),
-            recent: Recent::default(),
+            recent: EntryCache::default(),
             batch: LogBatch::default(),
-            write_times: Arc::new(Histogram::of_times(DISK_TIMES.0, DISK_TIMES.1)),
+            write_times: Arc::new(Histogram::of_times(
+                DISK_LATENCY_BUCKETS.0,
+                DISK_LATENCY_BUCKETS.1,
+            )),
         };
         Ok(Some((log, hard_state.unwrap_or_default())))
     }
 
     /// Resets a member's log to start after `point`, discarding any entries. The hard state is
     /// kept.
-    pub(super) fn begin(
+    pub(super) fn reset(
         &self,
         group: u64,
         owner: u64,
         point: &Point,
     ) -> Result<(GroupLog, HardState), StoreError> {
         let mut batch = LogBatch::default();
-        let begun = put_begin(&mut batch, group, (point.index, point.term))
+        let begun = put_reset(&mut batch, group, (point.index, point.term))
             .and_then(|()| batch.put(group, OWNER_KEY.to_vec(), owner.to_be_bytes().to_vec()))
             .and_then(|()| self.0.write(&mut batch, true));
         begun.map_err(|error| fault("being initialized", &error))?;
@@ -217,7 +220,7 @@ fn put_cut(batch: &mut LogBatch, group: u64, cut: (u64, u64)) -> raft_engine::Re
 }
 
 /// Adds commands that delete all entries and set the compaction point to `cut`.
-fn put_begin(batch: &mut LogBatch, group: u64, cut: (u64, u64)) -> raft_engine::Result<()> {
+fn put_reset(batch: &mut LogBatch, group: u64, cut: (u64, u64)) -> raft_engine::Result<()> {
     batch.add_command(group, Command::Compact { index: u64::MAX });
     put_cut(batch, group, cut)
 }
@@ -249,8 +252,8 @@ impl GroupLog {
             let point = Point::of(snapshot);
             self.cut = (point.index, point.term);
             self.last_index = point.index;
-            self.recent = Recent::default();
-            filled = put_begin(batch, group, self.cut);
+            self.recent = EntryCache::default();
+            filled = put_reset(batch, group, self.cut);
         }
         let filled = filled
             .and_then(|()| batch.add_entries::<Indexed>(group, &write.entries))
@@ -271,7 +274,7 @@ impl GroupLog {
     }
 
     /// Compacts the log up to and including `index`, which must be durably applied.
-    pub(super) fn cut_behind(&mut self, index: u64) -> Result<(), StoreError> {
+    pub(super) fn compact_to(&mut self, index: u64) -> Result<(), StoreError> {
         if index <= self.cut.0 {
             return Ok(());
         }
@@ -374,7 +377,7 @@ mod tests {
             term: 0,
             ..Point::default()
         };
-        let (mut log, _) = wal.begin(1, 7, &start).unwrap();
+        let (mut log, _) = wal.reset(1, 7, &start).unwrap();
         let entry = |index: u64| Entry {
             index,
             term: 1,
@@ -407,7 +410,7 @@ mod tests {
     fn compaction_removes_obsolete_files() {
         let directory = tempfile::tempdir().unwrap();
         let wal = Wal::open(directory.path()).unwrap();
-        let (mut log, _) = wal.begin(1, 7, &Point::default()).unwrap();
+        let (mut log, _) = wal.reset(1, 7, &Point::default()).unwrap();
         wal.force(1, 1).unwrap();
         let votes = HardState {
             term: 1,
@@ -430,7 +433,7 @@ mod tests {
             log.write(&write).unwrap();
         }
         for index in [10, 20, 30] {
-            log.cut_behind(index).unwrap();
+            log.compact_to(index).unwrap();
         }
         assert_eq!(wal.0.file_span(LogQueue::Append).0, 4);
         assert_eq!(wal.0.file_span(LogQueue::Rewrite), (1, 1));

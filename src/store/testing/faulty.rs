@@ -87,10 +87,10 @@ struct Plan {
     /// Scripted outcomes of the next batches, which take precedence over the rates.
     script: VecDeque<Option<Fault>>,
     /// Batches with more operations than this fail with [`Fault::Conflict`].
-    ops_in_time: usize,
+    ops_max: usize,
     zombies: Vec<Zombie>,
     /// A key whose reads fail, with the delay and the error.
-    lasting: Option<(Bytes, Duration, StoreError)>,
+    failing_key: Option<(Bytes, Duration, StoreError)>,
     /// Number of reads after which every view expires, regardless of the rates.
     view_reads: Option<u32>,
     /// The delay of scans and usage queries.
@@ -109,7 +109,7 @@ struct Zombie {
 
 impl Plan {
     fn next_fault(&mut self, ops: usize) -> Option<Fault> {
-        if ops > self.ops_in_time {
+        if ops > self.ops_max {
             return Some(Fault::Conflict);
         }
         if let Some(outcome) = self.script.pop_front() {
@@ -136,7 +136,7 @@ impl Plan {
     }
 
     /// Counts a call and returns the zombies that are now due.
-    fn rising(&mut self) -> Vec<Zombie> {
+    fn take_due_zombies(&mut self) -> Vec<Zombie> {
         let is_due = |zombie: &mut Zombie| {
             zombie.calls_left -= 1;
             zombie.calls_left == 0
@@ -152,9 +152,9 @@ impl Faulty {
             random: StdRng::seed_from_u64(seed),
             rates,
             script: VecDeque::new(),
-            ops_in_time: usize::MAX,
+            ops_max: usize::MAX,
             zombies: Vec::new(),
-            lasting: None,
+            failing_key: None,
             view_reads: None,
             delay: Duration::ZERO,
             estimated_bytes: None,
@@ -179,24 +179,24 @@ impl Faulty {
 
     /// Simulates a competing writer that wins against every batch with more than `ops_max`
     /// operations.
-    pub fn hurry(&self, ops_max: usize) {
-        self.plan.lock().ops_in_time = ops_max;
+    pub fn conflict_above(&self, ops_max: usize) {
+        self.plan.lock().ops_max = ops_max;
     }
 
     /// Makes every read that includes `key` take so long that its view expires.
-    pub fn outlast(&self, key: Bytes) {
-        self.plan.lock().lasting = Some((key, VIEW_TIME, StoreError::ViewExpired));
+    pub fn expire_reads_of(&self, key: Bytes) {
+        self.plan.lock().failing_key = Some((key, VIEW_TIME, StoreError::ViewExpired));
     }
 
     /// Makes every read that includes `key` fail as if a storage server lagged behind the view.
     pub fn lag(&self, key: Bytes) {
-        self.plan.lock().lasting = Some((key, LAG_TIME, StoreError::ViewExpired));
+        self.plan.lock().failing_key = Some((key, LAG_TIME, StoreError::ViewExpired));
     }
 
     /// Makes every read that includes `key` fail after `time`, as if the disk had a bad sector.
-    pub fn damage(&self, key: Bytes, time: Duration) {
+    pub fn corrupt(&self, key: Bytes, time: Duration) {
         let error = StoreError::Unreadable("injected".into());
-        self.plan.lock().lasting = Some((key, time, error));
+        self.plan.lock().failing_key = Some((key, time, error));
     }
 
     /// Makes every view expire after this many reads.
@@ -222,8 +222,8 @@ impl Faulty {
         sender.send_replace(leadership);
     }
 
-    async fn raise_zombies(&self) {
-        let due = self.plan.lock().rising();
+    async fn apply_due_zombies(&self) {
+        let due = self.plan.lock().take_due_zombies();
         for Zombie { batch, packing, .. } in due {
             // A zombie usually fails because its guard no longer holds.
             let _ = self.inner.apply_with(batch, packing).await;
@@ -231,7 +231,7 @@ impl Faulty {
     }
 
     pub(crate) async fn view(&self, consistency: Consistency) -> Result<View, StoreError> {
-        self.raise_zombies().await;
+        self.apply_due_zombies().await;
         let reads_left = {
             let mut plan = self.plan.lock();
             plan.check_available()?;
@@ -241,13 +241,13 @@ impl Faulty {
             plan.view_reads.or(reads)
         };
         Ok(View::Faulty(Box::new(FaultyView {
-            inner: self.view_below(consistency).await?,
+            inner: self.inner_view(consistency).await?,
             reads_left: Arc::new(Mutex::new(reads_left)),
             plan: self.plan.clone(),
         })))
     }
 
-    async fn view_below(&self, consistency: Consistency) -> Result<View, StoreError> {
+    async fn inner_view(&self, consistency: Consistency) -> Result<View, StoreError> {
         if consistency == Consistency::Linearizable {
             return self.inner.view(consistency).await;
         }
@@ -270,7 +270,7 @@ impl Faulty {
         batch: Batch,
         packing: Packing,
     ) -> Result<(), ApplyError> {
-        self.raise_zombies().await;
+        self.apply_due_zombies().await;
         let fault = self.plan.lock().next_fault(batch.ops.len());
         match fault {
             None => self.inner.apply_with(batch, packing).await,
@@ -298,16 +298,16 @@ impl Faulty {
     }
 
     pub(crate) fn changed(&self, key: &[u8]) -> BoxFuture<'static, ()> {
-        self.told_by(self.inner.changed(key))
+        self.refresh_after(self.inner.changed(key))
     }
 
     pub(crate) fn changed_elsewhere(&self, key: &[u8]) -> BoxFuture<'static, ()> {
-        self.told_by(self.inner.changed_elsewhere(key))
+        self.refresh_after(self.inner.changed_elsewhere(key))
     }
 
     /// Discards the stale view when `changed` completes, because a notified caller must see the
     /// change.
-    fn told_by(&self, changed: BoxFuture<'static, ()>) -> BoxFuture<'static, ()> {
+    fn refresh_after(&self, changed: BoxFuture<'static, ()>) -> BoxFuture<'static, ()> {
         let plan = self.plan.clone();
         Box::pin(async move {
             changed.await;
@@ -365,7 +365,7 @@ async fn delay(plan: &Mutex<Plan>) {
 }
 
 /// Returns the error after the delay.
-async fn outlasted((time, error): (Duration, StoreError)) -> StoreError {
+async fn fail_after((time, error): (Duration, StoreError)) -> StoreError {
     tokio::time::sleep(time).await;
     error
 }
@@ -393,24 +393,24 @@ impl FaultyView {
     }
 
     /// Returns the delay and the error to inject into a read of `key`, if any.
-    fn outlasted_by(&self, key: &[u8]) -> Option<(Duration, StoreError)> {
+    fn failure_for(&self, key: &[u8]) -> Option<(Duration, StoreError)> {
         let plan = self.plan.lock();
-        let (failing_key, time, error) = plan.lasting.as_ref()?;
+        let (failing_key, time, error) = plan.failing_key.as_ref()?;
         (failing_key == key).then(|| (*time, error.clone()))
     }
 
     pub(crate) async fn get(&self, key: &[u8]) -> Result<Option<Bytes>, StoreError> {
         self.check()?;
-        if let Some(failure) = self.outlasted_by(key) {
-            return Err(outlasted(failure).await);
+        if let Some(failure) = self.failure_for(key) {
+            return Err(fail_after(failure).await);
         }
         self.inner.get(key).await
     }
 
     pub(crate) async fn get_many(&self, keys: &[Bytes]) -> Result<Vec<Option<Bytes>>, StoreError> {
         self.check()?;
-        if let Some(failure) = keys.iter().find_map(|key| self.outlasted_by(key)) {
-            return Err(outlasted(failure).await);
+        if let Some(failure) = keys.iter().find_map(|key| self.failure_for(key)) {
+            return Err(fail_after(failure).await);
         }
         self.inner.get_many(keys).await
     }

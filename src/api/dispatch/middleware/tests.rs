@@ -1,8 +1,8 @@
 use super::*;
-use crate::api::forward::Taking;
+use crate::api::forward::ForwardReceiver;
 use crate::api::grpc::conventions::REQUIRE_LEADER;
-use crate::api::tenant::{Certified, Rule};
-use crate::api::tls::Shown;
+use crate::api::tenant::{CertificateTenancy, Rule};
+use crate::api::tls::CertificateNames;
 use crate::mvcc::Options;
 use crate::store::Store;
 use crate::store::memory::Memory;
@@ -81,28 +81,28 @@ fn web_page_may_call_only_with_real_grpc() {
         let request = Request::post("/").version(version);
         let request = request.header(CONTENT_TYPE, content_type);
         let mut request = request.body(()).unwrap();
-        assert!(!is_of_page(&request));
+        assert!(!is_from_web_page(&request));
         let origin = HeaderValue::from_static("http://a");
         request.headers_mut().insert(ORIGIN, origin);
-        assert_eq!(is_of_page(&request), expected);
+        assert_eq!(is_from_web_page(&request), expected);
     }
 }
 
 /// Returns middleware with an instance per certificate, and a request for `path` from the tenant
 /// `one`.
-async fn served(path: &str) -> (Certified, Front, Request<Body>) {
+async fn served(path: &str) -> (CertificateTenancy, Middleware, Request<Body>) {
     let store = Store::Memory(Memory::new());
     let options = Options::default();
     let operators = Instance::open(store.clone(), "default", options.clone());
     let operators = operators.await.unwrap();
-    let taking = Taking::default();
-    let tenants = Certified::new(Rule::CommonName, store, options, 1, operators, taking);
-    let services: Maker = Box::new(|_| Routes::default().into());
+    let taking = ForwardReceiver::default();
+    let tenants = CertificateTenancy::new(Rule::CommonName, store, options, 1, operators, taking);
+    let services: ServiceFactory = Box::new(|_| Routes::default().into());
     let calls = Arc::new(Calls::new(Duration::MAX));
-    let front = Front::new(Arc::new(tenants.clone()), calls, services);
-    let shown = Shown {
+    let front = Middleware::new(Arc::new(tenants.clone()), calls, services);
+    let shown = CertificateNames {
         common_names: vec!["one".to_owned()],
-        ..Shown::default()
+        ..CertificateNames::default()
     };
     let origin = Origin {
         shown: Some(Arc::new(shown)),
@@ -152,7 +152,7 @@ async fn closed_instance_is_dropped() {
 
 #[test]
 fn own_out_of_range_status_is_unchanged() {
-    let status = in_etcd_words(Error::Compacted.into());
+    let status = to_etcd_status(Error::Compacted.into());
     assert_eq!(status.code(), Code::OutOfRange);
     assert_eq!(status.message(), Error::Compacted.to_string());
 }
@@ -160,5 +160,5 @@ fn own_out_of_range_status_is_unchanged() {
 #[test]
 fn broken_connection_maps_to_cancelled() {
     let broken = Status::from_error("broken pipe".into());
-    assert_eq!(in_etcd_words(broken).code(), Code::Cancelled);
+    assert_eq!(to_etcd_status(broken).code(), Code::Cancelled);
 }

@@ -3,7 +3,7 @@ use super::super::lock::Lock;
 use super::*;
 use crate::api::shutdown::Stopping;
 use crate::mvcc::auth::Change;
-use crate::mvcc::{Allowance, Options, auth};
+use crate::mvcc::{Options, TenantLimits, auth};
 use crate::pb::v3electionpb::election_server::Election as _;
 use crate::pb::v3electionpb::{CampaignRequest, LeaderRequest, LeaderResponse};
 use crate::pb::v3lockpb::LockRequest;
@@ -17,13 +17,13 @@ use tonic::Request;
 use tonic::codegen::BoxStream;
 
 /// Upper bound for any operation in these tests.
-const PATIENCE: Duration = Duration::from_secs(20);
+const TIMEOUT: Duration = Duration::from_secs(20);
 /// More than the total number of requests that alice makes.
 const REQUESTS_PER_SECOND: u64 = 10;
 
 /// A keyspace with authentication enabled, where `l/1` holds the lock `l` and `e/1` is the leader
 /// of `e`.
-struct Site {
+struct Fixture {
     instance: Instance,
     locks: Lock,
     elections: Election,
@@ -32,12 +32,12 @@ struct Site {
     _stop: tokio::sync::watch::Sender<bool>,
 }
 
-impl Site {
+impl Fixture {
     async fn open() -> Self {
         let options = Options {
-            allowance: Allowance {
+            allowance: TenantLimits {
                 requests_per_second: Some(REQUESTS_PER_SECOND),
-                ..Allowance::default()
+                ..TenantLimits::default()
             },
             auth: auth::Options {
                 bcrypt_cost: 4,
@@ -78,7 +78,7 @@ impl Site {
         };
         let token = instance.authenticate(login).await.unwrap().token;
         let (_stop, stopping) = Stopping::new();
-        let authenticator = Door::new(instance.clone());
+        let authenticator = Authenticator::new(instance.clone());
         Self {
             instance,
             locks: Lock::new(authenticator.clone(), stopping.clone()),
@@ -104,7 +104,7 @@ impl Site {
 
     /// Runs `action` while alice waits for the lock and the election, then releases both and
     /// returns the keys she acquires.
-    async fn take_turns(&self, action: impl Future<Output = ()>) -> [Result<Bytes, Status>; 2] {
+    async fn acquire_after(&self, action: impl Future<Output = ()>) -> [Result<Bytes, Status>; 2] {
         let (name, lease) = ("l".into(), 2);
         let locked = self.by_alice(LockRequest { name, lease });
         let locked = self.locks.lock(locked);
@@ -130,7 +130,7 @@ impl Site {
                 self.instance.delete_range(delete).await.unwrap();
             }
         };
-        let all = timeout(PATIENCE, join3(locked, elected, changed));
+        let all = timeout(TIMEOUT, join3(locked, elected, changed));
         let (locked, elected, ()) = all.await.unwrap();
         [
             locked.map(|response| response.into_inner().key),
@@ -143,19 +143,19 @@ impl Site {
         let changed = async {
             self.instance.change_auth(change).await.unwrap();
         };
-        self.take_turns(changed).await
+        self.acquire_after(changed).await
     }
 }
 
 /// Returns the key of the next leader, or `None` if the stream has ended.
 async fn next(leaders: &mut BoxStream<LeaderResponse>) -> Option<Bytes> {
-    let leader = timeout(PATIENCE, leaders.next()).await.unwrap()?;
+    let leader = timeout(TIMEOUT, leaders.next()).await.unwrap()?;
     Some(leader.unwrap().kv.unwrap().key)
 }
 
 #[tokio::test]
 async fn waiter_is_not_reauthenticated() {
-    let fixture = Site::open().await;
+    let fixture = Fixture::open().await;
     let mut leaders = fixture.observe("e").await;
     assert_eq!(next(&mut leaders).await.unwrap(), "e/1");
     // Changing the password invalidates the token.
@@ -173,16 +173,16 @@ async fn waiter_is_not_reauthenticated() {
 #[tokio::test]
 async fn waiter_acquires_despite_exhausted_rate_limit() {
     for is_asked in [true, false] {
-        let fixture = Site::open().await;
+        let fixture = Fixture::open().await;
         if !is_asked {
             let disable = Change::Disable(AuthDisableRequest {});
             fixture.instance.change_auth(disable).await.unwrap();
         }
         let mut leaders = fixture.observe("e").await;
         assert_eq!(next(&mut leaders).await.unwrap(), "e/1");
-        let others = fixture.instance.unasked();
+        let others = fixture.instance.anonymous();
         let too_much = async { while others.check_rate(0).is_ok() {} };
-        let [locked, elected] = fixture.take_turns(too_much).await;
+        let [locked, elected] = fixture.acquire_after(too_much).await;
         assert_eq!(locked.unwrap(), "l/2");
         assert_eq!(elected.unwrap(), "e/2");
         assert_eq!(next(&mut leaders).await.unwrap(), "e/2");
@@ -191,7 +191,7 @@ async fn waiter_acquires_despite_exhausted_rate_limit() {
 
 #[tokio::test]
 async fn waiter_that_loses_permission_is_removed() {
-    let fixture = Site::open().await;
+    let fixture = Fixture::open().await;
     let mut leaders = fixture.observe("nobody").await;
     let delete = AuthUserDeleteRequest {
         name: "alice".to_owned(),
@@ -203,7 +203,7 @@ async fn waiter_that_loses_permission_is_removed() {
     for name in ["l", "e"] {
         let prefix = prefix(name.as_bytes());
         let free = wait(&fixture.instance, &prefix, i64::MAX);
-        timeout(PATIENCE, free).await.unwrap().unwrap();
+        timeout(TIMEOUT, free).await.unwrap().unwrap();
     }
     let put = PutRequest {
         key: "nobody/1".into(),
@@ -219,7 +219,7 @@ async fn waiter_keeps_position_after_compaction() {
     const VALUE_BYTES: usize = 1 << 20;
     /// Longer than it takes to start a watch.
     const WAITS: Duration = Duration::from_millis(300);
-    let fixture = Site::open().await;
+    let fixture = Fixture::open().await;
     let prefix = prefix(b"l");
     let mut free = Box::pin(wait(&fixture.instance, &prefix, i64::MAX));
     assert!(timeout(WAITS, &mut free).await.is_err());
@@ -240,14 +240,14 @@ async fn waiter_keeps_position_after_compaction() {
     assert!(timeout(WAITS, &mut free).await.is_err());
     let delete = delete(&"l/1".into());
     fixture.instance.delete_range(delete).await.unwrap();
-    timeout(PATIENCE, free).await.unwrap().unwrap();
+    timeout(TIMEOUT, free).await.unwrap().unwrap();
 }
 
 #[tokio::test]
 async fn waiter_whose_key_was_deleted_fails() {
     // The key is either deleted with its lease, or recreated at the back of the queue.
     for recreated in [&[][..], &["l/2", "e/2"]] {
-        let fixture = Site::open().await;
+        let fixture = Fixture::open().await;
         let gone = async {
             let lease = LeaseRevokeRequest { id: 2 };
             fixture.instance.lease_revoke(lease).await.unwrap();
@@ -259,7 +259,7 @@ async fn waiter_whose_key_was_deleted_fails() {
                 fixture.instance.put(put).await.unwrap();
             }
         };
-        let refused = fixture.take_turns(gone).await;
+        let refused = fixture.acquire_after(gone).await;
         let refused = refused.map(|response| response.unwrap_err().message().to_owned());
         assert_eq!(
             refused,

@@ -22,7 +22,7 @@ use tonic::{Code, Status};
 /// The first bucket bound and the bucket count of the call duration histogram.
 const TIMES: (Duration, usize) = (Duration::from_micros(500), 15);
 /// Maximum number of slow calls logged per second, so that logging does not worsen an overload.
-const SLOW_TOLD_MAX: u32 = 10;
+const SLOW_LOGS_PER_SECOND: u32 = 10;
 const SECOND: Duration = Duration::from_secs(1);
 /// The `grpc_type` label of unary calls.
 const UNARY: &str = "unary";
@@ -86,15 +86,15 @@ const METHODS: &[Method] = &include!(concat!(env!("OUT_DIR"), "/methods.rs"));
 /// The call counters of a server.
 #[derive(Debug)]
 pub struct Calls {
-    lines: Vec<[Line; STRIPES]>,
+    lines: Vec<[CounterStripe; STRIPES]>,
     versions: Versions,
-    slow: Slow,
+    slow: SlowCallLog,
 }
 
 /// One stripe of a method's counters, aligned to avoid false sharing between threads.
 #[derive(Debug)]
 #[repr(align(64))]
-struct Line {
+struct CounterStripe {
     started: AtomicU64,
     received_bytes: AtomicU64,
     sent_bytes: AtomicU64,
@@ -102,7 +102,7 @@ struct Line {
     times: Histogram,
 }
 
-impl Default for Line {
+impl Default for CounterStripe {
     fn default() -> Self {
         Self {
             started: AtomicU64::default(),
@@ -116,46 +116,46 @@ impl Default for Line {
 
 /// Rate limiter for the slow call log.
 #[derive(Debug)]
-struct Slow {
+struct SlowCallLog {
     after: Duration,
-    told: Mutex<Told>,
+    window: Mutex<LogWindow>,
 }
 
 /// The slow calls logged in the current one-second window.
 #[derive(Debug)]
-struct Told {
+struct LogWindow {
     since: Instant,
     calls: u32,
     /// Number of slow calls suppressed since the last one was logged.
-    untold: u64,
+    suppressed: u64,
 }
 
-impl Slow {
+impl SlowCallLog {
     fn new(after: Duration) -> Self {
-        let window = Told {
+        let window = LogWindow {
             since: Instant::now(),
             calls: 0,
-            untold: 0,
+            suppressed: 0,
         };
         Self {
             after,
-            told: Mutex::new(window),
+            window: Mutex::new(window),
         }
     }
 
     /// Returns the number of calls suppressed before this one, or `None` if this one must be
     /// suppressed too.
     fn admit(&self, now: Instant) -> Option<u64> {
-        let mut window = self.told.lock();
+        let mut window = self.window.lock();
         if now.duration_since(window.since) >= SECOND {
             (window.since, window.calls) = (now, 0);
         }
-        if window.calls == SLOW_TOLD_MAX {
-            window.untold += 1;
+        if window.calls == SLOW_LOGS_PER_SECOND {
+            window.suppressed += 1;
             return None;
         }
         window.calls += 1;
-        Some(std::mem::take(&mut window.untold))
+        Some(std::mem::take(&mut window.suppressed))
     }
 }
 
@@ -182,7 +182,7 @@ impl Calls {
         Self {
             lines: METHODS.iter().map(|_| Default::default()).collect(),
             versions: Versions::default(),
-            slow: Slow::new(slow_after),
+            slow: SlowCallLog::new(slow_after),
         }
     }
 
@@ -204,8 +204,8 @@ impl Calls {
 
     /// Returns a snapshot of the counters of all methods.
     pub fn get(&self) -> Vec<MethodCalls> {
-        let calls = |(method, lines): (&Method, &[Line; STRIPES])| {
-            let sum = |number: &dyn Fn(&Line) -> &AtomicU64| {
+        let calls = |(method, lines): (&Method, &[CounterStripe; STRIPES])| {
+            let sum = |number: &dyn Fn(&CounterStripe) -> &AtomicU64| {
                 let parts = lines.iter().map(number);
                 parts.map(|part| part.load(Ordering::Relaxed)).sum()
             };
@@ -241,7 +241,7 @@ pub struct Call {
 }
 
 impl Call {
-    fn line(&self) -> &Line {
+    fn line(&self) -> &CounterStripe {
         &self.calls.lines[self.index][stripe()]
     }
 
@@ -260,7 +260,7 @@ impl Call {
     }
 
     /// Counts the single response message and ends the call successfully.
-    pub fn answered(&mut self, bytes: usize) {
+    pub fn finish_unary(&mut self, bytes: usize) {
         self.line()
             .sent_bytes
             .fetch_add(bytes as u64, Ordering::Relaxed);
@@ -301,19 +301,22 @@ impl Drop for Call {
 }
 
 /// Wraps a request body to count the bytes received.
-pub fn received(request: Request<Body>, call: Option<&Call>) -> Request<Received> {
+pub fn received(request: Request<Body>, call: Option<&Call>) -> Request<CountedRequestBody> {
     let counted = call.map(|call| (call.calls.clone(), call.index));
-    request.map(|body| Received { body, counted })
+    request.map(|body| CountedRequestBody { body, counted })
 }
 
 /// Wraps a response body to count the bytes sent and record the final status.
-pub fn answered(response: Response<Body>, mut call: Option<Call>) -> Response<Answered> {
+pub fn count_response(
+    response: Response<Body>,
+    mut call: Option<Call>,
+) -> Response<CountedResponseBody> {
     if let Some(code) = code(response.headers())
         && let Some(call) = &mut call
     {
         call.end(code);
     }
-    response.map(|body| Answered { body, call })
+    response.map(|body| CountedResponseBody { body, call })
 }
 
 fn code(headers: &HeaderMap) -> Option<Code> {
@@ -326,7 +329,7 @@ fn data_bytes(frame: &Frame<Bytes>) -> u64 {
 }
 
 /// A request body that counts the bytes received.
-pub struct Received {
+pub struct CountedRequestBody {
     body: Body,
     /// The counters and the index of the method.
     counted: Option<(Arc<Calls>, usize)>,
@@ -334,12 +337,12 @@ pub struct Received {
 
 /// A response body that counts the bytes sent and records the final status.
 #[derive(Default)]
-pub struct Answered {
+pub struct CountedResponseBody {
     body: Body,
     call: Option<Call>,
 }
 
-impl http_body::Body for Received {
+impl http_body::Body for CountedRequestBody {
     type Data = Bytes;
     type Error = Status;
 
@@ -365,7 +368,7 @@ impl http_body::Body for Received {
     }
 }
 
-impl http_body::Body for Answered {
+impl http_body::Body for CountedResponseBody {
     type Data = Bytes;
     type Error = Status;
 
@@ -445,9 +448,9 @@ mod tests {
 
     #[test]
     fn slow_call_log_is_rate_limited() {
-        let slow = Slow::new(SECOND);
-        let begin = slow.told.lock().since;
-        for _ in 0..SLOW_TOLD_MAX {
+        let slow = SlowCallLog::new(SECOND);
+        let begin = slow.window.lock().since;
+        for _ in 0..SLOW_LOGS_PER_SECOND {
             assert_eq!(slow.admit(begin), Some(0));
         }
         assert_eq!(slow.admit(begin), None);
@@ -460,7 +463,7 @@ mod tests {
     fn trailers_only_response_is_counted_by_header_status() {
         let calls = Arc::new(Calls::new(SECOND));
         let refused = Status::unavailable("x").into_http();
-        drop(answered(refused, calls.begin(PUT, None)));
+        drop(count_response(refused, calls.begin(PUT, None)));
         assert_eq!(put(&calls).handled[Code::Unavailable as usize], 1);
         assert_eq!(put(&calls).handled.iter().sum::<u64>(), 1);
     }

@@ -10,9 +10,9 @@ use std::pin::pin;
 
 fn origin(name: &str) -> Origin {
     Origin {
-        shown: Some(Arc::new(Shown {
+        shown: Some(Arc::new(CertificateNames {
             common_names: vec![name.to_owned()],
-            ..Shown::default()
+            ..CertificateNames::default()
         })),
         ..Origin::default()
     }
@@ -23,10 +23,10 @@ async fn limits_without_override_use_default() {
     let store = Store::Memory(Memory::new());
     let operators = Instance::open(store.clone(), "default", Options::default());
     let operators = operators.await.unwrap();
-    let bounded = Allowance {
+    let bounded = TenantLimits {
         size_bytes: Some(1 << 30),
         requests_per_second: Some(5),
-        ..Allowance::default()
+        ..TenantLimits::default()
     };
     let unbounded = Overrides {
         requests_per_second: Some(0),
@@ -34,7 +34,7 @@ async fn limits_without_override_use_default() {
     };
     let said = catalog::create(&store, "said", unbounded).await;
     said.unwrap();
-    let sized = Allowance {
+    let sized = TenantLimits {
         requests_per_second: None,
         ..bounded
     };
@@ -42,34 +42,34 @@ async fn limits_without_override_use_default() {
         allowance: bounded,
         ..Options::default()
     };
-    let taking = Taking::default();
-    let tenants = Certified::new(Rule::CommonName, store, options, 2, operators, taking);
+    let taking = ForwardReceiver::default();
+    let tenants = CertificateTenancy::new(Rule::CommonName, store, options, 2, operators, taking);
     assert_eq!(tenants.allowance(), bounded);
     for (name, expected) in [("unsaid", bounded), ("said", sized)] {
         let tenant = tenants.enter(&origin(name)).await.unwrap();
         assert_eq!(tenant.allowance(), expected, "{name}");
     }
-    assert_eq!(tenants.0.operators.allowance(), Allowance::default());
+    assert_eq!(tenants.0.operators.allowance(), TenantLimits::default());
     tenants.close().await;
 }
 
 /// Returns a tenancy that keeps at most `open_max` instances open.
-async fn tenants(open_max: usize) -> Certified {
+async fn tenants(open_max: usize) -> CertificateTenancy {
     tenants_of(Store::Memory(Memory::shared()), open_max).await
 }
 
-async fn tenants_of(store: Store, open_max: usize) -> Certified {
+async fn tenants_of(store: Store, open_max: usize) -> CertificateTenancy {
     let options = Options::default();
     let operators = Instance::open(store.clone(), "default", options.clone())
         .await
         .unwrap();
-    Certified::new(
+    CertificateTenancy::new(
         Rule::CommonName,
         store,
         options,
         open_max,
         operators,
-        Taking::default(),
+        ForwardReceiver::default(),
     )
 }
 
@@ -110,7 +110,7 @@ async fn slow_open_does_not_block_other_instances() {
     let open = tenants.open_instances().now_or_never().unwrap();
     assert_eq!(Vec::from_iter(open.iter().map(Instance::name)), ["one"]);
     let again = tenants.enter(&origin("one")).now_or_never().unwrap();
-    assert_eq!(again.unwrap().opening(), first.opening());
+    assert_eq!(again.unwrap().open_id(), first.open_id());
     tenants.close().await;
     assert_eq!(opening.await.err(), Some(Error::Stopped));
     assert!(first.is_closed());
@@ -123,12 +123,12 @@ async fn open_limit_evicts_only_idle_instances() {
     assert!(tenants.instance(&one).unwrap().is_none());
     let first = tenants.enter(&one).await.unwrap();
     assert_eq!(
-        tenants.instance(&one).unwrap().unwrap().opening(),
-        first.opening()
+        tenants.instance(&one).unwrap().unwrap().open_id(),
+        first.open_id()
     );
     assert_ne!(
-        tenants.enter(&two).await.unwrap().opening(),
-        first.opening()
+        tenants.enter(&two).await.unwrap().open_id(),
+        first.open_id()
     );
     let operators = tenants.enter(&origin("default")).await;
     assert_eq!(operators.err(), Some(Error::InstanceInUse));
@@ -137,7 +137,7 @@ async fn open_limit_evicts_only_idle_instances() {
     drop(two);
     tenants.enter(&origin("three")).await.unwrap();
     let again = tenants.enter(&origin("one")).await.unwrap();
-    assert_eq!(again.opening(), first.opening());
+    assert_eq!(again.open_id(), first.open_id());
     // "three" has no connections now.
     let two = tenants.enter(&origin("two")).await.unwrap();
     assert!(!two.is_closed());
@@ -181,7 +181,7 @@ async fn deleted_instance_is_closed_and_reopened() {
     changed.await.unwrap().unwrap();
     assert!(first.is_closed());
     let again = tenants.enter(&one).await.unwrap();
-    assert_ne!(again.opening(), first.opening());
+    assert_ne!(again.open_id(), first.open_id());
     tenants.close().await;
 }
 
@@ -205,11 +205,11 @@ async fn watch_ends_as_compacted_when_instance_is_deleted() {
 #[test]
 fn a_certificate_names_one_instance_or_none() {
     let owned = |names: &[&str]| names.iter().map(|name| (*name).to_owned()).collect();
-    let shown = |names: &[&str], dns: &[&str], uris: &[&str]| Shown {
+    let shown = |names: &[&str], dns: &[&str], uris: &[&str]| CertificateNames {
         common_names: owned(names),
         dns_names: owned(dns),
         uris: owned(uris),
-        ..Shown::default()
+        ..CertificateNames::default()
     };
     let rule = |text: &str| text.parse::<Rule>().unwrap();
     let shown_one = shown(&["cn"], &["dns"], &["spiffe://x"]);

@@ -35,7 +35,7 @@ fn pass(request: &[u8], flags: u8, step: usize) -> (Vec<u8>, Vec<u8>) {
         &frame(HEADERS, flags, request),
     ]
     .concat();
-    let mut rewriter = Opening::default();
+    let mut rewriter = AuthorityRewriter::default();
     let mut passed = Vec::new();
     for bytes in sent.chunks(step) {
         rewriter.feed(bytes);
@@ -62,7 +62,7 @@ fn read_name(text: &[u8]) -> String {
 }
 
 /// Returns the rewritten form of an authority.
-fn mended(authority: &[u8], huffman: bool) -> Vec<u8> {
+fn rewritten(authority: &[u8], huffman: bool) -> Vec<u8> {
     let block = request(authority, huffman);
     for step in [1, 7] {
         assert_eq!(pass(&block, 0x4, step), pass(&block, 0x4, 1000));
@@ -89,7 +89,7 @@ fn invalid_authority_is_replaced_with_same_length() {
         "10.0.0.1:2379,10.0.0.2:2379",
     ] {
         assert!(Authority::try_from(url).is_err());
-        let name = mended(url.as_bytes(), false);
+        let name = rewritten(url.as_bytes(), false);
         assert_eq!(name, "x".repeat(url.len()).as_bytes());
     }
 }
@@ -120,7 +120,7 @@ fn huffman_authority_keeps_encoded_and_decoded_length() {
             &b"\x08\x17\x02\xe0\x5c\x37\x04\xcb\xaf\xfd\x04\x0b\x81\x70\x2e\x2b\x82\x65\xd7\xff"[..],
         ),
     ] {
-        let name = mended(text, true);
+        let name = rewritten(text, true);
         let size = |text: &[u8]| measure(text).map(|(letters, bits, _)| (letters, bits));
         assert_eq!(size(&name), size(text));
         let name = read_name(&name);
@@ -139,7 +139,7 @@ fn literal_header_name_is_recognized() {
 #[test]
 fn repeated_authority_is_rewritten_again() {
     let block = |authority| frame(HEADERS, 0x4, &request(authority, false));
-    let mut rewriter = Opening::default();
+    let mut rewriter = AuthorityRewriter::default();
     rewriter.feed(&[PREFACE, &block(b"#a")].concat());
     assert!(rewriter.take(usize::MAX).ends_with(&block(b"xx")));
     let data = frame(0, 0, b"#a");
@@ -160,7 +160,7 @@ fn an_empty_authority_is_left_out_of_every_request() {
         let sent = frame(HEADERS, flags, &[before, &[0x81], behind].concat());
         let mended = [&[0], before, behind].concat();
         let mended = frame(HEADERS, flags | FLAG_PADDED, &mended);
-        let mut rewriter = Opening::default();
+        let mut rewriter = AuthorityRewriter::default();
         rewriter.feed(PREFACE);
         assert_eq!(rewriter.take(usize::MAX), PREFACE);
         for _ in 0..2 {
@@ -200,7 +200,7 @@ fn other_header_blocks_are_unchanged() {
 
 #[test]
 fn only_incomplete_frames_are_buffered() {
-    let mut rewriter = Opening::default();
+    let mut rewriter = AuthorityRewriter::default();
     assert_eq!(rewriter.is_http2(), None);
     rewriter.feed(b"GET");
     assert_eq!(rewriter.is_http2(), Some(false));
@@ -209,17 +209,17 @@ fn only_incomplete_frames_are_buffered() {
     assert_eq!(rewriter.take(2), &b"T"[..]);
     assert!(rewriter.is_over());
 
-    let mut rewriter = Opening::default();
+    let mut rewriter = AuthorityRewriter::default();
     rewriter.feed(b"GET / HTTP/1.1\r\nhost: longer than a preface\r\n");
     assert_eq!(rewriter.is_http2(), Some(false));
 
-    let mut rewriter = Opening::default();
+    let mut rewriter = AuthorityRewriter::default();
     rewriter.feed(&PREFACE[..8]);
     assert_eq!(rewriter.is_http2(), None);
     rewriter.end();
     assert_eq!(rewriter.is_http2(), Some(false));
 
-    let mut rewriter = Opening::default();
+    let mut rewriter = AuthorityRewriter::default();
     let settings = frame(4, 0, &[]);
     rewriter.feed(&[PREFACE, &settings, &settings[..4]].concat());
     assert_eq!(rewriter.is_http2(), Some(true));
@@ -228,7 +228,7 @@ fn only_incomplete_frames_are_buffered() {
     assert_eq!(rewriter.take(usize::MAX), settings[..4]);
     assert!(rewriter.is_over());
 
-    let mut rewriter = Opening::default();
+    let mut rewriter = AuthorityRewriter::default();
     let huge = [PREFACE, &[0xff, 0, 0, HEADERS, 0, 0]].concat();
     rewriter.feed(&huge);
     assert_eq!(rewriter.take(usize::MAX), huge);

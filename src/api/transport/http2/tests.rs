@@ -34,10 +34,13 @@ impl Wake for Woken {
 #[test]
 fn wake_up_triggers_another_round_or_wakes_task() {
     for wake_ups in 0..ROUNDS_MAX + 3 {
-        let (suppressor, woken) = (Arc::new(Bell::default()), Arc::new(Woken::default()));
+        let (suppressor, woken) = (
+            Arc::new(WakeSuppressor::default()),
+            Arc::new(Woken::default()),
+        );
         let waker = Waker::from(suppressor.clone());
         let mut rounds = 0;
-        let attended = suppressor.attend(&woken.clone().into(), || {
+        let attended = suppressor.run_rounds(&woken.clone().into(), || {
             rounds += 1;
             if rounds <= wake_ups {
                 waker.wake_by_ref();
@@ -56,13 +59,13 @@ fn wake_up_triggers_another_round_or_wakes_task() {
 
 /// A body of `left` chunks of `bytes` bytes each that counts the chunks read.
 #[derive(Default)]
-struct Pieces {
+struct ChunkedBody {
     left: usize,
     bytes: usize,
     taken: Arc<AtomicUsize>,
 }
 
-impl Body for Pieces {
+impl Body for ChunkedBody {
     type Data = Bytes;
     type Error = StdError;
 
@@ -83,21 +86,21 @@ impl Body for Pieces {
     }
 }
 
-type Answer = BoxFuture<'static, Response<Pieces>>;
+type ResponseFuture = BoxFuture<'static, Response<ChunkedBody>>;
 
 /// Connects a client to a server that runs `handler`. Calls to `/short` run inline.
 async fn connect(
     limits: Limits,
-    mut handler: impl FnMut(Request<Inflow>) -> Answer + Send + 'static,
+    mut handler: impl FnMut(Request<RequestBody>) -> ResponseFuture + Send + 'static,
     stopping: impl Future + Send + 'static,
 ) -> (SendRequest<Bytes>, JoinHandle<Result<(), h2::Error>>) {
     let (here, there) = duplex(1 << 20);
     let serving = tokio::spawn(async move {
-        let handler = move |request: Request<Inflow>| match request.uri().path() {
-            "/short" => Answering::Short(handler(request)),
-            _ => Answering::Long(handler(request)),
+        let handler = move |request: Request<RequestBody>| match request.uri().path() {
+            "/short" => Dispatch::Short(handler(request)),
+            _ => Dispatch::Long(handler(request)),
         };
-        speak(there, &limits, handler, stopping).await
+        serve(there, &limits, handler, stopping).await
     });
     let (client, connection) = client::handshake(here).await.unwrap();
     tokio::spawn(connection);
@@ -132,10 +135,10 @@ async fn calls_run_concurrently() {
                 if let Some(gone) = gone {
                     gone.await.unwrap();
                 }
-                let chunks = Pieces {
+                let chunks = ChunkedBody {
                     left: 3,
                     bytes: 10,
-                    ..Pieces::default()
+                    ..ChunkedBody::default()
                 };
                 Response::new(chunks)
             }
@@ -172,19 +175,19 @@ impl Wake for Polled {
 async fn a_call_that_waits_does_not_wake_its_connection() {
     let polled = Arc::new(Polled::default());
     let (begun, mut calls) = mpsc::unbounded_channel();
-    let handler = move |_: Request<Inflow>| {
+    let handler = move |_: Request<RequestBody>| {
         let (go, gone) = oneshot::channel::<()>();
         begun.send(go).unwrap();
         let response = async move {
             gone.await.unwrap();
-            Response::<Pieces>::default()
+            Response::<ChunkedBody>::default()
         };
-        Answering::<_, Answer>::Short(response.boxed())
+        Dispatch::<_, ResponseFuture>::Short(response.boxed())
     };
     let (here, there) = duplex(1 << 20);
     let watched = polled.clone();
     tokio::spawn(async move {
-        let mut serving = pin!(speak(there, &LIMITS, handler, std::future::pending::<()>()));
+        let mut serving = pin!(serve(there, &LIMITS, handler, std::future::pending::<()>()));
         let waker = Waker::from(watched.clone());
         poll_fn(|context| {
             watched.task.register(context.waker());
@@ -250,7 +253,7 @@ async fn response_body_respects_backpressure() {
     let taken = Arc::new(AtomicUsize::new(0));
     let counted = taken.clone();
     let handler = move |_| {
-        let chunks = Pieces {
+        let chunks = ChunkedBody {
             left: PIECES,
             bytes: PIECE_BYTES,
             taken: counted.clone(),
@@ -274,7 +277,7 @@ async fn response_body_respects_backpressure() {
 async fn reading_releases_flow_control_capacity() {
     const BYTES: usize = 3 * STREAM_WINDOW_BYTES as usize;
     let (sender, mut receiver) = mpsc::unbounded_channel();
-    let handler = move |request: Request<Inflow>| {
+    let handler = move |request: Request<RequestBody>| {
         let sender = sender.clone();
         async move {
             let mut body = request.into_body();
@@ -374,9 +377,10 @@ async fn unresponsive_client_is_disconnected() {
     // Test with and without buffer space for the server's output.
     for capacity in [1 << 20, BEGIN.len()] {
         let (mut here, there) = duplex(capacity);
-        let handler =
-            |_| Answering::<_, Answer>::Short(ready(Response::<Pieces>::default()).boxed());
-        let serving = speak(there, &limits, handler, std::future::pending::<()>());
+        let handler = |_| {
+            Dispatch::<_, ResponseFuture>::Short(ready(Response::<ChunkedBody>::default()).boxed())
+        };
+        let serving = serve(there, &limits, handler, std::future::pending::<()>());
         here.write_all(BEGIN).await.unwrap();
         let begun = Instant::now();
         timeout(100 * SECOND, serving).await.unwrap().unwrap();
@@ -392,10 +396,11 @@ async fn finished_connection_lingers_for_client() {
     const GO_AWAY: [u8; 17] = [0, 0, 8, 7, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0];
     for closes in [true, false] {
         let (mut here, there) = duplex(ROOM);
-        let handler =
-            |_| Answering::<_, Answer>::Short(ready(Response::<Pieces>::default()).boxed());
+        let handler = |_| {
+            Dispatch::<_, ResponseFuture>::Short(ready(Response::<ChunkedBody>::default()).boxed())
+        };
         let serving = tokio::spawn(async move {
-            speak(there, &LIMITS, handler, std::future::pending::<()>()).await
+            serve(there, &LIMITS, handler, std::future::pending::<()>()).await
         });
         here.write_all(&[BEGIN, &GO_AWAY].concat()).await.unwrap();
         here.read_to_end(&mut Vec::new()).await.unwrap();
@@ -413,7 +418,7 @@ async fn many_small_messages_wait_to_be_read() {
     const MESSAGES: usize = 50_000;
     let (go, gone) = oneshot::channel::<()>();
     let mut gone = Some(gone);
-    let handler = move |request: Request<Inflow>| {
+    let handler = move |request: Request<RequestBody>| {
         let gone = gone.take().unwrap();
         async move {
             gone.await.unwrap();
@@ -423,10 +428,10 @@ async fn many_small_messages_wait_to_be_read() {
             {
                 bytes += frame.unwrap().data_ref().map_or(0, Bytes::len);
             }
-            Response::new(Pieces {
+            Response::new(ChunkedBody {
                 left: 1,
                 bytes,
-                ..Pieces::default()
+                ..ChunkedBody::default()
             })
         }
         .boxed()
@@ -451,7 +456,7 @@ async fn many_small_messages_wait_to_be_read() {
 #[tokio::test]
 async fn a_connection_outlives_many_refusals() {
     const REFUSALS: usize = 1_100;
-    let handler = |_| ready(Response::<Pieces>::default()).boxed();
+    let handler = |_| ready(Response::<ChunkedBody>::default()).boxed();
     let stopping = std::future::pending::<()>();
     let (mut client, _serving) = connect(LIMITS, handler, stopping).await;
     for _ in 0..REFUSALS {

@@ -124,7 +124,7 @@ struct Defragmented {
 }
 
 /// The server's state before the compaction.
-struct Now {
+struct ServerState {
     revision: i64,
     cluster_id: String,
     size: Size,
@@ -133,7 +133,7 @@ struct Now {
 pub(crate) async fn run(args: CompactArgs) -> Result<()> {
     let dialer = Dialer::new(&args.client)?;
     let mut client = dialer.connect().await?;
-    let now = now(&mut client).await?;
+    let now = server_state(&mut client).await?;
     let target = args.target(&dialer, &mut client, &now).await?;
     let started = Instant::now();
     let outcome = match target {
@@ -183,11 +183,16 @@ pub(crate) async fn run(args: CompactArgs) -> Result<()> {
 }
 
 impl CompactArgs {
-    async fn target(&self, dialer: &Dialer, client: &mut Client, now: &Now) -> Result<Option<i64>> {
+    async fn target(
+        &self,
+        dialer: &Dialer,
+        client: &mut Client,
+        now: &ServerState,
+    ) -> Result<Option<i64>> {
         let target = match (self.revision, self.keep_last, self.older_than) {
             (Some(revision), ..) => Some(revision),
             (_, Some(keep), _) => Some(now.revision - keep),
-            (_, _, Some(age)) => self.aged(dialer, client, now, age).await?,
+            (_, _, Some(age)) => self.revision_older_than(dialer, client, now, age).await?,
             _ => None,
         };
         Ok(target.filter(|revision| *revision > 0))
@@ -195,11 +200,11 @@ impl CompactArgs {
 
     /// Records a sample of the current revision, and returns the newest sampled revision that is
     /// old enough.
-    async fn aged(
+    async fn revision_older_than(
         &self,
         dialer: &Dialer,
         client: &mut Client,
-        now: &Now,
+        now: &ServerState,
         age: Duration,
     ) -> Result<Option<i64>> {
         let file = match &self.state {
@@ -220,7 +225,7 @@ impl CompactArgs {
         samples.record(seconds, now.revision);
         let target = samples.older_than(seconds, age);
         if !self.dry_run {
-            let mark = leave_mark(client, has_last).await?;
+            let mark = grant_marker(client, has_last).await?;
             samples.mark = mark.unwrap_or(last);
             samples.forget_below(target.unwrap_or_default());
             samples.save(&file)?;
@@ -251,7 +256,7 @@ async fn has_mark(client: &mut Client, mark: i64) -> Result<bool> {
 /// Grants a new marker lease. Returns `None` if the keyspace is full: compaction must still
 /// proceed, so the previous marker is kept. Without a previous marker that is an error, because the
 /// next run would discard all samples.
-async fn leave_mark(client: &mut Client, has_last: bool) -> Result<Option<i64>> {
+async fn grant_marker(client: &mut Client, has_last: bool) -> Result<Option<i64>> {
     let request = client.request(LeaseGrantRequest {
         id: 0,
         ttl: MARK_TTL_SECONDS,
@@ -265,11 +270,11 @@ async fn leave_mark(client: &mut Client, has_last: bool) -> Result<Option<i64>> 
     }
 }
 
-async fn now(client: &mut Client) -> Result<Now> {
+async fn server_state(client: &mut Client) -> Result<ServerState> {
     let request = client.request(StatusRequest {});
     let status = client.maintenance.status(request).await?.into_inner();
     let header = status.header.unwrap_or_default();
-    Ok(Now {
+    Ok(ServerState {
         revision: header.revision,
         cluster_id: format!("{:x}", header.cluster_id),
         size: Size {
@@ -288,7 +293,7 @@ async fn size_after(
 ) -> Option<Size> {
     let queries = async {
         let mut client = dialer.connect_again(client).await?;
-        now(&mut client).await
+        server_state(&mut client).await
     };
     match queries.await {
         Ok(now) => Some(now.size),
@@ -345,7 +350,7 @@ async fn defragment(
     size_result: &mut Result<()>,
 ) -> Result<Defragmented> {
     let mut client = dialer.connect_to(endpoint).await?;
-    let before = now(&mut client).await?.size;
+    let before = server_state(&mut client).await?.size;
     let started = Instant::now();
     let what = format!("defragmenting {}", client.url());
     let mut maintenance = client.maintenance.clone();

@@ -5,7 +5,7 @@ mod raw;
 
 use crate::client::endpoint::ClientArgs;
 use crate::client::scan::{KeyRange, PAGE_KEYS_MAX, Scan, ScanRequest};
-use crate::client::watch::{Follow, Step};
+use crate::client::watch::{RangeWatch, Step};
 use crate::client::{Client, Dialer};
 use crate::output::encoding::{Name, printable};
 use crate::output::{OutputArgs, bytes, progress, table};
@@ -78,7 +78,7 @@ pub struct InspectArgs {
     #[arg(long)]
     versions: bool,
     /// Watch for this long and report write rates
-    #[arg(long, value_name = "DURATION", value_parser = some_time)]
+    #[arg(long, value_name = "DURATION", value_parser = positive_duration)]
     growth: Option<Duration>,
     #[command(flatten)]
     output: OutputArgs,
@@ -139,7 +139,7 @@ fn separator(text: &str) -> Result<u8, String> {
     }
 }
 
-fn some_time(text: &str) -> Result<Duration, String> {
+fn positive_duration(text: &str) -> Result<Duration, String> {
     match crate::units::duration::parse(text)? {
         Duration::ZERO => Err("the duration must be greater than 0".to_owned()),
         length => Ok(length),
@@ -264,7 +264,7 @@ async fn read_history(
     newest: i64,
     groups: &mut Groups,
 ) -> Result<i64> {
-    let mut follow = Follow::open(client, range.clone(), 1, false).await?;
+    let mut follow = RangeWatch::open(client, range.clone(), 1, false).await?;
     let (mut compacted, mut seen) = (0, 0);
     loop {
         match follow.next().await? {
@@ -310,7 +310,7 @@ async fn watch(
     length: Duration,
     groups: &mut Groups,
 ) -> Result<()> {
-    let mut follow = Follow::open(client, range, 0, true).await?;
+    let mut follow = RangeWatch::open(client, range, 0, true).await?;
     let changes = async {
         loop {
             match follow.next().await? {

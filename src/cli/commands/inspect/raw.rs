@@ -3,7 +3,7 @@
 use crate::error::{Error, UsageError};
 use crate::mvcc::keyspace::{Layout, SUBSPACES, successor};
 use crate::output::{OutputArgs, bytes, or_dash, table};
-use crate::server::settings::{FdbArgs, Home};
+use crate::server::settings::{Backend, FdbArgs};
 use crate::store::fdb::Fdb;
 use crate::store::local::Local;
 use crate::store::{Consistency, Direction, PageLimit, Store, StoreError, fdb};
@@ -83,7 +83,7 @@ struct Subspace {
 }
 
 pub async fn run(args: RawArgs, output: &OutputArgs) -> Result<()> {
-    let backend = Home::given(args.store, args.data_dir, args.fdb)?;
+    let backend = Backend::given(args.store, args.data_dir, args.fdb)?;
     let store = open(backend).await?;
     let report = inspect(&store, args.instance.as_deref(), args.count).await;
     drop(store);
@@ -91,19 +91,19 @@ pub async fn run(args: RawArgs, output: &OutputArgs) -> Result<()> {
     output.print(&report?, draw)
 }
 
-async fn open(backend: Home) -> Result<Store> {
+async fn open(backend: Backend) -> Result<Store> {
     match backend {
-        Home::Memory => Err(UsageError::new(
+        Backend::Memory => Err(UsageError::new(
             "the memory store cannot be read directly: query the server without --raw",
         )
         .into()),
-        Home::Fdb(options) => {
+        Backend::Fdb(options) => {
             let opened = Fdb::open(&options).await.map_err(Error::from);
             Ok(Store::Fdb(
                 opened.context("cannot open the FoundationDB store")?,
             ))
         }
-        Home::Raft(path) | Home::Local(path) => {
+        Backend::Raft(path) | Backend::Local(path) => {
             let opened = tokio::task::spawn_blocking(move || {
                 let opened = Local::open_read_only(&path).map_err(Error::from);
                 opened.with_context(|| format!("cannot read the data directory {}", path.display()))

@@ -1,7 +1,7 @@
 //! `kvtool shard serve`: an HTTP gateway to the sharded keyspace.
 
 use crate::api::gateway::host;
-use crate::api::transport::listener::Place;
+use crate::api::transport::listener::ListenAddress;
 use crate::client::shard::Remote;
 use crate::error::{Error, UsageError};
 use crate::server::file_limit::raise_file_limit;
@@ -34,7 +34,7 @@ type Plane = State<Router<Remote>>;
 
 /// Serves until SIGTERM or SIGINT.
 pub(crate) async fn serve(router: Router<Remote>, url: &HostUrl) -> Result<()> {
-    let Place::Tcp { host, port } = &url.place else {
+    let ListenAddress::Tcp { host, port } = &url.place else {
         return Err(UsageError::new("--listen-url must have the form http://HOST:PORT").into());
     };
     if url.tls {
@@ -47,7 +47,7 @@ pub(crate) async fn serve(router: Router<Remote>, url: &HostUrl) -> Result<()> {
     let listener = listener.with_context(|| format!("cannot listen on {url}"))?;
     let stopped = Signals::listen()?.first();
     raise_file_limit();
-    let pages = pages(router.clone());
+    let pages = routes(router.clone());
     let operator = Operator::new(router.clone());
     let serving = axum::serve(listener, pages).with_graceful_shutdown(stopped);
     tracing::info!(%url, "ready to serve");
@@ -59,7 +59,7 @@ pub(crate) async fn serve(router: Router<Remote>, url: &HostUrl) -> Result<()> {
     Ok(())
 }
 
-fn pages(router: Router<Remote>) -> axum::Router {
+fn routes(router: Router<Remote>) -> axum::Router {
     let one = get(read).put(write).post(append).delete(remove);
     axum::Router::new()
         .route("/v1/kv", put(write_all))
@@ -68,13 +68,13 @@ fn pages(router: Router<Remote>) -> axum::Router {
         .route("/v1/shards", get(configuration))
         .route(HEALTH, get(health))
         .layer(DefaultBodyLimit::max(REQUEST_BYTES_MAX))
-        .layer(from_fn(no_pages))
+        .layer(from_fn(reject_browsers))
         .with_state(router)
 }
 
 /// Rejects requests from web pages, which either send `Origin` or use DNS rebinding to point a host
 /// name at this server. Also applies the request timeout.
-async fn no_pages(request: Request, next: Next) -> Response {
+async fn reject_browsers(request: Request, next: Next) -> Response {
     let host = host(&request);
     let is_address = host == "localhost" || host.parse::<IpAddr>().is_ok();
     let has_origin = request.headers().contains_key(header::ORIGIN);
@@ -87,7 +87,7 @@ async fn no_pages(request: Request, next: Next) -> Response {
     response.unwrap_or_else(|_| StatusCode::REQUEST_TIMEOUT.into_response())
 }
 
-fn refused(error: shard::Error) -> Response {
+fn error_response(error: shard::Error) -> Response {
     let is_full = error.is_full();
     let error = Error::from(error);
     let status = StatusCode::from_u16(error.http_status());
@@ -103,7 +103,7 @@ fn refused(error: shard::Error) -> Response {
 }
 
 fn done(written: shard::Result<()>) -> Response {
-    written.map_or_else(refused, |()| StatusCode::NO_CONTENT.into_response())
+    written.map_or_else(error_response, |()| StatusCode::NO_CONTENT.into_response())
 }
 
 /// The key in the request path, which may be empty.
@@ -117,7 +117,7 @@ async fn read(State(plane): Plane, key: Key) -> Response {
     match plane.get(&bytes(key)).await {
         Ok(Some(value)) => value.into_response(),
         Ok(None) => StatusCode::NOT_FOUND.into_response(),
-        Err(error) => refused(error),
+        Err(error) => error_response(error),
     }
 }
 
@@ -142,7 +142,7 @@ async fn remove(State(plane): Plane, key: Key) -> Response {
 async fn configuration(State(plane): Plane) -> Response {
     match Operator::new(plane).configuration(None).await {
         Ok(configuration) => Json(configuration).into_response(),
-        Err(error) => refused(error),
+        Err(error) => error_response(error),
     }
 }
 
@@ -150,6 +150,6 @@ async fn configuration(State(plane): Plane) -> Response {
 async fn health(State(plane): Plane) -> Response {
     match plane.check().await {
         Ok(()) => "ok\n".into_response(),
-        Err(error) => refused(error),
+        Err(error) => error_response(error),
     }
 }

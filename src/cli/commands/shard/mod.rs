@@ -56,7 +56,7 @@ pub struct ShardArgs {
 #[derive(Debug, Subcommand)]
 enum Action {
     #[command(flatten)]
-    Short(Short),
+    Short(OneShot),
     /// Serve the sharded keys over HTTP
     ///
     /// /v1/kv/KEY supports GET, PUT, POST (append) and DELETE. PUT /v1/kv writes a JSON object of
@@ -83,7 +83,7 @@ enum Action {
 
 /// The subcommands that run to completion.
 #[derive(Debug, Subcommand)]
-enum Short {
+enum OneShot {
     /// List the partitions and groups
     #[command(after_help = "Examples:\n  kvtool shard list -o json")]
     List {
@@ -258,14 +258,14 @@ pub(crate) async fn run(args: ShardArgs) -> Result<()> {
     }
 }
 
-async fn act(action: Short) -> Result<()> {
+async fn act(action: OneShot) -> Result<()> {
     match action {
-        Short::List { number, common } => {
+        OneShot::List { number, common } => {
             let operator = Operator::new(connect(common.client).await?);
             let known = operator.configuration(number).await.map_err(Error::from)?;
             common.output.print(&known, draw)
         }
-        Short::Join {
+        OneShot::Join {
             group,
             urls,
             force,
@@ -274,8 +274,8 @@ async fn act(action: Short) -> Result<()> {
             let joined = async |it: &Operator<_>| it.join(&group, urls.clone(), force).await;
             common.change(joined).await
         }
-        Short::Leave { group, common } => common.change(async |it| it.leave(&group).await).await,
-        Short::Move {
+        OneShot::Leave { group, common } => common.change(async |it| it.leave(&group).await).await,
+        OneShot::Move {
             partition,
             group,
             common,
@@ -284,18 +284,18 @@ async fn act(action: Short) -> Result<()> {
                 .change(async |it| it.relocate(partition, &group).await)
                 .await
         }
-        Short::Balance { common } => common.change(async |it| it.balance().await.map(drop)).await,
-        Short::Split { name, common } => {
+        OneShot::Balance { common } => common.change(async |it| it.balance().await.map(drop)).await,
+        OneShot::Split { name, common } => {
             common
                 .change(async |it| it.split(name.as_bytes()).await)
                 .await
         }
-        Short::Merge { partition, common } => {
+        OneShot::Merge { partition, common } => {
             common.change(async |it| it.merge(partition).await).await
         }
-        Short::Resume { common } => common.change(async |it| it.resume().await.map(drop)).await,
-        Short::Cancel { common } => common.change(async |it| it.cancel().await).await,
-        Short::Get { name, client } => {
+        OneShot::Resume { common } => common.change(async |it| it.resume().await.map(drop)).await,
+        OneShot::Cancel { common } => common.change(async |it| it.cancel().await).await,
+        OneShot::Get { name, client } => {
             let router = connect(client).await?;
             let value = router.get(name.as_bytes()).await.map_err(Error::from)?;
             let mut out = io::stdout().lock();
@@ -305,15 +305,15 @@ async fn act(action: Short) -> Result<()> {
             }
             Ok(out.flush()?)
         }
-        Short::Put { pair, client } => {
+        OneShot::Put { pair, client } => {
             let pair = pair.read()?;
             write(client, Write::Put([pair].into())).await
         }
-        Short::Append { pair, client } => {
+        OneShot::Append { pair, client } => {
             let (key, value) = pair.read()?;
             write(client, Write::Append(key, value)).await
         }
-        Short::Remove { name, client } => write(client, Write::Remove(name.into())).await,
+        OneShot::Remove { name, client } => write(client, Write::Remove(name.into())).await,
     }
 }
 

@@ -2,7 +2,7 @@ use super::*;
 use crate::mvcc::auth::{self, Change, Credentials};
 use crate::mvcc::instance::TENANT_WATCH_BYTES;
 use crate::mvcc::tests::servers::{FOLLOWS, FOREVER, LEADS, Server};
-use crate::mvcc::{Allowance, Options};
+use crate::mvcc::{Options, TenantLimits};
 use crate::pb::etcdserverpb::alarm_request::AlarmAction;
 use crate::pb::etcdserverpb::watch_request::RequestUnion;
 use crate::pb::etcdserverpb::*;
@@ -18,7 +18,7 @@ const SLOW: u32 = 17;
 /// Longer than any operation here that does not hash a password.
 const SOON: Duration = Duration::from_secs(2);
 
-async fn open(store: &Store, bcrypt_cost: u32, limits: Allowance) -> Instance {
+async fn open(store: &Store, bcrypt_cost: u32, limits: TenantLimits) -> Instance {
     let options = Options {
         allowance: limits,
         auth: auth::Options {
@@ -41,13 +41,13 @@ fn add(name: &str) -> Change {
 
 #[tokio::test]
 async fn expensive_requests_are_rate_limited() {
-    let limits = Allowance {
+    let limits = TenantLimits {
         requests_per_second: Some(1),
-        ..Allowance::default()
+        ..TenantLimits::default()
     };
     let store = Store::Memory(Memory::new());
     let instance = open(&store, SLOW, limits).await;
-    let caller = instance.unasked();
+    let caller = instance.anonymous();
     let get = RangeRequest {
         key: "key".into(),
         ..RangeRequest::default()
@@ -92,13 +92,13 @@ async fn expensive_requests_are_rate_limited() {
 #[tokio::test]
 async fn tenant_users_and_roles_count_against_limits() {
     const BOUND_BYTES: u64 = 64 << 10;
-    let of_size = Allowance {
+    let of_size = TenantLimits {
         size_bytes: Some(BOUND_BYTES),
-        ..Allowance::default()
+        ..TenantLimits::default()
     };
-    let of_rate = Allowance {
+    let of_rate = TenantLimits {
         write_bytes_per_second: Some(1),
-        ..Allowance::default()
+        ..TenantLimits::default()
     };
     let refusals = [Error::NoSpace, Error::TooManyRequests];
     for (limits, expected) in [of_size, of_rate].into_iter().zip(refusals) {
@@ -109,7 +109,7 @@ async fn tenant_users_and_roles_count_against_limits() {
         };
         let opened = Instance::open(Store::Memory(Memory::new()), "test", options).await;
         let instance = opened.unwrap();
-        let tenant = instance.unasked();
+        let tenant = instance.anonymous();
         let name = |number: u64| format!("{number:04096}");
         let mut added = 0;
         let refusal = loop {
@@ -130,9 +130,9 @@ async fn tenant_users_and_roles_count_against_limits() {
 
 #[tokio::test(start_paused = true)]
 async fn rate_limited_watchers_wait_instead_of_failing() {
-    let limits = Allowance {
+    let limits = TenantLimits {
         requests_per_second: Some(1),
-        ..Allowance::default()
+        ..TenantLimits::default()
     };
     let instance = open(&Store::Memory(Memory::new()), 4, limits).await;
     let create = RequestUnion::CreateRequest(WatchCreateRequest::default());
@@ -188,12 +188,12 @@ async fn tenant_watcher_memory_is_limited() {
 #[tokio::test(start_paused = true)]
 async fn ignore_value_puts_count_against_write_rate() {
     const VALUE_BYTES: usize = 10_000;
-    let limits = Allowance {
+    let limits = TenantLimits {
         write_bytes_per_second: Some(VALUE_BYTES as u64 * 5 / 2),
-        ..Allowance::default()
+        ..TenantLimits::default()
     };
     let instance = open(&Store::Memory(Memory::new()), 4, limits).await;
-    let tenant = instance.unasked();
+    let tenant = instance.anonymous();
     let put = |value_bytes| {
         tenant.put(PutRequest {
             key: "key".into(),
@@ -311,9 +311,9 @@ async fn requests_waiting_for_measurement_are_bounded() {
     const VALUE_BYTES: usize = 1 << 20;
     const WAITING_MAX: usize = 100;
     let faulty = Faulty::new(Store::Memory(Memory::new()), 0, Rates::default());
-    let limits = Allowance {
+    let limits = TenantLimits {
         size_bytes: Some(1 << 30),
-        ..Allowance::default()
+        ..TenantLimits::default()
     };
     let instance = open(&Store::Faulty(faulty.clone()), 4, limits).await;
     faulty.slow_down(SOON);
@@ -341,9 +341,9 @@ async fn requests_waiting_for_measurement_are_bounded() {
 #[tokio::test]
 async fn anonymous_caller_triggers_no_hashing_or_alarm() {
     let store = Store::Memory(Memory::new());
-    let limits = Allowance {
+    let limits = TenantLimits {
         size_bytes: Some(1 << 20),
-        ..Allowance::default()
+        ..TenantLimits::default()
     };
     let instance = open(&store, 4, limits).await;
     let grant = AuthUserGrantRoleRequest {
@@ -356,7 +356,7 @@ async fn anonymous_caller_triggers_no_hashing_or_alarm() {
     }
     instance.close().await;
     let instance = open(&store, SLOW, limits).await;
-    let anonymous = instance.unasked();
+    let anonymous = instance.anonymous();
     let large = PutRequest {
         key: "key".into(),
         value: vec![0; 1 << 20].into(),

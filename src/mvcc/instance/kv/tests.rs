@@ -1,6 +1,6 @@
 use super::*;
 use crate::mvcc::Options;
-use crate::mvcc::cache::Intake;
+use crate::mvcc::cache::Admission;
 use crate::mvcc::keyspace::{BLOB_THRESHOLD_BYTES, Value};
 use crate::mvcc::tests::servers::{FOLLOWS, LEADS, Server, without_cache};
 use crate::store::raft::tests::Trio;
@@ -30,19 +30,17 @@ async fn unpublished_cache_data_is_not_read_under_old_rules() {
         range_end: "kez".into(),
         ..get.clone()
     };
-    let reader = instance.unasked();
+    let reader = instance.anonymous();
     for request in [&get, &list] {
         reader.range(request.clone()).await.unwrap();
     }
-    let Inner {
-        feed: publisher, ..
-    } = &*instance.inner;
+    let Inner { publisher, .. } = &*instance.inner;
     let (revision, known) = publisher.cache.newest(b"key").unwrap();
     let mut secret = known.unwrap();
     secret.value = Value::Inline("secret".into());
     let changes = vec![(get.key.clone(), Some(secret))];
     let cache = &publisher.cache;
-    cache.apply(revision, revision + 1, changes, Vec::new(), Intake::All);
+    cache.apply(revision, revision + 1, changes, Vec::new(), Admission::All);
     assert_eq!(publisher.state().revision, revision);
     for request in [get, list] {
         let found = reader.range(request).await.unwrap();
@@ -84,7 +82,7 @@ async fn close_empties_the_cache() {
         ..RangeRequest::default()
     };
     instance.range(get).await.unwrap();
-    let kept = || instance.inner.feed.cache.coverage().items;
+    let kept = || instance.inner.publisher.cache.coverage().items;
     assert_eq!(kept(), 1);
     instance.close().await;
     assert_eq!(kept(), 0);
@@ -109,13 +107,11 @@ async fn a_transaction_that_only_reads_outlasts_its_view() {
     let view = store.view(Consistency::Linearizable).await.unwrap();
     faulty.set_rates(Rates::default());
     let Inner {
-        layout,
-        feed: publisher,
-        ..
+        layout, publisher, ..
     } = &*instance.inner;
     while view.get(&layout.state()).await.is_ok() {}
     let state = publisher.state();
-    let base = Base::of_view(view, publisher.clone(), layout.clone(), state);
+    let base = Base::from_view(view, publisher.clone(), layout.clone(), state);
     let list = request_op::Request::RequestRange(RangeRequest {
         key: "key".into(),
         range_end: "kez".into(),
@@ -127,8 +123,8 @@ async fn a_transaction_that_only_reads_outlasts_its_view() {
         }],
         ..TxnRequest::default()
     };
-    let mut overlay = Scratch::new(base, state);
-    let response = instance.judged_txn(&mut overlay, &request).await.unwrap();
+    let mut overlay = Overlay::new(base, state);
+    let response = instance.run_read_txn(&mut overlay, &request).await.unwrap();
     let Some(response_op::Response::ResponseRange(found)) = &response.responses[0].response else {
         panic!("{response:?}");
     };
@@ -211,9 +207,9 @@ async fn a_member_without_a_quorum_serves_what_it_has() {
     leadership.wait_for(is_unknown).await.unwrap();
     // Simulate a response from the leader with a state that never reached this member.
     let Inner {
-        feed: publisher,
+        publisher,
         sequencer,
-        census: count_loader,
+        count_loader,
         ..
     } = &*instance.inner;
     let mut ahead = publisher.state();
@@ -246,7 +242,13 @@ async fn a_member_without_a_quorum_serves_what_it_has() {
     // The cache now has the key counts but not the keys.
     let revision = publisher.state().revision;
     let cache = &publisher.cache;
-    cache.apply(revision, revision, Vec::new(), Vec::new(), Intake::Untold);
+    cache.apply(
+        revision,
+        revision,
+        Vec::new(),
+        Vec::new(),
+        Admission::CountsOnly,
+    );
     let end = Bytes::from_static(b"kez");
     let count = count_loader
         .count(revision, &Bytes::new(), Some(&end))

@@ -150,7 +150,7 @@ async fn single_member_does_not_suspend_expiry() {
     assert!(instance.leadership().borrow().leader.is_some());
     // Let the background tasks run once.
     sleep(Duration::from_millis(1)).await;
-    assert!(!instance.inner.feed.clock.spares_leases());
+    assert!(!instance.inner.publisher.clock.is_expiry_suspended());
     instance.close().await;
 }
 
@@ -162,7 +162,7 @@ async fn keyspace_clock_resumes_after_restart() {
     let store = Store::Memory(Memory::new());
     let open = || Instance::open(store.clone(), "timed", Options::default());
     let first = open().await.unwrap();
-    first.inner.feed.clock.resume(&WriterRecord {
+    first.inner.publisher.clock.resume(&WriterRecord {
         sequence: 0,
         written_ms: BEHIND_MS,
         time_ms: 0,
@@ -174,7 +174,7 @@ async fn keyspace_clock_resumes_after_restart() {
         .unwrap();
     first.close().await;
     let second = open().await.unwrap();
-    let behind_ms = clock::now_ms() - second.inner.feed.clock.now_ms();
+    let behind_ms = clock::now_ms() - second.inner.publisher.clock.now_ms();
     assert!(behind_ms.abs_diff(BEHIND_MS) <= 1, "{behind_ms}");
     second.close().await;
 }
@@ -195,7 +195,7 @@ async fn timely_keep_alive_succeeds_despite_late_evaluation() {
         ..Rates::default()
     });
     // The expiry check is due, and the deadline is one second away.
-    let check = Call::of_server(Request::LeaseExpire(due.unwrap()));
+    let check = Call::internal(Request::LeaseExpire(due.unwrap()));
     let check = server.instance.inner.sequencer.submit(check);
     let recovery = async {
         sleep(Duration::from_secs(2)).await;
@@ -212,7 +212,7 @@ async fn stalled_server_does_not_grant_expired_lease() {
     let memory = Memory::shared();
     let frozen = Server::open(&memory, "one", LEADS).await;
     let leader = Server::open(&memory, "two", LEADS).await;
-    frozen.instance.inner.feed.clock.resume(&WriterRecord {
+    frozen.instance.inner.publisher.clock.resume(&WriterRecord {
         sequence: 0,
         written_ms: 20_000,
         time_ms: 0,
@@ -256,9 +256,9 @@ async fn servers_with_skewed_clocks_agree_on_lease_ttl() {
     leader.instance.lease_grant(lease).await.unwrap();
     for skew_ms in [300_000, -300_000] {
         let other = Server::open(&memory, "two", FOLLOWS).await;
-        let clock = &other.instance.inner.feed.clock;
+        let clock = &other.instance.inner.publisher.clock;
         let now_ms = clock.now_ms();
-        clock.confine(now_ms + skew_ms, now_ms, now_ms);
+        clock.synchronize(now_ms + skew_ms, now_ms, now_ms);
         let agreed = async {
             loop {
                 let alive = LeaseKeepAliveRequest { id: 1 };
@@ -292,11 +292,11 @@ async fn servers_follow_only_the_leaders_clock() {
     let leader = Server::open(&memory, "one", LEADS).await;
     let right = Server::open(&memory, "two", FOLLOWS).await;
     let wrong = Server::open(&memory, "three", FOLLOWS).await;
-    let now_ms = |server: &Server| server.instance.inner.feed.clock.now_ms();
+    let now_ms = |server: &Server| server.instance.inner.publisher.clock.now_ms();
     for skew_ms in [300_000, -300_000] {
         let begun_ms = now_ms(&wrong);
-        let clock = &wrong.instance.inner.feed.clock;
-        clock.confine(begun_ms + skew_ms, begun_ms, begun_ms);
+        let clock = &wrong.instance.inner.publisher.clock;
+        clock.synchronize(begun_ms + skew_ms, begun_ms, begun_ms);
         let agreed = async {
             while now_ms(&wrong).abs_diff(now_ms(&leader)) > NEAR_MS {
                 wrong.put("a", "wrong", 0).await;

@@ -21,13 +21,13 @@ fn state(revision: i64) -> State {
 }
 
 /// Returns a tailer at revision 1 of a store that has five more revisions, each deleting a key.
-async fn behind(key_bytes: usize) -> Follower {
+async fn behind(key_bytes: usize) -> Tailer {
     let job = Job {
         store: Store::Memory(Memory::new()),
         layout: Layout::new(Bytes::from_static(b"i")),
         writer: 0,
         leadership: watch::channel(LEADS).1,
-        is_everybodys: false,
+        runs_everywhere: false,
     };
     let deletion = Change {
         key: vec![b'k'; key_bytes].into(),
@@ -39,8 +39,8 @@ async fn behind(key_bytes: usize) -> Follower {
     let ops = (2..=6).map(|revision| Op::Set(at(revision), record.clone()));
     write(&job, ops.collect()).await;
     let (cache, hub) = (Cache::new(0, 1), Hub::new(state(1)));
-    let publisher = Feed::new(Arc::new(cache), Arc::new(hub), Size::default());
-    Follower::new(job, Arc::new(publisher), Relay::new())
+    let publisher = Publisher::new(Arc::new(cache), Arc::new(hub), Size::default());
+    Tailer::new(job, Arc::new(publisher), Relay::new())
 }
 
 async fn write(job: &Job, ops: Vec<Op>) {
@@ -53,7 +53,7 @@ async fn write(job: &Job, ops: Vec<Op>) {
 }
 
 /// Returns how many changes the tailer reads to reach `newest`.
-async fn pulled(tailer: &Follower, newest: State) -> Option<usize> {
+async fn pulled(tailer: &Tailer, newest: State) -> Option<usize> {
     let store = &tailer.job.store;
     let view = store.view(Consistency::Linearizable).await.unwrap();
     let pulled = tailer.pull(&view, 1, &newest).await.unwrap();
@@ -76,14 +76,14 @@ async fn pull_gives_up_after_time_limit() {
     let begin = Instant::now();
     tailer.bring(&view.unwrap(), &state(6)).await.unwrap();
     assert!(begin.elapsed() < 2 * PULL_TIME);
-    assert_eq!(tailer.feed.state(), state(6));
+    assert_eq!(tailer.publisher.state(), state(6));
 }
 
 /// Otherwise a tenant could exceed its size limit through a server that had fallen behind.
 #[tokio::test]
 async fn skipping_changes_resets_size_estimate() {
     let tailer = behind(1).await;
-    let (job, size) = (&tailer.job, &tailer.feed.size);
+    let (job, size) = (&tailer.job, &tailer.publisher.size);
     size.get(&job.store, &job.layout, 0).await.unwrap();
     assert!(size.estimate().is_some());
     let view = job.store.view(Consistency::Linearizable).await.unwrap();
@@ -177,9 +177,9 @@ async fn events_do_not_retain_read_buffers() {
 #[tokio::test]
 async fn batch_based_on_stale_state_is_not_published() {
     let tailer = behind(1).await;
-    let known = tailer.feed.state();
+    let known = tailer.publisher.state();
     let following = |newest| tailer.committed(known.revision, newest, Vec::new());
-    assert!(tailer.feed.publish_after(&known, following(state(2))));
-    assert!(!tailer.feed.publish_after(&known, following(state(3))));
-    assert_eq!(tailer.feed.state(), state(2));
+    assert!(tailer.publisher.publish_after(&known, following(state(2))));
+    assert!(!tailer.publisher.publish_after(&known, following(state(3))));
+    assert_eq!(tailer.publisher.state(), state(2));
 }

@@ -20,13 +20,13 @@ const EVERYTHING: PageLimit = PageLimit {
     bytes: usize::MAX,
 };
 
-struct World {
+struct Fixture {
     store: Store,
     layout: Layout,
     instance: Instance,
 }
 
-impl World {
+impl Fixture {
     async fn new() -> Self {
         let fixture = Self::on(Memory::new()).await;
         fixture.put(0..KEYS).await;
@@ -69,17 +69,17 @@ impl World {
     }
 
     /// Returns the loader of a newly started server that caches no items.
-    async fn census(&self) -> Census {
+    async fn loader(&self) -> CountLoader {
         let (job, publisher) = self.start(0).await;
-        Census::new(job, publisher, None)
+        CountLoader::new(job, publisher, None)
     }
 
     /// Returns the job and publisher of a newly started server.
-    async fn start(&self, cache_bytes: usize) -> (Job, Arc<Feed>) {
+    async fn start(&self, cache_bytes: usize) -> (Job, Arc<Publisher>) {
         let view = self.store.view(Consistency::Linearizable).await.unwrap();
         let state = lookup::state(&view, &self.layout).await.unwrap();
         let job = Job {
-            is_everybodys: false,
+            runs_everywhere: false,
             store: self.store.clone(),
             layout: self.layout.clone(),
             writer: 0,
@@ -93,13 +93,13 @@ impl World {
             .1,
         };
         let cache = Arc::new(Cache::new(cache_bytes, state.revision));
-        let publisher = Feed::new(cache, Arc::new(Hub::new(state)), Size::default());
+        let publisher = Publisher::new(cache, Arc::new(Hub::new(state)), Size::default());
         (job, Arc::new(publisher))
     }
 
     /// Returns the total count that a newly started server restores without reading any key.
     async fn restored(&self) -> Option<usize> {
-        let loader = self.census().await;
+        let loader = self.loader().await;
         loader.restore().await.unwrap();
         let (revision, total) = loader.cache().total();
         assert_eq!(revision, self.instance.header().revision);
@@ -107,7 +107,7 @@ impl World {
     }
 
     async fn save(&self) {
-        let loader = self.census().await;
+        let loader = self.loader().await;
         loader
             .read(KeyRange::Span(Bytes::new(), None))
             .await
@@ -115,7 +115,7 @@ impl World {
         loader.save().await.unwrap();
     }
 
-    async fn pieces(&self) -> Vec<Bytes> {
+    async fn chunks(&self) -> Vec<Bytes> {
         let (start, end) = self.layout.subspace(b'n');
         let view = self.store.view(Consistency::Linearizable).await.unwrap();
         let page = view
@@ -130,7 +130,7 @@ impl World {
 
     async fn apply(&self, op: Op) {
         let batch = Batch {
-            id: self.census().await.job.batch_id(),
+            id: self.loader().await.job.batch_id(),
             guard: None,
             ops: vec![op],
         };
@@ -140,17 +140,17 @@ impl World {
 
 #[tokio::test]
 async fn restore_loads_checkpoint_and_replays_history() {
-    let fixture = World::new().await;
+    let fixture = Fixture::new().await;
     assert_eq!(fixture.restored().await, None);
     fixture.save().await;
-    assert!(fixture.pieces().await.len() > 1);
+    assert!(fixture.chunks().await.len() > 1);
     assert_eq!(fixture.restored().await, Some(KEYS));
     fixture.put(KEYS..KEYS + 100).await;
     fixture.delete("00010", "00050").await;
     fixture.put(10..20).await;
     assert_eq!(fixture.restored().await, Some(KEYS + 100 - 40 + 10));
     // Recounting verifies every bucket, not only the sum.
-    let loader = fixture.census().await;
+    let loader = fixture.loader().await;
     loader.restore().await.unwrap();
     loader
         .read(KeyRange::Span(Bytes::new(), None))
@@ -163,7 +163,7 @@ async fn restore_loads_checkpoint_and_replays_history() {
 #[tokio::test(start_paused = true)]
 async fn replay_resumes_after_store_outage() {
     const PAGE_TIME: Duration = Duration::from_secs(1);
-    let mut fixture = World::new().await;
+    let mut fixture = Fixture::new().await;
     fixture.save().await;
     fixture.put(KEYS..KEYS + 1).await;
     let faulty = Faulty::new(fixture.store.clone(), 0, Rates::default());
@@ -185,14 +185,14 @@ async fn replay_resumes_after_store_outage() {
 
 #[tokio::test]
 async fn shutdown_writes_a_checkpoint() {
-    let fixture = World::new().await;
+    let fixture = Fixture::new().await;
     fixture.instance.close().await;
     assert_eq!(fixture.restored().await, Some(KEYS));
 }
 
 #[tokio::test]
 async fn a_checkpoint_older_than_a_compaction_is_not_used() {
-    let fixture = World::new().await;
+    let fixture = Fixture::new().await;
     fixture.save().await;
     let saved = fixture.instance.header().revision;
     fixture.delete("00010", "00050").await;
@@ -209,9 +209,9 @@ async fn a_checkpoint_older_than_a_compaction_is_not_used() {
 
 #[tokio::test]
 async fn a_torn_checkpoint_is_not_used() {
-    let fixture = World::new().await;
+    let fixture = Fixture::new().await;
     fixture.save().await;
-    for chunk in fixture.pieces().await {
+    for chunk in fixture.chunks().await {
         let record = fixture.store.view(Consistency::Linearizable).await.unwrap();
         let record = record.get(&chunk).await.unwrap().unwrap();
         fixture.apply(Op::Clear(chunk.clone())).await;
@@ -229,9 +229,9 @@ async fn a_torn_checkpoint_is_not_used() {
 
 #[tokio::test]
 async fn checkpoints_of_several_servers_do_not_mix() {
-    let fixture = World::new().await;
+    let fixture = Fixture::new().await;
     let everything = || KeyRange::Span(Bytes::new(), None);
-    let (one, other) = (fixture.census().await, fixture.census().await);
+    let (one, other) = (fixture.loader().await, fixture.loader().await);
     one.read(everything()).await.unwrap();
     other.read(everything()).await.unwrap();
     let (first, second) = tokio::join!(one.save(), other.save());
@@ -240,10 +240,10 @@ async fn checkpoints_of_several_servers_do_not_mix() {
     assert_eq!(fixture.restored().await, Some(KEYS));
     // The next checkpoint deletes the chunks of the save that lost the race.
     fixture.put(KEYS..KEYS + 1).await;
-    let whole = fixture.pieces().await.len();
+    let whole = fixture.chunks().await.len();
     fixture.save().await;
-    assert!(fixture.pieces().await.len() <= whole);
-    let chunks = fixture.pieces().await;
+    assert!(fixture.chunks().await.len() <= whole);
+    let chunks = fixture.chunks().await;
     let token = |key: &Bytes| key.slice(fixture.layout.head_bytes()..key.len() - 4);
     assert!(chunks.iter().all(|key| token(key) == token(&chunks[0])));
     assert_eq!(fixture.restored().await, Some(KEYS + 1));
@@ -252,8 +252,8 @@ async fn checkpoints_of_several_servers_do_not_mix() {
 /// A client's range bound can be longer than any key and too long for a checkpoint record.
 #[tokio::test]
 async fn oversized_range_bound_is_not_a_bucket_boundary() {
-    let fixture = World::new().await;
-    let loader = fixture.census().await;
+    let fixture = Fixture::new().await;
+    let loader = fixture.loader().await;
     let bound = Bytes::from(vec![b'0'; 150_000]);
     for range in [
         KeyRange::Span(Bytes::new(), None),
@@ -279,7 +279,7 @@ async fn checkpoint_write_failure_does_not_stop_the_loader() {
         key_bytes: 1000,
         value_bytes: 300,
     };
-    let fixture = World::on(Memory::with_limits(limits)).await;
+    let fixture = Fixture::on(Memory::with_limits(limits)).await;
     for number in 0..60 {
         fixture.put_key(format!("{number:0170}")).await;
     }
@@ -291,7 +291,7 @@ async fn checkpoint_write_failure_does_not_stop_the_loader() {
     fixture
         .apply(Op::Set(fixture.layout.state(), state.encode()))
         .await;
-    let loader = Arc::new(fixture.census().await);
+    let loader = Arc::new(fixture.loader().await);
     loader
         .read(KeyRange::Span(Bytes::new(), None))
         .await
@@ -303,12 +303,12 @@ async fn checkpoint_write_failure_does_not_stop_the_loader() {
 /// Without readers, the next batch summary would clear the preloaded items.
 #[tokio::test(start_paused = true)]
 async fn cache_is_warmed_only_after_a_read() {
-    let fixture = World::new().await;
+    let fixture = Fixture::new().await;
     let (job, publisher) = fixture.start(1 << 20).await;
     let relay = Relay::new();
     let mut relayed = relay.listen();
-    let tailer = Arc::new(Follower::new(job.clone(), publisher.clone(), relay.clone()));
-    let loader = Census::new(job, publisher.clone(), Some(tailer.clone()));
+    let tailer = Arc::new(Tailer::new(job.clone(), publisher.clone(), relay.clone()));
+    let loader = CountLoader::new(job, publisher.clone(), Some(tailer.clone()));
     tokio::time::sleep(INTERVAL).await;
     // This batch makes the tailer notice that there are no readers.
     relay.nudge(&publisher.state());
@@ -328,20 +328,20 @@ async fn cache_is_warmed_only_after_a_read() {
 /// Otherwise a server that was idle for a while would load each key separately.
 #[tokio::test]
 async fn cache_miss_triggers_read_ahead() {
-    let fixture = World::new().await;
+    let fixture = Fixture::new().await;
     let (job, publisher) = fixture.start(1 << 20).await;
-    let loader = Census::new(job, publisher.clone(), None);
+    let loader = CountLoader::new(job, publisher.clone(), None);
     let miss = |key: &'static str| drop(publisher.cache.fill(&KeyRange::Point(key.into())));
     miss("00100");
-    loader.read_on().await.unwrap();
+    loader.read_ahead().await.unwrap();
     assert_eq!(publisher.cache.coverage().items, KEYS - 100);
     miss("00200");
-    assert_eq!(publisher.cache.take_missed(), None);
+    assert_eq!(publisher.cache.take_read_ahead(), None);
     // Read-ahead stops at the cached range.
     miss("00090");
-    loader.read_on().await.unwrap();
+    loader.read_ahead().await.unwrap();
     assert_eq!(publisher.cache.coverage().items, KEYS - 90);
     miss("00080");
     let before = KeyRange::Span("00080".into(), Some("00090".into()));
-    assert_eq!(publisher.cache.take_missed(), Some(before));
+    assert_eq!(publisher.cache.take_read_ahead(), Some(before));
 }

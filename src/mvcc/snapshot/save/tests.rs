@@ -51,8 +51,8 @@ async fn live(instance: &Instance, revision: i64) -> Vec<crate::pb::mvccpb::KeyV
     instance.range(everything).await.unwrap().kvs
 }
 
-fn about() -> About {
-    About {
+fn about() -> SnapshotMeta {
+    SnapshotMeta {
         version: "3.7.0".to_owned(),
         index: 1,
         term: 1,
@@ -161,7 +161,7 @@ async fn snapshot_resumes_after_store_outage() {
 #[test]
 fn filesystem_without_a_size_is_not_treated_as_full() {
     // /proc reports no size. The file is read-only, so `EBADF` shows that the write was attempted.
-    let mut file = Modest(File::open("/proc/version").unwrap());
+    let mut file = SpaceCheckedFile(File::open("/proc/version").unwrap());
     let reason = file.write(b"page").unwrap_err();
     assert_eq!(reason.raw_os_error(), Some(Errno::BADF.raw_os_error()));
 }

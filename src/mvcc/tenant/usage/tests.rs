@@ -2,7 +2,7 @@ use super::*;
 use crate::mvcc::auth::Change;
 use crate::mvcc::keyspace::{BLOB_THRESHOLD_BYTES, lookup};
 use crate::mvcc::tests::servers::FOREVER;
-use crate::mvcc::{Allowance, Instance, Options};
+use crate::mvcc::{Instance, Options, TenantLimits};
 use crate::pb::etcdserverpb::alarm_request::AlarmAction;
 use crate::pb::etcdserverpb::{
     AlarmRequest, AlarmType, AuthRoleAddRequest, AuthRoleDeleteRequest, CompactionRequest,
@@ -67,7 +67,7 @@ async fn estimate_is_an_upper_bound_and_survives_reopen() {
         Some(sum),
         "the saved size should be loaded"
     );
-    put_elsewhere(&store, &instance).await;
+    assert_stale_size_is_ignored(&store, &instance).await;
     instance.close().await;
 }
 
@@ -75,9 +75,9 @@ async fn estimate_is_an_upper_bound_and_survives_reopen() {
 async fn open_bounded() -> Instance {
     let options = Options {
         is_tenant: true,
-        allowance: Allowance {
+        allowance: TenantLimits {
             size_bytes: Some(64 << 10),
-            ..Allowance::default()
+            ..TenantLimits::default()
         },
         ..Options::default()
     };
@@ -172,7 +172,7 @@ async fn deleted_revision_is_saved_with_size() {
     instance.status().await.unwrap();
     instance.close().await;
     let layout = Layout::new(store.instance_prefix("test").await.unwrap());
-    let looked = lookup::look(&store, &layout, Consistency::Linearizable).await;
+    let looked = lookup::open_view(&store, &layout, Consistency::Linearizable).await;
     let (view, state) = looked.unwrap();
     let size = Size::load(&view, &layout, &state, -1).await.unwrap();
     let known = size.sum.lock().known.unwrap();
@@ -184,7 +184,7 @@ async fn deleted_revision_is_saved_with_size() {
 async fn queries_rarely_trigger_measurement() {
     const TOOK: Duration = Duration::from_secs(1);
     let (store, layout) = (Store::Memory(Memory::new()), Layout::new("i".into()));
-    for (ago, expected) in [(TOOK * ASKING_SHARE / 2, 7), (TOOK * ASKING_SHARE, 0)] {
+    for (ago, expected) in [(TOOK * QUERY_SHARE / 2, 7), (TOOK * QUERY_SHARE, 0)] {
         let size = Size::default();
         size.sum.lock().known = Some(Known {
             bytes: 7,
@@ -200,7 +200,7 @@ async fn queries_rarely_trigger_measurement() {
 #[tokio::test(start_paused = true)]
 async fn estimate_is_returned_during_slow_measurement() {
     let faulty = Faulty::new(Store::Memory(Memory::new()), 0, Rates::default());
-    faulty.slow_down(2 * MEASURING_PATIENCE);
+    faulty.slow_down(2 * MEASURE_TIMEOUT);
     let (store, layout) = (Store::Faulty(faulty), Layout::new("i".into()));
     let size = Size::default();
     size.sum.lock().known = Some(Known {
@@ -210,7 +210,7 @@ async fn estimate_is_returned_during_slow_measurement() {
         deleted: -1,
     });
     assert_eq!(size.get(&store, &layout, 0).await, Ok(7));
-    tokio::time::sleep(2 * MEASURING_PATIENCE).await;
+    tokio::time::sleep(2 * MEASURE_TIMEOUT).await;
     assert_eq!(size.get(&store, &layout, 0).await, Ok(0));
 }
 
@@ -295,12 +295,12 @@ async fn leases_use_and_free_space() {
 /// writes again.
 #[tokio::test(start_paused = true)]
 async fn measurement_continues_after_caller_cancels() {
-    const PATIENCE: Duration = Duration::from_secs(5);
+    const TIMEOUT: Duration = Duration::from_secs(5);
     let faulty = Faulty::new(Store::Memory(Memory::new()), 0, Rates::default());
-    faulty.slow_down(PATIENCE * 3 / 2);
+    faulty.slow_down(TIMEOUT * 3 / 2);
     let (store, layout) = (Store::Faulty(faulty), Layout::new("i".into()));
     let size = Size::default();
-    let ask = || tokio::time::timeout(PATIENCE, size.measured(&store, &layout, 0));
+    let ask = || tokio::time::timeout(TIMEOUT, size.measured(&store, &layout, 0));
     assert!(ask().await.is_err());
     assert_eq!(ask().await, Ok(Ok(Some(0))));
 }
@@ -327,7 +327,7 @@ async fn store_estimate_is_refreshed() {
 }
 
 /// Checks that the saved size is ignored if the instance was written after it was saved.
-async fn put_elsewhere(store: &Store, instance: &Instance) {
+async fn assert_stale_size_is_ignored(store: &Store, instance: &Instance) {
     let request = PutRequest {
         key: "later".into(),
         ..PutRequest::default()

@@ -29,7 +29,7 @@ fn number(kv: &KeyValue) -> i64 {
 
 /// Increments a counter from all servers concurrently, with store faults. No increment may be lost,
 /// and a watcher on each server must see each one exactly once.
-async fn count_together(servers: &[Server]) {
+async fn increment_concurrently(servers: &[Server]) {
     const TASKS: usize = 3;
     const INCREMENTS: usize = 20;
     // Keep outages rare enough that a page of history can be read within a few attempts.
@@ -76,7 +76,7 @@ async fn concurrent_increments_are_not_lost() {
     for name in ["a", "b", "c"] {
         servers.push(Server::open(&memory, name, LEADS).await);
     }
-    count_together(&servers).await;
+    increment_concurrently(&servers).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -89,7 +89,7 @@ async fn servers_on_foundationdb_behave_as_one_etcd() {
         let store = Store::Fdb(Fdb::of(cluster).await);
         servers.push(Server::open_on(store, name, None).await);
     }
-    are_one_etcd(servers).await;
+    check_behave_as_one_etcd(servers).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -109,7 +109,7 @@ async fn raft_members_behave_as_one_etcd() {
         let known = leadership.wait_for(|leadership| leadership.leader == Some(leader));
         timeout(FOREVER, known).await.unwrap().unwrap();
     }
-    are_one_etcd(servers).await;
+    check_behave_as_one_etcd(servers).await;
 }
 
 /// A server closes a tenant's keyspace when it has no clients, while the store stays open.
@@ -244,8 +244,8 @@ async fn server_without_quorum_shuts_down_in_time() {
 
 /// Checks that servers behave as one etcd, using the store's real elections and notifications and
 /// the real clock.
-async fn are_one_etcd(servers: Vec<Server>) {
-    count_together(&servers).await;
+async fn check_behave_as_one_etcd(servers: Vec<Server>) {
+    increment_concurrently(&servers).await;
     for server in &servers {
         let revision = server.put("k", "v", 0).await.header.unwrap().revision;
         timeout(FOREVER, server.compact(revision)).await.unwrap();

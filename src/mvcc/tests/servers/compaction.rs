@@ -42,7 +42,7 @@ async fn physical_compaction_of_corrupt_history_fails_on_every_server() {
             physical: true,
         };
         let compaction = server.instance.compact(request);
-        let ended = timeout(2 * compaction::STALLED, compaction).await;
+        let ended = timeout(2 * compaction::STALL_TIMEOUT, compaction).await;
         ended.unwrap().unwrap_err()
     };
     let found = compact(&leader, 3).await;
@@ -103,7 +103,7 @@ async fn delayed_write_of_former_leader_does_not_undo_compaction() {
     let late = Faulty::new(Store::Memory(memory.clone()), 0, Rates::default());
     late.script([Some(Fault::Zombie)]);
     let former = Job {
-        is_everybodys: false,
+        runs_everywhere: false,
         leadership: tokio::sync::watch::channel(LEADS).1,
         store: Store::Faulty(late),
         layout: layout.clone(),
@@ -124,9 +124,9 @@ async fn delayed_write_of_former_leader_does_not_undo_compaction() {
 }
 
 /// Returns a background job that acts as the leader.
-async fn deleting(memory: &Memory) -> Job {
+async fn leader_job(memory: &Memory) -> Job {
     Job {
-        is_everybodys: false,
+        runs_everywhere: false,
         leadership: tokio::sync::watch::channel(LEADS).1,
         store: Store::Memory(memory.clone()),
         layout: layout(memory).await,
@@ -147,7 +147,7 @@ async fn older_compaction_revision_does_not_undo_progress() {
     for _ in 0..2500 {
         server.put("k", "v", 0).await;
     }
-    let job = deleting(&memory).await;
+    let job = leader_job(&memory).await;
     let deleted = compaction::delete_page(&job, 2400, &mut None, &mut Holders::new()).await;
     assert_eq!(deleted.unwrap(), -1);
     let before = next(&job).await;
@@ -179,7 +179,7 @@ async fn interrupted_compaction_leaves_no_tombstones() {
         assert_eq!(deleted.deleted, 1500);
         let revision = deleted.header.unwrap().revision;
         server.put("k", "v", 0).await;
-        let job = deleting(&memory).await;
+        let job = leader_job(&memory).await;
         let delete = async |revision| {
             compaction::delete_page(&job, revision, &mut None, &mut Holders::new())
                 .await
@@ -283,7 +283,7 @@ async fn deletion_batch_covers_one_page_of_history() {
         let store = Faulty::new(Store::Memory(memory.clone()), 0, Rates::default());
         store.slow_down(delay);
         let job = Job {
-            is_everybodys: false,
+            runs_everywhere: false,
             leadership: tokio::sync::watch::channel(LEADS).1,
             store: Store::Faulty(store),
             layout,
@@ -315,7 +315,7 @@ async fn deletion_batch_limits_large_values() {
         apply(&memory, (2..=5).map(write).collect());
         let store = Store::Memory(memory.clone());
         let job = Job {
-            is_everybodys: false,
+            runs_everywhere: false,
             leadership: tokio::sync::watch::channel(LEADS).1,
             store: match packs {
                 true => Store::Faulty(Faulty::new(store, 0, Rates::default())),

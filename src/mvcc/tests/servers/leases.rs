@@ -138,7 +138,7 @@ async fn long_overdue_leases_are_found_by_periodic_full_scan() {
     server.grant(2).await;
     sleep(Duration::from_secs(3)).await;
     assert_eq!(keys(&memory, b'd').await, [layout.due(due)]);
-    sleep(lease::WHOLE_INTERVAL).await;
+    sleep(lease::FULL_SCAN_INTERVAL).await;
     assert_eq!(keys(&memory, b'd').await, Vec::<Bytes>::new());
 }
 
@@ -286,7 +286,7 @@ async fn expiry_of_lease_with_corrupt_key_backs_off() {
     server.grant(2).await;
     sleep(Duration::from_secs(3)).await;
     assert_eq!(keys(&memory, b'l').await, [layout(&memory).await.lease(id)]);
-    sleep(lease::WHOLE_INTERVAL).await;
+    sleep(lease::FULL_SCAN_INTERVAL).await;
     assert_eq!(keys(&memory, b'l').await, Vec::<Bytes>::new());
 }
 
@@ -324,7 +324,9 @@ async fn slowly_failing_key_rarely_blocks_writes() {
         server.put(key, "v", id).await;
     }
     let corrupt = layout(&memory).await.current(b"k");
-    server.store.damage(corrupt.clone(), Duration::from_secs(7));
+    server
+        .store
+        .corrupt(corrupt.clone(), Duration::from_secs(7));
     sleep(Duration::from_secs(60)).await;
     assert_eq!(keys(&memory, b'c').await, [corrupt]);
     let begin = Instant::now();

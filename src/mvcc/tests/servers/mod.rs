@@ -13,7 +13,7 @@ use crate::error::Error;
 use crate::mvcc::cluster::writer_record;
 use crate::mvcc::keyspace::background::Job;
 use crate::mvcc::keyspace::{Layout, Revision, clock};
-use crate::mvcc::overlay::KEYS_AT_ONCE;
+use crate::mvcc::overlay::MAX_PREFETCH_KEYS;
 use crate::mvcc::tenant::catalog;
 use crate::mvcc::{Instance, Options};
 use crate::pb::etcdserverpb::compare::{CompareResult, CompareTarget, TargetUnion};
@@ -164,7 +164,7 @@ impl Server {
     }
 }
 
-pub(super) struct Watch {
+pub(crate) struct Watch {
     responses: Pin<Box<dyn Stream<Item = Result<WatchResponse, Error>> + Send>>,
 }
 
@@ -348,7 +348,7 @@ async fn backup(memory: &Memory) -> Vec<Op> {
 
 /// Restores the store while `late` cannot reach it. Access returns after another server has written
 /// `batches` batches.
-async fn put_back_under(late: &Server, memory: &Memory, backup: Vec<Op>, batches: usize) {
+async fn restore_during_outage(late: &Server, memory: &Memory, backup: Vec<Op>, batches: usize) {
     late.store.set_rates(Rates {
         unavailable: 1.0,
         ..Rates::default()
@@ -369,7 +369,7 @@ async fn server_detects_restore_after_later_writes() {
         let late = Server::open(&memory, "late", FOLLOWS).await;
         let backup = backup(&memory).await;
         late.put("k", "v", 0).await;
-        put_back_under(&late, &memory, backup, batches).await;
+        restore_during_outage(&late, &memory, backup, batches).await;
         let reason = timeout(FOREVER, late.instance.failed()).await.unwrap();
         assert_eq!(&*reason, Error::InstanceRestored.to_string());
     }
@@ -519,7 +519,7 @@ async fn leadership_renewed_without_notification_is_detected() {
     };
     let (elections, leadership) = tokio::sync::watch::channel(frozen);
     let mut job = Job {
-        is_everybodys: false,
+        runs_everywhere: false,
         leadership,
         store: Store::Memory(memory.clone()),
         layout: layout(&memory).await,
@@ -541,10 +541,10 @@ async fn read_waits_for_lagging_storage_server() {
     let memory = Memory::new();
     let server = without_cache(&memory).await;
     server.put("k", "v", 0).await;
-    server.store.outlast(layout(&memory).await.state());
+    server.store.expire_reads_of(layout(&memory).await.state());
     let back = async {
         sleep(Duration::from_secs(1)).await;
-        server.store.outlast(Bytes::new());
+        server.store.expire_reads_of(Bytes::new());
     };
     let (found, ()) = tokio::join!(server.get("k"), back);
     assert_eq!(found.unwrap().unwrap().value, "v");
@@ -581,7 +581,7 @@ async fn slow_request_delays_others_only_briefly() {
     server.put("k", "new", 0).await;
     // This history record points to the old value.
     let change = layout(&memory).await.history(Revision::first_of(3));
-    server.store.outlast(change);
+    server.store.expire_reads_of(change);
     let old = RangeRequest {
         key: "k".into(),
         revision: 2,
@@ -613,7 +613,9 @@ async fn keys_are_prefetched_in_limited_groups() {
     const OPS: usize = 128;
     let memory = Memory::shared();
     let server = without_cache(&memory).await;
-    server.store.outlast(layout(&memory).await.current(b"k"));
+    server
+        .store
+        .expire_reads_of(layout(&memory).await.current(b"k"));
     let deletions = |number: usize| {
         let delete = |op: usize| {
             Request::RequestDeleteRange(DeleteRangeRequest {
@@ -623,7 +625,7 @@ async fn keys_are_prefetched_in_limited_groups() {
         };
         server.instance.txn(txn((0..OPS).map(delete)))
     };
-    let before = join_all((0..KEYS_AT_ONCE / OPS).map(deletions));
+    let before = join_all((0..MAX_PREFETCH_KEYS / OPS).map(deletions));
     let last = server.instance.put(put("k", Bytes::new()));
     let (before, last) = tokio::join!(before, last);
     for outcome in before {
@@ -780,7 +782,7 @@ async fn long_list_yields_to_other_tasks() {
 #[tokio::test(start_paused = true)]
 async fn large_batch_is_not_starved_by_a_busy_server() {
     let server = Server::open(&Memory::shared(), "a", FOLLOWS).await;
-    server.store.hurry(20);
+    server.store.conflict_above(20);
     let put = |number: usize| {
         server.instance.put(PutRequest {
             key: format!("k/{number}").into(),
@@ -809,7 +811,7 @@ async fn stale_writer_records_are_collected() {
         .await
         .unwrap();
     let mut job = Job {
-        is_everybodys: false,
+        runs_everywhere: false,
         leadership: tokio::sync::watch::channel(FOLLOWS).1,
         store: store.clone(),
         layout: layout.clone(),

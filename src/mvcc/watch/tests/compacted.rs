@@ -11,7 +11,7 @@ async fn compacted_start_revision_ends_watcher_and_blocks_progress_until_cancele
     world.compact(6);
     let mut client = world.open();
     client.ask_progress();
-    client.nothing().await;
+    client.assert_idle().await;
     client.create(watch_from("a", 5));
     assert_eq!(client.response().await, created(0, 8));
     let compacted = WatchResponse {
@@ -30,7 +30,7 @@ async fn compacted_start_revision_ends_watcher_and_blocks_progress_until_cancele
     let before: Vec<_> = before.map(|kv| kv.map(|kv| kv.mod_revision)).collect();
     assert_eq!(before, [None, Some(6), Some(7)]);
     client.ask_progress();
-    client.nothing().await;
+    client.assert_idle().await;
     client.cancel(0);
     assert_eq!(client.response().await, canceled(0, 8));
     client.ask_progress();
@@ -197,7 +197,7 @@ async fn caught_up_watcher_survives_an_unpublished_compaction() {
     assert_eq!(both, (created(0, 12), created(0, 12)));
     assert_eq!(early.response().await.compact_revision, 13);
     assert_eq!(revisions(&late.response().await), [9, 10, 11, 12]);
-    late.nothing().await;
+    late.assert_idle().await;
     world.context.hub.publish(world.state, Vec::new());
     assert_eq!(revisions(&late.response().await), [13]);
 }

@@ -202,7 +202,7 @@ impl World {
             from,
             newest: self.state.revision,
             page_revisions: 1000,
-            is_owed: false,
+            was_synced: false,
         };
         match self.history().page(&span, groups).await.unwrap() {
             Page::Commits { commits, next, .. } => (commits, next),
@@ -266,7 +266,7 @@ impl Client {
         self.next().await.unwrap().unwrap()
     }
 
-    async fn nothing(&mut self) {
+    async fn assert_idle(&mut self) {
         assert_eq!(self.next().await, None);
     }
 }
@@ -371,7 +371,7 @@ async fn ids_are_chosen_by_the_server_or_by_the_client() {
         assert_eq!(client.response().await, expected);
     }
     client.cancel(99);
-    client.nothing().await;
+    client.assert_idle().await;
     client.cancel(2);
     assert_eq!(client.response().await, canceled(2, 1));
     client.create(WatchCreateRequest {
@@ -425,7 +425,7 @@ async fn a_watcher_starts_in_the_past_now_or_later() {
     }
     // The watchers that start at 6 and 7 suppress progress notifications for revision 5.
     client.ask_progress();
-    client.nothing().await;
+    client.assert_idle().await;
     world.put("a", "6");
     let mut got = Vec::new();
     for _ in 0..3 {
@@ -438,7 +438,7 @@ async fn a_watcher_starts_in_the_past_now_or_later() {
     }
     got.sort_unstable();
     assert_eq!(got, [0, 1, 2]);
-    client.nothing().await;
+    client.assert_idle().await;
     world.put("b", "7");
     client.ask_progress();
     assert_eq!(client.response().await, progress(-1, 7));
@@ -446,7 +446,7 @@ async fn a_watcher_starts_in_the_past_now_or_later() {
     for _ in 0..4 {
         assert_eq!(revisions(&client.response().await), [8]);
     }
-    client.nothing().await;
+    client.assert_idle().await;
 }
 
 /// Filtering a large commit for each watcher in the dispatcher would delay all other watchers.
@@ -457,7 +457,7 @@ async fn large_missed_commit_is_delivered_outside_the_dispatcher() {
     world.commit(&["a", "b", "c", "d", "e"].map(|key| (key, Some("1"))));
     client.create(watch_from("a", 2));
     let hub = world.context.hub.clone();
-    let (response, counts) = tokio::join!(client.response(), hub.audience());
+    let (response, counts) = tokio::join!(client.response(), hub.watcher_counts());
     assert_eq!(response, created(0, 2));
     assert_eq!(counts.slow_watchers, 1);
     assert_eq!(revisions(&client.response().await), [2]);
@@ -495,7 +495,7 @@ async fn watcher_waiting_for_the_store_keeps_its_stream_and_blocks_no_others() {
             ..Rates::default()
         });
         for (_, client) in &mut waiting {
-            client.nothing().await;
+            client.assert_idle().await;
         }
         // This watcher's missed events are in memory.
         let mut client = world.open();
@@ -526,10 +526,10 @@ async fn many_watchers_of_one_future_revision_are_removed_quickly() {
         };
         hub.request(stream, create).await;
     }
-    assert_eq!(hub.audience().await.watchers, COUNT);
+    assert_eq!(hub.watcher_counts().await.watchers, COUNT);
     let begin = std::time::Instant::now();
     hub.close_stream(stream);
-    assert_eq!(hub.audience().await, Audience::default());
+    assert_eq!(hub.watcher_counts().await, WatcherCounts::default());
     assert!(begin.elapsed() < Duration::from_secs(5));
 }
 
@@ -597,7 +597,7 @@ async fn half_closed_stream_keeps_watchers_and_dropped_stream_is_removed() {
     client.create(watch("a"));
     assert_eq!(client.response().await, created(0, 1));
     client.requests = None;
-    client.nothing().await;
+    client.assert_idle().await;
     world.put("a", "1");
     assert_eq!(revisions(&client.response().await), [2]);
     drop(client);
@@ -736,7 +736,7 @@ async fn later_state_wins_between_two_publishers() {
     hub.publish(after_first, vec![first]);
     assert_eq!(hub.state(), newest);
     assert_eq!(revisions(&client.response().await), [2, 3]);
-    client.nothing().await;
+    client.assert_idle().await;
     world.put("a", "3");
     assert_eq!(revisions(&client.response().await), [4]);
 }

@@ -44,7 +44,7 @@ struct Observer {
     cancels: Vec<i64>,
     watched: HashMap<i64, Watched>,
     /// Watchers ended by compaction that the client has not canceled.
-    outlived: Vec<i64>,
+    compacted: Vec<i64>,
 }
 
 impl Observer {
@@ -64,11 +64,11 @@ impl Observer {
             let first_whole = response.compact_revision + i64::from(watched.prev_kv);
             prop_assert!(watched.next < first_whole);
             prop_assert!(response.compact_revision <= world.state.compacted);
-            self.outlived.push(id);
+            self.compacted.push(id);
         } else if response.canceled {
             prop_assert!(self.cancels.contains(&id));
             self.cancels.retain(|other| *other != id);
-            self.outlived.retain(|other| *other != id);
+            self.compacted.retain(|other| *other != id);
             self.watched.remove(&id);
         } else if response.events.is_empty() {
             prop_assert_eq!(id, -1);
@@ -176,7 +176,7 @@ async fn check(actions: Vec<Action>) -> Result<(), TestCaseError> {
             asked: VecDeque::new(),
             cancels: Vec::new(),
             watched: HashMap::new(),
-            outlived: Vec::new(),
+            compacted: Vec::new(),
         })
         .collect();
     for action in actions {
@@ -218,7 +218,7 @@ async fn check(actions: Vec<Action>) -> Result<(), TestCaseError> {
             }
             Action::Cancel(client, which) => {
                 let observer = &mut observers[client];
-                let mut ids: Vec<_> = observer.watched.keys().chain(&observer.outlived).collect();
+                let mut ids: Vec<_> = observer.watched.keys().chain(&observer.compacted).collect();
                 ids.sort_unstable();
                 ids.retain(|id| !observer.cancels.contains(id));
                 if let Some(id) = ids.get(which).copied().copied() {
@@ -261,7 +261,7 @@ async fn check(actions: Vec<Action>) -> Result<(), TestCaseError> {
             prop_assert_eq!(watched.missing(&world.commits, newest), vec![]);
         }
         observer.client.ask_progress();
-        let all_there = observer.outlived.is_empty()
+        let all_there = observer.compacted.is_empty()
             && !observer.watched.is_empty()
             && observer
                 .watched

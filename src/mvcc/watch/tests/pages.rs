@@ -2,7 +2,7 @@
 
 use super::*;
 use crate::mvcc::keyspace::blob;
-use crate::mvcc::watch::catchup::{Behind, Laggard, Source};
+use crate::mvcc::watch::catchup::{CatchUpQueue, Source, UnsyncedWatcher};
 use crate::mvcc::watch::dispatch::CATCH_UPS_AT_ONCE;
 use crate::mvcc::watch::outbox::Outbox;
 
@@ -88,7 +88,7 @@ async fn blob_compacted_during_a_read_is_reported_as_incomplete() {
     let mut world = World::new(Limits::default(), None);
     world.put("a", "2");
     let value = Bytes::from_static(b"2");
-    let blob = blob::name(&value);
+    let blob = blob::new_ref(&value);
     let change = Change {
         key: Bytes::from_static(b"a"),
         put: Some(Current {
@@ -98,7 +98,7 @@ async fn blob_compacted_during_a_read_is_reported_as_incomplete() {
         replaced: None,
     };
     let record = world.layout.history(Revision::first_of(2));
-    let chunks = blob::pieces(&world.layout, &blob, &value);
+    let chunks = blob::chunks(&world.layout, &blob, &value);
     let ops = chunks.chain([Op::Set(record, change.encode())]).collect();
     world.apply(ops);
     world.write(&[("a", None)]);
@@ -114,7 +114,7 @@ async fn blob_compacted_during_a_read_is_reported_as_incomplete() {
         from: 3,
         newest: 3,
         page_revisions: 1000,
-        is_owed: true,
+        was_synced: true,
     };
     let (history, groups) = (world.history(), all_with_prev_kv());
     let mut page = std::pin::pin!(history.page(&span, &groups));
@@ -187,15 +187,15 @@ async fn idle_watchers_with_distant_cursors_converge_on_shared_reads() {
     let world = World::new(Limits::default(), None);
     let selector = Arc::new(Selector::new(&watch("a")).unwrap());
     let (outbox, history) = (Arc::new(Outbox::new(1, 1)), Arc::new(world.history()));
-    let mut behind = Behind::default();
+    let mut behind = CatchUpQueue::default();
     for watch_id in 0..WATCHERS as i64 {
-        behind.push(Laggard {
+        behind.push(UnsyncedWatcher {
             stream: 0,
             watch_id,
             selector: selector.clone(),
             cursor: 1 + watch_id * GAP,
             outbox: outbox.clone(),
-            is_owed: false,
+            was_synced: false,
             open: Arc::default(),
             history: history.clone(),
         });

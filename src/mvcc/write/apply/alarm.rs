@@ -3,7 +3,7 @@
 
 use crate::error::{Error, Result};
 use crate::mvcc::keyspace::State;
-use crate::mvcc::overlay::Scratch;
+use crate::mvcc::overlay::Overlay;
 use crate::pb::etcdserverpb::alarm_request::AlarmAction;
 use crate::pb::etcdserverpb::{AlarmMember, AlarmRequest, AlarmResponse, AlarmType};
 use bytes::{Buf, BufMut, Bytes, BytesMut};
@@ -51,7 +51,7 @@ pub fn matching(alarms: Vec<AlarmMember>, request: &AlarmRequest) -> Vec<AlarmMe
 
 /// Applies an alarm request. The response lists the alarms that were fetched, activated or
 /// deactivated.
-pub async fn change(overlay: &mut Scratch, request: &AlarmRequest) -> Result<AlarmResponse> {
+pub async fn change(overlay: &mut Overlay, request: &AlarmRequest) -> Result<AlarmResponse> {
     let mut alarms = decode(overlay.meta(META).await?)?;
     let named = AlarmMember {
         member_id: request.member_id,
@@ -81,13 +81,13 @@ pub async fn change(overlay: &mut Scratch, request: &AlarmRequest) -> Result<Ala
     Ok(response)
 }
 
-fn store(overlay: &mut Scratch, alarms: &[AlarmMember]) {
-    note(&mut overlay.state, alarms);
+fn store(overlay: &mut Overlay, alarms: &[AlarmMember]) {
+    set_flags(&mut overlay.state, alarms);
     overlay.set_meta(META, encode(alarms));
 }
 
 /// Sets the alarm flags of `state` from the active alarms.
-pub fn note(state: &mut State, alarms: &[AlarmMember]) {
+pub fn set_flags(state: &mut State, alarms: &[AlarmMember]) {
     let raised = |kind: AlarmType| alarms.iter().any(|alarm| alarm.alarm == kind as i32);
     state.no_space = raised(AlarmType::Nospace);
     state.corrupt = raised(AlarmType::Corrupt);

@@ -1,10 +1,10 @@
 //! Applies a compaction request. A background job deletes the compacted history later.
 
 use crate::error::{Error, Result};
-use crate::mvcc::overlay::Scratch;
+use crate::mvcc::overlay::Overlay;
 
 /// Sets the compacted revision and returns the latest revision.
-pub fn begin(overlay: &mut Scratch, revision: i64) -> Result<i64> {
+pub fn begin(overlay: &mut Overlay, revision: i64) -> Result<i64> {
     if revision <= overlay.state.compacted {
         return Err(Error::Compacted);
     }

@@ -4,7 +4,7 @@
 //! target is only stored and reported to clients as the cluster version.
 
 use crate::error::{Error, Result};
-use crate::mvcc::overlay::Scratch;
+use crate::mvcc::overlay::Overlay;
 use crate::pb::etcdserverpb::downgrade_request::DowngradeAction;
 use crate::pb::etcdserverpb::{DowngradeInfo, DowngradeRequest};
 use bytes::Bytes;
@@ -27,7 +27,7 @@ pub fn decode(record: Option<Bytes>) -> Result<DowngradeInfo> {
 }
 
 /// Validates, enables or cancels a downgrade. The caller has already checked the target version.
-pub async fn change(overlay: &mut Scratch, request: &DowngradeRequest) -> Result<()> {
+pub async fn change(overlay: &mut Overlay, request: &DowngradeRequest) -> Result<()> {
     let in_progress = decode(overlay.meta(META).await?)?.enabled;
     match request.action() {
         DowngradeAction::Validate | DowngradeAction::Enable if in_progress => {

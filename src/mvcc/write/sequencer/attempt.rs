@@ -2,11 +2,11 @@
 
 use super::Context;
 use crate::error::Result;
-use crate::mvcc::cache::Intake;
+use crate::mvcc::cache::Admission;
 use crate::mvcc::cluster::writer_record;
 use crate::mvcc::commit::Committed;
 use crate::mvcc::keyspace::{State, clock};
-use crate::mvcc::overlay::Scratch;
+use crate::mvcc::overlay::Overlay;
 use crate::mvcc::publish::relay::Report;
 use crate::mvcc::stats::Tally;
 use crate::mvcc::write::request::Response;
@@ -20,7 +20,7 @@ pub struct Attempt {
     /// applied.
     pub before: State,
     /// Responses to the requests at the front of the queue, in order.
-    pub answers: Vec<Result<Response>>,
+    pub responses: Vec<Result<Response>>,
     /// Operation counts of those requests.
     pub tally: Tally,
     /// The changes to publish locally.
@@ -39,7 +39,7 @@ impl Attempt {
         context: &Context,
         id: BatchId,
         before: State,
-        overlay: Scratch,
+        overlay: Overlay,
         responses: Vec<Result<Response>>,
     ) -> (Self, Batch) {
         let layout = &context.job.layout;
@@ -49,7 +49,7 @@ impl Attempt {
         outcome
             .ops
             .push(Op::Set(layout.state(), outcome.state.encode()));
-        let time_ms = context.feed.clock.now_ms();
+        let time_ms = context.publisher.clock.now_ms();
         let is_leader = context.job.leadership.borrow().is_leader;
         let mark = writer_record::mark(layout, id, clock::now_ms(), time_ms, is_leader);
         outcome.ops.push(mark);
@@ -58,7 +58,7 @@ impl Attempt {
             state: outcome.state,
             from: before.revision,
             changes: outcome.changes,
-            intake: Intake::All,
+            intake: Admission::All,
             turns: outcome.turns,
             commits: outcome.commits,
             added_bytes: outcome.added_bytes,
@@ -67,7 +67,7 @@ impl Attempt {
             sequence: id.sequence,
             before,
             has_grant: responses.iter().flatten().any(is_grant),
-            answers: responses,
+            responses,
             tally,
             report: context.relay.report(layout, &committed, &outcome.ops),
             committed,

@@ -8,65 +8,66 @@ use std::time::Duration;
 use tokio::time::{Instant, sleep};
 
 /// Number of consecutive conflicts that are retried without a pause.
-const CONFLICTS_AT_ONCE: u32 = 2;
+const IMMEDIATE_RETRIES: u32 = 2;
 /// Upper bound of the first backoff. It doubles with each further conflict.
 const CONFLICT_PAUSE: Duration = Duration::from_millis(2);
 /// Upper bound of any backoff after a conflict.
 const CONFLICT_PAUSE_MAX: Duration = Duration::from_millis(16);
 /// How long after a conflict a server keeps yielding to other writers.
-const RIVALRY: Duration = Duration::from_secs(1);
+const CONTENTION_WINDOW: Duration = Duration::from_secs(1);
 /// Longest pause when yielding to other writers.
-const ROOM_MAX: Duration = Duration::from_millis(64);
+const MAX_YIELD: Duration = Duration::from_millis(64);
 
 /// Tracks whether other servers are competing to write.
 #[derive(Default)]
-pub struct Rivals {
+pub struct Contention {
     /// When a batch last conflicted with another server's.
-    beaten: Option<Instant>,
+    last_conflict: Option<Instant>,
 }
 
-impl Rivals {
+impl Contention {
     /// Records that another server committed first.
-    pub fn won(&mut self) {
-        self.beaten = Some(Instant::now());
+    pub fn record_conflict(&mut self) {
+        self.last_conflict = Some(Instant::now());
     }
 
     /// Returns whether there was a conflict recently.
-    pub fn are_near(&self) -> bool {
-        self.beaten.is_some_and(|at| at.elapsed() < RIVALRY)
+    pub fn is_active(&self) -> bool {
+        self.last_conflict
+            .is_some_and(|at| at.elapsed() < CONTENTION_WINDOW)
     }
 
     /// Pauses after a commit, in proportion to its latency, if other servers are competing.
     ///
     /// The server that just committed knows the newest state and is ready first. Without a pause it
     /// would starve the others.
-    pub async fn make_room(&self, latency: Duration) {
-        if self.are_near() {
+    pub async fn yield_to_others(&self, latency: Duration) {
+        if self.is_active() {
             let pause = latency.mul_f64(2.0 * rand::random::<f64>());
-            sleep(pause.min(ROOM_MAX)).await;
+            sleep(pause.min(MAX_YIELD)).await;
         }
     }
 }
 
 /// Returns waiting requests to their submitters if the leader is reachable again, since forwarding
 /// is better than competing with it. None of the requests may have been applied.
-pub fn hand_back(link: &forward::Current, waiting: &mut VecDeque<Pending>) {
+pub fn redirect_to_leader(link: &forward::Current, waiting: &mut VecDeque<Pending>) {
     if link.borrow().is_none() {
         return;
     }
-    let is_local = |pending: &Pending| !pending.call.request.can_be_handed_over();
+    let is_local = |pending: &Pending| !pending.call.request.is_forwardable();
     let (is_local, forwardable): (VecDeque<_>, VecDeque<_>) =
         std::mem::take(waiting).into_iter().partition(is_local);
     *waiting = is_local;
     for pending in forwardable {
-        pending.hand_back();
+        pending.redirect();
     }
 }
 
 /// Backs off after the given number of consecutive conflicts.
-pub async fn stay_away(conflicts: u32) {
-    if conflicts > CONFLICTS_AT_ONCE {
-        sleep(conflict_pause(conflicts - CONFLICTS_AT_ONCE)).await;
+pub async fn back_off(conflicts: u32) {
+    if conflicts > IMMEDIATE_RETRIES {
+        sleep(conflict_pause(conflicts - IMMEDIATE_RETRIES)).await;
     }
 }
 

@@ -4,9 +4,9 @@ use crate::error::{Error, Result};
 use crate::mvcc::keyspace::background::Job;
 use crate::mvcc::keyspace::{State, lookup};
 use crate::mvcc::overlay::base::Base;
-use crate::mvcc::publish::Feed;
+use crate::mvcc::publish::Publisher;
 use crate::mvcc::publish::relay::Relay;
-use crate::mvcc::publish::tailer::Follower;
+use crate::mvcc::publish::tailer::Tailer;
 use crate::mvcc::stats::Stats;
 use crate::mvcc::tenant::rate_limit::KeptValues;
 use crate::mvcc::write::batch::Evaluation;
@@ -20,9 +20,9 @@ pub struct Context {
     /// The store, the key layout and this server's writer ID.
     pub job: Job,
     /// Publishes committed batches locally.
-    pub feed: Arc<Feed>,
+    pub publisher: Arc<Publisher>,
     /// Reads other servers' writes. Present only if the store is shared.
-    pub follower: Option<Arc<Follower>>,
+    pub tailer: Option<Arc<Tailer>>,
     /// Sends committed batches to the servers that forward their writes to this one.
     pub relay: Relay,
     /// The link to the leader, if that is another server.
@@ -41,7 +41,7 @@ impl Context {
     /// Starts an evaluation over the cache at `state`.
     pub fn cached(&self, state: State) -> Evaluation {
         let Job { store, layout, .. } = &self.job;
-        let base = Base::cached(store.clone(), self.feed.clone(), layout.clone(), state);
+        let base = Base::cached(store.clone(), self.publisher.clone(), layout.clone(), state);
         self.evaluation(base, state)
     }
 
@@ -49,12 +49,12 @@ impl Context {
     ///
     /// With `may_lag`, the state may miss other servers' latest writes. This can save a round trip,
     /// and at worst causes a conflict.
-    pub async fn base(&self, may_lag: bool) -> Result<Evaluation> {
-        if self.feed.cache.is_enabled() {
-            if let Some(tailer) = self.follower.as_ref().filter(|_| !may_lag) {
+    pub async fn begin_evaluation(&self, may_lag: bool) -> Result<Evaluation> {
+        if self.publisher.cache.is_enabled() {
+            if let Some(tailer) = self.tailer.as_ref().filter(|_| !may_lag) {
                 tailer.catch_up().await?;
             }
-            return Ok(self.cached(self.feed.state()));
+            return Ok(self.cached(self.publisher.state()));
         }
         let consistency = if may_lag {
             Consistency::Serializable
@@ -62,24 +62,24 @@ impl Context {
             Consistency::Linearizable
         };
         let view = self.job.store.view(consistency).await?;
-        self.base_of(view).await
+        self.begin_evaluation_at(view).await
     }
 
     /// Starts an evaluation over `view`. Other servers' writes are published first, so that batches
     /// are published in order.
-    pub async fn base_of(&self, view: View) -> Result<Evaluation> {
+    pub async fn begin_evaluation_at(&self, view: View) -> Result<Evaluation> {
         let layout = &self.job.layout;
         let state = lookup::state(&view, layout).await?;
-        if let Some(tailer) = &self.follower {
+        if let Some(tailer) = &self.tailer {
             tailer.bring(&view, &state).await?;
         }
-        let base = Base::of_view(view, self.feed.clone(), layout.clone(), state);
+        let base = Base::from_view(view, self.publisher.clone(), layout.clone(), state);
         Ok(self.evaluation(base, state))
     }
 
     fn evaluation(&self, base: Base, state: State) -> Evaluation {
         let mut evaluation = Evaluation::new(base, state);
-        evaluation.scratch.kept_bytes_max = self.kept.room_bytes();
+        evaluation.overlay.kept_bytes_max = self.kept.available_bytes();
         evaluation
     }
 }

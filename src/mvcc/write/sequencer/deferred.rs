@@ -1,7 +1,7 @@
 //! Defers requests that would block all others, because they read for too long or need unreadable
 //! keys.
 
-use super::answer;
+use super::respond;
 use crate::error::Error;
 use crate::mvcc::write::batch::Evaluation;
 use crate::mvcc::write::queue::Pending;
@@ -15,7 +15,7 @@ pub const LONG_EVALUATION: Duration = Duration::from_secs(2);
 
 /// The deferred requests, and the state of any unreadable keys.
 #[derive(Default)]
-pub struct Aside {
+pub struct Deferred {
     /// Retried when no other request is waiting. The list stays short: each entry first ran for
     /// [`LONG_EVALUATION`], and is dropped when its client cancels.
     requests: VecDeque<Pending>,
@@ -23,13 +23,13 @@ pub struct Aside {
     unreadable_since: Option<Instant>,
     /// Whether corruption has been logged. It is logged once, because clients may retry
     /// indefinitely.
-    is_damage_told: bool,
+    is_corruption_logged: bool,
 }
 
-impl Aside {
+impl Deferred {
     /// Drops the requests that were cancelled.
-    pub fn drop_given_up(&mut self) {
-        self.requests.retain(|pending| !pending.is_given_up());
+    pub fn drop_cancelled(&mut self) {
+        self.requests.retain(|pending| !pending.is_cancelled());
     }
 
     /// Removes and returns the next request to retry.
@@ -44,9 +44,9 @@ impl Aside {
 
     /// Defers the request that was being evaluated when the view expired or the cache advanced, if
     /// it was the slow one.
-    pub fn postpone(&mut self, evaluation: &Evaluation, waiting: &mut VecDeque<Pending>) {
-        if evaluation.scratch.read_until() - evaluation.since >= LONG_EVALUATION {
-            let index = evaluation.answers.len();
+    pub fn defer_if_slow(&mut self, evaluation: &Evaluation, waiting: &mut VecDeque<Pending>) {
+        if evaluation.overlay.read_until() - evaluation.request_started >= LONG_EVALUATION {
+            let index = evaluation.responses.len();
             self.requests.extend(waiting.remove(index));
         }
     }
@@ -54,7 +54,7 @@ impl Aside {
     /// Handles a read failure that affects only some keys. If the first request is known to need
     /// them (`is_isolated`) and the failure has persisted, defers that request so that others can
     /// proceed.
-    pub fn single_out(&mut self, is_isolated: bool, waiting: &mut VecDeque<Pending>) {
+    pub fn defer_if_unreadable(&mut self, is_isolated: bool, waiting: &mut VecDeque<Pending>) {
         let since = *self.unreadable_since.get_or_insert_with(Instant::now);
         if is_isolated && since.elapsed() >= LONG_EVALUATION {
             self.requests.extend(waiting.pop_front());
@@ -63,16 +63,16 @@ impl Aside {
 
     /// Fails the first request, which needs corrupt keys, with the error that a read of them would
     /// return.
-    pub fn refuse(&mut self, waiting: &mut VecDeque<Pending>, error: Error) {
-        if !std::mem::replace(&mut self.is_damage_told, true) {
+    pub fn reject_corrupt(&mut self, waiting: &mut VecDeque<Pending>, error: Error) {
+        if !std::mem::replace(&mut self.is_corruption_logged, true) {
             tracing::error!(%error, "rejecting requests that read corrupt data");
         }
-        answer(vec![Err(error)], waiting);
+        respond(vec![Err(error)], waiting);
     }
 
     /// Records a successful commit. Unless a request is still deferred, all keys are assumed to be
     /// readable again.
-    pub fn applied(&mut self) {
+    pub fn record_commit(&mut self) {
         if self.requests.is_empty() {
             self.unreadable_since = None;
         }
@@ -80,7 +80,7 @@ impl Aside {
 
     /// Restarts the timer for unreadable keys after all waiting requests were failed, so that the
     /// next request gets the full time.
-    pub fn given_up(&mut self) {
+    pub fn reset_timer(&mut self) {
         self.unreadable_since = None;
     }
 }

@@ -21,8 +21,8 @@ mod unpublished;
 
 pub use context::Context;
 
-use super::batch::{Ahead, Evaluation, Room};
-use super::linger::Pace;
+use super::batch::{BatchLimits, Evaluation, Speculation};
+use super::linger::Linger;
 use super::queue::{Pending, Receiver};
 use super::request::{Request, Response};
 use crate::error::{Error, Result};
@@ -34,22 +34,22 @@ use crate::mvcc::keyspace::{WriterRecord, clock, lookup};
 use crate::mvcc::lease::LOST_LEADER_GRACE;
 use crate::store::{ApplyError, BatchId, Consistency, Packing, StoreError};
 use attempt::Attempt;
-use contention::Rivals;
-use deferred::{Aside, LONG_EVALUATION};
+use contention::Contention;
+use deferred::{Deferred, LONG_EVALUATION};
 use std::collections::VecDeque;
 use std::task::Poll;
 use std::time::Duration;
 use tokio::sync::watch;
 use tokio::time::{Instant, timeout_at};
-use unknown_outcome::Looked;
-use unpublished::Untold;
+use unknown_outcome::Resolution;
+use unpublished::Unpublished;
 
 /// Maximum number of requests in a batch.
 const MAX_BATCH_REQUESTS: usize = 1024;
 /// Size of ops and responses above which a batch takes no more requests.
 const MAX_BATCH_BYTES: usize = 8 << 20;
 /// Number of times a batch is retried without a pause. Conflicts have their own backoff.
-const ATTEMPTS_AT_ONCE: u32 = 16;
+const MAX_IMMEDIATE_ATTEMPTS: u32 = 16;
 /// Number of consecutive conflicts after which the batch is halved. A batch that is slow to
 /// evaluate would otherwise keep losing to a busy server.
 const LARGE_BATCH_CONFLICTS: u32 = 4;
@@ -62,20 +62,20 @@ pub async fn run(context: Context, mut receiver: Receiver, mut closing: watch::R
     let mut sequencer = Sequencer {
         context,
         sequence: 0,
-        unsettled: Vec::new(),
-        cap: MAX_BATCH_REQUESTS,
-        rivals: Rivals::default(),
-        pace: Pace::default(),
-        aside: Aside::default(),
+        unresolved: Vec::new(),
+        max_requests: MAX_BATCH_REQUESTS,
+        contention: Contention::default(),
+        linger: Linger::default(),
+        deferred: Deferred::default(),
         evaluated: None,
-        untold: None,
+        unpublished: None,
     };
     let mut waiting = VecDeque::new();
     let mut received = Vec::new();
     loop {
-        sequencer.aside.drop_given_up();
+        sequencer.deferred.drop_cancelled();
         if waiting.is_empty() && receiver.is_empty() {
-            waiting.extend(sequencer.aside.take_first());
+            waiting.extend(sequencer.deferred.take_first());
         }
         if waiting.is_empty() {
             let is_drained = tokio::select! {
@@ -87,7 +87,7 @@ pub async fn run(context: Context, mut receiver: Receiver, mut closing: watch::R
                 }
             };
             if is_drained {
-                return sequencer.end().await;
+                return sequencer.shut_down().await;
             }
             waiting.extend(received.drain(..));
         }
@@ -97,14 +97,16 @@ pub async fn run(context: Context, mut receiver: Receiver, mut closing: watch::R
             pending.leave_queue();
             waiting.push_back(pending);
         }
-        sequencer.gather(&mut waiting, &mut receiver).await;
+        sequencer.fill_batch(&mut waiting, &mut receiver).await;
         sequencer.context.stats.set_at_work(waiting.len());
         if let Err(reason) = sequencer.commit(&mut waiting, &mut receiver).await {
             sequencer.fail(reason, waiting, receiver).await;
             return;
         }
         sequencer.context.stats.set_at_work(waiting.len());
-        sequencer.pace.left(waiting.len() + receiver.len());
+        sequencer
+            .linger
+            .record_queued(waiting.len() + receiver.len());
     }
 }
 
@@ -114,18 +116,18 @@ struct Sequencer {
     sequence: u64,
     /// Attempts with an unknown outcome. Their guards are mutually exclusive, so at most one is
     /// ever applied.
-    unsettled: Vec<Attempt>,
+    unresolved: Vec<Attempt>,
     /// Request limit for the next batch. Lowered when a batch is too large for the store or too
     /// slow to evaluate.
-    cap: usize,
-    rivals: Rivals,
-    pace: Pace,
+    max_requests: usize,
+    contention: Contention,
+    linger: Linger,
     /// Requests that would block all others.
-    aside: Aside,
+    deferred: Deferred,
     /// The part of the next batch that has already been evaluated.
     evaluated: Option<Evaluation>,
     /// The last committed batch, if its publication is delayed until the next batch has been sent.
-    untold: Option<Untold>,
+    unpublished: Option<Unpublished>,
 }
 
 /// What to do after an attempt.
@@ -133,17 +135,17 @@ enum Step {
     /// The requests at the front of the queue have completed.
     Done,
     /// Retry immediately.
-    Again,
+    Retry,
     /// A batch with this many requests conflicted with another server's. Retry, with backoff if
     /// conflicts persist.
-    Beaten(usize),
+    Conflict(usize),
     /// Retry after [`RETRY_PAUSE`].
-    Wait,
+    RetryAfterPause,
 }
 
 /// The state to evaluate against when there is no speculative evaluation to continue.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Over {
+enum BaseKind {
     /// The last known state, which may miss other servers' latest writes.
     Known,
     /// The newest state. A view is opened only if needed.
@@ -155,21 +157,22 @@ enum Over {
 
 impl Sequencer {
     /// Waits briefly for more requests if commits are slow, and evaluates them as they arrive.
-    async fn gather(&mut self, waiting: &mut VecDeque<Pending>, receiver: &mut Receiver) {
-        let Some((wanted, linger_time)) = self.pace.patience().filter(|_| self.untold.is_none())
+    async fn fill_batch(&mut self, waiting: &mut VecDeque<Pending>, receiver: &mut Receiver) {
+        let Some((wanted, linger_time)) =
+            self.linger.target().filter(|_| self.unpublished.is_none())
         else {
             return;
         };
         let deadline = Instant::now() + linger_time;
         let wanted = wanted.min(MAX_BATCH_REQUESTS);
-        let limits = self.room();
+        let limits = self.batch_limits();
         let evaluated = self.take_evaluated();
-        let publisher = &self.context.feed;
+        let publisher = &self.context.publisher;
         let state = publisher.state();
         let mut speculation =
-            (publisher.cache.is_enabled() && self.unsettled.is_empty()).then(|| {
+            (publisher.cache.is_enabled() && self.unresolved.is_empty()).then(|| {
                 let evaluation = evaluated.unwrap_or_else(|| self.context.cached(state));
-                Ahead::new(evaluation, &publisher.cache, state.revision, &[])
+                Speculation::new(evaluation, &publisher.cache, state.revision, &[])
             });
         let mut received = Vec::new();
         loop {
@@ -182,12 +185,12 @@ impl Sequencer {
             }
             let more = timeout_at(deadline, receive(receiver, &mut received, space)).await;
             let Ok(Some(_)) = more else {
-                self.pace.waited(waiting.len());
+                self.linger.record_timeout(waiting.len());
                 break;
             };
             waiting.extend(received.drain(..));
         }
-        self.evaluated = speculation.and_then(Ahead::finish);
+        self.evaluated = speculation.and_then(Speculation::finish);
     }
 
     /// Commits one batch from the front of `waiting`, retrying as needed. Fails only if the store
@@ -197,52 +200,56 @@ impl Sequencer {
         waiting: &mut VecDeque<Pending>,
         receiver: &mut Receiver,
     ) -> Result<()> {
-        let mut base_kind = Over::Known;
+        let mut base_kind = BaseKind::Known;
         let (mut attempts, mut conflicts) = (0, 0);
         loop {
             let started = Instant::now();
             let result = self.attempt(waiting, receiver, base_kind).await;
             base_kind = match result {
-                Err(Error::Store(StoreError::ViewExpired)) => Over::View,
-                _ => Over::Newest,
+                Err(Error::Store(StoreError::ViewExpired)) => BaseKind::View,
+                _ => BaseKind::Newest,
             };
             match result {
                 Ok(Step::Done) => {
-                    self.rivals.make_room(started.elapsed()).await;
+                    self.contention.yield_to_others(started.elapsed()).await;
                     return Ok(());
                 }
-                Ok(Step::Beaten(requests)) if self.unsettled.is_empty() => {
-                    self.rivals.won();
+                Ok(Step::Conflict(requests)) if self.unresolved.is_empty() => {
+                    self.contention.record_conflict();
                     conflicts += 1;
                     if conflicts >= LARGE_BATCH_CONFLICTS {
-                        self.cap = (requests / 2).max(1);
+                        self.max_requests = (requests / 2).max(1);
                     }
-                    contention::hand_back(&self.context.link, waiting);
+                    contention::redirect_to_leader(&self.context.link, waiting);
                     // The batch was not applied, so cancelled requests can be dropped. Every
                     // request has a deadline, so this loop terminates.
-                    waiting.retain(|pending| !pending.is_given_up());
+                    waiting.retain(|pending| !pending.is_cancelled());
                     if waiting.is_empty() {
                         return Ok(());
                     }
-                    contention::stay_away(conflicts).await;
+                    contention::back_off(conflicts).await;
                 }
-                Ok(Step::Beaten(_) | Step::Again) | Err(Error::Store(StoreError::ViewExpired))
-                    if attempts < ATTEMPTS_AT_ONCE =>
+                Ok(Step::Conflict(_) | Step::Retry)
+                | Err(Error::Store(StoreError::ViewExpired))
+                    if attempts < MAX_IMMEDIATE_ATTEMPTS =>
                 {
                     attempts += 1;
                 }
                 Ok(_) | Err(Error::Store(StoreError::ViewExpired | StoreError::Unavailable(_))) => {
                     // Stop retrying once every request has timed out or been cancelled.
-                    if waiting.iter().all(Pending::is_given_up) {
+                    if waiting.iter().all(Pending::is_cancelled) {
                         let is_renewal = |pending: &Pending| {
                             matches!(pending.call.request, Request::LeaseKeepAlive(_))
                         };
                         // The keep-alive arrived in time but could not be written, so its lease
                         // must not expire yet.
                         if waiting.iter().any(is_renewal) {
-                            self.context.feed.clock.spare_leases(LOST_LEADER_GRACE);
+                            self.context
+                                .publisher
+                                .clock
+                                .suspend_expiry(LOST_LEADER_GRACE);
                         }
-                        self.give_up(waiting, &Error::Timeout);
+                        self.fail_waiting(waiting, &Error::Timeout);
                         return Ok(());
                     }
                     tokio::time::sleep(RETRY_PAUSE).await;
@@ -262,101 +269,101 @@ impl Sequencer {
         &mut self,
         waiting: &mut VecDeque<Pending>,
         receiver: &mut Receiver,
-        base_kind: Over,
+        base_kind: BaseKind,
     ) -> Result<Step> {
-        let is_lagging = base_kind == Over::Known
-            && self.context.follower.is_some()
-            && self.unsettled.is_empty();
+        let is_lagging = base_kind == BaseKind::Known
+            && self.context.tailer.is_some()
+            && self.unresolved.is_empty();
         let mut evaluation = if let Some(evaluation) = self.take_evaluated() {
             evaluation
-        } else if self.unsettled.is_empty() && base_kind != Over::View {
-            self.context.base(is_lagging).await?
+        } else if self.unresolved.is_empty() && base_kind != BaseKind::View {
+            self.context.begin_evaluation(is_lagging).await?
         } else {
             let job = &self.context.job;
             let view = job.store.view(Consistency::Linearizable).await?;
-            if !self.unsettled.is_empty() {
-                match unknown_outcome::look(job, &view, &mut self.unsettled).await? {
-                    Looked::Applied(attempt) => {
+            if !self.unresolved.is_empty() {
+                match unknown_outcome::resolve(job, &view, &mut self.unresolved).await? {
+                    Resolution::Applied(attempt) => {
                         tracing::debug!(
                             attempt.sequence,
                             "a batch with an unknown outcome was applied"
                         );
-                        self.settled(*attempt, waiting).tell(&self.context);
+                        self.mark_applied(*attempt, waiting).publish(&self.context);
                         return Ok(Step::Done);
                     }
-                    Looked::Unknowable => {
+                    Resolution::Unknowable => {
                         // If one of the attempts was applied, the tailer publishes it.
-                        self.unsettled.clear();
-                        self.give_up(waiting, &Error::Timeout);
+                        self.unresolved.clear();
+                        self.fail_waiting(waiting, &Error::Timeout);
                         return Ok(Step::Done);
                     }
-                    Looked::NotYet => {}
+                    Resolution::NotYet => {}
                 }
             }
-            self.context.base_of(view).await?
+            self.context.begin_evaluation_at(view).await?
         };
-        let unpublished = self.untold.take();
+        let unpublished = self.unpublished.take();
         // The cache does not have the unpublished batch yet, so no further requests can be
         // evaluated.
         if unpublished.is_none() {
             let started = Instant::now();
-            match evaluation.extend(waiting, self.room()).await {
+            match evaluation.extend(waiting, self.batch_limits()).await {
                 // Time spent waiting for the store to open a view does not count against the
                 // requests.
                 Err(Error::Store(StoreError::ViewExpired))
-                    if evaluation.scratch.read_until() - started >= LONG_EVALUATION =>
+                    if evaluation.overlay.read_until() - started >= LONG_EVALUATION =>
                 {
                     // A smaller batch may finish before its view expires.
-                    self.cap = (evaluation.answers.len() / 2).max(1);
+                    self.max_requests = (evaluation.responses.len() / 2).max(1);
                     // Unresolved attempts match responses to requests by position, so the queue
                     // must not be reordered.
-                    if self.unsettled.is_empty() {
-                        self.aside.postpone(&evaluation, waiting);
+                    if self.unresolved.is_empty() {
+                        self.deferred.defer_if_slow(&evaluation, waiting);
                     }
-                    return Ok(Step::Again);
+                    return Ok(Step::Retry);
                 }
                 Err(Error::Store(StoreError::ViewExpired | StoreError::Unavailable(_)))
-                    if evaluation.scratch.is_readable() =>
+                    if evaluation.overlay.is_readable() =>
                 {
-                    let is_isolated = self.narrow_down(evaluation.answers.len(), waiting);
-                    self.aside.single_out(is_isolated, waiting);
+                    let is_isolated = self.isolate_failure(evaluation.responses.len(), waiting);
+                    self.deferred.defer_if_unreadable(is_isolated, waiting);
                     // A deferred request may be retried right away and fail just as fast, so avoid
                     // a busy loop.
                     tokio::time::sleep(RETRY_PAUSE).await;
-                    return Ok(Step::Again);
+                    return Ok(Step::Retry);
                 }
                 // In a replicated cluster this server exits instead, so that a member with intact
                 // data takes over.
-                Err(error) if error.is_lasting() && !self.context.job.has_replicas() => {
+                Err(error) if error.is_permanent() && !self.context.job.has_replicas() => {
                     let Job { store, layout, .. } = &self.context.job;
                     // If this read fails too, the whole store has failed, not just some keys.
-                    lookup::look(store, layout, Consistency::Linearizable).await?;
-                    if self.narrow_down(evaluation.answers.len(), waiting) {
-                        self.aside.refuse(waiting, error);
+                    lookup::open_view(store, layout, Consistency::Linearizable).await?;
+                    if self.isolate_failure(evaluation.responses.len(), waiting) {
+                        self.deferred.reject_corrupt(waiting, error);
                     }
-                    return Ok(Step::Again);
+                    return Ok(Step::Retry);
                 }
                 extended => extended?,
             }
         }
         let Evaluation {
             before,
-            scratch: overlay,
-            answers: responses,
+            overlay,
+            responses,
             ..
         } = evaluation;
-        let size_check = overlay.check_answers();
+        let size_check = overlay.check_response_size();
         // While an earlier attempt is unresolved, even an empty batch is committed, to fence that
         // attempt.
-        if size_check.is_ok() && overlay.is_unchanged(&before) && self.unsettled.is_empty() {
+        if size_check.is_ok() && overlay.is_unchanged(&before) && self.unresolved.is_empty() {
             if let Some(unpublished) = unpublished {
-                unpublished.tell(&self.context);
+                unpublished.publish(&self.context);
             }
             if is_lagging {
-                return Ok(Step::Again);
+                return Ok(Step::Retry);
             }
             self.context.stats.count(&overlay.tally);
-            answer(responses, waiting);
+            respond(responses, waiting);
             return Ok(Step::Done);
         }
         // The sequence number increases with every batch of any writer. It orders states and serves
@@ -367,7 +374,7 @@ impl Sequencer {
             sequence: self.sequence,
         };
         // The batch was within the limit before its last request.
-        let is_last_large = overlay.bytes() > self.room().bytes;
+        let is_last_large = overlay.bytes() > self.batch_limits().bytes;
         let (attempt, batch) = Attempt::new(&self.context, id, before, overlay, responses);
         let started = Instant::now();
         let store = &self.context.job.store;
@@ -377,44 +384,45 @@ impl Sequencer {
                 Err(_) => Err(ApplyError::TooLarge),
             }
         };
-        let pipelined = self.meanwhile(commit, unpublished, &attempt, waiting, receiver);
+        let pipelined = self.commit_pipelined(commit, unpublished, &attempt, waiting, receiver);
         let (outcome, next) = pipelined.await;
         match outcome {
             Ok(()) => {
                 let latency = started.elapsed();
-                self.pace.committed(latency, attempt.answers.len());
+                self.linger.record_commit(latency, attempt.responses.len());
                 self.context.stats.commit_times.note_time(latency);
                 let should_pipeline = next.as_ref().is_some_and(|next| {
-                    self.pace.is_sent_first(next.answers.len()) && !self.rivals.are_near()
+                    self.linger.should_pipeline(next.responses.len())
+                        && !self.contention.is_active()
                 });
                 self.evaluated = next;
-                let unpublished = self.settled(attempt, waiting);
+                let unpublished = self.mark_applied(attempt, waiting);
                 match should_pipeline {
-                    true => self.untold = Some(unpublished),
-                    false => unpublished.tell(&self.context),
+                    true => self.unpublished = Some(unpublished),
+                    false => unpublished.publish(&self.context),
                 }
                 Ok(Step::Done)
             }
             Err(ApplyError::Conflict) => {
                 self.context.stats.conflicts.add(1);
-                Ok(Step::Beaten(attempt.answers.len()))
+                Ok(Step::Conflict(attempt.responses.len()))
             }
             Err(ApplyError::Unknown) => {
                 self.context.stats.unknown.add(1);
                 tracing::debug!(attempt.sequence, "the outcome of a batch is unknown");
-                self.unsettled.push(attempt);
-                Ok(Step::Wait)
+                self.unresolved.push(attempt);
+                Ok(Step::RetryAfterPause)
             }
-            Err(ApplyError::TooLarge) if attempt.answers.len() > 1 => {
-                let requests = attempt.answers.len();
-                self.cap = match is_last_large {
+            Err(ApplyError::TooLarge) if attempt.responses.len() > 1 => {
+                let requests = attempt.responses.len();
+                self.max_requests = match is_last_large {
                     // Leave out the last request. It then starts the next batch and fills it alone.
                     true => requests - 1,
                     false => requests / 2,
                 };
-                Ok(Step::Again)
+                Ok(Step::Retry)
             }
-            Err(ApplyError::TooLarge) if is_lagging => Ok(Step::Again),
+            Err(ApplyError::TooLarge) if is_lagging => Ok(Step::Retry),
             Err(ApplyError::TooLarge) => {
                 let error = match waiting.front().map(|pending| &pending.call.request) {
                     Some(Request::Auth(Change::RoleGrantPermission(grant))) => {
@@ -426,17 +434,17 @@ impl Sequencer {
                     Some(Request::Auth(_)) => Error::RequestTooLarge,
                     _ => Error::TooManyChanges,
                 };
-                answer(vec![Err(size_check.err().unwrap_or(error))], waiting);
+                respond(vec![Err(size_check.err().unwrap_or(error))], waiting);
                 Ok(Step::Done)
             }
             Err(ApplyError::NoLeader) => {
                 // An earlier attempt may still be applied, so the error must not imply that the
                 // write failed.
-                let error = match self.unsettled.is_empty() {
+                let error = match self.unresolved.is_empty() {
                     true => Error::NoLeader,
                     false => Error::Timeout,
                 };
-                self.give_up(waiting, &error);
+                self.fail_waiting(waiting, &error);
                 Ok(Step::Done)
             }
             Err(
@@ -450,13 +458,13 @@ impl Sequencer {
     /// Takes the speculative evaluation, unless its base state is out of date or an attempt is
     /// unresolved.
     fn take_evaluated(&mut self) -> Option<Evaluation> {
-        let newest = match &self.untold {
+        let newest = match &self.unpublished {
             Some(unpublished) => unpublished.state(),
-            None => self.context.feed.state(),
+            None => self.context.publisher.state(),
         };
         self.evaluated
             .take()
-            .filter(|next| self.unsettled.is_empty() && next.before == newest)
+            .filter(|next| self.unresolved.is_empty() && next.before == newest)
     }
 
     /// Narrows down which request has a failing read, by ending the next batch before `index`.
@@ -466,17 +474,17 @@ impl Sequencer {
     /// Keys are prefetched for many requests together, so a request is only blamed once it has
     /// failed alone. Bisection would be too slow: each try can take a second, and the preceding
     /// requests must not time out.
-    fn narrow_down(&mut self, index: usize, waiting: &VecDeque<Pending>) -> bool {
-        let is_alone = self.cap.min(waiting.len()) == 1;
-        self.cap = index.max(1);
-        is_alone && self.unsettled.is_empty()
+    fn isolate_failure(&mut self, index: usize, waiting: &VecDeque<Pending>) -> bool {
+        let is_alone = self.max_requests.min(waiting.len()) == 1;
+        self.max_requests = index.max(1);
+        is_alone && self.unresolved.is_empty()
     }
 
     /// Returns the limits for the next batch.
-    fn room(&self) -> Room {
+    fn batch_limits(&self) -> BatchLimits {
         let batch_bytes = self.context.job.store.limits().batch_bytes;
-        Room {
-            requests: self.cap,
+        BatchLimits {
+            requests: self.max_requests,
             bytes: MAX_BATCH_BYTES.min(batch_bytes / 2),
             batch_bytes,
             has_replicas: self.context.job.has_replicas(),
@@ -485,25 +493,25 @@ impl Sequencer {
 
     /// Drives `commit` to completion. While it is in flight, publishes the previous batch and
     /// speculatively evaluates the next one.
-    async fn meanwhile(
+    async fn commit_pipelined(
         &self,
         commit: impl Future<Output = Result<(), ApplyError>>,
-        unpublished: Option<Untold>,
+        unpublished: Option<Unpublished>,
         attempt: &Attempt,
         waiting: &mut VecDeque<Pending>,
         receiver: &mut Receiver,
     ) -> (Result<(), ApplyError>, Option<Evaluation>) {
-        let cache = &self.context.feed.cache;
+        let cache = &self.context.publisher.cache;
         tokio::pin!(commit);
         // Poll once, so that the commit is sent before any other work.
         let sent = futures_util::poll!(&mut commit);
         if let Some(unpublished) = unpublished {
-            unpublished.tell(&self.context);
+            unpublished.publish(&self.context);
         }
         if let Poll::Ready(outcome) = sent {
             return (outcome, None);
         }
-        let committing = attempt.answers.len();
+        let committing = attempt.responses.len();
         let Committed {
             state,
             from,
@@ -512,8 +520,8 @@ impl Sequencer {
         } = &attempt.committed;
         let mut speculation = cache
             .is_enabled()
-            .then(|| Ahead::new(self.context.cached(*state), cache, *from, changes));
-        let limits = self.room();
+            .then(|| Speculation::new(self.context.cached(*state), cache, *from, changes));
+        let limits = self.batch_limits();
         let mut received = Vec::new();
         loop {
             if let Some(speculation) = &mut speculation {
@@ -522,7 +530,7 @@ impl Sequencer {
             let space = (committing + MAX_BATCH_REQUESTS).saturating_sub(waiting.len());
             tokio::select! {
                 biased;
-                outcome = &mut commit => return (outcome, speculation.and_then(Ahead::finish)),
+                outcome = &mut commit => return (outcome, speculation.and_then(Speculation::finish)),
                 // If the queue is closed, this branch is disabled and only the commit is awaited.
                 Some(_) = receive(receiver, &mut received, space) => waiting.extend(received.drain(..)),
             }
@@ -530,33 +538,29 @@ impl Sequencer {
     }
 
     /// Records that `attempt` was applied and removes its requests from `waiting`.
-    fn settled(&mut self, attempt: Attempt, waiting: &mut VecDeque<Pending>) -> Untold {
-        self.unsettled.clear();
-        self.cap = (self.cap * 2).min(MAX_BATCH_REQUESTS);
-        self.aside.applied();
-        Untold::new(attempt, waiting)
+    fn mark_applied(&mut self, attempt: Attempt, waiting: &mut VecDeque<Pending>) -> Unpublished {
+        self.unresolved.clear();
+        self.max_requests = (self.max_requests * 2).min(MAX_BATCH_REQUESTS);
+        self.deferred.record_commit();
+        Unpublished::new(attempt, waiting)
     }
 
     /// Fails all waiting requests with `error`. Their clients never learn the outcome of an
     /// unresolved attempt, but watchers see it if it turns out to be applied.
-    fn give_up(&mut self, waiting: &mut VecDeque<Pending>, error: &Error) {
-        self.aside.given_up();
-        for attempt in &mut self.unsettled {
-            attempt.answers.clear();
+    fn fail_waiting(&mut self, waiting: &mut VecDeque<Pending>, error: &Error) {
+        self.deferred.reset_timer();
+        for attempt in &mut self.unresolved {
+            attempt.responses.clear();
         }
         for pending in waiting.drain(..) {
-            pending.answer(Err(error.clone()));
+            pending.respond(Err(error.clone()));
         }
     }
 
     /// Removes the writer record after the queue has been closed and drained.
-    async fn end(self) {
-        if self.unsettled.is_empty() {
-            let Context {
-                job,
-                feed: publisher,
-                ..
-            } = &self.context;
+    async fn shut_down(self) {
+        if self.unresolved.is_empty() {
+            let Context { job, publisher, .. } = &self.context;
             let last = publisher.state().batch;
             let saved = (last.writer == job.writer).then(|| WriterRecord {
                 sequence: last.sequence,
@@ -574,11 +578,11 @@ impl Sequencer {
         let error = Error::Store(StoreError::Fatal(reason.to_string().into()));
         self.context.failed.send_replace(Some(reason));
         receiver.close();
-        for pending in waiting.into_iter().chain(self.aside.into_requests()) {
-            pending.answer(Err(error.clone()));
+        for pending in waiting.into_iter().chain(self.deferred.into_requests()) {
+            pending.respond(Err(error.clone()));
         }
         while let Some(pending) = receiver.recv().await {
-            pending.answer(Err(error.clone()));
+            pending.respond(Err(error.clone()));
         }
     }
 }
@@ -596,10 +600,10 @@ async fn receive(
 
 /// Responds to the requests at the front of `waiting`, in reverse order. A connection that
 /// forwarded many requests is woken by the response to its first, and then finds all of them ready.
-fn answer(responses: Vec<Result<Response>>, waiting: &mut VecDeque<Pending>) {
+fn respond(responses: Vec<Result<Response>>, waiting: &mut VecDeque<Pending>) {
     let count = responses.len().min(waiting.len());
     for (response, pending) in responses.into_iter().zip(waiting.drain(..count)).rev() {
-        pending.answer(response);
+        pending.respond(response);
     }
 }
 

@@ -73,10 +73,10 @@ async fn request_is_not_deferred_when_view_fails_to_open() {
     // Leases are not cached, so this put needs a view.
     let lease = server.grant(1000).await;
     // Opening a view reads the state record.
-    server.store.outlast(layout(&memory).await.state());
+    server.store.expire_reads_of(layout(&memory).await.state());
     let back = async {
         sleep(Duration::from_secs(1)).await;
-        server.store.outlast(Bytes::new());
+        server.store.expire_reads_of(Bytes::new());
     };
     let first = server.put("k", "v", lease);
     let second = server.put("l", "v", 0);

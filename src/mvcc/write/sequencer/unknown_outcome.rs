@@ -8,7 +8,7 @@ use crate::mvcc::keyspace::lookup;
 use crate::store::View;
 
 /// What the writer record shows about the unresolved attempts.
-pub enum Looked {
+pub enum Resolution {
     /// This attempt was applied, so the others never will be.
     Applied(Box<Attempt>),
     /// None has been applied so far. Those that no longer can be were dropped.
@@ -18,18 +18,18 @@ pub enum Looked {
 }
 
 /// Checks the writer record to see whether one of the `unresolved` attempts was applied.
-pub async fn look(job: &Job, view: &View, unresolved: &mut Vec<Attempt>) -> Result<Looked> {
+pub async fn resolve(job: &Job, view: &View, unresolved: &mut Vec<Attempt>) -> Result<Resolution> {
     let Some(last) = writer_record::last(view, &job.layout, job.writer).await? else {
-        return Ok(Looked::Unknowable);
+        return Ok(Resolution::Unknowable);
     };
     let is_last = |attempt: &Attempt| attempt.sequence == last.sequence;
     if let Some(applied) = unresolved.iter().position(is_last) {
         let applied = unresolved.swap_remove(applied);
-        return Ok(Looked::Applied(Box::new(applied)));
+        return Ok(Resolution::Applied(Box::new(applied)));
     }
     // Drop attempts whose guard can no longer match. A server that keeps losing conflicts would
     // never fence them with a commit of its own.
     let state = lookup::state(view, &job.layout).await?;
     unresolved.retain(|attempt| attempt.before == state);
-    Ok(Looked::NotYet)
+    Ok(Resolution::NotYet)
 }

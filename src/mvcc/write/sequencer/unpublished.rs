@@ -1,21 +1,21 @@
 //! A batch that is committed but not yet published.
 
 use super::attempt::Attempt;
-use super::{Context, answer};
+use super::{Context, respond};
 use crate::mvcc::keyspace::State;
 use crate::mvcc::write::queue::Pending;
 use std::collections::VecDeque;
 
 /// A committed batch and the requests that are waiting for its responses.
-pub struct Untold {
+pub struct Unpublished {
     attempt: Attempt,
     waiting: VecDeque<Pending>,
 }
 
-impl Untold {
+impl Unpublished {
     /// Pairs a committed attempt with its requests, which are removed from the front of `waiting`.
     pub fn new(attempt: Attempt, waiting: &mut VecDeque<Pending>) -> Self {
-        let count = attempt.answers.len().min(waiting.len());
+        let count = attempt.responses.len().min(waiting.len());
         Self {
             waiting: waiting.drain(..count).collect(),
             attempt,
@@ -28,7 +28,7 @@ impl Untold {
     }
 
     /// Publishes the batch to watchers and other servers, then responds to its requests.
-    pub fn tell(self, context: &Context) {
+    pub fn publish(self, context: &Context) {
         let Self {
             attempt,
             mut waiting,
@@ -36,8 +36,8 @@ impl Untold {
         let stats = &context.stats;
         stats.count(&attempt.tally);
         context.kept.count(attempt.tally.kept_bytes);
-        stats.batch_requests.note(attempt.answers.len() as u64);
-        context.feed.publish(attempt.committed);
+        stats.batch_requests.note(attempt.responses.len() as u64);
+        context.publisher.publish(attempt.committed);
         if let Some(report) = attempt.report {
             let version = context.job.store.newest_version();
             context.relay.send(report, version);
@@ -45,6 +45,6 @@ impl Untold {
         if attempt.has_grant {
             context.granted.notify_one();
         }
-        answer(attempt.answers, &mut waiting);
+        respond(attempt.responses, &mut waiting);
     }
 }

@@ -41,7 +41,7 @@ pub(super) fn copy(from: &Path) -> tempfile::TempDir {
 }
 
 /// Ways to corrupt a file.
-pub(super) const DAMAGES: [fn(&mut Vec<u8>); 5] = [
+pub(super) const CORRUPTIONS: [fn(&mut Vec<u8>); 5] = [
     |bytes| bytes.clear(),
     |bytes| bytes.truncate(bytes.len() / 2),
     |bytes| bytes.fill(0xab),
@@ -76,7 +76,7 @@ async fn corrupt_data_is_never_served() {
     let mut noticed = 0;
     for file in files(&directory.path().join("data")) {
         let bytes = fs::read(&file).unwrap();
-        let damages = DAMAGES.iter().filter(|_| !bytes.is_empty());
+        let damages = CORRUPTIONS.iter().filter(|_| !bytes.is_empty());
         for (number, damage) in damages.enumerate() {
             let copy = copy(directory.path());
             let mut damaged = bytes.clone();
@@ -128,12 +128,12 @@ async fn a_torn_journal_opens_with_a_prefix() {
             .write(true)
             .open(copy.path().join(journal));
         file.unwrap().set_len(cut).unwrap();
-        let message = refusal(copy.path());
+        let message = open_error(copy.path());
         assert!(
             message.contains("acknowledged commits are missing"),
             "{message}"
         );
-        assert_eq!(refusal(copy.path()), message);
+        assert_eq!(open_error(copy.path()), message);
         // Simulate a crash before the lost batches were acknowledged.
         fs::remove_file(copy.path().join("ACKNOWLEDGED")).unwrap();
         let store = Local::open(copy.path(), BlockCache::default()).unwrap();
@@ -173,7 +173,7 @@ async fn last_batch_with_a_hole_is_discarded() {
     let journal = fs::OpenOptions::new().write(true).open(journal).unwrap();
     let hole = [0; 4096];
     journal.write_all_at(&hole, end as u64 - 10_000).unwrap();
-    let message = refusal(directory.path());
+    let message = open_error(directory.path());
     assert!(
         message.contains("1 acknowledged commits are missing"),
         "{message}"

@@ -199,7 +199,7 @@ fn closing_cancels_defragmentation() {
         let directory = tempfile::tempdir().unwrap();
         let store = open(directory.path(), BlockCache::default()).unwrap();
         let engine = store.shared.engine().unwrap();
-        store.shared.end(closed());
+        store.shared.shut_down(closed());
         engine.reclaim().unwrap_err();
     }
 }
@@ -367,13 +367,13 @@ async fn unwritable_disks_give_clear_errors() {
     open_and_write(&path, 0..10).await.close().await.unwrap();
     disk.remount("ro");
     for path in [path.clone(), disk.0.path().join("another")] {
-        let message = refusal(&path);
+        let message = open_error(&path);
         assert!(message.contains("read-only file system"), "{message}");
     }
     disk.remount("rw");
     fs::write(disk.0.path().join("filler"), vec![0; 16 << 20]).unwrap_err();
     let another = disk.0.path().join("another");
-    let message = refusal(&another);
+    let message = open_error(&another);
     assert!(message.contains("is full"), "{message}");
     fs::remove_file(disk.0.path().join("filler")).unwrap();
     assert_eq!(

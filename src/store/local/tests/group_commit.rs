@@ -45,7 +45,7 @@ proptest! {
         rounds in proptest::collection::vec(proptest::collection::vec(guarded_batch(), 0..6), 1..5)
     ) {
         let directory = tempfile::tempdir().unwrap();
-        let dir = Home::claim(directory.path()).unwrap();
+        let dir = DataDir::claim(directory.path()).unwrap();
         dir.create(Engine::create).unwrap();
         let (engine, _) = Engine::open(dir, BlockCache::default()).unwrap();
         let model = Memory::new();

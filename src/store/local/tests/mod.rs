@@ -75,7 +75,7 @@ fn count(store: &Local, value_bytes: usize) -> Result<u32, StoreError> {
 }
 
 /// Returns the error message of an open that must fail.
-fn refusal(path: &Path) -> String {
+fn open_error(path: &Path) -> String {
     match Local::open(path, BlockCache::default()) {
         Err(StoreError::Fatal(message) | StoreError::Unreadable(message)) => message.to_string(),
         Err(error) => panic!("{error}"),
@@ -122,7 +122,7 @@ async fn views_fail_after_close() {
 async fn directory_cannot_be_opened_twice() {
     let directory = tempfile::tempdir().unwrap();
     let store = open_and_write(directory.path(), 0..1).await;
-    let message = refusal(directory.path());
+    let message = open_error(directory.path());
     assert!(
         message.contains("another kvtool process is using"),
         "{message}"
@@ -154,11 +154,11 @@ async fn newer_format_is_rejected_unchanged() {
     let ours = fs::read_to_string(&format).unwrap();
     assert_eq!(ours, "kvtool data format 1\n");
     fs::write(&format, "kvtool data format 5\nand more").unwrap();
-    let message = refusal(directory.path());
+    let message = open_error(directory.path());
     assert!(message.contains("corrupt"), "{message}");
     fs::write(&format, "kvtool data format 5\n").unwrap();
     fs::remove_file(directory.path().join("LOCK")).unwrap();
-    let message = refusal(directory.path());
+    let message = open_error(directory.path());
     assert!(message.contains("use a newer kvtool"), "{message}");
     assert_eq!(names(directory.path()), ["ACKNOWLEDGED", "FORMAT", "data"]);
     for garbage in [
@@ -168,7 +168,7 @@ async fn newer_format_is_rejected_unchanged() {
         "\u{0}\u{1}",
     ] {
         fs::write(&format, garbage).unwrap();
-        let message = refusal(directory.path());
+        let message = open_error(directory.path());
         assert!(message.contains("corrupt"), "{garbage:?}: {message}");
     }
     fs::write(&format, ours).unwrap();
@@ -183,7 +183,7 @@ async fn newer_format_is_rejected_unchanged() {
 
 #[test]
 fn creation_error_names_the_directory() {
-    let message = refusal(Path::new("/proc/kvtool"));
+    let message = open_error(Path::new("/proc/kvtool"));
     assert!(
         message.starts_with("/proc/kvtool cannot be created"),
         "{message}"
@@ -195,7 +195,7 @@ fn foreign_directories_are_rejected_unchanged() {
     let directory = tempfile::tempdir().unwrap();
     let file = directory.path().join("letters.txt");
     fs::write(&file, "dear").unwrap();
-    let message = refusal(directory.path());
+    let message = open_error(directory.path());
     assert!(
         message.contains("contains letters.txt and no kvtool data"),
         "{message}"
@@ -204,16 +204,16 @@ fn foreign_directories_are_rejected_unchanged() {
     let etcds = tempfile::tempdir().unwrap();
     fs::create_dir_all(etcds.path().join("member/snap")).unwrap();
     fs::write(etcds.path().join(ETCD_DATABASE), "").unwrap();
-    let message = refusal(etcds.path());
+    let message = open_error(etcds.path());
     assert!(message.contains("db --skip-hash-check"), "{message}");
-    fs::create_dir(etcds.path().join(TAKEN_OVER)).unwrap();
-    let message = refusal(etcds.path());
+    fs::create_dir(etcds.path().join(TAKEOVER_DIR)).unwrap();
+    let message = open_error(etcds.path());
     assert!(
         message.ends_with("/kvtool; specify that directory"),
         "{message}"
     );
     for below in [file.clone(), file.join("below")] {
-        let message = refusal(&below);
+        let message = open_error(&below);
         assert!(message.contains("is not a directory"), "{message}");
     }
     let root = tempfile::tempdir().unwrap();
@@ -247,7 +247,7 @@ fn rejected_member_directory_is_not_written() {
     let directory = tempfile::tempdir().unwrap();
     let member = || Local::open_replica(directory.path(), BlockCache::default()).unwrap();
     drop(member());
-    let message = refusal(directory.path());
+    let message = open_error(directory.path());
     assert!(message.contains("belongs to a cluster member"), "{message}");
     let engine = member().shared.engine().unwrap();
     assert_eq!(engine.record(engine::TERM_KEY).unwrap(), None);
@@ -264,11 +264,11 @@ fn read_only_open_creates_no_files() {
         let path = directory.path();
         let store = open(path, BlockCache::default()).unwrap();
         let engine = store.shared.engine().unwrap();
-        engine.end_merges();
+        engine.cancel_compactions();
         // A journaled engine fails at the first due compaction, which then remains pending.
         let _ = (0..TABLES).try_for_each(|_| engine.flush());
         drop(engine);
-        store.shared.end(closed());
+        store.shared.shut_down(closed());
         let before = corruption::files(path);
         let copy = corruption::copy(path);
         let reader = Local::open_read_only(path).unwrap();
@@ -287,7 +287,7 @@ fn read_only_open_creates_no_files() {
 #[test]
 fn staging_directory_exists_throughout_creation() {
     let directory = tempfile::tempdir().unwrap();
-    let dir = Home::claim(directory.path()).unwrap();
+    let dir = DataDir::claim(directory.path()).unwrap();
     let staging = directory.path().join("data.new");
     fs::write(staging.join("0.jnl"), "junk").unwrap();
     fs::create_dir(staging.join("keyspaces")).unwrap();
@@ -323,6 +323,6 @@ fn interrupted_first_start_is_redone() {
 
     let directory = tempfile::tempdir().unwrap();
     fs::write(directory.path().join("FORMAT"), "kvtool data format 1\n").unwrap();
-    let message = refusal(directory.path());
+    let message = open_error(directory.path());
     assert!(message.contains("data directory is missing"), "{message}");
 }

@@ -19,7 +19,7 @@ use std::time::Instant;
 const FLUSHES_FOR: Duration = Duration::from_secs(1);
 
 /// Timeout for compactions, long enough for a heavily loaded machine.
-const MERGES_MAX: Duration = Duration::from_secs(60);
+const COMPACTION_TIMEOUT: Duration = Duration::from_secs(60);
 
 fn changes(keys: u32, value: &str) -> ChangeSet {
     let value = Bytes::copy_from_slice(value.as_bytes());
@@ -41,7 +41,7 @@ fn values(tree: &Tree) -> Vec<Bytes> {
 const LARGE: usize = 64 << 10;
 
 /// Returns the blob files of a tree.
-fn apart(data: &Path) -> Vec<PathBuf> {
+fn blob_files(data: &Path) -> Vec<PathBuf> {
     corruption::files(&data.join("blobs"))
 }
 
@@ -69,13 +69,13 @@ fn flushed_writes_survive_a_crash() {
 #[test]
 fn memtables_are_flushed_in_order() {
     let root = tempfile::tempdir().unwrap();
-    let Tree::Bare(tree) = Tree::open(root.path(), BlockCache::default()).unwrap() else {
+    let Tree::Unjournaled(tree) = Tree::open(root.path(), BlockCache::default()).unwrap() else {
         panic!("a new tree must be unjournaled");
     };
-    assert_eq!(tree.make_room(1).unwrap(), None);
+    assert_eq!(tree.rotate_if_full(1).unwrap(), None);
     for number in 1..=5 {
         tree.write(changes(1, "1"));
-        assert_eq!(tree.make_room(1).unwrap(), Some(number));
+        assert_eq!(tree.rotate_if_full(1).unwrap(), Some(number));
         assert!(tree.flushed() <= number);
     }
     tree.flush().unwrap();
@@ -99,7 +99,7 @@ fn old_versions_are_dropped_when_no_view_needs_them() {
     assert_eq!(seen.collect::<Vec<_>>(), vec![Bytes::from("1"); 100]);
     drop(view);
     tree.write(changes(100, "3"), true).unwrap();
-    tree.merge_all(0).unwrap();
+    tree.major_compact(0).unwrap();
     tree.write(changes(1, "3"), true).unwrap();
     assert!(tree.bytes() < 50_000, "{}", tree.bytes());
     assert_eq!(values(&tree), vec![Bytes::from("3"); 100]);
@@ -113,13 +113,13 @@ fn large_values_are_stored_in_blob_files() {
     let data = root.path();
     let tree = Tree::open(data, BlockCache::default()).unwrap();
     tree.write(changes(KEYS, "small"), true).unwrap();
-    assert_eq!(apart(data), [""; 0].map(PathBuf::from));
+    assert_eq!(blob_files(data), [""; 0].map(PathBuf::from));
     for number in 0..5 {
         let large = number.to_string().repeat(LARGE);
         tree.write(changes(KEYS, &large), true).unwrap();
         assert_eq!(values(&tree), vec![large; KEYS as usize]);
     }
-    assert!(!apart(data).is_empty());
+    assert!(!blob_files(data).is_empty());
     drop(tree);
     let tree = Tree::open(data, BlockCache::default()).unwrap();
     assert_eq!(values(&tree), vec!["4".repeat(LARGE); KEYS as usize]);
@@ -129,12 +129,12 @@ fn large_values_are_stored_in_blob_files() {
     let gone = (0..KEYS).filter(|number| !is_left(number));
     let gone = gone.map(|number| (key(b'a', number), None));
     tree.write(gone.collect(), true).unwrap();
-    tree.merge_all(0).unwrap();
+    tree.major_compact(0).unwrap();
     let all = (Bound::Unbounded, Bound::Unbounded);
     let mut seen = view.range(all, Direction::Forward);
     assert!(seen.all(|item| item.unwrap().1.len() == LARGE));
     drop(view);
-    tree.merge_all(0).unwrap();
+    tree.major_compact(0).unwrap();
     let left = (0..KEYS).filter(is_left).count();
     assert_eq!(values(&tree), vec!["4".repeat(LARGE); left]);
     // The old files are deleted at the next flush.
@@ -224,8 +224,8 @@ fn corrupt_blobs_are_never_served() {
     tree.write(changes(20, &large), true).unwrap();
     drop(tree);
     let mut noticed = 0;
-    for file in apart(root.path()) {
-        for (number, damage) in corruption::DAMAGES.iter().enumerate() {
+    for file in blob_files(root.path()) {
+        for (number, damage) in corruption::CORRUPTIONS.iter().enumerate() {
             let copy = corruption::copy(root.path());
             let mut bytes = fs::read(&file).unwrap();
             damage(&mut bytes);
@@ -249,7 +249,7 @@ fn corrupt_blob_can_be_deleted() {
     let written = (0..KEYS).map(|number| (key(b'a', number), Some(noise(number, LARGE))));
     tree.write(written.collect(), true).unwrap();
     drop(tree);
-    for file in apart(root.path()) {
+    for file in blob_files(root.path()) {
         let mut bytes = fs::read(&file).unwrap();
         // This offset is inside the first value.
         bytes[LARGE / 2] ^= 1;
@@ -274,7 +274,7 @@ fn write_across(tree: &Tree, keys: u32) -> fjall::Result<()> {
 }
 
 /// Flips a bit at offset `at` in each file.
-fn damage_all(files: Vec<PathBuf>, at: usize) {
+fn corrupt_all(files: Vec<PathBuf>, at: usize) {
     assert!(!files.is_empty());
     for file in files {
         let mut bytes = fs::read(&file).unwrap();
@@ -294,7 +294,7 @@ fn corrupt_table_stops_compaction_but_not_writes() {
     let written = (0..KEYS).map(|number| (key(b'a', number), Some(noise(number, 100))));
     tree.write(written.collect(), true).unwrap();
     drop(tree);
-    damage_all(corruption::files(&root.path().join("tables")), 10);
+    corrupt_all(corruption::files(&root.path().join("tables")), 10);
     // The later starts simulate a supervisor's restarts, each writing as much as it can.
     for start in 0..60 {
         let tree = open();
@@ -326,7 +326,7 @@ fn corrupt_blob_stops_compaction_until_restart() {
     }
     drop(tree);
     // This offset is inside the first value.
-    damage_all(vec![apart(root.path()).remove(0)], LARGE / 2);
+    corrupt_all(vec![blob_files(root.path()).remove(0)], LARGE / 2);
     let tree = open();
     let gone = (0..FILES).map(|file| (key(b'a', 2 * file + 1), None));
     tree.write(gone.collect(), true).unwrap();
@@ -340,7 +340,7 @@ fn corrupt_blob_stops_compaction_until_restart() {
     drop(tree);
     let tree = open();
     write_across(&tree, 2 * FILES).unwrap();
-    tree.merge_all(0).unwrap();
+    tree.major_compact(0).unwrap();
     write_across(&tree, 2 * FILES).unwrap();
     tree.get(&key(b'a', 0)).unwrap_err();
     for number in (2..2 * FILES).step_by(2) {
@@ -431,7 +431,7 @@ fn write_is_visible_after_its_notification() {
                 scope.spawn(move || sender.send(tree.snapshot().get(&key(b'a', 0)).unwrap()));
                 first = seen.recv_timeout(HELD_UP).ok();
             };
-            tree.write_telling(changes(1, "1"), notify).unwrap();
+            tree.write_and_notify(changes(1, "1"), notify).unwrap();
             let found = first.unwrap_or_else(|| seen.recv().unwrap());
             assert_eq!(found, Some(Bytes::from("1")));
         });
@@ -470,7 +470,7 @@ fn appended_keys_are_written_once() {
     assert_eq!(values(&tree).len(), 300);
     let gone = (0..100).map(|number| (appended(1, number), None)).collect();
     tree.write(gone, true).unwrap();
-    tree.merge_all(0).unwrap();
+    tree.major_compact(0).unwrap();
     assert_eq!(values(&tree).len(), 200);
     drop(tree);
     assert_eq!(
@@ -535,7 +535,7 @@ fn late_deletions_free_disk_space() {
         let mut least = taken.skip(90).min().unwrap();
         let written = u64::from(ROUNDS * KEYS) * VALUE_BYTES as u64;
         // A compaction may still be running, and only a flush starts the next one.
-        let deadline = Instant::now() + MERGES_MAX;
+        let deadline = Instant::now() + COMPACTION_TIMEOUT;
         while least >= written / 2 && Instant::now() < deadline {
             tree.write(changes(1, "more"), true).unwrap();
             tree.flush().unwrap();
@@ -566,7 +566,7 @@ fn defragmentation_needs_few_compactions() {
         let written = written.map(|(key, value)| (key, Some(value)));
         tree.write(written.collect(), true).unwrap();
     }
-    tree.merge_all(0).unwrap();
+    tree.major_compact(0).unwrap();
     let gone = (0..FILES).map(|file| (key(b'a', 2 * file), None));
     tree.write(gone.collect(), true).unwrap();
     // Tables are numbered.
@@ -576,7 +576,7 @@ fn defragmentation_needs_few_compactions() {
         names.filter_map(number).max().unwrap()
     };
     let before = last();
-    tree.merge_all(0).unwrap();
+    tree.major_compact(0).unwrap();
     let (written, left) = (last() - before, tables(root.path()).len());
     assert!(written <= 6 * left, "{written} for {left}");
     let live = u64::from(FILES) * 3 * LARGE as u64;
@@ -592,7 +592,7 @@ fn a_large_tree_has_larger_tables() {
     let value = noise(0, LARGE / 2);
     let written = (0..KEYS).map(|number| (key(b'a', number), Some(value.clone())));
     tree.write(written.collect(), true).unwrap();
-    tree.merge_all(0).unwrap();
+    tree.major_compact(0).unwrap();
     // The default table size would give 64 tables.
     let count = tables(root.path()).len();
     assert!(count < 40, "{count}");
@@ -608,12 +608,12 @@ fn shutdown_cancels_compactions() {
     let open = || Tree::open(root.path(), BlockCache::default()).unwrap();
     let tree = open();
     tree.write(changes(100, "1"), true).unwrap();
-    tree.merge_all(0).unwrap();
+    tree.major_compact(0).unwrap();
     drop(tree);
     let merged = tables(root.path());
     let tree = open();
-    tree.end_merges();
-    tree.merge_all(0).unwrap_err();
+    tree.cancel_compactions();
+    tree.major_compact(0).unwrap_err();
     for _ in 0..LAST_WRITES {
         let gone = (0..10).map(|number| (key(b'b', number), None));
         tree.write(gone.collect(), true).unwrap();
@@ -671,7 +671,7 @@ fn appended_keys_are_flushed_first() {
     let uneven = Tree::open(&before, BlockCache::default()).unwrap();
     // A flush during replay must not lower the watermark.
     uneven.write([point(1)].into(), true).unwrap();
-    assert_eq!(uneven.reach().unwrap(), point(2).1);
+    assert_eq!(uneven.watermark().unwrap(), point(2).1);
     assert_eq!(uneven.get(POINT_KEY).unwrap(), point(1).1);
     assert_eq!(uneven.get(&key(b'a', 0)).unwrap(), Some(value(1, 1)));
     let view = uneven.snapshot();
@@ -725,14 +725,14 @@ proptest! {
     ) {
         let root = tempfile::tempdir().unwrap();
         let tree = Tree::open(root.path(), BlockCache::default()).unwrap();
-        let Tree::Bare(unjournaled) = &tree else { panic!("a new tree has no journal") };
+        let Tree::Unjournaled(unjournaled) = &tree else { panic!("a new tree has no journal") };
         let mut model = BTreeMap::new();
         let mut views = Vec::new();
         for (changes, is_flushed, is_sealed, closed) in steps {
             model.extend(changes.clone());
             tree.write(changes, is_flushed).unwrap();
             if is_sealed {
-                unjournaled.make_room(1).unwrap();
+                unjournaled.rotate_if_full(1).unwrap();
             }
             views.drain(..closed.min(views.len()));
             views.push((tree.snapshot(), model.clone()));

@@ -11,11 +11,11 @@ use std::io::{self, ErrorKind};
 use std::path::Path;
 
 /// The marker, an empty file in the tree's directory.
-const NOTE: &str = "damaged";
+const MARKER: &str = "damaged";
 
 /// Returns whether the tree in `data` is marked, which disables blob file rewriting.
-pub(super) fn is_noted(data: &Path) -> io::Result<bool> {
-    let is_noted = data.join(NOTE).try_exists()?;
+pub(super) fn is_marked(data: &Path) -> io::Result<bool> {
+    let is_noted = data.join(MARKER).try_exists()?;
     if is_noted {
         tracing::warn!(
             "a compaction found corrupt data in {}: deleted large values may use disk space \
@@ -28,7 +28,7 @@ pub(super) fn is_noted(data: &Path) -> io::Result<bool> {
 
 /// Returns whether a compaction error may indicate corrupt or truncated files. If so, and a blob
 /// file may be affected, marks the tree.
-pub(super) fn note(tree: &AnyTree, error: &LsmError) -> bool {
+pub(super) fn mark_if_corrupt(tree: &AnyTree, error: &LsmError) -> bool {
     if let LsmError::Io(error) = error
         && error.kind() != ErrorKind::UnexpectedEof
     {
@@ -38,7 +38,7 @@ pub(super) fn note(tree: &AnyTree, error: &LsmError) -> bool {
     let separation = config.kv_separation_opts.as_ref();
     if separation.is_some_and(|separation| separation.age_cutoff > 0.0) {
         // If this fails, the corruption is found again after the next start.
-        let _ = File::create(config.path.join(NOTE));
+        let _ = File::create(config.path.join(MARKER));
     }
     true
 }

@@ -24,7 +24,7 @@ const END_BYTES: usize = 13;
 
 /// Truncates the last batch of the newest journal if it has an end marker but a bad checksum.
 /// Returns whether it did.
-pub(super) fn cut(data: &Path) -> io::Result<bool> {
+pub(super) fn truncate_torn_batch(data: &Path) -> io::Result<bool> {
     let mut newest = None::<(u64, PathBuf)>;
     for file in fs::read_dir(data)? {
         let file = file?;
@@ -38,7 +38,7 @@ pub(super) fn cut(data: &Path) -> io::Result<bool> {
     };
     let journal = fs::read(&path)?;
     let mut rest = journal.as_slice();
-    while let Some((after, is_intact)) = pass(rest) {
+    while let Some((after, is_intact)) = skip_batch(rest) {
         if is_intact {
             rest = after;
             continue;
@@ -56,7 +56,7 @@ pub(super) fn cut(data: &Path) -> io::Result<bool> {
 
 /// Returns the bytes after the first batch and whether its checksum matches, or `None` if there is
 /// no complete batch.
-fn pass(journal: &[u8]) -> Option<(&[u8], bool)> {
+fn skip_batch(journal: &[u8]) -> Option<(&[u8], bool)> {
     if journal.first() != Some(&HEAD) {
         return None;
     }

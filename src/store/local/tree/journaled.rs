@@ -8,12 +8,12 @@
 //! number of a batch that is still being written, and a snapshot taken then would see a growing
 //! part of it. So one snapshot is taken after each write and shared by all views until the next.
 
-use super::major_compaction::{NextMerge, reclaim};
+use super::major_compaction::{MajorCompactionSchedule, reclaim};
 use super::merged::Contents;
-use super::shutdown::Ending;
+use super::shutdown::ShutdownSignal;
 use super::{
-    BlockCache, Hold, OPEN_FILES_MAX, SEALED_MEMTABLES_MAX, Snapshot, TABLE_BYTES, Trees,
-    UNMERGED_TABLES_MAX, journal_repair, merging, require,
+    BlockCache, Hold, L0_STALL_TABLES, OPEN_FILES_MAX, SEALED_MEMTABLES_MAX, Snapshot, TABLE_BYTES,
+    Trees, compaction_strategy, journal_repair, require,
 };
 use crate::store::apply::ChangeSet;
 use fjall::{
@@ -29,7 +29,7 @@ use std::time::Duration;
 
 /// Larger trees get a major compaction only on an operator's request, because it would stall writes
 /// for too long.
-const MERGED_BYTES_MAX: u64 = 2 << 30;
+const AUTO_MAJOR_COMPACTION_BYTES_MAX: u64 = 2 << 30;
 
 /// Maximum disk space for journals. They are replayed at startup, so this also limits startup time.
 pub const JOURNALS_BYTES: u64 = 256 << 20;
@@ -44,14 +44,14 @@ const KEYSPACE: &str = "data";
 const KEYSPACES: &str = "keyspaces";
 /// Files that every database has: the engine's version marker, and the `current` files of its meta
 /// keyspace and of the data keyspace.
-const MARKS: [&str; 3] = ["version", "keyspaces/0/current", "keyspaces/1/current"];
+const REQUIRED_FILES: [&str; 3] = ["version", "keyspaces/0/current", "keyspaces/1/current"];
 
 /// See [`super::Tree`].
 pub(in super::super) struct Tree {
     trees: Trees,
     keyspace: Keyspace,
     database: Database,
-    ending: Ending,
+    shutdown: ShutdownSignal,
     /// Whether write stalls are disabled because the tree is closing.
     is_closing: AtomicBool,
     /// Whether to simulate an engine that is behind.
@@ -69,7 +69,7 @@ pub(in super::super) struct Tree {
 #[derive(Default)]
 struct Rotation {
     memtables: u64,
-    next_merge: NextMerge,
+    next_merge: MajorCompactionSchedule,
     /// The thread of the last major compaction.
     merge: Option<JoinHandle<()>>,
 }
@@ -106,11 +106,11 @@ impl Tree {
 
     fn open_with(data: &Path, blocks: BlockCache, threads: usize) -> fjall::Result<Self> {
         if Self::is_in(data) {
-            for mark in MARKS {
+            for mark in REQUIRED_FILES {
                 require(&data.join(mark))?;
             }
         }
-        let shutdown = Ending::default();
+        let shutdown = ShutdownSignal::default();
         let open = || {
             let shutdown = shutdown.clone();
             Database::builder(data)
@@ -127,7 +127,7 @@ impl Tree {
         };
         let database = match open() {
             Err(Error::JournalRecovery(JournalRecoveryError::ChecksumMismatch))
-                if journal_repair::cut(data)? =>
+                if journal_repair::truncate_torn_batch(data)? =>
             {
                 open()?
             }
@@ -136,7 +136,7 @@ impl Tree {
         let keyspace = database.keyspace(KEYSPACE, || {
             KeyspaceCreateOptions::default()
                 .max_memtable_size(u64::MAX)
-                .compaction_strategy(Arc::new(merging(TABLE_BYTES)))
+                .compaction_strategy(Arc::new(compaction_strategy(TABLE_BYTES)))
         })?;
         let trees = Trees {
             rest: keyspace.tree.clone(),
@@ -147,7 +147,7 @@ impl Tree {
             trees,
             keyspace,
             database,
-            ending: shutdown,
+            shutdown,
             is_closing: AtomicBool::default(),
             #[cfg(test)]
             is_stalled: AtomicBool::default(),
@@ -200,7 +200,7 @@ impl Tree {
         self.database.persist(PersistMode::SyncAll)
     }
 
-    pub(super) fn make_room(&self) -> fjall::Result<()> {
+    pub(super) fn rotate_if_full(&self) -> fjall::Result<()> {
         if self.keyspace.tree.active_memtable().size() < MEMTABLE_BYTES {
             return Ok(());
         }
@@ -217,7 +217,7 @@ impl Tree {
         // Stall before the engine's own limit of 30 tables, at which it would wait without noticing
         // its own failure.
         tree.sealed_memtable_count() >= SEALED_MEMTABLES_MAX
-            || tree.l0_run_count() >= UNMERGED_TABLES_MAX
+            || tree.l0_run_count() >= L0_STALL_TABLES
     }
 
     /// Rotates the memtable, waiting while the engine is behind. Then starts a major compaction if
@@ -236,10 +236,10 @@ impl Tree {
         rotation.memtables += 1;
         let merge = rotation.merge.as_ref();
         if merge.is_none_or(JoinHandle::is_finished)
-            && tree.disk_space() < MERGED_BYTES_MAX
-            && rotation.next_merge.begins(tree, rotation.memtables)
+            && tree.disk_space() < AUTO_MAJOR_COMPACTION_BYTES_MAX
+            && rotation.next_merge.start_if_due(tree, rotation.memtables)
         {
-            let (keyspace, shutdown) = (self.keyspace.clone(), self.ending.clone());
+            let (keyspace, shutdown) = (self.keyspace.clone(), self.shutdown.clone());
             let merge = move || reclaim(&keyspace.tree, &shutdown, |_| keyspace.major_compact());
             let thread = std::thread::Builder::new().name("kvtool-merges".into());
             // If the thread cannot start, the garbage remains until the next major compaction.
@@ -262,12 +262,12 @@ impl Tree {
         Ok(())
     }
 
-    pub(super) fn merge_all(&self) -> fjall::Result<()> {
+    pub(super) fn major_compact(&self) -> fjall::Result<()> {
         self.keyspace.major_compact()
     }
 
     /// Disables write stalls, because the tree is about to close.
-    pub(in super::super) fn end_waits(&self) {
+    pub(in super::super) fn disable_stalls(&self) {
         self.is_closing.store(true, Ordering::Relaxed);
     }
 
@@ -278,14 +278,14 @@ impl Tree {
     }
 
     /// Cancels compactions. The engine treats this as a failure and accepts no more writes.
-    pub(super) fn end_merges(&self) {
-        self.ending.begin();
+    pub(super) fn cancel_compactions(&self) {
+        self.shutdown.begin();
     }
 }
 
 impl Drop for Tree {
     fn drop(&mut self) {
-        self.end_merges();
+        self.cancel_compactions();
         if let Some(merge) = self.rotation.get_mut().merge.take() {
             // A panic in that thread leaves the tables unchanged.
             let _ = merge.join();

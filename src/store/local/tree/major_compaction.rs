@@ -4,8 +4,8 @@
 //! for appended keys, so they reach the last level before they are deleted. Their tombstones stay
 //! in upper levels and are too small to ever fill one. Only a major compaction removes both.
 
-use super::MERGED_TABLES;
-use super::shutdown::Ending;
+use super::L0_COMPACTION_TABLES;
+use super::shutdown::ShutdownSignal;
 use super::unjournaled::MEMTABLE_BYTES;
 use fjall::{AbstractTree, AnyTree};
 use std::io::{self, ErrorKind};
@@ -13,7 +13,7 @@ use std::path::Path;
 
 /// A major compaction is due when more than 1/N of the entries are tombstones. Until then there are
 /// at most half as many deleted entries as live ones.
-const TOMBSTONES_PART: u64 = 4;
+const TOMBSTONE_DIVISOR: u64 = 4;
 
 /// Limits of the disk reserve for concurrent memtable flushes and log writes, whose failure is
 /// fatal. The reserve equals the size of the compaction, within these limits. The maximum covers
@@ -23,16 +23,17 @@ const RESERVE_BYTES_MAX: u64 = 1 << 30;
 
 /// The memtable count at which the next major compaction may start.
 #[derive(Default)]
-pub(super) struct NextMerge(u64);
+pub(super) struct MajorCompactionSchedule(u64);
 
-impl NextMerge {
+impl MajorCompactionSchedule {
     /// Returns whether a major compaction should start at this memtable count. If so, defers the
     /// next one until as much has been written as the tree holds, which amortizes the cost.
-    pub(super) fn begins(&mut self, tree: &AnyTree, memtables: u64) -> bool {
+    pub(super) fn start_if_due(&mut self, tree: &AnyTree, memtables: u64) -> bool {
         let is_due = memtables >= self.0
-            && tree.tombstone_count() * TOMBSTONES_PART > tree.approximate_len() as u64;
+            && tree.tombstone_count() * TOMBSTONE_DIVISOR > tree.approximate_len() as u64;
         if is_due {
-            self.0 = memtables + u64::from(MERGED_TABLES) + tree.disk_space() / MEMTABLE_BYTES;
+            self.0 =
+                memtables + u64::from(L0_COMPACTION_TABLES) + tree.disk_space() / MEMTABLE_BYTES;
         }
         is_due
     }
@@ -42,10 +43,10 @@ impl NextMerge {
 /// garbage remains until the next attempt.
 pub(super) fn reclaim(
     tree: &AnyTree,
-    shutdown: &Ending,
+    shutdown: &ShutdownSignal,
     merge: impl FnOnce(u64) -> fjall::Result<()>,
 ) {
-    let spare = spare_bytes(&tree.tree_config().path, merged_bytes(tree));
+    let spare = spare_bytes(&tree.tree_config().path, major_compaction_bytes(tree));
     let merged = spare.map_err(fjall::Error::from).and_then(merge);
     if let Err(error) = merged
         && !shutdown.has_begun()
@@ -55,7 +56,7 @@ pub(super) fn reclaim(
 }
 
 /// Returns the bytes that a major compaction of `tree` would write.
-pub(super) fn merged_bytes(tree: &AnyTree) -> u64 {
+pub(super) fn major_compaction_bytes(tree: &AnyTree) -> u64 {
     // A blob file is rewritten once a quarter of it is stale, so it has up to three live bytes per
     // stale byte.
     let separation = tree.tree_config().kv_separation_opts.as_ref();

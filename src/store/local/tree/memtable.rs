@@ -18,7 +18,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 /// Number of items that a range read copies per lock acquisition, during which writes wait.
-const TAKEN_ITEMS: usize = 128;
+const SCAN_CHUNK_ITEMS: usize = 128;
 
 /// A memtable. It has one writer at a time, and none once it is sealed.
 #[derive(Default)]
@@ -85,7 +85,7 @@ impl Keys {
             Side::Appended if self.run.last().is_none_or(|(last, _)| *last < key) => {
                 return self.run.push((key, Versions::new(version)));
             }
-            Side::Appended => match self.place(&key) {
+            Side::Appended => match self.search_run(&key) {
                 Ok(index) => return self.run[index].1.add(version, newest_view),
                 Err(_) => &mut self.late,
             },
@@ -103,14 +103,14 @@ impl Keys {
         if Side::of_key(key) != Side::Appended {
             return self.rest.get(key);
         }
-        match self.place(key) {
+        match self.search_run(key) {
             Ok(index) => Some(&self.run[index].1),
             Err(_) => self.late.get(key),
         }
     }
 
     /// Returns the index of an appended key in `run`, or its insertion point.
-    fn place(&self, key: &[u8]) -> Result<usize, usize> {
+    fn search_run(&self, key: &[u8]) -> Result<usize, usize> {
         self.run.binary_search_by(|(at, _)| at.as_ref().cmp(key))
     }
 
@@ -210,10 +210,10 @@ impl Memtable {
             let mut items = part
                 .filter_map(|(key, versions)| Some((key.clone(), versions.before(seqno)?.clone())));
             match direction {
-                Direction::Forward => taken.extend(items.take(TAKEN_ITEMS)),
+                Direction::Forward => taken.extend(items.take(SCAN_CHUNK_ITEMS)),
                 Direction::Backward => {
                     let backward = std::iter::from_fn(|| items.next_back());
-                    taken.extend(backward.take(TAKEN_ITEMS));
+                    taken.extend(backward.take(SCAN_CHUNK_ITEMS));
                 }
             }
         }
@@ -221,7 +221,7 @@ impl Memtable {
             Direction::Forward => one.cmp(other),
             Direction::Backward => other.cmp(one),
         });
-        taken.truncate(TAKEN_ITEMS);
+        taken.truncate(SCAN_CHUNK_ITEMS);
         taken
     }
 

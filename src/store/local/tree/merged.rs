@@ -1,7 +1,7 @@
 //! A merged view of a tree's memtables and tables at one sequence number.
 
 use super::memtable::Memtable;
-use super::split::{Range, Read, Trees, key_alone, whole};
+use super::split::{Range, Read, Trees, key_and_value, key_only};
 use crate::store::Direction;
 use bytes::Bytes;
 use fjall::SeqNo;
@@ -36,7 +36,7 @@ impl Contents {
         range: Range<'_>,
         direction: Direction,
     ) -> impl Iterator<Item = fjall::Result<(Bytes, Bytes)>> + use<> {
-        self.items(range, direction, whole)
+        self.items(range, direction, key_and_value)
     }
 
     /// Returns the keys in a range, in order. Blobs are not read, so that keys with corrupt values
@@ -45,7 +45,7 @@ impl Contents {
         &self,
         range: Range<'_>,
     ) -> impl Iterator<Item = fjall::Result<Bytes>> + use<> {
-        let items = self.items(range, Direction::Forward, key_alone);
+        let items = self.items(range, Direction::Forward, key_only);
         items.map(|item| Ok(item?.0))
     }
 

@@ -28,7 +28,7 @@ use fjall::compaction::Leveled;
 use fjall::{AbstractTree, AnyTree, SeqNo};
 pub use journaled::JOURNALS_BYTES;
 pub(super) use major_compaction::spare_bytes;
-use major_compaction::{merged_bytes, tables_bytes};
+use major_compaction::{major_compaction_bytes, tables_bytes};
 use merged::Contents;
 use split::{Range, Trees};
 use std::io::{self, ErrorKind};
@@ -38,10 +38,10 @@ use std::sync::Arc;
 /// Writes stall when this many sealed memtables are waiting to be flushed.
 const SEALED_MEMTABLES_MAX: usize = 2;
 /// Writes stall at this many level 0 tables, because every read must check each of them.
-const UNMERGED_TABLES_MAX: usize = 20;
+const L0_STALL_TABLES: usize = 20;
 /// Number of level 0 tables that triggers a compaction. Each compaction rewrites level 1, so a
 /// higher number lowers write amplification but slows reads.
-const MERGED_TABLES: u8 = 8;
+const L0_COMPACTION_TABLES: u8 = 8;
 /// Target table size. Small tables keep compactions short, and level 1 holds as many tables as one
 /// compaction merges into it. Tests use a smaller size to reach deeper levels.
 const TABLE_BYTES: u64 = if cfg!(test) { 128 << 10 } else { 16 << 20 };
@@ -83,18 +83,18 @@ pub(super) enum Tree {
     /// A tree with a journal.
     Journaled(journaled::Tree),
     /// A tree without a journal, whose changes are durable once flushed to tables.
-    Bare(unjournaled::Tree),
+    Unjournaled(unjournaled::Tree),
 }
 
 /// Returns the compaction strategy for the given target table size.
-fn merging(table_bytes: u64) -> Leveled {
+fn compaction_strategy(table_bytes: u64) -> Leveled {
     Leveled::default()
         .with_table_target_size(table_bytes)
-        .with_l0_threshold(MERGED_TABLES)
+        .with_l0_threshold(L0_COMPACTION_TABLES)
 }
 
 /// Returns the target table size for compactions of `tree`.
-fn merged_table_bytes(tree: &AnyTree) -> u64 {
+fn target_table_bytes(tree: &AnyTree) -> u64 {
     TABLE_BYTES.max(tables_bytes(tree) / TABLES_MAX)
 }
 
@@ -120,7 +120,7 @@ impl Tree {
     pub(super) fn open(data: &Path, blocks: BlockCache) -> fjall::Result<Self> {
         Ok(match journaled::Tree::is_in(data) {
             true => Self::Journaled(journaled::Tree::open(data, blocks)?),
-            false => Self::Bare(unjournaled::Tree::open(data, blocks, false)?),
+            false => Self::Unjournaled(unjournaled::Tree::open(data, blocks, false)?),
         })
     }
 
@@ -128,7 +128,7 @@ impl Tree {
     pub(super) fn open_read_only(data: &Path, blocks: BlockCache) -> fjall::Result<Self> {
         Ok(match journaled::Tree::is_in(data) {
             true => Self::Journaled(journaled::Tree::open_read_only(data, blocks)?),
-            false => Self::Bare(unjournaled::Tree::open_read_only(data, blocks, false)?),
+            false => Self::Unjournaled(unjournaled::Tree::open_read_only(data, blocks, false)?),
         })
     }
 
@@ -144,18 +144,18 @@ impl Tree {
     }
 
     /// Cancels compactions before shutdown. A journaled tree must not be written afterwards.
-    pub(super) fn end_merges(&self) {
+    pub(super) fn cancel_compactions(&self) {
         match self {
-            Self::Journaled(tree) => tree.end_merges(),
-            Self::Bare(tree) => tree.end_merges(),
+            Self::Journaled(tree) => tree.cancel_compactions(),
+            Self::Unjournaled(tree) => tree.cancel_compactions(),
         }
     }
 
     /// Stops the background threads of an unjournaled tree. It remains readable, but must not be
     /// written.
-    pub(super) fn end_threads(&self) {
-        if let Self::Bare(tree) = self {
-            tree.end_threads();
+    pub(super) fn stop_threads(&self) {
+        if let Self::Unjournaled(tree) = self {
+            tree.stop_threads();
         }
     }
 
@@ -175,7 +175,7 @@ impl Tree {
     fn trees(&self) -> &Trees {
         match self {
             Self::Journaled(tree) => tree.trees(),
-            Self::Bare(tree) => tree.trees(),
+            Self::Unjournaled(tree) => tree.trees(),
         }
     }
 
@@ -183,7 +183,7 @@ impl Tree {
     pub(super) fn snapshot(&self) -> Arc<Snapshot> {
         match self {
             Self::Journaled(tree) => tree.snapshot(),
-            Self::Bare(tree) => Arc::new(tree.snapshot()),
+            Self::Unjournaled(tree) => Arc::new(tree.snapshot()),
         }
     }
 
@@ -191,7 +191,7 @@ impl Tree {
     fn newest(&self) -> Contents {
         match self {
             Self::Journaled(tree) => tree.newest(),
-            Self::Bare(tree) => tree.newest(),
+            Self::Unjournaled(tree) => tree.newest(),
         }
     }
 
@@ -210,10 +210,10 @@ impl Tree {
 
     /// Returns the watermark of an unjournaled tree: the highest log position that a crash may have
     /// left in one of its two trees but not the other.
-    pub(super) fn reach(&self) -> fjall::Result<Option<Bytes>> {
+    pub(super) fn watermark(&self) -> fjall::Result<Option<Bytes>> {
         match self {
             Self::Journaled(_) => Ok(None),
-            Self::Bare(tree) => tree.reach(),
+            Self::Unjournaled(tree) => tree.watermark(),
         }
     }
 
@@ -221,7 +221,7 @@ impl Tree {
     pub(super) fn write(&self, changes: ChangeSet, is_durable: bool) -> fjall::Result<()> {
         match self {
             Self::Journaled(tree) => tree.write(changes, is_durable),
-            Self::Bare(tree) => {
+            Self::Unjournaled(tree) => {
                 tree.write(changes);
                 match is_durable {
                     true => tree.flush(),
@@ -232,7 +232,7 @@ impl Tree {
     }
 
     /// Makes changes visible atomically. Any view opened after `notify` is called sees them.
-    pub(super) fn write_telling(
+    pub(super) fn write_and_notify(
         &self,
         changes: ChangeSet,
         notify: impl FnOnce(),
@@ -242,7 +242,7 @@ impl Tree {
                 tree.write(changes, false)?;
                 notify();
             }
-            Self::Bare(tree) => tree.write_telling(changes, notify),
+            Self::Unjournaled(tree) => tree.write_and_notify(changes, notify),
         }
         Ok(())
     }
@@ -251,15 +251,15 @@ impl Tree {
     pub(super) fn persist(&self) -> fjall::Result<()> {
         match self {
             Self::Journaled(tree) => tree.persist(),
-            Self::Bare(tree) => tree.flush(),
+            Self::Unjournaled(tree) => tree.flush(),
         }
     }
 
     /// Rotates the memtable if it is full.
-    pub(super) fn make_room(&self) -> fjall::Result<Option<u64>> {
+    pub(super) fn rotate_if_full(&self) -> fjall::Result<Option<u64>> {
         match self {
-            Self::Journaled(tree) => tree.make_room().map(|()| None),
-            Self::Bare(tree) => tree.make_room(unjournaled::MEMTABLE_BYTES),
+            Self::Journaled(tree) => tree.rotate_if_full().map(|()| None),
+            Self::Unjournaled(tree) => tree.rotate_if_full(unjournaled::MEMTABLE_BYTES),
         }
     }
 
@@ -267,15 +267,15 @@ impl Tree {
     pub(super) fn flush(&self) -> fjall::Result<()> {
         match self {
             Self::Journaled(tree) => tree.flush(),
-            Self::Bare(tree) => tree.flush(),
+            Self::Unjournaled(tree) => tree.flush(),
         }
     }
 
     /// Runs a major compaction. Concurrent writes may use up to `spare_bytes` of disk space.
-    pub(super) fn merge_all(&self, spare_bytes: u64) -> fjall::Result<()> {
+    pub(super) fn major_compact(&self, spare_bytes: u64) -> fjall::Result<()> {
         match self {
-            Self::Journaled(tree) => tree.merge_all(),
-            Self::Bare(tree) => tree.merge_all(spare_bytes),
+            Self::Journaled(tree) => tree.major_compact(),
+            Self::Unjournaled(tree) => tree.major_compact(spare_bytes),
         }
     }
 
@@ -285,22 +285,22 @@ impl Tree {
     }
 
     /// Returns the bytes that a major compaction would write, including the current memtables.
-    pub(super) fn merged_bytes(&self) -> u64 {
-        self.trees().sum(merged_bytes) + self.memtable_bytes()
+    pub(super) fn major_compaction_bytes(&self) -> u64 {
+        self.trees().sum(major_compaction_bytes) + self.memtable_bytes()
     }
 
     /// Returns the bytes that exist only in memory.
     pub(super) fn unwritten_bytes(&self) -> u64 {
         match self {
             Self::Journaled(_) => 0,
-            Self::Bare(tree) => tree.memtable_bytes(),
+            Self::Unjournaled(tree) => tree.memtable_bytes(),
         }
     }
 
     fn memtable_bytes(&self) -> u64 {
         match self {
             Self::Journaled(tree) => tree.trees().sum(AbstractTree::version_memtable_size_sum),
-            Self::Bare(tree) => tree.memtable_bytes(),
+            Self::Unjournaled(tree) => tree.memtable_bytes(),
         }
     }
 }
@@ -314,7 +314,7 @@ pub(super) struct Snapshot {
 
 enum Hold {
     Journaled { _snapshot: fjall::Snapshot },
-    Bare { _place: snapshots::Place },
+    Unjournaled { _place: snapshots::ViewGuard },
 }
 
 impl Snapshot {

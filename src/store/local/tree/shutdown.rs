@@ -8,9 +8,9 @@ use std::sync::atomic::{AtomicBool, Ordering};
 /// Whether a tree is shutting down. Compactions check it for every item and abort, because a major
 /// compaction can take minutes. Clones share the flag.
 #[derive(Clone, Default)]
-pub(super) struct Ending(Arc<AtomicBool>);
+pub(super) struct ShutdownSignal(Arc<AtomicBool>);
 
-impl Ending {
+impl ShutdownSignal {
     pub(super) fn begin(&self) {
         self.0.store(true, Ordering::Relaxed);
     }
@@ -25,7 +25,7 @@ impl Ending {
     }
 }
 
-impl Factory for Ending {
+impl Factory for ShutdownSignal {
     fn name(&self) -> &str {
         "ending"
     }
@@ -35,7 +35,7 @@ impl Factory for Ending {
     }
 }
 
-impl CompactionFilter for Ending {
+impl CompactionFilter for ShutdownSignal {
     fn filter_item(&mut self, _: ItemAccessor<'_>, _: &Context) -> lsm_tree::Result<Verdict> {
         match self.has_begun() {
             true => {

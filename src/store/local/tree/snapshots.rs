@@ -28,12 +28,12 @@ impl Views {
         }))
     }
 
-    pub(super) fn open(self: &Arc<Self>) -> (Place, Vec<Arc<Memtable>>) {
+    pub(super) fn open(self: &Arc<Self>) -> (ViewGuard, Vec<Arc<Memtable>>) {
         let mut open = self.0.lock();
         let seqno = open.visible;
         *open.count.entry(seqno).or_default() += 1;
         let views = self.clone();
-        (Place { seqno, views }, open.memtables.clone())
+        (ViewGuard { seqno, views }, open.memtables.clone())
     }
 
     /// Calls `notify`, writes the changes and makes them visible to new views.
@@ -86,12 +86,12 @@ impl Views {
 }
 
 /// Registers a view as open until dropped.
-pub(super) struct Place {
+pub(super) struct ViewGuard {
     pub(super) seqno: SeqNo,
     views: Arc<Views>,
 }
 
-impl Drop for Place {
+impl Drop for ViewGuard {
     fn drop(&mut self) {
         let mut open = self.views.0.lock();
         if let Some(count) = open.count.get_mut(&self.seqno) {

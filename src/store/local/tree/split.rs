@@ -19,13 +19,13 @@ type Item = fjall::Result<(Bytes, Bytes)>;
 pub(super) type Read = fn(IterGuardImpl) -> Item;
 
 /// Reads the key and the value.
-pub(super) fn whole(item: IterGuardImpl) -> Item {
+pub(super) fn key_and_value(item: IterGuardImpl) -> Item {
     let (key, value) = item.into_inner()?;
     Ok((key.into(), value.into()))
 }
 
 /// Reads only the key and returns an empty value, without accessing blob files.
-pub(super) fn key_alone(item: IterGuardImpl) -> Item {
+pub(super) fn key_only(item: IterGuardImpl) -> Item {
     Ok((item.key()?.into(), Bytes::new()))
 }
 
@@ -101,7 +101,7 @@ impl Trees {
     }
 
     /// Returns the number of level 0 runs in the tree that has the most.
-    pub(super) fn unmerged(&self) -> usize {
+    pub(super) fn l0_runs(&self) -> usize {
         let unmerged = self.each().map(AbstractTree::l0_run_count);
         unmerged.max().unwrap_or_default()
     }

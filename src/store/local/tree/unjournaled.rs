@@ -15,15 +15,17 @@
 //! below that number. It keeps the memtables that existed when it was opened and reads them before
 //! the tables. A view opened after a flush sees everything in the flushed tables.
 
-use super::major_compaction::{NextMerge, merged_bytes, reclaim, spare_bytes};
+use super::major_compaction::{
+    MajorCompactionSchedule, major_compaction_bytes, reclaim, spare_bytes,
+};
 use super::memtable::Memtable;
 use super::merged::Contents;
-use super::shutdown::Ending;
+use super::shutdown::ShutdownSignal;
 use super::snapshots::Views;
-use super::watermark::Reach;
+use super::watermark::Watermark;
 use super::{
-    BlockCache, Hold, OPEN_FILES_MAX, SEALED_MEMTABLES_MAX, Snapshot, Trees, UNMERGED_TABLES_MAX,
-    corruption, merged_table_bytes, merging, require,
+    BlockCache, Hold, L0_STALL_TABLES, OPEN_FILES_MAX, SEALED_MEMTABLES_MAX, Snapshot, Trees,
+    compaction_strategy, corruption, require, target_table_bytes,
 };
 use crate::store::apply::ChangeSet;
 use crate::store::local::POINT_KEY;
@@ -51,21 +53,21 @@ pub(in super::super) const MEMTABLE_BYTES: u64 = if cfg!(test) { 1 << 20 } else 
 
 /// Additional level 0 tables (about 2.5 GB) allowed during a major compaction, which blocks all
 /// other compactions, if the disk has space.
-const UNMERGED_TABLES_MORE: usize = 80;
+const L0_EXTRA_TABLES: usize = 80;
 /// More level 0 tables than this indicate corruption in an earlier run: writes stall at fewer, and
 /// each restart adds only a few.
-const UNMERGED_TABLES_SOUND: usize = 120;
+const L0_HEALTHY_TABLES: usize = 120;
 /// Flushes fail at this many level 0 tables, because the engine counts them in one byte and would
 /// lose all of them at 256.
-const UNMERGED_TABLES_END: usize = 200;
+const L0_HARD_LIMIT_TABLES: usize = 200;
 
 /// Values of at least this size, which are the chunks of large values, go to blob files. Smaller
 /// values would benefit too, but a blob file is rewritten only when all tables that reference it
 /// are compacted together. Chunks are adjacent, but other values are scattered, so their garbage
 /// would remain.
-const APART_BYTES: u32 = 64 << 10;
+const BLOB_THRESHOLD_BYTES: u32 = 64 << 10;
 /// Target size of a blob file. Smaller files let garbage be freed sooner.
-const APART_FILE_BYTES: u64 = 8 << 20;
+const BLOB_FILE_BYTES: u64 = 8 << 20;
 /// Approximate number of blob files that one compaction rewrites. It opens all of them, and needs
 /// space for the new files before it frees any.
 const REWRITTEN_FILES: usize = 200;
@@ -74,15 +76,15 @@ const REWRITTEN_FILES: usize = 200;
 /// With fewer than four files, each stays until it is all garbage.
 const REWRITTEN_PART_MAX: f32 = 0.25;
 /// Defragmentation stops when stale blobs are at most 1/N of the tree's size.
-const DEAD_PART: u64 = 8;
+const STALE_BLOB_DIVISOR: u64 = 8;
 /// Maximum number of major compactions per defragmentation. If each rewrites a quarter, an eighth
 /// of the garbage remains.
-const WHOLE_MERGES_MAX: usize = 8;
+const MAJOR_COMPACTIONS_MAX: usize = 8;
 
 /// The subdirectory for the tree of appended keys.
 const APPENDED: &str = "appended";
 /// The watermark file, which exists exactly if the tree of appended keys does.
-const REACH: &str = "reach";
+const WATERMARK: &str = "reach";
 /// A file that every tree's directory contains.
 const CURRENT: &str = "current";
 
@@ -96,7 +98,7 @@ pub(in super::super) struct Tree {
 struct Shared {
     trees: Trees,
     /// How far the tree of appended keys may be ahead, if there are two trees.
-    reach: Option<Reach>,
+    watermark: Option<Watermark>,
     /// Issues sequence numbers for writes and table versions.
     seqno: SequenceNumberCounter,
     views: Arc<Views>,
@@ -106,9 +108,9 @@ struct Shared {
     /// Notified when `work` changes.
     changed: Condvar,
     /// Like `changed`, for an async writer.
-    room: Arc<Notify>,
+    capacity: Arc<Notify>,
     /// Cancels compactions. It is set while `work` is locked.
-    ending: Ending,
+    shutdown: ShutdownSignal,
 }
 
 /// A memtable that no longer accepts writes.
@@ -133,11 +135,11 @@ struct Work {
     reclaiming: usize,
     /// Level 0 tables allowed beyond [`L0_STALL_TABLES`], during a major compaction and until they
     /// are compacted.
-    unmerged_more: usize,
+    l0_extra: usize,
     /// Whether flushing has been stopped.
     has_ended: bool,
     /// Whether compaction has stopped because of corrupt tables.
-    is_damaged: bool,
+    is_corrupt: bool,
     has_failed: bool,
     /// The cause of the failure, until it has been reported once.
     failure: Option<fjall::Error>,
@@ -181,7 +183,7 @@ fn open(
     seqno: &SequenceNumberCounter,
     cache: &Arc<Cache>,
     files: &Arc<DescriptorTable>,
-    shutdown: &Ending,
+    shutdown: &ShutdownSignal,
 ) -> fjall::Result<AnyTree> {
     let bits = |bits| FilterPolicyEntry::Bloom(BloomConstructionPolicy::BitsPerKey(bits));
     let rare = BloomConstructionPolicy::FalsePositiveRate(0.0001);
@@ -196,13 +198,13 @@ fn open(
         fs::create_dir(&folder)?;
     }
     let blob_files = fs::read_dir(&folder).map_or(0, Iterator::count);
-    let rewritten_part = match corruption::is_noted(data)? {
+    let rewritten_part = match corruption::is_marked(data)? {
         true => 0.0,
         false => (REWRITTEN_FILES as f32 / blob_files as f32).min(REWRITTEN_PART_MAX),
     };
     let separation = KvSeparationOptions::default()
-        .separation_threshold(APART_BYTES)
-        .file_target_size(APART_FILE_BYTES)
+        .separation_threshold(BLOB_THRESHOLD_BYTES)
+        .file_target_size(BLOB_FILE_BYTES)
         // A compaction rewrites the oldest fraction of the eligible blob files.
         .age_cutoff(rewritten_part);
     let open = |separation| {
@@ -258,7 +260,7 @@ impl Tree {
         // first.
         let mut opened = Self::open_read_only(data, blocks, is_ordered)?;
         opened.start("kvtool-flushes", Shared::flush)?;
-        opened.start("kvtool-merges", Shared::merge)?;
+        opened.start("kvtool-merges", Shared::compact)?;
         Ok(opened)
     }
 
@@ -271,8 +273,8 @@ impl Tree {
         let seqno = SequenceNumberCounter::default();
         let cache = Arc::new(Cache::with_capacity_bytes(blocks.0));
         let files = Arc::new(DescriptorTable::new(OPEN_FILES_MAX));
-        let shutdown = Ending::default();
-        let (appended, watermark) = (data.join(APPENDED), data.join(REACH));
+        let shutdown = ShutdownSignal::default();
+        let (appended, watermark) = (data.join(APPENDED), data.join(WATERMARK));
         let is_new = is_empty(data)?;
         let has_two = is_new || appended.try_exists()? || watermark.try_exists()?;
         if !is_new {
@@ -285,7 +287,7 @@ impl Tree {
         let appended = has_two
             .then(|| open(&appended, true, &seqno, &cache, &files, &shutdown))
             .transpose()?;
-        let watermark = has_two.then(|| Reach::open(&watermark)).transpose()?;
+        let watermark = has_two.then(|| Watermark::open(&watermark)).transpose()?;
         let rest = open(data, is_ordered, &seqno, &cache, &files, &shutdown)?;
         let trees = Trees { rest, appended };
         let highest = trees.each().filter_map(AbstractTree::get_highest_seqno);
@@ -293,14 +295,14 @@ impl Tree {
         seqno.fetch_max(visible);
         let shared = Arc::new(Shared {
             trees,
-            reach: watermark,
+            watermark,
             seqno,
             views: Arc::new(Views::new(visible)),
             writing: Mutex::new(()),
             work: Mutex::default(),
             changed: Condvar::new(),
-            room: Arc::default(),
-            ending: shutdown,
+            capacity: Arc::default(),
+            shutdown,
         });
         Ok(Self {
             shared,
@@ -317,19 +319,19 @@ impl Tree {
     }
 
     /// Cancels running compactions and starts no more. Flushes continue.
-    pub(super) fn end_merges(&self) {
+    pub(super) fn cancel_compactions(&self) {
         {
             let _work = self.shared.work.lock();
-            self.shared.ending.begin();
+            self.shared.shutdown.begin();
         }
-        self.shared.tell();
+        self.shared.notify();
     }
 
     /// Stops the background threads. The tree remains readable, but writes no longer become
     /// durable.
-    pub(super) fn end_threads(&self) {
+    pub(super) fn stop_threads(&self) {
         self.shared.work.lock().has_ended = true;
-        self.end_merges();
+        self.cancel_compactions();
         for worker in self.workers.lock().drain(..) {
             // A panic in the thread is reported through `work`.
             let _ = worker.join();
@@ -340,8 +342,13 @@ impl Tree {
         &self.shared.trees
     }
 
-    pub(super) fn reach(&self) -> fjall::Result<Option<Bytes>> {
-        let watermark = self.shared.reach.as_ref().map(Reach::get).transpose()?;
+    pub(super) fn watermark(&self) -> fjall::Result<Option<Bytes>> {
+        let watermark = self
+            .shared
+            .watermark
+            .as_ref()
+            .map(Watermark::get)
+            .transpose()?;
         Ok(watermark.flatten())
     }
 
@@ -362,17 +369,17 @@ impl Tree {
                 trees: self.shared.trees.clone(),
                 seqno: guard.seqno,
             },
-            _hold: Hold::Bare { _place: guard },
+            _hold: Hold::Unjournaled { _place: guard },
         }
     }
 
     /// Makes changes visible atomically.
     pub(in super::super) fn write(&self, changes: ChangeSet) {
-        self.write_telling(changes, || ());
+        self.write_and_notify(changes, || ());
     }
 
     /// Like `write`, and calls `notify` as soon as every new view is certain to see the changes.
-    pub(super) fn write_telling(&self, changes: ChangeSet, notify: impl FnOnce()) {
+    pub(super) fn write_and_notify(&self, changes: ChangeSet, notify: impl FnOnce()) {
         let _writing = self.shared.writing.lock();
         let seqno = self.shared.seqno.next();
         self.shared.views.write(changes, seqno, notify);
@@ -389,7 +396,10 @@ impl Tree {
     ///
     /// The owner truncates its log by these numbers. Bytes sealed by explicit flushes therefore
     /// count too, because with frequent flushes no memtable would ever be full.
-    pub(in super::super) fn make_room(&self, memtable_bytes: u64) -> fjall::Result<Option<u64>> {
+    pub(in super::super) fn rotate_if_full(
+        &self,
+        memtable_bytes: u64,
+    ) -> fjall::Result<Option<u64>> {
         let written_bytes = self.shared.written_bytes(&self.shared.work.lock());
         if written_bytes < memtable_bytes {
             return Ok(None);
@@ -401,7 +411,7 @@ impl Tree {
 
     /// Returns whether [`rotate_if_full`](Self::rotate_if_full) with the default memtable size can
     /// run without blocking.
-    pub(in super::super) fn has_room(&self) -> bool {
+    pub(in super::super) fn has_capacity(&self) -> bool {
         let work = self.shared.work.lock();
         if self.shared.written_bytes(&work) < MEMTABLE_BYTES {
             return true;
@@ -411,15 +421,15 @@ impl Tree {
     }
 
     /// Returns a notifier that fires when a write stall may have ended.
-    pub(in super::super) fn room(&self) -> Arc<Notify> {
-        self.shared.room.clone()
+    pub(in super::super) fn capacity_notifier(&self) -> Arc<Notify> {
+        self.shared.capacity.clone()
     }
 
     /// Pauses or resumes memtable flushes.
     #[cfg(test)]
     pub(in super::super) fn stall(&self, is_stalled: bool) {
         self.shared.work.lock().is_stalled = is_stalled;
-        self.shared.tell();
+        self.shared.notify();
     }
 
     /// Returns the bytes that open tables pin in memory.
@@ -450,7 +460,7 @@ impl Tree {
             work.sealed_bytes += memtable.bytes();
             work.waiting.push_back(Sealed { point, memtable });
             work.sealed += 1;
-            self.shared.tell();
+            self.shared.notify();
         }
         Ok(work.sealed)
     }
@@ -466,23 +476,23 @@ impl Tree {
         Ok(())
     }
 
-    pub(super) fn merge_all(&self, spare_bytes: u64) -> fjall::Result<()> {
+    pub(super) fn major_compact(&self, spare_bytes: u64) -> fjall::Result<()> {
         let shared = &self.shared;
         for tree in shared.trees.each() {
-            shared.merge_whole(tree, spare_bytes)?;
+            shared.major_compact_tree(tree, spare_bytes)?;
             // Stale blobs are known only after the first compaction, and each further one rewrites
             // a fraction of the blob files.
             let mut stale = tree.stale_blob_bytes();
             let mut compactions = 1;
-            while stale > 0 && compactions < WHOLE_MERGES_MAX {
+            while stale > 0 && compactions < MAJOR_COMPACTIONS_MAX {
                 // Check free space each time, because open views may pin the files that earlier
                 // compactions replaced.
-                reclaim(tree, &shared.ending, |spare| {
-                    shared.merge_whole(tree, spare)
+                reclaim(tree, &shared.shutdown, |spare| {
+                    shared.major_compact_tree(tree, spare)
                 });
                 compactions += 1;
                 let left = tree.stale_blob_bytes();
-                if left >= stale || left * DEAD_PART <= tree.disk_space() {
+                if left >= stale || left * STALE_BLOB_DIVISOR <= tree.disk_space() {
                     break;
                 }
                 stale = left;
@@ -494,7 +504,7 @@ impl Tree {
 
 impl Drop for Tree {
     fn drop(&mut self) {
-        self.end_threads();
+        self.stop_threads();
     }
 }
 
@@ -507,13 +517,13 @@ impl Shared {
         let mut work = self.work.lock();
         work.has_failed = true;
         work.failure = ran.ok().and_then(Result::err);
-        self.tell();
+        self.notify();
     }
 
     /// Notifies waiters that `work` has changed.
-    fn tell(&self) {
+    fn notify(&self) {
         self.changed.notify_all();
-        self.room.notify_one();
+        self.capacity.notify_one();
     }
 
     /// Returns the bytes written since [`Tree::rotate_if_full`] last sealed a memtable.
@@ -524,10 +534,10 @@ impl Shared {
     /// Returns whether writes must stall for the background threads. Once compaction has stopped,
     /// only flushes count.
     fn is_behind(&self, work: &Work) -> bool {
-        let unmerged_max = UNMERGED_TABLES_MAX + work.unmerged_more;
+        let unmerged_max = L0_STALL_TABLES + work.l0_extra;
         work.sealed - work.flushed >= SEALED_MEMTABLES_MAX as u64
-            || !(self.ending.has_begun() || work.is_damaged)
-                && self.trees.unmerged() >= unmerged_max
+            || !(self.shutdown.has_begun() || work.is_corrupt)
+                && self.trees.l0_runs() >= unmerged_max
     }
 
     /// Runs the flush loop until shutdown.
@@ -544,25 +554,25 @@ impl Shared {
                 }
             };
             MutexGuard::unlocked(&mut work, || {
-                if self.trees.unmerged() >= UNMERGED_TABLES_END {
+                if self.trees.l0_runs() >= L0_HARD_LIMIT_TABLES {
                     let message = "too many level 0 tables: they cannot be compacted because some are \
                          corrupt";
                     return Err(io::Error::new(ErrorKind::InvalidData, message).into());
                 }
                 self.make_tables(&sealed)?;
-                self.forget();
+                self.release_old_versions();
                 self.views.remove(&sealed.memtable);
                 Ok::<_, fjall::Error>(())
             })?;
             work.flushed += 1;
-            self.tell();
+            self.notify();
         }
     }
 
     /// Flushes a memtable. Appended keys go first, because they may be durable without the other
     /// keys but not the reverse.
     fn make_tables(&self, sealed: &Sealed) -> fjall::Result<()> {
-        if let (Some(watermark), Some(point)) = (&self.reach, &sealed.point) {
+        if let (Some(watermark), Some(point)) = (&self.watermark, &sealed.point) {
             watermark.note(point)?;
         }
         for (tree, side) in self.trees.each_with_side() {
@@ -573,31 +583,33 @@ impl Shared {
     }
 
     /// Runs the compaction loop until shutdown, starting with any backlog.
-    fn merge(&self) -> fjall::Result<()> {
-        let mut next_merges = <[NextMerge; 2]>::default();
+    fn compact(&self) -> fjall::Result<()> {
+        let mut next_merges = <[MajorCompactionSchedule; 2]>::default();
         let mut work = self.work.lock();
-        while !self.ending.has_begun() {
+        while !self.shutdown.has_begun() {
             let before = self.version();
             let (flushed, is_reclaiming) = (work.flushed, work.reclaiming > 0);
             let merged = MutexGuard::unlocked(&mut work, || {
                 for (tree, next_merge) in self.trees.each().zip(&mut next_merges) {
                     // Tables that stall writes have priority. A shutdown may have left many of
                     // them.
-                    let may_reclaim = !is_reclaiming && self.trees.unmerged() < UNMERGED_TABLES_MAX;
-                    if may_reclaim && next_merge.begins(tree, flushed) {
-                        reclaim(tree, &self.ending, |spare| self.merge_whole(tree, spare));
+                    let may_reclaim = !is_reclaiming && self.trees.l0_runs() < L0_STALL_TABLES;
+                    if may_reclaim && next_merge.start_if_due(tree, flushed) {
+                        reclaim(tree, &self.shutdown, |spare| {
+                            self.major_compact_tree(tree, spare)
+                        });
                     }
-                    if tree.l0_run_count() > UNMERGED_TABLES_SOUND
+                    if tree.l0_run_count() > L0_HEALTHY_TABLES
                         && let Err(error) =
-                            spare_bytes(&tree.tree_config().path, merged_bytes(tree))
+                            spare_bytes(&tree.tree_config().path, major_compaction_bytes(tree))
                     {
                         tracing::error!(%error, "not enough disk space; compaction is stopped until the next start");
                         return Ok(false);
                     }
-                    let strategy = Arc::new(merging(merged_table_bytes(tree)));
+                    let strategy = Arc::new(compaction_strategy(target_table_bytes(tree)));
                     let merged = tree.compact(strategy, self.views.oldest());
                     if let Err(error) = &merged
-                        && corruption::note(tree, error)
+                        && corruption::mark_if_corrupt(tree, error)
                     {
                         let path = tree.tree_config().path.display();
                         tracing::error!(%error, %path, "data is corrupt; compaction is stopped until the next start");
@@ -605,24 +617,24 @@ impl Shared {
                     }
                     merged?;
                 }
-                self.forget();
+                self.release_old_versions();
                 Ok::<_, fjall::Error>(true)
             });
-            if self.ending.has_begun() {
+            if self.shutdown.has_begun() {
                 break;
             }
-            work.is_damaged = !merged?;
-            if work.is_damaged {
-                self.tell();
+            work.is_corrupt = !merged?;
+            if work.is_corrupt {
+                self.notify();
                 break;
             }
             if work.reclaiming == 0 {
-                let more = self.trees.unmerged().saturating_sub(UNMERGED_TABLES_MAX);
-                work.unmerged_more = work.unmerged_more.min(2 * more);
+                let more = self.trees.l0_runs().saturating_sub(L0_STALL_TABLES);
+                work.l0_extra = work.l0_extra.min(2 * more);
             }
             // Wake writers that are stalled on the table count.
-            self.tell();
-            while self.version() == before && !self.ending.has_begun() {
+            self.notify();
+            while self.version() == before && !self.shutdown.has_begun() {
                 self.changed.wait(&mut work);
             }
         }
@@ -631,27 +643,27 @@ impl Shared {
 
     /// Runs a major compaction of one tree. Concurrent writes may use up to `spare_bytes` of disk
     /// space.
-    fn merge_whole(&self, tree: &AnyTree, spare_bytes: u64) -> fjall::Result<()> {
+    fn major_compact_tree(&self, tree: &AnyTree, spare_bytes: u64) -> fjall::Result<()> {
         {
             let mut work = self.work.lock();
             work.reclaiming += 1;
             let room = spare_bytes / MEMTABLE_BYTES;
-            work.unmerged_more = UNMERGED_TABLES_MORE.min(room as usize);
+            work.l0_extra = L0_EXTRA_TABLES.min(room as usize);
         }
-        self.tell();
-        let merged = tree.major_compact(merged_table_bytes(tree), self.views.oldest());
+        self.notify();
+        let merged = tree.major_compact(target_table_bytes(tree), self.views.oldest());
         // Delete the replaced files now, so that the next compaction sees the freed space.
-        self.forget();
+        self.release_old_versions();
         self.work.lock().reclaiming -= 1;
-        self.tell();
+        self.notify();
         merged.map_err(|error| {
-            corruption::note(tree, &error);
+            corruption::mark_if_corrupt(tree, &error);
             error.into()
         })
     }
 
     /// Makes the newest tables visible and releases those that no view needs.
-    fn forget(&self) {
+    fn release_old_versions(&self) {
         {
             // No write is in progress under this lock, so the newest version is safe to publish.
             let _writing = self.writing.lock();

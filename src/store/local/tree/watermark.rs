@@ -13,9 +13,9 @@ use std::path::Path;
 const INDEX_BYTES: usize = 8;
 
 /// The watermark file: the record's length and checksum, 4 bytes each, followed by the record.
-pub(super) struct Reach(File);
+pub(super) struct Watermark(File);
 
-impl Reach {
+impl Watermark {
     /// Opens the file, creating it if necessary.
     pub(super) fn open(path: &Path) -> io::Result<Self> {
         let mut options = OpenOptions::new();
@@ -67,7 +67,7 @@ mod tests {
     #[test]
     fn torn_watermark_reads_as_absent() {
         let file = tempfile::NamedTempFile::new().unwrap();
-        let watermark = Reach::open(file.path()).unwrap();
+        let watermark = Watermark::open(file.path()).unwrap();
         assert_eq!(watermark.get().unwrap(), None);
         for record in ["a longer record", "short"] {
             watermark.note(&record.into()).unwrap();

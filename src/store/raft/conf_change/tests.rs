@@ -23,8 +23,8 @@ fn learner(id: u64) -> Member {
     }
 }
 
-fn vitals(active: &[u64]) -> Vitals {
-    Vitals {
+fn peer_health(active: &[u64]) -> PeerHealth {
+    PeerHealth {
         active: active.iter().copied().collect(),
         steady: active.iter().copied().collect(),
         in_sync: active.iter().copied().collect(),
@@ -103,39 +103,39 @@ fn strict_checks_accept_only_changes_that_keep_quorum() {
         (three, &[1], Publish(member(9)), Err(NoSuchMember)),
     ];
     for (members, active, change, expected) in cases {
-        let members = Members::founded(7, members);
+        let members = Members::initial(7, members);
         let case = format!("{change:?} of {members:?} with {active:?}");
-        let back = Change::of_bytes(&change.to_bytes());
+        let back = Change::from_bytes(&change.to_bytes());
         assert_eq!(back.as_ref(), Some(&change));
-        let planned = members.plan(change, &vitals(active), Policy::default());
+        let planned = members.plan(change, &peer_health(active), Policy::default());
         assert_eq!(planned.map(|_| ()), expected, "{case}");
     }
 }
 
 #[test]
 fn non_strict_policy_allows_quorum_loss_but_keeps_last_voter() {
-    let members = Members::founded(7, &[member(1), unstarted(2), learner(3)]);
+    let members = Members::initial(7, &[member(1), unstarted(2), learner(3)]);
     let policy = Policy {
         is_strict: false,
         learners_max: 2,
     };
-    let plan = |change| members.plan(change, &vitals(&[1]), policy).map(|_| ());
+    let plan = |change| members.plan(change, &peer_health(&[1]), policy).map(|_| ());
     assert_eq!(plan(Change::Add(member(4))), Ok(()));
     assert_eq!(plan(Change::Add(learner(4))), Ok(()));
     assert_eq!(plan(Change::Remove(1)), Ok(()));
     assert_eq!(plan(Change::Promote(3)), Err(Refused::NotInSync));
-    let last = Members::founded(7, &[member(1)]);
-    let planned = last.plan(Change::Remove(1), &vitals(&[1]), policy);
+    let last = Members::initial(7, &[member(1)]);
+    let planned = last.plan(Change::Remove(1), &peer_health(&[1]), policy);
     assert_eq!(planned, Err(Refused::NotEnoughStarted));
 }
 
 /// A new connection may drop again just as quickly.
 #[test]
 fn recently_connected_member_does_not_count_toward_quorum() {
-    let members = Members::founded(7, &[member(1), member(2), member(3)]);
-    let health = Vitals {
+    let members = Members::initial(7, &[member(1), member(2), member(3)]);
+    let health = PeerHealth {
         steady: [1, 2].into(),
-        ..vitals(&[1, 2, 3])
+        ..peer_health(&[1, 2, 3])
     };
     let plan = |change| members.plan(change, &health, Policy::default()).map(drop);
     assert_eq!(plan(Change::Add(member(4))), Err(Refused::Unhealthy));
@@ -145,18 +145,22 @@ fn recently_connected_member_does_not_count_toward_quorum() {
 
 #[test]
 fn removed_id_cannot_be_reused() {
-    let mut members = Members::founded(7, &[member(1)]);
+    let mut members = Members::initial(7, &[member(1)]);
     members.removed.push(2);
-    let planned = members.plan(Change::Add(member(2)), &vitals(&[1]), Policy::default());
+    let planned = members.plan(
+        Change::Add(member(2)),
+        &peer_health(&[1]),
+        Policy::default(),
+    );
     assert_eq!(planned, Err(Refused::IdTaken));
 }
 
 /// Updating a learner's URLs must not silently promote it.
 #[test]
 fn update_does_not_promote_learner_etcd_21694() {
-    let members = Members::founded(7, &[member(1), learner(2)]);
+    let members = Members::initial(7, &[member(1), learner(2)]);
     for change in [Change::Update(member(2)), Change::Publish(member(2))] {
-        let planned = members.plan(change, &vitals(&[1]), Policy::default());
+        let planned = members.plan(change, &peer_health(&[1]), Policy::default());
         let planned = planned.unwrap();
         let entry = ConfChangeV2::parse_from_bytes(&planned).unwrap();
         let kind = entry.changes[0].get_change_type();
@@ -168,7 +172,7 @@ fn update_does_not_promote_learner_etcd_21694() {
 #[test]
 fn rejection_codes_round_trip() {
     for number in 0..9 {
-        assert_eq!(Refused::of(number) as u64, number);
+        assert_eq!(Refused::from_code(number) as u64, number);
     }
-    assert_eq!(Refused::of(99), Refused::Busy);
+    assert_eq!(Refused::from_code(99), Refused::Busy);
 }

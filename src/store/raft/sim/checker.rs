@@ -1,9 +1,9 @@
 //! The invariants that are checked after every step.
 
 use super::disk::{Disk, Map};
-use crate::store::apply::Answer;
+use crate::store::apply::ApplyResult;
 use crate::store::raft::members::{MEMBERS_KEY, Member, Members};
-use crate::store::raft::{Committed, Payload, Point, Role, Standing, Token, decode};
+use crate::store::raft::{Committed, NodeStatus, Payload, Point, Role, Token, decode};
 use crate::store::{ApplyError, Op};
 use bytes::Bytes;
 use prost::Message as _;
@@ -11,9 +11,9 @@ use raft::eraftpb::{ConfState, Entry};
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 
 /// Records the committed history and checks each member's behavior against it.
-pub struct Judge {
+pub struct Checker {
     /// The committed entries since bootstrap, and the state after each.
-    history: Vec<Moment>,
+    history: Vec<HistoryEntry>,
     /// The leader of each term.
     leaders: BTreeMap<u64, u64>,
     /// Each written entry and the term of its predecessor, by index and term.
@@ -26,18 +26,18 @@ pub struct Judge {
     pub floor: u64,
 }
 
-struct Moment {
+struct HistoryEntry {
     term: u64,
     payload: Payload,
     map: Map,
     members: ConfState,
-    answer: Answer,
+    response: ApplyResult,
 }
 
 const FIRST: u64 = 1;
 
 /// Applies a batch with a simple reference implementation.
-fn apply(map: &mut Map, payload: &Payload) -> (Answer, Option<Token>) {
+fn apply(map: &mut Map, payload: &Payload) -> (ApplyResult, Option<Token>) {
     let Payload::Data(data) = payload else {
         return (Ok(()), None);
     };
@@ -94,16 +94,16 @@ fn is_quorum(members: &ConfState, has: impl Fn(u64) -> bool) -> bool {
     is_majority(&members.voters, &has) && is_majority(&members.voters_outgoing, &has)
 }
 
-impl Judge {
+impl Checker {
     pub fn new(initial: &Point) -> Self {
         assert_eq!(initial.index, FIRST);
         Self {
-            history: vec![Moment {
+            history: vec![HistoryEntry {
                 term: initial.term,
                 payload: Payload::Nothing,
                 map: Map::new(),
                 members: initial.members.clone(),
-                answer: Ok(()),
+                response: Ok(()),
             }],
             leaders: BTreeMap::new(),
             entries: HashMap::new(),
@@ -118,7 +118,7 @@ impl Judge {
         FIRST + self.history.len() as u64 - 1
     }
 
-    fn at(&self, index: u64) -> &Moment {
+    fn at(&self, index: u64) -> &HistoryEntry {
         &self.history[(index - FIRST) as usize]
     }
 
@@ -147,7 +147,7 @@ impl Judge {
     }
 
     /// Checks election safety and leader completeness.
-    pub fn stands(&mut self, id: u64, status: Standing, disk: &Disk) {
+    pub fn check_leader(&mut self, id: u64, status: NodeStatus, disk: &Disk) {
         // A term is not visible to other members until it is on the leader's disk.
         let written = disk.log.borrow().durable.hard_state.term;
         if status.role != Role::Leader || written < status.term {
@@ -220,12 +220,12 @@ impl Judge {
                 Payload::Members(members.clone(), context.clone())
             }
         };
-        self.history.push(Moment {
+        self.history.push(HistoryEntry {
             term: entry.term,
             payload,
             map,
             members,
-            answer: response,
+            response,
         });
     }
 
@@ -251,11 +251,11 @@ impl Judge {
 
     /// Checks the response to a write. `floor` is the highest index observed when the write was
     /// sent.
-    pub fn answered(&mut self, token: Token, response: &Answer, floor: u64) {
+    pub fn check_write(&mut self, token: Token, response: &ApplyResult, floor: u64) {
         let index = self.committed.get(&token);
         let index = *index.unwrap_or_else(|| panic!("{token} got a response but is not committed"));
         assert!(index > floor, "{token} took effect before it was sent");
-        assert_eq!(*response, self.at(index).answer, "{token} at {index}");
+        assert_eq!(*response, self.at(index).response, "{token} at {index}");
         self.floor = self.floor.max(index);
     }
 

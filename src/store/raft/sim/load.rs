@@ -9,11 +9,11 @@ use bytes::Bytes;
 use std::collections::HashMap;
 
 /// The time after which a client abandons a request.
-const PATIENCE: u64 = 3_000;
+const CLIENT_TIMEOUT: u64 = 3_000;
 const KEYS: [&str; 3] = ["a", "b", "c"];
 
 /// A request that has no response yet.
-pub struct Asked {
+pub struct PendingRequest {
     pub token: Token,
     /// The highest index that any client had observed when the request was sent.
     pub floor: u64,
@@ -23,7 +23,7 @@ pub struct Asked {
 
 /// A client.
 pub struct Client {
-    pub asked: Option<Asked>,
+    pub asked: Option<PendingRequest>,
     /// The member that gets the next request.
     pub target: Option<u64>,
     /// The values that the client last read.
@@ -44,14 +44,20 @@ impl Client {
     }
 
     pub fn is_waiting(&self, now: u64) -> bool {
-        let waits = |asked: &Asked| now < asked.since + PATIENCE;
+        let waits = |asked: &PendingRequest| now < asked.since + CLIENT_TIMEOUT;
         self.asked.as_ref().is_some_and(waits)
     }
 
     /// Creates the next request.
-    pub fn ask(&mut self, token: Token, floor: u64, now: u64, random: &mut Random) -> Input {
+    pub fn next_request(
+        &mut self,
+        token: Token,
+        floor: u64,
+        now: u64,
+        random: &mut Random,
+    ) -> Input {
         let is_read = random.one_in(3);
-        self.asked = Some(Asked {
+        self.asked = Some(PendingRequest {
             token,
             floor,
             is_read,

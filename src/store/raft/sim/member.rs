@@ -1,15 +1,15 @@
 //! A simulated member process: it drives a node against a simulated disk and can crash between any
 //! two effects.
 
-use super::checker::Judge;
+use super::checker::Checker;
 use super::disk::{Disk, Map, Shared};
 use super::random::Random;
-use crate::store::apply::Answer;
+use crate::store::apply::ApplyResult;
 use crate::store::raft::apply::evaluate;
 use crate::store::raft::members::{MEMBERS_KEY, Members};
-use crate::store::raft::node::{Core, Settings};
-use crate::store::raft::ready::{Committed, Effects, Payload, Turn};
-use crate::store::raft::{Log, NotProposed, Point, Refused, Standing, Token, encode};
+use crate::store::raft::node::{Node, Settings};
+use crate::store::raft::ready::{Committed, Effects, Payload, ReadyBatch};
+use crate::store::raft::{Log, NodeStatus, NotProposed, Point, Refused, Token, encode};
 use crate::store::{ApplyError, Batch};
 use bytes::Bytes;
 use prost::Message as _;
@@ -47,7 +47,7 @@ pub enum Output {
     /// The member is waiting for a disk sync.
     Sync,
     /// The response to a write.
-    Answer(Token, Answer),
+    Response(Token, ApplyResult),
     /// The response to a read: the position of the state that serves it.
     State(Token, Point),
 }
@@ -92,10 +92,10 @@ pub struct Member {
 
 /// The volatile state that a crash loses.
 pub struct Process {
-    core: Core<Shared>,
+    core: Node<Shared>,
     inbox: VecDeque<Input>,
     /// The `Ready` that is waiting for a disk sync.
-    turn: Option<Turn>,
+    turn: Option<ReadyBatch>,
     /// The snapshots that arrived with the messages of this `Ready`.
     staged: Vec<(Point, Map)>,
     /// Committed entries queued during a write stall.
@@ -128,7 +128,7 @@ impl Member {
         let hard_state = self.disk.log.borrow().current.hard_state.clone();
         let point = self.disk.state().0.clone();
         self.process = Some(Process {
-            core: Core::new(&settings, self.disk.log.clone(), hard_state, point),
+            core: Node::new(&settings, self.disk.log.clone(), hard_state, point),
             inbox: VecDeque::new(),
             turn: None,
             staged: Vec::new(),
@@ -151,8 +151,8 @@ impl Member {
             .is_some_and(|process| process.turn.is_some())
     }
 
-    pub fn standing(&self) -> Option<Standing> {
-        Some(self.process.as_ref()?.core.standing())
+    pub fn status(&self) -> Option<NodeStatus> {
+        Some(self.process.as_ref()?.core.status())
     }
 
     pub fn take(&mut self, input: Input) {
@@ -174,7 +174,7 @@ fn brings_back(map: &Map, change: &Bytes) -> bool {
 /// All members, and the context needed to run one of them.
 pub struct Scene<'a> {
     pub members: &'a mut BTreeMap<u64, Member>,
-    pub judge: &'a mut Judge,
+    pub checker: &'a mut Checker,
     pub random: &'a mut Random,
     pub odds: &'a Odds,
     pub out: &'a mut Vec<Output>,
@@ -198,17 +198,17 @@ impl Scene<'_> {
     }
 
     /// Runs the member until it waits for its disk or for more input.
-    pub fn go_on(&mut self, id: u64) -> Result<(), Died> {
+    pub fn run_until_blocked(&mut self, id: u64) -> Result<(), Died> {
         while self.member(id).is_up() && !self.member(id).is_writing() {
             while let Some(input) = self.process(id).inbox.pop_front() {
-                self.hand_in(id, input);
+                self.handle_input(id, input);
             }
             let turn = self.process(id).core.begin();
-            self.stands(id);
+            self.check_leader(id);
             let Some(turn) = turn else {
                 self.process(id).staged.clear();
-                self.answer_lost(id);
-                self.answer_reads(id);
+                self.respond_to_lost(id);
+                self.respond_to_reads(id);
                 return Ok(());
             };
             self.begin(id, turn)?;
@@ -216,14 +216,14 @@ impl Scene<'_> {
         Ok(())
     }
 
-    fn stands(&mut self, id: u64) {
+    fn check_leader(&mut self, id: u64) {
         let member = self.members.get(&id).expect("a member of the scene");
-        if let Some(status) = member.standing() {
-            self.judge.stands(id, status, &member.disk);
+        if let Some(status) = member.status() {
+            self.checker.check_leader(id, status, &member.disk);
         }
     }
 
-    fn hand_in(&mut self, id: u64, input: Input) {
+    fn handle_input(&mut self, id: u64, input: Input) {
         let is_hasty = self.member(id).sabotage == Sabotage::ReadsAtOnce;
         let member = self.members.get_mut(&id).expect("a member of the scene");
         let map = &member.disk.state().1;
@@ -260,7 +260,7 @@ impl Scene<'_> {
             Input::Change(token, change) if brings_back(map, &change) => {
                 return self
                     .out
-                    .push(Output::Answer(token, Err(ApplyError::NoLeader)));
+                    .push(Output::Response(token, Err(ApplyError::NoLeader)));
             }
             Input::Change(token, change) => (token, core.propose_change(change, token)),
         };
@@ -268,7 +268,7 @@ impl Scene<'_> {
             Ok(()) => return,
             Err(NotProposed::NoLeader | NotProposed::Busy) => Err(ApplyError::NoLeader),
         };
-        self.out.push(Output::Answer(token, response));
+        self.out.push(Output::Response(token, response));
     }
 
     fn send(&mut self, id: u64, messages: Vec<Message>) {
@@ -282,7 +282,7 @@ impl Scene<'_> {
         }
     }
 
-    fn begin(&mut self, id: u64, mut turn: Turn) -> Result<(), Died> {
+    fn begin(&mut self, id: u64, mut turn: ReadyBatch) -> Result<(), Died> {
         self.send(id, std::mem::take(&mut turn.send));
         self.boundary()?;
         let member = self.members.get_mut(&id).expect("a member of the scene");
@@ -299,7 +299,7 @@ impl Scene<'_> {
         member.disk.write(&turn.write);
         if let Some(first) = turn.write.entries.first() {
             let before = member.disk.log.borrow().current.term_at(first.index - 1);
-            self.judge.written(before, &turn.write.entries);
+            self.checker.written(before, &turn.write.entries);
         }
         let must_sync = turn.write.must_sync;
         let sabotage = member.sabotage;
@@ -323,7 +323,7 @@ impl Scene<'_> {
         }
         self.boundary()?;
         self.end(id)?;
-        self.go_on(id)
+        self.run_until_blocked(id)
     }
 
     fn end(&mut self, id: u64) -> Result<(), Died> {
@@ -341,22 +341,22 @@ impl Scene<'_> {
             let committed = std::mem::take(unapplied);
             self.apply(id, committed)?;
         }
-        self.answer_lost(id);
-        self.answer_reads(id);
-        self.stands(id);
+        self.respond_to_lost(id);
+        self.respond_to_reads(id);
+        self.check_leader(id);
         Ok(())
     }
 
-    fn answer_lost(&mut self, id: u64) {
+    fn respond_to_lost(&mut self, id: u64) {
         let response = match self.member(id).sabotage {
             Sabotage::LostIsRefused => ApplyError::NoLeader,
             _ => ApplyError::Unknown,
         };
         let lost = self.process(id).core.lost().into_iter();
-        let lost = lost.map(|token| Output::Answer(token, Err(response.clone())));
+        let lost = lost.map(|token| Output::Response(token, Err(response.clone())));
         self.out.extend(lost);
         for (token, _) in self.process(id).core.refused() {
-            let refused = Output::Answer(token, Err(ApplyError::NoLeader));
+            let refused = Output::Response(token, Err(ApplyError::NoLeader));
             self.out.push(refused);
         }
     }
@@ -364,7 +364,7 @@ impl Scene<'_> {
     fn apply(&mut self, id: u64, committed: Vec<Committed>) -> Result<(), Died> {
         for entry in &committed {
             let disks = |id| Some(&self.members.get(&id)?.disk);
-            self.judge.applies(entry, disks);
+            self.checker.applies(entry, disks);
         }
         let member = self.members.get_mut(&id).expect("a member of the scene");
         let (point, map) = member.disk.state();
@@ -372,12 +372,12 @@ impl Scene<'_> {
         let outcome = outcome.unwrap_or_else(|_| panic!("member {id} cannot apply"));
         member.disk.apply(outcome.point.clone(), outcome.changes);
         let (point, map) = member.disk.state();
-        self.judge.state(id, point, map);
+        self.checker.state(id, point, map);
         self.boundary()?;
         let always_ok = self.member(id).sabotage == Sabotage::AlwaysOk;
-        for (token, response) in outcome.answers {
+        for (token, response) in outcome.responses {
             let response = if always_ok { Ok(()) } else { response };
-            self.out.push(Output::Answer(token, response));
+            self.out.push(Output::Response(token, response));
         }
         self.process(id).core.applied(outcome.point);
         if self.random.below(1000) < self.odds.flush {
@@ -400,7 +400,7 @@ impl Scene<'_> {
         }
     }
 
-    fn answer_reads(&mut self, id: u64) {
+    fn respond_to_reads(&mut self, id: u64) {
         let member = self.members.get_mut(&id).expect("a member of the scene");
         let point = member.disk.state().0.clone();
         let Some(process) = &mut member.process else {

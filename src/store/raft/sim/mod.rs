@@ -43,7 +43,7 @@ fn run(seed: u64, sabotage: Sabotage) -> Result<Counts, String> {
     let initial_members = if seed.is_multiple_of(2) { 3 } else { 5 };
     let ran = catch_unwind(AssertUnwindSafe(|| {
         let mut world = World::new(seed, initial_members, sabotage);
-        world.is_told = is_verbose;
+        world.is_verbose = is_verbose;
         world.run();
         world.counts
     }));

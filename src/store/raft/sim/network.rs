@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 
 /// The fault rates and delays of a network.
 #[derive(Debug, Clone, Copy)]
-pub struct Weather {
+pub struct Conditions {
     /// The number of messages per thousand that are lost.
     pub lost: u64,
     /// The number of messages per thousand that are duplicated.
@@ -14,8 +14,8 @@ pub struct Weather {
     pub delay: (i64, i64),
 }
 
-impl Weather {
-    pub const CALM: Weather = Weather {
+impl Conditions {
+    pub const CALM: Conditions = Conditions {
         lost: 0,
         doubled: 0,
         delay: (1, 10),
@@ -24,27 +24,27 @@ impl Weather {
 
 /// The links between members.
 pub struct Network {
-    pub weather: Weather,
+    pub conditions: Conditions,
     /// The links that are cut, as `(from, to)`.
     cut: BTreeSet<(u64, u64)>,
 }
 
 impl Network {
-    pub fn new(conditions: Weather) -> Self {
+    pub fn new(conditions: Conditions) -> Self {
         Self {
-            weather: conditions,
+            conditions,
             cut: BTreeSet::new(),
         }
     }
 
     /// Returns the delivery delay of each copy of a message. The result is empty if the message is
     /// lost.
-    pub fn fate(&self, from: u64, to: u64, random: &mut Random) -> Vec<u64> {
-        let Weather {
+    pub fn delivery_delays(&self, from: u64, to: u64, random: &mut Random) -> Vec<u64> {
+        let Conditions {
             lost,
             doubled,
             delay,
-        } = self.weather;
+        } = self.conditions;
         if self.cut.contains(&(from, to)) || random.below(1000) < lost {
             return Vec::new();
         }

@@ -3,7 +3,7 @@
 use super::*;
 
 /// Waits until the membership satisfies the predicate on every member.
-async fn all_know(trio: &Trio, known: impl Fn(&Members) -> bool) {
+async fn wait_for_membership(trio: &Trio, known: impl Fn(&Members) -> bool) {
     for raft in trio.all() {
         let mut members = raft.members();
         let changed = tokio::time::timeout(WAIT_MAX, members.wait_for(&known));
@@ -13,7 +13,7 @@ async fn all_know(trio: &Trio, known: impl Fn(&Members) -> bool) {
 
 /// Retries a change until it is applied. The leader may change, and the result of a change is not
 /// reported if it arrives in a snapshot.
-async fn make(raft: &Raft, change: Change, is_made: impl Fn(&Members) -> bool) {
+async fn change_until_applied(raft: &Raft, change: Change, is_made: impl Fn(&Members) -> bool) {
     let members = raft.members();
     let made = async {
         while !is_made(&members.borrow()) {
@@ -44,7 +44,7 @@ async fn learner_is_added_promoted_and_updated() {
     };
     let one = trio.get(1);
     let is_added = |members: &Members| members.members.contains_key(&4);
-    make(&one, Change::Add(learner.clone()), is_added).await;
+    change_until_applied(&one, Change::Add(learner.clone()), is_added).await;
     assert!(one.members().borrow().members[&4].is_learner);
     let second = Member {
         id: 5,
@@ -65,10 +65,10 @@ async fn learner_is_added_promoted_and_updated() {
         let four = members.members.get(&4);
         four.is_some_and(|four| four.name == "m4")
     };
-    make(&four, Change::Publish(name), has_name).await;
+    change_until_applied(&four, Change::Publish(name), has_name).await;
     let votes = |members: &Members| !members.members[&4].is_learner;
-    make(&trio.get(3), Change::Promote(4), votes).await;
-    all_know(&trio, votes).await;
+    change_until_applied(&trio.get(3), Change::Promote(4), votes).await;
+    wait_for_membership(&trio, votes).await;
     let moved = Member {
         id: 4,
         peer_urls: vec!["http://elsewhere:2380".to_owned()],
@@ -78,8 +78,8 @@ async fn learner_is_added_promoted_and_updated() {
         let member = &members.members[&4];
         member.peer_urls == ["http://elsewhere:2380"] && member.name == "m4"
     };
-    make(&four, Change::Update(moved), has_moved).await;
-    all_know(&trio, has_moved).await;
+    change_until_applied(&four, Change::Update(moved), has_moved).await;
+    wait_for_membership(&trio, has_moved).await;
     four.apply(batch("a", "last")).await.unwrap();
     let seen = read(&leader, "a", Consistency::Linearizable).await;
     assert_eq!(seen.unwrap(), "last");
@@ -116,7 +116,12 @@ async fn removed_member_stops() {
     // immediately.
     leader.expel().await;
     let (reply, response) = oneshot::channel();
-    assert!(leader.ask(Ask::Heir(reply), response).await.is_ok());
+    assert!(
+        leader
+            .call_driver(DriverRequest::Transferee(reply), response)
+            .await
+            .is_ok()
+    );
     assert!(!leader.was_removed());
     let ended = StoreError::Fatal(reason);
     let view = leader.view(Consistency::Linearizable).await;
@@ -128,7 +133,7 @@ async fn removed_member_stops() {
     assert_eq!(leader.close().await, Err(ended));
     assert!(leader.was_removed());
     let path = root.path().join(id.to_string());
-    let again = Raft::open(&path, &options(id, 3), Arc::new(Nobody)).unwrap();
+    let again = Raft::open(&path, &options(id, 3), Arc::new(NullTransport)).unwrap();
     let reason = tokio::time::timeout(WAIT_MAX, again.failed())
         .await
         .unwrap();
@@ -248,7 +253,7 @@ async fn initial_member_that_lost_its_peers_stops_permanently() {
     assert!(reason.contains("already been bootstrapped"), "{reason}");
     let ended = tokio::time::timeout(WAIT_MAX, raft.failed()).await;
     assert_eq!(*ended.unwrap(), *reason);
-    let again = Raft::open(&restored, &options(1, 1), Arc::new(Nobody));
+    let again = Raft::open(&restored, &options(1, 1), Arc::new(NullTransport));
     assert_eq!(again.err(), Some(StoreError::Fatal(reason.into())));
 }
 
@@ -280,7 +285,7 @@ async fn failed_start_does_not_initialize_member() {
     let local = Local::open(root.path(), BlockCache::default()).unwrap();
     local.apply(batch("a", "1")).await.unwrap();
     local.close().await.unwrap();
-    let three = Raft::open(root.path(), &options(1, 3), Arc::new(Nobody));
+    let three = Raft::open(root.path(), &options(1, 3), Arc::new(NullTransport));
     assert!(three.is_err() && !Raft::is_member(root.path()));
     let raft = alone(root.path());
     assert!(Raft::is_member(root.path()));
@@ -328,7 +333,7 @@ async fn force_new_cluster_recovers_from_quorum_loss() {
     let failed = force_new_cluster(&path, false).unwrap_err().to_string();
     assert!(failed.contains("forcing a new cluster"), "{failed}");
     fs::remove_dir(in_the_way).unwrap();
-    let half_made = Raft::open(&path, &options(id, 3), Arc::new(Nobody));
+    let half_made = Raft::open(&path, &options(id, 3), Arc::new(NullTransport));
     let refused = half_made.err().unwrap().to_string();
     assert!(refused.contains("run it again"), "{refused}");
     let forced = force_new_cluster(&path, false).unwrap().unwrap();

@@ -31,7 +31,7 @@ struct Hub {
     held: Mutex<Option<Vec<Outgoing>>>,
 }
 
-impl Carrier for Hub {
+impl RaftTransport for Hub {
     fn send(&self, message: Message) -> bool {
         let all = self.members.lock();
         let raft = all.get(&message.to);
@@ -56,7 +56,7 @@ impl Carrier for Hub {
         };
         let cut_off = self.cut_off.clone();
         std::thread::spawn(move || {
-            snapshot::take(&to, state, pages_max);
+            snapshot::transfer_snapshot(&to, state, pages_max);
             cut_off.send_modify(|count| *count += 1);
         });
     }
@@ -85,7 +85,7 @@ fn options(id: u64, initial_members: u64) -> Options {
 
 /// Opens a single-member cluster.
 pub fn alone(path: &Path) -> Raft {
-    Raft::open(path, &options(1, 1), Arc::new(Nobody)).unwrap()
+    Raft::open(path, &options(1, 1), Arc::new(NullTransport)).unwrap()
 }
 
 /// A three-member cluster.
@@ -175,7 +175,7 @@ impl Drop for Trio {
     fn drop(&mut self) {
         for (_, raft) in self.hub.members.lock().drain() {
             // A send fails only if the member has already stopped.
-            let _ = raft.asks.try_send(Ask::End(closed()));
+            let _ = raft.requests.try_send(DriverRequest::Stop(closed()));
         }
     }
 }
@@ -267,7 +267,7 @@ async fn log_missing_acknowledged_entries_fails_open() {
     bytes[end / 2..end * 3 / 4].fill(0);
     fs::write(&log, bytes).unwrap();
     for _ in 0..2 {
-        let refused = Raft::open(&crashed, &options(1, 1), Arc::new(Nobody));
+        let refused = Raft::open(&crashed, &options(1, 1), Arc::new(NullTransport));
         let message = refused.err().unwrap().to_string();
         assert!(message.contains("entries are missing"), "{message}");
     }
@@ -324,11 +324,11 @@ async fn stopping_leader_transfers_leadership() {
     let (id, leader) = trio.leader().await;
     leader.apply(batch("a", "1")).await.unwrap();
     let (_, follower) = trio.follower().await;
-    follower.hand_over().await;
+    follower.step_down().await;
     assert!(leader.leadership().borrow().leads());
     // An attempt may time out on a busy machine.
     let next = loop {
-        leader.hand_over().await;
+        leader.step_down().await;
         let (new_leader, next) = trio.leader().await;
         if new_leader != id {
             break next;
@@ -336,7 +336,7 @@ async fn stopping_leader_transfers_leadership() {
     };
     trio.stop(id).await;
     next.apply(batch("a", "2")).await.unwrap();
-    alone(&root.path().join("alone")).hand_over().await;
+    alone(&root.path().join("alone")).step_down().await;
 }
 
 /// The log is compacted, and a state older than the compaction point is rejected.
@@ -373,7 +373,7 @@ async fn log_is_compacted_after_state_is_durable() {
     fs::remove_dir_all(path.join("data")).unwrap();
     fs::remove_file(path.join("ACKNOWLEDGED")).unwrap();
     copy(&old, &path.join("data"));
-    let refused = Raft::open(&path, &options(1, 1), Arc::new(Nobody));
+    let refused = Raft::open(&path, &options(1, 1), Arc::new(NullTransport));
     let message = refused.err().unwrap().to_string();
     assert!(
         message.contains("starts after the applied index"),
@@ -436,7 +436,7 @@ async fn log_kept_for_lagging_members_does_not_fill_the_disk() {
             election_heartbeats: 10_000,
             ..options(1, 1)
         };
-        let raft = Raft::open(&path, &long_timeout, Arc::new(Nobody)).unwrap();
+        let raft = Raft::open(&path, &long_timeout, Arc::new(NullTransport)).unwrap();
         raft.apply(batch("a", "0")).await.unwrap();
         let learner = Member {
             is_learner: true,
@@ -461,7 +461,7 @@ async fn local_directory_becomes_single_member_cluster() {
     let local = Local::open(root.path(), BlockCache::default()).unwrap();
     local.apply(batch("a", "1")).await.unwrap();
     local.close().await.unwrap();
-    let three = Raft::open(root.path(), &options(1, 3), Arc::new(Nobody));
+    let three = Raft::open(root.path(), &options(1, 3), Arc::new(NullTransport));
     let message = three.err().unwrap().to_string();
     assert!(message.contains("is not empty"), "{message}");
     let raft = alone(root.path());
@@ -471,7 +471,7 @@ async fn local_directory_becomes_single_member_cluster() {
     );
     raft.close().await.unwrap();
     // The directory's identity overrides the options.
-    let again = Raft::open(root.path(), &options(2, 3), Arc::new(Nobody)).unwrap();
+    let again = Raft::open(root.path(), &options(2, 3), Arc::new(NullTransport)).unwrap();
     assert_eq!(again.id(), 1);
     assert_eq!(again.members().borrow().members.len(), 1);
     again.close().await.unwrap();
@@ -552,7 +552,7 @@ async fn fill(raft: &Raft) -> Arc<Engine> {
     let engine = raft.local.shared().engine().unwrap();
     engine.stall(true);
     let value = "v".repeat(100_000);
-    while engine.has_room() {
+    while engine.has_capacity() {
         raft.apply(batch("a", &value)).await.unwrap();
     }
     engine

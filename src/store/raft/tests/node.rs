@@ -2,7 +2,7 @@
 #![allow(clippy::unwrap_used)]
 
 use crate::store::raft::apply::evaluate;
-use crate::store::raft::node::{Core, Settings};
+use crate::store::raft::node::{Node, Settings};
 use crate::store::raft::sim::disk::{Disk, Shared};
 use crate::store::raft::{Point, Refusal, Role, encode};
 use crate::store::{Batch, BatchId, Op};
@@ -10,7 +10,7 @@ use bytes::Bytes;
 use raft::eraftpb::{ConfState, Entry, HardState, Message, MessageType};
 
 struct Member {
-    core: Core<Shared>,
+    core: Node<Shared>,
     disk: Disk,
 }
 
@@ -35,12 +35,12 @@ fn member_at(point: Point) -> Member {
         election_ticks: 10,
         heartbeat_ticks: 1,
     };
-    let core = Core::new(&settings, disk.log.clone(), HardState::default(), point);
+    let core = Node::new(&settings, disk.log.clone(), HardState::default(), point);
     Member { core, disk }
 }
 
 /// Creates a sole voter whose cluster also has learner 2.
-fn beside_a_learner(point_index: u64) -> Member {
+fn voter_with_learner(point_index: u64) -> Member {
     let members = ConfState {
         voters: vec![1],
         learners: vec![2],
@@ -95,7 +95,7 @@ fn commit_index_is_written_with_the_next_entries() {
     let mut member = member(&[1], 1);
     member.core.campaign();
     member.settle();
-    assert_eq!(member.core.standing().role, Role::Leader);
+    assert_eq!(member.core.status().role, Role::Leader);
     member.core.propose(data(), 1).unwrap();
     member.settle();
     let committed = member.core.point().index;
@@ -191,7 +191,7 @@ fn follower_ahead_of_leader_is_rejected() {
 /// different entries.
 #[test]
 fn sole_voter_sends_nothing_before_its_term_is_durable() {
-    let mut member = beside_a_learner(1);
+    let mut member = voter_with_learner(1);
     member.core.campaign();
     member.core.propose(data(), 1).unwrap();
     let turn = member.core.begin().unwrap();
@@ -241,7 +241,7 @@ fn keepalives_maintain_leadership_without_resending_entries() {
     let mut follower = member(&[1, 2], 5);
     follower.core.step(keepalive).unwrap();
     let mut response = follower.settle().remove(0);
-    assert_eq!(follower.core.standing().leader, Some(2));
+    assert_eq!(follower.core.status().leader, Some(2));
     (response.from, response.to) = (2, 1);
     // Run for longer than the quorum check allows without responses.
     for _ in 0..30 {
@@ -251,7 +251,7 @@ fn keepalives_maintain_leadership_without_resending_entries() {
         leader.core.tick();
         leader.settle();
     }
-    assert_eq!(leader.core.standing().role, Role::Leader);
+    assert_eq!(leader.core.status().role, Role::Leader);
 }
 
 /// Entries for a member that is far behind are read into memory to be sent, so its window is small.
@@ -259,7 +259,7 @@ fn keepalives_maintain_leadership_without_resending_entries() {
 #[test]
 fn lagging_member_has_small_inflight_window() {
     const ENTRIES: u64 = 20;
-    let mut member = beside_a_learner(1);
+    let mut member = voter_with_learner(1);
     member.core.campaign();
     member.settle();
     let acknowledge = |member: &mut Member, index| {
@@ -294,7 +294,7 @@ fn lagging_member_has_small_inflight_window() {
 #[test]
 fn log_after_snapshot_is_kept_until_member_catches_up() {
     const BEGIN: u64 = 1 << 40;
-    let mut member = beside_a_learner(BEGIN);
+    let mut member = voter_with_learner(BEGIN);
     member.core.campaign();
     member.settle();
     let response = |member: &mut Member, index, reject| {
@@ -330,7 +330,7 @@ fn log_after_snapshot_is_kept_until_member_catches_up() {
 fn log_is_kept_at_startup_until_peers_can_connect() {
     let alone = member(&[1], 5);
     assert_eq!(alone.core.spare_index(), u64::MAX);
-    let mut member = beside_a_learner(5);
+    let mut member = voter_with_learner(5);
     assert_eq!(member.core.spare_index(), 0);
     member.core.campaign();
     member.settle();
@@ -343,7 +343,7 @@ fn log_is_kept_at_startup_until_peers_can_connect() {
 /// A stale report must not mark the current term's snapshot as failed.
 #[test]
 fn snapshot_report_from_earlier_term_is_ignored() {
-    let mut member = beside_a_learner(5);
+    let mut member = voter_with_learner(5);
     member.core.campaign();
     member.settle();
     let lags = message(MessageType::MsgAppendResponse, |message| {

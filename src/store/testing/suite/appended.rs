@@ -17,7 +17,7 @@ enum Step {
 }
 
 #[derive(Debug, Clone)]
-struct Look {
+struct Scan {
     range: (Index, Index),
     limit: PageLimit,
 }
@@ -30,9 +30,9 @@ fn step() -> impl Strategy<Value = Step> {
     ]
 }
 
-fn look() -> impl Strategy<Value = Look> {
+fn scan() -> impl Strategy<Value = Scan> {
     let limit = (1..80_usize, 1..20_000_usize);
-    (any::<(Index, Index)>(), limit).prop_map(|(range, (items, bytes))| Look {
+    (any::<(Index, Index)>(), limit).prop_map(|(range, (items, bytes))| Scan {
         range,
         limit: PageLimit { items, bytes },
     })
@@ -44,7 +44,7 @@ pub(super) fn check(runtime: &Runtime, store: &Store) {
         failure_persistence: None,
         ..Config::default()
     };
-    let steps = proptest::collection::vec((step(), look()), 1..12);
+    let steps = proptest::collection::vec((step(), scan()), 1..12);
     let outcome = TestRunner::new(config).run(&steps, |steps| {
         runtime.block_on(run_steps(steps, store));
         Ok(())
@@ -63,7 +63,7 @@ fn key(space: &Space, number: usize) -> Bytes {
         .into()
 }
 
-async fn run_steps(steps: Vec<(Step, Look)>, store: &Store) {
+async fn run_steps(steps: Vec<(Step, Scan)>, store: &Store) {
     let space = Space::new(store).await;
     let mut writer = Writer::new(&space);
     let (mut map, mut next, mut pruned) = (BTreeMap::new(), 0, 0);

@@ -8,8 +8,8 @@ pub(super) async fn all(store: &Store) {
     order_within_a_batch(&Space::new(store).await).await;
     order_of_keys(&Space::new(store).await).await;
     pages(&Space::new(store).await).await;
-    many_at_once(&Space::new(store).await).await;
-    views_stay(&Space::new(store).await).await;
+    get_many_keeps_order(&Space::new(store).await).await;
+    views_are_immutable(&Space::new(store).await).await;
     all_or_nothing(&Space::new(store).await).await;
     no_lost_increments(&Space::new(store).await).await;
     large_values(&Space::new(store).await).await;
@@ -134,7 +134,7 @@ async fn pages(space: &Space) {
 }
 
 /// Values are returned in request order, including for absent and repeated keys.
-async fn many_at_once(space: &Space) {
+async fn get_many_keeps_order(space: &Space) {
     fill(space).await;
     let view = space.view().await;
     let asked = ["b", "missing", "a", "b", "\0"];
@@ -149,7 +149,7 @@ async fn many_at_once(space: &Space) {
 }
 
 /// A view is unaffected by later writes.
-async fn views_stay(space: &Space) {
+async fn views_are_immutable(space: &Space) {
     let mut writer = Writer::new(space);
     let empty = space.view().await;
     let before = fill(space).await;

@@ -148,7 +148,10 @@ async fn changes_wake(space: &Space) {
     for wait in waiting {
         tokio::time::timeout(WAIT_MAX, wait).await.unwrap();
         let key = space.key("a");
-        let look = space.store.look(&key, Consistency::Serializable).await;
+        let look = space
+            .store
+            .view_and_get(&key, Consistency::Serializable)
+            .await;
         assert_eq!(look.unwrap().1.unwrap(), "1");
     }
     // A waiter that is already being polled also wakes.

@@ -71,7 +71,7 @@ const RSA: &[u8] = include_bytes!("../testdata/rsa.pem");
 const RSA_PKCS1: &[u8] = include_bytes!("../testdata/rsa_pkcs1.pem");
 const RSA_PUBLIC: &[u8] = include_bytes!("../testdata/rsa_public.pem");
 const OTHER_PUBLIC: &[u8] = include_bytes!("../testdata/other_public.pem");
-const OF_OPENSSL: [(&str, &str); 3] = [
+const OPENSSL_TOKENS: [(&str, &str); 3] = [
     ("RS256", include_str!("../testdata/rs256.jwt")),
     ("RS512", include_str!("../testdata/rs512.jwt")),
     ("PS256", include_str!("../testdata/ps256.jwt")),
@@ -113,7 +113,7 @@ fn rsa_signs_with_pkcs1_and_pkcs8_keys() {
 
 #[test]
 fn rsa_verifies_openssl_tokens_only_with_their_method() {
-    for (signed_by, token) in OF_OPENSSL {
+    for (signed_by, token) in OPENSSL_TOKENS {
         let token = token.trim_end();
         for method in RSA_METHODS {
             let reader = Jwt::new(method, None, Some(RSA_PUBLIC), TTL).unwrap();

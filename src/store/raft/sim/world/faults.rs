@@ -1,7 +1,7 @@
 //! Fault injection.
 
 use super::super::member::{Input, Member};
-use super::super::network::Weather;
+use super::super::network::Conditions;
 use super::super::random::Random;
 use super::{CHANGE_TOKENS, TICK, World};
 use crate::store::raft::{self, Point};
@@ -15,22 +15,22 @@ const MEMBERS_EVER_MAX: u64 = 12;
 /// The parameters of a run, derived from its seed.
 #[derive(Debug)]
 pub(super) struct Plan {
-    pub(super) founders: u64,
+    pub(super) initial_members: u64,
     pub(super) end: u64,
-    pub(super) weather: Weather,
+    pub(super) conditions: Conditions,
     pub(super) odds_crash: u64,
     pub(super) odds_flush: u64,
     pub(super) odds_stall: u64,
     /// The kinds of fault that this run injects.
-    pub(super) mishaps: Vec<Mishap>,
+    pub(super) faults: Vec<Fault>,
     /// The maximum interval between faults.
-    pub(super) mishap_pause: i64,
+    pub(super) fault_interval: i64,
     /// The minimum and maximum duration of a disk sync.
     pub(super) sync: (i64, i64),
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Mishap {
+pub(super) enum Fault {
     Crash,
     CrashAll,
     Split,
@@ -45,7 +45,7 @@ pub(super) enum Mishap {
 
 impl Plan {
     pub(super) fn of(random: &mut Random, initial_members: u64) -> Self {
-        use Mishap::*;
+        use Fault::*;
         let kinds = [
             Crash,
             CrashAll,
@@ -58,13 +58,13 @@ impl Plan {
             Transfer,
         ];
         // Each run uses a random subset of the faults, which makes rare combinations more likely.
-        let mut faults: Vec<Mishap> = kinds.into_iter().filter(|_| random.one_in(2)).collect();
+        let mut faults: Vec<Fault> = kinds.into_iter().filter(|_| random.one_in(2)).collect();
         faults.extend([Heal, Heal]);
         let longest = random.pick(&[5, 40, 150, 600]);
         Self {
-            founders: initial_members,
+            initial_members,
             end: 150 * TICK,
-            weather: Weather {
+            conditions: Conditions {
                 lost: random.pick(&[0, 0, 10, 100, 300]),
                 doubled: random.pick(&[0, 10, 200]),
                 delay: (1, longest),
@@ -72,53 +72,53 @@ impl Plan {
             odds_crash: random.pick(&[0, 0, 1, 4]),
             odds_flush: random.pick(&[5, 50, 300]),
             odds_stall: random.pick(&[0, 0, 500]),
-            mishaps: faults,
-            mishap_pause: random.pick(&[2, 5, 15, 40]) * TICK as i64,
+            faults,
+            fault_interval: random.pick(&[2, 5, 15, 40]) * TICK as i64,
             sync: random.pick(&[(0, 1), (1, 20), (1, 200)]),
         }
     }
 }
 
 impl World {
-    pub(super) fn happen(&mut self, fault: Mishap) {
+    pub(super) fn inject(&mut self, fault: Fault) {
         let ids: Vec<u64> = self.members.keys().copied().collect();
         let one = self.random.pick(&ids);
         self.print(|| format!("{fault:?} (target, if any: {one})"));
         match fault {
-            Mishap::Crash => self.crash(one),
-            Mishap::CrashAll => ids.iter().for_each(|id| self.crash(*id)),
-            Mishap::Split | Mishap::SplitOneWay => {
+            Fault::Crash => self.crash(one),
+            Fault::CrashAll => ids.iter().for_each(|id| self.crash(*id)),
+            Fault::Split | Fault::SplitOneWay => {
                 let (left, right): (Vec<u64>, Vec<u64>) =
                     ids.iter().partition(|_| self.random.one_in(2));
                 self.network
-                    .split((&left, &right), fault == Mishap::SplitOneWay);
+                    .split((&left, &right), fault == Fault::SplitOneWay);
             }
-            Mishap::Heal => self.network.heal(),
-            Mishap::Pause => {
+            Fault::Heal => self.network.heal(),
+            Fault::Pause => {
                 let until = self.now + self.random.below(30 * TICK);
                 self.paused.insert(one, until);
             }
-            Mishap::TickJump => {
+            Fault::TickJump => {
                 for _ in 0..self.random.below(40) {
-                    self.tell(one, Input::Tick);
+                    self.deliver(one, Input::Tick);
                 }
             }
-            Mishap::SlowDisk => {
+            Fault::SlowDisk => {
                 let until = self.now + self.random.below(30 * TICK);
                 self.slow.insert(one, until);
             }
-            Mishap::Transfer => {
+            Fault::Transfer => {
                 if let Some(leader) = self.leader() {
-                    self.tell(leader, Input::Transfer(one));
+                    self.deliver(leader, Input::Transfer(one));
                 }
             }
-            Mishap::Change => self.change(),
+            Fault::Change => self.change(),
         }
     }
 
     /// Proposes a random membership change.
     fn change(&mut self) {
-        let now = self.judge.members().clone();
+        let now = self.checker.members().clone();
         let mut singles = Vec::new();
         let count = if self.random.one_in(3) { 2 } else { 1 };
         let mut voters: BTreeSet<u64> = now.voters.iter().copied().collect();
@@ -180,6 +180,6 @@ impl World {
             Some(leader) if !self.random.one_in(4) => leader,
             _ => self.random.pick(&ids),
         };
-        self.tell(target, Input::Change(CHANGE_TOKENS + self.changes, change));
+        self.deliver(target, Input::Change(CHANGE_TOKENS + self.changes, change));
     }
 }

@@ -2,11 +2,11 @@
 
 mod faults;
 
-use super::checker::Judge;
+use super::checker::Checker;
 use super::disk::Map;
 use super::load::Client;
 use super::member::{Died, Envelope, Input, Member, Odds, Output, Sabotage, Scene};
-use super::network::{Network, Weather};
+use super::network::{Conditions, Network};
 use super::random::Random;
 use crate::store::ApplyError;
 use crate::store::raft::{Point, Role, Token};
@@ -28,7 +28,7 @@ enum Event {
     Deliver(Envelope),
     Synced(u64, u64),
     Client(usize),
-    Mishap,
+    Fault,
     Start(u64),
     SnapshotSent(u64, Input),
 }
@@ -43,7 +43,7 @@ pub struct World {
     events: BTreeMap<u64, Event>,
     next_event: u64,
     members: BTreeMap<u64, Member>,
-    judge: Judge,
+    checker: Checker,
     network: Network,
     clients: Vec<Client>,
     next_token: Token,
@@ -54,7 +54,7 @@ pub struct World {
     sabotage: Sabotage,
     is_calm: bool,
     /// Whether to print every event.
-    pub is_told: bool,
+    pub is_verbose: bool,
     pub counts: Counts,
 }
 
@@ -62,7 +62,7 @@ pub struct World {
 #[derive(Debug, Default, Clone, Copy, PartialEq, Eq)]
 pub struct Counts {
     pub events: u64,
-    pub answered: u64,
+    pub responses: u64,
     pub conflicts: u64,
     pub unknown: u64,
     pub reads: u64,
@@ -70,7 +70,7 @@ pub struct Counts {
     pub installs: u64,
     pub changes: u64,
     /// Forwarded proposals that were delivered.
-    pub passed_on: u64,
+    pub forwarded: u64,
 }
 
 impl World {
@@ -78,7 +78,7 @@ impl World {
         let mut random = Random::new(seed);
         let plan = Plan::of(&mut random, initial_members);
         let members: ConfState = ConfState {
-            voters: (1..=plan.founders).collect(),
+            voters: (1..=plan.initial_members).collect(),
             ..ConfState::default()
         };
         let point = Point {
@@ -97,22 +97,22 @@ impl World {
             events: BTreeMap::new(),
             next_event: 0,
             members: BTreeMap::new(),
-            judge: Judge::new(&point),
-            network: Network::new(plan.weather),
+            checker: Checker::new(&point),
+            network: Network::new(plan.conditions),
             clients: (0..CLIENTS).map(|_| Client::new()).collect(),
             next_token: 1,
             changes: 0,
-            next_member: plan.founders + 1,
+            next_member: plan.initial_members + 1,
             paused: BTreeMap::new(),
             slow: BTreeMap::new(),
             sabotage,
             is_calm: false,
-            is_told: false,
+            is_verbose: false,
             counts: Counts::default(),
             random,
             plan,
         };
-        for id in 1..=world.plan.founders {
+        for id in 1..=world.plan.initial_members {
             let member = Member::new(id, point.clone(), sabotage);
             world.members.insert(id, member);
             world.start(id);
@@ -120,12 +120,12 @@ impl World {
         for client in 0..CLIENTS {
             world.later(client as u64, Event::Client(client));
         }
-        world.later(TICK, Event::Mishap);
+        world.later(TICK, Event::Fault);
         world
     }
 
     fn print(&self, what: impl FnOnce() -> String) {
-        if self.is_told {
+        if self.is_verbose {
             println!("{:>6} {}", self.now, what());
         }
     }
@@ -142,10 +142,10 @@ impl World {
         while self.now < self.plan.end {
             self.step();
         }
-        self.calm_down();
+        self.stop_faults();
         let end = self.now + CALM_TIME_MAX;
-        let before = self.counts.answered;
-        while self.counts.answered < before + 5 || !self.agree() {
+        let before = self.counts.responses;
+        while self.counts.responses < before + 5 || !self.agree() {
             assert!(
                 self.now < end,
                 "the cluster did not converge after faults stopped: {:?}",
@@ -163,7 +163,7 @@ impl World {
         match event {
             Event::Tick(id, start) => self.tick(id, start),
             Event::Deliver(envelope) => {
-                self.tell(envelope.message.to, Input::Message(envelope));
+                self.deliver(envelope.message.to, Input::Message(envelope));
             }
             Event::Synced(id, start) => {
                 if self.members[&id].starts == start && self.members[&id].is_up() {
@@ -171,15 +171,15 @@ impl World {
                 }
             }
             Event::Client(client) => self.client(client),
-            Event::Mishap if self.is_calm => {}
-            Event::Mishap => {
-                let fault = self.random.pick(&self.plan.mishaps);
-                self.happen(fault);
-                let pause = self.random.between(1, self.plan.mishap_pause);
-                self.later(pause as u64, Event::Mishap);
+            Event::Fault if self.is_calm => {}
+            Event::Fault => {
+                let fault = self.random.pick(&self.plan.faults);
+                self.inject(fault);
+                let pause = self.random.between(1, self.plan.fault_interval);
+                self.later(pause as u64, Event::Fault);
             }
             Event::Start(id) => self.start(id),
-            Event::SnapshotSent(at, report) => self.tell(at, report),
+            Event::SnapshotSent(at, report) => self.deliver(at, report),
         }
     }
 
@@ -198,21 +198,21 @@ impl World {
         if self.members[&id].starts != start || !self.members[&id].is_up() {
             return;
         }
-        self.tell(id, Input::Tick);
+        self.deliver(id, Input::Tick);
         // Add jitter, because real clocks drift.
         let next = TICK - TICK / 10 + self.random.below(TICK / 5);
         self.later(next, Event::Tick(id, start));
     }
 
     /// Delivers an input to a member and runs the member unless it is paused.
-    fn tell(&mut self, id: u64, input: Input) {
+    fn deliver(&mut self, id: u64, input: Input) {
         let Some(member) = self.members.get_mut(&id) else {
             return;
         };
         member.take(input);
         let is_paused = self.paused.get(&id).is_some_and(|until| self.now < *until);
         if member.is_up() && !is_paused {
-            self.play(id, |scene| scene.go_on(id));
+            self.play(id, |scene| scene.run_until_blocked(id));
         }
     }
 
@@ -220,13 +220,13 @@ impl World {
         let mut out = Vec::new();
         let mut scene = Scene {
             members: &mut self.members,
-            judge: &mut self.judge,
+            checker: &mut self.checker,
             random: &mut self.random,
             odds: &self.odds,
             out: &mut out,
         };
         let played = act(&mut scene);
-        let status = self.members[&id].standing();
+        let status = self.members[&id].status();
         self.print(|| format!("{id}: {status:?}"));
         // Outputs produced before a crash still take effect.
         for output in out {
@@ -266,24 +266,24 @@ impl World {
         match output {
             Output::Send(envelope) => self.send(from, envelope),
             Output::Sync => self.sync(from),
-            Output::Answer(token, response) if token >= CHANGE_TOKENS => {
+            Output::Response(token, response) if token >= CHANGE_TOKENS => {
                 self.counts.changes += u64::from(response.is_ok());
             }
-            Output::Answer(token, response) => {
+            Output::Response(token, response) => {
                 let client = self.client_of(token);
                 let floor = client.map(|client| self.clients[client].asked.take());
                 let floor = floor.flatten().map_or(0, |asked| asked.floor);
                 match &response {
                     Err(ApplyError::NoLeader) => {
-                        self.judge.refused(token);
+                        self.checker.refused(token);
                         if let Some(client) = client {
                             self.clients[client].target = None;
                         }
                     }
                     Err(ApplyError::Unknown) => self.counts.unknown += 1,
                     response => {
-                        self.judge.answered(token, response, floor);
-                        self.counts.answered += 1;
+                        self.checker.check_write(token, response, floor);
+                        self.counts.responses += 1;
                         self.counts.conflicts += u64::from(response.is_err());
                     }
                 }
@@ -295,7 +295,7 @@ impl World {
                 let client = &mut self.clients[client];
                 let asked = client.asked.take().expect("it asked with this token");
                 assert!(asked.is_read);
-                self.judge.read(token, point.index, asked.floor);
+                self.checker.read(token, point.index, asked.floor);
                 let map: &Map = &self.members[&from].disk.state().1;
                 let all = map
                     .iter()
@@ -318,7 +318,7 @@ impl World {
 
     fn send(&mut self, from: u64, envelope: Envelope) {
         let to = envelope.message.to;
-        let copies = self.network.fate(from, to, &mut self.random);
+        let copies = self.network.delivery_delays(from, to, &mut self.random);
         self.print(|| format!("{from} in {copies:?}: {:?}", envelope.message));
         if envelope.state.is_some() {
             self.counts.installs += 1;
@@ -332,7 +332,7 @@ impl World {
             self.later(2 * TICK, Event::SnapshotSent(from, report));
         }
         if envelope.message.get_msg_type() == MessageType::MsgPropose {
-            self.counts.passed_on += copies.len() as u64;
+            self.counts.forwarded += copies.len() as u64;
         }
         for delay in copies {
             self.later(delay, Event::Deliver(envelope.clone()));
@@ -346,15 +346,15 @@ impl World {
             let target = target.unwrap_or_else(|| self.random.pick(&ids));
             let token = self.next_token;
             self.next_token += 1;
-            let floor = self.judge.floor;
+            let floor = self.checker.floor;
             let client = &mut self.clients[number];
-            let input = client.ask(token, floor, self.now, &mut self.random);
+            let input = client.next_request(token, floor, self.now, &mut self.random);
             let is_read = matches!(input, Input::Read(_));
             if !is_read {
                 // A client keeps using the same member until a write is rejected.
                 client.target = Some(target);
             }
-            self.tell(target, input);
+            self.deliver(target, input);
         }
         let pause = self.random.below(TICK) + 1;
         self.later(pause, Event::Client(number));
@@ -363,7 +363,7 @@ impl World {
     fn leader(&self) -> Option<u64> {
         let leads = |member: &&Member| {
             member
-                .standing()
+                .status()
                 .is_some_and(|status| status.role == Role::Leader)
         };
         self.members
@@ -374,10 +374,10 @@ impl World {
     }
 
     /// Stops all faults and restarts the members that are down.
-    fn calm_down(&mut self) {
+    fn stop_faults(&mut self) {
         self.is_calm = true;
         self.network.heal();
-        self.network.weather = Weather::CALM;
+        self.network.conditions = Conditions::CALM;
         self.odds.crash = 0;
         self.odds.stall = 0;
         self.paused.clear();
@@ -391,10 +391,10 @@ impl World {
 
     /// Returns whether all members have caught up with the committed history.
     fn agree(&self) -> bool {
-        let members = self.judge.members();
+        let members = self.checker.members();
         let is_simple = members.voters_outgoing.is_empty();
         let all = members.voters.iter().chain(&members.learners);
-        let last = self.judge.last();
+        let last = self.checker.last();
         let has_all = |id: &u64| self.members[id].disk.state().0.index + 1 >= last;
         is_simple && self.leader().is_some() && all.copied().all(|id| has_all(&id))
     }
@@ -403,14 +403,14 @@ impl World {
 impl Counts {
     pub fn add(&mut self, other: Counts) {
         self.events += other.events;
-        self.answered += other.answered;
+        self.responses += other.responses;
         self.conflicts += other.conflicts;
         self.unknown += other.unknown;
         self.reads += other.reads;
         self.crashes += other.crashes;
         self.installs += other.installs;
         self.changes += other.changes;
-        self.passed_on += other.passed_on;
+        self.forwarded += other.forwarded;
     }
 
     /// Asserts that every kind of event occurred often enough.
@@ -422,7 +422,7 @@ impl Counts {
             self.crashes,
             self.installs,
             self.changes,
-            self.passed_on,
+            self.forwarded,
         ];
         assert!(rare.iter().all(|count| *count > 20), "{self:?}");
     }

@@ -2,7 +2,9 @@
 //!
 //! Messages copied from etcd must not change, because etcd clients match on them.
 
-use crate::store::raft::{NotChanged, Refused, tells_removal};
+mod compat;
+
+use crate::store::raft::{NotChanged, Refused, is_removal_message};
 use crate::store::{ApplyError, StoreError};
 use std::sync::Arc;
 use tonic::{Code, Status};
@@ -405,7 +407,7 @@ impl Error {
 
     /// Returns whether a retry is unlikely to help, because the store has failed or the data is
     /// corrupt.
-    pub fn is_lasting(&self) -> bool {
+    pub fn is_permanent(&self) -> bool {
         matches!(
             self,
             Self::CorruptRecord { .. }
@@ -543,7 +545,7 @@ impl From<Error> for Status {
             // The reason may contain local paths, so it is only logged. The member-removed reason
             // has none.
             Error::Store(StoreError::Fatal(ref reason) | StoreError::Unreadable(ref reason))
-                if !tells_removal(reason) =>
+                if !is_removal_message(reason) =>
             {
                 Status::new(error.code(), STORE_FAILED)
             }
@@ -627,6 +629,15 @@ mod tests {
                 (relayed.code(), relayed.message()),
                 (sent.code(), sent.message())
             );
+        }
+    }
+
+    /// A server rebuilds a forwarded error from its text, also when the leader runs another release.
+    #[test]
+    fn forwarded_errors_keep_their_released_texts() {
+        let texts: Vec<_> = NAMED.iter().map(Error::to_string).collect();
+        for released in include_str!("../../tests/released/6bc1a0a/forwarded-errors.txt").lines() {
+            assert!(texts.iter().any(|text| text == released), "{released}");
         }
     }
 
