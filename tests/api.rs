@@ -1,7 +1,7 @@
 //! Tests an in-process server, backed by memory or FoundationDB, through gRPC and plain HTTP.
 #![allow(clippy::unwrap_used)]
 
-use crate::support::authority::CertificateAuthority;
+use crate::support::ca::CertificateAuthority;
 use crate::support::cluster::Cluster;
 use crate::support::server::test_store;
 use bytes::Bytes;

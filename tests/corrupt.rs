@@ -2,8 +2,8 @@
 //! rejected until it is replaced.
 
 use crate::support::client::{Client, get};
-use crate::support::group::RaftCluster;
 use crate::support::keyspace;
+use crate::support::raft_cluster::RaftCluster;
 use crate::support::server::Server;
 use axum::Router;
 use axum::routing::post;

@@ -1,7 +1,7 @@
 //! Tests connecting to a TLS-only FoundationDB cluster with valid, missing and untrusted
 //! certificates, peer verification rules and nonexistent files.
 
-use crate::support::authority::CertificateAuthority;
+use crate::support::ca::CertificateAuthority;
 use crate::support::client::Client;
 use crate::support::cluster::{Cluster, Tls};
 use crate::support::server::{Server, free_port};

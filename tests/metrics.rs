@@ -4,7 +4,7 @@
 
 use crate::support::client::Client;
 use crate::support::cluster::Cluster;
-use crate::support::group::RaftCluster;
+use crate::support::raft_cluster::RaftCluster;
 use crate::support::server::{Etcd, Program, Server, free_port};
 use crate::support::skip;
 use kvtool::pb::etcdserverpb::compare::{CompareResult, CompareTarget, TargetUnion};

@@ -2,11 +2,11 @@
 //! `etcdctl` if one is on `PATH`.
 
 use crate::support;
-use crate::support::authority::CertificateAuthority;
+use crate::support::ca::CertificateAuthority;
 use crate::support::client::Client;
 use crate::support::cluster::Tls;
-use crate::support::group::{Host, RaftCluster};
 use crate::support::keyspace;
+use crate::support::raft_cluster::{Host, RaftCluster};
 use crate::support::server::{Program, Server, version_of};
 use futures_util::future::join_all;
 use kvtool::pb::etcdserverpb::watch_request::RequestUnion;

@@ -3,8 +3,8 @@
 
 use crate::support::client::Client;
 use crate::support::cluster::Cluster;
-use crate::support::group::RaftCluster;
 use crate::support::mount::Mount;
+use crate::support::raft_cluster::RaftCluster;
 use crate::support::random::Random;
 use crate::support::server::{Etcd, Program, Server, free_port};
 use crate::support::skip;

@@ -2,11 +2,11 @@
 //! independent limits, and that `kvtool instance` manages those limits.
 #![allow(clippy::unwrap_used)]
 
-use crate::support::authority::CertificateAuthority;
+use crate::support::ca::CertificateAuthority;
 use crate::support::client::{Client, get};
 use crate::support::cluster::Cluster;
 use crate::support::server::{Server, free_port};
-use crate::support::trio::Trio;
+use crate::support::three_members::Trio;
 use kvtool::pb::etcdserverpb::alarm_request::AlarmAction;
 use kvtool::pb::etcdserverpb::watch_request::RequestUnion;
 use kvtool::pb::etcdserverpb::*;

@@ -2,7 +2,7 @@
 #![allow(clippy::unwrap_used)]
 
 use crate::support;
-use crate::support::authority::CertificateAuthority;
+use crate::support::ca::CertificateAuthority;
 use crate::support::client::Client;
 use crate::support::cluster::Cluster;
 use crate::support::server::{Server, free_port};

@@ -1,6 +1,5 @@
 //! The limits that a server applies to its connections and requests.
 
-use futures_util::StreamExt;
 use std::time::Duration;
 
 /// Request and connection limits of a server.

@@ -2,7 +2,6 @@
 
 use super::tls::CertificateNames;
 use crate::mvcc::Instance;
-use futures_util::FutureExt;
 use parking_lot::Mutex;
 use std::net::SocketAddr;
 use std::sync::Arc;

@@ -1,6 +1,5 @@
 //! Notifies the services that the server is shutting down.
 
-use futures_util::StreamExt;
 use std::time::Duration;
 use tokio::sync::watch;
 

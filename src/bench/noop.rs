@@ -45,7 +45,7 @@ use tokio::sync::mpsc;
 use tokio_stream::wrappers::ReceiverStream;
 use tokio_stream::{Stream, StreamExt};
 use tonic::service::Routes;
-use tonic::{Request, Response, Result as Answer, Status, Streaming};
+use tonic::{Request, Response, Result as GrpcResult, Status, Streaming};
 
 /// The number of events queued per watch stream before puts block.
 const STREAM_QUEUE: usize = 1024;
@@ -125,7 +125,7 @@ struct Watcher {
     id: i64,
     key: Bytes,
     range_end: Bytes,
-    stream: mpsc::Sender<Answer<WatchResponse>>,
+    stream: mpsc::Sender<GrpcResult<WatchResponse>>,
 }
 
 impl Noop {
@@ -204,7 +204,7 @@ impl Noop {
         response
     }
 
-    async fn write(&self, request: PutRequest) -> Answer<PutResponse> {
+    async fn write(&self, request: PutRequest) -> GrpcResult<PutResponse> {
         if let Some(kept) = &self.0.storage {
             let written = kept.write(&request);
             let failed = |_| Status::unavailable("the bare server's log has failed");
@@ -220,7 +220,7 @@ impl Noop {
         })
     }
 
-    async fn run(&self, request: TxnRequest) -> Answer<TxnResponse> {
+    async fn run(&self, request: TxnRequest) -> GrpcResult<TxnResponse> {
         let mut responses = Vec::new();
         for op in request.success {
             let response = match op.request {
@@ -247,8 +247,8 @@ impl Noop {
     /// call small.
     fn inline_or_boxed<'a, T: Send + 'a>(
         &self,
-        work: impl Future<Output = Answer<T>> + Send + 'a,
-    ) -> impl Future<Output = Answer<T>> + Send + 'a {
+        work: impl Future<Output = GrpcResult<T>> + Send + 'a,
+    ) -> impl Future<Output = GrpcResult<T>> + Send + 'a {
         let waits = self.0.storage.is_some() || self.0.watching.load(Ordering::Relaxed) > 0;
         match waits {
             true => Either::Right(work.boxed()),
@@ -294,7 +294,7 @@ impl Noop {
         self.0.watching.fetch_add(1, Ordering::Relaxed);
     }
 
-    fn forget_stream(&self, stream: &mpsc::Sender<Answer<WatchResponse>>) {
+    fn forget_stream(&self, stream: &mpsc::Sender<GrpcResult<WatchResponse>>) {
         let mut watchers = self.0.watchers.lock();
         watchers.retain(|watcher| !watcher.stream.same_channel(stream));
         self.0.watching.store(watchers.len(), Ordering::Relaxed);
@@ -354,20 +354,20 @@ fn key_value(key: Bytes) -> KeyValue {
     }
 }
 
-fn unsupported<T>() -> Answer<T> {
+fn unsupported<T>() -> GrpcResult<T> {
     Err(Status::unimplemented(
         "the no-op server does not support this request",
     ))
 }
 
-type ResponseStream<T> = Pin<Box<dyn Stream<Item = Answer<T>> + Send>>;
+type ResponseStream<T> = Pin<Box<dyn Stream<Item = GrpcResult<T>> + Send>>;
 
 impl KvHandler for Noop {
     fn range(
         &self,
         _: RequestContext,
         request: RangeRequest,
-    ) -> impl Future<Output = Answer<RangeOutput>> + Send {
+    ) -> impl Future<Output = GrpcResult<RangeOutput>> + Send {
         ready(Ok(RangeOutput::Whole(self.read(&request))))
     }
 
@@ -375,7 +375,7 @@ impl KvHandler for Noop {
         &self,
         _: RequestContext,
         request: PutRequest,
-    ) -> impl Future<Output = Answer<PutResponse>> + Send {
+    ) -> impl Future<Output = GrpcResult<PutResponse>> + Send {
         self.inline_or_boxed(self.write(request))
     }
 
@@ -383,7 +383,7 @@ impl KvHandler for Noop {
         &self,
         _: RequestContext,
         _: DeleteRangeRequest,
-    ) -> Answer<DeleteRangeResponse> {
+    ) -> GrpcResult<DeleteRangeResponse> {
         unsupported()
     }
 
@@ -391,14 +391,14 @@ impl KvHandler for Noop {
         &self,
         _: RequestContext,
         request: TxnRequest,
-    ) -> impl Future<Output = Answer<TxnResponse>> + Send {
+    ) -> impl Future<Output = GrpcResult<TxnResponse>> + Send {
         self.inline_or_boxed(self.run(request))
     }
 }
 
 #[tonic::async_trait]
 impl Kv for Noop {
-    async fn range(&self, request: Request<RangeRequest>) -> Answer<Response<RangeResponse>> {
+    async fn range(&self, request: Request<RangeRequest>) -> GrpcResult<Response<RangeResponse>> {
         Ok(Response::new(self.read(request.get_ref())))
     }
 
@@ -407,29 +407,32 @@ impl Kv for Noop {
     async fn range_stream(
         &self,
         request: Request<RangeRequest>,
-    ) -> Answer<Response<Self::RangeStreamStream>> {
+    ) -> GrpcResult<Response<Self::RangeStreamStream>> {
         let response = RangeStreamResponse {
             range_response: Some(self.read(request.get_ref())),
         };
         Ok(Response::new(Box::pin(tokio_stream::once(Ok(response)))))
     }
 
-    async fn put(&self, request: Request<PutRequest>) -> Answer<Response<PutResponse>> {
+    async fn put(&self, request: Request<PutRequest>) -> GrpcResult<Response<PutResponse>> {
         Ok(Response::new(self.write(request.into_inner()).await?))
     }
 
     async fn delete_range(
         &self,
         _: Request<DeleteRangeRequest>,
-    ) -> Answer<Response<DeleteRangeResponse>> {
+    ) -> GrpcResult<Response<DeleteRangeResponse>> {
         unsupported()
     }
 
-    async fn txn(&self, request: Request<TxnRequest>) -> Answer<Response<TxnResponse>> {
+    async fn txn(&self, request: Request<TxnRequest>) -> GrpcResult<Response<TxnResponse>> {
         Ok(Response::new(self.run(request.into_inner()).await?))
     }
 
-    async fn compact(&self, _: Request<CompactionRequest>) -> Answer<Response<CompactionResponse>> {
+    async fn compact(
+        &self,
+        _: Request<CompactionRequest>,
+    ) -> GrpcResult<Response<CompactionResponse>> {
         unsupported()
     }
 }
@@ -441,7 +444,7 @@ impl Watch for Noop {
     async fn watch(
         &self,
         request: Request<Streaming<WatchRequest>>,
-    ) -> Answer<Response<Self::WatchStream>> {
+    ) -> GrpcResult<Response<Self::WatchStream>> {
         let mut requests = request.into_inner();
         let (stream, responses) = mpsc::channel(STREAM_QUEUE);
         let noop = self.clone();
@@ -465,7 +468,7 @@ impl Noop {
         &self,
         create: WatchCreateRequest,
         id: i64,
-        stream: &mpsc::Sender<Answer<WatchResponse>>,
+        stream: &mpsc::Sender<GrpcResult<WatchResponse>>,
     ) {
         let created = WatchResponse {
             header: self.header(),
@@ -489,7 +492,7 @@ impl Lease for Noop {
     async fn lease_grant(
         &self,
         request: Request<LeaseGrantRequest>,
-    ) -> Answer<Response<LeaseGrantResponse>> {
+    ) -> GrpcResult<Response<LeaseGrantResponse>> {
         Ok(Response::new(LeaseGrantResponse {
             header: self.header(),
             id: self.0.leases.fetch_add(1, Ordering::Relaxed),
@@ -501,7 +504,7 @@ impl Lease for Noop {
     async fn lease_revoke(
         &self,
         _: Request<LeaseRevokeRequest>,
-    ) -> Answer<Response<LeaseRevokeResponse>> {
+    ) -> GrpcResult<Response<LeaseRevokeResponse>> {
         Ok(Response::new(LeaseRevokeResponse {
             header: self.header(),
         }))
@@ -512,7 +515,7 @@ impl Lease for Noop {
     async fn lease_keep_alive(
         &self,
         request: Request<Streaming<LeaseKeepAliveRequest>>,
-    ) -> Answer<Response<Self::LeaseKeepAliveStream>> {
+    ) -> GrpcResult<Response<Self::LeaseKeepAliveStream>> {
         let noop = self.clone();
         let responses = request.into_inner().map(move |request| {
             request.map(|request| LeaseKeepAliveResponse {
@@ -527,14 +530,14 @@ impl Lease for Noop {
     async fn lease_time_to_live(
         &self,
         _: Request<LeaseTimeToLiveRequest>,
-    ) -> Answer<Response<LeaseTimeToLiveResponse>> {
+    ) -> GrpcResult<Response<LeaseTimeToLiveResponse>> {
         unsupported()
     }
 
     async fn lease_leases(
         &self,
         _: Request<LeaseLeasesRequest>,
-    ) -> Answer<Response<LeaseLeasesResponse>> {
+    ) -> GrpcResult<Response<LeaseLeasesResponse>> {
         unsupported()
     }
 }

@@ -1,7 +1,6 @@
 //! Classifies and describes the errors of requests to a server.
 
 use super::endpoint::chain;
-use crate::error;
 use std::error::Error as _;
 use tonic::{Code, Status, TimeoutExpired};
 

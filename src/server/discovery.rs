@@ -61,13 +61,15 @@ impl Registry {
         let urls = texts(&config.advertised);
         let id = member_id(&urls, &self.token, None);
         let entries: Vec<_> = urls.iter().map(|url| format!("{name}={url}")).collect();
-        let (size, founders) = self.find(&format!("{id:x}"), &entries.join(",")).await?;
-        tracing::info!(founders, "discovered the cluster members");
+        let (size, initial_cluster) = self.find(&format!("{id:x}"), &entries.join(",")).await?;
+        tracing::info!(initial_cluster, "discovered the cluster members");
         let found = config
-            .with_initial_members(name, &founders, &self.token)
-            .map_err(|problem| anyhow!("the discovery registry lists {founders}: {problem}"))?;
+            .with_initial_members(name, &initial_cluster, &self.token)
+            .map_err(|problem| {
+                anyhow!("the discovery registry lists {initial_cluster}: {problem}")
+            })?;
         if found.initial.len() != size {
-            bail!("the discovery registry lists {founders}: two members have the same name");
+            bail!("the discovery registry lists {initial_cluster}: two members have the same name");
         }
         Ok(found)
     }
@@ -111,8 +113,8 @@ impl Registry {
             let found = self.read(&client).await?;
             found.check(id)?;
             *failures = 0;
-            if let Some(founders) = found.initial_members() {
-                return Ok((found.size, founders));
+            if let Some(initial_cluster) = found.initial_members() {
+                return Ok((found.size, initial_cluster));
             }
             tracing::info!(
                 found = found.members.len(),
@@ -302,8 +304,8 @@ mod tests {
             anyhow::Ok(())
         };
         let found = tokio::try_join!(registry.find("1", "a=http://a:1"), other);
-        let ((size, founders), ()) = found.unwrap();
-        assert_eq!((size, &*founders), (2, "a=http://a:1,b=http://b:1"));
+        let ((size, initial_cluster), ()) = found.unwrap();
+        assert_eq!((size, &*initial_cluster), (2, "a=http://a:1,b=http://b:1"));
     }
 
     #[test]

@@ -4,7 +4,7 @@
 use super::{Keyspace, command, failed, keys, piped, programs, succeeded};
 use crate::support::{
     client::Client,
-    group::RaftCluster,
+    raft_cluster::RaftCluster,
     server::{Program, Server, free_port},
 };
 use kvtool::pb::etcdserverpb::{AlarmRequest, AlarmType, alarm_request::AlarmAction};

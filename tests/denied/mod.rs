@@ -7,7 +7,7 @@ mod call;
 mod table;
 
 use crate::support;
-use crate::support::authority::CertificateAuthority;
+use crate::support::ca::CertificateAuthority;
 use crate::support::json::Http;
 use crate::support::server::{Etcd, Program, Server, free_port};
 use crate::support::skip;

@@ -2,7 +2,7 @@
 //! node that joins and leaves.
 
 use super::{Server, etcd};
-use crate::support::authority::CertificateAuthority;
+use crate::support::ca::CertificateAuthority;
 use crate::support::client::{Client, get};
 use crate::support::cluster::Tls;
 use crate::support::server::free_port;

@@ -1,7 +1,7 @@
 //! Tests etcd's peer certificate flags and the log entries for rejected peers.
 
 use super::{Server, etcd};
-use crate::support::authority::CertificateAuthority;
+use crate::support::ca::CertificateAuthority;
 use crate::support::server::free_port;
 use std::path::Path;
 use std::process::Command;

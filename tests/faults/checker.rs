@@ -1,8 +1,8 @@
 //! Tests that the checks used by fault drills accept valid histories and reject invalid ones.
 
-use crate::support::follower::ResumingWatcher;
 use crate::support::history::{Outcome, Recorded, Request, Response};
 use crate::support::model::Model;
+use crate::support::watcher::ResumingWatcher;
 use kvtool::pb::etcdserverpb::*;
 use kvtool::pb::mvccpb::Event;
 use std::time::{Duration, Instant};

@@ -8,12 +8,12 @@
 mod checker;
 mod clock;
 mod network;
-mod site;
+mod testbed;
 
 use crate::support::drill::{Deployment as _, Drill};
 use kvtool::pb::etcdserverpb::{LeaseGrantRequest, LeaseTimeToLiveRequest};
-use site::{SERVERS, Site, is_leader};
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
+use testbed::{SERVERS, Site, is_leader};
 
 /// Alternating cluster pauses: one shorter and one longer than the request timeout.
 const PAUSES: [Duration; 2] = [Duration::from_secs(2), Duration::from_secs(8)];

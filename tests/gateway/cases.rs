@@ -1,7 +1,7 @@
 //! Valid and invalid requests for every path, in an order that keeps both servers in the same
 //! state.
 
-use super::side::GatewayRequest;
+use super::target::GatewayRequest;
 
 /// Paths and request bodies.
 const SCRIPT: &[(&str, &str)] = &[

@@ -8,17 +8,17 @@
 
 mod cases;
 mod random;
-mod side;
 mod sockets;
+mod target;
 mod web;
 
 use crate::support;
 use crate::support::server::{Etcd, Program, Server};
 use crate::support::{note, skip};
 use random::Generator;
-use side::{GatewayRequest, Target};
 use std::collections::BTreeMap;
 use std::path::Path;
+use target::{GatewayRequest, Target};
 
 /// Default for `KVTOOL_DIFF_OPS`, which takes a few seconds.
 const DEFAULT_OPERATIONS: u64 = 4000;
@@ -48,9 +48,9 @@ async fn compare(
     ours: &mut Target,
     theirs: &mut Target,
     request: &GatewayRequest,
-) -> side::GatewayResponse {
+) -> target::GatewayResponse {
     let (found, expected) = tokio::join!(ours.send(request), theirs.send(request));
-    let (found, expected) = side::comparable(found, expected);
+    let (found, expected) = target::comparable(found, expected);
     assert_eq!(
         found, expected,
         "left is kvtool, right is etcd; {request:#?}"

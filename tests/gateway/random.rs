@@ -1,6 +1,6 @@
 //! Generates random requests that use all JSON encodings of each field. Some are malformed.
 
-use super::side::GatewayRequest;
+use super::target::GatewayRequest;
 use crate::support::random::Random;
 use base64::Engine;
 use base64::engine::general_purpose::{STANDARD, STANDARD_NO_PAD, URL_SAFE, URL_SAFE_NO_PAD};

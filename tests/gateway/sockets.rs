@@ -1,6 +1,6 @@
 //! Tests the gateway over WebSockets, comparing kvtool with a real etcd.
 
-use super::side::strip;
+use super::target::strip;
 use crate::support::json::post;
 use crate::support::server::{Program, Server};
 use futures_util::{SinkExt, StreamExt};

@@ -1,7 +1,7 @@
 //! Tests the gateway's HTTP behavior: access control, listeners and limits.
 
 use super::MIN_BCRYPT_COST;
-use crate::support::authority::CertificateAuthority;
+use crate::support::ca::CertificateAuthority;
 use crate::support::client::{Client, get};
 use crate::support::json::{Http, post};
 use crate::support::server::{Program, Server, free_port};

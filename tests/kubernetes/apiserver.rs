@@ -1,6 +1,6 @@
 //! Runs kube-apiserver as a child process and calls its API over HTTP/2.
 
-use crate::support::authority::CertificateAuthority;
+use crate::support::ca::CertificateAuthority;
 use crate::support::server::{Server, free_port};
 use serde_json::Value;
 use std::future::poll_fn;

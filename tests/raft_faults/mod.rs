@@ -6,12 +6,12 @@
 //! - `KVTOOL_FAULT_SEED`: the random seed. It reproduces the choices but not their timing.
 
 mod network;
-mod site;
+mod testbed;
 
 use crate::support::drill::Drill;
 use kvtool::pb::etcdserverpb::PutRequest;
-use site::{SERVERS, Site};
 use std::time::{Duration, Instant};
+use testbed::{SERVERS, Site};
 use tonic::Code;
 
 /// Downtimes used in rotation, from none to longer than an election.

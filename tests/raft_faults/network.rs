@@ -3,8 +3,8 @@
 //! Each member has two links: one to its peers through a hub, which tests cut, and one to the
 //! clients in the test's own namespace. A cut link drops packets silently.
 
-use crate::support::group::Host;
 use crate::support::network::Networks;
+use crate::support::raft_cluster::Host;
 use std::net::Ipv4Addr;
 
 /// Shell code that creates the namespaces. `$1` is the name prefix and `$2` the address prefix of

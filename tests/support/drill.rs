@@ -2,13 +2,13 @@
 //! requests and watch events.
 
 use crate::support::client::Client;
-use crate::support::follower::ResumingWatcher;
 use crate::support::history::{Outcome, Request};
 use crate::support::load::{COUNTER, Progress, Writer, counted};
 use crate::support::model::Model;
 use crate::support::random::Random;
 use crate::support::recorder::{RESPONSE_TIMEOUT, Recorder};
 use crate::support::tenant::{LeaseHolder, TTL_SECONDS};
+use crate::support::watcher::ResumingWatcher;
 use crate::support::{self, keyspace};
 use kvtool::pb::etcdserverpb::*;
 use kvtool::pb::mvccpb::Event;

@@ -1,13 +1,11 @@
 //! Shared helpers for black-box tests: server processes, clients, seeded randomness and history
 //! checking.
 
-pub mod authority;
+pub mod ca;
 pub mod checker;
 pub mod client;
 pub mod cluster;
 pub mod drill;
-pub mod follower;
-pub mod group;
 pub mod history;
 pub mod json;
 pub mod keyspace;
@@ -16,11 +14,13 @@ pub mod model;
 pub mod mount;
 pub mod network;
 pub mod port;
+pub mod raft_cluster;
 pub mod random;
 pub mod recorder;
 pub mod server;
 pub mod tenant;
-pub mod trio;
+pub mod three_members;
+pub mod watcher;
 
 use std::io::Write;
 

@@ -2,7 +2,7 @@
 
 use super::cluster::Cluster;
 pub use super::port::free_port;
-use super::trio::Trio;
+use super::three_members::Trio;
 use std::collections::VecDeque;
 use std::io::{BufRead, BufReader, Read, Write};
 use std::net::{SocketAddr, TcpStream};

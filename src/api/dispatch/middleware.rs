@@ -11,7 +11,7 @@ use crate::api::origin::Origin;
 use crate::api::tenant::Tenancy;
 use crate::api::transport::ConnectionService;
 use crate::api::transport::http2::RequestBody;
-use crate::api::transport::unary_body::{UnaryBody as UnaryAnswer, is_grpc};
+use crate::api::transport::unary_body::{UnaryBody, is_grpc};
 use crate::api::{forward, probes};
 use crate::error::Error;
 use crate::mvcc::Instance;
@@ -215,7 +215,7 @@ impl ConnectionService for Middleware {
         request: Request<RequestBody>,
         origin: &Arc<Origin>,
     ) -> Either<
-        impl Future<Output = Response<UnaryAnswer>> + Send + 'static + use<>,
+        impl Future<Output = Response<UnaryBody>> + Send + 'static + use<>,
         Request<RequestBody>,
     > {
         // Leave all other cases to the general path, which can wait and report errors.

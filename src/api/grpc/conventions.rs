@@ -1,6 +1,5 @@
 //! etcd's conventions for gRPC calls: the require-leader header and the texts of statuses.
 
-use crate::error::Error;
 use tonic::codegen::http::{HeaderMap, HeaderName};
 use tonic::{Code, Status};
 

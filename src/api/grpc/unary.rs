@@ -14,13 +14,11 @@ use crate::pb::etcdserverpb::{
 use bytes::{Buf, BufMut, Bytes, BytesMut};
 use futures_util::FutureExt;
 use futures_util::future::{BoxFuture, Either, ready};
-use http_body::{Body, Frame};
+use http_body::Body;
 use prost::Message;
-use std::convert::Infallible;
 use std::future::poll_fn;
 use std::pin::pin;
 use std::sync::Arc;
-use std::task::Poll;
 use tonic::Status;
 use tonic::codegen::StdError;
 use tonic::codegen::http::header::CONTENT_TYPE;
@@ -89,28 +87,28 @@ pub trait KvHandler: Send + Sync + 'static {
     /// Reads keys.
     fn range(
         &self,
-        asker: RequestContext,
+        context: RequestContext,
         request: RangeRequest,
     ) -> impl Future<Output = Result<RangeOutput, Status>> + Send;
 
     /// Writes a key.
     fn put(
         &self,
-        asker: RequestContext,
+        context: RequestContext,
         request: PutRequest,
     ) -> impl Future<Output = Result<PutResponse, Status>> + Send;
 
     /// Deletes keys.
     fn delete_range(
         &self,
-        asker: RequestContext,
+        context: RequestContext,
         request: DeleteRangeRequest,
     ) -> impl Future<Output = Result<DeleteRangeResponse, Status>> + Send;
 
     /// Compares, then reads and writes.
     fn txn(
         &self,
-        asker: RequestContext,
+        context: RequestContext,
         request: TxnRequest,
     ) -> impl Future<Output = Result<TxnResponse, Status>> + Send;
 }

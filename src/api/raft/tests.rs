@@ -553,7 +553,10 @@ async fn peer_port_serves_no_http_endpoints() {
 #[test]
 fn membership_texts_are_those_of_the_release() {
     assert_eq!(removal(0xab), "the member ab was removed from the cluster");
-    assert_eq!(stream::OTHER_CLUSTER, "this member is of the cluster");
+    assert_eq!(
+        crate::api::raft::stream::OTHER_CLUSTER,
+        "this member is of the cluster"
+    );
     let removed = crate::store::raft::removed(0xab);
     assert!(removed.starts_with("the member has been permanently removed from the cluster"));
 }

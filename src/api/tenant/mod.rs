@@ -11,7 +11,6 @@ use crate::error::{Error, Result};
 use crate::mvcc::{Instance, TenantLimits};
 use futures_util::FutureExt;
 use futures_util::future::{BoxFuture, ready};
-use parking_lot::Mutex;
 use tokio::sync::watch;
 
 /// Selects an instance for each connection. A connection can access only that instance.

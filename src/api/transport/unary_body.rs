@@ -1,10 +1,8 @@
 //! The response body of a unary gRPC call.
 
 use super::range_body::RangeBody;
-use crate::error::Error;
 use bytes::Bytes;
 use http_body::{Body, Frame};
-use prost::Message;
 use std::convert::Infallible;
 use std::pin::Pin;
 use std::task::{Context, Poll};

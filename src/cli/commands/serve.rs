@@ -5,7 +5,6 @@ use crate::server::{logging, serve};
 use anyhow::{Context, Result};
 use clap::Args;
 use std::io::{self, Write};
-use std::os::unix::ffi::OsStrExt;
 use std::path::PathBuf;
 
 /// Run an etcd v3 server

@@ -335,7 +335,7 @@ impl Instance {
         &self,
         request: TxnRequest,
     ) -> impl Future<Output = Result<TxnResponse>> + Send + use<'_> {
-        let answered = match Self::is_read_only(&request) {
+        let outcome = match Self::is_read_only(&request) {
             true => Either::Left(Box::pin(self.read_txn(request))),
             false => Either::Right(self.submit(Request::Txn(request)).map(
                 |result| match result? {
@@ -344,7 +344,7 @@ impl Instance {
                 },
             )),
         };
-        answered.map_ok(|mut response| {
+        outcome.map_ok(|mut response| {
             self.complete(&mut response.header);
             response
         })

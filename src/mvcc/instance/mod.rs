@@ -18,7 +18,7 @@ pub use options::{Advertised, Options};
 use super::cluster::registry::Registration;
 use super::cluster::writer_record;
 use super::keyspace::background::{Job, with_shutdown_timeout};
-use super::keyspace::{clock, identity, lookup, retention};
+use super::keyspace::{clock, lookup, retention};
 use super::maintenance::compaction::Deletion;
 use super::maintenance::hash::HashCache;
 use super::maintenance::{compaction, gc};

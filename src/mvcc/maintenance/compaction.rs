@@ -10,9 +10,8 @@
 
 use crate::error::{Error, Result};
 use crate::mvcc::keyspace::background::{Job, pause_after};
-use crate::mvcc::keyspace::clock::now_ms;
 use crate::mvcc::keyspace::retention::{
-    Holders, META_PROGRESS, META_TARGET, PAGE, Progress, complete, next, released,
+    Holders, META_PROGRESS, META_TARGET, PAGE, Progress, released,
 };
 use crate::mvcc::keyspace::{Change, Layout, Replaced, Revision, blob, changes, identity, lookup};
 use crate::mvcc::publish::Publisher;
@@ -20,7 +19,7 @@ use crate::mvcc::write::queue::Handle;
 use crate::mvcc::write::request::{Call, Request};
 use crate::store::{ApplyError, Batch, Consistency, Direction, Op, PageLimit, StoreError, View};
 use bytes::{Buf, BufMut, Bytes, BytesMut};
-use std::collections::{HashMap, HashSet};
+use std::collections::HashSet;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::watch;

@@ -26,7 +26,6 @@ use crate::store::{Op, Store, StoreError};
 use base::Base;
 use bytes::Bytes;
 use foldhash::{HashMap, HashMapExt};
-use futures_util::FutureExt;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use tokio::task::coop::consume_budget;

@@ -9,7 +9,7 @@ pub(crate) mod read_index;
 
 pub use cursor::{Cursor, KeyOverlay};
 
-use super::keyspace::lookup::{Item, value};
+use super::keyspace::lookup::Item;
 use crate::error::Result;
 use crate::mvcc::keyspace::{Current, Value};
 use crate::pb::etcdserverpb::range_request::{SortOrder, SortTarget};

@@ -201,8 +201,8 @@ impl Server {
         };
         let requests = futures_util::stream::iter([request]).chain(futures_util::stream::pending());
         let mut outputs = Box::pin(self.instance.watch(None, requests));
-        while let Some(Ok(answer)) = outputs.next().await {
-            let response = WatchResponse::from(answer);
+        while let Some(Ok(output)) = outputs.next().await {
+            let response = WatchResponse::from(output);
             seen.send_modify(|seen| *seen += response.events.len());
         }
     }

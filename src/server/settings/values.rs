@@ -6,8 +6,6 @@ use crate::mvcc::AutoCompaction;
 use crate::units::{duration, limit};
 use axum::http::Uri;
 use std::collections::BTreeSet;
-use std::net::IpAddr;
-use std::str::FromStr;
 use std::time::Duration;
 
 /// Parses comma-separated URLs. An empty string is an empty list.

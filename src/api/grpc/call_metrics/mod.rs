@@ -279,7 +279,7 @@ impl Call {
         line.times.note_time(time);
         if time > self.calls.slow.after
             && self.method.kind == UNARY
-            && let Some(untold) = self.calls.slow.admit(now)
+            && let Some(suppressed) = self.calls.slow.admit(now)
         {
             // The message is etcd's.
             tracing::warn!(
@@ -287,7 +287,7 @@ impl Call {
                 remote = self.client.map(|client| client.to_string()),
                 "response type" = self.method.path,
                 code = CODES[code as usize],
-                untold,
+                suppressed,
                 "request stats"
             );
         }

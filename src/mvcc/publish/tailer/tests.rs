@@ -2,7 +2,6 @@ use super::*;
 use crate::mvcc::cache::Cache;
 use crate::mvcc::keyspace::{Layout, Replaced, Value};
 use crate::mvcc::maintenance::compaction;
-use crate::mvcc::read;
 use crate::mvcc::tenant::usage::Size;
 use crate::mvcc::tests::servers::LEADS;
 use crate::mvcc::watch::Hub;

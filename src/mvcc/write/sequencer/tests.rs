@@ -4,7 +4,6 @@ use super::LONG_EVALUATION;
 use crate::error::Error;
 use crate::mvcc::Options;
 use crate::mvcc::keyspace::BLOB_THRESHOLD_BYTES;
-use crate::mvcc::read;
 use crate::mvcc::tests::servers::{
     FOLLOWS, FOREVER, LEADS, Server, apply, layout, put, txn, without_cache,
 };

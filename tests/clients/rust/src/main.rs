@@ -9,12 +9,12 @@ use std::time::Duration;
 use tokio::io::{AsyncBufReadExt, BufReader};
 
 /// How long the whole session may take.
-const PATIENCE: Duration = Duration::from_secs(120);
+const TIMEOUT: Duration = Duration::from_secs(120);
 
 #[tokio::main(flavor = "current_thread")]
 async fn main() {
     let endpoint = std::env::args().nth(1).expect("an endpoint is given");
-    let session = tokio::time::timeout(PATIENCE, session(&endpoint));
+    let session = tokio::time::timeout(TIMEOUT, session(&endpoint));
     session
         .await
         .expect("the session ends in time")
@@ -69,9 +69,9 @@ async fn transactions(client: &mut Client) -> Result<(), Error> {
             .when([Compare::version("txn", CompareOp::Equal, 0)])
             .and_then([TxnOp::put("txn", "created", None)])
             .or_else([TxnOp::get("txn", None)]);
-        let answer = client.txn(create).await?;
-        assert_eq!(answer.succeeded(), succeeds);
-        if let [TxnOpResponse::Get(found)] = answer.op_responses().as_slice() {
+        let response = client.txn(create).await?;
+        assert_eq!(response.succeeded(), succeeds);
+        if let [TxnOpResponse::Get(found)] = response.op_responses().as_slice() {
             assert_eq!(found.kvs()[0].value_str()?, "created");
         } else {
             assert!(succeeds);
@@ -97,8 +97,8 @@ async fn leases(client: &mut Client) -> Result<(), Error> {
     client.put("leased", "", Some(attach)).await?;
     let (mut keeper, mut renewed) = client.lease_keep_alive(lease).await?;
     keeper.keep_alive().await?;
-    let answer = renewed.message().await?.expect("it is renewed");
-    assert_eq!((answer.id(), answer.ttl()), (lease, 60));
+    let response = renewed.message().await?.expect("it is renewed");
+    assert_eq!((response.id(), response.ttl()), (lease, 60));
     let keys = LeaseTimeToLiveOptions::new().with_keys();
     let left = client.lease_time_to_live(lease, Some(keys)).await?;
     assert_eq!((left.granted_ttl(), left.keys().len()), (60, 1));
@@ -118,12 +118,12 @@ async fn watches(client: &mut Client) -> Result<(), Error> {
         .with_start_revision(start)
         .with_watch_id(7);
     let mut watch = client.watch("watch/", Some(options)).await?;
-    let created = watch.message().await?.expect("it is answered");
+    let created = watch.message().await?.expect("a response");
     assert_eq!((created.created(), created.watch_id()), (true, 7));
     let mut seen = Vec::new();
     while seen.len() < 3 {
-        let answer = watch.message().await?.expect("it is answered");
-        for event in answer.events() {
+        let response = watch.message().await?.expect("a response");
+        for event in response.events() {
             let previous = event.prev_kv().map(|kv| kv.value_str().map(str::to_owned));
             seen.push((event.event_type(), previous.transpose()?));
         }
@@ -137,19 +137,19 @@ async fn watches(client: &mut Client) -> Result<(), Error> {
         ]
     );
     watch.request_progress().await?;
-    let progress = watch.message().await?.expect("it is answered");
+    let progress = watch.message().await?.expect("a response");
     assert!(progress.events().is_empty());
     watch.cancel(7).await?;
-    let canceled = watch.message().await?.expect("it is answered");
+    let canceled = watch.message().await?.expect("a response");
     assert_eq!((canceled.canceled(), canceled.watch_id()), (true, 7));
 
     client.compact(start + 2, None).await?;
     let options = WatchOptions::new().with_start_revision(start);
     let mut watch = client.watch("watch/a", Some(options)).await?;
     let compacted = loop {
-        let answer = watch.message().await?.expect("it is answered");
-        if answer.canceled() {
-            break answer.compact_revision();
+        let response = watch.message().await?.expect("a response");
+        if response.canceled() {
+            break response.compact_revision();
         }
     };
     assert_eq!(compacted, start + 2);
@@ -178,7 +178,7 @@ async fn restart(client: &mut Client) -> Result<(), Error> {
     println!("restart");
     let mut line = String::new();
     let mut stdin = BufReader::new(tokio::io::stdin());
-    stdin.read_line(&mut line).await.expect("is told to go on");
+    stdin.read_line(&mut line).await.expect("the signal to continue");
     // The first requests may meet the old connection.
     while client.get("restart", None).await.is_err() {}
     client.put("restart", "2", None).await?;
@@ -186,8 +186,8 @@ async fn restart(client: &mut Client) -> Result<(), Error> {
     let mut watch = client.watch("restart", Some(options)).await?;
     let mut seen = Vec::new();
     while seen.len() < 2 {
-        let answer = watch.message().await?.expect("it is answered");
-        for event in answer.events() {
+        let response = watch.message().await?.expect("a response");
+        for event in response.events() {
             seen.push(event.kv().expect("a key").value_str()?.to_owned());
         }
     }

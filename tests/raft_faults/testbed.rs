@@ -3,8 +3,8 @@
 use super::network::Network;
 use crate::support::client::Client;
 use crate::support::drill;
-use crate::support::group::RaftCluster;
 use crate::support::mount::Mount;
+use crate::support::raft_cluster::RaftCluster;
 use std::path::PathBuf;
 
 /// Number of members.
