@@ -1,18 +1,25 @@
 //! The gRPC services and HTTP endpoints of an instance. This layer only translates requests; `mvcc`
 //! implements their semantics.
 //!
+//! Each module depends only on those listed after it:
+//!
 //! - `server`: runs all services on their listeners until shutdown.
-//! - `transport`: listeners, outgoing connections, HTTP/2 and HTTP/1.1.
-//! - `tls`: TLS configuration and certificate verification.
-//! - `tenant`: selects the instance of each connection.
-//! - `grpc`: routing, middleware, call metrics and gRPC health checks.
-//! - `etcd`: the etcd v3 services.
-//! - `gateway`: etcd's JSON gateway.
-//! - `control`: the operator service for managing instances.
-//! - `forward`: forwards writes to the leader.
 //! - `raft`: the Raft transport between cluster members.
+//! - `control`: the operator service for managing instances.
+//! - `gateway`: etcd's JSON gateway.
+//! - `dispatch`: the middleware and router that take a gRPC call to its service.
 //! - `probes`: health, version and metrics endpoints over plain HTTP.
 //! - `metrics`: the Prometheus metrics page.
+//! - `tenant`: selects the instance of each connection.
+//! - `forward`: forwards writes to the leader.
+//! - `etcd`: the etcd v3 services.
+//! - `grpc`: the unary fast path, call metrics, health checks and etcd's gRPC conventions.
+//! - `transport`: listeners, outgoing connections, HTTP/2 and HTTP/1.1.
+//! - `origin`: what the server knows about the client of a connection.
+//! - `tls`: TLS configuration and certificate verification.
+//! - `limits`: the limits on connections and requests.
+//! - `shutdown`: notifies the services that the server is shutting down.
+//! - `version`: the etcd version that the server reports.
 
 mod compat;
 pub mod control;

@@ -1,4 +1,8 @@
 //! The command line: the clap command tree and the program entry points.
+//!
+//! - `commands`: one module per subcommand.
+//! - `etcd_compat`: etcd's flags, log format and exit codes, used when the program is named `etcd`.
+//! - `exit`: reports a command's error on stderr and chooses the exit code.
 
 pub mod commands;
 mod compat;

@@ -1,4 +1,12 @@
 //! A gRPC client for kvtool and etcd servers.
+//!
+//! - `endpoint`: the connection flags and the transport built from them.
+//! - `host_url`: a URL that names a TCP address or a Unix socket.
+//! - `errors`: classifies and describes request errors.
+//! - `scan`: scans a key range at one revision.
+//! - `watch`: watches a key range from a given revision.
+//! - `shard`: a shard keyspace accessed over gRPC.
+//! - `testing`: an in-process server with authentication enabled, for tests.
 
 pub mod endpoint;
 pub(crate) mod errors;

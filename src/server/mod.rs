@@ -1,4 +1,13 @@
-//! `kvtool serve`: server startup and shutdown.
+//! Server startup and shutdown: opens the store, binds the listeners and serves clients.
+//!
+//! - `settings`: merges and validates flags, environment variables and the config file.
+//! - `member`: starts a Raft member by bootstrapping, joining or restarting.
+//! - `discovery`: finds the initial members through etcd's v3 discovery protocol.
+//! - `takeover`: takes over an etcd data directory.
+//! - `logging`: log filtering, formats and destinations.
+//! - `signals`: the signals that stop a server or a subcommand.
+//! - `systemd`: readiness notifications for systemd.
+//! - `file_limit`: raises the limit on open files and derives the connection limit from it.
 
 pub(crate) mod discovery;
 pub(crate) mod file_limit;

@@ -1,4 +1,10 @@
-//! gRPC handling that all services share: routing, middleware, metrics and health.
+//! Building blocks of the gRPC services.
+//!
+//! - `unary`: the fast path for unary KV calls.
+//! - `key_service`: combines the KV service with that fast path.
+//! - `call_metrics`: counts calls and logs slow ones.
+//! - `conventions`: etcd's require-leader header and status messages.
+//! - `health`: the standard gRPC health service.
 
 pub mod call_metrics;
 pub(crate) mod conventions;

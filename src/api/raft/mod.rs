@@ -5,7 +5,6 @@
 //!   the store.
 //! - `snapshot`: sends Raft snapshots to lagging members.
 //! - `service`: receives messages from peers.
-//! - `peer_stats`: traffic statistics.
 //! - `corruption_check`: fetches keyspace hashes from peers.
 //! - `listener`: serves all of the above, and forwarded writes, on the peer ports.
 //!

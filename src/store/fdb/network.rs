@@ -19,7 +19,7 @@ const API_VERSION: i32 = 710;
 const VERSION_KNOB: &str = "future_version_retry_delay=0.001";
 
 /// Disables the library's batching of read version requests, which delays each by half of the
-/// previous latency. These requests are already batched in `mvcc/read_index.rs`.
+/// previous latency. These requests are already batched in `mvcc::read::read_index`.
 const GRV_BATCH_KNOB: &str = "grv_batch_timeout=0";
 
 static NETWORK: Mutex<Option<Network>> = Mutex::new(None);

@@ -1,8 +1,9 @@
-// A session of the official Go client with the server whose endpoint is the first argument.
+// This program tests the official Go client against the server whose endpoint is the first
+// argument.
 //
-// Prints a line per part that did what it should and ends with a failing status at the first
-// that did not. When it prints "restart", whoever runs it kills the server, starts it again in
-// the same place, and answers with a line on the standard input.
+// The program prints one line per passed check and exits with a nonzero status at the first
+// failure. When it prints "restart", the test harness kills the server, restarts it with the
+// same address and data, and then writes a line to the program's standard input.
 package main
 
 import (
@@ -24,7 +25,7 @@ import (
 	"go.etcd.io/etcd/client/v3/mirror"
 )
 
-// How long the whole session may take.
+// patience is the timeout for the whole test session.
 const patience = 2 * time.Minute
 
 var stdin = bufio.NewReader(os.Stdin)
@@ -166,7 +167,7 @@ func leases(ctx context.Context, client *clientv3.Client) {
 	must(err)
 	equal("event", (<-deleted).Events[0].Type, clientv3.EventTypeDelete)
 	for range alive {
-		// Ends when the client learns that the lease is gone.
+		// The loop ends when the client learns that the lease no longer exists.
 	}
 
 	short, err := client.Grant(ctx, 2)
@@ -359,7 +360,7 @@ func maintenance(ctx context.Context, client *clientv3.Client) {
 	must(err)
 }
 
-// A watch and a lease go on by themselves when the server comes back.
+// restart checks that a watch and a lease keep-alive resume after a server restart.
 func restart(ctx context.Context, client *clientv3.Client) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -381,7 +382,7 @@ func restart(ctx context.Context, client *clientv3.Client) {
 	_, err = stdin.ReadString('\n')
 	must(err)
 	for {
-		// The first request may meet the old connection.
+		// The first request may fail because it uses the connection to the killed server.
 		if _, err := client.Get(ctx, "restart/"); err == nil {
 			break
 		} else if ctx.Err() != nil {

@@ -41,14 +41,14 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A session of jetcd with the server whose endpoint is the first argument.
+ * Tests jetcd against the server whose endpoint is the first argument.
  *
- * <p>Prints a line per part that did what it should and ends with a failing status at the first
- * that did not. When it prints "restart", whoever runs it kills the server, starts it again in the
- * same place, and answers with a line on the standard input.
+ * <p>The program prints one line per passed check and exits with a nonzero status at the first
+ * failure. When it prints "restart", the test harness kills the server, restarts it with the
+ * same address and data, and then writes a line to the program's standard input.
  */
 public final class Session {
-  /** How many seconds any wait may take. */
+  /** The timeout for each wait, in seconds. */
   private static final long PATIENCE = 60;
 
   private static final ByteSequence SECRET = bytes("secret");
@@ -135,13 +135,13 @@ public final class Session {
 
   private static void refused(ErrorCode code, String text, CompletableFuture<?> call)
       throws Exception {
-    // Some of its calls give the status as it came.
+    // Some jetcd calls throw the raw gRPC status, so convert it to an EtcdException.
     EtcdException error = toEtcdException(fails(RuntimeException.class, call));
     equal("code of " + error.getMessage(), error.getErrorCode(), code);
     equal(error.getMessage(), error.getMessage().contains(text), true);
   }
 
-  /** What a stream answered and was not yet asked for. */
+  /** Queues the responses of a stream until the test reads them. */
   private static final class Answers<T> implements StreamObserver<T> {
     private final BlockingQueue<Object> queue = new LinkedBlockingQueue<>();
 
@@ -173,7 +173,7 @@ public final class Session {
     }
   }
 
-  /** A watcher of what begins with a prefix, whose events are taken one by one. */
+  /** Watches a key prefix and returns its events one at a time. */
   private static final class Events implements AutoCloseable {
     final Answers<WatchResponse> answers = new Answers<>();
     final Watch.Watcher watcher;
@@ -193,7 +193,7 @@ public final class Session {
         if (answer instanceof WatchResponse response) {
           events.addAll(response.getEvents());
         } else {
-          // A lost connection is told, and the watch goes on.
+          // jetcd reports a lost connection as an error and then resumes the watch.
           ErrorCode code = ((EtcdException) answer).getErrorCode();
           equal(answer.toString(), code, ErrorCode.UNAVAILABLE);
         }
@@ -458,7 +458,7 @@ public final class Session {
 
     refused(ErrorCode.INVALID_ARGUMENT, "user name is empty", kv.get(bytes("auth/a")));
     try (Client wrong = client().user(bytes("root")).password(bytes("wrong")).build()) {
-      // This is what it makes of any failed login.
+      // jetcd reports every failed login as UNAUTHENTICATED.
       var error = fails(RuntimeException.class, wrong.getKVClient().get(bytes("auth/a")));
       equal("failed", toEtcdException(error).getErrorCode(), ErrorCode.UNAUTHENTICATED);
     }
@@ -479,7 +479,7 @@ public final class Session {
     equal("open again", texts(done(kv.get(bytes("auth/a"))).getKvs()), List.of("auth/a=1"));
   }
 
-  /** A watch and a lease go on by themselves when the server comes back. */
+  /** Checks that a watch and a lease keep-alive resume automatically after a server restart. */
   private void restart() throws Exception {
     final int before = 20;
     final int after = 40;

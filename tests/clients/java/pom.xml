@@ -1,5 +1,5 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- What the session is compiled and run with: its artifacts are copied out of here. -->
+<!-- Lists the dependencies that are copied out to compile and run Session.java. -->
 <project xmlns="http://maven.apache.org/POM/4.0.0">
   <modelVersion>4.0.0</modelVersion>
   <groupId>kvtool</groupId>

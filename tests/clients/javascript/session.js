@@ -1,15 +1,15 @@
-// A session of the etcd3 client with the server whose endpoint is the first argument.
+// Tests the etcd3 client against the server whose endpoint is the first argument.
 //
-// Prints a line per part that did what it should and ends with a failing status at the first
-// that did not. When it prints "restart", whoever runs it kills the server, starts it again in
-// the same place, and answers with a line on the standard input.
+// The program prints one line per passed check and exits with a nonzero status at the first
+// failure. When it prints "restart", the test harness kills the server, restarts it with the
+// same address and data, and then writes a line to the program's standard input.
 'use strict';
 
 const assert = require('node:assert/strict');
 const { once, on } = require('node:events');
 const etcd3 = require('etcd3');
 
-// How many milliseconds the whole session may take.
+// The timeout for the whole test session, in milliseconds.
 const PATIENCE = 120_000;
 
 const hosts = process.argv[2];
@@ -32,7 +32,7 @@ async function refused(kind, text, call) {
   assert.ok(error.message.includes(text), `${error.message}: not ${text}`);
 }
 
-// A watcher, and a function that waits for its next answer.
+// Returns a watcher and a function that waits for its next response.
 async function watch(builder) {
   const watcher = builder.watcher();
   const answers = on(watcher, 'data');
@@ -254,7 +254,7 @@ async function users(client) {
   [wrong, reader, admin].forEach(other => other.close());
 }
 
-// A watcher and a lease go on by themselves when the server comes back.
+// Checks that a watch and a lease keep-alive resume automatically after a server restart.
 async function restart(client) {
   const before = 20;
   const after = 40;

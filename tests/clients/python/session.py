@@ -1,9 +1,11 @@
-"""A session of two python clients with the server whose endpoint is the first argument.
+"""Tests two Python clients against the server whose endpoint is the first argument.
 
-They are etcd-sdk-python, the maintained fork of etcd3 (imported as pyetcd), and etcd3gw, which
-speaks JSON. Prints a line per part that did what it should and ends with a failing status at
-the first that did not. When it prints "restart", whoever runs it kills the server, starts it
-again in the same place, and answers with a line on the standard input.
+The clients are etcd-sdk-python, the maintained fork of etcd3 (imported as pyetcd), and etcd3gw,
+which uses the JSON gateway.
+
+The program prints one line per passed check and exits with a nonzero status at the first
+failure. When it prints "restart", the test harness kills the server, restarts it with the same
+address and data, and then writes a line to the program's standard input.
 """
 
 import faulthandler
@@ -21,7 +23,7 @@ from grpc import StatusCode
 from pyetcd import etcdrpc, exceptions
 from pyetcd.events import DeleteEvent, PutEvent
 
-# How many seconds the whole session may take.
+# The timeout for the whole test session, in seconds.
 PATIENCE = 120
 
 ENDPOINT = urlsplit(sys.argv[1])
@@ -51,7 +53,7 @@ def raises(kind, call, *arguments, **named):
 
 
 def refused(code, details, call, *arguments, **named):
-    """Fails with a status that the library leaves as it comes."""
+    """Checks that the call fails with a gRPC status that the library does not translate."""
     error = raises(grpc.RpcError, call, *arguments, **named)
     equal("error", (error.code(), error.details()), (code, f"etcdserver: {details}"))
 
@@ -210,7 +212,7 @@ def auth(client):
 
     def login(user):
         client = pyetcd.client(**AT, user=user, password="secret")
-        # Only TLS carries these; the token is in the metadata too.
+        # gRPC sends call credentials only over TLS. The metadata also carries the token.
         client.call_credentials = None
         return client
 
@@ -287,7 +289,7 @@ def gateway(client):
 
 
 def restart(client):
-    """A watch is taken up where it ended, and the lease is there yet."""
+    """Checks that a watch can resume after a server restart and that the lease survives."""
     before, after = 20, 40
     lease = client.lease(60)
     events, _ = client.watch_prefix("restart/")

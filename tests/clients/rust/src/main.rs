@@ -1,14 +1,14 @@
-//! A session of the `etcd-client` crate with the server whose endpoint is the first argument.
+//! Tests the `etcd-client` crate against the server whose endpoint is the first argument.
 //!
-//! Prints a line per part that did what it should and panics at the first that did not. When it
-//! prints "restart", whoever runs it kills the server, starts it again in the same place, and
-//! answers with a line on the standard input.
+//! The program prints one line per passed check and panics at the first failure. When it prints
+//! "restart", the test harness kills the server, restarts it with the same address and data, and
+//! then writes a line to the program's standard input.
 
 use etcd_client::*;
 use std::time::Duration;
 use tokio::io::{AsyncBufReadExt, BufReader};
 
-/// How long the whole session may take.
+/// The timeout for the whole test session.
 const PATIENCE: Duration = Duration::from_secs(120);
 
 #[tokio::main(flavor = "current_thread")]
@@ -171,7 +171,7 @@ async fn maintenance(client: &mut Client) -> Result<(), Error> {
     Ok(())
 }
 
-/// What was written is there when the server comes back, and a watch resumes where it was.
+/// Checks that written keys survive a server restart and that a watch can resume afterwards.
 async fn restart(client: &mut Client) -> Result<(), Error> {
     let put = client.put("restart", "1", None).await?;
     let before = put.header().expect("a header").revision();
@@ -179,7 +179,7 @@ async fn restart(client: &mut Client) -> Result<(), Error> {
     let mut line = String::new();
     let mut stdin = BufReader::new(tokio::io::stdin());
     stdin.read_line(&mut line).await.expect("is told to go on");
-    // The first requests may meet the old connection.
+    // The first requests may fail because they use the connection to the killed server.
     while client.get("restart", None).await.is_err() {}
     client.put("restart", "2", None).await?;
     let options = WatchOptions::new().with_start_revision(before);
