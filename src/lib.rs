@@ -1,17 +1,23 @@
 //! kvtool: an etcd v3 server and operator toolkit.
 //!
 //! # Layout
-//! Dependencies point down this list only.
 //!
-//! - [`cli`]: one file per verb; settings from flags, environment and YAML; output formats.
-//! - [`api`]: gRPC services and HTTP endpoints; translates, holds no rules.
-//! - [`shard`]: plain keys over many etcd keyspaces, by their transactions.
-//! - [`mvcc`]: an etcd keyspace over any store: revisions, transactions, watches, leases, compaction.
-//! - [`bolt`]: the file format of etcd's snapshots.
-//! - [`error`]: the one table from a domain error to gRPC, HTTP and exit codes.
-//! - [`store`]: ordered bytes with consistent views and one way to write, a guarded batch.
-//! - [`pb`]: messages generated from `proto/`.
+//! Each module imports only modules that are listed below it.
+//!
+//! - [`cli`]: the command line: its subcommands and the program entry points.
+//! - `bench`: the load generator behind `kvtool bench`.
+//! - [`server`]: server settings, startup and shutdown.
+//! - [`output`]: command output as tables, JSON or YAML.
+//! - [`client`]: a gRPC client for kvtool and etcd servers.
+//! - [`api`]: the gRPC services and HTTP endpoints, which only translate requests.
+//! - [`shard`]: one flat key space spread over many etcd keyspaces.
+//! - [`mvcc`]: etcd's revisions, transactions, watches, leases and compaction, on any store.
+//! - [`error`]: domain errors and their mapping to gRPC codes, HTTP statuses and exit codes.
+//! - [`store`]: an ordered byte map with snapshot reads and atomic, conditional writes.
+//! - [`bolt`]: the bbolt file format of etcd's snapshots.
+//! - [`pb`]: messages, clients and servers generated from `proto/`.
 //! - [`stats`]: counters and histograms.
+//! - [`units`]: parsers for durations and limits.
 
 pub mod api;
 mod bench;

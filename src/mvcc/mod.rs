@@ -1,14 +1,40 @@
 //! The etcd data model on top of any store: revisions, transactions, watches, leases and
 //! compaction.
 //!
-//! A read opens a view of the store and sees a single revision. Writes go through the sequencer
-//! (`write::sequencer`), which evaluates many requests against one overlay and commits them as one
-//! batch.
+//! A read opens a view (a consistent snapshot) of the store and sees a single revision. Writes go
+//! through the sequencer (`write::sequencer`), which evaluates many requests against one overlay
+//! and commits them as one batch.
 //!
 //! If the store can be shared, several servers may open the same keyspace. Correctness does not
 //! depend on how many there are or on which one is the leader. Each server learns of the others'
-//! writes through its tailer (`cluster::tailer`) and forwards its own writes to the leader
-//! (`cluster::forward`) to avoid conflicts.
+//! writes through its [`Tailer`] and forwards its own writes to the leader ([`write::forward`]) to
+//! avoid conflicts.
+//!
+//! # Layout
+//!
+//! Each module imports only modules that are listed below it.
+//!
+//! - [`instance`]: one open keyspace, with the operations that the API layer calls.
+//! - [`snapshot`]: saves and restores etcd snapshot files.
+//! - `maintenance`: compaction, lease expiry, garbage collection and keyspace hashes.
+//! - [`write`](mod@write): queues requests, evaluates them in batches and commits the batches.
+//! - `txn`: validates and executes puts, deletes and transactions.
+//! - `lease`: grants, renews and revokes leases.
+//! - `overlay`: the uncommitted changes of a batch, on top of the committed state.
+//! - `read`: executes range requests.
+//! - `publish`: passes committed batches to the cache, the watchers and other servers.
+//! - [`tenant`]: the catalog of instances, their limits and their usage.
+//! - `commit`: a committed batch, in the form in which it is published.
+//! - [`watch`]: delivers events to watchers.
+//! - `cache`: the live versions of keys, in memory.
+//! - `count`: the number of live keys in each part of the keyspace.
+//! - [`auth`]: users, roles, permissions and tokens.
+//! - `cluster`: the records that each server keeps about itself in the store.
+//! - [`keyspace`]: the key layout, the record encodings and basic reads of records.
+//! - [`stats`]: the counters and histograms of an instance.
+//! - `offload`: moves slow work off a connection's task.
+//!
+//! `compat` only re-exports items under their released names.
 
 pub mod auth;
 mod cache;

@@ -3,10 +3,11 @@
 //! - `rules`: all users and roles at one [`AuthState`](super::keyspace::AuthState), and what they
 //!   allow.
 //! - `change`: changes to users and roles.
-//! - `check`: the permissions that each request needs.
 //! - `ranges`: the key sets that a user may access.
 //! - `tokens`: tokens that identify authenticated callers.
 //! - `password`: password hashing.
+//!
+//! [`write::authorize`](super::write::authorize) checks each write request against the rules.
 //!
 //! The state record identifies the current rules and guards every batch. An auth change is
 //! therefore an ordinary request, and a request authorized under older rules is evaluated again

@@ -1,4 +1,5 @@
-//! The records by which the servers that share a keyspace know of each other.
+//! The records that each server keeps about itself in the store: its peer record (`registry`) and
+//! its last applied batch (`writer_record`).
 
 pub(crate) mod registry;
 pub(crate) mod writer_record;

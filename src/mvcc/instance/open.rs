@@ -1,4 +1,5 @@
-//! Prepares a keyspace when a server opens it: first records, format upgrades and ids.
+//! Prepares a keyspace when a server opens it: writes its first records, upgrades its format and
+//! determines its cluster and member IDs. The IDs come from Raft, or are generated on first use.
 
 use crate::error::{Error, Result};
 use crate::mvcc::keyspace::identity::{

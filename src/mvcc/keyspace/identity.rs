@@ -1,5 +1,5 @@
-//! An instance's format version, cluster ID and member IDs. The IDs come from Raft, or are
-//! generated on first use.
+//! The metadata records that hold an instance's format version and IDs. `instance::open` creates
+//! and upgrades them when a server opens the keyspace.
 
 use crate::error::{Error, Result};
 use crate::mvcc::keyspace::{FORMAT, Layout, PACKED_FORMAT};
@@ -25,8 +25,8 @@ pub(crate) const UNFINISHED: u32 = u32::MAX;
 /// open. Also looks like a newer format to older builds.
 pub(crate) const RESTORED: u32 = u32::MAX - 1;
 
-/// Returns the revision up to which every version may have an index record, as in [`DENSE_FORMAT`].
-/// Returns 0 for a keyspace created in a later format.
+/// Returns the revision up to which every version may have an index record, as in
+/// [`DENSE_FORMAT`](super::DENSE_FORMAT). Returns 0 for a keyspace created in a later format.
 pub async fn dense_until(view: &View, layout: &Layout) -> Result<i64> {
     match view.get(&layout.meta(META_DENSE_UNTIL)).await? {
         None => Ok(0),

@@ -85,7 +85,7 @@ impl Layout {
             .ok_or(truncated('m'))
     }
 
-    /// Returns the key of the [`State`] record.
+    /// Returns the key of the [`State`](super::State) record.
     pub fn state(&self) -> Bytes {
         Bytes::from([&self.prefix, STATE_KEY].concat())
     }

@@ -1,4 +1,5 @@
-//! The storage format of an instance: its key layout and record encodings.
+//! The storage format of an instance: its key layout, its record encodings, and basic reads of
+//! those records (`lookup`, `changes`, `retention`).
 //!
 //! An instance owns one key prefix. The byte after the prefix selects the subspace:
 //!

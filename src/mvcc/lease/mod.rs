@@ -1,4 +1,5 @@
-//! Lease grant, renewal, revocation and expiry.
+//! Lease grant, renewal, revocation and expiry. The background task that finds expired leases is in
+//! `maintenance::lease_expiry`.
 //!
 //! A lease is stored with an absolute deadline, so it neither gains nor loses time on a restart or
 //! leader change. An entry in subspace `d`, ordered by time, schedules its expiry check, and the

@@ -1,4 +1,5 @@
-//! Background jobs (compaction, lease expiry, garbage collection) and keyspace hashes.
+//! Background jobs (compaction, lease expiry, clock synchronization, garbage collection) and
+//! keyspace hashes.
 
 pub(crate) mod clock_sync;
 pub(crate) mod compaction;

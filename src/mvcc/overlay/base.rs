@@ -82,8 +82,9 @@ impl Base {
         self.view.get_or_try_init(open).await
     }
 
-    /// Returns the end of the time spent reading. This is now, unless a view is still being opened
-    /// or failed to open: that time is the store's delay and is not counted.
+    /// Returns the instant up to which time counts as the request's reading time. This is normally
+    /// now. If a view is still being opened or failed to open, it is the instant when opening
+    /// began, because that delay is caused by the store.
     pub fn read_until(&self) -> Instant {
         let opening = self.open_started.get().filter(|_| !self.view.initialized());
         opening.copied().unwrap_or_else(Instant::now)

@@ -22,8 +22,8 @@ const PREFETCH_PAGE: PageLimit = PageLimit {
     bytes: 16 << 10,
 };
 
-/// Limit on the attached keys that a batch caches for larger leases. Every put on such a lease
-/// needs them for its permission check.
+/// Limit on the total size of the attached keys that a batch caches for leases with many keys.
+/// Every put on such a lease needs those keys for its permission check.
 const ATTACHED_BYTES_MAX: usize = 16 << 20;
 
 impl Overlay {
@@ -125,8 +125,8 @@ impl Overlay {
         Ok(next)
     }
 
-    /// Returns the first page of keys that were attached to a lease before this batch, or `None` if
-    /// they all fit in one page.
+    /// Returns the first page of the keys that were attached to a lease before this batch, if more
+    /// pages follow. Otherwise caches the keys and returns `None`.
     pub async fn first_attached(
         &mut self,
         lease: i64,
@@ -151,9 +151,9 @@ impl Overlay {
     /// Prefetches the attached keys of already loaded leases concurrently, to avoid a round trip
     /// per lease.
     ///
-    /// This covers the leases in `to_authorize`, whose keys are needed for permission checks, and
-    /// those that are in `revoked` or have expired. The keys of the latter are about to be deleted,
-    /// so their live versions are prefetched too.
+    /// The leases in `to_authorize` need their keys for permission checks. Leases that are in
+    /// `revoked` or have expired are about to have their keys deleted, so the live versions of
+    /// those keys are prefetched too.
     pub async fn prefetch_attached(
         &mut self,
         to_authorize: &HashSet<i64>,

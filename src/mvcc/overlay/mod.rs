@@ -1,4 +1,7 @@
 //! The write overlay: the keyspace as it will be once the batch under construction is committed.
+//!
+//! Requests read and write through an [`Overlay`], so each one sees the changes of the earlier
+//! requests in its batch. Data that the batch has not changed comes from the [`Base`].
 
 pub(crate) mod base;
 mod leases;
@@ -32,7 +35,8 @@ use std::sync::Arc;
 use tokio::task::coop::consume_budget;
 use tokio::time::Instant;
 
-/// Initial capacity of the key map: the number of requests that a batch lingers for.
+/// Initial capacity of the key map. It equals the largest number of requests that the sequencer
+/// waits for before it commits a batch.
 const KEYS_EXPECTED: usize = 128;
 
 /// Limit on the events that a batch keeps in memory. Above it, watchers read the events from the
@@ -60,11 +64,11 @@ pub struct Overlay {
     pub state: State,
     /// Operation counts so far.
     pub tally: Tally,
-    /// If set, a range that outlives its view resumes from this store at the same revision. Only
-    /// for read-only use.
+    /// The store on which a range read opens a new view, at the same revision, if its view expires.
+    /// Set only when the overlay serves a read-only request.
     pub resume_from: Option<Store>,
-    /// The time after which the current request may not start another read. `None` if it blocks no
-    /// other requests.
+    /// The time after which the current request may not start another read. `None` if the request
+    /// blocks no other requests.
     pub deadline: Option<Instant>,
     /// The store's limit on the size of a batch's ops.
     pub batch_bytes: usize,
@@ -539,8 +543,8 @@ impl Overlay {
     /// Replaces the auth rules.
     pub fn set_rules(&mut self, previous: &Rules, rules: Rules) {
         for op in rules.ops(previous, &self.layout.clone()) {
-            // Count deletions too. Otherwise the last measured size would still be considered
-            // exact.
+            // Count deletions too. While `added_bytes` stays zero, the last measured size of the
+            // instance is considered exact.
             self.added_bytes += op.size_bytes() as u64;
             self.push(op);
         }
@@ -679,8 +683,9 @@ fn key_value_bytes(kv: &KeyValue) -> usize {
     size_of::<KeyValue>() + kv.key.len() + kv.value.len()
 }
 
-/// Number of keys at which a prefetch stops adding requests; enough for a full batch of puts. A
-/// prefetch also loads the values, and those of all queued transactions might not fit in memory.
+/// Number of keys at which a prefetch stops covering further requests. It is enough for a full
+/// batch of puts. A prefetch also loads the values, and the values of all queued transactions might
+/// not fit in memory.
 pub const MAX_PREFETCH_KEYS: usize = 1024;
 
 #[cfg(test)]

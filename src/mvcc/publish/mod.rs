@@ -1,4 +1,8 @@
-//! Publishes committed batches, in order, to the cache and the watchers.
+//! Publishes committed batches. To *publish* a batch is to make it visible on this server, by
+//! passing it to the cache and the watchers. Batches are published in commit order.
+//!
+//! The sequencer publishes this server's own batches, and `tailer` publishes those of other
+//! servers. The leader sends its batches to the other servers through `relay`.
 
 pub(crate) mod relay;
 pub(crate) mod tailer;
@@ -48,8 +52,8 @@ impl Publisher {
         self.publish_locked(batch);
     }
 
-    /// Publishes a batch only if `known` is still the latest published state. Returns whether it
-    /// was.
+    /// Publishes a batch only if `known` is still the latest published state. Returns whether the
+    /// batch was published.
     pub fn publish_after(&self, known: &State, batch: Committed) -> bool {
         let _order = self.order.lock();
         let is_last = self.state() == *known;

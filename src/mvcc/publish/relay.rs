@@ -1,8 +1,8 @@
-//! Relays committed batches to the servers that forward their writes here, which saves them reading
-//! the store.
+//! Relays committed batches to the servers that forward their writes to this one, so that they need
+//! not read the batches from the store.
 //!
-//! This is only an optimization. A server that misses a batch or connects later reads it from the
-//! store.
+//! Relaying is only an optimization. A server that misses a batch or connects later reads the batch
+//! from the store.
 
 use crate::error::{Error, Result};
 use crate::mvcc::commit::{Committed, NO_REVISION};
@@ -14,7 +14,8 @@ use prost::Message;
 use std::sync::{Arc, OnceLock};
 use tokio::sync::broadcast;
 
-/// Number of batches buffered for a slow receiver, which misses the oldest ones.
+/// Number of batches buffered for each subscriber. A subscriber that falls further behind misses
+/// the oldest ones.
 const WAITING_BATCHES: usize = 8;
 /// Batches with more record bytes than this are not relayed, and must be read from the store.
 const BATCH_BYTES_MAX: usize = 1 << 20;

@@ -23,13 +23,13 @@ use std::time::Duration;
 use tokio::sync::{Notify, watch};
 use tokio::time::Instant;
 
-/// How long to wait for this server's sequencer or the leader's relay to publish a state that the
-/// store already shows. They have the batch in memory, which saves reading it.
+/// How long the tailer waits for the local sequencer or the leader's relay to publish a state that
+/// the store already shows. Both have the batch in memory, so waiting saves a read of the store.
 const PUBLISH_GRACE: Duration = Duration::from_millis(100);
 /// Pause before the store is read again after an error.
 const RETRY_PAUSE: Duration = Duration::from_millis(100);
-/// Interval of fallback polls: while the leader relays batches, in case the relay fails silently,
-/// and while there are watchers.
+/// Interval at which the tailer polls the store as a fallback. It polls while the leader relays
+/// batches, in case the relay fails silently, and while there are watchers.
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
 /// How long after the last read this server still wants full batches instead of summaries. Unit
 /// tests use a low value to exercise both.
@@ -38,7 +38,8 @@ const READER_IDLE_TIMEOUT: Duration = Duration::from_millis(if cfg!(test) { 10 }
 const NEVER: u64 = u64::MAX;
 /// Sentinel for "no writer".
 const NO_WRITER: u64 = u64::MAX;
-/// Maximum number of changes to read when catching up. Further behind, the cache is reset instead.
+/// Maximum number of changes to read when catching up. A server that is further behind resets its
+/// cache instead.
 const PULL_CHANGES_MAX: usize = 16 * 1024;
 /// Maximum size of the keys and values in those changes.
 const PULL_BYTES_MAX: usize = 32 << 20;
@@ -51,8 +52,8 @@ pub struct Tailer {
     pub(crate) publisher: Arc<Publisher>,
     relay: Relay,
     pulling: tokio::sync::Mutex<()>,
-    /// The log index since which this server was the only member when it last caught up with the
-    /// store, or [`NEVER`].
+    /// The log index at which this server became the only member, as recorded when the tailer last
+    /// caught up with the store, or [`NEVER`].
     alone_since: AtomicU64,
     /// The writer whose batches are being relayed to this server, or [`NO_WRITER`].
     relaying: AtomicU64,
@@ -80,8 +81,8 @@ impl Tailer {
         }
     }
 
-    /// Subscribes to whether this server has watchers or recent readers. Without them, the leader
-    /// only needs to relay summaries.
+    /// Subscribes to a flag that is set while this server has watchers or recent readers. While the
+    /// flag is clear, the leader only needs to relay summaries.
     pub fn is_read(&self) -> watch::Receiver<bool> {
         self.is_read.subscribe()
     }
@@ -257,7 +258,7 @@ impl Tailer {
         }
         let _guard = self.pulling.lock().await;
         loop {
-            // Others keep publishing, and may get ahead of the view.
+            // Other tasks keep publishing, so the published state may get ahead of the view.
             let known = self.publisher.state();
             if state.batch.sequence <= known.batch.sequence {
                 return Ok(());
@@ -290,7 +291,8 @@ impl Tailer {
     /// Fails if the store was rolled back to before `known`, even if other servers have since
     /// written past it.
     async fn check_not_rolled_back(&self, view: &View, state: &State, known: &State) -> Result<()> {
-        // The writer's record would only name the batch of `state` itself.
+        // If one writer wrote both states, its writer record names the batch of `state` and reveals
+        // nothing about `known`.
         if state.batch.writer == known.batch.writer {
             return Ok(());
         }
@@ -302,7 +304,8 @@ impl Tailer {
         }
     }
 
-    /// Publishes up to the state of a view on which a write will be based.
+    /// Publishes all batches up to `state`, the state of `view`, so that a write can be evaluated
+    /// against that view.
     ///
     /// # Errors
     ///

@@ -1,4 +1,5 @@
-//! Point and range reads through a store view, at the latest or an older revision.
+//! Executes range requests, at the latest or an older revision. Point reads of single records are
+//! in `keyspace::lookup`.
 
 pub(crate) mod count_loader;
 mod cursor;

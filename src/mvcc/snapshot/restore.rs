@@ -52,7 +52,7 @@ type Record = (Bytes, Bytes);
 /// Restores a snapshot file into the instance `name`, which must be empty.
 ///
 /// A partially restored keyspace cannot be opened. The same file always produces a byte-identical
-/// keyspace; see [`initialize_restored`].
+/// keyspace; see [`initialize_restored`](super::initialize_restored).
 ///
 /// # Errors
 ///

@@ -15,19 +15,20 @@ use std::collections::HashMap;
 use std::time::Duration;
 use tokio::time::Instant;
 
-/// A page ends at the revision that reaches this many bytes of watched keys and values, or of
-/// previous values.
+/// Limit on a page's bytes of watched keys and values, or of previous values. The revision that
+/// reaches the limit is the last one in the page.
 const PAGE_BYTES: u64 = 1024 * 1024;
 
-/// A page ends at the revision that reaches this many records, watched or not.
+/// Limit on the records scanned for a page, watched or not. The revision that reaches the limit is
+/// the last one in the page.
 const PAGE_RECORDS: usize = 16 * 1024;
 
-/// A page ends at the revision that reaches this many bytes of records, watched or not, because it
-/// must be read within one short-lived view.
+/// Limit on the bytes scanned for a page, watched or not, because a page must be read within one
+/// short-lived view. The revision that reaches the limit is the last one in the page.
 const PAGE_READ_BYTES: usize = 16 * 1024 * 1024;
 
-/// A page ends at the current revision once the scan has taken this long, so that the view lasts
-/// for the remaining reads.
+/// Time after which the scan for a page stops, once it has finished the revision that it is
+/// reading. This leaves time for the remaining reads before the view expires.
 const PAGE_READ_TIME: Duration = Duration::from_secs(1);
 
 /// The size of one store read during the scan.

@@ -65,8 +65,8 @@ struct Authorizer<'a> {
     rules: &'a Rules,
     caller: &'a Caller,
     overlay: &'a mut Overlay,
-    /// Leases already checked. Once is enough, because nothing changes until the whole request is
-    /// authorized.
+    /// The leases that have been checked. One check per lease is enough, because nothing changes
+    /// until the whole request is authorized.
     leases: HashSet<i64>,
 }
 

@@ -65,8 +65,8 @@ impl Evaluation {
     pub async fn extend(&mut self, waiting: &VecDeque<Pending>, limits: BatchLimits) -> Result<()> {
         self.overlay.batch_bytes = limits.batch_bytes;
         self.overlay.has_replicas = limits.has_replicas;
-        // The timer starts after the first prefetch: all requests share that cost, so it is no
-        // reason to shrink the batch.
+        // The timer starts after the first prefetch. All requests share the cost of that prefetch,
+        // so a slow one should not shrink the batch.
         let mut started: Option<Instant> = None;
         let first = self.responses.len();
         // Index of the first request whose keys have not been prefetched.
@@ -158,7 +158,7 @@ pub struct Speculation<'a> {
     revision: i64,
     /// The changes being committed, by key.
     changes: HashMap<&'a [u8], &'a Option<Current>>,
-    /// Whether a request was reached that has to wait for the commit.
+    /// Whether speculation has stopped at a request that must wait for the commit.
     is_blocked: bool,
     /// Whether a request was left partly evaluated, which invalidates the whole evaluation.
     is_invalid: bool,

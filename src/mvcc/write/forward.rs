@@ -27,7 +27,8 @@ const RETRY_PAUSE: Duration = Duration::from_millis(500);
 /// Longest pause between repeated connection attempts.
 const RETRY_PAUSE_MAX: Duration = Duration::from_secs(8);
 
-/// Longer than a killed earlier process of this server can still appear to be the leader.
+/// How long another server with this server's name may be leader before a warning is logged. A
+/// killed earlier process of this server appears to be the leader for less time than this.
 const DUPLICATE_NAME_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// The outcome of a forwarded request.
@@ -83,7 +84,8 @@ pub trait Peers: fmt::Debug + Send + Sync {
     ) -> BoxFuture<'_, Result<Arc<dyn Link>, String>>;
 }
 
-/// The newest state that was received with a response.
+/// Tracks the newest state that this server has received with a response from the leader, or has
+/// shown to a client.
 pub struct Heard {
     newest: Mutex<State>,
     /// The sequence number of `newest`, for lock-free comparisons.
@@ -131,7 +133,8 @@ impl Heard {
     }
 }
 
-/// Maintains a link to the leader whenever that is not this server, `member_id`.
+/// Maintains a link to the leader whenever the leader is another server. `member_id` identifies
+/// this server.
 pub async fn connect_forever(
     mut job: Job,
     member_id: u64,

@@ -7,13 +7,14 @@
 
 use std::time::Duration;
 
-/// Linger time as a fraction of the commit latency, when at least [`MANY_REQUESTS`] requests are expected.
+/// Linger time as a fraction of the commit latency, when at least [`MANY_REQUESTS`] requests are
+/// expected.
 const LINGER_FRACTION: f64 = 0.75;
 /// The fraction used for fewer requests, where waiting mostly adds latency, and after a wait that
 /// did not pay off.
 const SHORT_LINGER_FRACTION: f64 = 0.25;
-/// The request count and commit latency from which larger batches pay off. Commits to a local disk
-/// are usually faster.
+/// The minimum request count and commit latency at which larger batches pay off. Commits to a local
+/// disk usually take less time than this.
 const MANY_REQUESTS: usize = 32;
 const LONG_COMMIT: Duration = Duration::from_millis(3);
 /// Number of batches that use the short linger after a wait that did not pay off. Not every client
@@ -24,8 +25,8 @@ const MIN_LINGER: Duration = Duration::from_micros(500);
 /// Maximum number of requests to wait for. A batch of this size is worth its own commit, and
 /// waiting longer leaves the store idle.
 const MAX_TARGET_REQUESTS: usize = 128;
-/// The batch size and commit latency from which a batch is sent before the previous one is
-/// published. Unit tests use low values to exercise this path.
+/// The minimum batch size and commit latency at which a batch is sent to the store before the
+/// previous one is published. Unit tests use low values to exercise this path.
 const PIPELINE_MIN_REQUESTS: usize = if cfg!(test) { 2 } else { MAX_TARGET_REQUESTS };
 const PIPELINE_MIN_LATENCY: Duration = Duration::from_millis(if cfg!(test) { 0 } else { 2 });
 /// Longest linger time.

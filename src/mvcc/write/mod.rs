@@ -1,13 +1,18 @@
 //! The write path: requests are queued, evaluated in batches, committed and published.
 //!
-//! 1. `queue` admits a request, or forwards it if another server is the leader.
+//! 1. `queue` admits a `request`, or `forward` sends it to the leader if that is another server.
 //! 2. `sequencer` takes the queued requests, after a short wait for more (`linger`).
-//! 3. `batch` evaluates them in order against an `overlay`, which buffers their changes on top of a
-//!    `base` state.
-//! 4. `sequencer` commits the result atomically. If the outcome is unknown, the `writer_record`
-//!    resolves it.
-//! 5. `publish` passes the committed batch to the cache and the watchers, and then the clients get
-//!    their responses.
+//! 3. `batch` evaluates them in order against an overlay (`mvcc::overlay`), which buffers their
+//!    changes. `authorize` checks each request, and `mvcc::txn`, `mvcc::lease` or `apply` executes
+//!    it.
+//! 4. `sequencer` commits the result atomically. If the outcome is unknown, the sequencer looks it
+//!    up in the writer record (`cluster::writer_record`).
+//! 5. `mvcc::publish` passes the committed batch to the cache and the watchers, and then the
+//!    clients get their responses.
+//!
+//! A *state* is the value of the keyspace's [`State`](super::keyspace::State) record, which every
+//! batch rewrites. Each batch is *guarded* by the state that it was evaluated against: like an etcd
+//! transaction with one compare, it is applied only if that record is unchanged.
 
 pub(crate) mod apply;
 pub mod authorize;

@@ -403,8 +403,8 @@ impl Handle {
     /// Returns the newest of `known`, the states in the leader's responses and the states passed to
     /// [`see`](Self::see).
     ///
-    /// No response of this server may reflect an older state, even if this one has not been
-    /// published locally yet.
+    /// This server must not respond from an older state than the returned one, even if the returned
+    /// state has not been published locally yet.
     pub fn heard(&self, known: State) -> State {
         self.heard.state(known)
     }
@@ -434,7 +434,7 @@ impl Handle {
         }
     }
 
-    /// Reserves `bytes` of backlog space for data that is not a request yet.
+    /// Reserves `bytes` of backlog space for data that has not been turned into a request yet.
     pub fn reserve_backlog_bytes(&self, bytes: usize) -> Result<SemaphorePermit<'_>> {
         // Charge a minimum size, so that the backlog holds no more requests than the queue.
         let min_bytes = MAX_BACKLOG_BYTES / MAX_QUEUED_REQUESTS;
@@ -443,7 +443,8 @@ impl Handle {
         slot.map_err(|_| Error::TooManyRequests)
     }
 
-    /// Acquires queue bytes for the request, which counts against the backlog while it waits.
+    /// Reserves the request's share of [`MAX_QUEUED_BYTES`]. While the request waits for that
+    /// share, it counts against the backlog.
     async fn permit(&self, call: &Call) -> Result<OwnedSemaphorePermit> {
         let _reservation = self.reserve_backlog(call)?;
         let bytes = self.bytes.clone();

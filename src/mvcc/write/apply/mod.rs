@@ -1,4 +1,5 @@
-//! Requests that change the state of a keyspace without changing any key.
+//! Applies the requests that change no key or lease: alarms, auth changes, compactions and
+//! downgrades.
 
 pub(crate) mod alarm;
 pub(crate) mod auth_change;

@@ -50,7 +50,8 @@ impl Contention {
 }
 
 /// Returns waiting requests to their submitters if the leader is reachable again, since forwarding
-/// is better than competing with it. None of the requests may have been applied.
+/// is better than competing with the leader. The caller must be sure that none of the requests has
+/// been applied.
 pub fn redirect_to_leader(link: &forward::Current, waiting: &mut VecDeque<Pending>) {
     if link.borrow().is_none() {
         return;

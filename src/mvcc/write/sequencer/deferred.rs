@@ -9,15 +9,15 @@ use std::collections::VecDeque;
 use std::time::Duration;
 use tokio::time::Instant;
 
-/// If a request has been reading for this long when its view expires or the cache advances, it is
-/// deferred.
+/// Reading time after which a request counts as slow. A slow request is deferred if its view
+/// expires or the cache advances during its evaluation.
 pub const LONG_EVALUATION: Duration = Duration::from_secs(2);
 
 /// The deferred requests, and the state of any unreadable keys.
 #[derive(Default)]
 pub struct Deferred {
-    /// Retried when no other request is waiting. The list stays short: each entry first ran for
-    /// [`LONG_EVALUATION`], and is dropped when its client cancels.
+    /// The deferred requests, which are retried when no other request is waiting. The list stays
+    /// short: each entry first ran for [`LONG_EVALUATION`], and is dropped when its client cancels.
     requests: VecDeque<Pending>,
     /// When keys were first found to be unreadable.
     unreadable_since: Option<Instant>,

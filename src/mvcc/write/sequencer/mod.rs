@@ -150,8 +150,8 @@ enum BaseKind {
     Known,
     /// The newest state. A view is opened only if needed.
     Newest,
-    /// A view opened up front. Under constant writes from other servers, a view opened on demand
-    /// might never match the cached state.
+    /// The state of a view that is opened before the evaluation starts. Under constant writes from
+    /// other servers, a view opened on demand might never match the cached state.
     View,
 }
 
@@ -353,8 +353,8 @@ impl Sequencer {
             ..
         } = evaluation;
         let size_check = overlay.check_response_size();
-        // While an earlier attempt is unresolved, even an empty batch is committed, to fence that
-        // attempt.
+        // While an earlier attempt is unresolved, even an empty batch is committed. The commit
+        // changes the state, so the earlier attempt can no longer be applied.
         if size_check.is_ok() && overlay.is_unchanged(&before) && self.unresolved.is_empty() {
             if let Some(unpublished) = unpublished {
                 unpublished.publish(&self.context);
@@ -373,7 +373,8 @@ impl Sequencer {
             writer: self.context.job.writer,
             sequence: self.sequence,
         };
-        // The batch was within the limit before its last request.
+        // The batch was within the limit before its last request, so any excess is due to that
+        // request.
         let is_last_large = overlay.bytes() > self.batch_limits().bytes;
         let (attempt, batch) = Attempt::new(&self.context, id, before, overlay, responses);
         let started = Instant::now();
@@ -468,8 +469,8 @@ impl Sequencer {
     }
 
     /// Narrows down which request has a failing read, by ending the next batch before `index`.
-    /// Returns whether the first request is the cause and may be removed, which it may not while an
-    /// attempt is unresolved.
+    /// Returns `true` if the first request is the cause and can be removed from the queue. No
+    /// request can be removed while an attempt is unresolved.
     ///
     /// Keys are prefetched for many requests together, so a request is only blamed once it has
     /// failed alone. Bisection would be too slow: each try can take a second, and the preceding
@@ -599,7 +600,8 @@ async fn receive(
 }
 
 /// Responds to the requests at the front of `waiting`, in reverse order. A connection that
-/// forwarded many requests is woken by the response to its first, and then finds all of them ready.
+/// forwarded many requests waits on the earliest one, so it wakes up once and finds all of its
+/// responses ready.
 fn respond(responses: Vec<Result<Response>>, waiting: &mut VecDeque<Pending>) {
     let count = responses.len().min(waiting.len());
     for (response, pending) in responses.into_iter().zip(waiting.drain(..count)).rev() {

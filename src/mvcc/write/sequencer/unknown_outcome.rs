@@ -1,4 +1,5 @@
-//! Resolves commits with an unknown outcome, which may have been applied or may still be.
+//! Resolves commits with an unknown outcome. Such a commit may have been applied already, may be
+//! applied later, or may never be applied.
 
 use super::attempt::Attempt;
 use crate::error::Result;
@@ -11,7 +12,7 @@ use crate::store::View;
 pub enum Resolution {
     /// This attempt was applied, so the others never will be.
     Applied(Box<Attempt>),
-    /// None has been applied so far. Those that no longer can be were dropped.
+    /// No attempt has been applied so far. Attempts that can no longer be applied were dropped.
     NotYet,
     /// The writer record was garbage-collected, so the outcome cannot be determined.
     Unknowable,
@@ -27,8 +28,8 @@ pub async fn resolve(job: &Job, view: &View, unresolved: &mut Vec<Attempt>) -> R
         let applied = unresolved.swap_remove(applied);
         return Ok(Resolution::Applied(Box::new(applied)));
     }
-    // Drop attempts whose guard can no longer match. A server that keeps losing conflicts would
-    // never fence them with a commit of its own.
+    // Drop attempts whose guard can no longer match. A commit by this server would also rule them
+    // out, but a server that keeps losing conflicts never makes one.
     let state = lookup::state(view, &job.layout).await?;
     unresolved.retain(|attempt| attempt.before == state);
     Ok(Resolution::NotYet)
