@@ -486,7 +486,7 @@ async fn unsupported_methods_return_unimplemented() {
         ),
         (
             "/etcdserverpb.Cluster/MemberRemove",
-            "the servers of this store are no group: each belongs to it as long as it runs",
+            "membership changes require a Raft cluster; with this store, a server is a member while it is running",
         ),
         (
             "/etcdserverpb.Nothing/Get",

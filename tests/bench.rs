@@ -213,10 +213,10 @@ fn ctrl_c_ends_a_run_that_asks_for_a_password() {
         .stdout(Stdio::piped())
         .spawn()
         .unwrap();
-    let mut question = [0; "Password of root: ".len()];
+    let mut question = [0; "Password for root: ".len()];
     let mut shown = script.stdout.take().unwrap();
     shown.read_exact(&mut question).unwrap();
-    assert_eq!(text(&question), "Password of root: ");
+    assert_eq!(text(&question), "Password for root: ");
     // Send Ctrl-C, then EOF, which on its own would mean an empty password.
     script.stdin.take().unwrap().write_all(b"\x03").unwrap();
     assert_eq!(script.wait().unwrap().code(), Some(130));
@@ -463,7 +463,7 @@ fn suite_fails_when_no_operation_succeeds() {
         server.port()
     ));
     let error = text(&output.stderr);
-    assert!(error.contains("no operation has succeeded"), "{error}");
+    assert!(error.contains("no operation succeeded"), "{error}");
     assert_eq!(output.status.code(), Some(1));
     let report: Value = serde_json::from_slice(&output.stdout).unwrap();
     assert_eq!(report["rows"][0]["row"], "watch-1000");
@@ -609,9 +609,9 @@ fn memory_prints_a_markdown_table_without_disabled_rows() {
             "connection, asked once",
             "lease without keys",
             "lease with one key",
-            "server with none of it",
-            "server with all of it",
-            "server after all was taken away"
+            "total when idle",
+            "total with all objects",
+            "total after cleanup"
         ]
     );
     let made: Vec<_> = lines[2..8].iter().map(|line| &line[2][..]).collect();
@@ -629,7 +629,7 @@ fn invalid_flags_print_an_error_and_exit_with_2() {
         ("put --rate 0", "--rate must be more than 0"),
         ("put --rate nan", "--rate must be more than 0"),
         ("put --threads 0", "--threads must be at least 1"),
-        ("put --clients 2 --conns 3", "--conns 3 is more than the 2"),
+        ("put --clients 2 --conns 3", "--conns 3 exceeds the 2"),
         ("put --key-size 8", "--key-size 8 is too small"),
         ("put --key-space 0", "--key-space must be at least 1"),
         (
@@ -655,23 +655,23 @@ fn invalid_flags_print_an_error_and_exit_with_2() {
             "watch --distinct --watchers 100 --key-space 10",
             "raise --key-space to at least 100",
         ),
-        ("watch --apart", "name two"),
+        ("watch --apart", "needs at least two --endpoints"),
         (
             "all --target fdb-per-put",
-            "the table of goals is about servers",
+            "bench all measures only servers",
         ),
         ("mixed --reads-per-write -1", "unexpected argument"),
         ("lease --ttl 0", "--ttl must be at least 1"),
-        ("all --only fly", "no row is called fly"),
-        ("memory", "add --pid 127.0.0.1:2379=PID"),
+        ("all --only fly", "unknown row fly"),
+        ("memory", "give exactly one --pid 127.0.0.1:2379=PID"),
         (
             "memory --name a --pid a=1 --compare noop --pid noop=1",
             "noop keeps nothing",
         ),
-        ("memory --pid b=1", "no server of this run is called so"),
+        ("memory --pid b=1", "no server in this run has that name"),
         (
             "memory --name a --pid a=4294967295",
-            "--pid a=4294967295: cannot look at process",
+            "--pid a=4294967295: cannot inspect process",
         ),
         ("memory --steady 0s", "--steady must be more than 0"),
         ("memory --prefix=", "--prefix must not be empty"),
@@ -724,7 +724,7 @@ fn results_are_printed_when_a_monitored_process_exits() {
     let output = interrupted("-INT", run);
     let error = text(&output.stderr);
     assert_eq!(output.status.code(), Some(1), "{error}");
-    assert!(error.contains("does it still run?"), "{error}");
+    assert!(error.contains("is it still running?"), "{error}");
     let report: Value = serde_json::from_slice(&output.stdout).unwrap();
     assert!(report["operations"].as_u64().unwrap() > 0);
 }

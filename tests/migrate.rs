@@ -92,7 +92,7 @@ async fn check(source: &Server, backend: &[&str], expected: &str) {
     assert_eq!(left.expect("a response").into_inner().keys, ["leased"]);
     drop(server);
     let (done, output) = migrate(&endpoint, backend);
-    assert!(!done && output.contains("new directory"), "{output}");
+    assert!(!done && output.contains("new data directory"), "{output}");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

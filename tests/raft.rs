@@ -205,7 +205,7 @@ async fn members_wait_for_a_quorum_and_serve_with_one() {
         cluster.start(0);
         let server = cluster.server(0);
         wait_until("it logs the unreachable members", || {
-            server.logged("cannot reach a member") >= 2
+            server.logged("peer is unreachable") >= 2
         })
         .await;
         assert!(server.terminate().success());
@@ -336,7 +336,7 @@ async fn member_of_another_cluster_is_rejected() {
     cluster.start_as(2, bootstrapping);
     let server = cluster.server(2);
     wait_until("it has bootstrapped", || {
-        server.logged("cannot reach a member") > 0
+        server.logged("peer is unreachable") > 0
     })
     .await;
     cluster.kill(2);
@@ -349,7 +349,7 @@ async fn member_of_another_cluster_is_rejected() {
     wait_until("it is rejected", || server.logged("is of the cluster") > 0).await;
     for number in [0, 1] {
         let server = cluster.server(number);
-        wait_until("each refuses it", || server.logged("refused a member") > 0).await;
+        wait_until("each refuses it", || server.logged("rejected peer request") > 0).await;
     }
     put(&client, "key", "2").await;
     cluster.kill(2);
@@ -371,12 +371,12 @@ async fn member_of_another_cluster_is_rejected() {
     let message = refusal(&mut named(&format!("{own},m0=http://127.0.0.1:1")));
     assert!(message.contains("cannot fetch cluster info"), "{message}");
     let message = refusal(&mut named(&format!("{own},m0={}", cluster.peer_url(0))));
-    assert!(message.contains("is not the cluster"), "{message}");
+    assert!(message.contains("does not match cluster"), "{message}");
     let message = refusal(&mut named(&own));
-    assert!(message.contains("names no other member"), "{message}");
+    assert!(message.contains("lists no other member"), "{message}");
     let message = refusal(&mut changed("m2", "m1"));
     assert!(
-        message.contains("no two members have one name"),
+        message.contains("member names must be unique"),
         "{message}"
     );
     assert!(!directory.exists());
@@ -507,7 +507,7 @@ async fn peer_tls_rejects_expired_and_untrusted_certificates() {
         cluster.start_as(2, command);
         let server = cluster.server(2);
         wait_until("its certificate is refused", || {
-            server.logged("cannot reach a member") >= 2
+            server.logged("peer is unreachable") >= 2
         })
         .await;
         put(&client, "key", "2").await;
@@ -577,7 +577,7 @@ async fn peer_tls_checks_common_name_hostname_address_and_crl() {
         start_with(&mut cluster, 2, &wrong);
         let server = cluster.server(2);
         wait_until("it is refused by both", || {
-            server.logged("cannot reach a member") >= 2
+            server.logged("peer is unreachable") >= 2
         })
         .await;
         put(&client, "key", "2").await;
@@ -662,7 +662,7 @@ async fn lagging_member_catches_up_from_a_snapshot() {
         get(&back, "count").await.expect("there"),
         counted.to_string()
     );
-    assert_eq!(cluster.server(away).logged("took a whole state"), 1);
+    assert_eq!(cluster.server(away).logged("installed a snapshot"), 1);
     let seen = watched(&back, "count", 1, counted + 1).await;
     let all: Vec<_> = (0..=counted).map(|number| number.to_string()).collect();
     assert_eq!(seen, all);

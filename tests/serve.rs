@@ -294,10 +294,10 @@ fn invalid_foundationdb_paths_are_refused() {
             "--fdb-tls-ca-file=/nowhere.pem",
             "--fdb-tls-ca-file /nowhere.pem cannot be read",
         ),
-        ("--fdb-trace-dir=/nowhere", "/nowhere is no directory"),
+        ("--fdb-trace-dir=/nowhere", "/nowhere is not a directory"),
         (
             "--fdb-external-client-dir=/nowhere",
-            "/nowhere is no directory",
+            "/nowhere is not a directory",
         ),
     ] {
         let (code, line) = refused(kvtool(&args).arg(flag));
@@ -366,7 +366,7 @@ fn foundationdb_clusters_that_cannot_be_used_are_refused() {
     ] {
         let (code, line) = refusal(flag, value);
         assert_eq!(code, EXIT_UNAVAILABLE, "{line}");
-        assert!(line.contains("did not answer in 5 s"), "{line}");
+        assert!(line.contains("did not respond within 5 s"), "{line}");
     }
 }
 
@@ -384,7 +384,7 @@ fn bad_settings_are_refused_with_one_line_that_names_them() {
     for (args, message) in [
         (&["--max-txn-ops", "0"][..], "--max-txn-ops 0: "),
         (&["--listen-client-urls", "2379"], "not a URL"),
-        (&["--store", "memory", "--data-dir", "d"], "leave this out"),
+        (&["--store", "memory", "--data-dir", "d"], "remove this setting"),
         (&["--config-file", &unknown], "unknown setting 'data_dir'"),
         (&["--config-file", &broken], "not valid YAML"),
         (
@@ -419,7 +419,7 @@ fn unused_certificate_is_logged_and_ignored() {
     let files = ["--cert-file=/nowhere", "--key-file=/nowhere"];
     let mut server = Server::spawn(kvtool(&[&memory[..], &files].concat()));
     for setting in ["cert-file", "key-file"] {
-        let entry = server.wait_for("this setting is ignored");
+        let entry = server.wait_for("ignoring TLS setting");
         assert_eq!(entry["setting"], setting);
     }
     server.wait_for("ready to serve client requests");

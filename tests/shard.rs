@@ -98,7 +98,7 @@ async fn keys_move_between_groups_while_they_are_written() {
                 "{output}"
             );
             let (done, output) = plane.run(&["cancel"]);
-            assert!(!done && output.contains("nothing is under way"), "{output}");
+            assert!(!done && output.contains("no change is in progress"), "{output}");
         }
     });
     let ((), changed) = tokio::join!(writing, changing);

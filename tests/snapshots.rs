@@ -262,7 +262,7 @@ async fn cluster_starts_from_restored_members() {
     kvtool(&[&["snapshot", "restore", text(&file)], &other[..]].concat());
     let (restored, output) = restore_member(&file, &cluster, 0);
     assert!(
-        !restored && output.contains("take a new directory"),
+        !restored && output.contains("Use a new data directory"),
         "{output}"
     );
     std::fs::remove_dir_all(cluster.directory(0)).expect("it was made");
@@ -342,7 +342,7 @@ async fn members_restored_from_different_files_reject_each_other() {
     let led = cluster.leader(&[0, 1]).await;
     assert_ne!(led, 2);
     let deadline = Instant::now() + TIMEOUT;
-    while cluster.server(2).logged("cannot reach a member") < 2 {
+    while cluster.server(2).logged("peer is unreachable") < 2 {
         assert!(Instant::now() < deadline, "{}", cluster.server(2).log());
         tokio::time::sleep(POLL_INTERVAL).await;
     }

@@ -113,7 +113,7 @@ async fn client_certificates_are_verified_and_files_reloaded() {
     // An invalid CRL file is logged and the previous one stays in use.
     fs::write(&crl, "nonsense").unwrap();
     assert!(!is_accepted(&server, &trusted, Some(&good)).await);
-    assert!(server.wait_for_log("the former stay"));
+    assert!(server.wait_for_log("keeping the previous certificates"));
     fs::write(&crl, authority.revoke(&[])).unwrap();
     assert!(is_accepted(&server, &trusted, Some(&good)).await);
     // Replace the server certificate, key first. The old pair stays in use while the files do not

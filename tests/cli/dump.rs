@@ -124,7 +124,7 @@ async fn dump_of_a_compacted_revision_completes_or_fails() {
             Some(0) => assert_eq!(keys(&text).len(), MANY_KEYS),
             code => {
                 assert_eq!(code, Some(4), "{error}");
-                assert!(error.contains("incomplete, ended after"), "{error}");
+                assert!(error.contains("incomplete: stopped after"), "{error}");
                 assert!(error.contains("has been compacted"), "{error}");
             }
         }

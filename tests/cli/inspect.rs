@@ -214,7 +214,7 @@ async fn raw_shows_a_directory_that_no_server_has_open() {
         &["inspect-keyspace", "--raw", "--data-dir", directory],
     ));
     assert_eq!(code, 1);
-    assert!(error.contains("holds no store"), "{error}");
+    assert!(error.contains("does not contain a kvtool store"), "{error}");
     assert!(!path.exists());
 
     let store = Store::Local(Local::open(&path, BlockCache::default()).unwrap());
@@ -224,7 +224,7 @@ async fn raw_shows_a_directory_that_no_server_has_open() {
         "kvtool",
         &["inspect-keyspace", "--raw", "--data-dir", directory],
     ));
-    assert!(error.contains("another kvtool uses"), "{error}");
+    assert!(error.contains("another kvtool process is using"), "{error}");
     store.close().await.unwrap();
 
     let all = [("one".to_owned(), 2, 3), ("two".to_owned(), 2, 3)];

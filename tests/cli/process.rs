@@ -157,7 +157,7 @@ async fn snapshot_save_replaces_only_regular_files() {
     assert!(made.success());
     let (code, _, error) = failed(save(&pipe));
     assert_eq!(code, 2);
-    assert!(error.contains("is no regular file"), "{error}");
+    assert!(error.contains("is not a regular file"), "{error}");
     assert!(!pipe.is_file());
 }
 

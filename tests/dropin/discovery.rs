@@ -10,7 +10,7 @@ use std::path::Path;
 use std::process::Command;
 use tempfile::TempDir;
 
-const WAITS: &str = "waiting for other members in the registry";
+const WAITS: &str = "waiting for other members to register";
 
 /// A member that bootstraps through discovery.
 struct Member {
@@ -85,7 +85,7 @@ async fn find_each_other(program: &Program, data_dir: &Path) {
     let mut first = Server::spawn(a.command(&registry));
     first.wait_for_message(WAITS);
     registry.kill();
-    first.wait_for_message("the registry of members is asked again");
+    first.wait_for_message("discovery request failed; retrying");
     let mut registry = Registry::start_at(program, data_dir, registry.port(), &[]);
     let others = [&b, &c].map(|member| Server::spawn(member.command(&registry)));
     let mut servers = Vec::from_iter(std::iter::once(first).chain(others));
@@ -108,7 +108,7 @@ async fn find_each_other(program: &Program, data_dir: &Path) {
     registry.kill();
     assert_eq!(servers.remove(0).stop(), Some(0));
     let mut again = Server::start(a.command(&registry));
-    again.wait_for_message("discovery is not needed: the data directory is that of a member");
+    again.wait_for_message("skipping discovery: the data directory already belongs to a member");
     assert_eq!(again.stop(), Some(0));
 }
 

@@ -71,7 +71,7 @@ fn peer_tls_without_a_ca_starts_with_a_warning() {
     let mut command = member(directory.path(), "a", &format!("a={url}"), &url);
     command.arg("--feature-gates=SetMemberLocalAddr=true");
     let mut server = Server::start(command);
-    for warning in ["whoever reaches the peer port", "no address to call"] {
+    for warning in ["any client of the peer port", "no non-loopback IP address"] {
         server.until(|entry| entry["msg"].as_str().is_some_and(|it| it.contains(warning)));
     }
     assert_eq!(server.stop(), Some(0));

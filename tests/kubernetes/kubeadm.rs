@@ -227,7 +227,7 @@ async fn renew(node: &Node, etcd: &Server) {
     }
     let is_read = async || {
         node.voters();
-        etcd.logged("the certificates have changed, and are read again") > 0
+        etcd.logged("reloaded changed certificates") > 0
     };
     eventually("the certificates are read again", is_read).await;
 }

@@ -199,7 +199,7 @@ async fn a_real_apiserver_survives_replacing_etcd_with_kvtool() {
     let before = api.get(MAPS).await.expect(200);
     etcd.terminate();
     let mut etcd = start(&ours);
-    assert!(etcd.wait_for_log("took over the keyspace of an etcd"));
+    assert!(etcd.wait_for_log("took over the etcd keyspace"));
     api.wait_ready().await;
     let after = api.get(MAPS).await.expect(200);
     assert_eq!(after["items"], before["items"]);

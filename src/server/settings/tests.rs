@@ -165,7 +165,7 @@ fn invalid_settings_get_specific_errors() {
             "not a duration",
         ),
         (&["--grpc-keepalive-interval=-1s"], "not a duration"),
-        (&["--etcd-version", "3.7"], "not a version"),
+        (&["--etcd-version", "3.7"], "invalid version"),
         (&["--auto-compaction-retention", "1y"], "not a duration"),
         (
             &[
@@ -222,7 +222,7 @@ fn invalid_settings_get_specific_errors() {
                 "--cert-file=c",
                 "--key-file=k",
             ],
-            "x is none of TLS_",
+            "unsupported cipher suite x; supported suites: TLS_",
         ),
         (
             &[
@@ -268,10 +268,10 @@ fn invalid_settings_get_specific_errors() {
         (&["--auth-token", "x"], "simple or jwt"),
         (&["--auth-token", "jwt,x=y"], "x=y: expected sign-method="),
         (&["--auth-token", "jwt"], "sign-method=RS256"),
-        (&["--auth-token", "jwt,sign-method=x"], "is one of HS256"),
+        (&["--auth-token", "jwt,sign-method=x"], "unsupported sign-method: expected HS256"),
         (
             &["--auth-token", "jwt,sign-method=ES256"],
-            "a key is missing",
+            "missing JWT key",
         ),
         (&["--auth-token", "jwt,priv-key=/none"], "cannot read /none"),
         (&["--bcrypt-cost", "3"], "from 4 to 31"),
