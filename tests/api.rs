@@ -482,7 +482,7 @@ async fn unsupported_methods_return_unimplemented() {
     for (path, text) in [
         (
             "/etcdserverpb.Maintenance/Nothing",
-            "this server does not offer the method",
+            "method is not implemented by this server",
         ),
         (
             "/etcdserverpb.Cluster/MemberRemove",

@@ -69,8 +69,8 @@ async fn tls_cluster_is_reachable_only_with_valid_certificates() {
     }
 
     // FoundationDB reports no error for an untrusted certificate. The connection just times out.
-    let silence = "did not respond within 5 s: check that it runs, that its addresses can be reached, \
-                   its TLS settings,";
+    let silence = "did not respond within 5 s: check that it is running and reachable, \
+                   that the TLS settings are correct,";
     let unknown_client = Tls {
         authority: own.authority.clone(),
         ..foreign.clone()

@@ -189,7 +189,7 @@ fn a_second_signal_ends_a_server_that_waits_for_a_client() {
     assert_eq!(&response, b"HTTP/1.1 100");
 
     server.signal(Signal::TERM);
-    server.wait_for("a second signal stops at once");
+    server.wait_for("send a second signal to exit immediately");
     server.signal(Signal::TERM);
     assert_eq!(server.exit_code(), Some(i32::from(EXIT_INTERRUPTED)));
 }
@@ -354,7 +354,7 @@ fn foundationdb_clusters_that_cannot_be_used_are_refused() {
         let _ = writeln!(std::io::stderr(), "SKIP serve clusters: no libfdb_c.so");
         return;
     }
-    assert!(line.contains("words is no cluster file"), "{line}");
+    assert!(line.contains("words is not a valid cluster file"), "{line}");
     let (_, line) = refusal("--fdb-connection-string", "garbage");
     assert!(
         line.contains("the connection string is not of the form"),

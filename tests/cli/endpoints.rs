@@ -121,7 +121,7 @@ fn unresponsive_server_is_unavailable() {
     ];
     let (code, _, error) = failed(command("kvtool", &args));
     assert_eq!(code, 3);
-    assert!(error.contains("no answer in time"), "{error}");
+    assert!(error.contains("request timed out"), "{error}");
 }
 
 /// A server that is frozen or closes every connection still accepts them, so a successful connect
