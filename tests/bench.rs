@@ -322,7 +322,7 @@ fn fdb_baseline_is_measured_and_cleans_up() {
         "get {SMALL} --target fdb-per-put --fdb-cluster-file {file}"
     ));
     assert_eq!(output.status.code(), Some(2));
-    assert!(text(&output.stderr).contains("fdb-per-put can only be written to"));
+    assert!(text(&output.stderr).contains("fdb-per-put supports only put and txn-put"));
 }
 
 #[test]

@@ -349,7 +349,10 @@ async fn member_of_another_cluster_is_rejected() {
     wait_until("it is rejected", || server.logged("is of the cluster") > 0).await;
     for number in [0, 1] {
         let server = cluster.server(number);
-        wait_until("each refuses it", || server.logged("rejected peer request") > 0).await;
+        wait_until("each refuses it", || {
+            server.logged("rejected peer request") > 0
+        })
+        .await;
     }
     put(&client, "key", "2").await;
     cluster.kill(2);
@@ -375,10 +378,7 @@ async fn member_of_another_cluster_is_rejected() {
     let message = refusal(&mut named(&own));
     assert!(message.contains("lists no other member"), "{message}");
     let message = refusal(&mut changed("m2", "m1"));
-    assert!(
-        message.contains("member names must be unique"),
-        "{message}"
-    );
+    assert!(message.contains("member names must be unique"), "{message}");
     assert!(!directory.exists());
     put(&client, "key", "3").await;
 }

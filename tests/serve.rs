@@ -384,7 +384,10 @@ fn bad_settings_are_refused_with_one_line_that_names_them() {
     for (args, message) in [
         (&["--max-txn-ops", "0"][..], "--max-txn-ops 0: "),
         (&["--listen-client-urls", "2379"], "not a URL"),
-        (&["--store", "memory", "--data-dir", "d"], "remove this setting"),
+        (
+            &["--store", "memory", "--data-dir", "d"],
+            "remove this setting",
+        ),
         (&["--config-file", &unknown], "unknown setting 'data_dir'"),
         (&["--config-file", &broken], "not valid YAML"),
         (

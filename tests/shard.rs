@@ -94,11 +94,14 @@ async fn keys_move_between_groups_while_they_are_written() {
             assert!(partitions.iter().all(|it| it["group"] != "a"), "{left}");
             let (done, output) = plane.run(&["move", "1", "nobody"]);
             assert!(
-                !done && output.contains("no group of the name nobody"),
+                !done && output.contains("group nobody not found"),
                 "{output}"
             );
             let (done, output) = plane.run(&["cancel"]);
-            assert!(!done && output.contains("no change is in progress"), "{output}");
+            assert!(
+                !done && output.contains("no change is in progress"),
+                "{output}"
+            );
         }
     });
     let ((), changed) = tokio::join!(writing, changing);

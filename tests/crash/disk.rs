@@ -169,7 +169,10 @@ async fn second_process_is_refused_and_the_first_keeps_serving() {
     let mut client = Client::connect(&server.endpoint()).await.expect("connects");
     put(&mut client, 0).await.expect("puts");
     let message = start_refused(directory.path());
-    assert!(message.contains("another kvtool process is using"), "{message}");
+    assert!(
+        message.contains("another kvtool process is using"),
+        "{message}"
+    );
     put(&mut client, 1).await.expect("puts");
     assert_eq!(read_all(&server.endpoint()).await.expect("reads"), 2);
 }

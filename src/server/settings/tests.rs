@@ -268,7 +268,10 @@ fn invalid_settings_get_specific_errors() {
         (&["--auth-token", "x"], "simple or jwt"),
         (&["--auth-token", "jwt,x=y"], "x=y: expected sign-method="),
         (&["--auth-token", "jwt"], "sign-method=RS256"),
-        (&["--auth-token", "jwt,sign-method=x"], "unsupported sign-method: expected HS256"),
+        (
+            &["--auth-token", "jwt,sign-method=x"],
+            "unsupported sign-method: expected HS256",
+        ),
         (
             &["--auth-token", "jwt,sign-method=ES256"],
             "missing JWT key",

@@ -162,7 +162,10 @@ async fn failed_takeover_leaves_the_disk_unchanged() {
         format!("{:#}", result.unwrap_err())
     };
     let message = refusal().await;
-    assert!(message.contains("the key or meta bucket is missing"), "{message}");
+    assert!(
+        message.contains("the key or meta bucket is missing"),
+        "{message}"
+    );
     assert!(!path.join(OWN_NEW).exists());
     // The data was lost, or its disk is not mounted.
     fs::create_dir(path.join(TAKEOVER_DIR)).unwrap();
