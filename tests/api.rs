@@ -482,11 +482,11 @@ async fn unsupported_methods_return_unimplemented() {
     for (path, text) in [
         (
             "/etcdserverpb.Maintenance/Nothing",
-            "this server does not offer the method",
+            "method is not implemented by this server",
         ),
         (
             "/etcdserverpb.Cluster/MemberRemove",
-            "the servers of this store are no group: each belongs to it as long as it runs",
+            "membership changes require a Raft cluster; with this store, a server is a member while it is running",
         ),
         (
             "/etcdserverpb.Nothing/Get",
