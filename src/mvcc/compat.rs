@@ -21,8 +21,8 @@ pub mod in_mvcc {
 
     pub mod forward {
         pub use crate::mvcc::write::forward::{
-            Call, Current, ForwardOutcome as Handover, Heard, Link, MAX_IN_FLIGHT as UNDER_WAY_MAX,
-            Peers, Request, Response, connect_forever,
+            Call, Current, ForwardOutcome as Handover, Link, MAX_IN_FLIGHT as UNDER_WAY_MAX,
+            NewestSeen as Heard, Peers, Request, Response, connect_forever,
         };
     }
 
@@ -143,5 +143,36 @@ impl crate::mvcc::write::forward::Request {
     #[doc(hidden)]
     pub fn reads_ahead(&self, overlay: &crate::mvcc::overlay::Overlay) -> bool {
         self.reads_uncommitted_revision(overlay)
+    }
+}
+
+impl crate::mvcc::Tailer {
+    #[doc(hidden)]
+    pub fn is_read(&self) -> tokio::sync::watch::Receiver<bool> {
+        self.has_readers()
+    }
+
+    #[doc(hidden)]
+    pub fn look_for_readers(&self) {
+        self.update_has_readers()
+    }
+
+    #[doc(hidden)]
+    pub async fn look(&self) -> crate::error::Result<crate::mvcc::keyspace::State> {
+        self.refresh().await
+    }
+
+    #[doc(hidden)]
+    pub fn hear(&self, batch: bytes::Bytes) {
+        self.receive_relayed(batch)
+    }
+
+    #[doc(hidden)]
+    pub async fn bring(
+        &self,
+        view: &crate::store::View,
+        state: &crate::mvcc::keyspace::State,
+    ) -> crate::error::Result<()> {
+        self.publish_up_to(view, state).await
     }
 }

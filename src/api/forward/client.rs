@@ -139,7 +139,7 @@ impl LeaderConnection {
             closed: watch::Sender::new(false),
         });
         let (incoming, outgoing) = split(TokioIo::new(stream));
-        tokio::spawn(send(line.clone(), outgoing, tailer.is_read()));
+        tokio::spawn(send(line.clone(), outgoing, tailer.has_readers()));
         tokio::spawn(receive(line.clone(), incoming, tailer));
         Self(line)
     }
@@ -226,18 +226,18 @@ fn refuse(reply: oneshot::Sender<ForwardOutcome>) {
 async fn send(
     line: Arc<ConnectionState>,
     stream: impl AsyncWrite + Unpin,
-    mut is_read: watch::Receiver<bool>,
+    mut has_readers: watch::Receiver<bool>,
 ) {
     let mut closed = line.closed.subscribe();
     let mut writer = FrameWriter::new(stream);
-    is_read.mark_changed();
+    has_readers.mark_changed();
     loop {
         tokio::select! {
             biased;
             _ = closed.wait_for(|closed| *closed) => break,
             () = line.called.notified() => {}
-            Ok(()) = is_read.changed() => {
-                let summaries = !*is_read.borrow_and_update();
+            Ok(()) = has_readers.changed() => {
+                let summaries = !*has_readers.borrow_and_update();
                 line.outbox.lock().push(&Request {
                     request: Some(request::Request::Summaries(summaries)),
                     ..Request::default()
@@ -282,7 +282,7 @@ impl ConnectionState {
                 self.closed.send_replace(true);
             }
             for batch in responses.batches {
-                tailer.hear(batch);
+                tailer.receive_relayed(batch);
             }
             // Responses are unusable without the leader's state, which shows that they are at least
             // as recent as this server.

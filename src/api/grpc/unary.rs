@@ -331,10 +331,12 @@ fn announced_bytes(mut begun: &[u8], bytes_max: usize) -> Result<Option<usize>, 
 mod tests {
     use super::*;
     use futures_util::FutureExt;
+    use http_body::Frame;
     use proptest::prelude::*;
     use std::collections::VecDeque;
     use std::pin::Pin;
     use std::task::Context;
+    use std::task::Poll;
     use tonic::Code;
 
     const BYTES_MAX: usize = 100;

@@ -343,16 +343,17 @@ impl Instance {
             ..
         } = &*self.inner;
         if store.member().is_some() {
-            let heard = sequencer.heard(publisher.state());
+            let newest_seen = sequencer.newest_seen(publisher.state());
             let (mut states, mut leadership) = (publisher.states(), self.leadership());
-            let is_there = |published: &State| published.batch.sequence >= heard.batch.sequence;
+            let is_there =
+                |published: &State| published.batch.sequence >= newest_seen.batch.sequence;
             tokio::select! {
                 biased;
                 Ok(published) = states.wait_for(is_there) => return Ok(*published),
                 Ok(_) = leadership.wait_for(Leadership::is_known) => {}
                 () = tokio::time::sleep(ELECTION_GRACE) => {
                     let published = publisher.state();
-                    sequencer.forget(&heard, published);
+                    sequencer.forget(&newest_seen, published);
                     return Ok(published);
                 }
             }
@@ -372,7 +373,7 @@ impl Instance {
         match serializable {
             true => {
                 let published = publisher.state();
-                (sequencer.heard(published) == published).then_some(published)
+                (sequencer.newest_seen(published) == published).then_some(published)
             }
             false => read_index.known(),
         }
@@ -491,7 +492,9 @@ impl Instance {
 
     /// Returns a durable state that is at least as new as any response of this server.
     pub fn state(&self) -> State {
-        self.inner.sequencer.heard(self.inner.publisher.state())
+        self.inner
+            .sequencer
+            .newest_seen(self.inner.publisher.state())
     }
 
     /// Returns the cluster ID, which is the same on all servers of the instance.

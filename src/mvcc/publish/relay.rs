@@ -113,7 +113,7 @@ impl Relay {
 
     /// Notifies subscribers of a state that another server committed. They must read its changes
     /// from the store.
-    pub fn nudge(&self, state: &State) {
+    pub fn notify(&self, state: &State) {
         if self.0.receiver_count() > 0 {
             self.send(Report::state_only(state), None);
         }

@@ -61,7 +61,7 @@ pub struct Tailer {
     missed: Notify,
     /// The cache's lookup count at the last check, and when it last changed.
     last_read: Mutex<(u64, Instant)>,
-    is_read: watch::Sender<bool>,
+    has_readers: watch::Sender<bool>,
 }
 
 impl Tailer {
@@ -77,26 +77,26 @@ impl Tailer {
             relaying: AtomicU64::new(NO_WRITER),
             missed: Notify::new(),
             last_read: Mutex::new((0, Instant::now())),
-            is_read: watch::Sender::new(true),
+            has_readers: watch::Sender::new(true),
         }
     }
 
     /// Subscribes to a flag that is set while this server has watchers or recent readers. While the
     /// flag is clear, the leader only needs to relay summaries.
-    pub fn is_read(&self) -> watch::Receiver<bool> {
-        self.is_read.subscribe()
+    pub fn has_readers(&self) -> watch::Receiver<bool> {
+        self.has_readers.subscribe()
     }
 
-    /// Updates the value behind [`is_read`](Self::is_read).
-    pub fn look_for_readers(&self) {
+    /// Updates the value behind [`has_readers`](Self::has_readers).
+    pub fn update_has_readers(&self) {
         let lookups = self.publisher.cache.lookups();
         let mut last = self.last_read.lock();
         if last.0 != lookups || self.publisher.is_watched() {
             *last = (lookups, Instant::now());
         }
-        let is_read = last.1.elapsed() < READER_IDLE_TIMEOUT;
-        self.is_read
-            .send_if_modified(|before| std::mem::replace(before, is_read) != is_read);
+        let has_readers = last.1.elapsed() < READER_IDLE_TIMEOUT;
+        self.has_readers
+            .send_if_modified(|before| std::mem::replace(before, has_readers) != has_readers);
     }
 
     /// Tails the store until the instance is deleted or restored, and returns that error.
@@ -147,7 +147,7 @@ impl Tailer {
     /// # Errors
     ///
     /// Fails if the store cannot be read, or the instance was deleted or restored.
-    pub async fn look(&self) -> Result<State> {
+    pub async fn refresh(&self) -> Result<State> {
         if let Some(state) = self.known() {
             return Ok(state);
         }
@@ -158,7 +158,7 @@ impl Tailer {
         Ok(state)
     }
 
-    /// Like [`look`](Self::look), but always reads the store. For callers that know the published
+    /// Like [`refresh`](Self::refresh), but always reads the store. For callers that know the published
     /// state to be stale.
     ///
     /// # Errors
@@ -212,8 +212,8 @@ impl Tailer {
     }
 
     /// Publishes a batch relayed by the leader, if it directly follows the published state.
-    pub fn hear(&self, batch: Bytes) {
-        self.look_for_readers();
+    pub fn receive_relayed(&self, batch: Bytes) {
+        self.update_has_readers();
         let batch = match Relayed::decode(&self.job.layout, batch) {
             Ok(batch) => batch,
             Err(error) => {
@@ -264,7 +264,7 @@ impl Tailer {
                 return Ok(());
             }
             let rollback_check = self.check_not_rolled_back(view, state, &known);
-            let pull = self.pull(view, known.revision, state);
+            let pull = self.read_changes(view, known.revision, state);
             let pull = tokio::time::timeout(PULL_TIME, pull);
             let last = writer_record::last(view, &self.job.layout, state.batch.writer);
             let (rollback_check, pulled, last) = tokio::join!(rollback_check, pull, last);
@@ -283,7 +283,7 @@ impl Tailer {
             // If the local sequencer published concurrently, start over so that nothing is
             // published twice.
             if self.publisher.publish_after(&known, batch) {
-                self.relay.nudge(state);
+                self.relay.notify(state);
             }
         }
     }
@@ -310,7 +310,7 @@ impl Tailer {
     /// # Errors
     ///
     /// Fails if the store cannot be read or was rolled back to an older state.
-    pub async fn bring(&self, view: &View, state: &State) -> Result<()> {
+    pub async fn publish_up_to(&self, view: &View, state: &State) -> Result<()> {
         if state.lacks(&self.publisher.state()) {
             // Either the view lags and the guard will fail, or the store was rolled back and the
             // guard would wrongly pass.
@@ -355,7 +355,7 @@ impl Tailer {
 
     /// Reads the changes after revision `from`. Returns `None` if there are too many or some may
     /// have been compacted.
-    async fn pull(
+    async fn read_changes(
         &self,
         view: &View,
         from: i64,

@@ -186,12 +186,12 @@ impl CountLoader {
         let Some(tailer) = &self.tailer else {
             return true;
         };
-        let is_read = tailer.is_read();
-        if !*is_read.borrow() {
+        let has_readers = tailer.has_readers();
+        if !*has_readers.borrow() {
             // A reader may have arrived since the last batch.
-            tailer.look_for_readers();
+            tailer.update_has_readers();
         }
-        *is_read.borrow()
+        *has_readers.borrow()
     }
 
     /// Initializes the counts from the checkpoint and the history after it, if both are available.
@@ -327,7 +327,7 @@ impl CountLoader {
             return true;
         }
         if let Some(tailer) = &self.tailer
-            && tailer.look().await.is_err()
+            && tailer.refresh().await.is_err()
         {
             return false;
         }

@@ -100,7 +100,7 @@ impl ReadIndex {
                 return;
             }
             let begin = Instant::now();
-            let outcome = tailer.look().await;
+            let outcome = tailer.refresh().await;
             match &outcome {
                 Ok(_) => self.0.stats.look_times.note_time(begin.elapsed()),
                 Err(_) => self.0.stats.looks_failed.add(1),

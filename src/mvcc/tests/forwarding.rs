@@ -116,11 +116,11 @@ impl Peers for Wire {
             let wire = self.clone();
             let mut relayed = to.relayed().unwrap();
             tokio::spawn(async move {
-                let is_read = tailer.is_read();
+                let has_readers = tailer.has_readers();
                 while let Ok(batch) = relayed.recv().await {
                     if *wire.0.link_state.lock() == LinkState::Open {
-                        let is_read = *is_read.borrow();
-                        tailer.hear(batch.encoded(!is_read));
+                        let has_readers = *has_readers.borrow();
+                        tailer.receive_relayed(batch.encoded(!has_readers));
                     }
                 }
             });

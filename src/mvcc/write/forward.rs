@@ -86,13 +86,13 @@ pub trait Peers: fmt::Debug + Send + Sync {
 
 /// Tracks the newest state that this server has received with a response from the leader, or has
 /// shown to a client.
-pub struct Heard {
+pub struct NewestSeen {
     newest: Mutex<State>,
     /// The sequence number of `newest`, for lock-free comparisons.
     sequence: AtomicU64,
 }
 
-impl Heard {
+impl NewestSeen {
     /// Starts from a known state.
     pub fn new(state: State) -> Self {
         Self {

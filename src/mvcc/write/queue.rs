@@ -5,7 +5,7 @@
 //! in a bounded backlog. Beyond these limits requests are rejected, except for lease keep-alives,
 //! which wait.
 
-use super::forward::{self, ForwardOutcome, Heard};
+use super::forward::{self, ForwardOutcome, NewestSeen};
 use super::request::{Call, Request, Response};
 use crate::error::{Error, Result};
 use crate::mvcc::keyspace::background::Job;
@@ -161,7 +161,7 @@ pub struct Handle {
     /// Slots for requests that are being forwarded to the leader.
     forwards: Arc<Semaphore>,
     link: forward::Current,
-    heard: Arc<Heard>,
+    newest_seen: Arc<NewestSeen>,
     job: Job,
     /// How long a request may wait for its response.
     timeout: Duration,
@@ -189,7 +189,7 @@ pub fn open(
         backlog: Arc::new(Semaphore::new(MAX_BACKLOG_BYTES)),
         forwards: Arc::new(Semaphore::new(forward::MAX_IN_FLIGHT)),
         link,
-        heard: Arc::new(Heard::new(known)),
+        newest_seen: Arc::new(NewestSeen::new(known)),
         job: job.clone(),
         timeout,
         stats,
@@ -354,7 +354,7 @@ impl Handle {
         self.stats.count_handover(&outcome);
         match outcome {
             ForwardOutcome::Answered(response, state) => {
-                self.heard.note(state);
+                self.newest_seen.note(state);
                 Some(response)
             }
             ForwardOutcome::Lost => Some(Err(Error::LeaderLost)),
@@ -405,19 +405,19 @@ impl Handle {
     ///
     /// This server must not respond from an older state than the returned one, even if the returned
     /// state has not been published locally yet.
-    pub fn heard(&self, known: State) -> State {
-        self.heard.state(known)
+    pub fn newest_seen(&self, known: State) -> State {
+        self.newest_seen.state(known)
     }
 
     /// Records that a client has been shown data at `state`.
     pub fn see(&self, state: State) {
-        self.heard.note(state);
+        self.newest_seen.note(state);
     }
 
     /// Forgets a state returned by [`heard`](Self::heard) that never reached this server. Responses
     /// may be as old as `known` again.
     pub fn forget(&self, missed: &State, known: State) {
-        self.heard.forget(missed, known);
+        self.newest_seen.forget(missed, known);
     }
 
     fn try_permit(&self, call: &Call) -> Result<OwnedSemaphorePermit, TryAcquireError> {

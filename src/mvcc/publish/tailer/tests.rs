@@ -55,7 +55,7 @@ async fn write(job: &Job, ops: Vec<Op>) {
 async fn pulled(tailer: &Tailer, newest: State) -> Option<usize> {
     let store = &tailer.job.store;
     let view = store.view(Consistency::Linearizable).await.unwrap();
-    let pulled = tailer.pull(&view, 1, &newest).await.unwrap();
+    let pulled = tailer.read_changes(&view, 1, &newest).await.unwrap();
     pulled.map(|changes| changes.len())
 }
 
@@ -73,7 +73,10 @@ async fn pull_gives_up_after_time_limit() {
     slow.slow_down(2 * PULL_TIME);
     let view = Store::Faulty(slow).view(Consistency::Linearizable).await;
     let begin = Instant::now();
-    tailer.bring(&view.unwrap(), &state(6)).await.unwrap();
+    tailer
+        .publish_up_to(&view.unwrap(), &state(6))
+        .await
+        .unwrap();
     assert!(begin.elapsed() < 2 * PULL_TIME);
     assert_eq!(tailer.publisher.state(), state(6));
 }
@@ -87,7 +90,7 @@ async fn skipping_changes_resets_size_estimate() {
     assert!(size.estimate().is_some());
     let view = job.store.view(Consistency::Linearizable).await.unwrap();
     let newest = state(PULL_CHANGES_MAX as i64 + 2);
-    tailer.bring(&view, &newest).await.unwrap();
+    tailer.publish_up_to(&view, &newest).await.unwrap();
     assert_eq!(size.estimate(), None);
 }
 

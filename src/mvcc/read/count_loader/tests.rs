@@ -311,8 +311,8 @@ async fn cache_is_warmed_only_after_a_read() {
     let loader = CountLoader::new(job, publisher.clone(), Some(tailer.clone()));
     tokio::time::sleep(INTERVAL).await;
     // This batch makes the tailer notice that there are no readers.
-    relay.nudge(&publisher.state());
-    tailer.hear(relayed.try_recv().unwrap().encoded(true));
+    relay.notify(&publisher.state());
+    tailer.receive_relayed(relayed.try_recv().unwrap().encoded(true));
     let mut cold = Some(KeyRange::Span(Bytes::new(), None));
     loader.work(&mut cold).await.unwrap();
     assert!(cold.is_some());

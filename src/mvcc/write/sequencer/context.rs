@@ -71,7 +71,7 @@ impl Context {
         let layout = &self.job.layout;
         let state = lookup::state(&view, layout).await?;
         if let Some(tailer) = &self.tailer {
-            tailer.bring(&view, &state).await?;
+            tailer.publish_up_to(&view, &state).await?;
         }
         let base = Base::from_view(view, self.publisher.clone(), layout.clone(), state);
         Ok(self.evaluation(base, state))
