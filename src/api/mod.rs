@@ -1,5 +1,5 @@
-//! The gRPC services and HTTP endpoints of an instance. This layer only translates requests; `mvcc`
-//! implements their semantics.
+//! The gRPC services and HTTP endpoints of an instance. This layer translates requests for `mvcc`,
+//! which implements their semantics. Only locks and elections are implemented here.
 //!
 //! Each module depends only on those listed after it:
 //!

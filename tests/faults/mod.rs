@@ -13,7 +13,7 @@ mod testbed;
 use crate::support::drill::{Deployment as _, Drill};
 use kvtool::pb::etcdserverpb::{LeaseGrantRequest, LeaseTimeToLiveRequest};
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
-use testbed::{SERVERS, Site, is_leader};
+use testbed::{SERVERS, Testbed, is_leader};
 
 /// Alternating cluster pauses: one shorter and one longer than the request timeout.
 const PAUSES: [Duration; 2] = [Duration::from_secs(2), Duration::from_secs(8)];
@@ -38,7 +38,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(100);
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_cluster_is_paused() {
     const TEST: &str = "faults pause";
-    let Some(mut drill) = Drill::begin(TEST, async { Deployment::new(TEST) }).await else {
+    let Some(mut drill) = Drill::begin(TEST, async { Testbed::new(TEST) }).await else {
         return;
     };
     let mut pauses = PAUSES.iter().cycle();
@@ -54,7 +54,7 @@ async fn the_cluster_is_paused() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_cluster_is_killed_and_comes_back() {
     const TEST: &str = "faults restart";
-    let Some(mut drill) = Drill::begin(TEST, async { Deployment::new(TEST) }).await else {
+    let Some(mut drill) = Drill::begin(TEST, async { Testbed::new(TEST) }).await else {
         return;
     };
     while drill.should_continue().await {
@@ -75,7 +75,7 @@ async fn the_cluster_is_killed_and_comes_back() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_network_is_cut() {
     const TEST: &str = "faults network";
-    let Some(mut drill) = Drill::begin(TEST, async { Deployment::with_network(TEST) }).await else {
+    let Some(mut drill) = Drill::begin(TEST, async { Testbed::with_network(TEST) }).await else {
         return;
     };
     let mut cuts = CUTS.iter().cycle();
@@ -83,7 +83,7 @@ async fn the_network_is_cut() {
         // Partition either server, or both.
         let victims = [&[0][..], &[1], &[0, 1]];
         let victims = drill.random.pick(&victims);
-        let cut = |drill: &Drill<Site>, is_cut| {
+        let cut = |drill: &Drill<Testbed>, is_cut| {
             let network = drill.site.network.as_ref().expect("it has one");
             victims
                 .iter()
@@ -100,7 +100,7 @@ async fn the_network_is_cut() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_server_is_frozen_and_thawed() {
     const TEST: &str = "faults frozen";
-    let Some(mut drill) = Drill::begin(TEST, async { Deployment::new(TEST) }).await else {
+    let Some(mut drill) = Drill::begin(TEST, async { Testbed::new(TEST) }).await else {
         return;
     };
     while drill.should_continue().await {
@@ -134,7 +134,7 @@ async fn a_server_is_frozen_and_thawed() {
 }
 
 /// Waits until exactly one server reports that it is the leader, and returns it.
-async fn leader(drill: &Drill<Site>, timeout: Duration) -> usize {
+async fn leader(drill: &Drill<Testbed>, timeout: Duration) -> usize {
     let lead = async {
         loop {
             let mut leaders = Vec::new();
@@ -157,7 +157,7 @@ async fn leader(drill: &Drill<Site>, timeout: Duration) -> usize {
 async fn clocks_jump() {
     const TEST: &str = "faults clock";
     let site = async {
-        let site = Deployment::with_clocks(TEST)?;
+        let site = Testbed::with_clocks(TEST)?;
         assert_lease_ignores_clock_jump(&site).await;
         Some(site)
     };
@@ -176,7 +176,7 @@ async fn clocks_jump() {
 
 /// Asserts that a lease expires after its TTL and not when the clocks jump. The log timestamps
 /// prove that they did jump.
-async fn assert_lease_ignores_clock_jump(site: &Site) {
+async fn assert_lease_ignores_clock_jump(site: &Testbed) {
     const TTL: i64 = 2;
     const TURN: i64 = 3000;
     let (id, mut client) = (1, site.client(0).await);

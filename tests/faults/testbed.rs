@@ -14,7 +14,7 @@ use std::process::Command;
 pub const SERVERS: usize = 2;
 
 /// A cluster and its servers.
-pub struct Site {
+pub struct Testbed {
     // Declared first so that the servers are dropped before the cluster.
     pub servers: Vec<Server>,
     pub cluster: Cluster,
@@ -22,7 +22,7 @@ pub struct Site {
     pub clocks: Vec<Clock>,
 }
 
-impl drill::Deployment for Site {
+impl drill::Deployment for Testbed {
     const SERVERS: usize = SERVERS;
 
     async fn client(&self, number: usize) -> Client {
@@ -35,7 +35,7 @@ impl drill::Deployment for Site {
     }
 }
 
-impl Site {
+impl Testbed {
     /// Starts everything on loopback.
     pub fn new(test: &str) -> Option<Self> {
         Some(Self::over(Cluster::own(test)?, None, Vec::new()))

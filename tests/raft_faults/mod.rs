@@ -11,7 +11,7 @@ mod testbed;
 use crate::support::drill::Drill;
 use kvtool::pb::etcdserverpb::PutRequest;
 use std::time::{Duration, Instant};
-use testbed::{SERVERS, Site};
+use testbed::{SERVERS, Testbed};
 use tonic::Code;
 
 /// Downtimes used in rotation, from none to longer than an election.
@@ -25,7 +25,7 @@ const AWAY: [Duration; 3] = [
 const CUTS: [Duration; 2] = [Duration::from_secs(2), Duration::from_secs(5)];
 
 /// Picks the member for the next fault: usually the leader, otherwise any member.
-async fn victim(drill: &mut Drill<Site>) -> usize {
+async fn victim(drill: &mut Drill<Testbed>) -> usize {
     let leader = drill.site.leader().await;
     match drill.random.one_in(3) {
         true => drill.random.below(SERVERS as u64) as usize,
@@ -35,7 +35,7 @@ async fn victim(drill: &mut Drill<Site>) -> usize {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_member_is_killed_and_comes_back() {
-    let drill = Drill::begin("raft kill", async { Some(Site::new()) }).await;
+    let drill = Drill::begin("raft kill", async { Some(Testbed::new()) }).await;
     let mut drill = drill.expect("it can always be made");
     let mut times = AWAY.iter().cycle();
     while drill.should_continue().await {
@@ -59,7 +59,7 @@ async fn a_member_is_killed_and_comes_back() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_member_is_frozen_and_thawed() {
-    let drill = Drill::begin("raft frozen", async { Some(Site::new()) }).await;
+    let drill = Drill::begin("raft frozen", async { Some(Testbed::new()) }).await;
     let mut drill = drill.expect("it can always be made");
     let mut times = CUTS.iter().cycle();
     while drill.should_continue().await {
@@ -77,7 +77,7 @@ async fn a_member_is_frozen_and_thawed() {
 /// Simulates a lost disk: the member is removed and added again with an empty directory.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_member_is_wiped_and_added_again() {
-    let drill = Drill::begin("raft wiped", async { Some(Site::new()) }).await;
+    let drill = Drill::begin("raft wiped", async { Some(Testbed::new()) }).await;
     let mut drill = drill.expect("it can always be made");
     while drill.should_continue().await {
         let victim = victim(&mut drill).await;
@@ -92,7 +92,7 @@ async fn a_member_is_wiped_and_added_again() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_member_is_cut_off_from_the_others() {
     const TEST: &str = "raft network";
-    let Some(mut drill) = Drill::begin(TEST, async { Site::with_network(TEST) }).await else {
+    let Some(mut drill) = Drill::begin(TEST, async { Testbed::with_network(TEST) }).await else {
         return;
     };
     let mut times = CUTS.iter().cycle();
@@ -110,7 +110,7 @@ async fn a_member_is_cut_off_from_the_others() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn leader_with_a_nearly_full_disk_steps_down() {
     const TIMEOUT: Duration = Duration::from_secs(60);
-    let Some(site) = Site::with_disks("raft disk nearly full") else {
+    let Some(site) = Testbed::with_disks("raft disk nearly full") else {
         return;
     };
     let full = site.leader().await;
@@ -160,7 +160,7 @@ async fn leader_with_a_nearly_full_disk_steps_down() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn member_with_a_full_disk_exits_and_recovers() {
     const TEST: &str = "raft disk full";
-    let Some(mut drill) = Drill::begin(TEST, async { Site::with_disks(TEST) }).await else {
+    let Some(mut drill) = Drill::begin(TEST, async { Testbed::with_disks(TEST) }).await else {
         return;
     };
     while drill.should_continue().await {

@@ -11,7 +11,7 @@ use std::path::PathBuf;
 pub const SERVERS: usize = 3;
 
 /// A cluster with its optional namespaces and disks.
-pub struct Site {
+pub struct Testbed {
     // Declared first so that the servers are dropped before their networks and disks.
     pub group: RaftCluster,
     network: Option<Network>,
@@ -23,7 +23,7 @@ const FLAGS: &[&str] = &["--log-level", "debug"];
 /// Larger than what a drill writes, but quick to fill.
 const DISK: &str = "size=600m";
 
-impl drill::Deployment for Site {
+impl drill::Deployment for Testbed {
     const SERVERS: usize = SERVERS;
 
     async fn client(&self, number: usize) -> Client {
@@ -38,7 +38,7 @@ impl drill::Deployment for Site {
     }
 }
 
-impl Site {
+impl Testbed {
     /// Starts the cluster on loopback.
     pub fn new() -> Self {
         Self::over(RaftCluster::new(SERVERS, FLAGS), None, Vec::new())
