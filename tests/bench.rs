@@ -601,7 +601,7 @@ fn memory_prints_a_markdown_table_without_disabled_rows() {
         line.split('|').map(|cell| cell.trim().to_owned()).collect()
     };
     let lines: Vec<_> = table.lines().map(cells).collect();
-    assert_eq!(lines[0], ["", "each", "made", "a", "b", ""]);
+    assert_eq!(lines[0], ["", "object", "count", "a", "b", ""]);
     let titles: Vec<_> = lines[2..8].iter().map(|line| &line[1][..]).collect();
     assert_eq!(
         titles,
@@ -666,7 +666,7 @@ fn invalid_flags_print_an_error_and_exit_with_2() {
         ("memory", "give exactly one --pid 127.0.0.1:2379=PID"),
         (
             "memory --name a --pid a=1 --compare noop --pid noop=1",
-            "noop keeps nothing",
+            "noop is a built-in baseline",
         ),
         ("memory --pid b=1", "no server in this run has that name"),
         (

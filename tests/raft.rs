@@ -363,7 +363,7 @@ async fn member_of_another_cluster_is_rejected() {
     std::fs::remove_dir_all(directory).expect("it was made");
     let all = cluster.initial_cluster();
     let message = refusal(&mut emptied);
-    assert!(message.contains("is of the cluster"), "{message}");
+    assert!(message.contains("already belongs to cluster"), "{message}");
     let changed = |from: &str, to: &str| changed(&cluster.command(2), from, to);
     let named = |initial: &str| {
         let mut joining = changed(&all, initial);

@@ -262,7 +262,7 @@ async fn cluster_starts_from_restored_members() {
     kvtool(&[&["snapshot", "restore", text(&file)], &other[..]].concat());
     let (restored, output) = restore_member(&file, &cluster, 0);
     assert!(
-        !restored && output.contains("Use a new data directory"),
+        !restored && output.contains("new data directory"),
         "{output}"
     );
     std::fs::remove_dir_all(cluster.directory(0)).expect("it was made");

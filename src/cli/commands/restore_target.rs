@@ -59,7 +59,7 @@ impl TargetArgs {
             )),
             Backend::Raft(path) if Raft::is_member(&path) => Err(UsageError::new(format!(
                 "{} is not empty, and a server's data is never overwritten: use a new \
-                 directory",
+                 data directory",
                 path.display()
             ))),
             backend => Ok((backend, self.instance)),

@@ -482,9 +482,9 @@ mod tests {
         writer.bucket("meta").unwrap();
         writer.finish().unwrap();
         for (interruption, expected) in [
-            (pending().boxed(), "a revision"),
+            (pending().boxed(), "invalid revision"),
             (ready(Err(Interrupted.into())).boxed(), "interrupted"),
-            (pending().boxed(), "a revision"),
+            (pending().boxed(), "invalid revision"),
         ] {
             let command = RestoreArgs::augment_args(clap::Command::new("restore"));
             let [file, path] = [&file, &data].map(|path| path.to_str().unwrap());
