@@ -310,7 +310,7 @@ async fn restore_file(
     {
         return Err(UsageError::new(format!(
             "{} is not empty, but all members of a cluster must start with the same data: \
-             use a new directory",
+             use a new data directory",
             path.display()
         ))
         .into());
