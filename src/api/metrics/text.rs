@@ -3,7 +3,7 @@
 use crate::stats::Distribution;
 use std::fmt::{Display, Write};
 
-/// The content type of a [`Page`].
+/// The content type of a `Page`.
 pub const CONTENT_TYPE: &str = "text/plain; version=0.0.4; charset=utf-8";
 /// Nanoseconds per second.
 const NANOSECONDS: f64 = 1e9;

@@ -71,7 +71,7 @@ impl Comparison {
             .all(|(_, hash)| *hash == self.hashes[0].1)
     }
 
-    /// Returns the members that differ from the majority, or [`UNKNOWN_MEMBER`] if there is no
+    /// Returns the members that differ from the majority, or `UNKNOWN_MEMBER` if there is no
     /// majority.
     pub fn outliers(&self) -> Vec<u64> {
         let mut counts = HashMap::<u32, usize>::new();

@@ -109,6 +109,11 @@ impl Call {
 
     /// Checks alarms and permissions, then applies the request on top of the batch's earlier
     /// changes.
+    ///
+    /// # Errors
+    ///
+    /// Fails if an alarm or a missing permission forbids the request, if the request is invalid in
+    /// the current state, or if the store cannot be read.
     pub async fn evaluate(&self, overlay: &mut Overlay) -> Result<Response> {
         self.request.check_alarms(overlay)?;
         authorize::check(overlay, &self.caller, &self.request).await?;

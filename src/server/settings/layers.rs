@@ -108,7 +108,7 @@ impl Layers {
         Self(DEFAULTS.iter().map(setting).collect())
     }
 
-    /// Returns the setting `key`, which must be in [`DEFAULTS`].
+    /// Returns the setting `key`, which must be in `DEFAULTS`.
     pub fn get(&self, key: &str) -> &Setting {
         match self.0.iter().find(|setting| setting.key == key) {
             Some(setting) => setting,

@@ -620,7 +620,7 @@ impl Fdb {
 
     /// Returns FoundationDB's estimate of the size of the keys with `prefix`, before replication.
     /// The estimate is sampled and can miss small ranges, so the result is at least
-    /// [`USAGE_MIN_BYTES`].
+    /// `USAGE_MIN_BYTES`.
     ///
     /// # Errors
     ///
