@@ -62,7 +62,7 @@ impl Registry {
         let id = member_id(&urls, &self.token, None);
         let entries: Vec<_> = urls.iter().map(|url| format!("{name}={url}")).collect();
         let (size, initial_cluster) = self.find(&format!("{id:x}"), &entries.join(",")).await?;
-        tracing::info!(initial_cluster, "discovered the cluster members");
+        tracing::info!(founders = initial_cluster, "discovered the cluster members");
         let found = config
             .with_initial_members(name, &initial_cluster, &self.token)
             .map_err(|problem| {

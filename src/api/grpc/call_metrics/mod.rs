@@ -287,7 +287,7 @@ impl Call {
                 remote = self.client.map(|client| client.to_string()),
                 "response type" = self.method.path,
                 code = CODES[code as usize],
-                suppressed,
+                untold = suppressed,
                 "request stats"
             );
         }
