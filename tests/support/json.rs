@@ -38,11 +38,11 @@ impl Http {
         let mut roots = RootCertStore::empty();
         let root = CertificateDer::from_pem_slice(trusted.as_bytes()).expect("a certificate");
         roots.add(root).expect("an authority");
-        let ring = Arc::new(tokio_rustls::rustls::crypto::ring::default_provider());
+        let provider = Arc::new(tokio_rustls::rustls::crypto::aws_lc_rs::default_provider());
         let config =
-            ClientConfig::builder_with_provider(ring).with_safe_default_protocol_versions();
+            ClientConfig::builder_with_provider(provider).with_safe_default_protocol_versions();
         let config = config
-            .expect("versions of ring's")
+            .expect("default protocol versions")
             .with_root_certificates(roots);
         let config = match identity {
             None => config.with_no_client_auth(),

@@ -45,7 +45,7 @@ mod tests {
     use super::*;
     use std::sync::Arc;
     use tokio_rustls::rustls::RootCertStore;
-    use tokio_rustls::rustls::crypto::ring;
+    use tokio_rustls::rustls::crypto::aws_lc_rs;
     use tokio_rustls::rustls::pki_types::UnixTime;
     use tokio_rustls::rustls::server::WebPkiClientVerifier;
 
@@ -57,7 +57,7 @@ mod tests {
         let authority = params.self_signed(&key).unwrap();
         let mut roots = RootCertStore::empty();
         roots.add(authority.der().clone()).unwrap();
-        let provider = Arc::new(ring::default_provider());
+        let provider = Arc::new(aws_lc_rs::default_provider());
         let verifier = WebPkiClientVerifier::builder_with_provider(Arc::new(roots), provider);
         let verifier = verifier.build().unwrap();
         let refused = verifier.verify_client_cert(authority.der(), &[], UnixTime::now());

@@ -86,7 +86,7 @@ impl Ciphers {
     }
 
     pub(super) fn provider(&self) -> CryptoProvider {
-        let mut provider = ring::default_provider();
+        let mut provider = aws_lc_rs::default_provider();
         provider.cipher_suites.retain(|suite| self.has(suite));
         provider
     }
@@ -115,7 +115,7 @@ fn is_tls13(version: &str) -> Result<bool, NoCipher> {
 }
 
 fn all() -> impl Iterator<Item = SupportedCipherSuite> {
-    ring::default_provider().cipher_suites.into_iter()
+    aws_lc_rs::default_provider().cipher_suites.into_iter()
 }
 
 /// Returns the IANA name of a suite, which etcd uses.

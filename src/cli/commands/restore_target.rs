@@ -9,8 +9,8 @@ use crate::store::disk::check_room;
 use crate::store::local::{BlockCache, remove_store};
 use crate::store::raft::Raft;
 use anyhow::{Context, Result};
+use aws_lc_rs::digest::Digest;
 use clap::Args;
-use ring::digest::Digest;
 use rustix::fs::statvfs;
 use std::path::{Path, PathBuf};
 

@@ -21,9 +21,9 @@ use crate::store::local::{
 };
 use crate::store::raft::{Members, bootstrap_with_state, removed};
 use anyhow::{Context, Result, bail};
+use aws_lc_rs::digest::{Digest, SHA256, digest};
 use bytes::Bytes;
 use prost::Message;
-use ring::digest::{Digest, SHA256, digest};
 use rustix::fs::{FlockOperation, StatVfs, flock, statvfs};
 use rustix::io::Errno;
 use serde::{Deserialize, Serialize};

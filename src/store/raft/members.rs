@@ -5,10 +5,10 @@
 //! member.
 
 use super::conf_change::{Refused, quorum};
+use aws_lc_rs::digest::{SHA1_FOR_LEGACY_USE_ONLY, digest};
 use bytes::Bytes;
 use prost::Message as _;
 use raft::eraftpb::ConfState;
-use ring::digest::{SHA1_FOR_LEGACY_USE_ONLY, digest};
 use std::collections::BTreeMap;
 
 /// The key of the membership record. No instance prefix starts with byte 0.

@@ -4,11 +4,11 @@
 
 use crate::mvcc::auth::Caller;
 use crate::mvcc::keyspace::clock::now_ms;
+use aws_lc_rs::rand::SystemRandom;
+use aws_lc_rs::signature::{self, EcdsaKeyPair, Ed25519KeyPair, KeyPair, RsaKeyPair};
+use aws_lc_rs::{hmac, rsa};
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
-use ring::rand::SystemRandom;
-use ring::signature::{self, EcdsaKeyPair, Ed25519KeyPair, KeyPair, RsaKeyPair};
-use ring::{hmac, rsa};
 use serde::{Deserialize, Serialize};
 use std::fmt;
 use std::sync::Arc;
@@ -185,7 +185,7 @@ impl Key {
             Self::Hmac(key) => Some(hmac::sign(key, message).as_ref().to_vec()),
             Self::Pair { private, .. } => match private.as_ref()? {
                 Private::Rsa(pair, encoding) => {
-                    let mut signature = vec![0; pair.public().modulus_len()];
+                    let mut signature = vec![0; pair.public_modulus_len()];
                     let signed = pair.sign(*encoding, &random, message, &mut signature);
                     signed.ok().map(|()| signature)
                 }
@@ -348,7 +348,7 @@ fn ecdsa_key(
         }
         _ => return None,
     };
-    EcdsaKeyPair::from_pkcs8(algorithm, &der, &SystemRandom::new()).ok()
+    EcdsaKeyPair::from_pkcs8(algorithm, &der).ok()
 }
 
 /// Encodes a DER tag, length and value. No key of these curves is longer than 255 bytes.
