@@ -17,7 +17,8 @@
 //! - [`bolt`]: the bbolt file format of etcd's snapshots.
 //! - [`pb`]: messages, clients and servers generated from `proto/`.
 //! - [`stats`]: counters and histograms.
-//! - [`units`]: parsers for durations and limits.
+//! - [`units`]: parsers for durations, sizes and limits.
+//! - `yaml`: reads YAML files as people save them.
 
 pub mod api;
 mod bench;
@@ -33,3 +34,4 @@ pub mod shard;
 pub mod stats;
 pub mod store;
 pub mod units;
+mod yaml;

@@ -28,6 +28,14 @@ pub fn parse(text: &str) -> Result<Duration, String> {
     Duration::try_from_secs_f64(seconds).map_err(|_| format!("the duration {text} is too long"))
 }
 
+/// Parses a duration for a flag whose plain numbers are in `unit`, such as `ms`.
+pub(crate) fn parse_with_default_unit(text: &str, unit: &str) -> Result<Duration, String> {
+    match text.parse::<u64>() {
+        Ok(number) => parse(&format!("{number}{unit}")),
+        Err(_) => parse(text),
+    }
+}
+
 fn span(text: &str, holds: impl Fn(char) -> bool) -> usize {
     text.find(|c| !holds(c)).unwrap_or(text.len())
 }

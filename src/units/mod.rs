@@ -1,4 +1,5 @@
-//! Parses durations and limits as people write them in flags and files.
+//! Parses durations, sizes and limits as people write them in flags and files.
 
 pub mod duration;
 pub(crate) mod limit;
+pub(crate) mod size;

@@ -252,6 +252,45 @@ async fn etcd_config_file_overrides_flags_and_variables() {
     assert!(directory.path().join("file.etcd/FORMAT").exists());
 }
 
+/// etcd starts with such a file, so kvtool must too. It names what was probably not intended.
+#[tokio::test(flavor = "multi_thread", worker_threads = 1)]
+async fn config_file_with_likely_mistakes_starts_with_warnings() {
+    let directory = TempDir::new().unwrap();
+    let url = format!("http://127.0.0.1:{}", free_port());
+    let file = format!(
+        "\u{feff}name: first\n\
+         name: 1.10\n\
+         listen-client-urls: [{url}]\n\
+         advertise-client-urls:\n  - {url}\n\
+         listen-peer-urls: http://127.0.0.1:0\n\
+         snapshot-count: 1e+06\n\
+         max-wals: ''\n\
+         quota-backend-bytes: 8_589_934_592\n\
+         max-request-bytes: 2147483647\n\
+         grpc-keepalive-timeout: 20\n\
+         auto-compaction-mode: revision\n\
+         auto-compaction-retention: 5m\n\
+         client-transport-security:\n  skip-client-san-verification: False\n\
+         ---\n\
+         name: second\n"
+    );
+    fs::write(directory.path().join("etcd.yaml"), file).unwrap();
+    let mut command = etcd(directory.path());
+    command.arg("--config-file=etcd.yaml");
+    let server = Server::start(command);
+    let log = Value::from(server.log.clone()).to_string();
+    for warning in [
+        "etcd.yaml: name is repeated",
+        "etcd.yaml: only the first YAML document",
+        "etcd.yaml: grpc-keepalive-timeout: 20 means 20 nanoseconds",
+        "5m keeps 300000000000 revisions",
+        "--max-request-bytes exceeds gRPC's limit",
+    ] {
+        assert!(log.contains(warning), "{warning}: {log}");
+    }
+    assert_eq!(member(&url).await, ("1.10".to_owned(), vec![url]));
+}
+
 /// A non-UTF-8 variable is an error if it is a setting, and is ignored otherwise.
 #[test]
 fn non_utf8_variable_is_an_error_only_for_settings() {

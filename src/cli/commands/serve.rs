@@ -1,9 +1,11 @@
 //! `kvtool serve`: runs a server.
 
+use crate::output::{Format, OutputArgs, table};
 use crate::server::settings::{Layers, Log, RawSettings, Settings};
 use crate::server::{logging, serve};
 use anyhow::{Context, Result};
 use clap::Args;
+use serde_json::{Map, Value, json};
 use std::io::{self, Write};
 use std::path::PathBuf;
 
@@ -11,6 +13,7 @@ use std::path::PathBuf;
 ///
 /// Every setting can be given as a flag (--data-dir), an environment variable (KVTOOL_DATA_DIR) or
 /// a config file key (data-dir). Flags override the environment, which overrides the config file.
+/// Sizes take units such as 2GiB, 2Gi or 2GB, and durations take units such as 500ms or 1h30m.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
@@ -18,6 +21,7 @@ Examples:
   kvtool serve --data-dir /var/lib/kvtool --listen-client-urls http://0.0.0.0:2379 \\
       --advertise-client-urls http://10.0.0.5:2379
   kvtool serve --config-file kvtool.yaml --print-config
+  kvtool serve --endpoint fdb://docker:docker@10.0.0.9:4500
   kvtool serve --name a --listen-peer-urls http://10.0.0.5:2380 \\
       --initial-cluster a=http://10.0.0.5:2380,b=http://10.0.0.6:2380,c=http://10.0.0.7:2380
 
@@ -30,22 +34,77 @@ pub struct ServeArgs {
     /// YAML config file whose keys are the flag names
     #[arg(long, env = "KVTOOL_CONFIG_FILE", value_name = "FILE", value_hint = clap::ValueHint::FilePath)]
     config_file: Option<PathBuf>,
+    /// FoundationDB cluster, in the syntax of kine
+    ///
+    /// fdb://DESCRIPTION:ID@HOST:PORT is short for --store fdb and --fdb-connection-string.
+    #[arg(
+        long,
+        value_name = "URL",
+        value_parser = connection_string,
+        conflicts_with_all = ["fdb_connection_string", "fdb_cluster_file"],
+        help_heading = "FoundationDB"
+    )]
+    endpoint: Option<String>,
     /// Print the effective settings as YAML and exit
     ///
     /// A comment after each setting shows where its value came from.
     #[arg(long)]
     print_config: bool,
+    /// Format of --print-config [default: yaml]
+    ///
+    /// JSON maps each setting to an object with the fields value and source.
+    #[arg(
+        short,
+        long,
+        value_name = "FORMAT",
+        value_enum,
+        requires = "print_config"
+    )]
+    output: Option<Format>,
+}
+
+/// Returns the connection string in a kine endpoint.
+fn connection_string(url: &str) -> Result<String, &'static str> {
+    let string = url.strip_prefix("fdb://").filter(|rest| rest.contains('@'));
+    string.map(str::to_owned).ok_or(
+        "expected fdb:// and the contents of a cluster file, as in fdb://DESCRIPTION:ID@HOST:PORT",
+    )
 }
 
 /// Runs `kvtool serve`.
-pub async fn run(args: ServeArgs) -> Result<()> {
+pub async fn run(mut args: ServeArgs) -> Result<()> {
+    if let Some(connection_string) = args.endpoint {
+        args.settings.use_fdb(connection_string)?;
+    }
     let layers = Layers::of_process(&args.settings, args.config_file.as_deref())?;
     let log = Log::validate(&layers)?;
     if args.print_config {
+        for warning in layers.warnings() {
+            // The write fails if the terminal is gone, and there is nowhere to report that.
+            let _ = writeln!(io::stderr(), "kvtool: warning: {warning}");
+        }
         Settings::validate(&layers)?;
+        return print_config(&layers, args.output.unwrap_or(Format::Yaml));
+    }
+    logging::start(&log)?;
+    for warning in layers.warnings() {
+        tracing::warn!(problem = warning, "check the configuration");
+    }
+    serve(&Settings::validate(&layers)?, None).await
+}
+
+fn print_config(layers: &Layers, format: Format) -> Result<()> {
+    if format == Format::Yaml {
+        // Unlike the other formats, this one is a valid config file.
         let written = io::stdout().write_all(layers.to_yaml().as_bytes());
         return written.context("cannot write");
     }
-    logging::start(&log)?;
-    serve(&Settings::validate(&layers)?, None).await
+    let mut fields = Map::new();
+    let mut rows = table(&["SETTING", "VALUE", "SOURCE"], &[]);
+    for setting in layers.all() {
+        let (key, value, source) = (setting.key.to_owned(), &setting.text, setting.origin());
+        fields.insert(key.clone(), json!({"value": value, "source": source}));
+        rows.add_row([key, value.clone(), source]);
+    }
+    OutputArgs { format }.print(&Value::Object(fields), |_| rows.draw())
 }

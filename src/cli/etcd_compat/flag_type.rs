@@ -1,5 +1,6 @@
 //! Validates flag values as etcd does, with the error messages of Go's `flag` package.
 
+use crate::server::settings::spelling;
 use crate::units::duration;
 use std::num::IntErrorKind;
 use std::ops::RangeInclusive;
@@ -60,13 +61,23 @@ impl Kind {
         }
     }
 
-    /// Validates a value from a config file, where etcd accepts durations in nanoseconds and does
-    /// not check choices.
+    /// Rewrites a number or a boolean from a config file in the syntax of a flag.
+    pub(super) fn respell(self, text: String) -> String {
+        let respelled = match self {
+            Self::Switch => spelling::boolean(&text).map(|value| value.to_string()),
+            Self::Unsigned | Self::Signed => spelling::integer(&text).map(|it| it.to_string()),
+            Self::Duration => spelling::integer(&text).map(|number| format!("{number}ns")),
+            _ => None,
+        };
+        respelled.unwrap_or(text)
+    }
+
+    /// Validates a value from a config file after [`Kind::respell`]. There, a value may be empty
+    /// and etcd does not check choices.
     pub(super) fn check_in_file(self, text: &str) -> Result<(), String> {
         match self {
             Self::OneOf(_) | Self::SomeOf(_) => Ok(()),
-            Self::Duration if check_integer(text, SIGNED).is_ok() => Ok(()),
-            Self::Switch if parse_yaml_bool(text).is_some() => Ok(()),
+            _ if text.is_empty() => Ok(()),
             kind => kind.check(text),
         }
     }
@@ -78,15 +89,6 @@ pub(super) fn parse_bool(text: &str) -> Option<bool> {
         "1" | "t" | "T" | "true" | "TRUE" | "True" => Some(true),
         "0" | "f" | "F" | "false" | "FALSE" | "False" => Some(false),
         _ => None,
-    }
-}
-
-/// Parses a boolean from a config file, where YAML allows more forms.
-pub(super) fn parse_yaml_bool(text: &str) -> Option<bool> {
-    match text.to_lowercase().as_str() {
-        "yes" | "on" => Some(true),
-        "no" | "off" => Some(false),
-        _ => parse_bool(text),
     }
 }
 
@@ -209,9 +211,11 @@ mod tests {
             (Kind::Switch, "yes", true),
             (Kind::Switch, "x", false),
             (Kind::Unsigned, "abc", false),
+            (Kind::Unsigned, "1e+06", true),
+            (Kind::Unsigned, "", true),
         ] {
             assert_eq!(
-                kind.check_in_file(text).is_ok(),
+                kind.check_in_file(&kind.respell(text.to_owned())).is_ok(),
                 is_taken,
                 "{kind:?} {text}"
             );

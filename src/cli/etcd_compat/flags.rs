@@ -1,7 +1,8 @@
 //! etcd's flags, classified as supported, ignored or rejected, and a parser that matches etcd's.
 
-use super::flag_type::{Kind, parse_yaml_bool};
+use super::flag_type::{Kind, parse_bool};
 use crate::server::settings::raw::{ALIASES, DEFAULTS};
+use crate::server::settings::spelling;
 
 /// Prefixes of the settings that have no etcd flag. They are read from `KVTOOL_` variables.
 const KVTOOL_ONLY: [&str; 10] = [
@@ -326,7 +327,7 @@ const REFUSED: &[(&str, &str)] = &[
 
 /// Returns whether a value is equivalent to omitting the flag.
 pub(super) fn is_harmless(value: &str) -> bool {
-    value.is_empty() || value == "false"
+    value.is_empty() || spelling::boolean(value) == Some(false)
 }
 
 /// Obsolete flags that etcd accepts and ignores.
@@ -449,7 +450,7 @@ pub(super) fn variable(name: &str) -> String {
 
 /// Normalizes an already validated value, so that booleans are `true` or `false`.
 pub(super) fn as_flag(name: &str, text: String) -> String {
-    match parse_yaml_bool(&text) {
+    match parse_bool(&text) {
         Some(value) if kind(name) == Kind::Switch => value.to_string(),
         _ => text,
     }

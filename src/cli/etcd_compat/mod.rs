@@ -13,6 +13,7 @@ use crate::mvcc::auth::COSTS;
 use crate::server::settings::layers::{from_environment, variable, variables};
 use crate::server::settings::{
     Backend, CLUSTER_FLAGS, Layers, Log, Settings, Source, WATCH_PROGRESS_INTERVAL_MIN, file,
+    spelling,
 };
 use crate::server::{self, logging, takeover};
 use crate::store::raft::{Raft, force_new_cluster};
@@ -184,6 +185,8 @@ struct EtcdConfig {
     ignored: Vec<(String, String, &'static str)>,
     /// Variables and config keys that no etcd version recognizes.
     unknown: Vec<String>,
+    /// Likely mistakes that etcd accepts.
+    warnings: Vec<String>,
 }
 
 impl EtcdConfig {
@@ -204,7 +207,9 @@ impl EtcdConfig {
             .or(environment.get(&flags::variable(CONFIG_FILE)))
         {
             let path = PathBuf::from(path);
-            for (name, text) in file::read_etcd(&path)? {
+            let file = file::read_etcd(&path)?;
+            given.warnings = file.warnings;
+            for (name, text) in file.settings {
                 given.apply(&name, text, Source::File(path.clone()), &name)?;
             }
             return Ok(given);
@@ -237,6 +242,11 @@ impl EtcdConfig {
     fn apply(&mut self, name: &str, text: String, source: Source, origin: &str) -> Result<()> {
         let kind = flags::kind(name);
         let meaning = flags::meaning(name);
+        let is_in_file = matches!(source, Source::File(_));
+        let text = match is_in_file {
+            true => kind.respell(text),
+            false => text,
+        };
         let checked = match source {
             // Variables such as the ETCD_VERSION of container images are not settings, so any value
             // is valid.
@@ -248,12 +258,11 @@ impl EtcdConfig {
         };
         checked.map_err(|wrong| anyhow!("invalid value \"{text}\" for {origin}: {wrong}"))?;
         let text = flags::as_flag(name, text);
-        let is_in_file = matches!(source, Source::File(_));
         match meaning {
             Some(Meaning::Setting(key))
                 if text.is_empty() && (is_in_file || DEFAULT_IF_EMPTY.contains(&key)) => {}
             Some(Meaning::Setting(key)) => {
-                let text = self.normalize(key, text, origin);
+                let text = self.normalize(key, spelling::standard(key, text), origin);
                 self.settings.insert(key, (text, source));
             }
             Some(Meaning::Startup(flags::FORCE_NEW_CLUSTER, _)) => {
@@ -265,7 +274,7 @@ impl EtcdConfig {
                 }
             }
             // zap is the only logger that etcd accepts.
-            Some(Meaning::Startup(..)) if text == "zap" => {}
+            Some(Meaning::Startup(..)) if text == "zap" || is_in_file && text.is_empty() => {}
             Some(Meaning::Startup(..)) => {
                 return Err(anyhow!(
                     "{origin}: unknown logger option \"{text}\": the logger is zap"
@@ -304,7 +313,7 @@ impl EtcdConfig {
             {
                 format!("{}ms", WATCH_PROGRESS_INTERVAL_MIN.as_millis())
             }
-            "auth-token-ttl" if text.parse::<u64>() == Ok(0) => self.default_of(key),
+            "auth-token-ttl" | "self-signed-cert-validity" if text == "0" => self.default_of(key),
             "bcrypt-cost"
                 if text.parse::<u64>().is_ok()
                     && !text.parse().is_ok_and(|cost: u32| COSTS.contains(&cost)) =>
@@ -362,6 +371,7 @@ impl EtcdConfig {
         let store = own("store").map(|(store, _)| store);
         self.ignore_inapplicable(store.as_deref().unwrap_or("raft"));
         self.prefer_certificate_files();
+        self.count_retention_in_revisions();
         self.advertise_own_address();
         let is_etcd_flag = |key: &str| flags::supported().any(|(taken, _)| *taken == key);
         Layers::of(|key| {
@@ -421,6 +431,24 @@ impl EtcdConfig {
         }
     }
 
+    /// Reads a duration in revision mode as etcd does: as one revision per nanosecond.
+    fn count_retention_in_revisions(&mut self) {
+        let mode = self.settings.get("auto-compaction-mode");
+        if mode.is_some_and(|(mode, _)| mode == "revision")
+            && let Some((text, _)) = self.settings.get_mut("auto-compaction-retention")
+            && let Ok(time) = duration::parse(text)
+        {
+            let revisions = time.as_nanos();
+            if revisions > 0 {
+                self.warnings.push(format!(
+                    "auto-compaction-retention {text} keeps {revisions} revisions, because \
+                     auto-compaction-mode is revision: use periodic mode or a number of revisions"
+                ));
+            }
+            *text = revisions.to_string();
+        }
+    }
+
     /// Advertises a routable address of this machine if the server listens on all interfaces and
     /// the advertised URL is the default `localhost`, as etcd does.
     fn advertise_own_address(&mut self) {
@@ -474,6 +502,9 @@ impl EtcdConfig {
         }
         for origin in &self.unknown {
             tracing::warn!(setting = origin, "ignoring unknown etcd setting");
+        }
+        for warning in &self.warnings {
+            tracing::warn!(problem = warning, "check the configuration");
         }
         let mut settings = Settings::validate(layers)?;
         let registry = self

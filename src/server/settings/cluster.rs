@@ -353,9 +353,11 @@ fn check_member_listed(
 
 /// Returns the heartbeat interval, and the election timeout in heartbeats.
 fn raft_timing(layers: &Layers) -> Result<(Duration, usize), UsageError> {
-    let milliseconds = |text: &str| match text.parse::<u64>() {
-        Ok(time) if time > 0 => Ok(time),
-        _ => Err("expected 1 or more milliseconds"),
+    let milliseconds = |text: &str| {
+        let time = duration::parse_with_default_unit(text, "ms").ok();
+        time.and_then(|time| u64::try_from(time.as_millis()).ok())
+            .filter(|time| *time > 0)
+            .ok_or("expected 1 or more milliseconds, or a duration such as 2s")
     };
     let heartbeat = parse(layers.get("heartbeat-interval"), milliseconds)?;
     let election = layers.get("election-timeout");

@@ -21,7 +21,7 @@ pub struct FdbArgs {
     ///
     /// The format is DESCRIPTION:ID@HOST:PORT,...
     #[arg(long, value_name = "STRING", help_heading = "FoundationDB")]
-    fdb_connection_string: Option<String>,
+    pub(super) fdb_connection_string: Option<String>,
     /// Client library, version 7.1 or later
     ///
     /// Defaults to libfdb_c.so on the system library path.

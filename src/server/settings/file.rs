@@ -1,16 +1,13 @@
 //! The YAML config file, whose keys are the flag names.
 
 use super::raw::{ALIASES, DEFAULTS};
+use super::spelling;
 use crate::error::UsageError;
 use crate::output::one_line;
-use serde_yaml::{Mapping, Value};
+use crate::yaml::{self, Document, Node};
 use std::collections::BTreeMap;
-use std::fs::File;
-use std::io::Read;
 use std::path::Path;
 
-/// The maximum config file size: far above any real file, and still cheap to parse.
-const CONFIG_FILE_BYTES_MAX: u64 = 1024 * 1024;
 /// The client and peer TLS sections of etcd's config file, with the prefix of their flags.
 const TLS_SECTIONS: [(&str, &str); 2] = [
     ("client-transport-security", ""),
@@ -42,87 +39,107 @@ const DURATION_KEYS: [&str; 6] = [
     "watch-progress-notify-interval",
 ];
 
+/// A duration of fewer nanoseconds was most likely meant as seconds or milliseconds.
+const NANOSECONDS_MIN: i128 = 1_000_000;
+/// The YAML key that includes the entries of another mapping.
+const MERGE_KEY: &str = "<<";
+
+/// The contents of a config file.
+#[derive(Debug, Default, PartialEq, Eq)]
+pub(crate) struct ConfigFile<S> {
+    /// The settings that have a value.
+    pub(crate) settings: S,
+    /// Likely mistakes that do not stop the startup. Each message names the file.
+    pub(crate) warnings: Vec<String>,
+}
+
 /// Reads a config file and returns its settings by key.
-pub(super) fn read(path: &Path) -> Result<BTreeMap<&'static str, String>, UsageError> {
-    let refused = |problem| UsageError::new(format!("{}: {problem}", path.display()));
-    parse(&text(path)?).map_err(refused)
+pub(super) fn read(path: &Path) -> Result<ConfigFile<BTreeMap<&'static str, String>>, UsageError> {
+    read_with(path, |warnings| {
+        let document = Document::read(path).map_err(describe)?;
+        let mut settings = BTreeMap::new();
+        for (key, value) in flatten(document.root, warnings)? {
+            let key = canonical_key(&key)?;
+            if matches!(&value, Node::List(items) if items.len() > 1) && !is_list(key) {
+                return Err(format!("{key} must be one value, not a list"));
+            }
+            let text = flag_value(key, value)?;
+            if let Some(problem) = missing_unit(key, &text) {
+                return Err(problem);
+            }
+            // As in etcd, an empty value means the default.
+            if !text.is_empty() && settings.insert(key, with_unit(key, text)).is_some() {
+                return Err(format!("{key} is given twice"));
+            }
+        }
+        Ok(settings)
+    })
 }
 
 /// Reads an etcd config file and returns its non-null values, keyed by etcd flag name.
-pub(crate) fn read_etcd(path: &Path) -> Result<Vec<(String, String)>, UsageError> {
-    let refused = |problem| UsageError::new(format!("{}: {problem}", path.display()));
-    let mut given = Vec::new();
-    for (key, value) in flatten(&text(path)?).map_err(refused)? {
-        let value = match value {
-            Value::Null => continue,
-            Value::Sequence(values) => {
-                let texts = values.iter().map(|value| flag_value(&key, value));
-                texts
-                    .collect::<Result<Vec<_>, _>>()
-                    .map(|texts| texts.join(","))
-            }
-            // The TLS sections are already flattened, and no other nested setting is supported.
-            Value::Mapping(_) => Ok("{...}".to_owned()),
-            value => flag_value(&key, &value),
-        };
-        given.push((key, value.map_err(refused)?));
-    }
-    Ok(given)
-}
-
-fn text(path: &Path) -> Result<String, UsageError> {
-    let usage = |problem: String| UsageError::new(format!("{}: {problem}", path.display()));
-    let mut text = String::new();
-    File::open(path)
-        .and_then(|file| {
-            file.take(CONFIG_FILE_BYTES_MAX + 1)
-                .read_to_string(&mut text)
-        })
-        .map_err(|error| usage(format!("cannot read the config file: {error}")))?;
-    if text.len() as u64 > CONFIG_FILE_BYTES_MAX {
-        return Err(usage(format!(
-            "the config file is larger than {CONFIG_FILE_BYTES_MAX} bytes: check the path"
-        )));
-    }
-    Ok(text)
-}
-
-fn parse(text: &str) -> Result<BTreeMap<&'static str, String>, String> {
-    let mut settings = BTreeMap::new();
-    for (key, value) in flatten(text)? {
-        let key = canonical_key(&key)?;
-        if settings.insert(key, flag_value(key, &value)?).is_some() {
-            return Err(format!("{key} is given twice"));
+pub(crate) fn read_etcd(path: &Path) -> Result<ConfigFile<Vec<(String, String)>>, UsageError> {
+    read_with(path, |warnings| {
+        let (document, has_more) = Document::read_first(path).map_err(describe)?;
+        if has_more {
+            warnings.push("only the first YAML document is read: remove the '---' after it".into());
         }
+        let mut settings = Vec::new();
+        for (key, value) in flatten(document.root, warnings)? {
+            let text = match value {
+                Node::Null => continue,
+                // The TLS sections are already flattened, and no other nested setting is supported.
+                Node::Map(_) => "{...}".to_owned(),
+                value => flag_value(&key, value)?,
+            };
+            match missing_unit(&key, &text) {
+                // With such a value, the server would close healthy connections.
+                Some(problem) if key.starts_with("grpc-keepalive-") => {
+                    warnings.push(format!("{problem}; using the default"));
+                }
+                problem => {
+                    warnings.extend(problem);
+                    let text = with_unit(&key, text);
+                    settings.push((key, text));
+                }
+            }
+        }
+        Ok(settings)
+    })
+}
+
+/// Runs `read`, and adds the path to its error and its warnings.
+fn read_with<S>(
+    path: &Path,
+    read: impl FnOnce(&mut Vec<String>) -> Result<S, String>,
+) -> Result<ConfigFile<S>, UsageError> {
+    let with_path = |message: String| format!("{}: {message}", path.display());
+    let mut warnings = Vec::new();
+    let settings = read(&mut warnings).map_err(|problem| UsageError::new(with_path(problem)))?;
+    let warnings = warnings.into_iter().map(with_path).collect();
+    Ok(ConfigFile { settings, warnings })
+}
+
+fn describe(error: yaml::Error) -> String {
+    match error {
+        yaml::Error::Read(error) => format!("cannot read the config file: {error}"),
+        error => error.to_string(),
     }
-    Ok(settings)
 }
 
 /// Returns all keys and values, with etcd's TLS sections flattened to flag names.
-fn flatten(text: &str) -> Result<Vec<(String, Value)>, String> {
-    let top = match serde_yaml::from_str(text) {
-        Ok(Value::Null) => Mapping::new(),
-        Ok(Value::Mapping(mapping)) => mapping,
-        Ok(_) => {
-            return Err("not a mapping of settings: expected lines such as 'name: a'".to_owned());
-        }
-        Err(error) => return Err(format!("not valid YAML: {error}")),
-    };
+fn flatten(root: Node, warnings: &mut Vec<String>) -> Result<Vec<(String, Node)>, String> {
+    let top = entries(root, warnings)
+        .ok_or("not a mapping of settings: expected lines such as 'name: a'")?;
     let mut flat = Vec::new();
     for (key, value) in top {
-        let key = key.as_str().unwrap_or_default();
         let Some((section, prefix)) = TLS_SECTIONS.iter().find(|(section, _)| *section == key)
         else {
-            flat.push((key.to_owned(), value));
+            flat.push((key, value));
             continue;
         };
-        let held = match value {
-            Value::Null => continue,
-            Value::Mapping(held) => held,
-            _ => return Err(format!("{section} must contain indented settings")),
-        };
+        let held = entries(value, warnings)
+            .ok_or_else(|| format!("{section} must contain indented settings"))?;
         for (key, value) in held {
-            let key = key.as_str().unwrap_or_default();
             let Some((_, end)) = TLS_KEYS.iter().find(|(name, _)| *name == key) else {
                 flat.push((format!("{section}.{key}"), value));
                 continue;
@@ -138,6 +155,38 @@ fn flatten(text: &str) -> Result<Vec<(String, Value)>, String> {
     Ok(flat)
 }
 
+/// Returns the entries of a mapping with its merge keys resolved, or `None` for another kind of
+/// value. As in etcd, the last value of a repeated key applies.
+fn entries(node: Node, warnings: &mut Vec<String>) -> Option<Vec<(String, Node)>> {
+    let written = match node {
+        Node::Null => Vec::new(),
+        Node::Map(written) => written,
+        _ => return None,
+    };
+    let (mut own, mut merged) = (Vec::<(String, Node)>::new(), Vec::new());
+    for (key, value) in written {
+        if key == MERGE_KEY {
+            match value {
+                Node::List(sources) => merged.extend(sources),
+                source => merged.push(source),
+            }
+        } else if let Some((_, earlier)) = own.iter_mut().find(|(known, _)| *known == key) {
+            warnings.push(format!("{key} is repeated: using its last value"));
+            *earlier = value;
+        } else {
+            own.push((key, value));
+        }
+    }
+    for source in merged {
+        for (key, value) in entries(source, warnings)? {
+            if !own.iter().any(|(known, _)| *known == key) {
+                own.push((key, value));
+            }
+        }
+    }
+    Some(own)
+}
+
 fn canonical_key(key: &str) -> Result<&'static str, String> {
     let alias = ALIASES.iter().find(|(old, _)| *old == key);
     let key = alias.map_or(key, |(_, name)| name);
@@ -147,27 +196,55 @@ fn canonical_key(key: &str) -> Result<&'static str, String> {
     })
 }
 
-/// Converts a YAML value to a flag value. `key` may be a deprecated name.
-fn flag_value(key: &str, value: &Value) -> Result<String, String> {
-    let is_duration = DURATION_KEYS.contains(&key.trim_start_matches("experimental-"));
-    Ok(match value {
-        Value::String(text) => text.clone(),
-        Value::Bool(value) => value.to_string(),
-        Value::Number(number) => {
-            // Helm writes large integers as floats, such as 8.589934592e+09.
-            let float = number.as_f64().filter(|_| number.is_f64());
-            let text = float.map_or_else(|| number.to_string(), |float| float.to_string());
-            match is_duration && text.parse::<u64>().is_ok() {
-                true => format!("{text}ns"),
-                false => text,
+/// Returns whether a setting takes a comma-separated list.
+fn is_list(key: &str) -> bool {
+    const OTHERS: [&str; 5] = [
+        "cipher-suites",
+        "cors",
+        "host-whitelist",
+        "initial-cluster",
+        "log-outputs",
+    ];
+    key.ends_with("-urls") || key.contains("-allowed-") || OTHERS.contains(&key)
+}
+
+/// Converts a YAML value to a flag value. A list becomes a comma-separated string.
+fn flag_value(key: &str, value: Node) -> Result<String, String> {
+    let items = match value {
+        Node::List(items) => items,
+        value => vec![value],
+    };
+    let mut texts = Vec::new();
+    for item in items {
+        match item {
+            Node::Null => {}
+            Node::Text(text) => texts.push(text),
+            Node::Tagged => return Err(format!("{key} has a YAML tag: write a plain value")),
+            Node::List(_) | Node::Map(_) => {
+                return Err(format!("{key} must be one value or a list of values"));
             }
         }
-        _ => {
-            return Err(format!(
-                "{key} must be one value: write a list as a comma-separated string"
-            ));
-        }
-    })
+    }
+    Ok(texts.join(","))
+}
+
+/// Returns the nanoseconds of a duration that is written as a plain number. `key` may be a
+/// deprecated name.
+fn nanoseconds(key: &str, text: &str) -> Option<i128> {
+    let is_duration = DURATION_KEYS.contains(&key.trim_start_matches("experimental-"));
+    spelling::integer(text).filter(|_| is_duration)
+}
+
+fn with_unit(key: &str, text: String) -> String {
+    nanoseconds(key, &text).map_or(text, |number| format!("{number}ns"))
+}
+
+/// Describes a plain number that is too small to be meant as nanoseconds.
+fn missing_unit(key: &str, text: &str) -> Option<String> {
+    let number = nanoseconds(key, text).filter(|number| (1..NANOSECONDS_MIN).contains(number))?;
+    Some(format!(
+        "{key}: {text} means {number} nanoseconds: add a unit, such as {number}s or {number}ms"
+    ))
 }
 
 /// Formats a string as a single-line YAML scalar, quoted if necessary.
@@ -187,6 +264,13 @@ pub(super) fn scalar(text: &str) -> String {
 #[allow(clippy::unwrap_used)]
 mod tests {
     use super::*;
+
+    fn parse(text: &str) -> Result<BTreeMap<&'static str, String>, String> {
+        let file = tempfile::NamedTempFile::new().unwrap();
+        std::fs::write(file.path(), text).unwrap();
+        let file = read(file.path()).map_err(|error| error.to_string())?;
+        Ok(file.settings)
+    }
 
     #[test]
     fn parses_keys_and_values_like_etcd() {
@@ -209,7 +293,7 @@ mod tests {
             ("watch-progress-notify-interval", "600000000000ns"),
             ("grpc-keepalive-interval", "1h30m"),
             ("grpc-keepalive-timeout", "20000000000ns"),
-            ("quota-backend-bytes", "8589934592"),
+            ("quota-backend-bytes", "8.589934592e+09"),
             ("cert-file", "c"),
             ("client-cert-auth", "true"),
             ("peer-cert-file", "p"),
@@ -225,12 +309,12 @@ mod tests {
         for (text, message) in [
             ("data_dir: x", "unknown setting 'data_dir'"),
             ("wal-dir: x", "unknown setting 'wal-dir'"),
-            ("1: x", "unknown setting ''"),
+            ("1: x", "unknown setting '1'"),
             ("- name", "not a mapping of settings"),
             ("name: [", "not valid YAML"),
-            ("name: a\nname: b", "not valid YAML"),
-            ("name:", "must be one value"),
-            ("listen-client-urls: [a, b]", "must be one value"),
+            ("name: [a, b]", "must be one value"),
+            ("cors: [[a]]", "must be one value"),
+            ("name: !vault a", "has a YAML tag"),
             (
                 "client-transport-security: x",
                 "must contain indented settings",
@@ -253,7 +337,7 @@ mod tests {
     fn rejects_oversized_and_missing_files() {
         let directory = tempfile::tempdir().unwrap();
         let path = directory.path().join("large.yaml");
-        std::fs::write(&path, vec![b'#'; CONFIG_FILE_BYTES_MAX as usize + 1]).unwrap();
+        std::fs::write(&path, vec![b'#'; (1 << 20) + 1]).unwrap();
         assert!(read(&path).unwrap_err().to_string().contains("larger than"));
         let missing = read(&directory.path().join("none")).unwrap_err();
         assert!(missing.to_string().contains("cannot read the config file"));

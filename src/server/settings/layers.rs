@@ -1,7 +1,7 @@
 //! Setting precedence: flags, then the environment, then the config file, then the defaults.
 
-use super::file;
 use super::raw::{DEFAULTS, RawSettings};
+use super::{file, spelling};
 use crate::error::UsageError;
 use crate::units::duration;
 use std::collections::BTreeMap;
@@ -43,6 +43,16 @@ impl Setting {
         })
     }
 
+    /// Returns the file, variable or flag that the value came from, or `default`.
+    pub(crate) fn origin(&self) -> String {
+        match &self.source {
+            Source::Default => "default".to_owned(),
+            Source::File(path) => path.display().to_string(),
+            Source::Environment(variable) => variable.clone(),
+            Source::Flag => format!("--{}", self.key),
+        }
+    }
+
     /// Returns whether the value equals the default, as most values from `--print-config` do.
     pub(super) fn is_default(&self) -> bool {
         let Self { key, text, .. } = self;
@@ -58,7 +68,10 @@ impl Setting {
 
 /// All settings, each taken from the source with the highest precedence.
 #[derive(Debug)]
-pub struct Layers(Vec<Setting>);
+pub struct Layers {
+    settings: Vec<Setting>,
+    warnings: Vec<String>,
+}
 
 impl Layers {
     /// Merges flags, this process's environment, the config file and the defaults.
@@ -86,16 +99,20 @@ impl Layers {
             Some(path) => Some((path, file::read(path)?)),
             None => None,
         };
-        Ok(Self::of(|key| {
+        let mut layers = Self::of(|key| {
             let flag = flags[key].as_str();
             flag.map(|text| (text.to_owned(), Source::Flag))
                 .or_else(|| from_environment(&environment, variable(key)))
                 .or_else(|| {
-                    let (path, settings) = config_file.as_ref()?;
-                    let text = settings.get(key)?.clone();
+                    let (path, file) = config_file.as_ref()?;
+                    let text = file.settings.get(key)?.clone();
                     Some((text, Source::File(path.to_path_buf())))
                 })
-        }))
+        });
+        if let Some((_, file)) = config_file {
+            layers.warnings = file.warnings;
+        }
+        Ok(layers)
     }
 
     /// Builds the settings from `given`, falling back to the defaults.
@@ -103,14 +120,28 @@ impl Layers {
         let setting = |&(key, default): &(&'static str, &str)| {
             let default = || (default.to_owned(), Source::Default);
             let (text, source) = given(key).unwrap_or_else(default);
+            let text = spelling::standard(key, text);
             Setting { key, text, source }
         };
-        Self(DEFAULTS.iter().map(setting).collect())
+        Self {
+            settings: DEFAULTS.iter().map(setting).collect(),
+            warnings: Vec::new(),
+        }
+    }
+
+    /// Returns the likely mistakes in the config file.
+    pub(crate) fn warnings(&self) -> &[String] {
+        &self.warnings
+    }
+
+    /// Returns all settings, in the order of `DEFAULTS`.
+    pub(crate) fn all(&self) -> &[Setting] {
+        &self.settings
     }
 
     /// Returns the setting `key`, which must be in `DEFAULTS`.
     pub fn get(&self, key: &str) -> &Setting {
-        match self.0.iter().find(|setting| setting.key == key) {
+        match self.settings.iter().find(|setting| setting.key == key) {
             Some(setting) => setting,
             None => unreachable!("unknown setting {key}"),
         }
@@ -124,22 +155,17 @@ impl Layers {
             Source::File(_) => !setting.is_default(),
             Source::Environment(_) | Source::Default => false,
         };
-        let mut settings = self.0.iter();
+        let mut settings = self.settings.iter();
         settings.find(|setting| setting.key.starts_with(prefix) && is_asked_for(setting))
     }
 
     /// Returns all settings as a config file, with the source of each in a comment.
     pub fn to_yaml(&self) -> String {
         let mut yaml = String::new();
-        for Setting { key, text, source } in &self.0 {
-            let source = match source {
-                Source::Default => "default".to_owned(),
-                Source::File(path) => path.display().to_string(),
-                Source::Environment(variable) => variable.clone(),
-                Source::Flag => format!("--{key}"),
-            };
+        for setting in &self.settings {
+            let (key, value) = (setting.key, file::scalar(&setting.text));
             // Writing to a string cannot fail.
-            let _ = writeln!(yaml, "{key}: {} # {source}", file::scalar(text));
+            let _ = writeln!(yaml, "{key}: {value} # {}", setting.origin());
         }
         yaml
     }

@@ -7,6 +7,7 @@ pub(crate) mod file;
 pub(crate) mod layers;
 mod log;
 pub(crate) mod raw;
+pub(crate) mod spelling;
 mod tls;
 mod tokens;
 mod values;
@@ -29,7 +30,7 @@ use crate::api::version::EtcdVersion;
 use crate::error::UsageError;
 use crate::mvcc::{Options, TenantLimits, auth};
 use crate::store::local::BlockCache;
-use crate::units::{duration, limit};
+use crate::units::{duration, limit, size};
 use backend::backend;
 use layers::Setting;
 use std::collections::HashSet;
@@ -141,6 +142,9 @@ impl Settings {
         // As in etcd, pings are disabled if either value is 0.
         let has_pings = !keepalive_interval.is_zero() && !keepalive_timeout.is_zero();
         let mode = layers.get("auto-compaction-mode");
+        if !["periodic", "revision"].contains(&mode.text.as_str()) {
+            return Err(mode.refuse("the mode must be periodic or revision"));
+        }
         let backend = backend(layers)?;
         let name = parse(layers.get("name"), non_empty)?;
         let cluster = match backend {
@@ -149,7 +153,7 @@ impl Settings {
         };
         let min_ttl_seconds = cluster.as_ref().map_or(0, ClusterConfig::min_ttl_seconds);
         let tls = tls_files(layers, Side::Client, encrypted)?;
-        let cache_bytes = parse(layers.get("cache-bytes"), values::cache_bytes)?;
+        let cache_bytes = parse(layers.get("cache-bytes"), size::parse::<usize>)?;
         let (blocks, cache_bytes) = match backend {
             Backend::Raft(_) | Backend::Local(_) => BlockCache::divide(cache_bytes),
             Backend::Fdb(_) | Backend::Memory => (BlockCache::default(), cache_bytes),
@@ -176,9 +180,7 @@ impl Settings {
                 quota_bytes: parse(layers.get("quota-backend-bytes"), quota_bytes)?,
                 cache_bytes,
                 auth: auth::Options {
-                    tokens: parse(layers.get("auth-token"), |text| {
-                        tokens::tokens(text, &layers.get("auth-token-ttl").text)
-                    })?,
+                    tokens: tokens::tokens(layers)?,
                     bcrypt_cost: parse(layers.get("bcrypt-cost"), bcrypt_cost)?,
                 },
                 ..Options::default()
@@ -268,18 +270,28 @@ fn positive(time: Duration) -> Result<Duration, String> {
     Ok(time)
 }
 
+/// Parses the request size limit. A larger value than gRPC supports is a common way to say
+/// "unlimited", so it is lowered instead of rejected.
 fn request_bytes(text: &str) -> Result<usize, String> {
-    let bytes = at_least_one::<usize>(text)?;
-    if bytes > REQUEST_BYTES_MAX {
-        return Err(format!(
-            "exceeds the gRPC limit of {REQUEST_BYTES_MAX} bytes"
-        ));
+    match size::parse::<usize>(text)? {
+        0 => Err("the size must be 1 or more bytes".to_owned()),
+        bytes @ ..=REQUEST_BYTES_MAX => Ok(bytes),
+        _ => {
+            tracing::warn!(
+                limit = REQUEST_BYTES_MAX,
+                "--max-request-bytes exceeds gRPC's limit, which applies instead"
+            );
+            Ok(REQUEST_BYTES_MAX)
+        }
     }
-    Ok(bytes)
 }
 
-fn quota_bytes(text: &str) -> Result<Option<u64>, &'static str> {
-    let bytes: i64 = text.parse().map_err(|_| "not a number of bytes")?;
+/// Parses the storage quota. As in etcd, a negative number disables it.
+fn quota_bytes(text: &str) -> Result<Option<u64>, String> {
+    if text.parse::<i64>().is_ok_and(|bytes| bytes <= 0) {
+        return Ok(None);
+    }
+    let bytes: i64 = size::parse(text)?;
     Ok(u64::try_from(bytes).ok().filter(|bytes| *bytes > 0))
 }
 

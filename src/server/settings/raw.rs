@@ -1,6 +1,7 @@
 //! Unvalidated server settings, one string per flag, and their defaults.
 
 use super::{FdbArgs, InitialMembersArgs};
+use crate::error::UsageError;
 use clap::Args;
 use serde::Serialize;
 
@@ -198,6 +199,8 @@ pub struct RawSettings {
     #[arg(long, value_name = "TOKEN", help_heading = "Authentication")]
     auth_token: Option<String>,
     /// Idle lifetime of a simple token in seconds [default: 300]
+    ///
+    /// Also accepts a duration, such as 5m.
     #[arg(long, value_name = "SECONDS", help_heading = "Authentication")]
     auth_token_ttl: Option<String>,
     /// bcrypt cost factor for passwords (4 to 31) [default: 10]
@@ -230,12 +233,14 @@ pub struct RawSettings {
     #[arg(long, value_name = "TOKEN", help_heading = "Cluster")]
     initial_cluster_token: Option<String>,
     /// Raft heartbeat interval in milliseconds [default: 100]
+    ///
+    /// Also accepts a duration, such as 250ms.
     #[arg(long, value_name = "MS", help_heading = "Cluster")]
     heartbeat_interval: Option<String>,
     /// Raft election timeout in milliseconds [default: 1000]
     ///
     /// A follower starts an election after this long without a heartbeat. Must be at least 5 times
-    /// --heartbeat-interval, and at most 50000.
+    /// --heartbeat-interval, and at most 50000. Also accepts a duration, such as 2s.
     #[arg(long, value_name = "MS", help_heading = "Cluster")]
     election_timeout: Option<String>,
     /// Connect to peers from the advertised address [default: false]
@@ -378,7 +383,7 @@ pub struct RawSettings {
     #[serde(flatten)]
     pub(super) fdb: FdbArgs,
 
-    /// Maximum request size in bytes [default: 1572864]
+    /// Maximum request size, such as 10MiB [default: 1572864]
     #[arg(long, value_name = "BYTES", help_heading = "Limits")]
     max_request_bytes: Option<String>,
     /// Maximum operations in a transaction [default: 128]
@@ -386,10 +391,10 @@ pub struct RawSettings {
     /// The limit applies separately to the comparisons and to each branch.
     #[arg(long, value_name = "COUNT", help_heading = "Limits")]
     max_txn_ops: Option<String>,
-    /// Storage quota in bytes; 0 or less is unlimited [default: 0]
+    /// Storage quota, such as 8GiB [default: 0]
     ///
     /// When keys and their history exceed the quota, the NOSPACE alarm is raised and writes that
-    /// add data are rejected.
+    /// add data are rejected. 0 or less is unlimited.
     #[arg(
         long,
         value_name = "BYTES",
@@ -466,6 +471,18 @@ impl RawSettings {
             initial_cluster_token: args.initial_cluster_token,
             ..Self::default()
         }
+    }
+
+    /// Selects the FoundationDB cluster with this connection string, as `--endpoint` does.
+    pub(crate) fn use_fdb(&mut self, connection_string: String) -> Result<(), UsageError> {
+        let store = self.store.get_or_insert_with(|| "fdb".to_owned());
+        if *store != "fdb" {
+            return Err(UsageError::new(format!(
+                "--endpoint selects FoundationDB: remove --store {store}"
+            )));
+        }
+        self.fdb.fdb_connection_string = Some(connection_string);
+        Ok(())
     }
 
     /// Returns settings with only the backend flags set.

@@ -98,6 +98,27 @@ fn cache_is_split_between_keys_and_blocks() {
 }
 
 #[test]
+fn sizes_and_durations_take_units() {
+    let given = settings(&[
+        "--max-request-bytes=1.5Mi",
+        "--quota-backend-bytes=2GB",
+        "--heartbeat-interval=0.25s",
+        "--election-timeout=2s",
+        "--auth-token-ttl=5m",
+    ]);
+    let Settings { options, group, .. } = given.unwrap();
+    assert_eq!(options.max_request_bytes, 1_572_864);
+    assert_eq!(options.quota_bytes, Some(2_000_000_000));
+    let tokens = options.auth.tokens;
+    assert!(matches!(tokens, auth::TokenOptions::Simple(ttl) if ttl.as_secs() == 300));
+    let group = group.unwrap();
+    assert_eq!(group.heartbeat.as_millis(), 250);
+    assert_eq!(group.election_heartbeats, 8);
+    let unlimited = settings(&["--max-request-bytes=2147483647"]).unwrap();
+    assert_eq!(unlimited.options.max_request_bytes, REQUEST_BYTES_MAX);
+}
+
+#[test]
 fn tls_takes_certificate_key_and_an_https_url() {
     let files = ["--cert-file", "c", "--key-file", "k"];
     let https = [
@@ -151,10 +172,7 @@ fn invalid_settings_get_specific_errors() {
             "--cache-bytes none: not a number of bytes",
         ),
         (&["--max-request-bytes=-1"], "not a number"),
-        (
-            &["--max-request-bytes", "2147483647"],
-            "exceeds the gRPC limit",
-        ),
+        (&["--max-request-bytes", "0KiB"], "1 or more"),
         (&["--max-concurrent-streams", "4294967296"], "not a number"),
         (
             &["--watch-progress-notify-interval", "99ms"],
@@ -264,7 +282,10 @@ fn invalid_settings_get_specific_errors() {
             &["--instance-from=client-cert", "--trusted-ca-file=a"],
             "listen on https",
         ),
-        (&["--auth-token-ttl", "0"], "1 or more"),
+        (
+            &["--auth-token-ttl", "0"],
+            "--auth-token-ttl 0: expected 1 or more",
+        ),
         (&["--auth-token", "x"], "simple or jwt"),
         (&["--auth-token", "jwt,x=y"], "x=y: expected sign-method="),
         (&["--auth-token", "jwt"], "sign-method=RS256"),
@@ -311,7 +332,7 @@ fn invalid_settings_get_specific_errors() {
         (&["--election-timeout", "50001"], "too long"),
         (&["--heartbeat-interval", "0"], "1 or more"),
         (&["--max-learners", "0"], "1 or more"),
-        (&["--quota-backend-bytes", "2G"], "not a number of bytes"),
+        (&["--quota-backend-bytes", "2X"], "not a number of bytes"),
         (&["--initial-cluster-token="], "must not be empty"),
         (
             &["--store=local", "--initial-cluster=default=http://a:1"],

@@ -1,23 +1,28 @@
 //! Parses `--auth-token`, which has the same syntax as in etcd.
 
-use super::{at_least_one, duration};
+use super::{Layers, duration, parse};
+use crate::error::UsageError;
 use crate::mvcc::auth::{Jwt, TokenOptions};
 use std::time::Duration;
 
 /// The default lifetime of a JSON Web Token, as in etcd.
 const JWT_TTL: Duration = Duration::from_secs(300);
 
-/// Parses `simple` or `jwt,OPTION=VALUE,...`. `simple_ttl` is the value of `--auth-token-ttl`.
-pub(super) fn tokens(text: &str, simple_ttl: &str) -> Result<TokenOptions, String> {
-    let mut parts = text.split(',');
+/// Parses `simple` or `jwt,OPTION=VALUE,...`. `--auth-token-ttl` applies only to simple tokens.
+pub(super) fn tokens(layers: &Layers) -> Result<TokenOptions, UsageError> {
+    let setting = layers.get("auth-token");
+    let mut parts = setting.text.split(',');
     match parts.next() {
-        Some("simple") => {
-            let seconds = at_least_one(simple_ttl)?;
-            Ok(TokenOptions::Simple(Duration::from_secs(seconds)))
-        }
-        Some("jwt") => jwt(parts),
-        _ => Err("the token type must be simple or jwt".to_owned()),
+        Some("simple") => parse(layers.get("auth-token-ttl"), simple_ttl).map(TokenOptions::Simple),
+        Some("jwt") => jwt(parts).map_err(|problem| setting.refuse(problem)),
+        _ => Err(setting.refuse("the token type must be simple or jwt")),
     }
+}
+
+fn simple_ttl(text: &str) -> Result<Duration, &'static str> {
+    let ttl = duration::parse_with_default_unit(text, "s").ok();
+    ttl.filter(|ttl| ttl.as_secs() > 0)
+        .ok_or("expected 1 or more seconds, or a duration such as 5m")
 }
 
 fn jwt<'a>(parts: impl Iterator<Item = &'a str>) -> Result<TokenOptions, String> {

@@ -3,7 +3,7 @@
 use crate::api::gateway::Allowed;
 use crate::client::host_url::HostUrl;
 use crate::mvcc::AutoCompaction;
-use crate::units::{duration, limit};
+use crate::units::duration;
 use axum::http::Uri;
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -50,17 +50,6 @@ fn allowed(text: &str, is_good: impl Fn(&str) -> bool) -> Option<Allowed> {
     Some(Allowed::Only(names))
 }
 
-/// Parses a cache size in bytes, with an optional unit. 0 disables the cache.
-pub fn cache_bytes(text: &str) -> Result<usize, &'static str> {
-    let bytes = match text {
-        "0" => Some(0),
-        "none" => None,
-        text => limit::size(text).ok(),
-    };
-    let bytes = bytes.and_then(|bytes| usize::try_from(bytes).ok());
-    bytes.ok_or("not a number of bytes, such as 67108864 or 64MiB")
-}
-
 /// Parses the history retention. As in etcd, a number without a unit is hours in `periodic` mode.
 pub fn auto_compaction(mode: &str, retention: &str) -> Result<AutoCompaction, String> {
     let count = retention.parse::<u32>();
@@ -73,12 +62,14 @@ pub fn auto_compaction(mode: &str, retention: &str) -> Result<AutoCompaction, St
             Duration::ZERO => Ok(AutoCompaction::Off),
             age => Ok(AutoCompaction::Periodic(age)),
         },
-        ("revision", Ok(revisions)) => Ok(AutoCompaction::Revisions(i64::from(revisions))),
-        ("revision", Err(_)) => Err(
-            "with --auto-compaction-mode revision, expected a number of revisions, such as \
-             1000"
-                .to_owned(),
-        ),
+        ("revision", _) => match retention.parse::<i64>() {
+            Ok(revisions @ 1..) => Ok(AutoCompaction::Revisions(revisions)),
+            _ => Err(
+                "with --auto-compaction-mode revision, expected a number of revisions, such as \
+                 1000"
+                    .to_owned(),
+            ),
+        },
         (mode, _) => Err(format!(
             "--auto-compaction-mode must be periodic or revision, not {mode}"
         )),

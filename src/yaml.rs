@@ -1,0 +1,351 @@
+//! Reads YAML files as editors and templates save them, within fixed limits.
+//!
+//! A file may be UTF-8 or UTF-16, with or without a byte-order mark, and may contain empty
+//! documents. [`Node`] keeps what `serde_yaml::Value` loses: repeated keys, and the original text
+//! of scalars such as `1.10`.
+
+use serde::Deserialize;
+use serde::de::{
+    self, DeserializeSeed, Deserializer, EnumAccess, IgnoredAny, MapAccess, SeqAccess,
+    VariantAccess, Visitor,
+};
+use std::fmt;
+use std::fs::File;
+use std::io::{self, Read};
+use std::path::Path;
+
+/// The maximum file size. The same limit applies to the text that aliases expand to.
+const BYTES_MAX: usize = 1024 * 1024;
+/// The maximum number of `[` and `{` characters. The parser's time grows with the square of their
+/// nesting depth, and it reads a whole document before [`DEPTH_MAX`] can be checked.
+const BRACKETS_MAX: usize = 1000;
+/// The maximum nesting depth of lists and mappings.
+const DEPTH_MAX: usize = 32;
+/// The maximum number of values, with aliases expanded.
+const VALUES_MAX: usize = 10_000;
+
+/// The reason why a file cannot be read. The message does not name the file.
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum Error {
+    #[error("cannot read the file: {0}")]
+    Read(io::Error),
+    #[error("the file is larger than {BYTES_MAX} bytes: check the path")]
+    TooLarge,
+    #[error("the file has more than {BRACKETS_MAX} opening brackets and braces")]
+    TooManyBrackets,
+    #[error("the file contains more than one YAML document: remove the '---' between them")]
+    SeveralDocuments,
+    #[error("not valid YAML: {0}")]
+    Syntax(serde_yaml::Error),
+    #[error("{0}")]
+    Content(serde_yaml::Error),
+}
+
+/// A YAML value, with aliases expanded.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) enum Node {
+    /// An omitted value, `~` or `null`.
+    Null,
+    /// A string, number or boolean, as it was written.
+    Text(String),
+    List(Vec<Node>),
+    /// The entries in file order, including repeated keys.
+    Map(Vec<(String, Node)>),
+    /// A value with an application-specific tag, such as `!vault`.
+    Tagged,
+}
+
+/// The first document of a file that is not empty.
+#[derive(Debug)]
+pub(crate) struct Document {
+    text: String,
+    /// The position of the document in the file.
+    index: usize,
+    pub(crate) root: Node,
+}
+
+impl Document {
+    /// Reads a file that contains at most one document that is not empty.
+    pub(crate) fn read(path: &Path) -> Result<Self, Error> {
+        match Self::read_first(path)? {
+            (document, false) => Ok(document),
+            (_, true) => Err(Error::SeveralDocuments),
+        }
+    }
+
+    /// Reads the first document that is not empty, and returns whether another one follows.
+    pub(crate) fn read_first(path: &Path) -> Result<(Self, bool), Error> {
+        let mut bytes = Vec::new();
+        File::open(path)
+            .and_then(|file| file.take(BYTES_MAX as u64 + 1).read_to_end(&mut bytes))
+            .map_err(Error::Read)?;
+        if bytes.len() > BYTES_MAX {
+            return Err(Error::TooLarge);
+        }
+        Self::parse(decode(&bytes))
+    }
+
+    fn parse(text: String) -> Result<(Self, bool), Error> {
+        if text.matches(['[', '{']).count() > BRACKETS_MAX {
+            return Err(Error::TooManyBrackets);
+        }
+        let mut found = Vec::new();
+        let mut used = Used::default();
+        for (index, document) in serde_yaml::Deserializer::from_str(&text).enumerate() {
+            let shape = Shape {
+                used: &mut used,
+                depth: 0,
+            };
+            match shape.deserialize(document).map_err(Error::Syntax)? {
+                Node::Null => {}
+                root => found.push((index, root)),
+            }
+        }
+        let has_more = found.len() > 1;
+        let (index, mut root) = found.into_iter().next().unwrap_or((0, Node::Null));
+        let mut document = Self {
+            text,
+            index,
+            root: Node::Null,
+        };
+        document.deserialize(Fill {
+            used: &mut used,
+            node: &mut root,
+        })?;
+        document.root = root;
+        Ok((document, has_more))
+    }
+
+    /// Deserializes the document. `PhantomData::<T>` is the seed for a `T`.
+    pub(crate) fn deserialize<'a, S: DeserializeSeed<'a>>(
+        &'a self,
+        seed: S,
+    ) -> Result<S::Value, Error> {
+        let document = serde_yaml::Deserializer::from_str(&self.text).nth(self.index);
+        let document = document.unwrap_or_else(|| serde_yaml::Deserializer::from_str(""));
+        seed.deserialize(document).map_err(Error::Content)
+    }
+}
+
+/// Decodes UTF-8 or UTF-16. Invalid sequences become U+FFFD, which is harmless in a comment and is
+/// rejected in a key or a value.
+fn decode(bytes: &[u8]) -> String {
+    let utf16 = |unit: fn([u8; 2]) -> u16| {
+        let (pairs, _) = bytes.as_chunks();
+        String::from_utf16_lossy(&pairs.iter().copied().map(unit).collect::<Vec<_>>())
+    };
+    // Without a byte-order mark, the first character of a YAML file is ASCII.
+    let text = match bytes {
+        [0xff, 0xfe, ..] | [_, 0, ..] => utf16(u16::from_le_bytes),
+        [0xfe, 0xff, ..] | [0, _, ..] => utf16(u16::from_be_bytes),
+        _ => String::from_utf8_lossy(bytes).into_owned(),
+    };
+    // Concatenated files have a byte-order mark at the start of each part.
+    let lines = text.split_inclusive('\n');
+    lines
+        .map(|line| line.trim_start_matches('\u{feff}'))
+        .collect()
+}
+
+/// How much of the limits a file has used so far.
+#[derive(Default)]
+struct Used {
+    values: usize,
+    bytes: usize,
+}
+
+impl Used {
+    /// Counts and checks the text of a key or a value.
+    fn text<E: de::Error>(&mut self, text: String) -> Result<String, E> {
+        self.bytes += text.len();
+        if self.bytes > BYTES_MAX {
+            return Err(E::custom(format!(
+                "aliases expand to more than {BYTES_MAX} bytes"
+            )));
+        }
+        if text.contains(char::REPLACEMENT_CHARACTER) {
+            return Err(E::custom("unknown text encoding (save the file as UTF-8)"));
+        }
+        Ok(text)
+    }
+}
+
+/// The first pass, which builds the tree. serde reveals either the kind of a value or the original
+/// text of a scalar, so this pass leaves numbers and booleans empty for [`Fill`].
+struct Shape<'a> {
+    used: &'a mut Used,
+    depth: usize,
+}
+
+impl Shape<'_> {
+    fn child(&mut self) -> Shape<'_> {
+        Shape {
+            used: self.used,
+            depth: self.depth + 1,
+        }
+    }
+}
+
+impl<'de> DeserializeSeed<'de> for Shape<'_> {
+    type Value = Node;
+
+    fn deserialize<D: Deserializer<'de>>(self, deserializer: D) -> Result<Node, D::Error> {
+        self.used.values += 1;
+        if self.used.values > VALUES_MAX {
+            return Err(de::Error::custom(format!(
+                "more than {VALUES_MAX} values, counting those that aliases repeat"
+            )));
+        }
+        if self.depth > DEPTH_MAX {
+            return Err(de::Error::custom(format!(
+                "nested more than {DEPTH_MAX} levels deep"
+            )));
+        }
+        deserializer.deserialize_any(self)
+    }
+}
+
+/// Defines visitor methods that leave a scalar empty.
+macro_rules! visit_scalars {
+    ($($method:ident($type:ty)),*) => {$(
+        fn $method<E: de::Error>(self, _: $type) -> Result<Node, E> {
+            Ok(Node::Text(String::new()))
+        }
+    )*};
+}
+
+impl<'de> Visitor<'de> for Shape<'_> {
+    type Value = Node;
+
+    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("a YAML value")
+    }
+
+    visit_scalars! {
+        visit_bool(bool), visit_f64(f64), visit_i64(i64), visit_u64(u64), visit_i128(i128),
+        visit_u128(u128)
+    }
+
+    fn visit_str<E: de::Error>(self, text: &str) -> Result<Node, E> {
+        self.used.text(text.to_owned()).map(Node::Text)
+    }
+
+    fn visit_unit<E: de::Error>(self) -> Result<Node, E> {
+        Ok(Node::Null)
+    }
+
+    fn visit_none<E: de::Error>(self) -> Result<Node, E> {
+        Ok(Node::Null)
+    }
+
+    fn visit_seq<A: SeqAccess<'de>>(mut self, mut items: A) -> Result<Node, A::Error> {
+        let mut list = Vec::new();
+        while let Some(item) = items.next_element_seed(self.child())? {
+            list.push(item);
+        }
+        Ok(Node::List(list))
+    }
+
+    fn visit_map<A: MapAccess<'de>>(mut self, mut entries: A) -> Result<Node, A::Error> {
+        let mut map = Vec::new();
+        while let Some(key) = entries.next_key()? {
+            let key = self.used.text::<A::Error>(key)?;
+            map.push((key, entries.next_value_seed(self.child())?));
+        }
+        Ok(Node::Map(map))
+    }
+
+    fn visit_enum<A: EnumAccess<'de>>(mut self, tagged: A) -> Result<Node, A::Error> {
+        let (_, value) = tagged.variant::<String>()?;
+        value.newtype_variant_seed(self.child())?;
+        Ok(Node::Tagged)
+    }
+}
+
+/// The second pass, which reads the original text of the scalars that [`Shape`] left empty.
+struct Fill<'a> {
+    used: &'a mut Used,
+    node: &'a mut Node,
+}
+
+impl<'de> DeserializeSeed<'de> for Fill<'_> {
+    type Value = ();
+
+    fn deserialize<D: Deserializer<'de>>(self, deserializer: D) -> Result<(), D::Error> {
+        match &mut *self.node {
+            Node::Text(text) if text.is_empty() => {
+                let original = String::deserialize(deserializer)?;
+                *text = self.used.text::<D::Error>(original)?;
+                Ok(())
+            }
+            Node::List(_) | Node::Map(_) => deserializer.deserialize_any(self),
+            _ => IgnoredAny::deserialize(deserializer).map(drop),
+        }
+    }
+}
+
+impl<'de> Visitor<'de> for Fill<'_> {
+    type Value = ();
+
+    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("a list or a mapping")
+    }
+
+    fn visit_seq<A: SeqAccess<'de>>(self, mut items: A) -> Result<(), A::Error> {
+        if let Node::List(list) = self.node {
+            for node in list {
+                let used = &mut *self.used;
+                items.next_element_seed(Fill { used, node })?;
+            }
+        }
+        Ok(())
+    }
+
+    fn visit_map<A: MapAccess<'de>>(self, mut entries: A) -> Result<(), A::Error> {
+        if let Node::Map(map) = self.node {
+            for (_, node) in map {
+                let used = &mut *self.used;
+                entries.next_key::<IgnoredAny>()?;
+                entries.next_value_seed(Fill { used, node })?;
+            }
+        }
+        Ok(())
+    }
+}
+
+#[cfg(test)]
+#[allow(clippy::unwrap_used)]
+mod tests {
+    use super::*;
+    use std::collections::BTreeMap;
+    use std::marker::PhantomData;
+
+    #[test]
+    fn scalars_keep_their_text_and_keys_may_repeat() {
+        let text = "a: &x 1.10\na: [0x10, True, '', ~, *x]\n1.0: !vault x\n";
+        let (document, has_more) = Document::parse(text.to_owned()).unwrap();
+        let text = |text: &str| Node::Text(text.to_owned());
+        let list = vec![
+            text("0x10"),
+            text("True"),
+            text(""),
+            Node::Null,
+            text("1.10"),
+        ];
+        let expected = vec![
+            ("a".to_owned(), text("1.10")),
+            ("a".to_owned(), Node::List(list)),
+            ("1.0".to_owned(), Node::Tagged),
+        ];
+        assert_eq!((document.root, has_more), (Node::Map(expected), false));
+    }
+
+    #[test]
+    fn typed_values_come_from_the_first_document_with_content() {
+        let text = "---\n---\na: 1.10\n---\n---\nb: 2\n";
+        let (document, has_more) = Document::parse(text.to_owned()).unwrap();
+        let map: BTreeMap<String, String> = document.deserialize(PhantomData).unwrap();
+        assert_eq!(map, BTreeMap::from([("a".into(), "1.10".into())]));
+        assert!(has_more);
+    }
+}
