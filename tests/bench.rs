@@ -188,7 +188,7 @@ async fn run_continues_after_its_tokens_expire() {
     let endpoint = format!("127.0.0.1:{}", server.port());
     let comparison = json(&format!(
         "txn-put --clients 1 --rate 50 --duration 4s --endpoints {endpoint} \
-         --compare {endpoint},again --rounds 1 --user root:secret"
+         --compare {endpoint},again --rounds 1 --user root:secret --max-error-rate 50"
     ));
     let runs = comparison["runs"].as_array().unwrap();
     assert_eq!(runs.len(), 2);
@@ -453,6 +453,43 @@ fn suite_checks_the_goals_of_every_row_it_ran() {
 }
 
 #[test]
+fn run_fails_above_the_error_rate() {
+    let data = tempfile::tempdir().unwrap();
+    let server = Server::start(&Program::Kvtool, data.path(), &["--max-request-bytes=32Ki"]);
+    let flags = format!("{SMALL} --endpoints {}", server.endpoint());
+    json(&format!("put --prefill {flags}"));
+    // The reads succeed, and the writes are too large.
+    let mixed = format!("mixed --reads-per-write 1 --value-size 64KiB {flags}");
+    let output = bench(&mixed);
+    let error = text(&output.stderr);
+    assert_eq!(output.status.code(), Some(1), "{error}");
+    assert!(error.contains("exceeds --max-error-rate 1: "), "{error}");
+    assert!(error.contains("request is too large"), "{error}");
+    assert!(text(&output.stdout).contains("LATENCY"));
+    let report = json(&format!("{mixed} --max-error-rate 95%"));
+    assert!(report["error_count"].as_u64().unwrap() > 0);
+}
+
+#[test]
+fn cleanup_deletes_only_the_keys_that_were_written() {
+    let data = tempfile::tempdir().unwrap();
+    let server = Server::start(&Program::Kvtool, data.path(), &[]);
+    let endpoint = format!("--endpoints={}", server.endpoint());
+    // These keys are in the same range as those of the later runs.
+    json(&format!("put {SMALL} --key-size 20 {endpoint}"));
+    json(&format!("put {SMALL} --prefix bench/7 {endpoint}"));
+    let before = dumped("", &endpoint);
+    assert!(!before.is_empty());
+    for workload in [
+        "txn-put --create-percent 50 --total 200",
+        "get --prefill --key-space 10100 --value-size 0 --total 1",
+    ] {
+        json(&format!("{workload} --clients 2 --cleanup {endpoint}"));
+        assert_eq!(dumped("", &endpoint), before, "{workload}");
+    }
+}
+
+#[test]
 fn suite_fails_when_no_operation_succeeds() {
     let data = tempfile::tempdir().unwrap();
     // Every put is too large.
@@ -636,7 +673,11 @@ fn invalid_flags_print_an_error_and_exit_with_2() {
             "put --key-space 99999999999 --key-size 40",
             "lower --key-space",
         ),
-        ("put --value-size 99999999999", "--value-size must be from"),
+        (
+            "put --value-size 67108865",
+            "--value-size must be from 0 to 67108864",
+        ),
+        ("put --max-error-rate 101", "from 0 to 100"),
         ("put --fail-below 1", "--compare"),
         (
             "txn-put --clients 100 --key-space 10",

@@ -3,7 +3,7 @@
 use crate::client::endpoint::ClientArgs;
 use crate::output::OutputArgs;
 use crate::server::settings::FdbArgs;
-use crate::units::duration;
+use crate::units::{duration, size};
 use clap::{Args, ValueEnum};
 use std::time::Duration;
 
@@ -47,10 +47,10 @@ pub struct DataArgs {
     #[arg(long, value_name = "TEXT", default_value = "bench/")]
     pub prefix: String,
     /// Key size in bytes, including the prefix
-    #[arg(long, value_name = "BYTES", default_value_t = 32)]
+    #[arg(long, value_name = "BYTES", default_value_t = 32, value_parser = size::parse::<usize>)]
     pub key_size: usize,
     /// Value size in bytes
-    #[arg(long, value_name = "BYTES", default_value_t = 256)]
+    #[arg(long, value_name = "BYTES", default_value_t = 256, value_parser = size::parse::<usize>)]
     pub value_size: usize,
     /// Number of distinct keys
     #[arg(long, value_name = "N", default_value_t = 10_000)]
@@ -117,6 +117,17 @@ pub struct ServerArgs {
     /// Each ratio is the first server's throughput divided by another's.
     #[arg(long, value_name = "RATIO", requires = "compare")]
     pub fail_below: Option<f64>,
+    /// Fail if more than this percentage of requests fails
+    ///
+    /// The limit applies to each run. A run in which no request succeeds always fails.
+    #[arg(long, value_name = "PERCENT", default_value_t = 1.0, value_parser = percentage)]
+    pub max_error_rate: f64,
+    /// Delete the keys that the benchmark wrote
+    ///
+    /// Other keys under --prefix are kept, including those left by earlier benchmarks. The deleted
+    /// keys stay in the history until the next compaction.
+    #[arg(long)]
+    pub cleanup: bool,
     /// Report memory and CPU time of a local server process
     ///
     /// NAME is the server's name. May be repeated; processes with the same name are summed.
@@ -129,6 +140,14 @@ pub struct ServerArgs {
     pub watch_pid: Vec<String>,
     #[command(flatten)]
     pub fdb: FdbArgs,
+}
+
+/// Parses a percentage, with or without the percent sign.
+fn percentage(text: &str) -> Result<f64, &'static str> {
+    let number = text.trim_end_matches('%').trim().parse::<f64>().ok();
+    number
+        .filter(|number| (0.0..=100.0).contains(number))
+        .ok_or("expected a percentage from 0 to 100")
 }
 
 /// All flags shared by the workloads.

@@ -144,6 +144,13 @@ async fn alternate(
 }
 
 impl Comparison {
+    /// Fails if any run fails [`Report::check`].
+    pub fn check(&self, max_error_rate: f64) -> Result<()> {
+        self.runs
+            .iter()
+            .try_for_each(|run| run.check(max_error_rate))
+    }
+
     fn of<'a>(names: impl Iterator<Item = &'a str>, runs: Vec<Report>) -> Self {
         let sides: Vec<_> = names
             .filter_map(|name| ServerSummary::of(name, &runs))

@@ -9,9 +9,11 @@
 //! - `suite` runs the standard benchmarks, and `memory` measures memory use per object.
 //! - `noop` is the no-op server, which with a `log` becomes the bare server. `fdb_baseline` writes
 //!   to FoundationDB directly.
+//! - `prefill` writes the keys before a run, and `cleanup` deletes them afterwards.
 //! - `process` reads the memory and CPU time of a process.
 
 mod args;
+mod cleanup;
 mod compare;
 mod fdb_baseline;
 mod h2_client;
@@ -40,6 +42,7 @@ mod workload;
 use crate::error::{Interrupted, UsageError};
 use crate::server::signals::{Signals, hangup};
 use crate::store::fdb;
+use crate::units::duration;
 use anyhow::{Result, bail};
 use args::CommonArgs;
 use clap::{Args, Subcommand};
@@ -62,6 +65,7 @@ use tokio::signal::unix::Signal;
 Examples:
   kvtool bench put --clients 1000 --duration 30s
   kvtool bench get --prefill --endpoints http://10.0.0.1:2379 -o json
+  kvtool bench put --value-size 4KiB --cleanup
   kvtool bench put --target noop
   kvtool bench txn-put --name kvtool --compare 127.0.0.1:12379,etcd --compare noop
   kvtool bench put --endpoints a:2379,b:2379 --name kvtool --compare c:2379+d:2379,etcd --rounds 20
@@ -271,8 +275,8 @@ Examples:
   kvtool bench lease --clients 100
   kvtool bench lease --ttl 600 --total 30000")]
     Lease {
-        /// Lease TTL in seconds
-        #[arg(long, value_name = "SECONDS", default_value_t = 60)]
+        /// Lease TTL in seconds, or a duration such as 10m
+        #[arg(long, value_name = "SECONDS", default_value_t = 60, value_parser = seconds)]
         ttl: i64,
         #[command(flatten)]
         common: Box<CommonArgs>,
@@ -283,8 +287,8 @@ Examples:
 ///
 /// # Errors
 ///
-/// Fails on invalid flags, an unreachable server, a failed run, a missed `--fail-below` or an
-/// interrupt.
+/// Fails on invalid flags, an unreachable server, a failed run, a missed `--fail-below` or
+/// `--max-error-rate`, or an interrupt.
 pub async fn run(args: BenchArgs) -> Result<()> {
     let (workload, common) = match args.choice {
         BenchCommand::Workload(args) => args.split(),
@@ -311,6 +315,12 @@ pub async fn run(args: BenchArgs) -> Result<()> {
     check_interrupted(&stop)
 }
 
+/// Parses whole seconds from a number or a duration.
+fn seconds(text: &str) -> Result<i64, String> {
+    let time = duration::parse_with_default_unit(text, "s")?;
+    Ok(i64::try_from(time.as_secs()).unwrap_or(i64::MAX))
+}
+
 fn check_interrupted(stop: &Stop) -> Result<()> {
     if stop.is_set() {
         return Err(Interrupted.into());
@@ -331,14 +341,17 @@ async fn measure(
         let measured = measured?;
         let report = Report::new(&side.name, plan, &measured, stop.is_set());
         common.output.print(&report, Report::text)?;
-        return measured.usage_result.and(closed).and(report.check());
+        return measured
+            .usage_result
+            .and(closed)
+            .and(report.check(sides.max_error_rate));
     }
     let (comparison, outcome) = compare::run(plan, sides, 0, stop).await?;
     common
         .output
         .print(&comparison, compare::Comparison::text)?;
     outcome?;
-    comparison.runs.iter().try_for_each(Report::check)?;
+    comparison.check(sides.max_error_rate)?;
     let below = sides.fail_below.and_then(|least| comparison.below(least));
     match below.filter(|_| !stop.is_set()) {
         Some(ratio) => bail!(

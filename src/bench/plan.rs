@@ -285,11 +285,9 @@ impl Data {
                 KEY_BLOCK_BYTES_MAX >> 20
             ));
         }
-        bounded(
-            "--value-size",
-            args.value_size as u64 + 1,
-            VALUE_BYTES_MAX as u64 + 1,
-        )?;
+        if args.value_size > VALUE_BYTES_MAX {
+            return usage_error(format!("--value-size must be from 0 to {VALUE_BYTES_MAX}"));
+        }
         Ok(Self {
             keys: Arc::new(Keys::new(&args.prefix, args.key_size, args.key_space)),
             values: Arc::new(Values::new(args.value_size, args.seed)),

@@ -216,16 +216,29 @@ impl Report {
         self.server == server && (self.operations > 0 || !self.interrupted)
     }
 
-    /// Fails if no operation has succeeded, unless a signal ended the run.
-    pub fn check(&self) -> Result<()> {
-        if self.operations > 0 || self.interrupted {
+    /// Fails if no operation has succeeded or more than `max_error_rate` percent have failed, unless
+    /// a signal ended the run.
+    pub fn check(&self, max_error_rate: f64) -> Result<()> {
+        if self.interrupted {
             return Ok(());
         }
-        let error = self.errors.first();
+        let error = self.errors.iter().max_by_key(|error| error.count);
         let cause = error.map_or("no response arrived during the measured time", |error| {
             error.text.as_str()
         });
-        bail!("no operation succeeded on {}: {cause}", self.server)
+        let (server, failed) = (&self.server, self.error_count);
+        if self.operations == 0 {
+            bail!("no operation succeeded on {server}: {cause}");
+        }
+        let all = self.operations + failed;
+        let rate = 100.0 * failed as f64 / all as f64;
+        if rate > max_error_rate {
+            bail!(
+                "{failed} of {all} requests failed on {server} ({rate:.1} %), which exceeds \
+                 --max-error-rate {max_error_rate}: {cause}"
+            );
+        }
+        Ok(())
     }
 
     /// Formats the report as human-readable text.
@@ -495,9 +508,9 @@ mod tests {
     fn run_without_responses_fails_unless_interrupted() {
         let mut record = Record::new(Instant::now(), 1, &[0]);
         record.abandoned(1, 0);
-        let error = report(&record, false).check().unwrap_err().to_string();
+        let error = report(&record, false).check(1.0).unwrap_err().to_string();
         assert!(error.contains("no response arrived"), "{error}");
-        assert!(report(&record, true).check().is_ok());
+        assert!(report(&record, true).check(1.0).is_ok());
     }
 
     #[test]

@@ -2,6 +2,7 @@
 //! records.
 
 use super::args::Target;
+use super::cleanup::Cleanup;
 use super::fdb_baseline::Cluster;
 use super::plan::{Limit, Plan, Workload};
 use super::prefill;
@@ -59,6 +60,7 @@ enum Kind {
         client: Box<Client>,
         // Dropping this stops the no-op server.
         noop: Option<Box<Noop>>,
+        cleanup: Option<Cleanup>,
     },
     Raw(Arc<Cluster>),
 }
@@ -92,10 +94,15 @@ impl Prepared {
             };
             let dialer = Arc::new(dialer?);
             let client = Box::new(dialer.connect().await?);
+            let cleanup = match sides.cleanup && noop.is_none() {
+                true => Some(Cleanup::begin(&client, plan.data.keys.clone()).await?),
+                false => None,
+            };
             Kind::Server {
                 dialer,
                 client,
                 noop,
+                cleanup,
             }
         };
         let this = (GENERATOR.to_owned(), std::process::id());
@@ -134,9 +141,19 @@ impl Prepared {
         }
     }
 
-    /// Removes the FoundationDB baseline's directory, if there is one.
+    /// Deletes the written keys if requested, or the FoundationDB baseline's directory.
     pub async fn close(self) -> Result<()> {
         match self.kind {
+            Kind::Server {
+                dialer,
+                client,
+                cleanup: Some(cleanup),
+                ..
+            } => {
+                // Reconnect, because the token may have expired during the run.
+                let deleted = async { cleanup.finish(&dialer.connect_again(&client).await?).await };
+                deleted.await.context("cannot delete the benchmark's keys")
+            }
             Kind::Server { .. } => Ok(()),
             Kind::Raw(cluster) => cluster.clear().await,
         }

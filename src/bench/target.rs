@@ -43,6 +43,10 @@ pub struct BenchServers {
     pub rest: Duration,
     /// The minimum acceptable throughput ratio.
     pub fail_below: Option<f64>,
+    /// The maximum acceptable percentage of failed requests in a run.
+    pub max_error_rate: f64,
+    /// Whether to delete the written keys afterwards.
+    pub cleanup: bool,
     /// The names and IDs of the `--watch-pid` processes.
     pub watched: Vec<(String, u32)>,
     /// The cluster used by the FoundationDB baselines.
@@ -100,6 +104,8 @@ impl BenchServers {
             rounds: args.rounds,
             rest: args.rest,
             fail_below: args.fail_below,
+            max_error_rate: args.max_error_rate,
+            cleanup: args.cleanup,
             watched: processes("--watch-pid", &args.watch_pid)?,
             fdb: args.fdb.options()?,
         })

@@ -21,7 +21,7 @@ use crate::client::endpoint::ClientArgs;
 use crate::error::{Interrupted, UsageError};
 use crate::output::OutputArgs;
 use crate::server::settings::FdbArgs;
-use crate::units::duration;
+use crate::units::{duration, size};
 use anyhow::Result;
 use clap::Args;
 use fixture::Fixture;
@@ -57,10 +57,10 @@ pub struct MemoryArgs {
     #[arg(long, value_name = "N", default_value_t = 10_000)]
     leases: u64,
     /// Value size in bytes
-    #[arg(long, value_name = "BYTES", default_value_t = 256)]
+    #[arg(long, value_name = "BYTES", default_value_t = 256, value_parser = size::parse::<usize>)]
     value_size: usize,
     /// Key size in bytes, including the prefix
-    #[arg(long, value_name = "BYTES", default_value_t = 32)]
+    #[arg(long, value_name = "BYTES", default_value_t = 32, value_parser = size::parse::<usize>)]
     key_size: usize,
     /// Prefix of all keys; existing keys under it are deleted
     #[arg(long, value_name = "TEXT", default_value = "bench/memory/")]
@@ -232,6 +232,8 @@ fn servers(args: &MemoryArgs) -> Result<Vec<(BenchServer, u32)>, UsageError> {
         rounds: 1,
         rest: Duration::ZERO,
         fail_below: None,
+        max_error_rate: 0.0,
+        cleanup: false,
         pid: args.servers.pid.clone(),
         watch_pid: Vec::new(),
         fdb: FdbArgs::default(),

@@ -6,7 +6,7 @@ use super::args::{DataArgs, LoadArgs, ServerArgs, Target};
 use super::compare::{Comparison, Ratio, ServerSummary};
 use super::machine::Machine;
 use super::plan::Plan;
-use super::report::{Report, time};
+use super::report::time;
 use super::target::{BenchServers, ask_password};
 use super::{check_interrupted, compare, stop_on_signals};
 use crate::client::endpoint::ClientArgs;
@@ -113,8 +113,8 @@ pub async fn run(args: &AllArgs) -> Result<()> {
                 row.name, ratio.server, ratio.against
             ));
         }
-        // A run without successful operations fails the command, but the remaining rows still run.
-        let checked = comparison.runs.iter().try_for_each(Report::check);
+        // A run with too many errors fails the command, but the remaining rows still run.
+        let checked = comparison.check(sides.max_error_rate);
         outcome = finished.and(outcome).and(checked);
         report.rows.push(row.report(comparison, &sides));
         if is_last {
