@@ -36,6 +36,11 @@ pub(crate) fn report(result: anyhow::Result<()>) -> ExitCode {
     ExitCode::from(code)
 }
 
+/// Returns whether the error means that no server was reachable or available.
+pub(super) fn is_unavailable(error: &anyhow::Error) -> bool {
+    exit_code(error) == EXIT_UNAVAILABLE
+}
+
 /// Returns the exit code of the first cause in the chain that has one.
 fn exit_code(error: &anyhow::Error) -> u8 {
     error.chain().find_map(code_of).unwrap_or(EXIT_FAILURE)

@@ -3,11 +3,13 @@
 //! - `commands`: one module per subcommand.
 //! - `etcd_compat`: etcd's flags, log format and exit codes, used when the program is named `etcd`.
 //! - `exit`: reports a command's error on stderr and chooses the exit code.
+//! - `habits`: etcdctl's flag spellings, flag order and variables, for all subcommands.
 
 pub mod commands;
 mod compat;
 mod etcd_compat;
 pub mod exit;
+mod habits;
 
 use crate::bench;
 use crate::error::{EXIT_INTERRUPTED, Interrupted};
@@ -21,6 +23,7 @@ use commands::{
 use futures_util::future::OptionFuture;
 use std::ffi::{OsStr, OsString};
 use std::future::Future;
+use std::io::{self, Write};
 use std::path::Path;
 use std::process::ExitCode;
 use std::time::Duration;
@@ -39,6 +42,8 @@ static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 const INTERRUPTED_GRACE: Duration = Duration::from_secs(1);
 
 /// An etcd v3 server and operator toolkit
+///
+/// As in etcdctl, connection flags and -o (or -w) may come before the subcommand.
 #[derive(Debug, Parser)]
 #[command(name = "kvtool", version, propagate_version = true, after_help = exit::EXIT_CODES_HELP)]
 pub struct Cli {
@@ -72,26 +77,47 @@ pub fn main() -> ExitCode {
     if Path::new(&program).file_name() == Some(OsStr::new(etcd_compat::NAME)) {
         return etcd_compat::main(args.map(|arg| arg.to_string_lossy().into_owned()));
     }
-    exit::report(run(parse(std::env::args_os())))
+    execute(std::env::args_os())
 }
 
-fn parse(args: impl IntoIterator<Item = OsString>) -> Cli {
-    let matches = without_empty_variables(Cli::command()).get_matches_from(args);
-    Cli::from_arg_matches(&matches).unwrap_or_else(|error| error.exit())
+/// Returns the complete command tree.
+fn command() -> Command {
+    habits::extend(Cli::command())
 }
 
-/// Treats empty environment variables as unset, as etcd does.
-fn without_empty_variables(command: Command) -> Command {
-    let is_empty = |arg: &Arg| {
-        let value = arg.get_env().and_then(std::env::var_os);
-        value.is_some_and(|value| value.is_empty())
+/// Returns the parser and the reordered arguments for a command line of `command`.
+fn prepare(command: Command, args: impl Iterator<Item = OsString>) -> (Command, Vec<OsString>) {
+    let args = habits::reorder(&command, args);
+    let command = habits::with_etcdctl_variables(command, &args);
+    (habits::mut_all_args(command, &without_empty_variable), args)
+}
+
+/// Parses and runs a command line, and reports its error.
+fn execute(args: impl Iterator<Item = OsString>) -> ExitCode {
+    let (command, args) = prepare(command(), args);
+    let matches = command.clone().get_matches_from(&args);
+    let matches = match habits::password(&matches) {
+        Ok(None) => matches,
+        Ok(Some(password)) => habits::with_password(command, password).get_matches_from(&args),
+        Err(error) => return exit::report(Err(error.into())),
     };
-    command
-        .mut_args(|arg| match is_empty(&arg) {
-            true => arg.env(None::<&'static str>),
-            false => arg,
-        })
-        .mut_subcommands(without_empty_variables)
+    let outcome = run(Cli::from_arg_matches(&matches).unwrap_or_else(|error| error.exit()));
+    let is_unavailable = outcome.as_ref().is_err_and(exit::is_unavailable);
+    let code = exit::report(outcome);
+    if is_unavailable && let Some(hint) = habits::connection_hint(&matches) {
+        // The write fails if the terminal is gone, and there is nowhere to report that.
+        let _ = writeln!(io::stderr(), "kvtool: {hint}");
+    }
+    code
+}
+
+/// Treats an empty environment variable as unset, as etcd does.
+fn without_empty_variable(arg: Arg) -> Arg {
+    let value = arg.get_env().and_then(std::env::var_os);
+    match value.is_some_and(|value| value.is_empty()) {
+        true => arg.env(None::<&'static str>),
+        false => arg,
+    }
 }
 
 /// Runs one subcommand as a standalone binary: `kvtool-compact ARGS` is `kvtool compact ARGS`.
@@ -101,14 +127,15 @@ fn without_empty_variables(command: Command) -> Command {
 pub fn main_for(program: &'static str) -> ExitCode {
     let subcommand = program.trim_start_matches("kvtool-");
     let args = || std::env::args_os().skip(1);
-    if let Some(command) = without_empty_variables(Cli::command()).find_subcommand(subcommand) {
+    if let Some(command) = command().find_subcommand(subcommand) {
         let command = command.clone().name(program).bin_name(program);
+        let (command, args) = prepare(command, std::iter::once(program.into()).chain(args()));
         command
             .version(env!("CARGO_PKG_VERSION"))
-            .get_matches_from(std::iter::once(program.into()).chain(args()));
+            .get_matches_from(args);
     }
     let prefix: [OsString; 2] = ["kvtool".into(), subcommand.into()];
-    exit::report(run(parse(prefix.into_iter().chain(args()))))
+    execute(prefix.into_iter().chain(args()))
 }
 
 /// Creates the tokio runtime.
@@ -185,6 +212,6 @@ mod tests {
 
     #[test]
     fn clap_command_tree_is_valid() {
-        Cli::command().debug_assert();
+        command().debug_assert();
     }
 }

@@ -183,7 +183,7 @@ impl ClientArgs {
         if !std::io::stdin().is_terminal() || !std::io::stderr().is_terminal() {
             return Err(UsageError::new(format!(
                 "no password for user {user} and no terminal to prompt on: use --password, \
-                 --user {user}:PASSWORD or KVTOOL_PASSWORD"
+                 --password-file, --user {user}:PASSWORD or KVTOOL_PASSWORD"
             ))
             .into());
         }

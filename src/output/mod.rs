@@ -15,6 +15,7 @@ use std::io::{self, Write};
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub enum Format {
     /// Aligned columns
+    #[value(alias = "simple")]
     Table,
     /// One JSON document
     Json,

@@ -2,8 +2,10 @@
 #![allow(clippy::unwrap_used)]
 
 mod compact;
+mod config;
 mod dump;
 mod endpoints;
+mod habits;
 mod inspect;
 mod process;
 
@@ -94,11 +96,13 @@ fn programs(test: &str) -> Vec<Program> {
         .collect()
 }
 
-/// Returns a command for a binary of this build, with no stdin and no `KVTOOL_*` variables.
+/// Returns a command for a binary of this build, with no stdin and no `KVTOOL_*` or `ETCDCTL_*`
+/// variables.
 fn command(program: &str, args: &[&str]) -> Command {
     let directory = Path::new(env!("CARGO_BIN_EXE_kvtool")).parent().unwrap();
     let mut command = Command::new(directory.join(program));
-    for (name, _) in std::env::vars().filter(|(name, _)| name.starts_with("KVTOOL_")) {
+    let is_setting = |name: &str| name.starts_with("KVTOOL_") || name.starts_with("ETCDCTL_");
+    for (name, _) in std::env::vars().filter(|(name, _)| is_setting(name)) {
         command.env_remove(name);
     }
     command.args(args).stdin(Stdio::null());

@@ -1,9 +1,9 @@
 //! Shell completions and man pages, generated from the clap command tree so that they always match
 //! it.
 
-use crate::cli::Cli;
+use crate::cli;
 use anyhow::Result;
-use clap::{Args, Command, CommandFactory, ValueEnum};
+use clap::{Args, Command, ValueEnum};
 use clap_complete::Shell;
 use clap_mangen::{
     Man,
@@ -41,7 +41,7 @@ pub fn files() -> io::Result<Vec<(String, Vec<u8>)>> {
         let name = clap_complete::Generator::file_name(shell, "kvtool");
         files.push((format!("completions/{name}"), completions(*shell)));
     }
-    let mut tree = Cli::command().disable_help_subcommand(true);
+    let mut tree = cli::command().disable_help_subcommand(true);
     tree.build();
     man_pages(&tree, &mut files)?;
     Ok(files)
@@ -58,7 +58,7 @@ fn man_pages(command: &Command, files: &mut Vec<(String, Vec<u8>)>) -> io::Resul
 
 fn completions(shell: Shell) -> Vec<u8> {
     let mut script = Vec::new();
-    clap_complete::generate(shell, &mut Cli::command(), "kvtool", &mut script);
+    clap_complete::generate(shell, &mut cli::command(), "kvtool", &mut script);
     script
 }
 

@@ -21,7 +21,7 @@ use serde::Serialize;
 #[command(after_help = "\
 Examples:
   kvtool member list
-  kvtool member add --peer-urls http://10.0.0.4:2380 --learner
+  kvtool member add d --peer-urls http://10.0.0.4:2380 --learner
   kvtool member promote 8211f1d0f64f3269
   kvtool member remove 8211f1d0f64f3269
   kvtool member list -o json | jq -r '.members[].client_urls[]'
@@ -49,8 +49,11 @@ enum Action {
     /// Add a member; start its server afterwards
     #[command(after_help = "\
 Examples:
-  kvtool member add --peer-urls http://10.0.0.4:2380 --learner")]
+  kvtool member add d --peer-urls http://10.0.0.4:2380 --learner")]
     Add {
+        /// Name of the new member, for the printed startup flags
+        #[arg(value_name = "NAME", value_parser = member_name)]
+        name: Option<String>,
         /// Peer URLs of the new member
         #[arg(long, value_name = "URL,...", value_delimiter = ',', required = true)]
         peer_urls: Vec<String>,
@@ -152,11 +155,20 @@ fn id(text: &str) -> Result<u64, String> {
         .map_err(|_| "a member ID must be a hexadecimal number".to_owned())
 }
 
+/// Checks that a name can appear in `--initial-cluster`.
+fn member_name(text: &str) -> Result<String, &'static str> {
+    match text.is_empty() || text.contains([',', '=']) {
+        true => Err("a member name must not be empty or contain ',' or '='"),
+        false => Ok(text.to_owned()),
+    }
+}
+
 fn hexadecimal(id: u64) -> String {
     format!("{id:x}")
 }
 
 pub(crate) async fn run(args: MemberArgs) -> Result<()> {
+    let mut new_name = None;
     let (common, header, member_id, members) = match args.action {
         Action::List { common } => {
             let mut client = Client::connect(&common.client).await?;
@@ -165,10 +177,12 @@ pub(crate) async fn run(args: MemberArgs) -> Result<()> {
             (common, response.header, None, response.members)
         }
         Action::Add {
+            name,
             peer_urls,
             learner,
             common,
         } => {
+            new_name = name;
             let mut client = Client::connect(&common.client).await?;
             let request = client.request(MemberAddRequest {
                 peer_ur_ls: peer_urls,
@@ -209,16 +223,19 @@ pub(crate) async fn run(args: MemberArgs) -> Result<()> {
         member_id: member_id.map(hexadecimal),
         members: members.into_iter().map(row).collect(),
     };
-    common.output.print(&report, draw)
+    let new_name = new_name.as_deref().unwrap_or("NAME");
+    common.output.print(&report, |report| {
+        draw(report) + &start_instructions(report, new_name).unwrap_or_default()
+    })
 }
 
 /// Returns instructions for starting the affected member, if it has not started yet.
-fn start_instructions(report: &Report) -> Option<String> {
+fn start_instructions(report: &Report, new_name: &str) -> Option<String> {
     let is_new = |member: &&Row| Some(&member.id) == report.member_id.as_ref() && !member.started;
     let new = report.members.iter().find(is_new)?;
     let entries = report.members.iter().flat_map(|member| {
         let name = match (member.id == new.id, member.started) {
-            (true, _) => "NAME",
+            (true, _) => new_name,
             (false, true) => &member.name,
             (false, false) => &member.id,
         };
@@ -228,10 +245,21 @@ fn start_instructions(report: &Report) -> Option<String> {
             .map(move |url| format!("{name}={url}"))
     });
     Some(format!(
-        "\n\nStart it with an empty data directory, its own URLs, and\n  --name NAME \
+        "\n\nStart it with an empty data directory, its own URLs, and\n  --name {} \
          --initial-cluster-state existing --initial-cluster {}",
-        entries.collect::<Vec<_>>().join(","),
+        shell_word(new_name),
+        shell_word(&entries.collect::<Vec<_>>().join(",")),
     ))
+}
+
+/// Formats text as one shell argument without control characters.
+fn shell_word(text: &str) -> String {
+    let is_plain = |c: char| c.is_ascii_alphanumeric() || "-_.,:/=@".contains(c);
+    if text.chars().all(is_plain) {
+        return text.to_owned();
+    }
+    let text = printable(text.as_bytes(), usize::from(u16::MAX));
+    format!("'{}'", text.replace('\'', r"'\''"))
 }
 
 fn row(member: Member) -> Row {
@@ -267,7 +295,7 @@ fn draw(report: &Report) -> String {
             urls(&member.client_urls),
         ]);
     }
-    table.draw().trim_end().to_owned() + &start_instructions(report).unwrap_or_default()
+    table.draw().trim_end().to_owned()
 }
 
 pub(crate) async fn move_leader(args: MoveLeaderArgs) -> Result<()> {

@@ -23,7 +23,7 @@ use prost::Message;
 use serde::Serialize;
 use std::collections::HashSet;
 use std::fs::File;
-use std::io::{self, Read, Seek, SeekFrom, Write};
+use std::io::{Read, Seek, SeekFrom, Write};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
@@ -68,10 +68,15 @@ enum Action {
 #[command(after_help = "\
 Examples:
   kvtool snapshot save backup.db
-  kvtool snapshot save backup.db --endpoints http://10.0.0.5:2379")]
+  kvtool snapshot save backup.db --endpoints http://10.0.0.5:2379
+
+JSON and YAML fields:
+  file, total_size (bytes)")]
 struct SaveArgs {
     /// Output file, created only when the snapshot is complete
     file: PathBuf,
+    #[command(flatten)]
+    output: OutputArgs,
     #[command(flatten)]
     client: ClientArgs,
 }
@@ -167,7 +172,9 @@ async fn save(args: &SaveArgs) -> Result<()> {
     saved.with_context(|| format!("{shown} was not saved"))?;
     file.persist(&path)
         .with_context(|| format!("cannot write {shown}"))?;
-    writeln!(io::stdout(), "saved {shown}").context("cannot write")
+    let size = path.metadata()?.len();
+    let saved = serde_json::json!({"file": shown.to_string(), "total_size": size});
+    args.output.print(&saved, |_| format!("saved {shown}"))
 }
 
 /// Downloads a snapshot to `file` and verifies its hash.
@@ -467,7 +474,7 @@ mod tests {
     #[test]
     fn always_ready_snapshot_stream_can_be_interrupted() {
         let blobs = stream::iter([Ok(SnapshotResponse::default())]);
-        let received = receive(blobs, io::sink());
+        let received = receive(blobs, std::io::sink());
         assert!(received.now_or_never().is_none());
     }
 

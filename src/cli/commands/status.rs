@@ -4,8 +4,8 @@ use crate::client::endpoint::{ClientArgs, Endpoint};
 use crate::client::errors::status_message;
 use crate::client::{ConnectError, Dialer};
 use crate::output::{OutputArgs, bytes, or_dash, round, table};
-use crate::pb::etcdserverpb::{AlarmRequest, AlarmType, StatusRequest};
-use anyhow::Result;
+use crate::pb::etcdserverpb::{AlarmRequest, AlarmType, MemberListRequest, StatusRequest};
+use anyhow::{Context, Result};
 use clap::Args;
 use futures_util::future::join_all;
 use serde::Serialize;
@@ -20,6 +20,7 @@ use tonic::Status;
 #[command(after_help = "\
 Examples:
   kvtool status
+  kvtool status --cluster
   kvtool status --check >/dev/null && echo healthy
   kvtool status --endpoints http://10.0.0.1:2379,http://10.0.0.2:2379 -o json
   kvtool status -o json | jq -r '.[] | select(.leader) | .endpoint'
@@ -35,6 +36,11 @@ pub struct StatusArgs {
     /// An endpoint is unhealthy if it reports an error, such as an alarm or a missing leader.
     #[arg(long)]
     check: bool,
+    /// Query every member of the cluster
+    ///
+    /// Uses the client URLs in the member list. A member that has never started has none.
+    #[arg(long)]
+    cluster: bool,
     #[command(flatten)]
     output: OutputArgs,
     #[command(flatten)]
@@ -69,13 +75,11 @@ struct EndpointStatus {
 
 pub(crate) async fn run(args: StatusArgs) -> Result<()> {
     let dialer = Dialer::new(&args.client)?;
-    let rows = join_all(
-        dialer
-            .endpoints()
-            .iter()
-            .map(|endpoint| query_row(&dialer, endpoint)),
-    )
-    .await;
+    let endpoints = match args.cluster {
+        true => cluster_endpoints(&dialer, &args.client).await?,
+        false => dialer.endpoints().to_vec(),
+    };
+    let rows = join_all(endpoints.iter().map(|it| query_row(&dialer, it))).await;
     args.output.print(&rows, |rows| draw(rows))?;
     let unreachable = rows.iter().filter(|row| row.status.is_none()).count();
     if unreachable > 0 {
@@ -94,6 +98,26 @@ pub(crate) async fn run(args: StatusArgs) -> Result<()> {
         );
     }
     Ok(())
+}
+
+/// Returns the client URLs of all members, with the connection settings of `args`.
+async fn cluster_endpoints(dialer: &Dialer, args: &ClientArgs) -> Result<Vec<Endpoint>> {
+    let mut client = dialer.connect().await?;
+    // A serializable request also works while the cluster has no quorum.
+    let request = client.request(MemberListRequest {
+        linearizable: false,
+    });
+    let response = client.cluster.member_list(request).await;
+    let members = response
+        .context("cannot list the members")?
+        .into_inner()
+        .members;
+    let urls = members.into_iter().flat_map(|member| member.client_ur_ls);
+    let cluster = ClientArgs {
+        endpoints: urls.collect(),
+        ..args.clone()
+    };
+    cluster.endpoints()
 }
 
 async fn query_row(dialer: &Dialer, endpoint: &Endpoint) -> Row {

@@ -1,0 +1,234 @@
+//! The habits of etcdctl's users, applied to the whole command tree so that every subcommand
+//! supports them.
+//!
+//! - `-w` and `--write-out` are aliases of `--output`.
+//! - `--rev` and `--revision` are aliases of each other.
+//! - A subcommand with connection flags also takes `--password-file` and `--etcdctl-env`.
+//! - Connection and output flags may precede the subcommand.
+
+use crate::client::endpoint::ClientArgs;
+use crate::error::UsageError;
+use crate::output::OutputArgs;
+use crate::server::settings::spelling;
+use clap::builder::BoolishValueParser;
+use clap::{Arg, ArgAction, ArgMatches, Args, Command, ValueHint, value_parser};
+use std::env;
+use std::ffi::OsString;
+use std::fs::File;
+use std::io::{self, BufRead, BufReader, Read};
+use std::path::{Path, PathBuf};
+
+const PASSWORD: &str = "password";
+const PASSWORD_FILE: &str = "password-file";
+const ETCDCTL_ENV: &str = "etcdctl-env";
+const ETCDCTL_ENV_VARIABLE: &str = "KVTOOL_ETCDCTL_ENV";
+/// The limit on the first line of a password file.
+const PASSWORD_BYTES_MAX: usize = 64 << 10;
+
+/// Adds the aliases and the extra connection flags to `command` and its subcommands.
+pub(super) fn extend(command: Command) -> Command {
+    let has = |long| command.get_arguments().any(|a| a.get_long() == Some(long));
+    let (has_rev, has_revision) = (has("rev"), has("revision"));
+    let connects = has("endpoints") && has(PASSWORD);
+    let command = command.mut_args(|arg| match arg.get_long() {
+        Some("output") => arg.visible_short_alias('w').alias("write-out"),
+        Some("rev") if !has_revision => arg.visible_alias("revision"),
+        Some("revision") if !has_rev => arg.visible_alias("rev"),
+        _ => arg,
+    });
+    match connects {
+        true => with_connection_flags(command),
+        false => command,
+    }
+    .mut_subcommands(extend)
+}
+
+/// Adds the connection flags that are resolved before [`ClientArgs`] is built.
+fn with_connection_flags(command: Command) -> Command {
+    let is_global = |arg: &Arg| arg.get_id() == PASSWORD && arg.is_global_set();
+    let is_global = command.get_arguments().any(is_global);
+    let password_file = Arg::new(PASSWORD_FILE)
+        .long(PASSWORD_FILE)
+        .value_name("FILE")
+        .value_parser(value_parser!(PathBuf))
+        .value_hint(ValueHint::FilePath)
+        .requires("user")
+        .conflicts_with(PASSWORD)
+        .help("File whose first line is the password for --user");
+    let etcdctl_env = Arg::new(ETCDCTL_ENV)
+        .long(ETCDCTL_ENV)
+        .env(ETCDCTL_ENV_VARIABLE)
+        .hide_env_values(true)
+        .action(ArgAction::SetTrue)
+        .value_parser(BoolishValueParser::new())
+        .help("Also read etcdctl's ETCDCTL_* connection variables")
+        .long_help(
+            "Also read etcdctl's ETCDCTL_* connection variables\n\nFlags and KVTOOL_* variables \
+             take precedence.",
+        );
+    let flags = [password_file, etcdctl_env];
+    command.args(flags.map(|arg| arg.help_heading("Connection").global(is_global)))
+}
+
+/// Moves the connection and output flags that precede a subcommand of `command` behind it. The
+/// first argument is the program name.
+pub(super) fn reorder(
+    mut command: &Command,
+    args: impl IntoIterator<Item = OsString>,
+) -> Vec<OsString> {
+    let shared = ClientArgs::augment_args(OutputArgs::augment_args(Command::new("shared")));
+    let shared = extend(shared);
+    let mut args = args.into_iter().peekable();
+    let mut ordered = Vec::from_iter(args.next());
+    let mut early = Vec::new();
+    while command.has_subcommands()
+        && let Some(arg) = args.peek()
+    {
+        let text = arg.to_string_lossy().into_owned();
+        if let Some(subcommand) = command.find_subcommand(&text) {
+            command = subcommand;
+            ordered.extend(args.next());
+        } else if let Some(count) = flag_length(&shared, &text) {
+            early.extend(args.by_ref().take(count));
+        } else {
+            break;
+        }
+    }
+    // If the subcommand is missing or unknown, clap should report that instead of these flags.
+    if !command.has_subcommands() || command.get_arguments().next().is_some() {
+        ordered.extend(early);
+    }
+    ordered.extend(args);
+    ordered
+}
+
+/// Returns how many arguments the flag that starts with `text` spans, if it is a flag of `command`.
+fn flag_length(command: &Command, text: &str) -> Option<usize> {
+    let mut flags = command.get_arguments();
+    let (flag, has_value) = match text.strip_prefix("--") {
+        Some(long) => {
+            let name = long.split('=').next()?;
+            let is_alias = |flag: &Arg| flag.get_all_aliases().unwrap_or_default().contains(&name);
+            let flag = flags.find(|flag| flag.get_long() == Some(name) || is_alias(flag))?;
+            (flag, long.contains('='))
+        }
+        None => {
+            let short = text.strip_prefix('-')?.chars().next()?;
+            let shorts = |flag: &Arg| flag.get_short_and_visible_aliases().unwrap_or_default();
+            let flag = flags.find(|flag| shorts(flag).contains(&short))?;
+            (flag, text.len() > 2)
+        }
+    };
+    let needs_value = flag.get_action().takes_values() && !has_value;
+    Some(1 + usize::from(needs_value))
+}
+
+/// Makes the connection flags fall back to etcdctl's variables, if the user asked for that. The
+/// request is read from the raw arguments, because it changes how they are parsed.
+pub(super) fn with_etcdctl_variables(mut command: Command, args: &[OsString]) -> Command {
+    let flag = format!("--{ETCDCTL_ENV}");
+    let mut flags = args.iter().take_while(|arg| *arg != "--");
+    let variable = variable(ETCDCTL_ENV_VARIABLE).unwrap_or_default();
+    let is_wanted = flags.any(|arg| *arg == *flag) || spelling::boolean(&variable) == Some(true);
+    if !is_wanted {
+        return command;
+    }
+    for (own, etcdctl) in unused_etcdctl_variables() {
+        // clap keeps the name for the life of the process.
+        let etcdctl: &'static str = etcdctl.leak();
+        command = mut_all_args(
+            command,
+            &|arg| match arg.get_env().is_some_and(|name| *name == *own) {
+                true => arg.env(etcdctl),
+                false => arg,
+            },
+        );
+    }
+    command
+}
+
+/// Returns each connection variable that is unset while etcdctl's is set, with the name of
+/// etcdctl's.
+fn unused_etcdctl_variables() -> Vec<(String, String)> {
+    let flags = ClientArgs::augment_args(Command::new("connection"));
+    let names = flags.get_arguments().filter_map(|a| a.get_env()?.to_str());
+    names
+        .map(|own| (own.to_owned(), own.replacen("KVTOOL_", "ETCDCTL_", 1)))
+        .filter(|(own, etcdctl)| variable(own).is_none() && variable(etcdctl).is_some())
+        .collect()
+}
+
+/// Returns the hint to print after a failed connection, if etcdctl's variables are set and were not
+/// read.
+pub(super) fn connection_hint(matches: &ArgMatches) -> Option<String> {
+    if value::<bool>(matches, ETCDCTL_ENV) != Some(&false) {
+        return None;
+    }
+    let unused = unused_etcdctl_variables().into_iter();
+    let names: Vec<_> = unused.map(|(_, etcdctl)| etcdctl).collect();
+    (!names.is_empty()).then(|| {
+        format!(
+            "to use {}, add --{ETCDCTL_ENV} or set {ETCDCTL_ENV_VARIABLE}=1",
+            names.join(", ")
+        )
+    })
+}
+
+/// Returns the password from `--password-file` or `ETCDCTL_PASSWORD`, if either applies.
+///
+/// # Errors
+///
+/// Fails if the file is unreadable or its first line is empty or too long.
+pub(super) fn password(matches: &ArgMatches) -> Result<Option<String>, UsageError> {
+    if let Some(path) = value::<PathBuf>(matches, PASSWORD_FILE) {
+        return first_line(path).map(Some).map_err(|error| {
+            UsageError::new(format!("--{PASSWORD_FILE} {}: {error}", path.display()))
+        });
+    }
+    let applies = value::<bool>(matches, ETCDCTL_ENV) == Some(&true)
+        && value::<String>(matches, "user").is_some_and(|user| !user.contains(':'))
+        && variable("KVTOOL_PASSWORD").is_none();
+    Ok(variable("ETCDCTL_PASSWORD").filter(|_| applies))
+}
+
+/// Makes `password` the value of `--password` unless that flag is given.
+pub(super) fn with_password(command: Command, password: String) -> Command {
+    // clap keeps the value for the life of the process.
+    let password: &'static str = password.leak();
+    mut_all_args(command, &|arg| match arg.get_id() == PASSWORD {
+        true => arg.default_value(password),
+        false => arg,
+    })
+}
+
+fn first_line(path: &Path) -> io::Result<String> {
+    let mut line = String::new();
+    BufReader::new(File::open(path)?.take(PASSWORD_BYTES_MAX as u64 + 1)).read_line(&mut line)?;
+    if line.len() > PASSWORD_BYTES_MAX {
+        let problem = format!("the first line is longer than {PASSWORD_BYTES_MAX} bytes");
+        return Err(io::Error::other(problem));
+    }
+    let line = line.trim_start_matches('\u{feff}');
+    match line.trim_end_matches(['\r', '\n']) {
+        "" => Err(io::Error::other("the first line is empty")),
+        password => Ok(password.to_owned()),
+    }
+}
+
+/// Returns the value of a flag of the innermost subcommand that has it.
+fn value<'a, T: Clone + Send + Sync + 'static>(matches: &'a ArgMatches, id: &str) -> Option<&'a T> {
+    let inner = matches.subcommand().and_then(|(_, inner)| value(inner, id));
+    inner.or_else(|| matches.try_get_one(id).ok().flatten())
+}
+
+/// Returns the value of an environment variable, unless it is empty.
+fn variable(name: &str) -> Option<String> {
+    env::var(name).ok().filter(|value| !value.is_empty())
+}
+
+/// Applies `change` to every argument of `command` and its subcommands.
+pub(super) fn mut_all_args(command: Command, change: &dyn Fn(Arg) -> Arg) -> Command {
+    command
+        .mut_args(change)
+        .mut_subcommands(|subcommand| mut_all_args(subcommand, change))
+}
