@@ -36,7 +36,7 @@ pub(crate) enum Error {
     #[error("the file contains more than one YAML document: remove the '---' between them")]
     SeveralDocuments,
     #[error("not valid YAML: {0}")]
-    Syntax(serde_yaml::Error),
+    Syntax(String),
     #[error("{0}")]
     Content(serde_yaml::Error),
 }
@@ -96,7 +96,8 @@ impl Document {
                 used: &mut used,
                 depth: 0,
             };
-            match shape.deserialize(document).map_err(Error::Syntax)? {
+            let root = shape.deserialize(document);
+            match root.map_err(|error| Error::Syntax(explain(&error, &text)))? {
                 Node::Null => {}
                 root => found.push((index, root)),
             }
@@ -145,6 +146,31 @@ fn decode(bytes: &[u8]) -> String {
     lines
         .map(|line| line.trim_start_matches('\u{feff}'))
         .collect()
+}
+
+/// Describes a syntax error, and adds its likely cause if that is hard to see in an editor.
+fn explain(error: &serde_yaml::Error, text: &str) -> String {
+    let cause = |line: &str| {
+        let content = line.split('#').next().unwrap_or_default();
+        if content.contains('\u{a0}') {
+            Some("contains a no-break space: replace it with a plain space")
+        } else if content.trim().is_empty() {
+            None
+        } else if content.trim_start_matches(' ').starts_with('\t') {
+            Some("is indented with a tab: use spaces")
+        } else {
+            let is_fence = content.starts_with("```");
+            is_fence.then_some("is a Markdown code fence: remove it")
+        }
+    };
+    // The parser may notice a mistake only in a later line.
+    let last = error.location().map_or(0, |location| location.line());
+    let lines = (1..=last).zip(text.lines());
+    let causes = lines.filter_map(|(number, line)| Some((number, cause(line)?)));
+    match causes.last() {
+        Some((number, cause)) => format!("{error}; line {number} {cause}"),
+        None => error.to_string(),
+    }
 }
 
 /// How much of the limits a file has used so far.

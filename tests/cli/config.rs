@@ -105,6 +105,9 @@ fn errors_name_the_file_and_the_cause() {
             "more than one YAML document",
         ),
         (b"name: m\xfcnchen".to_vec(), "save the file as UTF-8"),
+        (owned("cors:\n\t- '*'"), "line 2 is indented with a tab"),
+        (owned("name:\u{a0}a\ncors: b"), "line 1 contains a no-break"),
+        (owned("```yaml\nname: a\n```"), "line 1 is a Markdown code"),
         (vec![b'['; 400_000], "more than 1000 opening brackets"),
         ("- ".repeat(1000).into_bytes(), "more than 32 levels"),
         (

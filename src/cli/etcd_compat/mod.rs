@@ -247,6 +247,7 @@ impl EtcdConfig {
             true => kind.respell(text),
             false => text,
         };
+        let is_used = matches!(meaning, Some(Meaning::Setting(_) | Meaning::Registry(..)));
         let checked = match source {
             // Variables such as the ETCD_VERSION of container images are not settings, so any value
             // is valid.
@@ -254,6 +255,9 @@ impl EtcdConfig {
             // Flags were already checked when the command line was parsed.
             Source::Flag | Source::Default => Ok(()),
             Source::Environment(_) => kind.check(&text),
+            Source::File(_) if text == file::UNSUPPORTED && is_used => {
+                Err("expected a plain value or a list of plain values".to_owned())
+            }
             Source::File(_) => kind.check_in_file(&text),
         };
         checked.map_err(|wrong| anyhow!("invalid value \"{text}\" for {origin}: {wrong}"))?;

@@ -111,6 +111,21 @@ fn config_file_accepts_yaml_booleans_nanoseconds_and_unknown_keys() {
 }
 
 #[test]
+fn only_unknown_keys_may_have_nested_values() {
+    let collect = |text: &str| {
+        let file = tempfile::NamedTempFile::new().unwrap();
+        std::fs::write(&file, text).unwrap();
+        let flags = vec![("config-file".to_owned(), file.path().display().to_string())];
+        EtcdConfig::collect(flags, BTreeMap::new())
+    };
+    assert_eq!(collect("other: [{a: b}]").unwrap().unknown, ["other"]);
+    for text in ["name: {hostname}", "name: !vault a"] {
+        let error = collect(text).unwrap_err().to_string();
+        assert!(error.contains("name: expected a plain value"), "{error}");
+    }
+}
+
+#[test]
 fn empty_config_file_path_is_ignored() {
     let args = ["--config-file=", "--name=a"].map(str::to_owned);
     let given = EtcdConfig::collect(flags::parse(args).unwrap(), BTreeMap::new()).unwrap();

@@ -44,6 +44,9 @@ const NANOSECONDS_MIN: i128 = 1_000_000;
 /// The YAML key that includes the entries of another mapping.
 const MERGE_KEY: &str = "<<";
 
+/// What [`read_etcd`] returns for a nested or tagged value, which no setting accepts.
+pub(crate) const UNSUPPORTED: &str = "{...}";
+
 /// The contents of a config file.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub(crate) struct ConfigFile<S> {
@@ -87,9 +90,8 @@ pub(crate) fn read_etcd(path: &Path) -> Result<ConfigFile<Vec<(String, String)>>
         for (key, value) in flatten(document.root, warnings)? {
             let text = match value {
                 Node::Null => continue,
-                // The TLS sections are already flattened, and no other nested setting is supported.
-                Node::Map(_) => "{...}".to_owned(),
-                value => flag_value(&key, value)?,
+                // As in etcd, an unknown key may have any value.
+                value => flag_value(&key, value).unwrap_or_else(|_| UNSUPPORTED.to_owned()),
             };
             match missing_unit(&key, &text) {
                 // With such a value, the server would close healthy connections.
