@@ -1,0 +1,144 @@
+//! Decodes the keys and values that kube-apiserver stores.
+//!
+//! - `protobuf`: built-in kinds, which are stored as protobuf in an envelope.
+//! - `schema`: the field numbers and JSON names of those kinds.
+//! - `cbor`: custom resources that are stored as CBOR instead of JSON.
+//! - `key`: the resource and namespace in a key.
+
+mod cbor;
+pub(crate) mod key;
+mod protobuf;
+mod schema;
+
+use serde::Serialize;
+use serde_json::Value;
+
+const ENCRYPTED: &[u8] = b"k8s:enc:";
+/// Replaces a secret value. It is not base64, so Kubernetes rejects a redacted Secret.
+const REDACTED: &str = "(redacted)";
+/// `kubectl apply` copies a whole Secret into this annotation.
+const LAST_APPLIED: &str =
+    "/metadata/annotations/kubectl.kubernetes.io~1last-applied-configuration";
+
+/// A value that kube-apiserver has written.
+#[derive(Debug, Clone, PartialEq)]
+pub(crate) enum Decoded {
+    /// An object, in its JSON form.
+    Object {
+        object: Value,
+        /// The number of fields that the schema lacks, and that `object` therefore omits.
+        unknown_fields: usize,
+    },
+    /// A value that is encrypted at rest.
+    Encrypted(Encryption),
+    /// An object that cannot be decoded.
+    Envelope(Envelope),
+}
+
+/// The entry of kube-apiserver's encryption configuration that decrypts a value.
+#[derive(Debug, Clone, PartialEq, Serialize)]
+pub(crate) struct Encryption {
+    provider: String,
+    version: String,
+    key: String,
+}
+
+/// What is known about an object without decoding it.
+#[derive(Debug, Clone, Default, PartialEq, Serialize)]
+pub(crate) struct Envelope {
+    #[serde(rename = "apiVersion")]
+    api_version: String,
+    kind: String,
+    bytes: usize,
+    error: &'static str,
+}
+
+/// Decodes a value, or returns `None` if it does not look like one of Kubernetes'.
+pub(crate) fn decode(value: &[u8]) -> Option<Decoded> {
+    if let Some(envelope) = value.strip_prefix(protobuf::MAGIC) {
+        return Some(protobuf::decode(envelope));
+    }
+    if let Some(rest) = value.strip_prefix(ENCRYPTED) {
+        let mut parts = rest.splitn(4, |byte| *byte == b':');
+        let mut part = || Some(String::from_utf8_lossy(parts.next()?).into_owned());
+        let encrypted = Encryption {
+            provider: part()?,
+            version: part()?,
+            key: part()?,
+        };
+        return Some(Decoded::Encrypted(encrypted));
+    }
+    let object = document(value)?;
+    let is_object = object["apiVersion"].is_string() && object["kind"].is_string();
+    is_object.then_some(Decoded::Object {
+        object,
+        unknown_fields: 0,
+    })
+}
+
+/// Parses JSON or self-described CBOR.
+fn document(bytes: &[u8]) -> Option<Value> {
+    match bytes.strip_prefix(cbor::MAGIC) {
+        Some(item) => cbor::decode(item),
+        None => serde_json::from_slice(bytes).ok(),
+    }
+}
+
+impl Decoded {
+    /// Describes the value in a few words, none of them secret.
+    pub(crate) fn summary(&self) -> String {
+        match self {
+            Self::Object {
+                object,
+                unknown_fields,
+            } => {
+                let text = |name: &str| object[name].as_str().unwrap_or_default();
+                let kind = format!("{} {}", text("apiVersion"), text("kind"));
+                match unknown_fields {
+                    0 => kind,
+                    count => format!("{kind}, without {count} fields that kvtool does not know"),
+                }
+            }
+            Self::Encrypted(it) => {
+                format!(
+                    "encrypted by {} {} with key {}",
+                    it.provider, it.version, it.key
+                )
+            }
+            Self::Envelope(it) => {
+                format!(
+                    "{} {}, {} bytes: {}",
+                    it.api_version, it.kind, it.bytes, it.error
+                )
+            }
+        }
+    }
+}
+
+/// Sets the resource version, which kube-apiserver takes from the key's revision.
+pub(crate) fn set_resource_version(object: &mut Value, revision: i64) {
+    if let Some(Value::Object(metadata)) = object.get_mut("metadata") {
+        metadata.insert("resourceVersion".to_owned(), revision.to_string().into());
+    }
+}
+
+/// Removes the record of which client set which field, as kubectl does by default.
+pub(crate) fn hide_managed_fields(object: &mut Value) {
+    if let Some(Value::Object(metadata)) = object.get_mut("metadata") {
+        metadata.remove("managedFields");
+    }
+}
+
+/// Replaces the values of a Secret. Other objects stay unchanged.
+pub(crate) fn redact(object: &mut Value) {
+    if object["apiVersion"] != "v1" || object["kind"] != "Secret" {
+        return;
+    }
+    for path in ["/data", "/stringData", LAST_APPLIED] {
+        match object.pointer_mut(path) {
+            Some(Value::Object(values)) => values.values_mut().for_each(|it| *it = REDACTED.into()),
+            Some(value) => *value = REDACTED.into(),
+            None => {}
+        }
+    }
+}

@@ -1,0 +1,217 @@
+//! Converts Kubernetes' protobuf encoding to the JSON that kube-apiserver would send.
+//!
+//! That JSON is not protobuf's standard mapping: it follows Go's rules for empty values, and times,
+//! quantities and some other types have their own forms. Functions here return `None` for malformed
+//! input.
+
+use super::{Decoded, Envelope, document, schema};
+use base64::Engine;
+use base64::engine::general_purpose::STANDARD;
+use prost::encoding::decode_varint;
+use serde_json::{Map, Value};
+use std::time::{Duration, UNIX_EPOCH};
+
+/// The bytes that precede the envelope.
+pub(super) const MAGIC: &[u8] = b"k8s\0";
+/// The maximum nesting of messages. Real objects stay below 20.
+const DEPTH_MAX: usize = 64;
+/// The start of the year 10000, which RFC 3339 cannot express.
+const SECONDS_MAX: u64 = 253_402_300_800;
+
+/// An encoded field.
+#[derive(Clone, Copy)]
+enum Wire<'a> {
+    Number(u64),
+    Bytes(&'a [u8]),
+}
+
+/// The fields of an encoded message, with their numbers.
+struct Fields<'a>(Vec<(u64, Wire<'a>)>);
+
+impl<'a> Fields<'a> {
+    fn parse(mut message: &'a [u8]) -> Option<Self> {
+        let mut fields = Vec::new();
+        while !message.is_empty() {
+            let tag = decode_varint(&mut message).ok()?;
+            let length = match tag & 7 {
+                0 => {
+                    fields.push((tag >> 3, Wire::Number(decode_varint(&mut message).ok()?)));
+                    continue;
+                }
+                1 => 8,
+                2 => usize::try_from(decode_varint(&mut message).ok()?).ok()?,
+                5 => 4,
+                _ => return None,
+            };
+            let (bytes, rest) = message.split_at_checked(length)?;
+            fields.push((tag >> 3, Wire::Bytes(bytes)));
+            message = rest;
+        }
+        Some(Self(fields))
+    }
+
+    /// Parses a field that is a message. An absent one has no fields.
+    fn of(field: &[Wire<'a>]) -> Option<Self> {
+        Self::parse(bytes(field)?)
+    }
+
+    /// Returns every occurrence of a field.
+    fn get(&self, number: u64) -> Vec<Wire<'a>> {
+        let found = self.0.iter().filter(|(it, _)| *it == number);
+        found.map(|(_, wire)| *wire).collect()
+    }
+}
+
+fn bytes<'a>(field: &[Wire<'a>]) -> Option<&'a [u8]> {
+    match field.last() {
+        None => Some(&[]),
+        Some(Wire::Bytes(bytes)) => Some(*bytes),
+        Some(Wire::Number(_)) => None,
+    }
+}
+
+fn text(field: &[Wire<'_>]) -> Option<String> {
+    Some(String::from_utf8_lossy(bytes(field)?).into_owned())
+}
+
+fn integer(field: &[Wire<'_>]) -> Option<i64> {
+    match field.last() {
+        None => Some(0),
+        Some(Wire::Number(number)) => Some(*number as i64),
+        Some(Wire::Bytes(_)) => None,
+    }
+}
+
+/// Decodes an envelope and the object in it.
+pub(super) fn decode(encoded: &[u8]) -> Decoded {
+    let Some((api_version, kind, body)) = open_envelope(encoded) else {
+        let envelope = Envelope {
+            bytes: encoded.len(),
+            error: "the envelope is malformed",
+            ..Envelope::default()
+        };
+        return Decoded::Envelope(envelope);
+    };
+    let mut decoder = Decoder::default();
+    let message = schema::message(&format!("{api_version}.{kind}"));
+    let error = match message.map(|message| decoder.message(message, body)) {
+        Some(Some(mut object)) => {
+            object.insert("apiVersion".to_owned(), api_version.into());
+            object.insert("kind".to_owned(), kind.into());
+            return Decoded::Object {
+                object: object.into(),
+                unknown_fields: decoder.unknown_fields,
+            };
+        }
+        Some(None) => "the object is malformed",
+        None => "kvtool does not know this kind",
+    };
+    let envelope = Envelope {
+        api_version,
+        kind,
+        bytes: body.len(),
+        error,
+    };
+    Decoded::Envelope(envelope)
+}
+
+/// Returns the API version, the kind and the encoded object.
+fn open_envelope(encoded: &[u8]) -> Option<(String, String, &[u8])> {
+    let envelope = Fields::parse(encoded)?;
+    let names = Fields::of(&envelope.get(1))?;
+    let body = bytes(&envelope.get(2))?;
+    Some((text(&names.get(1))?, text(&names.get(2))?, body))
+}
+
+#[derive(Default)]
+struct Decoder {
+    depth: usize,
+    unknown_fields: usize,
+}
+
+impl Decoder {
+    fn message(&mut self, known: &[schema::Field], encoded: &[u8]) -> Option<Map<String, Value>> {
+        if self.depth == DEPTH_MAX {
+            return None;
+        }
+        self.depth += 1;
+        let fields = Fields::parse(encoded)?;
+        let is_unknown = |number: u64| known.iter().all(|field| field.number != number);
+        self.unknown_fields += fields.0.iter().filter(|it| is_unknown(it.0)).count();
+        let mut object = Map::new();
+        for field in known {
+            match self.value(field.kind, &fields.get(field.number))? {
+                Value::Object(inline) if field.name.is_empty() => object.extend(inline),
+                _ if field.name.is_empty() => {}
+                value if field.omits_empty && value == self.value(field.kind, &[])? => {}
+                value => {
+                    object.insert(field.name.to_owned(), value);
+                }
+            }
+        }
+        self.depth -= 1;
+        Some(object)
+    }
+
+    /// Decodes the occurrences of a field. Without any, returns the empty value of its type.
+    fn value(&mut self, kind: &str, field: &[Wire<'_>]) -> Option<Value> {
+        if field.is_empty() && kind.starts_with(['*', '[', '{']) {
+            return Some(Value::Null);
+        }
+        if let Some(kind) = kind.strip_prefix("[]") {
+            let items = field.iter().map(|item| self.value(kind, &[*item]));
+            return items.collect::<Option<_>>().map(Value::Array);
+        }
+        if let Some(kind) = kind.strip_prefix("{}") {
+            let entries = field.iter().map(|entry| self.entry(kind, *entry));
+            return entries.collect::<Option<_>>().map(Value::Object);
+        }
+        Some(match kind.trim_start_matches('*') {
+            "string" => text(field)?.into(),
+            "bytes" => STANDARD.encode(bytes(field)?).into(),
+            "int" => integer(field)?.into(),
+            "bool" => (integer(field)? != 0).into(),
+            "time" | "microtime" | "json" if bytes(field)?.is_empty() => Value::Null,
+            "time" => time(&Fields::of(field)?, false)?,
+            "microtime" => time(&Fields::of(field)?, true)?,
+            "json" => document(bytes(&Fields::of(field)?.get(1))?)?,
+            "quantity" if field.is_empty() => "0".into(),
+            "quantity" => text(&Fields::of(field)?.get(1))?.into(),
+            "intorstring" => {
+                let parts = Fields::of(field)?;
+                match integer(&parts.get(1))? {
+                    0 => integer(&parts.get(2))?.into(),
+                    _ => text(&parts.get(3))?.into(),
+                }
+            }
+            name => self.message(schema::message(name)?, bytes(field)?)?.into(),
+        })
+    }
+
+    /// Decodes an entry of a map whose values have the type `kind`.
+    fn entry(&mut self, kind: &str, entry: Wire<'_>) -> Option<(String, Value)> {
+        let entry = Fields::of(&[entry])?;
+        let mut value = entry.get(2);
+        if kind.starts_with("[]") {
+            // A map cannot hold a list, so the list is wrapped in a message.
+            value = Fields::of(&value)?.get(1);
+        }
+        Some((text(&entry.get(1))?, self.value(kind, &value)?))
+    }
+}
+
+/// Formats a timestamp. One outside the years 1970 to 9999 becomes its number of seconds.
+fn time(timestamp: &Fields<'_>, has_micros: bool) -> Option<Value> {
+    let seconds = integer(&timestamp.get(1))?;
+    let nanos = integer(&timestamp.get(2))?.clamp(0, 999_999_999) as u32;
+    Some(match u64::try_from(seconds) {
+        Ok(seconds) if seconds < SECONDS_MAX => {
+            let time = UNIX_EPOCH + Duration::new(seconds, nanos);
+            match has_micros {
+                true => humantime::format_rfc3339_micros(time).to_string().into(),
+                false => humantime::format_rfc3339_seconds(time).to_string().into(),
+            }
+        }
+        _ => seconds.into(),
+    })
+}

@@ -1,0 +1,3 @@
+module kvtool/tools/kubernetes-schema
+
+go 1.26
