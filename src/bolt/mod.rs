@@ -16,9 +16,11 @@
 //! Integers are little-endian, and offsets are relative to their element. A page that needs more
 //! space continues in the overflow pages after it.
 
+mod compressed;
 mod read;
 mod write;
 
+pub(crate) use compressed::open_snapshot;
 pub use read::{Bucket, Database};
 pub use write::Writer;
 

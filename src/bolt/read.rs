@@ -38,6 +38,8 @@ struct Page {
     bytes: Vec<u8>,
     flags: u16,
     count: usize,
+    /// The position in the file. The page of an inline bucket has none.
+    at: Option<u64>,
 }
 
 impl Database {
@@ -135,19 +137,26 @@ impl Database {
             return corrupt("a page ID is out of range");
         }
         let at = id * self.page_bytes as u64;
-        let mut header = [0; PAGE_HEADER_BYTES];
-        self.file.read_exact_at(&mut header, at)?;
-        let overflow = u32_at(&header, 12).unwrap_or_default();
+        let mut bytes = self.read_at(at, self.page_bytes)?;
+        let overflow = u32_at(&bytes, 12).unwrap_or_default();
         let run = (u64::from(overflow) + 1).saturating_mul(self.page_bytes as u64);
         if id + u64::from(overflow) >= self.pages || run > RUN_BYTES_MAX as u64 {
             return corrupt("a page's overflow count is too large");
         }
-        let mut bytes = vec![0; run as usize];
-        self.file.read_exact_at(&mut bytes, at)?;
+        bytes.resize(run as usize, 0);
+        let rest = &mut bytes[self.page_bytes..];
+        self.file.read_exact_at(rest, at + self.page_bytes as u64)?;
         if u64_at(&bytes, 0) != Some(id) {
             return corrupt("a page's ID does not match its position");
         }
-        Page::new(bytes)
+        Page::new(bytes, Some(at))
+    }
+
+    /// Reads `length` bytes at a position in the file.
+    pub(crate) fn read_at(&self, at: u64, length: usize) -> Result<Vec<u8>> {
+        let mut bytes = vec![0; length];
+        self.file.read_exact_at(&mut bytes, at)?;
+        Ok(bytes)
     }
 }
 
@@ -168,7 +177,7 @@ fn meta(bytes: &[u8]) -> Option<(u64, usize, u64, u64)> {
 }
 
 impl Page {
-    fn new(bytes: Vec<u8>) -> Result<Self> {
+    fn new(bytes: Vec<u8>, at: Option<u64>) -> Result<Self> {
         let (Some(flags), Some(count)) = (u16_at(&bytes, 8), u16_at(&bytes, 10)) else {
             return corrupt("a page is truncated");
         };
@@ -180,6 +189,7 @@ impl Page {
             bytes,
             flags,
             count,
+            at,
         })
     }
 
@@ -217,6 +227,15 @@ impl Bucket<'_> {
         &self,
         mut visit: impl FnMut(&[u8], &[u8], bool) -> std::result::Result<(), E>,
     ) -> std::result::Result<(), E> {
+        self.walk_with_positions(|key, value, is_bucket, _| visit(key, value, is_bucket))
+    }
+
+    /// Like [`walk`](Self::walk), but also passes the position of each value in the file, unless the
+    /// bucket is inline.
+    pub(crate) fn walk_with_positions<E: From<BoltError>>(
+        &self,
+        mut visit: impl FnMut(&[u8], &[u8], bool, Option<u64>) -> std::result::Result<(), E>,
+    ) -> std::result::Result<(), E> {
         let mut last: Option<Vec<u8>> = None;
         // The pages from the root down, each with the index of its next element.
         let mut path = vec![(self.root()?, 0)];
@@ -238,7 +257,13 @@ impl Bucket<'_> {
                 }
                 last.get_or_insert_default().clear();
                 last.get_or_insert_default().extend_from_slice(key);
-                visit(key, value, flags & IS_BUCKET != 0)?;
+                let offset = (value.as_ptr().addr() - page.bytes.as_ptr().addr()) as u64;
+                visit(
+                    key,
+                    value,
+                    flags & IS_BUCKET != 0,
+                    page.at.map(|at| at + offset),
+                )?;
                 continue;
             }
             let child = page.child(index).unwrap_or_default();
@@ -253,7 +278,7 @@ impl Bucket<'_> {
 
     fn root(&self) -> Result<Page> {
         self.checked(match &self.inline {
-            Some(bytes) => Page::new(bytes.clone())?,
+            Some(bytes) => Page::new(bytes.clone(), None)?,
             None => self.database.page(self.root)?,
         })
     }

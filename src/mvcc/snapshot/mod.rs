@@ -7,6 +7,7 @@
 pub(crate) mod first_open;
 mod loader;
 mod mirror;
+pub(crate) mod reader;
 mod restore;
 mod save;
 

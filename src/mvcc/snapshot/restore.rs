@@ -297,7 +297,7 @@ fn read(database: &Arc<Database>, bucket: &'static str) -> Records {
 }
 
 /// Parses an etcd revision key, and returns the revision and whether it marks a deletion.
-fn revision(bytes: &[u8]) -> Option<(Revision, bool)> {
+pub(super) fn revision(bytes: &[u8]) -> Option<(Revision, bool)> {
     let (main, rest) = bytes.split_first_chunk()?;
     let (sub, rest) = rest.strip_prefix(b"_")?.split_first_chunk()?;
     let main = i64::from_be_bytes(*main);

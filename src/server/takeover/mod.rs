@@ -483,6 +483,17 @@ fn has_never_started(database: &Database) -> Result<bool, Error> {
     Ok(is_empty)
 }
 
+/// Returns how many entries of the WAL next to the etcd database at `path` are not applied to it, or
+/// 0 if there is no WAL.
+pub(crate) fn unapplied_entries(path: &Path, database: &Database) -> Result<u64> {
+    let log = path.with_file_name("../wal");
+    if !path.ends_with("db") || !log.is_dir() {
+        return Ok(0);
+    }
+    let applied = meta_number(database, APPLIED)?;
+    Ok(Log::read(&log)?.last.saturating_sub(applied))
+}
+
 /// Returns the member IDs in the database.
 fn members(database: &Database) -> Result<Vec<u64>, Error> {
     let mut members = Vec::new();

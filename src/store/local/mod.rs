@@ -4,12 +4,14 @@
 //! - `tree`: the log-structured merge (LSM) tree, its limits and its snapshots.
 //! - `engine`: combines a tree with its data directory.
 //! - `staging`: receives a Raft snapshot next to the current state.
+//! - `scratch`: a temporary stand-in for a data directory that must not be modified.
 //! - `writer`: the single writer thread, which commits all waiting batches with one fsync.
 //! - `errors`: turns disk errors into messages that an operator can act on.
 
 mod data_dir;
 mod engine;
 mod errors;
+pub(crate) mod scratch;
 mod staging;
 #[cfg(test)]
 pub(super) mod tests;

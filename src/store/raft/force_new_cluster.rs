@@ -144,7 +144,7 @@ fn changed_members(entries: &[Entry]) -> Result<Vec<Member>, StoreError> {
 }
 
 /// Converts an entry for applying. Membership changes become no-ops.
-fn committed(entry: Entry) -> Committed {
+pub(super) fn committed(entry: Entry) -> Committed {
     let has_data = entry.get_entry_type() == EntryType::EntryNormal && !entry.data.is_empty();
     Committed {
         index: entry.index,

@@ -20,6 +20,7 @@
 //! - `data_dir`: initializes and loads a member's data directory.
 //! - `bootstrap`: starts a cluster from existing data.
 //! - `force_new_cluster`: recovers a single-member cluster after quorum loss.
+//! - `offline`: reads the directory of a stopped server without modifying it.
 //! - `driver`: the thread that drives the node.
 //! - `snapshot`: snapshots for members that need entries already compacted from the log.
 //!
@@ -37,6 +38,7 @@ mod log;
 mod logger;
 mod members;
 mod node;
+pub(crate) mod offline;
 mod proposals;
 mod queue;
 mod read_index;

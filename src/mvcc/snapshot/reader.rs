@@ -1,0 +1,207 @@
+//! Reads the keys and the history of a snapshot file in place.
+//!
+//! The file is ordered by revision, so a read in key order first builds an [`Index`] of the live
+//! keys. Values stay in the file.
+
+use super::restore::revision;
+use super::{FINISHED_COMPACTION, SCHEDULED_COMPACTION, StoredLease, bucket, corrupt_file};
+use crate::bolt::{BoltError, Database};
+use crate::error::{Error, Result};
+use crate::mvcc::keyspace::{KeyRange, Revision};
+use crate::pb::etcdserverpb::AlarmMember;
+use crate::pb::mvccpb::KeyValue;
+use bytes::Bytes;
+use prost::Message;
+use std::collections::HashMap;
+
+/// Replaced versions stay in an index until it has this many entries, and after that until it has
+/// grown by half.
+const UNSORTED_ENTRIES: usize = 1 << 18;
+
+/// A database in etcd's format.
+pub(crate) struct SnapshotReader {
+    pub(crate) database: Database,
+    /// The compacted revision, or 0 if there is none.
+    pub(crate) compacted: i64,
+}
+
+/// A change in the file.
+pub(crate) struct StoredChange<'a> {
+    pub(crate) at: Revision,
+    pub(crate) is_deletion: bool,
+    /// The new version. A deletion has only a key. The key is empty in the record that marks a
+    /// revision bump.
+    pub(crate) kv: KeyValue,
+    record: &'a [u8],
+    position: Option<u64>,
+}
+
+/// The live keys of a range.
+pub(crate) struct Index {
+    /// The revision at which the keys are live.
+    pub(crate) revision: i64,
+    /// The keys in order.
+    pub(crate) entries: Vec<Entry>,
+    /// The records of a tiny database, which have no position of their own in the file.
+    inline: Vec<u8>,
+}
+
+/// A version of a key. There is one for every live key, so it is kept small.
+pub(crate) struct Entry {
+    pub(crate) key: Box<[u8]>,
+    /// The version number, or 0 for a deletion.
+    pub(crate) version: i64,
+    pub(crate) lease: i64,
+    pub(crate) value_bytes: u32,
+    record_bytes: u32,
+    position: u64,
+}
+
+impl SnapshotReader {
+    /// Fails if the database is not etcd's.
+    pub(crate) fn new(database: Database) -> Result<Self> {
+        let (Some(_), Some(meta)) = (
+            database.bucket(bucket::KEY)?,
+            database.bucket(bucket::META)?,
+        ) else {
+            return Err(corrupt_file("the key or meta bucket is missing"));
+        };
+        let mut compacted = 0;
+        meta.walk::<Error>(|key, value, _| {
+            if key == SCHEDULED_COMPACTION || key == FINISHED_COMPACTION {
+                let (at, _) = revision(value).ok_or(corrupt_file("invalid compaction revision"))?;
+                compacted = at.main.max(compacted);
+            }
+            Ok(())
+        })?;
+        Ok(Self {
+            database,
+            compacted,
+        })
+    }
+
+    /// Calls `visit` with every change in revision order, or with the error for a malformed one.
+    pub(crate) fn changes<E: From<BoltError>>(
+        &self,
+        mut visit: impl FnMut(Result<StoredChange<'_>>) -> Result<(), E>,
+    ) -> Result<(), E> {
+        let Some(changes) = self.database.bucket(bucket::KEY)? else {
+            return Ok(());
+        };
+        changes.walk_with_positions(|key, record, _, position| {
+            visit(match (revision(key), KeyValue::decode(record)) {
+                (Some((at, is_deletion)), Ok(kv)) => Ok(StoredChange {
+                    at,
+                    is_deletion,
+                    kv,
+                    record,
+                    position,
+                }),
+                (Some(_), Err(_)) => Err(corrupt_file("invalid key-value record")),
+                (None, _) => Err(corrupt_file("invalid revision")),
+            })
+        })
+    }
+
+    /// Returns the revision that a read at `revision` sees, where 0 is the latest one.
+    pub(crate) fn resolve(&self, revision: i64) -> Result<i64> {
+        let nothing = KeyRange::Span(Bytes::new(), Some(Bytes::new()));
+        Ok(self.index(&nothing, revision)?.revision)
+    }
+
+    /// Lists the keys in `range` at `revision`, where 0 is the latest one.
+    pub(crate) fn index(&self, range: &KeyRange, revision: i64) -> Result<Index> {
+        if revision > 0 && revision < self.compacted {
+            return Err(Error::Compacted);
+        }
+        let (mut entries, mut inline) = (Vec::new(), Vec::new());
+        let (mut newest, mut entries_max) = (self.compacted.max(1), UNSORTED_ENTRIES);
+        self.changes::<Error>(|change| {
+            let change = change?;
+            newest = newest.max(change.at.main);
+            if (revision > 0 && change.at.main > revision) || !range.contains(&change.kv.key) {
+                return Ok(());
+            }
+            let position = change.position.unwrap_or_else(|| {
+                inline.extend_from_slice(change.record);
+                (inline.len() - change.record.len()) as u64
+            });
+            entries.push(Entry {
+                key: Box::from(&change.kv.key[..]),
+                version: match change.is_deletion {
+                    true => 0,
+                    false => change.kv.version.max(1),
+                },
+                lease: change.kv.lease,
+                value_bytes: change.kv.value.len() as u32,
+                record_bytes: change.record.len() as u32,
+                position,
+            });
+            if entries.len() >= entries_max {
+                keep_live(&mut entries);
+                entries_max = UNSORTED_ENTRIES.max(entries.len() / 2 * 3);
+            }
+            Ok(())
+        })?;
+        if revision > newest {
+            return Err(Error::FutureRevision);
+        }
+        keep_live(&mut entries);
+        Ok(Index {
+            revision: if revision > 0 { revision } else { newest },
+            entries,
+            inline,
+        })
+    }
+
+    /// Reads the version that an entry of `index` refers to.
+    pub(crate) fn read(&self, index: &Index, entry: &Entry) -> Result<KeyValue> {
+        let (at, length) = (entry.position, entry.record_bytes as usize);
+        let record = match index.inline.get(at as usize..at as usize + length) {
+            Some(record) => record.to_vec(),
+            None => self.database.read_at(at, length)?,
+        };
+        let kv = KeyValue::decode(Bytes::from(record));
+        kv.map_err(|_| corrupt_file("invalid key-value record"))
+    }
+
+    /// Returns the granted TTL of every lease.
+    pub(crate) fn leases(&self) -> Result<HashMap<i64, i64>> {
+        let mut ttls = HashMap::new();
+        if let Some(leases) = self.database.bucket(bucket::LEASE)? {
+            leases.walk::<Error>(|_, record, _| {
+                let lease = StoredLease::decode(record);
+                let lease = lease.map_err(|_| corrupt_file("invalid lease record"))?;
+                ttls.insert(lease.id, lease.ttl);
+                Ok(())
+            })?;
+        }
+        Ok(ttls)
+    }
+
+    /// Returns the active alarms.
+    pub(crate) fn alarms(&self) -> Result<Vec<AlarmMember>> {
+        let mut raised = Vec::new();
+        if let Some(alarms) = self.database.bucket(bucket::ALARM)? {
+            alarms.walk::<Error>(|record, _, _| {
+                let alarm = AlarmMember::decode(record);
+                raised.push(alarm.map_err(|_| corrupt_file("invalid alarm record"))?);
+                Ok(())
+            })?;
+        }
+        Ok(raised)
+    }
+}
+
+/// Sorts entries by key, and keeps the last of each key unless it is a deletion.
+fn keep_live(entries: &mut Vec<Entry>) {
+    entries.sort_by(|a, b| a.key.cmp(&b.key));
+    entries.dedup_by(|later, earlier| {
+        let is_same = later.key == earlier.key;
+        if is_same {
+            std::mem::swap(later, earlier);
+        }
+        is_same
+    });
+    entries.retain(|entry| entry.version != 0);
+}

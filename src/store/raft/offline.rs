@@ -1,0 +1,59 @@
+//! Reads the data directory of a stopped server without modifying it.
+
+use super::apply::{ApplyFailure, evaluate};
+use super::data_dir::unreadable;
+use super::force_new_cluster::committed;
+use super::log::Log;
+use super::{DataDir, LOG, Local, POINT_KEY, Raft, Wal};
+use crate::store::StoreError;
+use crate::store::local::scratch;
+use raft::eraftpb::{Entry, EntryType};
+use std::path::Path;
+
+/// The size of the log entries that are applied at a time.
+const REPLAY_BYTES: u64 = 4 << 20;
+
+/// Opens the store in `original` through the scratch directory `copy`, and returns it with the size
+/// of its tables. After a crash, the committed entries of the Raft log are applied in memory.
+pub(crate) fn open_copy(original: &Path, copy: &Path) -> Result<(Local, u64), StoreError> {
+    let bytes = scratch::fill(original, copy)?;
+    if !Raft::is_member(copy) {
+        return Ok((Local::open_read_only(copy)?, bytes));
+    }
+    let local = Local::open_for_replay(copy)?;
+    replay(&local, copy)?;
+    Ok((local, bytes))
+}
+
+fn replay(local: &Local, path: &Path) -> Result<(), StoreError> {
+    let engine = local.shared().engine().map_err(StoreError::Fatal)?;
+    let fault = |error| engine.store_error("replaying the Raft log", &error);
+    let Some(record) = engine.record(POINT_KEY).map_err(fault)? else {
+        return Err(unreadable("the member's state is missing"));
+    };
+    let wal = Wal::open(&path.join(LOG))?;
+    let loaded = DataDir::load(&engine, &wal, &record)?;
+    let (log, commit, mut point) = (loaded.log, loaded.hard_state.commit, loaded.point);
+    // The stored commit index may lag, but a sole voter commits every entry that it has written.
+    let mut is_alone = point.members.voters == [log.owner];
+    while point.index < log.last_index() {
+        let entries = log.entries(point.index + 1, log.last_index() + 1, REPLAY_BYTES);
+        let entries = entries.map_err(|error| unreadable(&error.to_string()))?;
+        let is_committed = |entry: &Entry| {
+            is_alone &= entry.get_entry_type() == EntryType::EntryNormal;
+            is_alone || entry.index <= commit
+        };
+        let entries = entries.into_iter().take_while(is_committed);
+        let entries: Vec<_> = entries.map(committed).collect();
+        if entries.is_empty() {
+            break;
+        }
+        let outcome = evaluate(&*engine, &point, entries).map_err(|failure| match failure {
+            ApplyFailure::State(error) => fault(error),
+            ApplyFailure::Entry(error) => unreadable(&error.to_string()),
+        })?;
+        engine.apply(outcome.changes, || ()).map_err(fault)?;
+        point = outcome.point;
+    }
+    Ok(())
+}
