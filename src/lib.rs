@@ -6,6 +6,7 @@
 //!
 //! - [`cli`]: the command line: its subcommands and the program entry points.
 //! - `bench`: the load generator behind `kvtool bench`.
+//! - `source`: reads the keys of a server, snapshot, data directory or instance.
 //! - [`server`]: server settings, startup and shutdown.
 //! - [`output`]: command output as tables, JSON or YAML.
 //! - [`client`]: a gRPC client for kvtool and etcd servers.
@@ -15,6 +16,7 @@
 //! - [`error`]: domain errors and their mapping to gRPC codes, HTTP statuses and exit codes.
 //! - [`store`]: an ordered byte map with snapshot reads and atomic, conditional writes.
 //! - [`bolt`]: the bbolt file format of etcd's snapshots.
+//! - `kubernetes`: decodes the keys and objects that Kubernetes stores.
 //! - [`pb`]: messages, clients and servers generated from `proto/`.
 //! - [`stats`]: counters and histograms.
 //! - [`units`]: parsers for durations, sizes and limits.
@@ -26,11 +28,13 @@ pub mod bolt;
 pub mod cli;
 pub mod client;
 pub mod error;
+mod kubernetes;
 pub mod mvcc;
 pub mod output;
 pub mod pb;
 pub mod server;
 pub mod shard;
+mod source;
 pub mod stats;
 pub mod store;
 pub mod units;

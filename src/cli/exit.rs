@@ -42,7 +42,7 @@ pub(super) fn is_unavailable(error: &anyhow::Error) -> bool {
 }
 
 /// Returns the exit code of the first cause in the chain that has one.
-fn exit_code(error: &anyhow::Error) -> u8 {
+pub(super) fn exit_code(error: &anyhow::Error) -> u8 {
     error.chain().find_map(code_of).unwrap_or(EXIT_FAILURE)
 }
 

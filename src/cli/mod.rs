@@ -17,8 +17,8 @@ use crate::server::signals::{Signals, hangup};
 use anyhow::{Context, Result};
 use clap::{Arg, Command, CommandFactory, FromArgMatches, Parser, Subcommand};
 use commands::{
-    compact, completions, dump, force_new_cluster, inspect, instance, member, migrate, serve,
-    shard, snapshot, status,
+    check, compact, completions, diff, dump, force_new_cluster, inspect, instance, load, member,
+    migrate, serve, shard, snapshot, status,
 };
 use futures_util::future::OptionFuture;
 use std::ffi::{OsStr, OsString};
@@ -55,7 +55,10 @@ pub struct Cli {
 enum CliCommand {
     Serve(Box<serve::ServeArgs>),
     Status(status::StatusArgs),
-    Dump(dump::DumpArgs),
+    Dump(Box<dump::DumpArgs>),
+    Load(Box<load::LoadArgs>),
+    Diff(Box<diff::DiffArgs>),
+    Check(Box<check::CheckArgs>),
     Compact(compact::CompactArgs),
     InspectKeyspace(Box<inspect::InspectArgs>),
     Instance(instance::InstanceArgs),
@@ -153,7 +156,10 @@ fn run(Cli { subcommand }: Cli) -> Result<()> {
         match subcommand {
             CliCommand::Serve(args) => serve::run(*args).await,
             CliCommand::Status(args) => interruptible(status::run(args)).await,
-            CliCommand::Dump(args) => interruptible(dump::run(args)).await,
+            CliCommand::Dump(args) => interruptible(dump::run(*args)).await,
+            CliCommand::Load(args) => interruptible(load::run(*args)).await,
+            CliCommand::Diff(args) => interruptible(diff::run(*args)).await,
+            CliCommand::Check(args) => interruptible(check::run(*args)).await,
             CliCommand::Compact(args) => interruptible(compact::run(args)).await,
             CliCommand::InspectKeyspace(args) => interruptible(inspect::run(*args)).await,
             CliCommand::Instance(args) => interruptible(instance::run(args)).await,

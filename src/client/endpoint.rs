@@ -195,7 +195,8 @@ impl ClientArgs {
         Ok(Some((user.clone(), password)))
     }
 
-    fn endpoint(&self, text: &str) -> Result<Endpoint> {
+    /// Returns the endpoint at an address, with the TLS and keepalive settings of the flags.
+    pub(crate) fn endpoint(&self, text: &str) -> Result<Endpoint> {
         let parsed = self.url(text).parse::<HostUrl>();
         let parsed = parsed
             .map_err(|problem| UsageError::new(format!("invalid endpoint {text}: {problem}")))?;

@@ -134,6 +134,11 @@ impl<'a> Scan<'a> {
         self.request.revision
     }
 
+    /// Returns the URL of the current connection.
+    pub(crate) fn url(&self) -> &str {
+        self.client.url()
+    }
+
     /// Returns the current connection, which differs from the first one after a reconnect.
     pub fn into_client(self) -> Client {
         self.client
@@ -284,7 +289,7 @@ impl<'a> Scan<'a> {
 }
 
 /// Returns whether the token has expired or predates the last auth change.
-pub(super) fn needs_reauthentication(status: &Status) -> bool {
+pub(crate) fn needs_reauthentication(status: &Status) -> bool {
     let error = Error::relayed(status.code(), status.message());
     matches!(error, Error::InvalidAuthToken | Error::AuthOldRevision)
 }

@@ -15,6 +15,8 @@
 //! Each module imports only modules that are listed below it.
 //!
 //! - [`instance`]: one open keyspace, with the operations that the API layer calls.
+//! - `check`: verifies a stored keyspace or a snapshot file.
+//! - `reader`: reads a keyspace from its store without opening an instance.
 //! - [`snapshot`]: saves and restores etcd snapshot files.
 //! - `maintenance`: compaction, lease expiry, garbage collection and keyspace hashes.
 //! - [`write`](mod@write): queues requests, evaluates them in batches and commits the batches.
@@ -38,6 +40,7 @@
 
 pub mod auth;
 mod cache;
+pub(crate) mod check;
 mod cluster;
 mod commit;
 mod compat;
@@ -50,6 +53,7 @@ pub(crate) mod offload;
 mod overlay;
 mod publish;
 mod read;
+pub(crate) mod reader;
 pub mod snapshot;
 pub mod stats;
 pub mod tenant;

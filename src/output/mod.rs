@@ -1,6 +1,8 @@
 //! Command output: tables for people, and JSON or YAML for scripts.
 
 pub mod encoding;
+mod manifest;
+pub(crate) mod objects;
 pub mod progress;
 pub mod records;
 

@@ -4,8 +4,9 @@ use super::bytes;
 use crate::client::Client;
 use crate::pb::etcdserverpb::StatusRequest;
 use indicatif::{ProgressBar, ProgressStyle};
+use std::fmt::Display;
 use std::future::Future;
-use std::io::IsTerminal;
+use std::io::{IsTerminal, Write};
 use std::time::Duration;
 
 const REDRAW: Duration = Duration::from_millis(200);
@@ -18,6 +19,40 @@ pub fn keys() -> ProgressBar {
         return ProgressBar::hidden();
     }
     bar("{bar:30} {human_pos}/{human_len} keys  {eta} left")
+}
+
+/// Returns a progress bar for `what` that counts bytes, with their rate and the time left. It is
+/// cleared when it is dropped.
+pub(crate) fn sized(what: &'static str) -> ProgressBar {
+    bar("{msg} {bar:20} {bytes}/{total_bytes}  {bytes_per_sec}  {eta} left").with_message(what)
+}
+
+/// Like [`sized`], but counts `things`, such as keys.
+pub(crate) fn counted(what: &'static str, things: &'static str) -> ProgressBar {
+    bar("{msg} {bar:20} {human_pos}/{human_len} {prefix}  {per_sec:0}  {eta} left")
+        .with_message(what)
+        .with_prefix(things)
+}
+
+/// Moves a bar to `done` of `total`. The first call starts the measurement of the rate, so that
+/// time spent on preparation does not count.
+pub(crate) fn advance(bar: &ProgressBar, done: u64, total: u64) {
+    if bar.length().is_none() {
+        bar.reset_eta();
+    }
+    bar.set_length(total);
+    bar.set_position(done);
+}
+
+/// Returns a status line with a spinner, which shows its current message.
+pub(crate) fn status() -> ProgressBar {
+    bar("{spinner} {wide_msg}")
+}
+
+/// Prints a line to stderr, whether or not it is a terminal.
+pub(crate) fn note(text: impl Display) {
+    // The write fails if the terminal is gone, and there is nowhere to report that.
+    let _ = writeln!(std::io::stderr(), "kvtool: {text}");
 }
 
 /// Awaits `work` while showing a spinner with `what` and the database size in use.
@@ -44,6 +79,13 @@ pub async fn waiting<T>(what: String, client: &Client, work: impl Future<Output 
     };
     line.finish_and_clear();
     result
+}
+
+/// Makes a bar that counts bytes show only their number and rate, because the total is unknown.
+pub(crate) fn without_length(bar: &ProgressBar) {
+    if let Ok(style) = ProgressStyle::with_template("{spinner} {msg} {bytes}  {bytes_per_sec}") {
+        bar.set_style(style);
+    }
 }
 
 fn bar(template: &str) -> ProgressBar {

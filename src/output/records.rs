@@ -1,16 +1,22 @@
 //! Streaming output of key-value records.
 
 use super::encoding::{Encoded, Encoding, printable};
-use super::yaml;
+use super::objects::ObjectArgs;
+use super::{manifest, yaml};
+use crate::kubernetes::Decoded;
 use crate::pb::mvccpb::KeyValue;
 use anyhow::Result;
 use clap::ValueEnum;
 use serde::ser::SerializeMap;
 use serde::{Serialize, Serializer};
+use std::collections::HashMap;
 use std::io::{self, Write};
 
 const KEY_COLUMN_CHARS_MAX: usize = 60;
 const VALUE_COLUMN_CHARS_MAX: usize = 60;
+/// How much of a key, or of the description of an object, a comment or a cell shows.
+const TEXT_CHARS_MAX: usize = 1000;
+const DELETED: &str = "(deleted)";
 
 /// An output format for records.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
@@ -36,6 +42,12 @@ pub struct Printer<W> {
     opened: bool,
     written: u64,
     key_width: usize,
+    /// Whether a record with the version 0 is a deletion.
+    is_history: bool,
+    /// How Kubernetes objects are shown, or `None` if values are not decoded.
+    objects: Option<ObjectArgs>,
+    /// The granted TTLs to print with leases.
+    pub(crate) lease_ttls: HashMap<i64, i64>,
 }
 
 impl<W: Write> Printer<W> {
@@ -50,12 +62,27 @@ impl<W: Write> Printer<W> {
             opened: false,
             written: 0,
             key_width: 0,
+            is_history: false,
+            objects: None,
+            lease_ttls: HashMap::new(),
         }
     }
 
     /// Omits values from all records.
     pub fn without_values(mut self) -> Self {
         self.values = false;
+        self
+    }
+
+    /// Prints records with the version 0 as deletions.
+    pub(crate) fn with_deletions(mut self) -> Self {
+        self.is_history = true;
+        self
+    }
+
+    /// Decodes Kubernetes' values. YAML output then has one document for each object.
+    pub(crate) fn with_objects(mut self, objects: ObjectArgs) -> Self {
+        self.objects = Some(objects);
         self
     }
 
@@ -77,6 +104,7 @@ impl<W: Write> Printer<W> {
                         .write_all(if self.written == 0 { b"\n" } else { b",\n" })?;
                     self.json(kv)?;
                 }
+                RecordFormat::Yaml if self.objects.is_some() => self.manifest(kv)?,
                 RecordFormat::Yaml => {
                     if self.written == 0 {
                         self.out.write_all(b"\n")?;
@@ -101,7 +129,9 @@ impl<W: Write> Printer<W> {
         match self.format {
             RecordFormat::Json if self.written == 0 => self.out.write_all(b"]}\n")?,
             RecordFormat::Json => self.out.write_all(b"\n]}\n")?,
-            RecordFormat::Yaml if self.written == 0 => self.out.write_all(b" []\n")?,
+            RecordFormat::Yaml if self.written == 0 && self.objects.is_none() => {
+                self.out.write_all(b" []\n")?
+            }
             _ => {}
         }
         self.out.flush()?;
@@ -115,6 +145,7 @@ impl<W: Write> Printer<W> {
         let revision = self.revision;
         match self.format {
             RecordFormat::Jsonl => {}
+            RecordFormat::Yaml if self.objects.is_some() => {}
             RecordFormat::Json => write!(self.out, "{{\"revision\":{revision},\"records\":[")?,
             RecordFormat::Yaml => write!(self.out, "revision: {revision}\nrecords:")?,
             RecordFormat::Table => self.head(first)?,
@@ -129,15 +160,47 @@ impl<W: Write> Printer<W> {
         Ok(())
     }
 
+    fn is_deletion(&self, kv: &KeyValue) -> bool {
+        self.is_history && kv.version == 0
+    }
+
+    fn decode(&self, kv: &KeyValue) -> Option<Decoded> {
+        self.objects?.decode(kv)
+    }
+
     fn record<'a>(&self, kv: &'a KeyValue) -> Result<Record<'a>> {
+        let is_deletion = self.is_deletion(kv);
+        let decoded = self.decode(kv);
         Ok(Record {
             kv,
             key: self.encoding.encode(&kv.key)?,
-            value: match self.values {
+            value: match self.values && !is_deletion && decoded.is_none() {
                 true => Some(self.encoding.encode(&kv.value)?),
                 false => None,
             },
+            decoded,
+            is_deletion,
+            lease_ttl: self.lease_ttls.get(&kv.lease).copied(),
         })
+    }
+
+    /// Writes an object as a YAML document, and any other record as a comment.
+    fn manifest(&mut self, kv: &KeyValue) -> Result<()> {
+        let decoded = self.decode(kv);
+        let summary = match self.is_deletion(kv) {
+            true => DELETED.to_owned(),
+            false => summary(kv, decoded.as_ref()),
+        };
+        let key = printable(&kv.key, TEXT_CHARS_MAX);
+        let comment =
+            manifest::comment(&format!("{key} at revision {}: {summary}", kv.mod_revision));
+        match decoded {
+            Some(Decoded::Object { object, .. }) => {
+                write!(self.out, "---\n{comment}{}", manifest::document(&object))?;
+            }
+            _ => self.out.write_all(comment.as_bytes())?,
+        }
+        Ok(())
     }
 
     /// Writes the table header. Later rows are not known yet, so the first batch sets the key
@@ -151,9 +214,10 @@ impl<W: Write> Printer<W> {
 
     fn row(&mut self, kv: &KeyValue) -> Result<()> {
         let (bytes, value) = match self.values {
+            _ if self.is_deletion(kv) => ("-".to_owned(), DELETED.to_owned()),
             true => (
                 kv.value.len().to_string(),
-                printable(&kv.value, VALUE_COLUMN_CHARS_MAX),
+                summary(kv, self.decode(kv).as_ref()),
             ),
             false => ("-".to_owned(), String::new()),
         };
@@ -185,20 +249,45 @@ struct Record<'a> {
     kv: &'a KeyValue,
     key: Encoded<'a>,
     value: Option<Encoded<'a>>,
+    decoded: Option<Decoded>,
+    is_deletion: bool,
+    lease_ttl: Option<i64>,
 }
 
 impl Serialize for Record<'_> {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         let mut map = serializer.serialize_map(None)?;
-        map.serialize_entry(&format!("key{}", self.key.suffix), &self.key.text)?;
+        map.serialize_entry(&format_args!("key{}", self.key.suffix), &self.key.text)?;
+        if self.is_deletion {
+            map.serialize_entry("deleted", &true)?;
+            map.serialize_entry("mod_revision", &self.kv.mod_revision)?;
+            return map.end();
+        }
+        match &self.decoded {
+            Some(Decoded::Object {
+                object,
+                unknown_fields,
+            }) => {
+                map.serialize_entry("object", object)?;
+                if *unknown_fields > 0 {
+                    map.serialize_entry("unknown_fields", unknown_fields)?;
+                }
+            }
+            Some(Decoded::Encrypted(encryption)) => map.serialize_entry("encrypted", encryption)?,
+            Some(Decoded::Envelope(envelope)) => map.serialize_entry("envelope", envelope)?,
+            None => {}
+        }
         if let Some(value) = &self.value {
-            map.serialize_entry(&format!("value{}", value.suffix), &value.text)?;
+            map.serialize_entry(&format_args!("value{}", value.suffix), &value.text)?;
         }
         map.serialize_entry("create_revision", &self.kv.create_revision)?;
         map.serialize_entry("mod_revision", &self.kv.mod_revision)?;
         map.serialize_entry("version", &self.kv.version)?;
         if let Some(lease) = lease(self.kv) {
             map.serialize_entry("lease", &lease)?;
+        }
+        if let Some(ttl) = self.lease_ttl {
+            map.serialize_entry("lease_ttl", &ttl)?;
         }
         map.end()
     }
@@ -207,6 +296,14 @@ impl Serialize for Record<'_> {
 /// Returns the lease ID in hexadecimal, like etcdctl. Many parsers would round a JSON number.
 fn lease(kv: &KeyValue) -> Option<String> {
     (kv.lease != 0).then(|| format!("{:x}", kv.lease))
+}
+
+/// Describes a value on one line.
+fn summary(kv: &KeyValue, decoded: Option<&Decoded>) -> String {
+    match decoded {
+        Some(decoded) => printable(decoded.summary().as_bytes(), TEXT_CHARS_MAX),
+        None => printable(&kv.value, VALUE_COLUMN_CHARS_MAX),
+    }
 }
 
 fn key_cell(kv: &KeyValue) -> String {

@@ -1,21 +1,30 @@
-//! `kvtool dump`: streams a key range at one revision.
+//! `kvtool dump`: streams a key range at one revision, or its history.
 
-use crate::client::Dialer;
-use crate::client::endpoint::ClientArgs;
-use crate::client::scan::{KeyRange, PAGE_KEYS_MAX, Scan, ScanRequest};
+use crate::client::scan::{KeyRange, PAGE_KEYS_MAX};
 use crate::error::UsageError;
+use crate::kubernetes::key::{DEFAULT_PREFIX, belongs_to};
+use crate::mvcc::keyspace::successor;
 use crate::output::encoding::Encoding;
+use crate::output::objects::ObjectArgs;
 use crate::output::progress;
 use crate::output::records::{Printer, RecordFormat};
+use crate::pb::mvccpb::KeyValue;
+use crate::source::{HashCheck, Query, Source, SourceArgs, Values};
 use anyhow::{Context, Result};
-use clap::Args;
+use clap::{Args, ValueEnum};
+use std::collections::{BTreeSet, HashMap};
 use std::io::{self, BufWriter};
 
-/// Print keys and values at a single revision
+/// The size of the output buffer.
+const BUFFER_BYTES: usize = 256 << 10;
+/// The number of leases whose TTLs are remembered.
+const LEASES_MAX: usize = 100_000;
+
+/// Print keys and values from a server, snapshot or data directory
 ///
-/// The revision is fixed at the start, so concurrent writes do not affect the output. Memory use
-/// does not depend on the size of the range. If the revision is compacted during the dump, the exit
-/// code is 4 and the output is incomplete.
+/// The revision is fixed at the start, so concurrent writes do not affect the output. If the
+/// revision is compacted during the dump, the exit code is 4 and the output is incomplete.
+/// `kvtool load` writes a dump back.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
@@ -23,14 +32,23 @@ Examples:
   kvtool dump --prefix /app/ --keys-only -o table
   kvtool dump --rev 4711 --from a --to m -o json >dump.json
   kvtool dump | jq -r 'select(.version > 100) | .key'
+  kvtool dump --snapshot backup.db.gz --namespace shop --decode kubernetes -o yaml
+  kvtool dump --data-dir /var/lib/etcd --history /app/config -o table
 
 Record fields:
   key, key_base64 or key_hex; value, value_base64 or value_hex (omitted with --keys-only);
-  create_revision, mod_revision, version, lease (hexadecimal string, omitted without a lease)
+  create_revision, mod_revision, version, lease (hexadecimal string, omitted without a lease),
+  lease_ttl (granted seconds, or 0 if the lease has ended; only in dumps that can be loaded)
+  With --history, a deletion has key, deleted and mod_revision.
+  With --decode, one of these replaces value: object (with unknown_fields, if kvtool had to omit
+    some), encrypted (provider, version, key), envelope (apiVersion, kind, bytes, error)
 
 -o jsonl prints one record per line. -o json and -o yaml print one document with the fields
-revision and records.")]
+revision and records. With --decode, -o yaml prints the objects themselves, as kubectl does.")]
 pub struct DumpArgs {
+    /// Dump only this key
+    #[arg(value_name = "KEY", conflicts_with_all = ["prefix", "from", "to"])]
+    single_key: Option<String>,
     /// Dump only keys with this prefix [default: all keys]
     #[arg(long, value_name = "TEXT", conflicts_with_all = ["from", "to"])]
     prefix: Option<String>,
@@ -40,9 +58,26 @@ pub struct DumpArgs {
     /// End of the range (exclusive)
     #[arg(long, value_name = "KEY")]
     to: Option<String>,
+    /// Dump only this Kubernetes namespace and the objects in it
+    #[arg(long, value_name = "NAME", conflicts_with = "limit")]
+    namespace: Option<String>,
+    /// The --etcd-prefix of kube-apiserver
+    #[arg(long, value_name = "TEXT", default_value = DEFAULT_PREFIX, requires = "namespace")]
+    etcd_prefix: String,
     /// Revision to read [default: the current revision]
     #[arg(long, value_name = "REVISION", value_parser = clap::value_parser!(i64).range(1..))]
     rev: Option<i64>,
+    /// List every retained version, including deletions
+    ///
+    /// The keys that existed at the compacted revision come first. All later changes up to --rev
+    /// follow in revision order.
+    #[arg(long)]
+    history: bool,
+    /// Decode values
+    #[arg(long, value_enum, value_name = "FORMAT", conflicts_with = "keys_only")]
+    decode: Option<Decode>,
+    #[command(flatten)]
+    objects: ObjectArgs,
     /// Omit values
     #[arg(long)]
     keys_only: bool,
@@ -58,12 +93,30 @@ pub struct DumpArgs {
     /// Encoding of keys and values in jsonl, json and yaml
     #[arg(long, value_enum, default_value_t = Encoding::Auto)]
     encoding: Encoding,
+    /// Read a snapshot even if it does not match its hash
+    #[arg(long)]
+    skip_hash_check: bool,
     #[command(flatten)]
-    client: ClientArgs,
+    source: SourceArgs,
+}
+
+#[derive(Debug, Clone, Copy, ValueEnum)]
+enum Decode {
+    /// Kubernetes objects, as kubectl shows them, with Secrets redacted
+    Kubernetes,
 }
 
 impl DumpArgs {
     fn range(&self) -> Result<KeyRange> {
+        if let Some(key) = &self.single_key {
+            if key.is_empty() {
+                return Err(UsageError::new("the key is empty: omit it to dump all keys").into());
+            }
+            return Ok(KeyRange::between(
+                key.as_bytes(),
+                &successor(key.as_bytes()),
+            ));
+        }
         if let Some(prefix) = &self.prefix {
             return Ok(KeyRange::prefix(prefix.as_bytes()));
         }
@@ -80,31 +133,75 @@ impl DumpArgs {
 }
 
 pub(crate) async fn run(args: DumpArgs) -> Result<()> {
-    let dialer = Dialer::new(&args.client)?;
-    let request = ScanRequest {
-        range: args.range()?,
-        revision: args.rev.unwrap_or_default(),
-        keys_only: args.keys_only,
+    let (range, location) = (args.range()?, args.source.location()?);
+    let source = Source::open(&location, HashCheck::unless(args.skip_hash_check)).await?;
+    let bar = progress::keys();
+    let values = match args.keys_only {
+        true => Values::Omitted,
+        false => Values::Whole,
+    };
+    let query = Query {
         limit: args.limit.unwrap_or_default(),
         page_keys: args.page_size as usize,
+        wants_count: !bar.is_hidden(),
+        ..Query::new(range, args.rev, values)
     };
-    let mut scan = Scan::open(&dialer, request).await?;
-    let bar = progress::keys();
-    // Only the progress bar needs the count.
-    if !bar.is_hidden()
-        && let Ok(count) = scan.count().await
-    {
+    let mut records = match args.history {
+        true => source.history(query).await?,
+        false => source.keys(query).await?,
+    };
+    if let Some(count) = records.head.count {
         bar.set_length(count);
     }
-    let out = BufWriter::new(io::stdout().lock());
-    let mut printer = Printer::new(out, args.format, args.encoding, scan.revision());
+    let out = BufWriter::with_capacity(BUFFER_BYTES, io::stdout().lock());
+    let mut printer = Printer::new(out, args.format, args.encoding, records.head.revision);
     if args.keys_only {
         printer = printer.without_values();
     }
-    while let Some(batch) = scan.next().await? {
-        printer.print(&batch).context("cannot write")?;
+    if args.history {
+        printer = printer.with_deletions();
+    }
+    if let Some(Decode::Kubernetes) = args.decode {
+        printer = printer.with_objects(args.objects);
+    }
+    let can_be_loaded = !args.keys_only
+        && !args.history
+        && args.decode.is_none()
+        && args.format != RecordFormat::Table;
+    while let Some(mut batch) = records.next().await? {
         bar.inc(batch.len() as u64);
+        if let Some(namespace) = &args.namespace {
+            batch.retain(|kv| belongs_to(&kv.key, &args.etcd_prefix, namespace));
+        }
+        if can_be_loaded {
+            look_up_leases(&source, &batch, &mut printer.lease_ttls).await?;
+        }
+        if !batch.is_empty() {
+            printer.print(&batch).context("cannot write")?;
+        }
     }
     bar.finish_and_clear();
     printer.finish().context("cannot write")
+}
+
+/// Adds the TTLs of the leases in `batch` to `known`.
+async fn look_up_leases(
+    source: &Source,
+    batch: &[KeyValue],
+    known: &mut HashMap<i64, i64>,
+) -> Result<()> {
+    if known.len() > LEASES_MAX {
+        known.clear();
+    }
+    let ids = batch.iter().map(|kv| kv.lease);
+    let ids: BTreeSet<i64> = ids
+        .filter(|id| *id != 0 && !known.contains_key(id))
+        .collect();
+    let ids = Vec::from_iter(ids);
+    if !ids.is_empty()
+        && let Some(ttls) = source.lease_ttls(&ids).await?
+    {
+        known.extend(ids.into_iter().zip(ttls));
+    }
+    Ok(())
 }

@@ -1,11 +1,14 @@
 //! One module per subcommand.
 
+pub(crate) mod check;
 pub(crate) mod compact;
 pub mod completions;
+pub(crate) mod diff;
 pub(crate) mod dump;
 pub(crate) mod force_new_cluster;
 pub(crate) mod inspect;
 pub(crate) mod instance;
+pub(crate) mod load;
 pub(crate) mod member;
 pub(crate) mod migrate;
 mod restore_target;

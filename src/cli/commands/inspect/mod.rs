@@ -1,14 +1,17 @@
 //! `kvtool inspect-keyspace`: reports the size and growth of key prefixes.
 
+mod kubernetes;
 mod prefixes;
 mod raw;
 
-use crate::client::endpoint::ClientArgs;
-use crate::client::scan::{KeyRange, PAGE_KEYS_MAX, Scan, ScanRequest};
+use crate::client::Client;
+use crate::client::scan::KeyRange;
 use crate::client::watch::{RangeWatch, Step};
-use crate::client::{Client, Dialer};
+use crate::kubernetes::key::DEFAULT_PREFIX;
 use crate::output::encoding::{Name, printable};
 use crate::output::{OutputArgs, bytes, progress, table};
+use crate::pb::mvccpb::KeyValue;
+use crate::source::{HashCheck, Head, Query, Source, SourceArgs, Values};
 use anyhow::{Result, bail};
 use clap::{Args, ValueEnum};
 use prefixes::{Group, Groups, Largest, Naming};
@@ -20,7 +23,8 @@ const PREFIX_CHARS_MAX: usize = 60;
 
 /// Show key counts and sizes by prefix, and the largest keys
 ///
-/// Reads every key under --prefix once, at a single revision, in constant memory.
+/// Reads every key under --prefix once, at a single revision. A snapshot's hash is not verified:
+/// use `kvtool check` for that.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
@@ -28,6 +32,7 @@ Examples:
   kvtool inspect-keyspace --prefix /registry/ --depth 1 --top 20
   kvtool inspect-keyspace --versions --sort versions
   kvtool inspect-keyspace --growth 1m --sort writes -o json
+  kvtool inspect-keyspace --snapshot backup.db.gz --kubernetes
   kvtool inspect-keyspace --raw --store fdb --fdb-cluster-file fdb.cluster
   kvtool inspect-keyspace --raw --data-dir /var/lib/kvtool --instance default
 
@@ -35,18 +40,23 @@ Keys are grouped by the first --depth path segments after --prefix. One scan of 
 BYTES (keys and values), WRITES (writes to live keys) and LEASED (keys with a lease). --versions also
 reads all uncompacted history. --growth watches the range and adds write rates per second.
 
---raw reads the store directly, without a server, and changes no data. It shows the size of each
-subspace of an instance, including history, index and blobs, before compression and replication.
-A data directory must not be open in another process. Run the command as the server's user, because
-it cleans up files left by a crash.
+--kubernetes groups by resource, by namespace and by both, and always reads the history.
+
+--raw shows the size of each subspace of an instance in kvtool's store, including history, index and
+blobs, before compression and replication.
 
 JSON and YAML fields:
-  endpoint, revision, seconds_watched (with --growth), history_from (with --versions: the oldest
+  endpoint (or the offline source), revision,
+  seconds_watched (with --growth), history_from (with --versions: the oldest
   retained revision), total, groups, other_groups (the number beyond --groups; groups without live
   keys may be omitted), other, largest
   groups: prefix (or prefix_base64), keys, key_bytes, value_bytes, writes, leased_keys,
     versions, growth (puts, deletes, written_bytes, and the net change in keys and bytes)
   largest: key (or key_base64), bytes
+  With --kubernetes:
+    endpoint, revision, history_from, total, resources, namespaces, groups, largest, most_rewritten
+    rows: resource, namespace (empty if cluster-scoped), objects, bytes, writes, versions
+    most_rewritten: key (or key_base64), writes
   With --raw:
     instances (instance, total_bytes, subspaces)
     subspaces: name, letter, bytes, keys (null if bytes is an estimate), estimated")]
@@ -59,6 +69,20 @@ pub struct InspectArgs {
         hide_default_value = true
     )]
     prefix: String,
+    /// Revision to read [default: the current revision]
+    #[arg(long, value_name = "REVISION", value_parser = clap::value_parser!(i64).range(1..))]
+    rev: Option<i64>,
+    /// Group by Kubernetes resource and namespace
+    #[arg(long, conflicts_with_all = ["depth", "separator", "growth"])]
+    kubernetes: bool,
+    /// The --etcd-prefix of kube-apiserver
+    #[arg(
+        long,
+        value_name = "TEXT",
+        default_value = DEFAULT_PREFIX,
+        requires = "kubernetes"
+    )]
+    etcd_prefix: String,
     /// Number of path segments after the prefix to group by
     #[arg(long, value_name = "SEGMENTS", default_value_t = 1, value_parser = clap::value_parser!(u8).range(1..))]
     depth: u8,
@@ -78,14 +102,14 @@ pub struct InspectArgs {
     #[arg(long)]
     versions: bool,
     /// Watch for this long and report write rates
-    #[arg(long, value_name = "DURATION", value_parser = positive_duration)]
+    #[arg(long, value_name = "DURATION", value_parser = positive_duration, conflicts_with_all = ["rev", "snapshot", "data_dir", "store"])]
     growth: Option<Duration>,
     #[command(flatten)]
     output: OutputArgs,
     #[command(flatten)]
     raw: raw::RawArgs,
     #[command(flatten)]
-    client: ClientArgs,
+    source: SourceArgs,
 }
 
 #[derive(Debug, Clone, Copy, ValueEnum)]
@@ -132,6 +156,16 @@ struct Large {
     bytes: u64,
 }
 
+impl Large {
+    fn list(largest: Largest) -> Vec<Self> {
+        let large = |(bytes, key)| Self {
+            key: Name::new("key", key),
+            bytes,
+        };
+        largest.finish().into_iter().map(large).collect()
+    }
+}
+
 fn separator(text: &str) -> Result<u8, String> {
     match text.as_bytes() {
         [byte] => Ok(*byte),
@@ -147,11 +181,13 @@ fn positive_duration(text: &str) -> Result<Duration, String> {
 }
 
 pub(crate) async fn run(args: InspectArgs) -> Result<()> {
-    if args.raw.is_wanted()? {
-        return raw::run(args.raw, &args.output).await;
+    if args.raw.raw {
+        return raw::run(&args.raw, &args.source, &args.output).await;
     }
-    let dialer = Dialer::new(&args.client)?;
-    let range = KeyRange::prefix(args.prefix.as_bytes());
+    let source = Source::open(&args.source.location()?, HashCheck::Skip).await?;
+    if args.kubernetes {
+        return kubernetes::run(&args, &source).await;
+    }
     let naming = Naming {
         prefix_len: args.prefix.len(),
         depth: args.depth.into(),
@@ -159,19 +195,26 @@ pub(crate) async fn run(args: InspectArgs) -> Result<()> {
     };
     let mut groups = Groups::new(naming, args.groups as usize);
     let mut largest = Largest::new(args.top.into());
-    let (mut client, revision, newest) =
-        read_keys(&dialer, &range, &mut groups, &mut largest).await?;
-    // Reconnect before each step: the previous one may have outlasted the login or the endpoint.
+    let head = args.read_keys(&source, |kv| {
+        groups.add_key(kv);
+        largest.add(kv);
+    });
+    let head = head.await?;
     let history_from = match args.versions {
-        true => {
-            client = dialer.connect().await?;
-            Some(read_history(&dialer, &client, &range, revision, newest, &mut groups).await?)
-        }
+        true => Some(
+            args.read_history(&source, head.revision, |key| groups.add_version(key))
+                .await?,
+        ),
         false => None,
     };
-    if let Some(length) = args.growth {
-        client = dialer.connect().await?;
-        watch(&client, range, length, &mut groups).await?;
+    if let (Some(length), Source::Server(server)) = (args.growth, &source) {
+        watch(
+            &server.dialer.connect().await?,
+            args.range(),
+            length,
+            &mut groups,
+        )
+        .await?;
     }
     // Always include the requested fields, even when they are zero, so that scripts can rely on
     // them.
@@ -187,8 +230,8 @@ pub(crate) async fn run(args: InspectArgs) -> Result<()> {
     let total = whole(groups.total());
     let (list, other_groups, other) = groups.finish();
     let mut report = Report {
-        endpoint: client.url().to_owned(),
-        revision,
+        endpoint: head.source,
+        revision: head.revision,
         seconds_watched: args.growth.map(|length| length.as_secs_f64()),
         history_from,
         total,
@@ -201,106 +244,51 @@ pub(crate) async fn run(args: InspectArgs) -> Result<()> {
             .collect(),
         other_groups,
         other: whole(other),
-        largest: largest
-            .finish()
-            .into_iter()
-            .map(|(bytes, key)| Large {
-                key: Name::new("key", key),
-                bytes,
-            })
-            .collect(),
+        largest: Large::list(largest),
     };
     sort(&mut report.groups, args.sort);
     args.output.print(&report, draw)
 }
 
-/// Counts every key. Returns the client, the revision that was read and the highest modification
-/// revision.
-async fn read_keys(
-    dialer: &Dialer,
-    range: &KeyRange,
-    groups: &mut Groups,
-    largest: &mut Largest,
-) -> Result<(Client, i64, i64)> {
-    let request = ScanRequest {
-        range: range.clone(),
-        revision: 0,
-        keys_only: false,
-        limit: 0,
-        page_keys: PAGE_KEYS_MAX as usize,
-    };
-    let mut scan = Scan::open(dialer, request).await?;
-    let bar = progress::keys();
-    // Only the progress bar needs the count.
-    if !bar.is_hidden()
-        && let Ok(count) = scan.count().await
-    {
-        bar.set_length(count);
+impl InspectArgs {
+    fn range(&self) -> KeyRange {
+        KeyRange::prefix(self.prefix.as_bytes())
     }
-    let mut newest = 0;
-    while let Some(batch) = scan.next().await? {
-        for kv in &batch {
-            groups.add_key(kv);
-            largest.add(kv);
-            newest = newest.max(kv.mod_revision);
-        }
-        bar.inc(batch.len() as u64);
-    }
-    bar.finish_and_clear();
-    let revision = scan.revision();
-    Ok((scan.into_client(), revision, newest))
-}
 
-/// Counts every retained version up to `revision`, and returns the oldest retained revision.
-///
-/// The retained versions are the changes after the compacted revision, plus one version of each key
-/// that existed at it. `newest` is the latest change to a live key. Without it, a server that
-/// reports progress too early would cut the count short.
-async fn read_history(
-    dialer: &Dialer,
-    client: &Client,
-    range: &KeyRange,
-    revision: i64,
-    newest: i64,
-    groups: &mut Groups,
-) -> Result<i64> {
-    let mut follow = RangeWatch::open(client, range.clone(), 1, false).await?;
-    let (mut compacted, mut seen) = (0, 0);
-    loop {
-        match follow.next().await? {
-            Step::StartsAt(_) if seen > 0 => {
-                bail!("the history was compacted while it was read: run the command again")
-            }
-            Step::StartsAt(start) => compacted = start,
-            Step::Events(events) => {
-                for kv in events.iter().filter_map(|event| event.kv.as_ref()) {
-                    seen = kv.mod_revision;
-                    if seen > compacted && seen <= revision {
-                        groups.add_version(&kv.key);
-                    }
-                }
-            }
-            Step::Reached(reached) if reached >= revision && seen.max(compacted) >= newest => break,
-            Step::Reached(_) => {}
-        }
-        if seen > revision {
-            break;
-        }
-    }
-    if compacted > 0 {
-        let request = ScanRequest {
-            range: range.clone(),
-            revision: compacted,
-            keys_only: true,
-            limit: 0,
-            page_keys: PAGE_KEYS_MAX as usize,
+    /// Calls `visit` with every live key in order. Only the length of its value is meaningful.
+    async fn read_keys(&self, source: &Source, mut visit: impl FnMut(&KeyValue)) -> Result<Head> {
+        let bar = progress::keys();
+        let query = Query {
+            wants_count: !bar.is_hidden(),
+            ..Query::new(self.range(), self.rev, Values::Sizes)
         };
-        let mut scan = Scan::open(dialer, request).await?;
-        while let Some(batch) = scan.next().await? {
-            batch.iter().for_each(|kv| groups.add_version(&kv.key));
+        let mut records = source.keys(query).await?;
+        if let Some(count) = records.head.count {
+            bar.set_length(count);
         }
+        while let Some(batch) = records.next().await? {
+            batch.iter().for_each(&mut visit);
+            bar.inc(batch.len() as u64);
+        }
+        bar.finish_and_clear();
+        Ok(records.head)
     }
-    Ok(compacted)
+
+    /// Calls `visit` with the key of every retained version up to `revision`, and returns the
+    /// oldest retained revision.
+    async fn read_history(
+        &self,
+        source: &Source,
+        revision: i64,
+        mut visit: impl FnMut(&[u8]),
+    ) -> Result<i64> {
+        let query = Query::new(self.range(), Some(revision), Values::Omitted);
+        let mut records = source.history(query).await?;
+        while let Some(batch) = records.next().await? {
+            batch.iter().for_each(|kv| visit(&kv.key));
+        }
+        Ok(records.head.compacted)
+    }
 }
 
 /// Counts the changes made during `length`.

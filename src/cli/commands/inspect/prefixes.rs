@@ -252,10 +252,14 @@ impl Largest {
 
     /// Adds a key if it is among the largest.
     pub fn add(&mut self, kv: &KeyValue) {
-        let bytes = size(kv);
-        let smallest = self.heap.peek().map_or(0, |Reverse((bytes, _))| *bytes);
-        if self.heap.len() < self.keys_max || bytes > smallest {
-            self.heap.push(Reverse((bytes, kv.key.to_vec())));
+        self.rank(&kv.key, size(kv));
+    }
+
+    /// Like [`add`](Self::add), with any measure in place of the size.
+    pub fn rank(&mut self, key: &[u8], measure: u64) {
+        let smallest = self.heap.peek().map_or(0, |Reverse((measure, _))| *measure);
+        if self.heap.len() < self.keys_max || measure > smallest {
+            self.heap.push(Reverse((measure, key.to_vec())));
         }
         if self.heap.len() > self.keys_max {
             self.heap.pop();

@@ -1,13 +1,12 @@
 //! `kvtool inspect-keyspace --raw`: reports the size of each subspace of an instance in the store.
 
-use crate::error::{Error, UsageError};
+use crate::error::Error;
 use crate::mvcc::keyspace::{Layout, SUBSPACES, successor};
 use crate::output::{OutputArgs, bytes, or_dash, table};
-use crate::server::settings::{Backend, FdbArgs};
-use crate::store::fdb::Fdb;
-use crate::store::local::Local;
+use crate::source::SourceArgs;
+use crate::source::store::OpenStore;
 use crate::store::{Consistency, Direction, PageLimit, Store, StoreError, fdb};
-use anyhow::{Context, Result, bail};
+use anyhow::{Result, bail};
 use clap::Args;
 use serde::Serialize;
 
@@ -25,18 +24,11 @@ const PAGE_ATTEMPTS: u32 = 5;
 #[derive(Debug, Clone, Args)]
 #[command(next_help_heading = "Raw mode")]
 pub struct RawArgs {
-    /// Read the store directly and show subspace sizes
-    #[arg(long, conflicts_with_all = ["prefix", "versions", "growth"])]
-    raw: bool,
-    /// Storage backend [default: raft]
-    #[arg(long, requires = "raw", value_parser = ["raft", "local", "fdb"])]
-    store: Option<String>,
-    /// Path to the data directory [default: ./kvtool.data]
-    #[arg(long, requires = "raw", value_name = "DIR", value_hint = clap::ValueHint::DirPath)]
-    data_dir: Option<String>,
-    /// Show only this instance [default: all instances]
-    #[arg(long, requires = "raw", value_name = "NAME")]
-    instance: Option<String>,
+    /// Show the size of each subspace of the store
+    ///
+    /// The default is the data directory ./kvtool.data, with all of its instances.
+    #[arg(long, conflicts_with_all = ["prefix", "versions", "growth", "kubernetes", "rev", "snapshot"])]
+    pub raw: bool,
     /// Show all instances (the default)
     #[arg(long, requires = "raw", conflicts_with = "instance")]
     all_instances: bool,
@@ -45,18 +37,6 @@ pub struct RawArgs {
     /// This reads all the data.
     #[arg(long, requires = "raw")]
     count: bool,
-    #[command(flatten)]
-    fdb: FdbArgs,
-}
-
-impl RawArgs {
-    /// Returns whether raw mode is requested. Fails if FoundationDB flags are set without it.
-    pub fn is_wanted(&self) -> Result<bool, UsageError> {
-        match self.raw || self.fdb == FdbArgs::default() {
-            true => Ok(self.raw),
-            false => Err(UsageError::new("the FoundationDB flags require --raw")),
-        }
-    }
 }
 
 #[derive(Debug, Serialize)]
@@ -82,39 +62,12 @@ struct Subspace {
     estimated: bool,
 }
 
-pub async fn run(args: RawArgs, output: &OutputArgs) -> Result<()> {
-    let backend = Backend::given(args.store, args.data_dir, args.fdb)?;
-    let store = open(backend).await?;
-    let report = inspect(&store, args.instance.as_deref(), args.count).await;
-    drop(store);
+pub async fn run(args: &RawArgs, source: &SourceArgs, output: &OutputArgs) -> Result<()> {
+    let opened = OpenStore::open(&source.backend()?).await?;
+    let report = inspect(&opened.store, source.instance.as_deref(), args.count).await;
+    drop(opened);
     fdb::shut_down();
     output.print(&report?, draw)
-}
-
-async fn open(backend: Backend) -> Result<Store> {
-    match backend {
-        Backend::Memory => Err(UsageError::new(
-            "the memory store cannot be read directly: query the server without --raw",
-        )
-        .into()),
-        Backend::Fdb(options) => {
-            let opened = Fdb::open(&options).await.map_err(Error::from);
-            Ok(Store::Fdb(
-                opened.context("cannot open the FoundationDB store")?,
-            ))
-        }
-        Backend::Raft(path) | Backend::Local(path) => {
-            let opened = tokio::task::spawn_blocking(move || {
-                let opened = Local::open_read_only(&path).map_err(Error::from);
-                opened.with_context(|| format!("cannot read the data directory {}", path.display()))
-            });
-            Ok(Store::Local(
-                opened
-                    .await
-                    .context("the task opening the data directory failed")??,
-            ))
-        }
-    }
 }
 
 async fn inspect(store: &Store, only: Option<&str>, count: bool) -> Result<Report> {

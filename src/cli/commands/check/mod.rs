@@ -1,0 +1,194 @@
+//! `kvtool check`: verifies a source without changing it. `mvcc::check` has the rules for stored
+//! data.
+//!
+//! - `cluster`: compares the members of a running cluster, and checks its leases.
+//! - `replay`: compares the keys of any source with the result of its history.
+
+mod cluster;
+mod replay;
+
+use crate::client::ConnectError;
+use crate::client::errors::error_message;
+use crate::error::{EXIT_DATA, Error};
+use crate::mvcc::check::{self, Findings, Kind};
+use crate::output::encoding::printable;
+use crate::output::{OutputArgs, progress};
+use crate::source::snapshot::{Snapshot, matches_hash};
+use crate::source::store::Stored;
+use crate::source::{HashCheck, Location, Source, SourceArgs};
+use crate::store::StoreError;
+use anyhow::{Result, bail};
+use clap::Args;
+use serde::Serialize;
+
+/// How much of a description is shown to people.
+const MESSAGE_CHARS_MAX: usize = 2000;
+
+/// Verify a snapshot, data directory, instance or cluster
+///
+/// Reads all data, changes nothing, and lists what is wrong. In stored data it verifies checksums,
+/// the current keys against their history and index, lease attachments and blobs. In a running
+/// cluster it verifies the hashes of all members, the current keys against their history, lease
+/// attachments and alarms. Members that --endpoints omits are reached at their advertised URLs.
+#[derive(Debug, Args)]
+#[command(after_help = "\
+Examples:
+  kvtool check --snapshot backup.db.gz
+  kvtool check --data-dir /var/lib/kvtool
+  kvtool check --store fdb --instance prod
+  kvtool check --endpoints 10.0.0.5:2379 -o json
+
+The exit code is 5 if the data is damaged, and 3 if a member could not be checked.
+
+JSON and YAML fields:
+  source, revision (null if the source cannot be read), checked (counts), problem_count,
+  problems (the first 1000), notes
+  problems: kind (checksum, record, history, index, lease, blob, hash, alarm or member), message")]
+pub struct CheckArgs {
+    /// Revision at which to compare members, and keys with history
+    ///
+    /// Defaults to the latest revision. Stored data is always checked completely.
+    #[arg(long, value_name = "REVISION", value_parser = clap::value_parser!(i64).range(1..))]
+    rev: Option<i64>,
+    #[command(flatten)]
+    output: OutputArgs,
+    #[command(flatten)]
+    source: SourceArgs,
+}
+
+#[derive(Default, Serialize)]
+struct Report {
+    source: String,
+    revision: Option<i64>,
+    #[serde(flatten)]
+    findings: Findings,
+}
+
+pub(crate) async fn run(args: CheckArgs) -> Result<()> {
+    let location = args.source.location()?;
+    let mut report = Report {
+        source: location.to_string(),
+        ..Report::default()
+    };
+    match check(&location, args.rev, &mut report).await {
+        Err(error) if is_damage(&error) => {
+            report.findings.add(Kind::Checksum, error_message(&error))
+        }
+        checked => checked?,
+    }
+    let printed = args.output.print(&report, draw);
+    let Findings {
+        problem_count,
+        problems,
+        ..
+    } = &report.findings;
+    if problems.iter().any(|it| it.kind != Kind::Member.name()) {
+        let message = format!("{} failed the check", report.source);
+        bail!(Error::Store(StoreError::Unreadable(message.into())));
+    }
+    if *problem_count > 0 {
+        bail!(ConnectError::new(
+            "the check is incomplete: a member did not respond"
+        ));
+    }
+    printed
+}
+
+fn is_damage(error: &anyhow::Error) -> bool {
+    let is_newer = matches!(
+        error.downcast_ref::<Error>(),
+        Some(Error::NewerFormat { .. })
+    );
+    crate::cli::exit::exit_code(error) == EXIT_DATA && !is_newer
+}
+
+async fn check(location: &Location, revision: Option<i64>, report: &mut Report) -> Result<()> {
+    let source = Source::open(location, HashCheck::Skip).await?;
+    let findings = &mut report.findings;
+    report.revision = Some(match &source {
+        Source::Snapshot(snapshot) => {
+            let snapshot = snapshot.clone();
+            let checked = tokio::task::spawn_blocking(move || check_snapshot(&snapshot));
+            let newest;
+            (newest, *findings) = checked.await??;
+            newest
+        }
+        Source::Store { stored, .. } => check_store(stored, findings).await?,
+        Source::Server(server) => {
+            cluster::compare_members(server, revision, findings).await?;
+            let (revision, leased) = replay::check(&source, revision, findings).await?;
+            cluster::check_leases(server, leased, findings).await?;
+            report.revision = Some(revision);
+            return Ok(());
+        }
+    });
+    if revision.is_some() && findings.problem_count == 0 {
+        report.revision = Some(replay::check(&source, revision, findings).await?.0);
+    }
+    Ok(())
+}
+
+fn check_snapshot(snapshot: &Snapshot) -> Result<(i64, Findings)> {
+    let mut findings = Findings::default();
+    let bar = progress::sized("checking");
+    // The file is read twice.
+    bar.set_length(2 * snapshot.file.metadata()?.len());
+    match matches_hash(&snapshot.file, &|bytes| bar.inc(bytes))? {
+        Some(true) => {}
+        Some(false) => {
+            let message = "the snapshot does not match the SHA-256 at its end";
+            findings.add(Kind::Checksum, message.to_owned());
+        }
+        None => {
+            let note = "the file has no hash at its end, so damage within a value cannot be found";
+            findings.notes.push(note.to_owned());
+        }
+    }
+    let newest = check::snapshot::check(&snapshot.reader, &mut findings, &|bytes| bar.inc(bytes));
+    bar.finish_and_clear();
+    Ok((newest?, findings))
+}
+
+async fn check_store(stored: &Stored, findings: &mut Findings) -> Result<i64> {
+    let bar = progress::sized("checking");
+    // The size is an estimate, and that of compressed data.
+    let advance = |bytes: u64| {
+        let done = bar.position() + bytes;
+        progress::advance(&bar, done, stored.bytes.max(done));
+    };
+    let checked = check::instance::check(&stored.reader, findings, &advance).await;
+    bar.finish_and_clear();
+    if let Some((copy, original)) = &stored.paths {
+        for problem in &mut findings.problems {
+            problem.message = problem.message.replace(copy, original);
+        }
+    }
+    checked.map_err(|error| stored.explain(error.into()))
+}
+
+fn draw(report: &Report) -> String {
+    let findings = &report.findings;
+    let problems = findings.problems.iter().map(|it| (it.kind, &it.message));
+    let notes = findings.notes.iter().map(|note| ("note", note));
+    let mut text = String::new();
+    for (kind, message) in problems.chain(notes) {
+        // Keys are escaped already.
+        let parts = message
+            .split('\\')
+            .map(|it| printable(it.as_bytes(), MESSAGE_CHARS_MAX));
+        text += &format!("{kind:8}  {}\n", Vec::from_iter(parts).join("\\"));
+    }
+    if let Some(revision) = report.revision {
+        let counts = findings.checked.iter();
+        let counts = counts.map(|(what, count)| format!("{count} {}", what.replace('_', " ")));
+        text += &format!(
+            "checked {} at revision {revision}\n",
+            Vec::from_iter(counts).join(", ")
+        );
+    }
+    match findings.problem_count {
+        0 => text + "no problems found",
+        1 => text + "1 problem found",
+        count => text + &format!("{count} problems found"),
+    }
+}

@@ -1,0 +1,90 @@
+//! Compares the keys of a source with the result of its history.
+
+use crate::client::scan::KeyRange;
+use crate::mvcc::check::{Findings, Kind, quoted};
+use crate::output::progress;
+use crate::pb::mvccpb::KeyValue;
+use crate::source::{Query, Source, Values};
+use anyhow::Result;
+use crc32c::{crc32c, crc32c_append};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// The keys of each lease.
+pub(super) type Leased = BTreeMap<i64, BTreeSet<Box<[u8]>>>;
+
+/// Returns the revision of a version and a checksum of the rest.
+fn fingerprint(kv: &KeyValue) -> (i64, u32) {
+    let numbers = [kv.create_revision, kv.version.max(1), kv.lease].map(i64::to_be_bytes);
+    (
+        kv.mod_revision,
+        crc32c_append(crc32c(&kv.value), numbers.as_flattened()),
+    )
+}
+
+/// Returns the revision that was checked, and the keys that had a lease then.
+pub(super) async fn check(
+    source: &Source,
+    revision: Option<i64>,
+    findings: &mut Findings,
+) -> Result<(i64, Leased)> {
+    let query = |revision| Query::new(KeyRange::prefix(&[]), revision, Values::Whole);
+    let mut history = source.history(query(revision)).await?;
+    let (revision, compacted) = (history.head.revision, history.head.compacted);
+    let bar = progress::counted("reading the history", "revisions");
+    let mut live: BTreeMap<Box<[u8]>, (i64, u32)> = BTreeMap::new();
+    let (mut changes, mut keys) = (0, 0);
+    while let Some(batch) = history.next().await? {
+        for kv in &batch {
+            match kv.version {
+                0 => live.remove(&kv.key[..]),
+                _ => live.insert(Box::from(&kv.key[..]), fingerprint(kv)),
+            };
+        }
+        changes += batch.len() as u64;
+        let done = batch.last().map_or(0, |kv| kv.mod_revision) - compacted;
+        progress::advance(
+            &bar,
+            done.max(0) as u64,
+            (revision - compacted).max(0) as u64,
+        );
+    }
+    bar.finish_and_clear();
+
+    let mut current = source.keys(query(Some(revision))).await?;
+    let bar = progress::counted("checking", "keys");
+    bar.set_length(live.len() as u64);
+    let mut leased = Leased::new();
+    while let Some(batch) = current.next().await? {
+        for kv in &batch {
+            if kv.lease != 0 {
+                leased
+                    .entry(kv.lease)
+                    .or_default()
+                    .insert(Box::from(&kv.key[..]));
+            }
+            let problem = match live.remove(&kv.key[..]) {
+                Some(last) if last == fingerprint(kv) => continue,
+                Some((last, _)) => format!("differs from its last change, of revision {last}"),
+                None => "is missing from the history".to_owned(),
+            };
+            let (key, modified) = (quoted(&kv.key), kv.mod_revision);
+            findings.add(
+                Kind::History,
+                format!("key {key} of revision {modified} {problem}"),
+            );
+        }
+        keys += batch.len() as u64;
+        bar.set_position(keys);
+    }
+    bar.finish_and_clear();
+    for (key, (last, _)) in live {
+        let key = quoted(&key);
+        let message =
+            format!("key {key} was put at revision {last} and not deleted, but is missing");
+        findings.add(Kind::History, message);
+    }
+    findings
+        .checked
+        .extend([("changes", changes), ("keys", keys)]);
+    Ok((revision, leased))
+}

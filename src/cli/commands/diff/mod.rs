@@ -1,0 +1,179 @@
+//! `kvtool diff`: compares the keys of two sources or revisions.
+//!
+//! - `fields`: compares two values field by field.
+//! - `report`: prints the differences as they are found.
+
+mod fields;
+mod report;
+
+use crate::cli::exit::exit_code;
+use crate::client::errors::error_message;
+use crate::client::scan::KeyRange;
+use crate::error::{EXIT_FAILURE, UsageError};
+use crate::output::objects::ObjectArgs;
+use crate::output::{OutputArgs, progress};
+use crate::pb::mvccpb::KeyValue;
+use crate::source::{HashCheck, Query, Records, Source, SourceArgs, Values};
+use anyhow::{Result, bail};
+use clap::Args;
+use report::Report;
+use std::cmp::Ordering;
+use std::collections::VecDeque;
+use std::path::Path;
+
+/// Show the keys that differ between two sources or revisions
+///
+/// A key has changed if its value or its lease differs. Revisions are not compared, so a restored
+/// or loaded copy equals its original. Kubernetes objects and JSON values are compared field by
+/// field.
+#[derive(Debug, Args)]
+#[command(after_help = "\
+Examples:
+  kvtool diff monday.db.gz tuesday.db.gz
+  kvtool diff backup.db --prefix /registry/deployments/
+  kvtool diff @4711 @4800 --data-dir /var/lib/etcd
+  kvtool diff 10.0.0.5:2379 fdb:prod --keys-only -o json
+
+A and B each have the form [SOURCE][@REVISION]. SOURCE is a snapshot file, a data directory, the
+endpoints of a server, or fdb:INSTANCE. Without SOURCE, the source flags apply.
+
+The exit code is 0 if there is no difference, 1 if there is one, and higher after an error.
+
+JSON and YAML fields:
+  a, b (source, revision), differences, added, removed, changed, unchanged
+  differences: change (added, removed or changed), key (or key_base64), a, b (mod_revision, bytes,
+    lease, summary), fields (path, a, b; a side that lacks the field is omitted)")]
+pub struct DiffArgs {
+    /// The old side
+    a: String,
+    /// The new side [default: the source that the flags select]
+    b: Option<String>,
+    /// Compare only keys with this prefix [default: all keys]
+    #[arg(
+        long,
+        value_name = "TEXT",
+        default_value = "",
+        hide_default_value = true
+    )]
+    prefix: String,
+    /// Revision of a side without @REVISION [default: its latest]
+    #[arg(long, value_name = "REVISION", value_parser = clap::value_parser!(i64).range(1..))]
+    rev: Option<i64>,
+    /// List the keys that differ, without their values
+    #[arg(long)]
+    keys_only: bool,
+    /// Read a snapshot even if it does not match its hash
+    #[arg(long)]
+    skip_hash_check: bool,
+    #[command(flatten)]
+    objects: ObjectArgs,
+    #[command(flatten)]
+    output: OutputArgs,
+    #[command(flatten)]
+    source: SourceArgs,
+}
+
+pub(crate) async fn run(args: DiffArgs) -> Result<()> {
+    let mut is_different = false;
+    if let Err(error) = compare(&args, &mut is_different).await {
+        match exit_code(&error) {
+            // The reader has closed the pipe.
+            0 => {}
+            // That code would claim that the comparison was complete.
+            EXIT_FAILURE => bail!(UsageError::new(error_message(&error))),
+            _ => return Err(error),
+        }
+    }
+    if is_different {
+        bail!("the sources differ");
+    }
+    Ok(())
+}
+
+/// Splits an operand into its source and its revision.
+fn split(operand: &str) -> Result<(&str, Option<i64>), UsageError> {
+    match operand.rsplit_once('@') {
+        Some((source, revision)) if !Path::new(operand).exists() => match revision.parse() {
+            Ok(revision) if revision > 0 => Ok((source, Some(revision))),
+            _ => Err(UsageError::new(format!(
+                "{operand} is not a file, and what follows its @ is not a revision"
+            ))),
+        },
+        _ => Ok((operand, None)),
+    }
+}
+
+async fn compare(args: &DiffArgs, is_different: &mut bool) -> Result<()> {
+    let (name_a, revision_a) = split(&args.a)?;
+    let (name_b, revision_b) = split(args.b.as_deref().unwrap_or_default())?;
+    let (location_a, location_b) = (args.source.named(name_a)?, args.source.named(name_b)?);
+    let hash = HashCheck::unless(args.skip_hash_check);
+    let source_a = Source::open(&location_a, hash).await?;
+    let source_b = match name_a == name_b {
+        true => None,
+        false => Some(Source::open(&location_b, hash).await?),
+    };
+    let bar = progress::keys();
+    let query = |revision: Option<i64>| {
+        let range = KeyRange::prefix(args.prefix.as_bytes());
+        Query {
+            wants_count: !bar.is_hidden(),
+            ..Query::new(range, revision.or(args.rev), Values::Whole)
+        }
+    };
+    let (a, b) = tokio::try_join!(
+        source_a.keys(query(revision_a)),
+        source_b
+            .as_ref()
+            .unwrap_or(&source_a)
+            .keys(query(revision_b)),
+    )?;
+    if let Some(count) = b.head.count {
+        bar.set_length(count);
+    }
+    let objects = (!args.keys_only).then_some(args.objects);
+    let mut report = Report::begin(args.output.format, objects, &a.head, &b.head)?;
+    let (mut a, mut b) = (Side::new(a), Side::new(b));
+    loop {
+        let order = match (a.peek().await?, b.peek().await?) {
+            (Some(old), Some(new)) => old.key.cmp(&new.key),
+            (Some(_), None) => Ordering::Less,
+            (None, Some(_)) => Ordering::Greater,
+            (None, None) => break,
+        };
+        let old = order.is_le().then(|| a.batch.pop_front()).flatten();
+        let new = order.is_ge().then(|| b.batch.pop_front()).flatten();
+        bar.inc(u64::from(new.is_some()));
+        match (&old, &new) {
+            (Some(old), Some(new)) if old.value == new.value && old.lease == new.lease => {
+                report.add_unchanged();
+            }
+            _ => {
+                *is_different = true;
+                report.add(old.as_ref(), new.as_ref())?;
+            }
+        }
+    }
+    bar.finish_and_clear();
+    report.finish()
+}
+
+/// The remaining keys of one side.
+struct Side {
+    records: Records,
+    batch: VecDeque<KeyValue>,
+}
+
+impl Side {
+    fn new(records: Records) -> Self {
+        let batch = VecDeque::new();
+        Self { records, batch }
+    }
+
+    async fn peek(&mut self) -> Result<Option<&KeyValue>> {
+        if self.batch.is_empty() {
+            self.batch = self.records.next().await?.unwrap_or_default().into();
+        }
+        Ok(self.batch.front())
+    }
+}

@@ -1,0 +1,210 @@
+//! Prints differences as they are found, so that memory use does not depend on their number.
+
+use super::fields::{self, Field};
+use crate::kubernetes;
+use crate::output::encoding::{Name, printable};
+use crate::output::objects::ObjectArgs;
+use crate::output::{Format, one_line, yaml};
+use crate::pb::mvccpb::KeyValue;
+use crate::source::Head;
+use anyhow::Result;
+use serde::Serialize;
+use serde_json::{Value, json};
+use std::io::{self, BufWriter, StdoutLock, Write};
+
+/// How much of a key, and of a value or a field, is shown to people.
+const KEY_CHARS_MAX: usize = 1000;
+const VALUE_CHARS_MAX: usize = 120;
+
+/// A key that differs.
+#[derive(Serialize)]
+struct Difference {
+    change: &'static str,
+    #[serde(flatten)]
+    key: Name,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    a: Option<Version>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    b: Option<Version>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    fields: Vec<Field>,
+}
+
+/// A key on one side.
+#[derive(Serialize)]
+struct Version {
+    mod_revision: i64,
+    bytes: usize,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    lease: Option<String>,
+    /// The kind of a Kubernetes object, or the start of any other value.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    summary: Option<String>,
+}
+
+#[derive(Default, Serialize)]
+struct Totals {
+    added: u64,
+    removed: u64,
+    changed: u64,
+    unchanged: u64,
+}
+
+/// The output of a comparison.
+pub(super) struct Report {
+    out: BufWriter<StdoutLock<'static>>,
+    format: Format,
+    /// How values are shown, or `None` if they are not.
+    objects: Option<ObjectArgs>,
+    totals: Totals,
+    is_empty: bool,
+}
+
+impl Report {
+    pub(super) fn begin(
+        format: Format,
+        objects: Option<ObjectArgs>,
+        a: &Head,
+        b: &Head,
+    ) -> Result<Self> {
+        let mut out = BufWriter::new(io::stdout().lock());
+        let side = |head: &Head| json!({"source": head.source, "revision": head.revision});
+        match format {
+            Format::Table => {
+                for (sign, head) in [("---", a), ("+++", b)] {
+                    let source = printable(head.source.as_bytes(), KEY_CHARS_MAX);
+                    writeln!(out, "{sign} {source}@{}", head.revision)?;
+                }
+            }
+            Format::Json => write!(
+                out,
+                "{{\"a\":{},\"b\":{},\"differences\":[",
+                side(a),
+                side(b)
+            )?,
+            Format::Yaml => write!(
+                out,
+                "{}differences:",
+                yaml(&json!({"a": side(a), "b": side(b)}))?
+            )?,
+        }
+        Ok(Self {
+            out,
+            format,
+            objects,
+            totals: Totals::default(),
+            is_empty: true,
+        })
+    }
+
+    pub(super) fn add_unchanged(&mut self) {
+        self.totals.unchanged += 1;
+    }
+
+    /// Prints a key that differs.
+    pub(super) fn add(&mut self, a: Option<&KeyValue>, b: Option<&KeyValue>) -> Result<()> {
+        let (sign, change, total, kv) = match (a, b) {
+            (None, None) => return Ok(()),
+            (None, Some(kv)) => ('+', "added", &mut self.totals.added, kv),
+            (Some(kv), None) => ('-', "removed", &mut self.totals.removed, kv),
+            (Some(kv), Some(_)) => ('~', "changed", &mut self.totals.changed, kv),
+        };
+        *total += 1;
+        let difference = Difference {
+            change,
+            key: Name::new("key", kv.key.to_vec()),
+            a: a.map(|kv| self.version(kv)),
+            b: b.map(|kv| self.version(kv)),
+            fields: match (a, b, self.objects) {
+                (Some(a), Some(b), Some(objects)) => fields::compare(&a.value, &b.value, objects),
+                _ => Vec::new(),
+            },
+        };
+        let is_first = std::mem::take(&mut self.is_empty);
+        let text = match self.format {
+            Format::Table => {
+                let is_same_value = a.map(|kv| &kv.value) == b.map(|kv| &kv.value);
+                let key = printable(&kv.key, KEY_CHARS_MAX);
+                format!("{sign} {key}\n{}", details(&difference, is_same_value))
+            }
+            Format::Json => format!(
+                "{}\n{}",
+                if is_first { "" } else { "," },
+                one_line(&difference)
+            ),
+            // Field names in values are arbitrary text, which only the one-line form quotes.
+            Format::Yaml => format!("\n- {}", one_line(&difference)),
+        };
+        Ok(self.out.write_all(text.as_bytes())?)
+    }
+
+    fn version(&self, kv: &KeyValue) -> Version {
+        let summary = || match kubernetes::decode(&kv.value) {
+            Some(decoded) => printable(decoded.summary().as_bytes(), VALUE_CHARS_MAX),
+            None => printable(&kv.value, VALUE_CHARS_MAX),
+        };
+        Version {
+            mod_revision: kv.mod_revision,
+            bytes: kv.value.len(),
+            lease: (kv.lease != 0).then(|| format!("{:x}", kv.lease)),
+            summary: self.objects.is_some().then(summary),
+        }
+    }
+
+    pub(super) fn finish(mut self) -> Result<()> {
+        let totals = &self.totals;
+        match self.format {
+            Format::Table => writeln!(
+                self.out,
+                "{} added, {} removed, {} changed, {} unchanged",
+                totals.added, totals.removed, totals.changed, totals.unchanged
+            )?,
+            Format::Json => writeln!(self.out, "\n],{}", one_line(totals).trim_start_matches('{'))?,
+            Format::Yaml => {
+                let list = if self.is_empty { " []" } else { "" };
+                write!(self.out, "{list}\n{}", yaml(totals)?)?;
+            }
+        }
+        Ok(self.out.flush()?)
+    }
+}
+
+/// Returns the indented lines that say how a key has changed.
+fn details(difference: &Difference, is_same_value: bool) -> String {
+    let (Some(a), Some(b)) = (&difference.a, &difference.b) else {
+        return String::new();
+    };
+    let (Some(summary_a), Some(summary_b)) = (&a.summary, &b.summary) else {
+        return String::new();
+    };
+    let line = |name: &str, [a, b]: [Option<String>; 2]| {
+        let [a, b] = [a, b].map(|text| text.unwrap_or_else(|| "(none)".to_owned()));
+        format!("    {name}: {a} -> {b}\n")
+    };
+    let mut text = String::new();
+    for field in &difference.fields {
+        text += &line(
+            &field.path,
+            [&field.a, &field.b].map(|it| it.as_ref().map(shortened)),
+        );
+    }
+    if text.is_empty() && !is_same_value {
+        let sides = [(summary_a, a.bytes), (summary_b, b.bytes)];
+        text += &line(
+            "value",
+            sides.map(|(text, bytes)| Some(format!("{text} ({bytes} bytes)"))),
+        );
+    }
+    if a.lease != b.lease {
+        text += &line("lease", [a.lease.clone(), b.lease.clone()]);
+    }
+    text
+}
+
+fn shortened(value: &Value) -> String {
+    let text = one_line(value);
+    match text.char_indices().nth(VALUE_CHARS_MAX) {
+        Some((at, _)) => format!("{}...", &text[..at]),
+        None => text,
+    }
+}

@@ -1,0 +1,206 @@
+//! `kvtool inspect-keyspace --kubernetes`: reports the size of each resource and namespace.
+
+use super::prefixes::Largest;
+use super::{InspectArgs, Large, Sort};
+use crate::kubernetes::key;
+use crate::output::encoding::{NAME_CHARS_MAX, Name, printable};
+use crate::output::{bytes, table};
+use crate::source::Source;
+use anyhow::Result;
+use serde::Serialize;
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
+
+/// The number of pairs of resource and namespace that are told apart.
+const PAIRS_MAX: usize = 200_000;
+/// The resource of keys that are not objects, and of pairs beyond [`PAIRS_MAX`].
+const OTHER: &str = "(other)";
+
+#[derive(Debug, Clone, Copy, Default, Serialize)]
+struct Sums {
+    objects: u64,
+    bytes: u64,
+    /// The number of writes to the live objects since their creation.
+    writes: u64,
+    /// The number of retained versions and deletions.
+    versions: u64,
+}
+
+impl Sums {
+    fn add(&mut self, other: Self) {
+        self.objects += other.objects;
+        self.bytes += other.bytes;
+        self.writes += other.writes;
+        self.versions += other.versions;
+    }
+}
+
+/// A resource and a namespace. The namespace of cluster-scoped objects is empty.
+type Pair = (String, String);
+
+#[derive(Debug, Serialize)]
+struct Row {
+    #[serde(skip_serializing_if = "Option::is_none")]
+    resource: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    namespace: Option<String>,
+    #[serde(flatten)]
+    sums: Sums,
+}
+
+#[derive(Debug, Serialize)]
+struct Rewritten {
+    #[serde(flatten)]
+    key: Name,
+    writes: u64,
+}
+
+#[derive(Debug, Serialize)]
+struct Report {
+    endpoint: String,
+    revision: i64,
+    history_from: i64,
+    total: Sums,
+    resources: Vec<Row>,
+    namespaces: Vec<Row>,
+    groups: Vec<Row>,
+    largest: Vec<Large>,
+    most_rewritten: Vec<Rewritten>,
+}
+
+pub(super) async fn run(args: &InspectArgs, source: &Source) -> Result<()> {
+    let mut pairs: BTreeMap<Pair, Sums> = BTreeMap::new();
+    let mut add = |key: &[u8], sums: Sums| {
+        let pair = key::resource(key, &args.etcd_prefix)
+            .map(|(resource, namespace)| (resource, namespace.unwrap_or_default().to_owned()))
+            .filter(|pair| pairs.len() < PAIRS_MAX || pairs.contains_key(pair))
+            .unwrap_or_else(|| (OTHER.to_owned(), String::new()));
+        pairs.entry(pair).or_default().add(sums);
+    };
+    let mut largest = Largest::new(args.top.into());
+    let mut rewritten = Largest::new(args.top.into());
+    let head = args.read_keys(source, |kv| {
+        let sums = Sums {
+            objects: 1,
+            bytes: (kv.key.len() + kv.value.len()) as u64,
+            writes: kv.version.max(0) as u64,
+            versions: 0,
+        };
+        add(&kv.key, sums);
+        largest.add(kv);
+        rewritten.rank(&kv.key, sums.writes);
+    });
+    let head = head.await?;
+    let version = Sums {
+        versions: 1,
+        ..Sums::default()
+    };
+    let history = args.read_history(source, head.revision, |key| add(key, version));
+    let history_from = history.await?;
+    let mut total = Sums::default();
+    pairs.values().for_each(|sums| total.add(*sums));
+    let rewritten = rewritten
+        .finish()
+        .into_iter()
+        .map(|(writes, key)| Rewritten {
+            key: Name::new("key", key),
+            writes,
+        });
+    let report = Report {
+        endpoint: head.source,
+        revision: head.revision,
+        history_from,
+        total,
+        resources: rows(&pairs, true, false, args),
+        namespaces: rows(&pairs, false, true, args),
+        groups: rows(&pairs, true, true, args),
+        largest: Large::list(largest),
+        most_rewritten: rewritten.collect(),
+    };
+    args.output.print(&report, draw)
+}
+
+/// Sums the pairs by resource, by namespace or by both, and returns the first rows in the requested
+/// order.
+fn rows(
+    pairs: &BTreeMap<Pair, Sums>,
+    by_resource: bool,
+    by_namespace: bool,
+    args: &InspectArgs,
+) -> Vec<Row> {
+    let mut groups: BTreeMap<_, Sums> = BTreeMap::new();
+    for ((resource, namespace), sums) in pairs {
+        let name = (
+            by_resource.then_some(resource),
+            by_namespace.then_some(namespace),
+        );
+        groups.entry(name).or_default().add(*sums);
+    }
+    let mut groups = Vec::from_iter(groups);
+    groups.sort_by_key(|(_, sums)| {
+        Reverse(match args.sort {
+            Sort::Bytes => sums.bytes,
+            Sort::Keys => sums.objects,
+            Sort::Writes => sums.writes,
+            Sort::Versions => sums.versions,
+            Sort::Prefix => 0,
+        })
+    });
+    let first = groups.into_iter().take(args.groups as usize);
+    let rows = first.map(|((resource, namespace), sums)| Row {
+        resource: resource.cloned(),
+        namespace: namespace.cloned(),
+        sums,
+    });
+    rows.collect()
+}
+
+fn draw(report: &Report) -> String {
+    const NUMBERS: [&str; 5] = ["OBJECTS", "BYTES", "SHARE", "WRITES", "VERSIONS"];
+    let shown = |name: &[u8]| match name {
+        [] => "-".to_owned(),
+        name => printable(name, NAME_CHARS_MAX),
+    };
+    let total = report.total;
+    let mut tables = Vec::new();
+    for (names, rows) in [
+        (&["RESOURCE"][..], &report.resources),
+        (&["NAMESPACE"][..], &report.namespaces),
+        (&["RESOURCE", "NAMESPACE"][..], &report.groups),
+    ] {
+        let mut drawn = table(&[names, &NUMBERS[..]].concat(), &NUMBERS);
+        for row in rows {
+            let names = row.resource.iter().chain(&row.namespace);
+            let share = 100.0 * row.sums.bytes as f64 / total.bytes.max(1) as f64;
+            drawn.add_row(names.map(|name| shown(name.as_bytes())).chain([
+                row.sums.objects.to_string(),
+                bytes(row.sums.bytes),
+                format!("{share:.1}%"),
+                row.sums.writes.to_string(),
+                row.sums.versions.to_string(),
+            ]));
+        }
+        tables.push(drawn);
+    }
+    let mut largest = table(&["BYTES", "LARGEST OBJECTS"], &["BYTES"]);
+    for object in &report.largest {
+        largest.add_row([bytes(object.bytes), shown(object.key.bytes())]);
+    }
+    let mut rewritten = table(&["WRITES", "MOST REWRITTEN OBJECTS"], &["WRITES"]);
+    for object in &report.most_rewritten {
+        rewritten.add_row([object.writes.to_string(), shown(object.key.bytes())]);
+    }
+    tables.extend([largest, rewritten]);
+    let mut text = String::new();
+    for drawn in tables {
+        text += &format!("{}\n\n", drawn.draw().trim_end());
+    }
+    text + &format!(
+        "{} keys with {} at revision {}, and {} versions from revision {}",
+        total.objects,
+        bytes(total.bytes),
+        report.revision,
+        total.versions,
+        report.history_from
+    )
+}

@@ -1,0 +1,324 @@
+//! Writes a batch in one transaction.
+//!
+//! The transaction puts the keys if none of them exists, and otherwise reads them. The keys that
+//! remain to be written are then tried again. An attempt with an unknown outcome is safe to repeat,
+//! because the next one finds its keys unchanged.
+
+use super::input::Entry;
+use crate::client::{Client, ConnectError, Dialer};
+use crate::error::Error;
+use crate::mvcc::check::quoted;
+use crate::pb::etcdserverpb::compare::{CompareResult, CompareTarget, TargetUnion};
+use crate::pb::etcdserverpb::request_op::Request;
+use crate::pb::etcdserverpb::response_op::Response;
+use crate::pb::etcdserverpb::{
+    Compare, LeaseGrantRequest, PutRequest, RangeRequest, RequestOp, TxnRequest,
+};
+use crate::pb::mvccpb::KeyValue;
+use crate::source::server::{granted_ttl, may_succeed_later};
+use anyhow::{Context, Result, bail};
+use futures_util::future::try_join_all;
+use serde::Serialize;
+use std::cell::RefCell;
+use std::collections::BTreeMap;
+use std::time::Duration;
+use tonic::{Code, Status};
+
+/// How often a batch is retried without progress, and the pause after a failure. Together they
+/// allow for a leader election or a restart.
+const RETRIES_MAX: usize = 30;
+const RETRY_PAUSE: Duration = Duration::from_millis(500);
+
+/// What to do with a key that exists with another value or lease.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Existing {
+    Refuse,
+    Overwrite,
+    Skip,
+}
+
+/// The numbers of keys, by what happened to them.
+#[derive(Debug, Clone, Default, Serialize)]
+pub(super) struct Counts {
+    pub(super) dry_run: bool,
+    pub(super) created: u64,
+    pub(super) overwritten: u64,
+    pub(super) unchanged: u64,
+    pub(super) skipped: u64,
+    pub(super) conflicts: u64,
+    pub(super) expired: u64,
+}
+
+/// The state that concurrent batches share.
+pub(super) struct Writer {
+    dialer: Dialer,
+    client: RefCell<Client>,
+    existing: Existing,
+    is_dry_run: bool,
+    counts: RefCell<Counts>,
+    /// The line and the description of the earliest conflict.
+    conflict: RefCell<Option<(u64, String)>>,
+}
+
+/// The server's version of each key of a batch.
+type Found = Vec<Option<KeyValue>>;
+
+fn refusal(message: String) -> anyhow::Error {
+    let (code, text) = (Code::FailedPrecondition, message.into());
+    Error::Relayed { code, text }.into()
+}
+
+fn is(status: &Status, error: &Error) -> bool {
+    Error::relayed(status.code(), status.message()) == *error
+}
+
+/// Returns whether a transaction with fewer keys may succeed.
+fn is_too_large(status: &Status) -> bool {
+    let errors = [
+        Error::TooManyOps,
+        Error::RequestTooLarge,
+        Error::DuplicateKey,
+    ];
+    errors.iter().any(|error| is(status, error)) || status.message().contains("larger than max")
+}
+
+fn put(entry: &Entry) -> PutRequest {
+    PutRequest {
+        key: entry.key.clone(),
+        value: entry.value.clone(),
+        lease: entry.lease,
+        ..PutRequest::default()
+    }
+}
+
+fn get(entry: &Entry) -> RangeRequest {
+    RangeRequest {
+        key: entry.key.clone(),
+        ..RangeRequest::default()
+    }
+}
+
+/// Returns the condition that a key is absent, unless the key is known to exist.
+fn is_absent(entry: &Entry) -> Option<Compare> {
+    (!entry.replaces).then(|| Compare {
+        result: CompareResult::Equal.into(),
+        target: CompareTarget::Mod.into(),
+        key: entry.key.clone(),
+        target_union: Some(TargetUnion::ModRevision(0)),
+        ..Compare::default()
+    })
+}
+
+impl Writer {
+    pub(super) async fn connect(
+        dialer: Dialer,
+        existing: Existing,
+        is_dry_run: bool,
+    ) -> Result<Self> {
+        let counts = Counts {
+            dry_run: is_dry_run,
+            ..Counts::default()
+        };
+        let client = dialer.connect().await?;
+        Ok(Self {
+            client: RefCell::new(client),
+            dialer,
+            existing,
+            is_dry_run,
+            counts: RefCell::new(counts),
+            conflict: RefCell::default(),
+        })
+    }
+
+    pub(super) fn counts(&self) -> Counts {
+        self.counts.borrow().clone()
+    }
+
+    /// Returns the error for the first key that exists and may not be replaced.
+    pub(super) fn first_conflict(&self) -> Option<anyhow::Error> {
+        let conflict = self.conflict.borrow().clone();
+        conflict.map(|(line, key)| {
+            refusal(format!(
+                "line {line}: key {key} exists with another value or lease: use --overwrite or \
+                 --skip-existing"
+            ))
+        })
+    }
+
+    fn client(&self) -> Client {
+        self.client.borrow().clone()
+    }
+
+    pub(super) async fn write(&self, mut batch: Vec<Entry>) -> Result<()> {
+        let count = batch.len();
+        batch.retain(|entry| entry.lease_ttl != Some(0));
+        self.counts.borrow_mut().expired += (count - batch.len()) as u64;
+        let mut parts = vec![batch];
+        let mut retries = 0;
+        while let Some(mut part) = parts.pop() {
+            let Some(line) = part.first().map(|entry| entry.line) else {
+                retries = 0;
+                continue;
+            };
+            retries += 1;
+            let attempt = self.attempt(&mut part).await;
+            match attempt.map_err(|error| error.downcast::<Status>()) {
+                Ok(()) if part.is_empty() || retries <= RETRIES_MAX => {}
+                Ok(()) => bail!("line {line}: other clients keep changing the keys from here on"),
+                Err(Ok(status)) if is_too_large(&status) && part.len() > 1 => {
+                    parts.push(part.split_off(part.len() / 2));
+                    retries = 0;
+                }
+                Err(Ok(status)) if may_succeed_later(&status) && retries <= RETRIES_MAX => {
+                    tokio::time::sleep(RETRY_PAUSE).await;
+                    self.reconnect().await?;
+                }
+                Err(Ok(status)) => return Err(status).context(format!("line {line}")),
+                Err(Err(error)) => return Err(error),
+            }
+            parts.push(part);
+        }
+        Ok(())
+    }
+
+    async fn reconnect(&self) -> Result<()> {
+        let failed = self.client();
+        match self.dialer.connect_behind(&failed).await {
+            Ok(client) => *self.client.borrow_mut() = client,
+            // The next attempt will fail and count as a retry.
+            Err(error) if error.is::<ConnectError>() => {}
+            Err(error) => return Err(error),
+        }
+        Ok(())
+    }
+
+    /// Tries to write the entries, and removes those that are done.
+    async fn attempt(&self, entries: &mut Vec<Entry>) -> Result<()> {
+        let sent = match self.transaction(entries).await {
+            Err(status) if is_too_large(&status) && entries.len() == 1 => {
+                self.plain_put(&entries[0]).await
+            }
+            sent => sent,
+        };
+        match sent {
+            Err(status) if is(&status, &Error::LeaseNotFound) => return self.grant(entries).await,
+            Err(status) => return Err(status.into()),
+            Ok(None) => {}
+            Ok(Some(found)) => {
+                self.keep_unwritten(entries, found);
+                if !self.is_dry_run {
+                    return self.first_conflict().map_or(Ok(()), Err);
+                }
+                self.grant(entries).await?;
+            }
+        }
+        let mut counts = self.counts.borrow_mut();
+        for entry in entries.drain(..) {
+            match entry.replaces {
+                false => counts.created += 1,
+                true => counts.overwritten += 1,
+            }
+        }
+        Ok(())
+    }
+
+    /// Returns `None` if the entries were written. A dry run only reads.
+    async fn transaction(&self, entries: &[Entry]) -> Result<Option<Found>, Status> {
+        let operations = |request: fn(&Entry) -> Request| -> Vec<RequestOp> {
+            let requests = entries.iter().map(request).map(Some);
+            requests.map(|request| RequestOp { request }).collect()
+        };
+        let reads = operations(|entry| Request::RequestRange(get(entry)));
+        let transaction = match self.is_dry_run {
+            true => TxnRequest {
+                success: reads,
+                ..TxnRequest::default()
+            },
+            false => TxnRequest {
+                compare: entries.iter().filter_map(is_absent).collect(),
+                success: operations(|entry| Request::RequestPut(put(entry))),
+                failure: reads,
+            },
+        };
+        let mut client = self.client();
+        let request = client.request(transaction);
+        let response = client.kv.txn(request).await?.into_inner();
+        if response.succeeded && !self.is_dry_run {
+            return Ok(None);
+        }
+        let found = response.responses.into_iter().map(|it| match it.response {
+            Some(Response::ResponseRange(mut range)) => range.kvs.pop(),
+            _ => None,
+        });
+        Ok(Some(found.collect()))
+    }
+
+    /// Like [`transaction`](Self::transaction), for a value so close to the server's limit that
+    /// only a put can carry it. The comparison is then a separate request.
+    async fn plain_put(&self, entry: &Entry) -> Result<Option<Found>, Status> {
+        let mut client = self.client();
+        let request = client.request(get(entry));
+        let found = client.kv.range(request).await?.into_inner().kvs.pop();
+        if self.is_dry_run || (found.is_some() && !entry.replaces) {
+            return Ok(Some(vec![found]));
+        }
+        let request = client.request(put(entry));
+        client.kv.put(request).await.map(|_| None)
+    }
+
+    /// Removes and counts the entries that are not to be written, given what the server has.
+    fn keep_unwritten(&self, entries: &mut Vec<Entry>, found: Found) {
+        let mut counts = self.counts.borrow_mut();
+        let mut found = found.into_iter();
+        entries.retain_mut(|entry| {
+            let kv = found.next().flatten();
+            entry.replaces = kv.is_some();
+            let Some(kv) = kv else {
+                return true;
+            };
+            match self.existing {
+                _ if kv.value == entry.value && kv.lease == entry.lease => counts.unchanged += 1,
+                Existing::Overwrite => return true,
+                Existing::Skip => counts.skipped += 1,
+                Existing::Refuse => {
+                    counts.conflicts += 1;
+                    let mut first = self.conflict.borrow_mut();
+                    if first.as_ref().is_none_or(|(line, _)| entry.line < *line) {
+                        *first = Some((entry.line, quoted(&entry.key)));
+                    }
+                }
+            }
+            false
+        });
+    }
+
+    /// Makes sure that the leases of the entries exist, or in a dry run that they could.
+    async fn grant(&self, entries: &[Entry]) -> Result<()> {
+        let leased = entries.iter().rev().filter(|entry| entry.lease != 0);
+        let leases: BTreeMap<i64, &Entry> = leased.map(|entry| (entry.lease, entry)).collect();
+        let grants = leases.into_values().map(|entry| self.grant_one(entry));
+        try_join_all(grants).await.map(drop)
+    }
+
+    async fn grant_one(&self, entry: &Entry) -> Result<()> {
+        let (mut client, id) = (self.client(), entry.lease);
+        match entry.lease_ttl {
+            Some(_) if self.is_dry_run => Ok(()),
+            Some(ttl) => {
+                let request = client.request(LeaseGrantRequest { ttl, id });
+                match client.lease.lease_grant(request).await {
+                    Err(status) if !is(&status, &Error::LeaseExists) => Err(status.into()),
+                    _ => Ok(()),
+                }
+            }
+            None => match granted_ttl(client, id).await? {
+                0 => Err(refusal(format!(
+                    "line {}: lease {id:x} does not exist, and the dump lacks its TTL: make a new \
+                     dump, or use --no-leases",
+                    entry.line
+                ))),
+                _ => Ok(()),
+            },
+        }
+    }
+}

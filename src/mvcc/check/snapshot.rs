@@ -1,0 +1,135 @@
+//! Checks a database in etcd's format. Its pages have no checksums, so damage shows only in their
+//! structure and in versions that do not follow from each other.
+
+use super::{Findings, Kind, quoted};
+use crate::error::{Error, Result};
+use crate::mvcc::snapshot::reader::{SnapshotReader, StoredChange};
+use std::collections::BTreeMap;
+
+/// The latest version of a key.
+struct Live {
+    create_revision: i64,
+    version: i64,
+    lease: i64,
+}
+
+/// Checks every bucket, and returns the latest revision. `progress` receives the sizes of the
+/// changes that were read.
+pub(crate) fn check(
+    reader: &SnapshotReader,
+    findings: &mut Findings,
+    progress: &dyn Fn(u64),
+) -> Result<i64> {
+    let mut live = BTreeMap::new();
+    let mut newest = reader.compacted.max(1);
+    let walked = reader.changes::<Error>(|change| {
+        findings.count("changes", 1);
+        match change {
+            Ok(change) => {
+                progress((change.kv.key.len() + change.kv.value.len()) as u64);
+                let main = change.at.main;
+                if main - 1 > newest {
+                    let (first, last) = (newest + 1, main - 1);
+                    let message = format!("revisions {first} to {last} are missing");
+                    findings.add(Kind::History, message);
+                }
+                newest = newest.max(main);
+                if let Some(message) = follow(&change, &mut live, reader.compacted) {
+                    findings.add(Kind::History, message);
+                }
+            }
+            Err(error) => {
+                let message = format!("cannot decode the change after revision {newest}: {error}");
+                findings.add(Kind::Record, message);
+            }
+        }
+        Ok(())
+    });
+    findings.count("keys", live.len());
+    match walked {
+        Ok(()) => {
+            let checked = check_leases(reader, &live, findings);
+            checked.or_else(|error| findings.add_damage("the leases", error))?;
+        }
+        Err(error) => {
+            findings.add_damage(&format!("the changes after revision {newest}"), error)?
+        }
+    }
+    let checked = check_other_buckets(reader, findings);
+    checked.or_else(|error| findings.add_damage("the buckets", error))?;
+    Ok(newest)
+}
+
+/// Applies a change to `live`. Returns a description if it does not follow from the previous one.
+fn follow(
+    change: &StoredChange<'_>,
+    live: &mut BTreeMap<Box<[u8]>, Live>,
+    compacted: i64,
+) -> Option<String> {
+    let (kv, main) = (&change.kv, change.at.main);
+    if kv.key.is_empty() {
+        return None;
+    }
+    let now = Live {
+        create_revision: kv.create_revision,
+        version: kv.version,
+        lease: kv.lease,
+    };
+    let before = match change.is_deletion {
+        true => live.remove(&kv.key[..]),
+        false => live.insert(Box::from(&kv.key[..]), now),
+    };
+    let (created, version) = before.map_or((main, 0), |it| (it.create_revision, it.version));
+    let problem = if !change.is_deletion && kv.mod_revision != main {
+        format!("claims to be modified at revision {}", kv.mod_revision)
+    } else if main <= compacted {
+        // The previous version may have been deleted.
+        return None;
+    } else if change.is_deletion {
+        (version == 0).then(|| "is deleted, but did not exist".to_owned())?
+    } else if (kv.create_revision, kv.version) != (created, version.saturating_add(1)) {
+        format!(
+            "has version {} and create revision {}, but its history implies {} and {created}",
+            kv.version,
+            kv.create_revision,
+            version.saturating_add(1)
+        )
+    } else {
+        return None;
+    };
+    Some(format!(
+        "key {} at revision {main} {problem}",
+        quoted(&kv.key)
+    ))
+}
+
+fn check_leases(
+    reader: &SnapshotReader,
+    live: &BTreeMap<Box<[u8]>, Live>,
+    findings: &mut Findings,
+) -> Result<()> {
+    let leases = reader.leases()?;
+    findings.count("leases", leases.len());
+    for (key, Live { lease, .. }) in live {
+        if *lease != 0 && !leases.contains_key(lease) {
+            let message = format!(
+                "key {} has lease {lease:x}, which does not exist",
+                quoted(key)
+            );
+            findings.add(Kind::Lease, message);
+        }
+    }
+    Ok(())
+}
+
+fn check_other_buckets(reader: &SnapshotReader, findings: &mut Findings) -> Result<()> {
+    for name in reader.database.buckets()? {
+        if name != "key"
+            && let Some(bucket) = reader.database.bucket(&name)?
+        {
+            bucket.walk::<Error>(|_, _, _| Ok(()))?;
+        }
+    }
+    findings.add_alarms(&reader.alarms()?);
+    Ok(())
+}

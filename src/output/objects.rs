@@ -1,0 +1,33 @@
+//! The flags that select which parts of a Kubernetes object are shown.
+
+use crate::kubernetes::{self, Decoded};
+use crate::pb::mvccpb::KeyValue;
+use clap::Args;
+
+/// What to show of Kubernetes objects.
+#[derive(Debug, Clone, Copy, Args)]
+pub(crate) struct ObjectArgs {
+    /// Show the values of Kubernetes Secrets
+    #[arg(long)]
+    pub(crate) show_secrets: bool,
+    /// Show the managedFields of Kubernetes objects
+    #[arg(long)]
+    pub(crate) show_managed_fields: bool,
+}
+
+impl ObjectArgs {
+    /// Decodes a record as kubectl would show it, or returns `None` if it is not Kubernetes'.
+    pub(crate) fn decode(self, kv: &KeyValue) -> Option<Decoded> {
+        let mut decoded = kubernetes::decode(&kv.value)?;
+        if let Decoded::Object { object, .. } = &mut decoded {
+            kubernetes::set_resource_version(object, kv.mod_revision);
+            if !self.show_managed_fields {
+                kubernetes::hide_managed_fields(object);
+            }
+            if !self.show_secrets {
+                kubernetes::redact(object);
+            }
+        }
+        Some(decoded)
+    }
+}

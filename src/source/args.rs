@@ -1,0 +1,163 @@
+//! The flags and operands that name a source.
+
+use crate::client::endpoint::ClientArgs;
+use crate::error::UsageError;
+use crate::server::settings::{Backend, FdbArgs};
+use crate::store::local::{ETCD_DATABASE, FORMAT, TAKEOVER_DIR};
+use clap::parser::ValueSource;
+use clap::{ArgMatches, Args, Command, FromArgMatches, ValueHint};
+use std::fmt;
+use std::path::{Path, PathBuf};
+
+/// Where a source is.
+pub(crate) enum Location {
+    Server(Box<ClientArgs>),
+    /// A snapshot, or etcd's database.
+    Snapshot(PathBuf),
+    /// A store, and the name of the instance if one was given.
+    Store(Backend, Option<String>),
+}
+
+/// The flags that select a source. Flatten this struct last, because of its help headings.
+#[derive(Debug, Args)]
+#[command(next_help_heading = "Source (default: the server at --endpoints)")]
+pub(crate) struct SourceArgs {
+    /// Read a snapshot file
+    ///
+    /// The file may be etcd's or kvtool's, compressed or not, or a copy of etcd's member/snap/db.
+    #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath, conflicts_with_all = ["data_dir", "store"])]
+    snapshot: Option<PathBuf>,
+    /// Read the data directory of a stopped etcd or kvtool
+    ///
+    /// The directory is not modified. kvtool's logs are copied to TMPDIR while they are read.
+    #[arg(long, value_name = "DIR", value_hint = ValueHint::DirPath)]
+    data_dir: Option<String>,
+    /// Read this storage backend directly
+    #[arg(long, value_parser = ["raft", "local", "fdb"])]
+    store: Option<String>,
+    /// Instance to read in the store [default: `default`, or the only one]
+    #[arg(long, value_name = "NAME")]
+    pub(crate) instance: Option<String>,
+    #[command(flatten)]
+    fdb: FdbArgs,
+    #[command(flatten)]
+    endpoints_flag: EndpointsFlag,
+    #[command(flatten)]
+    client: ClientArgs,
+}
+
+impl SourceArgs {
+    /// Returns the source that the flags select. Fails if some of them do not apply to it.
+    pub(crate) fn location(&self) -> Result<Location, UsageError> {
+        let is_store = self.store.is_some() || self.data_dir.is_some();
+        if !is_store && self.fdb != FdbArgs::default() {
+            return Err(UsageError::new(
+                "the FoundationDB flags require --store fdb",
+            ));
+        }
+        if !is_store && self.instance.is_some() {
+            return Err(UsageError::new("--instance requires --data-dir or --store"));
+        }
+        self.selected()
+    }
+
+    fn selected(&self) -> Result<Location, UsageError> {
+        let is_store = self.store.is_some() || self.data_dir.is_some();
+        if self.endpoints_flag.0 && (is_store || self.snapshot.is_some()) {
+            return Err(UsageError::new(
+                "--endpoints conflicts with --snapshot, --data-dir and --store: give one source",
+            ));
+        }
+        Ok(match &self.snapshot {
+            Some(path) => Location::Snapshot(path.clone()),
+            None if is_store => match self.backend()? {
+                Backend::Raft(path) | Backend::Local(path) => self.directory(&path),
+                backend => Location::Store(backend, self.instance.clone()),
+            },
+            None => Location::Server(Box::new(self.client.clone())),
+        })
+    }
+
+    /// Returns the backend that the flags and their environment variables select.
+    pub(crate) fn backend(&self) -> Result<Backend, UsageError> {
+        Backend::given(self.store.clone(), self.data_dir.clone(), self.fdb.clone())
+    }
+
+    /// Finds the data in a directory. After a takeover, kvtool's data is newer than etcd's.
+    fn directory(&self, path: &Path) -> Location {
+        let (taken, database) = (path.join(TAKEOVER_DIR), path.join(ETCD_DATABASE));
+        let path = if taken.join(FORMAT).is_file() {
+            taken
+        } else if database.is_file() && !path.join(FORMAT).is_file() {
+            return Location::Snapshot(database);
+        } else {
+            path.to_owned()
+        };
+        Location::Store(Backend::Raft(path), self.instance.clone())
+    }
+
+    /// Returns the source that an operand names: a path, endpoints or `fdb:INSTANCE`. An empty
+    /// operand names the source that the flags select.
+    pub(crate) fn named(&self, operand: &str) -> Result<Location, UsageError> {
+        let path = Path::new(operand);
+        let port = operand.rsplit_once(':').map(|(_, port)| port);
+        if operand.is_empty() {
+            self.selected()
+        } else if path.is_dir() {
+            Ok(self.directory(path))
+        } else if path.exists() {
+            Ok(Location::Snapshot(path.to_owned()))
+        } else if let Some(instance) = operand.strip_prefix("fdb:") {
+            let backend = Backend::Fdb(Box::new(self.fdb.options()?));
+            Ok(Location::Store(backend, Some(instance.to_owned())))
+        } else if operand.contains("://") || port.is_some_and(|it| it.parse::<u16>().is_ok()) {
+            let mut client = self.client.clone();
+            client.endpoints = operand.split(',').map(str::to_owned).collect();
+            Ok(Location::Server(Box::new(client)))
+        } else {
+            Err(UsageError::new(format!(
+                "{operand} is not a file or a directory: name a snapshot, a data directory, a \
+                 server (HOST:PORT) or an instance (fdb:NAME)"
+            )))
+        }
+    }
+}
+
+impl fmt::Display for Location {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Server(client) => f.write_str(&client.endpoints.join(",")),
+            Self::Snapshot(path) => write!(f, "{}", path.display()),
+            Self::Store(backend, instance) => match backend.directory() {
+                Some(path) => write!(f, "{}", path.display()),
+                None => write!(f, "fdb:{}", instance.as_deref().unwrap_or("default")),
+            },
+        }
+    }
+}
+
+/// Whether `--endpoints` is on the command line. A conflict declared with clap would also apply to
+/// the environment variable, which `dump --snapshot FILE | load` sets for the second command.
+#[derive(Debug)]
+struct EndpointsFlag(bool);
+
+impl FromArgMatches for EndpointsFlag {
+    fn from_arg_matches(matches: &ArgMatches) -> Result<Self, clap::Error> {
+        let source = matches.value_source("endpoints");
+        Ok(Self(source == Some(ValueSource::CommandLine)))
+    }
+
+    fn update_from_arg_matches(&mut self, matches: &ArgMatches) -> Result<(), clap::Error> {
+        Self::from_arg_matches(matches).map(|flag| *self = flag)
+    }
+}
+
+impl Args for EndpointsFlag {
+    fn augment_args(command: Command) -> Command {
+        command
+    }
+
+    fn augment_args_for_update(command: Command) -> Command {
+        command
+    }
+}

@@ -1,0 +1,124 @@
+//! The sources that the toolkit reads: a server, a snapshot, a data directory or an instance in
+//! FoundationDB. All of them yield the same [`Records`], and none of them is modified.
+//!
+//! - `args`: the flags and operands that name a source.
+//! - `records`: the stream of records.
+//! - `server`, `snapshot`, `store`: the three ways of reading.
+
+mod args;
+mod records;
+pub(crate) mod server;
+pub(crate) mod snapshot;
+pub(crate) mod store;
+
+pub(crate) use args::{Location, SourceArgs};
+pub(crate) use records::{Head, Query, Records, Values};
+
+use crate::store::local::scratch::Scratch;
+use anyhow::{Context, Result};
+use records::Sink;
+use server::Server;
+use snapshot::Snapshot;
+use std::sync::Arc;
+use store::Stored;
+
+/// Whether the hash at the end of a snapshot is verified, which reads the file once more.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum HashCheck {
+    Verify,
+    Skip,
+}
+
+impl HashCheck {
+    pub(crate) fn unless(is_skipped: bool) -> Self {
+        if is_skipped { Self::Skip } else { Self::Verify }
+    }
+}
+
+/// An open source.
+pub(crate) enum Source {
+    Server(Arc<Server>),
+    Snapshot(Arc<Snapshot>),
+    Store {
+        stored: Arc<Stored>,
+        /// Not shared with background tasks, so that an interrupted command removes it.
+        _scratch: Option<Scratch>,
+    },
+}
+
+impl Source {
+    /// Opens a source. A server is not contacted before the first read.
+    pub(crate) async fn open(location: &Location, hash: HashCheck) -> Result<Self> {
+        Ok(match location {
+            Location::Server(client) => Self::Server(Arc::new(Server::new(client)?)),
+            Location::Snapshot(path) => {
+                let path = path.clone();
+                let opened = tokio::task::spawn_blocking(move || Snapshot::open(&path, hash));
+                Self::Snapshot(Arc::new(opened.await??))
+            }
+            Location::Store(backend, instance) => {
+                let (stored, _scratch) = Stored::open(backend, instance.as_deref()).await?;
+                let stored = Arc::new(stored);
+                Self::Store { stored, _scratch }
+            }
+        })
+    }
+
+    /// Reads the keys that are live at the query's revision, in key order.
+    pub(crate) async fn keys(&self, query: Query) -> Result<Records> {
+        self.read(query, false).await
+    }
+
+    /// Reads every retained version up to the query's revision: first the keys that were live at
+    /// the compacted revision, in key order, and then all later changes in revision order. A
+    /// deletion has the version 0.
+    pub(crate) async fn history(&self, query: Query) -> Result<Records> {
+        self.read(query, true).await
+    }
+
+    async fn read(&self, query: Query, is_history: bool) -> Result<Records> {
+        let (mut sink, pending) = Sink::new(&query);
+        let task = match self {
+            Self::Server(server) => {
+                let server = server.clone();
+                tokio::spawn(async move {
+                    match is_history {
+                        true => server.history(&query, &mut sink).await,
+                        false => server.keys(&query, &mut sink).await,
+                    }
+                })
+            }
+            Self::Snapshot(snapshot) => {
+                let snapshot = snapshot.clone();
+                tokio::task::spawn_blocking(move || {
+                    let read = match is_history {
+                        true => snapshot.history(&query, &mut sink),
+                        false => snapshot.keys(&query, &mut sink),
+                    };
+                    read.with_context(|| format!("cannot read {}", snapshot.name))
+                })
+            }
+            Self::Store { stored, .. } => {
+                let stored = stored.clone();
+                tokio::spawn(async move {
+                    let read = match is_history {
+                        true => stored.history(&query, &mut sink).await,
+                        false => stored.keys(&query, &mut sink).await,
+                    };
+                    read.map_err(|error| stored.explain(error))
+                })
+            }
+        };
+        pending.started(task).await
+    }
+
+    /// Returns the granted TTL of each lease, or 0 if it no longer exists. Returns `None` if a
+    /// server refuses to tell.
+    pub(crate) async fn lease_ttls(&self, ids: &[i64]) -> Result<Option<Vec<i64>>> {
+        match self {
+            Self::Server(server) => server.lease_ttls(ids).await,
+            Self::Snapshot(snapshot) => snapshot.lease_ttls(ids).map(Some),
+            Self::Store { stored, .. } => Ok(Some(stored.reader.lease_ttls(ids).await?)),
+        }
+    }
+}

@@ -1,0 +1,177 @@
+//! Reads a running etcd or kvtool through its API.
+
+use super::records::{Head, Query, Sink, Values};
+use crate::client::endpoint::ClientArgs;
+use crate::client::errors::is_transient;
+use crate::client::scan::{Scan, ScanRequest, needs_reauthentication};
+use crate::client::watch::{RangeWatch, Step};
+use crate::client::{Client, Dialer, is_too_many};
+use crate::pb::etcdserverpb::LeaseTimeToLiveRequest;
+use crate::pb::mvccpb::event::EventType;
+use crate::pb::mvccpb::{Event, KeyValue};
+use anyhow::{Context, Result, bail};
+use futures_util::future::try_join_all;
+use std::time::Duration;
+use tokio::sync::Mutex;
+use tonic::Status;
+
+/// The number of leases that are looked up concurrently.
+const CONCURRENT_LEASES: usize = 64;
+/// How often a lookup of leases is retried, and the pause before each retry.
+const RETRIES_MAX: usize = 6;
+const RETRY_PAUSE: Duration = Duration::from_millis(500);
+
+/// A cluster that is reached through its endpoints.
+pub(crate) struct Server {
+    pub(crate) dialer: Dialer,
+    pub(crate) args: ClientArgs,
+    /// The connection for looking up leases.
+    client: Mutex<Option<Client>>,
+}
+
+fn scan_request(query: &Query) -> ScanRequest {
+    ScanRequest {
+        range: query.range.clone(),
+        revision: query.revision,
+        keys_only: query.values == Values::Omitted,
+        limit: query.limit,
+        page_keys: query.page_keys,
+    }
+}
+
+impl Server {
+    pub(super) fn new(args: &ClientArgs) -> Result<Self> {
+        Ok(Self {
+            dialer: Dialer::new(args)?,
+            args: args.clone(),
+            client: Mutex::default(),
+        })
+    }
+
+    pub(super) async fn keys(&self, query: &Query, sink: &mut Sink) -> Result<()> {
+        let mut scan = Scan::open(&self.dialer, scan_request(query)).await?;
+        let count = match query.wants_count {
+            true => scan.count().await.ok(),
+            false => None,
+        };
+        sink.start(&Head {
+            source: scan.url().to_owned(),
+            revision: scan.revision(),
+            compacted: 0,
+            count,
+        });
+        while let Some(batch) = scan.next().await? {
+            sink.send(batch).await?;
+        }
+        Ok(())
+    }
+
+    pub(super) async fn history(&self, query: &Query, sink: &mut Sink) -> Result<()> {
+        let (revision, newest) = self.newest_change(query).await?;
+        let client = self.dialer.connect().await?;
+        let mut head = Head {
+            source: client.url().to_owned(),
+            revision,
+            ..Head::default()
+        };
+        let mut watch = RangeWatch::open(&client, query.range.clone(), 1, false).await?;
+        let mut seen = 0;
+        while seen <= revision {
+            match watch.next().await? {
+                Step::StartsAt(start) if seen > 0 || start > revision => {
+                    bail!("the history was compacted while it was read: run the command again")
+                }
+                Step::StartsAt(start) => {
+                    (head.compacted, seen) = (start, start);
+                    sink.start(&head);
+                    let oldest = Query {
+                        revision: start,
+                        wants_count: false,
+                        ..query.clone()
+                    };
+                    self.keys(&oldest, sink).await?;
+                }
+                Step::Events(events) => {
+                    sink.start(&head);
+                    let mut batch: Vec<KeyValue> = events.into_iter().filter_map(record).collect();
+                    seen = batch.last().map_or(seen, |kv| kv.mod_revision);
+                    batch.retain(|kv| (head.compacted + 1..=revision).contains(&kv.mod_revision));
+                    sink.send(batch).await?;
+                }
+                Step::Reached(reached) if reached >= revision && seen >= newest => break,
+                Step::Reached(_) => {}
+            }
+        }
+        sink.start(&head);
+        Ok(())
+    }
+
+    /// Returns the revision to read at, and that of the latest change to a live key. Without the
+    /// latter, a server that reports progress too early would cut the history short.
+    async fn newest_change(&self, query: &Query) -> Result<(i64, i64)> {
+        let request = ScanRequest {
+            keys_only: true,
+            limit: 0,
+            ..scan_request(query)
+        };
+        let mut scan = Scan::open(&self.dialer, request).await?;
+        let mut newest = 0;
+        while let Some(batch) = scan.next().await? {
+            newest = batch
+                .iter()
+                .map(|kv| kv.mod_revision)
+                .fold(newest, i64::max);
+        }
+        Ok((scan.revision(), newest))
+    }
+
+    pub(super) async fn lease_ttls(&self, ids: &[i64]) -> Result<Option<Vec<i64>>> {
+        let mut kept = self.client.lock().await;
+        let (mut ttls, mut retries) = (Vec::with_capacity(ids.len()), 0);
+        while ttls.len() < ids.len() {
+            let client = match kept.take() {
+                Some(client) => client,
+                None => self.dialer.connect().await?,
+            };
+            let next = &ids[ttls.len()..ids.len().min(ttls.len() + CONCURRENT_LEASES)];
+            let mut lookups = Vec::new();
+            for id in next {
+                lookups.push(granted_ttl(client.clone(), *id));
+            }
+            match try_join_all(lookups).await {
+                Ok(found) => {
+                    ttls.extend(found);
+                    (*kept, retries) = (Some(client), 0);
+                }
+                Err(status) if !may_succeed_later(&status) => return Ok(None),
+                Err(status) if retries == RETRIES_MAX => {
+                    return Err(status).context("cannot read the TTL of a lease");
+                }
+                Err(_) => {
+                    retries += 1;
+                    tokio::time::sleep(RETRY_PAUSE).await;
+                }
+            }
+        }
+        Ok(Some(ttls))
+    }
+}
+
+/// Returns whether a request may succeed after a pause, on a new connection.
+pub(crate) fn may_succeed_later(status: &Status) -> bool {
+    is_transient(status) || is_too_many(status) || needs_reauthentication(status)
+}
+
+/// Returns the granted TTL of a lease, or 0 if it does not exist.
+pub(crate) async fn granted_ttl(mut client: Client, id: i64) -> Result<i64, Status> {
+    let request = client.request(LeaseTimeToLiveRequest { id, keys: false });
+    let response = client.lease.lease_time_to_live(request).await?;
+    Ok(response.into_inner().granted_ttl)
+}
+
+fn record(event: Event) -> Option<KeyValue> {
+    let is_put = event.r#type() == EventType::Put;
+    let mut kv = event.kv?;
+    kv.version = if is_put { kv.version.max(1) } else { 0 };
+    Some(kv)
+}

@@ -1,0 +1,190 @@
+//! Reads a snapshot, or the database of a stopped etcd.
+
+use super::HashCheck;
+use super::records::{Head, Query, Sink, Values};
+use crate::bolt::{BoltError, Database, open_snapshot};
+use crate::error::{Error, UsageError};
+use crate::mvcc::snapshot::reader::{Index, SnapshotReader};
+use crate::output::progress;
+use crate::pb::mvccpb::KeyValue;
+use crate::server::takeover::unapplied_entries;
+use crate::store::StoreError;
+use anyhow::{Context, Result, bail};
+use aws_lc_rs::digest;
+use bytes::Bytes;
+use std::collections::HashMap;
+use std::fs::{File, TryLockError};
+use std::io;
+use std::os::unix::fs::FileExt;
+use std::path::Path;
+use std::sync::OnceLock;
+
+/// A database is a whole number of sectors. In a snapshot, its SHA-256 follows.
+const SECTOR_BYTES: u64 = 512;
+const HASH_BYTES: u64 = 32;
+/// The size of the buffer for hashing.
+const CHUNK_BYTES: u64 = 1 << 20;
+
+/// An open snapshot.
+pub(crate) struct Snapshot {
+    pub(crate) name: String,
+    pub(crate) reader: SnapshotReader,
+    /// The unpacked file.
+    pub(crate) file: File,
+    leases: OnceLock<Result<HashMap<i64, i64>, Error>>,
+}
+
+/// Returns whether a file matches the hash at its end, or `None` if it has none. `progress`
+/// receives the numbers of bytes read.
+pub(crate) fn matches_hash(file: &File, progress: &dyn Fn(u64)) -> io::Result<Option<bool>> {
+    let length = file.metadata()?.len();
+    match length % SECTOR_BYTES {
+        0 => return Ok(None),
+        HASH_BYTES => {}
+        // The file was cut off within its hash, or something was appended.
+        _ => return Ok(Some(false)),
+    }
+    let end = length - HASH_BYTES;
+    let mut hash = digest::Context::new(&digest::SHA256);
+    let mut buffer = vec![0; CHUNK_BYTES as usize];
+    for at in (0..end).step_by(buffer.len()) {
+        let chunk = &mut buffer[..CHUNK_BYTES.min(end - at) as usize];
+        file.read_exact_at(chunk, at)?;
+        hash.update(chunk);
+        progress(chunk.len() as u64);
+    }
+    let mut expected = [0; HASH_BYTES as usize];
+    file.read_exact_at(&mut expected, end)?;
+    Ok(Some(hash.finish().as_ref() == expected))
+}
+
+fn corrupt(message: &str) -> anyhow::Error {
+    Error::Store(StoreError::Unreadable(message.into())).into()
+}
+
+impl Snapshot {
+    /// Opens a file, which may be compressed. This blocks.
+    pub(super) fn open(path: &Path, hash: HashCheck) -> Result<Self> {
+        let name = path.display().to_string();
+        if let Err(error) = path.metadata() {
+            bail!(UsageError::new(format!("cannot read {name}: {error}")));
+        }
+        if path.is_dir() {
+            bail!(UsageError::new(format!(
+                "{name} is a directory: use --data-dir"
+            )));
+        }
+        let open = || -> Result<_> {
+            let file = open_snapshot(path).map_err(|error| match error.kind() {
+                io::ErrorKind::InvalidData => corrupt(&error.to_string()),
+                _ => error.into(),
+            })?;
+            // etcd locks its database. The shared lock also keeps it from starting during the read.
+            if let Err(TryLockError::WouldBlock) = file.try_lock_shared() {
+                bail!("an etcd is using it: stop that etcd, or read it with --endpoints");
+            }
+            let database = Database::open(file.try_clone()?, file.metadata()?.len());
+            let reader = SnapshotReader::new(database.map_err(Error::from)?)?;
+            if hash == HashCheck::Verify && matches_hash(&file, &|_| ())? == Some(false) {
+                let message = "the snapshot does not match its hash: to read the damaged data, \
+                               add --skip-hash-check";
+                return Err(corrupt(message));
+            }
+            Ok((reader, file))
+        };
+        let (reader, file) = open().with_context(|| format!("cannot read {name}"))?;
+        match unapplied_entries(path, &reader.database) {
+            Ok(0) => {}
+            Ok(count) => progress::note(format!(
+                "the last {count} entries of etcd's WAL are not in {name}, so the newest writes may \
+                 be missing: start and stop etcd to apply them"
+            )),
+            Err(error) => progress::note(format!("{name} may lack the newest writes: {error:#}")),
+        }
+        Ok(Self {
+            name,
+            reader,
+            file,
+            leases: OnceLock::new(),
+        })
+    }
+
+    pub(super) fn keys(&self, query: &Query, sink: &mut Sink) -> Result<()> {
+        let index = self.reader.index(&query.span(), query.revision)?;
+        sink.start(&Head {
+            source: self.name.clone(),
+            revision: index.revision,
+            compacted: 0,
+            count: Some(index.entries.len() as u64),
+        });
+        self.send(index, query.values, sink)
+    }
+
+    fn send(&self, mut index: Index, values: Values, sink: &mut Sink) -> Result<()> {
+        let mut zeros = Bytes::new();
+        for entry in std::mem::take(&mut index.entries) {
+            let length = entry.value_bytes as usize;
+            let kv = match values {
+                Values::Whole | Values::Omitted => self.reader.read(&index, &entry)?,
+                Values::Sizes => {
+                    if zeros.len() < length {
+                        zeros = vec![0; length.next_power_of_two()].into();
+                    }
+                    KeyValue {
+                        key: entry.key.into(),
+                        value: zeros.slice(..length),
+                        version: entry.version,
+                        lease: entry.lease,
+                        ..KeyValue::default()
+                    }
+                }
+            };
+            if sink.add(kv) {
+                sink.blocking_flush()?;
+            }
+        }
+        sink.blocking_flush()
+    }
+
+    pub(super) fn history(&self, query: &Query, sink: &mut Sink) -> Result<()> {
+        let (range, compacted) = (query.span(), self.reader.compacted);
+        let revision = self.reader.resolve(query.revision)?;
+        sink.start(&Head {
+            source: self.name.clone(),
+            revision,
+            compacted,
+            count: None,
+        });
+        if compacted > 0 {
+            self.send(self.reader.index(&range, compacted)?, query.values, sink)?;
+        }
+        let walked = self.reader.changes::<anyhow::Error>(|change| {
+            let change = change?;
+            let (mut kv, main) = (change.kv, change.at.main);
+            if main > compacted && main <= revision && range.contains(&kv.key) {
+                kv.mod_revision = main;
+                kv.version = if change.is_deletion {
+                    0
+                } else {
+                    kv.version.max(1)
+                };
+                if sink.add(kv) {
+                    sink.blocking_flush()?;
+                }
+            }
+            Ok(())
+        });
+        match walked.map_err(|error| error.downcast::<BoltError>()) {
+            Ok(()) => sink.blocking_flush(),
+            Err(Ok(error)) => Err(Error::from(error).into()),
+            Err(Err(error)) => Err(error),
+        }
+    }
+
+    pub(super) fn lease_ttls(&self, ids: &[i64]) -> Result<Vec<i64>> {
+        let leases = self.leases.get_or_init(|| self.reader.leases());
+        let leases = leases.as_ref().map_err(Error::clone)?;
+        let ttl = |id: &i64| leases.get(id).copied().unwrap_or_default();
+        Ok(ids.iter().map(ttl).collect())
+    }
+}

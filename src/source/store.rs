@@ -1,0 +1,197 @@
+//! Reads an instance in a stopped server's data directory or in FoundationDB.
+
+use super::records::{Head, Query, Sink, Values};
+use crate::error::{Error, UsageError};
+use crate::mvcc::keyspace::lookup::check_revision;
+use crate::mvcc::reader::KeyspaceReader;
+use crate::output::encoding::{NAME_CHARS_MAX, printable};
+use crate::server::settings::Backend;
+use crate::store::fdb::Fdb;
+use crate::store::local::scratch::Scratch;
+use crate::store::raft::offline::open_copy;
+use crate::store::{Store, StoreError};
+use anyhow::{Context, Result, bail};
+use bytes::Bytes;
+use std::path::Path;
+
+/// The instance that a server opens by default.
+const DEFAULT_INSTANCE: &str = "default";
+/// The number of instances that an error lists.
+const LISTED_INSTANCES_MAX: usize = 10;
+
+/// A store that is open for reading.
+pub(crate) struct OpenStore {
+    pub(crate) store: Store,
+    /// The stand-in for a data directory. It must outlive the reads.
+    scratch: Option<Scratch>,
+    /// The size of a data directory's tables.
+    table_bytes: u64,
+}
+
+impl OpenStore {
+    pub(crate) async fn open(backend: &Backend) -> Result<Self> {
+        match backend {
+            Backend::Memory => bail!(UsageError::new(
+                "the memory store cannot be read directly: query the server with --endpoints"
+            )),
+            Backend::Fdb(options) => {
+                let fdb = Fdb::open(options).await.map_err(Error::from);
+                Ok(Self {
+                    store: Store::Fdb(fdb.context("cannot open the FoundationDB store")?),
+                    scratch: None,
+                    table_bytes: 0,
+                })
+            }
+            Backend::Raft(path) | Backend::Local(path) => {
+                let opened = Self::open_directory(path).await;
+                opened.with_context(|| format!("cannot read the data directory {}", path.display()))
+            }
+        }
+    }
+
+    async fn open_directory(path: &Path) -> Result<Self> {
+        let scratch = Scratch::new(path).map_err(Error::from)?;
+        let (original, copy) = (path.to_owned(), scratch.path());
+        let opened = tokio::task::spawn_blocking(move || open_copy(&original, &copy)).await?;
+        let names = (
+            scratch.path().display().to_string(),
+            path.display().to_string(),
+        );
+        let (local, table_bytes) = opened.map_err(|error| renamed(error.into(), &names))?;
+        Ok(Self {
+            store: Store::Local(local),
+            scratch: Some(scratch),
+            table_bytes,
+        })
+    }
+}
+
+/// Makes an error name a data directory instead of its stand-in.
+fn renamed(error: Error, (copy, original): &(String, String)) -> Error {
+    match error {
+        Error::Store(StoreError::Fatal(text)) => {
+            StoreError::Fatal(text.replace(copy, original).into()).into()
+        }
+        Error::Store(StoreError::Unreadable(text)) => {
+            StoreError::Unreadable(text.replace(copy, original).into()).into()
+        }
+        error => error,
+    }
+}
+
+/// An open instance.
+pub(crate) struct Stored {
+    pub(crate) name: String,
+    pub(crate) reader: KeyspaceReader,
+    /// A rough size, for progress bars.
+    pub(crate) bytes: u64,
+    /// The paths of the stand-in and of the data directory, if there is one.
+    pub(crate) paths: Option<(String, String)>,
+}
+
+impl Stored {
+    /// Opens an instance: the named one, or else the default one or the only one.
+    pub(super) async fn open(
+        backend: &Backend,
+        instance: Option<&str>,
+    ) -> Result<(Self, Option<Scratch>)> {
+        let opened = OpenStore::open(backend).await?;
+        let (instance, prefix) = find_instance(&opened.store, instance).await?;
+        let name = match backend.directory() {
+            Some(path) => path.display().to_string(),
+            None => format!("fdb:{instance}"),
+        };
+        let estimate = opened.store.estimated_size(&prefix).await;
+        let reader = KeyspaceReader::open(opened.store, prefix).await;
+        let copy = opened.scratch.as_ref().map(Scratch::path);
+        let stored = Self {
+            reader: reader.with_context(|| format!("cannot read {name}"))?,
+            bytes: estimate.ok().flatten().unwrap_or(opened.table_bytes),
+            paths: copy.map(|copy| (copy.display().to_string(), name.clone())),
+            name,
+        };
+        Ok((stored, opened.scratch))
+    }
+
+    /// Adds the name of the source to the error of a read.
+    pub(crate) fn explain(&self, error: anyhow::Error) -> anyhow::Error {
+        let error: anyhow::Error = match (error.downcast::<Error>(), &self.paths) {
+            (Ok(error), Some(paths)) => renamed(error, paths).into(),
+            (Ok(error), None) => error.into(),
+            (Err(error), _) => error,
+        };
+        error.context(format!("cannot read {}", self.name))
+    }
+
+    pub(super) async fn keys(&self, query: &Query, sink: &mut Sink) -> Result<()> {
+        let mut cursor = self.reader.keys(query.span(), query.revision).await?;
+        sink.start(&Head {
+            source: self.name.clone(),
+            revision: cursor.revision(),
+            ..Head::default()
+        });
+        while let Some(page) = cursor.next_page().await? {
+            for (key, current) in page {
+                let value = match query.values {
+                    Values::Omitted => Bytes::new(),
+                    Values::Whole | Values::Sizes => cursor.value(&current).await?,
+                };
+                if sink.add(current.to_key_value(key, value)) {
+                    sink.flush().await?;
+                }
+            }
+        }
+        sink.flush().await
+    }
+
+    pub(super) async fn history(&self, query: &Query, sink: &mut Sink) -> Result<()> {
+        let (_, state) = self.reader.view().await?;
+        check_revision(query.revision, &state)?;
+        let compacted = state.compacted.max(0);
+        let revision = match query.revision {
+            0 => state.revision,
+            revision => revision,
+        };
+        sink.start(&Head {
+            source: self.name.clone(),
+            revision,
+            compacted,
+            count: None,
+        });
+        if compacted > 0 {
+            let oldest = Query {
+                revision: compacted,
+                ..query.clone()
+            };
+            self.keys(&oldest, sink).await?;
+        }
+        let range = query.span();
+        let mut next = Some(self.reader.changes_after(compacted));
+        while let Some(start) = next {
+            let (batch, rest) = self.reader.changes(&range, &start, revision).await?;
+            sink.send(batch).await?;
+            next = rest;
+        }
+        Ok(())
+    }
+}
+
+async fn find_instance(store: &Store, wanted: Option<&str>) -> Result<(String, Bytes)> {
+    let name = wanted.unwrap_or(DEFAULT_INSTANCE);
+    if let Some(prefix) = store.find_instance(name).await.map_err(Error::from)? {
+        return Ok((name.to_owned(), prefix));
+    }
+    let all = store.instances().await.map_err(Error::from)?;
+    if let ([only], None) = (&all[..], wanted) {
+        return Ok(only.clone());
+    }
+    let names = all.iter().take(LISTED_INSTANCES_MAX);
+    let names = Vec::from_iter(names.map(|(name, _)| printable(name.as_bytes(), NAME_CHARS_MAX)));
+    let hint = match names.is_empty() {
+        true => "it is empty".to_owned(),
+        false => format!("select one with --instance, such as {}", names.join(", ")),
+    };
+    bail!(UsageError::new(format!(
+        "the store has no instance {name}: {hint}"
+    )))
+}
