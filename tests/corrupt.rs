@@ -119,6 +119,43 @@ async fn corrupted_cluster(flags: &[&str]) -> (RaftCluster, usize, u64) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn check_names_the_corrupt_member() {
+    let (mut cluster, victim, id) = corrupted_cluster(&[]).await;
+    let healthy = cluster.endpoint((victim + 1) % 3);
+    let check = || {
+        let mut command = std::process::Command::new(env!("CARGO_BIN_EXE_kvtool"));
+        let output = command.args(["check", "--endpoints", &healthy]).output();
+        let output = output.expect("kvtool runs");
+        let text = String::from_utf8_lossy(&output.stdout).into_owned();
+        (output.status.code(), text)
+    };
+    let (code, text) = check();
+    assert_eq!(code, Some(3), "{text}");
+    assert!(
+        text.contains(&format!("cannot check member {id:x}")),
+        "{text}"
+    );
+
+    cluster.start(victim);
+    // A linearizable read waits until the member has caught up.
+    let read = RangeRequest {
+        key: "a".into(),
+        ..RangeRequest::default()
+    };
+    cluster
+        .client(victim)
+        .await
+        .kv
+        .range(read)
+        .await
+        .expect("read");
+    let (code, text) = check();
+    assert_eq!(code, Some(5), "{text}");
+    let alone = format!("on {id:x} ({}), but", cluster.endpoint(victim));
+    assert!(text.contains(&alone), "{text}");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn corrupt_member_raises_an_alarm_that_blocks_writes() {
     let (mut cluster, victim, id) = corrupted_cluster(&["--corrupt-check-time=500ms"]).await;
     let other = (victim + 1) % 3;

@@ -28,7 +28,7 @@ async fn dump_prints_the_same_records_in_every_format() {
         let records = json!([
             {"key": "/a/1", "value": "text", "create_revision": 2, "mod_revision": 3, "version": 2},
             {"key": "/a/2", "value_base64": "/wA=", "create_revision": 4, "mod_revision": 4,
-             "version": 1, "lease": "694d"},
+             "version": 1, "lease": "694d", "lease_ttl": 600},
             {"key": "/b", "value": "", "create_revision": 5, "mod_revision": 5, "version": 1},
         ]);
         assert_eq!(Value::from(lines(&keyspace.run(&["dump"]))), records);

@@ -1,20 +1,27 @@
 //! Runs the client subcommands against `kvtool serve` and, if one is installed, a real etcd.
 #![allow(clippy::unwrap_used)]
 
+mod check;
 mod compact;
 mod config;
+mod diff;
 mod dump;
 mod endpoints;
 mod habits;
 mod inspect;
+mod kubernetes;
+mod load;
 mod process;
+mod sources;
 
 use crate::support;
 use crate::support::{
     client::Client,
     server::{Etcd, Program, Server},
 };
-use kvtool::pb::etcdserverpb::{CompactionRequest, PutRequest};
+use kvtool::pb::etcdserverpb::{
+    CompactionRequest, DeleteRangeRequest, LeaseGrantRequest, PutRequest,
+};
 use serde_json::Value;
 use std::{
     path::Path,
@@ -53,6 +60,30 @@ impl Keyspace {
         };
         let response = self.client.kv.put(request).await.unwrap().into_inner();
         response.header.unwrap().revision
+    }
+
+    /// Puts a key with a lease of ten minutes, which is granted unless it exists.
+    async fn put_leased(&mut self, key: &str, value: &str, lease: i64) {
+        let grant = LeaseGrantRequest {
+            ttl: 600,
+            id: lease,
+        };
+        let _ = self.client.lease.lease_grant(grant).await;
+        let request = PutRequest {
+            key: key.to_owned().into(),
+            value: value.to_owned().into(),
+            lease,
+            ..Default::default()
+        };
+        self.client.kv.put(request).await.unwrap();
+    }
+
+    async fn delete(&mut self, key: &str) {
+        let request = DeleteRangeRequest {
+            key: key.to_owned().into(),
+            ..Default::default()
+        };
+        self.client.kv.delete_range(request).await.unwrap();
     }
 
     async fn compact(&mut self, revision: i64) {
@@ -107,6 +138,15 @@ fn command(program: &str, args: &[&str]) -> Command {
     }
     command.args(args).stdin(Stdio::null());
     command
+}
+
+fn kvtool(args: &[&str]) -> Command {
+    command("kvtool", args)
+}
+
+/// Returns the path of a file in `directory`.
+fn path_in(directory: &TempDir, name: &str) -> String {
+    directory.path().join(name).to_str().unwrap().to_owned()
 }
 
 fn piped(mut command: Command) -> Child {

@@ -21,6 +21,7 @@ mod apiserver;
 mod kubeadm;
 mod node;
 mod shapes;
+mod toolkit;
 
 use crate::support::client::get;
 use crate::support::server::{Etcd, Program, Server, free_port};

@@ -43,7 +43,25 @@ fn serve(backend: &[&str], path: impl AsRef<OsStr>) -> Server {
 /// of when the lease in the sample expires.
 fn assert_dump(server: &Server, revision: &str, expected: &str) {
     let args = ["dump", "--rev", revision, "--endpoints", &server.endpoint()];
-    assert_eq!(output(Command::new(KVTOOL).args(args)), expected);
+    assert_eq!(dump(&args), expected);
+}
+
+/// Runs `kvtool dump`, and removes the field that the release did not print.
+fn dump(args: &[&str]) -> String {
+    let line = |line: &str| match line.rsplit_once(",\"lease_ttl\":") {
+        Some((start, _)) => format!("{start}}}\n"),
+        None => format!("{line}\n"),
+    };
+    let text = output(Command::new(KVTOOL).args(args));
+    text.lines().map(line).collect()
+}
+
+/// Checks a keyspace and compares it with a dump, without a server.
+fn assert_offline(source: &[&str], expected: &str) {
+    output(Command::new(KVTOOL).arg("check").args(source));
+    let revision = newest_revision(expected);
+    let args = ["dump", "--rev", &revision];
+    assert_eq!(dump(&[&args[..], source].concat()), expected);
 }
 
 /// Returns the highest `mod_revision` of a dump.
@@ -63,9 +81,10 @@ async fn released_data_directories_open_whole() {
         let mut tar = Command::new("tar");
         output(tar.arg("-xzf").arg(archive).current_dir(&directory));
         let data = directory.path().join(format!("{store}.data"));
-        let server = serve(&["--store", store, "--data-dir"], data);
-
         let expected = unzipped(&format!("{store}.dump.jsonl.gz"));
+        assert_offline(&["--data-dir", data.to_str().unwrap()], &expected);
+
+        let server = serve(&["--store", store, "--data-dir"], data);
         assert_dump(&server, &newest_revision(&expected), &expected);
         let older = std::fs::read_to_string(sample("dump-rev8.jsonl")).unwrap();
         assert_dump(&server, "8", &older);

@@ -1,0 +1,81 @@
+//! Tests of `kvtool diff`.
+
+use super::{Keyspace, failed, kvtool, path_in, programs};
+use serde_json::{Value, json};
+use tempfile::TempDir;
+
+#[tokio::test(flavor = "multi_thread")]
+async fn diff_lists_keys_and_fields() {
+    for program in programs("diff") {
+        let mut keyspace = Keyspace::new(&program).await;
+        keyspace
+            .put("json", r#"{"a":[1,2],"b.c":null,"d":1}"#)
+            .await;
+        keyspace.put("lease", "1").await;
+        keyspace.put("removed", "1").await;
+        keyspace.put("same", "1").await;
+        keyspace.put("text", "old").await;
+        let files = TempDir::new().unwrap();
+        let snapshot = path_in(&files, "backup@1.db");
+        keyspace.run(&["snapshot", "save", &snapshot]);
+        let same = keyspace.run(&["diff", &snapshot]);
+        assert!(
+            same.ends_with("0 added, 0 removed, 0 changed, 5 unchanged\n"),
+            "{same}"
+        );
+
+        keyspace.put("json", r#"{"a":[1,3,4],"d":1}"#).await;
+        keyspace.put_leased("lease", "1", 7).await;
+        keyspace.delete("removed").await;
+        keyspace.put("same", "1").await;
+        keyspace.put("text", "\x1b[2J").await;
+        keyspace.put("zz\n", "1").await;
+        let expected = r#"~ json
+    .a[1]: 2 -> 3
+    .a[2]: (none) -> 4
+    .["b.c"]: null -> (none)
+~ lease
+    lease: (none) -> 7
+- removed
+~ text
+    value: old (3 bytes) -> \u{1b}[2J (4 bytes)
++ zz\n
+1 added, 1 removed, 3 changed, 1 unchanged
+"#;
+        let endpoint = keyspace.server.endpoint();
+        let old = format!("{endpoint}@6");
+        for operands in [
+            vec![&snapshot[..]],
+            vec!["@6", "@12"],
+            vec![&old[..], &endpoint[..]],
+        ] {
+            let (code, text, _) = keyspace.fail(&[vec!["diff"], operands].concat());
+            assert_eq!(code, 1);
+            assert!(
+                text.ends_with(&format!("@6\n+++ {endpoint}@12\n{expected}")),
+                "{text}"
+            );
+        }
+        let report: Value =
+            serde_json::from_str(&keyspace.fail(&["diff", "@6", "-o=json"]).1).unwrap();
+        let fields = json!([
+            {"path": ".a[1]", "a": 2, "b": 3},
+            {"path": ".a[2]", "b": 4},
+            {"path": ".[\"b.c\"]", "a": null},
+        ]);
+        assert_eq!(report["differences"][0]["fields"], fields);
+        assert_eq!(report["changed"], 3);
+        let yaml = keyspace.fail(&["diff", "@6", "-o=yaml"]).1;
+        assert_eq!(serde_yaml::from_str::<Value>(&yaml).unwrap(), report);
+        let empty = keyspace.json(&["diff", "@6", "--prefix=same", "-o=json"]);
+        assert_eq!(empty["differences"], json!([]));
+
+        assert_eq!(keyspace.fail(&["diff", "@99"]).0, 4);
+        assert_eq!(keyspace.fail(&["diff", "missing.db"]).0, 2);
+        // Other commands report an empty directory with code 1.
+        assert_eq!(
+            failed(kvtool(&["diff", &snapshot, &path_in(&files, "")])).0,
+            2
+        );
+    }
+}

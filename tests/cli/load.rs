@@ -1,0 +1,216 @@
+//! Tests of `kvtool load`.
+
+use super::{Keyspace, keys, lines, path_in, programs, succeeded};
+use crate::support::client::Client;
+use crate::support::server::{Program, Server};
+use kvtool::pb::etcdserverpb::{LeaseRevokeRequest, PutRequest};
+use serde_json::{Value, json};
+use std::fs::{self, File};
+use std::process::Command;
+use tempfile::TempDir;
+
+/// Returns a dump without the fields that a load does not preserve.
+fn contents(dump: &str) -> Vec<Value> {
+    let mut records = lines(dump);
+    for record in &mut records {
+        let fields = record.as_object_mut().unwrap();
+        fields.retain(|name, _| !name.ends_with("revision") && name != "version");
+    }
+    records
+}
+
+/// Writes a file and returns its path.
+fn file(files: &TempDir, text: &str) -> String {
+    let path = path_in(files, "dump");
+    fs::write(&path, text).unwrap();
+    path
+}
+
+fn record(key: &str, value: &str) -> String {
+    format!("{}\n", json!({"key": key, "value": value}))
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn every_format_is_loaded_exactly() {
+    let files = TempDir::new().unwrap();
+    for program in programs("load") {
+        let mut keyspace = Keyspace::new(&program).await;
+        keyspace.put("a/empty", "").await;
+        keyspace
+            .put("a/text", "- \"x\": y,\r\n]}\0\u{85}\u{2028}\u{1f600} ")
+            .await;
+        keyspace.put_leased("a/leased", "1", -2).await;
+        let binary = PutRequest {
+            key: b"a/\xff\0".to_vec().into(),
+            value: Vec::from_iter(0..=u8::MAX).into(),
+            ..Default::default()
+        };
+        keyspace.client.kv.put(binary).await.unwrap();
+        let dump = keyspace.run(&["dump"]);
+        let options = ["-o=jsonl", "-o=json", "-o=yaml", "--encoding=hex"];
+        let dumps = options.map(|option| keyspace.run(&["dump", option]));
+        for (number, text) in dumps.iter().enumerate() {
+            let revoke = LeaseRevokeRequest { id: -2 };
+            keyspace.client.lease.lease_revoke(revoke).await.unwrap();
+            let rewrite = format!("--rewrite-prefix=a/={number}/a/");
+            let mut load = keyspace.command(&["load", &rewrite]);
+            load.stdin(File::open(file(&files, text)).unwrap());
+            succeeded(load);
+        }
+        for number in 0..dumps.len() {
+            // Each revocation has deleted the leased key of the load before it.
+            let path = file(&files, &dump);
+            let rewrite = format!("--rewrite-prefix=a/={number}/a/");
+            let counts = keyspace.json(&["load", &path, &rewrite, "--dry-run", "-o=json"]);
+            let unchanged = if number + 1 == dumps.len() { 4 } else { 3 };
+            assert_eq!(counts["unchanged"], unchanged, "{number}: {counts}");
+        }
+        let path = file(&files, &dump);
+        assert!(
+            Command::new("gzip")
+                .args(["-f", &path])
+                .status()
+                .unwrap()
+                .success()
+        );
+        let target = Keyspace::new(&program).await;
+        target.run(&["load", &format!("{path}.gz")]);
+        assert_eq!(contents(&target.run(&["dump"])), contents(&dump));
+        assert_eq!(lines(&dump)[1]["lease_ttl"], 600);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn existing_keys_are_replaced_only_on_request() {
+    let files = TempDir::new().unwrap();
+    for program in programs("load over existing keys") {
+        let mut keyspace = Keyspace::new(&program).await;
+        keyspace.put("same", "1").await;
+        keyspace.put("other", "old").await;
+        let before = keyspace.run(&["dump"]);
+        let dump = [
+            record("new", "1"),
+            record("other", "new"),
+            record("same", "1"),
+        ];
+        let path = file(&files, &dump.concat());
+        for flag in ["-o=json", "--dry-run"] {
+            let (code, _, error) = keyspace.fail(&["load", &path, flag]);
+            assert_eq!(code, 4, "{error}");
+            assert!(error.contains("line 2: key \"other\" exists"), "{error}");
+        }
+        let load = |flags: &[&str]| {
+            let counts = keyspace.json(&[&["load", &path, "-o=json"][..], flags].concat());
+            ["created", "overwritten", "unchanged", "skipped"]
+                .map(|it| counts[it].as_u64().unwrap())
+        };
+        assert_eq!(load(&["--overwrite", "--dry-run"]), [1, 1, 1, 0]);
+        assert_eq!(keyspace.run(&["dump"]), before);
+        assert_eq!(load(&["--skip-existing"]), [1, 0, 1, 1]);
+        assert_eq!(lines(&keyspace.run(&["dump", "other"]))[0]["value"], "old");
+        assert_eq!(load(&["--overwrite"]), [0, 1, 2, 0]);
+        assert_eq!(contents(&keyspace.run(&["dump"])), lines(&dump.concat()));
+
+        // The last record of a key wins, within a transaction and across transactions.
+        let repeated: String = (0..40).map(|n| record("again", &n.to_string())).collect();
+        keyspace.run(&[
+            "load",
+            &file(&files, &repeated),
+            "--overwrite",
+            "--batch-size=3",
+        ]);
+        assert_eq!(lines(&keyspace.run(&["dump", "again"]))[0]["value"], "39");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_bad_dump_is_reported_with_its_line_and_a_rerun_finishes() {
+    let files = TempDir::new().unwrap();
+    let keyspace = Keyspace::new(&Program::Kvtool).await;
+    let dump: String = (100..400).map(|n| record(&n.to_string(), "v")).collect();
+    let cut = file(&files, &dump[..dump.len() * 2 / 3 + 5]);
+    let (code, _, error) = keyspace.fail(&["load", &cut]);
+    assert_eq!(code, 2, "{error}");
+    assert!(
+        error.contains("after writing 200 keys: line 201: the record is truncated"),
+        "{error}"
+    );
+    let counts = keyspace.json(&["load", &file(&files, &dump), "-o=json"]);
+    assert_eq!([&counts["created"], &counts["unchanged"]], [100, 200]);
+    assert_eq!(contents(&keyspace.run(&["dump"])), lines(&dump));
+
+    let start = |format: &str, count: usize| -> String {
+        let text = keyspace.run(&["dump", "--limit=3", "-o", format]);
+        text.split_inclusive('\n').take(count).collect()
+    };
+    for (text, cause) in [
+        (start("json", 3), "line 3: the dump is truncated"),
+        (start("yaml", 9), "line 9: the dump is truncated"),
+        (
+            start("jsonl", 1) + "\n{\"key\":1}\n",
+            "line 3: the record is malformed",
+        ),
+        (start("table", 2), "line 1: the record is malformed"),
+        (
+            keyspace.run(&["dump", "--keys-only"]),
+            "line 1: the record has no value",
+        ),
+        (
+            r#"{"key":"a","value_hex":"abc"}"#.to_owned(),
+            "value_hex is not valid",
+        ),
+        (record("", "v"), "the key is empty"),
+    ] {
+        let (code, _, error) = keyspace.fail(&["load", &file(&files, &text)]);
+        assert_eq!(code, 2, "{error}");
+        assert!(error.contains(cause), "{error}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn keys_never_lose_their_lease_silently() {
+    let files = TempDir::new().unwrap();
+    let keyspace = Keyspace::new(&Program::Kvtool).await;
+    let expired = file(
+        &files,
+        r#"{"key":"a","value":"","lease":"1","lease_ttl":0}"#,
+    );
+    assert_eq!(keyspace.json(&["load", &expired, "-o=json"])["expired"], 1);
+    let unknown = file(&files, r#"{"key":"b","value":"","lease":"2"}"#);
+    for flag in ["--dry-run", "-o=json"] {
+        let (code, _, error) = keyspace.fail(&["load", &unknown, flag]);
+        assert_eq!(code, 4, "{error}");
+        assert!(error.contains("--no-leases"), "{error}");
+    }
+    keyspace.run(&["load", &unknown, "--no-leases"]);
+    assert_eq!(contents(&keyspace.run(&["dump"])), lines(&record("b", "")));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn transactions_shrink_to_the_limits_of_the_server() {
+    let files = TempDir::new().unwrap();
+    for program in programs("load with low limits") {
+        let data = TempDir::new().unwrap();
+        let limits = ["--max-txn-ops=4", "--max-request-bytes=10000"];
+        let server = Server::start(&program, data.path(), &limits);
+        let client = Client::connect(&server.endpoint()).await.unwrap();
+        let keyspace = Keyspace {
+            server,
+            client,
+            data,
+        };
+        let mut dump: String = (10..30)
+            .map(|n| record(&n.to_string(), &"v".repeat(3000)))
+            .collect();
+        // This fits in a put, but not in a transaction.
+        dump += &record(&"k".repeat(1000), &"v".repeat(8500));
+        keyspace.run(&["load", &file(&files, &dump)]);
+        assert_eq!(keys(&keyspace.run(&["dump"])), keys(&dump));
+        let (_, _, error) =
+            keyspace.fail(&["load", &file(&files, &record("z", &"v".repeat(20_000)))]);
+        assert!(
+            error.contains("line 1: etcdserver: request is too large"),
+            "{error}"
+        );
+    }
+}
