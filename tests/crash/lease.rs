@@ -1,9 +1,12 @@
-//! Tests that lease deadlines survive a crash.
+//! Tests that leases keep their remaining time across crashes and outages, whatever the wall clock
+//! says.
 
+use crate::faults::clock::Clock;
 use crate::support;
 use crate::support::client::Client;
 use crate::support::keyspace;
-use crate::support::server::{Program, Server, free_port};
+use crate::support::raft_cluster::RaftCluster;
+use crate::support::server::{Program, Server, free_port, test_store};
 use kvtool::pb::etcdserverpb::*;
 use std::time::{Duration, Instant};
 use tokio::sync::mpsc::Sender;
@@ -87,15 +90,15 @@ async fn leases_keep_their_deadline_through_kill_9() {
     );
     // The crash must not reset the elapsed time, and a lease that is due shortly after the restart
     // must expire on time.
-    let last = Instant::now();
     grant(&mut client, 3, SHORT_SECONDS).await;
     server.kill();
     let server = Server::start_at(&program, directory.path(), port, &[]);
+    let restarted = Instant::now();
     let mut client = Client::connect(&server.endpoint()).await.expect("connects");
     let request = LeaseTimeToLiveRequest { id: 1, keys: true };
     let response = client.lease.lease_time_to_live(request).await;
     let response = response.expect("a response").into_inner();
-    let most = LONG_SECONDS - granted.elapsed().as_secs() as i64;
+    let most = LONG_SECONDS - SHORT_SECONDS;
     let least = LONG_SECONDS - granting.elapsed().as_secs() as i64 - 1;
     assert!(
         (least..=most).contains(&response.ttl),
@@ -105,9 +108,81 @@ async fn leases_keep_their_deadline_through_kill_9() {
     assert_eq!(response.keys, ["leased/1"]);
     let (_requests, mut responses) = watch(&client).await;
     expired(&mut responses, 3).await;
-    let after = last.elapsed();
+    let after = restarted.elapsed();
     assert!(
         after < Duration::from_secs(SHORT_SECONDS as u64) + LATE,
         "expired after {after:?}"
     );
+}
+
+/// Returns the remaining TTL of lease 1.
+async fn time_to_live(client: &mut Client) -> i64 {
+    let request = LeaseTimeToLiveRequest { id: 1, keys: false };
+    let response = client.lease.lease_time_to_live(request).await;
+    response.expect("a response").into_inner().ttl
+}
+
+#[tokio::test]
+async fn downtime_and_stalls_do_not_count() {
+    const PAUSE: Duration = Duration::from_secs(4);
+    let program = Program::subject();
+    if matches!(program, Program::Etcd(_)) {
+        return support::skip("stalled lease", "etcd counts the time of a stall");
+    }
+    let directory = tempfile::tempdir().expect("a temporary directory");
+    let mut server = Server::start(&program, directory.path(), &[]);
+    let mut client = Client::connect(&server.endpoint()).await.expect("connects");
+    let begin = Instant::now();
+    grant(&mut client, 1, LONG_SECONDS).await;
+    server.kill();
+    tokio::time::sleep(PAUSE).await;
+    let server = Server::start(&program, directory.path(), &[]);
+    server.signal("STOP");
+    tokio::time::sleep(PAUSE).await;
+    server.signal("CONT");
+    let mut client = Client::connect(&server.endpoint()).await.expect("connects");
+    let left = time_to_live(&mut client).await;
+    // With `raft3`, the other members keep the cluster available during the stall.
+    let paused = PAUSE * if test_store() == "raft3" { 1 } else { 2 };
+    let least = LONG_SECONDS - (begin.elapsed() - paused).as_secs() as i64 - 2;
+    assert!(left >= least, "{left} is less than {least}");
+}
+
+#[tokio::test]
+async fn member_with_a_fast_wall_clock_does_not_shorten_leases() {
+    let Some(clock) = Clock::new("lease with a fast wall clock") else {
+        return;
+    };
+    clock.set_offset(2 * LONG_SECONDS);
+    for count in [1, 3] {
+        let all = Vec::from_iter(0..count);
+        let mut cluster = RaftCluster::new(count, &[]);
+        cluster.start_all();
+        let leader = cluster.leader(&all).await;
+        let begin = Instant::now();
+        grant(&mut cluster.client(leader).await, 1, LONG_SECONDS).await;
+        let fast = (leader + 1) % count;
+        cluster.kill(fast);
+        let mut command = cluster.command(fast);
+        clock.apply_to(&mut command);
+        cluster.start_as(fast, command);
+        let leader = cluster.leader(&all).await;
+        let mut client = cluster.client(fast).await;
+        let mut left = vec![time_to_live(&mut client).await];
+        if leader != fast {
+            let status = client.maintenance.status(StatusRequest {}).await;
+            let header = status.expect("a response").into_inner().header;
+            let target_id = header.expect("a header").member_id;
+            let mut old = cluster.client(leader).await.maintenance;
+            let moved = old.move_leader(MoveLeaderRequest { target_id }).await;
+            moved.expect("the leader changes");
+        }
+        // The other members follow the clock in the new leader's batches.
+        grant(&mut client, 2, LONG_SECONDS).await;
+        for member in all {
+            left.push(time_to_live(&mut cluster.client(member).await).await);
+        }
+        let least = LONG_SECONDS - begin.elapsed().as_secs() as i64 - 1;
+        assert!(left.iter().all(|left| *left >= least), "{left:?}");
+    }
 }

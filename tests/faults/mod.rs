@@ -6,7 +6,7 @@
 //! - `KVTOOL_FAULT_SEED`: the random seed. It reproduces the choices but not their timing.
 
 mod checker;
-mod clock;
+pub mod clock;
 mod network;
 mod testbed;
 

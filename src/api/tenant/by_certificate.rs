@@ -263,7 +263,10 @@ impl Shared {
         for entry in open.values_mut().filter(|entry| !entry.is_idle()) {
             entry.used = Instant::now();
         }
-        let is_over = |_: &String, entry: &mut Open| entry.used.elapsed() >= IDLE;
+        // The leases of an instance expire only while it is open.
+        let is_over = |_: &String, entry: &mut Open| {
+            entry.used.elapsed() >= IDLE && !entry.instance.has_just_written()
+        };
         open.extract_if(is_over).collect()
     }
 

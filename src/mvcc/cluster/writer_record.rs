@@ -8,6 +8,7 @@ use crate::error::{Error, Result};
 use crate::mvcc::keyspace::background::{Job, with_shutdown_timeout};
 use crate::mvcc::keyspace::blob::STALE_AGE_MS;
 use crate::mvcc::keyspace::identity::get_or_create;
+use crate::mvcc::keyspace::lease_clock::Stamp;
 use crate::mvcc::keyspace::{Layout, WriterRecord, successor};
 use crate::store::{
     ApplyError, Batch, BatchId, Consistency, Direction, Guard, Op, PageLimit, Store, View,
@@ -25,46 +26,60 @@ const PAGE: PageLimit = PageLimit {
 pub async fn register(store: &Store, layout: &Layout, now_ms: i64) -> Result<u64> {
     let writer = rand::random();
     let key = layout.writer(writer);
-    let none_yet = BatchId {
-        writer,
-        sequence: 0,
-    };
-    let mark = || vec![mark(layout, none_yet, now_ms, now_ms, false)];
-    get_or_create(store, &key, mark).await?;
+    let none_yet = unwritten(0, now_ms);
+    get_or_create(store, &key, || vec![mark(layout, writer, &none_yet)]).await?;
     Ok(writer)
 }
 
-/// Returns the op that records batch `id` as its writer's latest, along with the wall-clock time,
-/// the keyspace time and whether the writer is the leader.
-pub fn mark(layout: &Layout, id: BatchId, written_ms: i64, time_ms: i64, is_leader: bool) -> Op {
+/// Returns a stamp with all clocks at `now_ms`, for a state that no sequencer has written.
+fn unwritten(sequence: u64, now_ms: i64) -> Stamp {
     let record = WriterRecord {
-        sequence: id.sequence,
-        written_ms,
-        time_ms,
-        leads: is_leader,
+        sequence,
+        written_ms: now_ms,
+        time_ms: now_ms,
+        leads: false,
     };
-    Op::Set(layout.writer(id.writer), record.encode())
+    let lease_ms = Some(now_ms);
+    Stamp { record, lease_ms }
 }
 
-/// Returns the record of a writer's last applied batch, or `None` if it was garbage-collected.
-pub async fn last(view: &View, layout: &Layout, writer: u64) -> Result<Option<WriterRecord>> {
+/// Returns the time at which the lease clock of a restored keyspace starts, with the batch
+/// `sequence`. The first caller's `now_ms` is stored, so that all servers get the same result.
+pub async fn start_clock(
+    store: &Store,
+    layout: &Layout,
+    sequence: u64,
+    now_ms: i64,
+) -> Result<i64> {
+    let key = layout.meta(META_CLOCK);
+    let first = || vec![Op::Set(key.clone(), unwritten(sequence, now_ms).encode())];
+    let (_, record) = get_or_create(store, &key, first).await?;
+    Ok(Stamp::decode(record)?.lease_ms.unwrap_or(now_ms))
+}
+
+/// Returns the op that records `stamp` as the latest batch of `writer`.
+pub fn mark(layout: &Layout, writer: u64, stamp: &Stamp) -> Op {
+    Op::Set(layout.writer(writer), stamp.encode())
+}
+
+/// Returns the stamp of a writer's last applied batch, or `None` if it was garbage-collected.
+pub async fn last(view: &View, layout: &Layout, writer: u64) -> Result<Option<Stamp>> {
     let record = view.get(&layout.writer(writer)).await?;
-    record.map(WriterRecord::decode).transpose()
+    record.map(Stamp::decode).transpose()
 }
 
-/// Like [`last`], but falls back to the record saved on a clean shutdown. Either one gives the
-/// keyspace time.
-pub async fn last_known(view: &View, layout: &Layout, writer: u64) -> Result<Option<WriterRecord>> {
+/// Like [`last`], but falls back to the stamp saved on a clean shutdown.
+pub async fn last_known(view: &View, layout: &Layout, writer: u64) -> Result<Option<Stamp>> {
     if let Some(last) = last(view, layout, writer).await? {
         return Ok(Some(last));
     }
     let saved = view.get(&layout.meta(META_CLOCK)).await?;
-    saved.map(WriterRecord::decode).transpose()
+    saved.map(Stamp::decode).transpose()
 }
 
 /// Removes the record of a writer that is shutting down and has no batch with an unknown outcome.
-/// The most recent writer passes `saved`, from which the next one resumes the keyspace clock.
-pub async fn forget(store: &Store, layout: &Layout, writer: u64, saved: Option<WriterRecord>) {
+/// The most recent writer passes `saved`, from which the next one resumes the clocks.
+pub async fn forget(store: &Store, layout: &Layout, writer: u64, saved: Option<Stamp>) {
     let saved = saved.map(|saved| Op::Set(layout.meta(META_CLOCK), saved.encode()));
     let batch = Batch {
         id: BatchId {

@@ -9,6 +9,7 @@ use crate::mvcc::write::request::{Request, Response};
 use crate::mvcc::{lease, overlay};
 use crate::pb::etcdserverpb::*;
 use crate::store::{Direction, PageLimit, View};
+use std::time::Duration;
 
 /// Page size for scanning the attached keys of all leases.
 const PAGE: PageLimit = PageLimit {
@@ -96,9 +97,9 @@ impl Instance {
         };
         if let Some(record) = view.get(&layout.lease(request.id)).await? {
             let lease = LeaseRecord::decode(record)?;
-            let left_ms = lease.deadline_ms - self.inner.publisher.clock.now_ms();
+            let left_ms = lease.deadline_ms - self.inner.publisher.lease_clock.now_ms();
             // A lease that is being revoked over several revisions has a deadline far in the past.
-            response.ttl = (left_ms / 1000).max(-1);
+            response.ttl = (left_ms / 1000).min(lease.ttl_seconds).max(-1);
             response.granted_ttl = lease.ttl_seconds;
             if request.keys {
                 response.keys = overlay::attached_keys(&view, layout, request.id).await?;
@@ -135,6 +136,12 @@ impl Instance {
                 .map(|(id, _)| LeaseStatus { id })
                 .collect(),
         })
+    }
+
+    /// Returns whether this server has just written a batch, as it does every second while it
+    /// counts down leases. Closing the instance would stop that countdown.
+    pub(crate) fn has_just_written(&self) -> bool {
+        self.inner.publisher.lease_clock.since_stamp() < Duration::from_secs(5)
     }
 
     /// Rejects a caller that may not read every key attached to any lease. Uses one scan, because a

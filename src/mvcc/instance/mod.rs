@@ -48,7 +48,7 @@ use futures_util::future::ready;
 use futures_util::{FutureExt, Stream, StreamExt};
 use std::sync::Arc;
 use std::time::Duration;
-use tokio::sync::{Notify, Semaphore, broadcast, watch as state_watch};
+use tokio::sync::{Semaphore, broadcast, watch as state_watch};
 use tokio::task::JoinHandle;
 
 /// Bytes by which a watch response may exceed `--max-request-bytes` before it is fragmented.
@@ -138,10 +138,13 @@ impl Instance {
         let cache = Arc::new(Cache::new(options.cache_bytes, state.revision));
         let publisher = Arc::new(Publisher::new(cache, hub.clone(), size));
         if let Some(last) = writer_record::last_known(&view, &layout, state.batch.writer).await? {
-            publisher.clock.resume(&last);
+            publisher.clock.resume(&last.record);
+            // A stamp that was saved before the last batch can be arbitrarily old.
+            if last.record.sequence == state.batch.sequence {
+                publisher.lease_clock.resume(&last);
+            }
         }
         let stats = Arc::new(Stats::default());
-        let granted = Arc::new(Notify::new());
         let (done, deletion) = state_watch::channel(Deletion {
             complete,
             failure: None,
@@ -193,7 +196,6 @@ impl Instance {
             link: link.clone(),
             stats: stats.clone(),
             kept: KeptValues::new(tenant_limits.clone()),
-            granted: granted.clone(),
             failed: failed.clone(),
         };
         let timeout = options.request_timeout;
@@ -204,7 +206,6 @@ impl Instance {
                 job.clone(),
                 publisher.clone(),
                 sequencer.clone(),
-                granted,
             )),
             tokio::spawn(compaction::delete_forever(
                 job.clone(),

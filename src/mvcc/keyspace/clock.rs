@@ -1,9 +1,9 @@
-//! The wall clock, and the keyspace clock that lease deadlines refer to.
+//! The wall clock, and the keyspace clock that measures the age of tokens and revisions. Leases have
+//! a clock of their own (`lease_clock`).
 
 use crate::mvcc::keyspace::WriterRecord;
 use parking_lot::Mutex;
 use std::sync::atomic::{AtomicI64, Ordering};
-use std::time::Duration;
 #[cfg(not(test))]
 use std::time::{SystemTime, UNIX_EPOCH};
 use tokio::time::Instant;
@@ -11,13 +11,6 @@ use tokio::time::Instant;
 /// Assumed maximum time for a batch to commit, in milliseconds. It can be exceeded while the store
 /// is unreachable.
 const COMMIT_MS: i64 = 500;
-/// Interval of the ticks that are used to detect process stalls.
-const TICK: Duration = Duration::from_millis(500);
-/// A gap between ticks of at least this length means that the process was stalled, for example
-/// frozen.
-const MIN_STALL: Duration = Duration::from_secs(2);
-/// How long lease expiry is suspended after a stall, so that clients can retry their keep-alives.
-const STALL_GRACE: Duration = Duration::from_secs(3);
 /// Number of consecutive batches that must show this clock to be ahead before it is set back. Fewer
 /// could simply have been delayed.
 const SAMPLES_TO_SET_BACK: usize = 3;
@@ -42,10 +35,10 @@ pub fn now_ms() -> i64 {
     BEGIN_MS + elapsed.as_millis() as i64
 }
 
-/// The keyspace clock, which determines when leases expire.
+/// The keyspace clock: the time on which the servers of a keyspace agree.
 ///
 /// It starts at the wall-clock time and then advances monotonically, so stepping the system clock
-/// expires no lease. The servers of a keyspace synchronize it to the timestamps in the leader's
+/// expires no token. The servers of a keyspace synchronize it to the timestamps in the leader's
 /// batches, however much their wall clocks differ. Until a server has seen such a batch, it relies
 /// on its own wall clock.
 #[derive(Debug)]
@@ -55,10 +48,6 @@ pub struct Clock {
     started_ms: AtomicI64,
     /// Lower bounds on how far this clock is ahead, one per recent batch.
     ahead_ms: Mutex<Vec<i64>>,
-    /// The end of the current grace period, during which no lease expires.
-    grace_until: Mutex<Instant>,
-    /// The time of the last tick, if stall detection is running.
-    ticked: Mutex<Option<Instant>>,
 }
 
 impl Default for Clock {
@@ -68,8 +57,6 @@ impl Default for Clock {
             started,
             started_ms: AtomicI64::new(now_ms()),
             ahead_ms: Mutex::default(),
-            grace_until: Mutex::new(started),
-            ticked: Mutex::default(),
         }
     }
 }
@@ -85,49 +72,11 @@ impl Clock {
         self.started_ms.load(Ordering::Relaxed)
     }
 
-    /// Suspends lease expiry for the given time.
-    pub fn suspend_expiry(&self, time: Duration) {
-        *self.grace_until.lock() = Instant::now() + time;
-    }
-
-    /// Returns whether lease expiry is suspended. Also suspends it after a stall, since keep-alives
-    /// sent during the stall are only now being read.
-    pub fn is_expiry_suspended(&self) -> bool {
-        let (now, mut until) = (Instant::now(), self.grace_until.lock());
-        let mut ticked = self.ticked.lock();
-        if ticked.is_some_and(|at| now - at >= MIN_STALL) {
-            *ticked = Some(now);
-            *until = (*until).max(now + STALL_GRACE);
-        }
-        now < *until
-    }
-
-    /// Ticks periodically, so that a stall can be detected.
-    pub async fn tick_forever(&self) {
-        loop {
-            self.is_expiry_suspended();
-            *self.ticked.lock() = Some(Instant::now());
-            tokio::time::sleep(TICK).await;
-        }
-    }
-
-    /// Returns the keyspace time to compare lease deadlines with, for a request that was received
-    /// at `at`.
-    pub fn expiry_time_ms(&self, at: Instant) -> i64 {
-        if self.is_expiry_suspended() {
-            // Only a lease that is already being revoked has deadline 0.
-            return 0;
-        }
-        // Reading the clocks in this order errs towards a later time.
-        let ago_ms = at.elapsed().as_millis() as i64;
-        self.now_ms() - ago_ms
-    }
-
     /// Resumes from the last writer's clock: equally far behind the wall clock, but never before
     /// its last batch.
     ///
     /// An offset ahead of the wall clock is not adopted. The last writer's wall clock may have been
-    /// wrong, and leases may expire late but never early.
+    /// wrong, and tokens may expire late but never early.
     pub fn resume(&self, last: &WriterRecord) {
         let ahead_ms = last.time_ms.saturating_sub(last.written_ms);
         self.started_ms
@@ -151,7 +100,7 @@ impl Clock {
     /// timestamp `time_ms` and was committed between `since_ms` and `until_ms` on this clock.
     ///
     /// The clock is moved forward immediately. It is set back only after several consecutive
-    /// batches agree, because deadlines written by a slow clock expire early on other servers.
+    /// batches agree, because tokens issued by a slow clock expire early on other servers.
     pub fn synchronize(&self, time_ms: i64, since_ms: i64, until_ms: i64) {
         let mut ahead_ms = self.ahead_ms.lock();
         ahead_ms.push(since_ms - time_ms - COMMIT_MS);
@@ -196,20 +145,6 @@ mod tests {
             clock.synchronize(time_ms, before, before + 100);
             assert_eq!(clock.now_ms() - begin, expected_ms, "{time_ms}");
         }
-    }
-
-    #[tokio::test(start_paused = true)]
-    async fn expiry_is_suspended_after_a_stall() {
-        let clock = Clock::default();
-        tokio::select! {
-            () = clock.tick_forever() => {}
-            () = tokio::time::sleep(Duration::from_secs(60)) => {}
-        }
-        assert!(!clock.is_expiry_suspended());
-        tokio::time::advance(MIN_STALL).await;
-        assert!(clock.is_expiry_suspended());
-        tokio::time::advance(STALL_GRACE).await;
-        assert!(clock.is_expiry_suspended());
     }
 
     #[tokio::test(start_paused = true)]

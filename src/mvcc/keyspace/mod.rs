@@ -29,6 +29,7 @@ pub(crate) mod clock;
 mod counts;
 pub(crate) mod identity;
 mod layout;
+pub(crate) mod lease_clock;
 pub(crate) mod lookup;
 mod peer;
 mod records;
@@ -109,7 +110,7 @@ impl Revision {
 /// time left when it is due.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Due {
-    /// The time of the check, in milliseconds since the Unix epoch.
+    /// The time of the check, in milliseconds on the lease clock.
     pub due_ms: i64,
     /// The lease ID.
     pub lease: i64,

@@ -124,7 +124,7 @@ pub struct Replaced {
 pub struct LeaseRecord {
     /// The granted TTL.
     pub ttl_seconds: i64,
-    /// The expiry time, in milliseconds since the Unix epoch.
+    /// The expiry time, in milliseconds on the lease clock.
     pub deadline_ms: i64,
     /// The time of its entry in subspace `d`.
     pub due_ms: i64,

@@ -1,10 +1,11 @@
 //! Lease grant, renewal, revocation and expiry. The background task that finds expired leases is in
 //! `maintenance::lease_expiry`.
 //!
-//! A lease is stored with an absolute deadline, so it neither gains nor loses time on a restart or
-//! leader change. An entry in subspace `d`, ordered by time, schedules its expiry check, and the
-//! leader scans these entries. A keep-alive rewrites only the lease record; the entry is moved when
-//! it comes due.
+//! A lease is stored with a deadline on the lease clock (`keyspace::lease_clock`), so it keeps its
+//! remaining time across a restart, an outage or a leader change.
+//!
+//! An entry in subspace `d`, ordered by time, schedules its expiry check, and the leader scans these
+//! entries. A keep-alive rewrites only the lease record; the entry is moved when it comes due.
 //!
 //! A client that renews in time keeps its lease. A failed leader may have received a keep-alive
 //! without responding, so a server briefly suspends expiry:
@@ -108,7 +109,7 @@ pub async fn keep_alive(
     }
     lease.deadline_ms = deadline_ms(overlay, lease.ttl_seconds);
     if lease.deadline_ms < lease.due_ms {
-        // The server that scheduled the check had not synchronized its clock yet.
+        // The clock was set back after the check was scheduled.
         reschedule(overlay, request.id, lease);
     } else {
         overlay.set_lease(request.id, Some(lease));
@@ -246,8 +247,9 @@ fn move_entry(overlay: &mut Overlay, id: i64, lease: LeaseRecord, due_ms: i64) -
     moved
 }
 
-/// Returns the keyspace time `ttl_seconds` from now, in milliseconds.
+/// Returns the time on the lease clock `ttl_seconds` from now, in milliseconds.
 fn deadline_ms(overlay: &Overlay, ttl_seconds: i64) -> i64 {
     let now_ms = overlay.clock().now_ms();
+    let now_ms = now_ms.saturating_add(overlay.lease_margin_ms);
     now_ms.saturating_add(ttl_seconds.saturating_mul(1000))
 }

@@ -1,7 +1,6 @@
 //! Helpers for lease records and their scheduled expiry checks.
 
 use crate::error::Result;
-use crate::mvcc::keyspace::clock::now_ms;
 use crate::mvcc::keyspace::{Due, Layout, LeaseRecord, successor};
 use crate::store::{Direction, PageLimit, View};
 
@@ -22,10 +21,10 @@ pub fn undated(ttl_seconds: i64, left_seconds: i64) -> LeaseRecord {
     }
 }
 
-/// Starts a lease's TTL now. Returns the updated lease and its expiry check, or `None` if it was
-/// already started.
-pub fn dated(id: i64, lease: LeaseRecord) -> Option<(LeaseRecord, Due)> {
-    let deadline_ms = now_ms().saturating_add(lease.deadline_ms);
+/// Starts a lease's TTL at `now_ms`. Returns the updated lease and its expiry check, or `None` if
+/// it was already started.
+pub fn dated(id: i64, lease: LeaseRecord, now_ms: i64) -> Option<(LeaseRecord, Due)> {
+    let deadline_ms = now_ms.saturating_add(lease.deadline_ms);
     let dated = LeaseRecord {
         deadline_ms,
         due_ms: deadline_ms,

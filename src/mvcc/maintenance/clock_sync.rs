@@ -1,12 +1,11 @@
-//! Synchronizes the keyspace clocks of all servers, so that they agree on when leases expire.
+//! Synchronizes the clocks of all servers, so that they agree on when tokens and leases expire.
 
 use crate::mvcc::cluster::writer_record;
-use crate::mvcc::keyspace::Due;
 use crate::mvcc::keyspace::background::Job;
 use crate::mvcc::keyspace::clock::Clock;
 use crate::mvcc::publish::Publisher;
 use crate::mvcc::write::queue::Handle;
-use crate::mvcc::write::request::{Call, Request};
+use crate::mvcc::write::request::Call;
 use crate::store::Consistency;
 use std::collections::HashSet;
 use std::sync::Arc;
@@ -16,16 +15,11 @@ use tokio::time::Instant;
 /// How often a server checks the clock of each other writing server.
 const CLOCK_INTERVAL: Duration = Duration::from_secs(1);
 
-/// Keeps this server's keyspace clock in sync with the leader's, since the leader expires leases.
+/// Keeps this server's clocks in sync with the leader's.
 ///
 /// Other servers follow the timestamps in the leader's batches. If the leader sees a batch with an
 /// inconsistent timestamp, it commits a no-op batch for that server to synchronize to.
 pub async fn sync_clock_forever(job: Job, publisher: Arc<Publisher>, sequencer: Handle) {
-    /// Matches no lease, so checking it commits a batch without changing anything.
-    const NOTHING_DUE: Due = Due {
-        due_ms: 0,
-        lease: 0,
-    };
     let (clock, mut states) = (&publisher.clock, publisher.states());
     let (mut checked, mut since) = (HashSet::new(), Instant::now());
     while states.changed().await.is_ok() {
@@ -49,14 +43,16 @@ pub async fn sync_clock_forever(job: Job, publisher: Arc<Publisher>, sequencer: 
         // Errors are ignored, because any later batch works as well.
         if checked.insert(writer)
             && let Ok(view) = job.store.view(Consistency::Linearizable).await
-            && let Ok(Some(last)) = writer_record::last(&view, &job.layout, writer).await
+            && let Ok(Some(stamp)) = writer_record::last(&view, &job.layout, writer).await
         {
-            let until_ms = clock.now_ms();
+            let (last, until_ms) = (stamp.record, clock.now_ms());
+            // The tailer does not see the stamps of relayed batches.
+            let lease_clock = &publisher.lease_clock;
+            lease_clock.observe(&stamp, is_leader, job.runs_everywhere);
             if !is_leader && (last.leads || job.runs_everywhere) {
                 clock.synchronize(last.time_ms, since_ms, until_ms);
             } else if is_leader && Clock::contradicts(last.time_ms, since_ms, until_ms) {
-                let batch = Call::internal(Request::LeaseExpire(NOTHING_DUE));
-                let _ = sequencer.submit(batch).await;
+                let _ = sequencer.submit(Call::no_op()).await;
             }
         }
     }

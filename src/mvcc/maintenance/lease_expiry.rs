@@ -1,9 +1,9 @@
-//! The leader's background task that revokes expired leases.
+//! The leader's background task that revokes expired leases, and keeps the lease clock running.
 
 use crate::error::{Error, Result};
 use crate::mvcc::keyspace::Due;
 use crate::mvcc::keyspace::background::{Job, pause_after};
-use crate::mvcc::keyspace::clock::Clock;
+use crate::mvcc::keyspace::lease_clock::{CHECKPOINT_INTERVAL, LeaseClock};
 use crate::mvcc::lease::{
     FULL_SCAN_INTERVAL, LEADER_CHANGE_GRACE, LOST_LEADER_GRACE, MAX_EXPIRING_LEASES,
 };
@@ -14,7 +14,6 @@ use crate::store::{Consistency, Direction, Leadership, PageLimit, StoreError};
 use futures_util::future::join_all;
 use std::sync::Arc;
 use std::time::Duration;
-use tokio::sync::Notify;
 use tokio::time::Instant;
 
 /// Page size for scanning the expiry schedule.
@@ -22,9 +21,9 @@ const PAGE: PageLimit = PageLimit {
     items: MAX_EXPIRING_LEASES,
     bytes: 1 << 20,
 };
-/// How often the leader polls for leases granted by other servers. A fraction of
-/// [`MIN_TTL_SECONDS`](crate::mvcc::lease::MIN_TTL_SECONDS), so that it sees every lease before it expires. Also
-/// the polling interval while expiry is suspended.
+/// How often the leader looks for new leases and confirms the lease clock. A fraction of
+/// [`MIN_TTL_SECONDS`](crate::mvcc::lease::MIN_TTL_SECONDS), so that it sees every lease before it
+/// expires.
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
 /// How far before the previous scan's position a scan starts, in milliseconds. An entry may be
 /// committed late, or by a server whose clock is behind.
@@ -36,13 +35,8 @@ const RETRY_PAUSE: Duration = Duration::from_millis(500);
 const OUTAGE_MIN: Duration = Duration::from_secs(2);
 
 /// Revokes expired leases while this server is the leader, and suspends expiry after every leader
-/// change. `granted` is notified when this server grants a lease.
-pub async fn expire_forever(
-    job: Job,
-    publisher: Arc<Publisher>,
-    sequencer: Handle,
-    granted: Arc<Notify>,
-) {
+/// change.
+pub async fn expire_forever(job: Job, publisher: Arc<Publisher>, sequencer: Handle) {
     let (mut leadership, mut leader) = (job.leadership.clone(), None);
     loop {
         let leader_change = async {
@@ -52,24 +46,26 @@ pub async fn expire_forever(
             };
             leadership.wait_for(is_new_leader).await.is_ok()
         };
-        let expiry = Expiry::new(job.clone(), &publisher.clock, &sequencer);
+        let expiry = Expiry::new(job.clone(), &publisher.lease_clock, &sequencer);
         tokio::select! {
             // A new leader must see the leader change before it expires anything.
             biased;
             true = leader_change => {}
-            () = expiry.run(&granted) => return,
-            // A standalone server does not detect stalls: etcd also expires leases right after one.
-            () = publisher.clock.tick_forever(), if job.store.is_shared() => {}
+            () = expiry.run() => return,
+            // A standalone server needs no grace after a stall, because no client has given up on
+            // it for another server.
+            () = publisher.lease_clock.tick_forever(), if job.store.is_shared() => {}
         }
         // This applies to every server, since non-leaders can renew leases too.
-        publisher.clock.suspend_expiry(LEADER_CHANGE_GRACE);
+        publisher.lease_clock.suspend_expiry(LEADER_CHANGE_GRACE);
+        publisher.lease_clock.discard_unconfirmed();
     }
 }
 
 /// The state of the periodic scan for expired leases.
 struct Expiry<'a> {
     job: Job,
-    clock: &'a Clock,
+    clock: &'a LeaseClock,
     sequencer: &'a Handle,
     /// Where the next scan starts.
     from: Due,
@@ -80,7 +76,7 @@ struct Expiry<'a> {
 }
 
 impl<'a> Expiry<'a> {
-    fn new(job: Job, clock: &'a Clock, sequencer: &'a Handle) -> Self {
+    fn new(job: Job, clock: &'a LeaseClock, sequencer: &'a Handle) -> Self {
         Self {
             job,
             clock,
@@ -92,14 +88,14 @@ impl<'a> Expiry<'a> {
     }
 
     /// Revokes expired leases while this server is the leader, until the store is dropped.
-    async fn run(mut self, granted: &Notify) {
+    async fn run(mut self) {
         while self.job.wait_to_lead().await {
             if self.last_full_scan.elapsed() >= FULL_SCAN_INTERVAL {
                 (self.from, self.last_full_scan) = (shortly_before(0), Instant::now());
             }
             let begin = Instant::now();
             let pause = match self.scan().await {
-                Ok(pause) => pause,
+                Ok(pause) => pause.min(POLL_INTERVAL),
                 Err(Error::Stopped) => return,
                 Err(error) => {
                     tracing::warn!(%error, "could not scan for expired leases");
@@ -108,18 +104,10 @@ impl<'a> Expiry<'a> {
                         let since = *self.outage.get_or_insert(begin);
                         self.suspend_after_outage(since);
                     }
-                    Some(pause_after(&error, RETRY_PAUSE))
+                    pause_after(&error, RETRY_PAUSE)
                 }
             };
-            let pause = if self.job.store.is_shared() {
-                Some(pause.map_or(POLL_INTERVAL, |pause| pause.min(POLL_INTERVAL)))
-            } else {
-                pause
-            };
-            tokio::select! {
-                () = granted.notified() => {}
-                () = tokio::time::sleep(pause.unwrap_or_default()), if pause.is_some() => {}
-            }
+            tokio::time::sleep(pause).await;
         }
     }
 
@@ -131,12 +119,11 @@ impl<'a> Expiry<'a> {
         }
     }
 
-    /// Expires one page of due leases. Returns the time until the next scan, or `None` if no lease
-    /// is scheduled.
+    /// Expires one page of due leases. Returns the longest time until the next scan.
     ///
     /// The next scan starts shortly before the first due lease that is not corrupt or, without one,
     /// shortly before the current time.
-    async fn scan(&mut self) -> Result<Option<Duration>> {
+    async fn scan(&mut self) -> Result<Duration> {
         let view = self.job.store.view(Consistency::Linearizable).await?;
         if self.from.due_ms > self.clock.now_ms() {
             // The clock was set back since the last scan.
@@ -145,27 +132,34 @@ impl<'a> Expiry<'a> {
         let start = self.job.layout.due(self.from);
         let (_, end) = self.job.layout.subspace(b'd');
         let page = view.scan(&start, &end, PAGE, Direction::Forward).await?;
+        self.clock.confirm();
         if let Some(since) = self.outage.take() {
             self.suspend_after_outage(since);
         }
         let (now_ms, mut due) = (self.clock.now_ms(), Vec::new());
-        let mut next = None;
+        let mut next = POLL_INTERVAL;
         for (key, _) in &page.items {
             let entry = self.job.layout.due_entry(key)?;
             if entry.due_ms > now_ms {
-                next = Some(Duration::from_millis(entry.due_ms.abs_diff(now_ms)));
+                next = Duration::from_millis(entry.due_ms.abs_diff(now_ms));
                 break;
             }
             due.push(entry);
         }
         self.from = shortly_before(due.first().map_or(now_ms, |first| first.due_ms));
-        if due.is_empty() || !self.job.leads() {
+        if page.items.is_empty() || !self.job.leads() {
             return Ok(next);
         }
-        if self.clock.is_expiry_suspended() {
-            return Ok(Some(POLL_INTERVAL));
+        if !due.is_empty() && !self.clock.is_expiry_suspended() {
+            return self.expire_due(&due, now_ms).await;
         }
-        self.expire_due(&due, now_ms).await.map(Some)
+        let begin = Instant::now();
+        if self.clock.since_stamp() >= CHECKPOINT_INTERVAL
+            && let Err(error) = self.sequencer.submit(Call::no_op()).await
+        {
+            tracing::debug!(%error, "could not record the lease clock");
+        }
+        Ok(next.saturating_sub(begin.elapsed()))
     }
 
     /// Expires the leases that were due at `now_ms`. Returns the time until the next scan.

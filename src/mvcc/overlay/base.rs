@@ -3,7 +3,7 @@
 use crate::error::Result;
 use crate::mvcc::auth::Rules;
 use crate::mvcc::cache::Snapshot;
-use crate::mvcc::keyspace::clock::Clock;
+use crate::mvcc::keyspace::lease_clock::LeaseClock;
 use crate::mvcc::keyspace::{Current, KeyRange, Layout, State, lookup};
 use crate::mvcc::publish::Publisher;
 use crate::store::{Consistency, Store, StoreError, View};
@@ -62,8 +62,8 @@ impl Base {
     }
 
     /// Returns the clock that lease deadlines refer to.
-    pub fn clock(&self) -> &Clock {
-        &self.feed.clock
+    pub fn clock(&self) -> &LeaseClock {
+        &self.feed.lease_clock
     }
 
     /// Returns a view at this state, opening it on first use.

@@ -13,7 +13,7 @@ use crate::error::{Error, Result};
 use crate::mvcc::auth::Rules;
 use crate::mvcc::cache::Snapshot;
 use crate::mvcc::keyspace::arena::Arena;
-use crate::mvcc::keyspace::clock::Clock;
+use crate::mvcc::keyspace::lease_clock::LeaseClock;
 use crate::mvcc::keyspace::{
     BLOB_THRESHOLD_BYTES, BlobRef, Change, Current, KeyRange, KeyTransition, Layout, LeaseRecord,
     Revision, State, Value, blob,
@@ -76,6 +76,8 @@ pub struct Overlay {
     pub kept_bytes_max: u64,
     /// Whether other servers hold replicas, which may be intact where this copy is corrupt.
     pub has_replicas: bool,
+    /// What to add to each lease deadline. See [`LeaseClock::margin_ms`].
+    pub lease_margin_ms: i64,
     /// The changed keys.
     keys: KeyOverlay,
     /// The current version of every key that was read or changed.
@@ -152,6 +154,7 @@ impl Overlay {
             batch_bytes: usize::MAX,
             kept_bytes_max: u64::MAX,
             has_replicas: false,
+            lease_margin_ms: 0,
             keys: KeyOverlay::new(),
             known: HashMap::with_capacity(KEYS_EXPECTED),
             turns: Vec::new(),
@@ -177,7 +180,7 @@ impl Overlay {
     }
 
     /// Returns the clock that lease deadlines refer to.
-    pub fn clock(&self) -> &Clock {
+    pub fn clock(&self) -> &LeaseClock {
         self.base.clock()
     }
 

@@ -10,8 +10,9 @@ pub(crate) mod tailer;
 use super::commit::Committed;
 use crate::mvcc::auth::RulesCache;
 use crate::mvcc::cache::Cache;
-use crate::mvcc::keyspace::State;
-use crate::mvcc::keyspace::clock::Clock;
+use crate::mvcc::keyspace::clock::{self, Clock};
+use crate::mvcc::keyspace::lease_clock::{LeaseClock, Stamp};
+use crate::mvcc::keyspace::{State, WriterRecord};
 use crate::mvcc::tenant::usage::Size;
 use crate::mvcc::watch::Hub;
 use parking_lot::Mutex;
@@ -27,8 +28,10 @@ pub struct Publisher {
     pub rules: RulesCache,
     /// Storage used by the instance.
     pub size: Size,
-    /// The clock that lease deadlines refer to.
+    /// The clock that measures the age of tokens and revisions.
     pub clock: Clock,
+    /// The clock that lease deadlines refer to.
+    pub lease_clock: LeaseClock,
     hub: Arc<Hub>,
     order: Mutex<()>,
 }
@@ -41,6 +44,7 @@ impl Publisher {
             rules: RulesCache::default(),
             size,
             clock: Clock::default(),
+            lease_clock: LeaseClock::new(clock::now_ms()),
             hub,
             order: Mutex::new(()),
         }
@@ -68,6 +72,7 @@ impl Publisher {
             return;
         }
         self.size.note(&batch);
+        self.lease_clock.confirm();
         // Update the cache first, so that a task woken by the new state finds it in the cache.
         let Committed {
             from,
@@ -80,6 +85,18 @@ impl Publisher {
         self.cache
             .apply(from, state.revision, changes, turns, intake);
         self.hub.publish(state, batch.commits);
+    }
+
+    /// Returns the stamp for this server's batch `sequence`, with the current time on each clock.
+    pub fn stamp(&self, sequence: u64, is_leader: bool) -> Stamp {
+        let record = WriterRecord {
+            sequence,
+            written_ms: clock::now_ms(),
+            time_ms: self.clock.now_ms(),
+            leads: is_leader,
+        };
+        let lease_ms = Some(self.lease_clock.stamp_ms());
+        Stamp { record, lease_ms }
     }
 
     /// Returns whether the instance has any watchers.

@@ -269,12 +269,15 @@ impl Tailer {
             let last = writer_record::last(view, &self.job.layout, state.batch.writer);
             let (rollback_check, pulled, last) = tokio::join!(rollback_check, pull, last);
             rollback_check?;
-            // A server that was stalled may still consider itself the leader, and its next batch
-            // must not carry an old timestamp.
-            if let Some(last) = last?
-                && last.leads
-            {
-                self.publisher.clock.advance(last.time_ms);
+            if let Some(last) = last?.filter(|_| state.batch.writer != self.job.writer) {
+                // A server that was stalled may still consider itself the leader, and its next
+                // batch must not carry an old timestamp.
+                if last.record.leads {
+                    self.publisher.clock.advance(last.record.time_ms);
+                }
+                let is_leader = self.job.leadership.borrow().is_leader;
+                let clock = &self.publisher.lease_clock;
+                clock.observe(&last, is_leader, self.job.runs_everywhere);
             }
             let batch = match pulled.unwrap_or(Ok(None))? {
                 Some(changes) => self.committed(known.revision, *state, changes),
@@ -297,7 +300,7 @@ impl Tailer {
             return Ok(());
         }
         let last = writer_record::last(view, &self.job.layout, known.batch.writer).await?;
-        let is_undone = last.is_some_and(|last| last.sequence < known.batch.sequence);
+        let is_undone = last.is_some_and(|last| last.record.sequence < known.batch.sequence);
         match is_undone || state.lacks(known) {
             true => Err(Error::InstanceRestored),
             false => Ok(()),

@@ -9,7 +9,10 @@
 
 use crate::error::Result;
 use crate::mvcc::auth::new_secret;
-use crate::mvcc::keyspace::{Layout, LeaseRecord, State, identity, lookup, retention, successor};
+use crate::mvcc::cluster::writer_record;
+use crate::mvcc::keyspace::{
+    Layout, LeaseRecord, State, clock, identity, lookup, retention, successor,
+};
 use crate::mvcc::lease;
 use crate::store::{
     ApplyError, Batch, BatchId, Consistency, Direction, Guard, Op, PageLimit, Store,
@@ -49,6 +52,8 @@ pub async fn initialize_restored(store: &Store, layout: &Layout) -> Result<()> {
             return Ok(());
         }
     }
+    let start = writer_record::start_clock(store, layout, INITIALIZED.sequence, clock::now_ms());
+    let now_ms = start.await?;
     let (mut from, end) = layout.subspace(b'l');
     loop {
         let view = store.view(Consistency::Linearizable).await?;
@@ -57,7 +62,7 @@ pub async fn initialize_restored(store: &Store, layout: &Layout) -> Result<()> {
         for (key, record) in &page.items {
             let stored = LeaseRecord::decode(record.clone())?;
             let id = layout.lease_id(key)?;
-            if let Some((lease, due)) = lease::dated(id, stored) {
+            if let Some((lease, due)) = lease::dated(id, stored, now_ms) {
                 dated.push(Op::Set(key.clone(), lease.encode()));
                 dated.push(Op::Set(layout.due(due), Default::default()));
             }

@@ -176,7 +176,7 @@ pub async fn connect_forever(
                 };
                 // Suspend expiry first, because this server evaluates keep-alives itself from now
                 // on.
-                tailer.publisher.clock.suspend_expiry(grace);
+                tailer.publisher.lease_clock.suspend_expiry(grace);
                 // Requests in flight keep the link alive until their responses arrive.
                 links.send_replace(None);
                 tailer.end_relay();

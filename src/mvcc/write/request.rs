@@ -107,6 +107,13 @@ impl Call {
         Self::new(Caller::Server, request)
     }
 
+    /// Creates a call that commits a batch without changing anything. The batch records the clocks.
+    pub(crate) fn no_op() -> Self {
+        // This expiry check matches no lease.
+        let (due_ms, lease) = (0, 0);
+        Self::internal(Request::LeaseExpire(Due { due_ms, lease }))
+    }
+
     /// Checks alarms and permissions, then applies the request on top of the batch's earlier
     /// changes.
     ///
@@ -236,7 +243,7 @@ impl Request {
                 false => return Err(Error::Timeout),
             },
             Request::LeaseExpire(due) => {
-                let received_ms = overlay.clock().expiry_time_ms(since);
+                let received_ms = overlay.clock().check_time_ms(since, due.due_ms);
                 Response::LeaseExpire(lease::expire_or_postpone(overlay, *due, received_ms).await?)
             }
             Request::Alarm(alarm) => Response::Alarm(alarm::change(overlay, alarm).await?),

@@ -225,3 +225,17 @@ fn a_certificate_names_one_instance_or_none() {
     }
     assert!("certificate".parse::<Rule>().is_err());
 }
+
+/// The leases of a closed instance would never expire.
+#[tokio::test(start_paused = true)]
+async fn instance_stays_open_until_its_leases_have_expired() {
+    let tenants = tenants(1).await;
+    let instance = tenants.enter(&origin("one")).await.unwrap();
+    let ttl = 2 * IDLE.as_secs() as i64;
+    let grant = crate::pb::etcdserverpb::LeaseGrantRequest { ttl, id: 1 };
+    instance.lease_grant(grant).await.unwrap();
+    for unused in [0, 1] {
+        tokio::time::sleep(IDLE * 3 / 2).await;
+        assert_eq!(tenants.0.take_unused().len(), unused);
+    }
+}

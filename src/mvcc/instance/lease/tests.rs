@@ -3,6 +3,7 @@ use crate::error::Error;
 use crate::mvcc::Options;
 use crate::mvcc::keyspace::WriterRecord;
 use crate::mvcc::keyspace::clock;
+use crate::mvcc::keyspace::lease_clock::Stamp;
 use crate::mvcc::tests::auth::{log_in, open, set_up};
 use crate::mvcc::tests::servers;
 use crate::mvcc::tests::servers::{FOLLOWS, FOREVER, LEADS, Server};
@@ -39,6 +40,82 @@ async fn with_leases() -> (Server, Instance) {
         server.instance.put(leased(id)).await.unwrap();
     }
     (server, alice)
+}
+
+/// Sets a server's lease clock forward or back.
+fn shift_lease_clock(server: &Server, by_ms: i64) {
+    let publisher = &server.instance.inner.publisher;
+    let now = publisher.stamp(0, false);
+    let lease_ms = now.lease_ms.map(|now_ms| now_ms + by_ms);
+    publisher.lease_clock.resume(&Stamp { lease_ms, ..now });
+}
+
+/// Returns the remaining TTL of a lease.
+async fn time_to_live(server: &Server, id: i64) -> i64 {
+    let request = LeaseTimeToLiveRequest { id, keys: false };
+    let response = server.instance.lease_time_to_live(request).await;
+    response.unwrap().ttl
+}
+
+/// Time passes while no server runs, or the next server's wall clock is ahead.
+#[tokio::test(start_paused = true)]
+async fn lease_keeps_its_remaining_time_across_a_restart() {
+    for (memory, is_crash) in [(Memory::new(), false), (Memory::shared(), true)] {
+        let first = Server::open(&memory, "one", LEADS).await;
+        let id = first.grant(100).await;
+        sleep(Duration::from_millis(30_200)).await;
+        if is_crash {
+            first.store.set_rates(Rates {
+                unavailable: 1.0,
+                unknown_lost: 1.0,
+                ..Rates::default()
+            });
+        }
+        first.instance.close().await;
+        sleep(Duration::from_secs(600)).await;
+        let second = Server::open(&memory, "one", LEADS).await;
+        let left = time_to_live(&second, id).await;
+        assert!((69..=71).contains(&left), "{left}");
+        sleep(Duration::from_secs(69)).await;
+        assert_eq!(servers::keys(&memory, b'l').await.len(), 1);
+        sleep(Duration::from_secs(3)).await;
+        assert!(servers::keys(&memory, b'l').await.is_empty());
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn outages_and_stalls_do_not_count() {
+    for memory in [Memory::new(), Memory::shared()] {
+        let server = Server::open(&memory, "one", LEADS).await;
+        let id = server.grant(100).await;
+        sleep(Duration::from_secs(10)).await;
+        server.store.set_rates(Rates {
+            unavailable: 1.0,
+            ..Rates::default()
+        });
+        sleep(Duration::from_secs(600)).await;
+        server.store.set_rates(Rates::default());
+        sleep(Duration::from_secs(10)).await;
+        // No task runs during this time.
+        tokio::time::advance(Duration::from_secs(600)).await;
+        sleep(Duration::from_secs(10)).await;
+        let left = time_to_live(&server, id).await;
+        assert!((69..=72).contains(&left), "{left}");
+    }
+}
+
+/// The server cannot reach the leader, and has seen no batch for an hour.
+#[tokio::test(start_paused = true)]
+async fn lease_granted_by_a_slow_clock_gets_its_whole_ttl() {
+    let memory = Memory::shared();
+    let _leader = Server::open(&memory, "one", LEADS).await;
+    let other = Server::open(&memory, "two", FOLLOWS).await;
+    sleep(Duration::from_secs(3600)).await;
+    other.grant(10).await;
+    sleep(Duration::from_millis(9990)).await;
+    assert_eq!(servers::keys(&memory, b'l').await.len(), 1);
+    sleep(Duration::from_secs(1)).await;
+    assert!(servers::keys(&memory, b'l').await.is_empty());
 }
 
 /// etcd also raises the minimum TTL when the election timeout is longer.
@@ -150,11 +227,11 @@ async fn single_member_does_not_suspend_expiry() {
     assert!(instance.leadership().borrow().leader.is_some());
     // Let the background tasks run once.
     sleep(Duration::from_millis(1)).await;
-    assert!(!instance.inner.publisher.clock.is_expiry_suspended());
+    assert!(!instance.inner.publisher.lease_clock.is_expiry_suspended());
     instance.close().await;
 }
 
-/// The wall clock is stepped while the server runs, which must not affect leases even after a
+/// The wall clock is stepped while the server runs, which must not affect tokens even after a
 /// restart.
 #[tokio::test(start_paused = true)]
 async fn keyspace_clock_resumes_after_restart() {
@@ -212,12 +289,7 @@ async fn stalled_server_does_not_grant_expired_lease() {
     let memory = Memory::shared();
     let frozen = Server::open(&memory, "one", LEADS).await;
     let leader = Server::open(&memory, "two", LEADS).await;
-    frozen.instance.inner.publisher.clock.resume(&WriterRecord {
-        sequence: 0,
-        written_ms: 20_000,
-        time_ms: 0,
-        leads: false,
-    });
+    shift_lease_clock(&frozen, -20_000);
     leader.put("a", "b", 0).await;
     let id = frozen.grant(15).await;
     assert_eq!(leader.keep_alive(id).await, 15);
@@ -243,7 +315,7 @@ async fn listing_many_leases_needs_few_reads() {
     assert_eq!(refused.err(), Some(Error::PermissionDenied));
 }
 
-/// The wall clocks differ by minutes, and the next leader must not expire live leases.
+/// The clocks differ by minutes, and the next leader must not expire live leases.
 #[tokio::test(start_paused = true)]
 async fn servers_with_skewed_clocks_agree_on_lease_ttl() {
     const TTL_SECONDS: i64 = 60;
@@ -256,9 +328,7 @@ async fn servers_with_skewed_clocks_agree_on_lease_ttl() {
     leader.instance.lease_grant(lease).await.unwrap();
     for skew_ms in [300_000, -300_000] {
         let other = Server::open(&memory, "two", FOLLOWS).await;
-        let clock = &other.instance.inner.publisher.clock;
-        let now_ms = clock.now_ms();
-        clock.synchronize(now_ms + skew_ms, now_ms, now_ms);
+        shift_lease_clock(&other, skew_ms);
         let agreed = async {
             loop {
                 let alive = LeaseKeepAliveRequest { id: 1 };

@@ -19,6 +19,19 @@ async fn put_many(server: &Server, keys: u8, lease: i64) {
     }
 }
 
+/// Keeps the lease clock running for some seconds, in place of a leader.
+async fn write_for(server: &Server, seconds: u64) {
+    for _ in 0..seconds {
+        sleep(Duration::from_secs(1)).await;
+        let id = server.grant(2).await;
+        let revoked = server
+            .instance
+            .lease_revoke(LeaseRevokeRequest { id })
+            .await;
+        revoked.unwrap();
+    }
+}
+
 #[tokio::test(start_paused = true)]
 async fn lease_granted_by_another_server_expires_once() {
     for leaderships in [[FOLLOWS, LEADS], [LEADS, LEADS], [LEADS, FOLLOWS]] {
@@ -105,7 +118,7 @@ async fn lease_reported_as_expired_has_no_keys_left() {
     let id = server.grant(2).await;
     // More keys than one revision deletes.
     put_many(&server, 30, id).await;
-    sleep(Duration::from_secs(2)).await;
+    write_for(&server, 3).await;
     let renewal = LeaseKeepAliveRequest { id };
     let renewed = server.instance.lease_keep_alive(renewal).await;
     assert_eq!(renewed.err(), Some(Error::Timeout));
@@ -169,7 +182,8 @@ async fn partly_expired_lease_cannot_be_renewed() {
     let id = a.grant(2).await;
     // More keys than one revision deletes.
     put_many(&a, 30, id).await;
-    sleep(Duration::from_millis(1900)).await;
+    write_for(&a, 2).await;
+    sleep(Duration::from_millis(400)).await;
     a.store.set_rates(Rates {
         unavailable: 1.0,
         ..Rates::default()
@@ -215,7 +229,7 @@ async fn newly_opened_keyspace_gives_leases_a_grace_period() {
     let gone = Server::open(&memory, "gone", FOLLOWS).await;
     let id = gone.grant(2).await;
     gone.grant(2).await;
-    sleep(Duration::from_secs(3)).await;
+    write_for(&gone, 3).await;
     let leads = Leadership {
         leader: Some(1),
         ..LEADS

@@ -504,7 +504,8 @@ async fn expired_leader_runs_no_background_jobs() {
 
     a.store.elect(LEADS);
     timeout(FOREVER, &mut compaction).await.unwrap();
-    sleep(Duration::from_millis(10)).await;
+    // The time without a leader did not count against the lease.
+    sleep(Duration::from_secs(3)).await;
     assert!(b.get("k").await.unwrap().is_none());
     // The compaction removed one revision, and the lease expiry added one.
     assert_eq!(history(&memory).await, [3, 4]);

@@ -5,7 +5,7 @@ use crate::error::Result;
 use crate::mvcc::cache::Admission;
 use crate::mvcc::cluster::writer_record;
 use crate::mvcc::commit::Committed;
-use crate::mvcc::keyspace::{State, clock};
+use crate::mvcc::keyspace::State;
 use crate::mvcc::overlay::Overlay;
 use crate::mvcc::publish::relay::Report;
 use crate::mvcc::stats::Tally;
@@ -27,9 +27,6 @@ pub struct Attempt {
     pub committed: Committed,
     /// The changes to relay to other servers.
     pub report: Option<Report>,
-    /// Whether the batch grants a lease. Kept separately because `responses` is cleared if the
-    /// requests time out.
-    pub has_grant: bool,
 }
 
 impl Attempt {
@@ -49,11 +46,10 @@ impl Attempt {
         outcome
             .ops
             .push(Op::Set(layout.state(), outcome.state.encode()));
-        let time_ms = context.publisher.clock.now_ms();
         let is_leader = context.job.leadership.borrow().is_leader;
-        let mark = writer_record::mark(layout, id, clock::now_ms(), time_ms, is_leader);
+        let stamp = context.publisher.stamp(id.sequence, is_leader);
+        let mark = writer_record::mark(layout, id.writer, &stamp);
         outcome.ops.push(mark);
-        let is_grant = |response: &Response| matches!(response, Response::LeaseGrant(_));
         let committed = Committed {
             state: outcome.state,
             from: before.revision,
@@ -66,7 +62,6 @@ impl Attempt {
         let attempt = Self {
             sequence: id.sequence,
             before,
-            has_grant: responses.iter().flatten().any(is_grant),
             responses,
             tally,
             report: context.relay.report(layout, &committed, &outcome.ops),

@@ -13,7 +13,7 @@ use crate::mvcc::write::batch::Evaluation;
 use crate::mvcc::write::forward;
 use crate::store::{Consistency, View};
 use std::sync::Arc;
-use tokio::sync::{Notify, watch};
+use tokio::sync::watch;
 
 /// The parts of an instance that the sequencer uses.
 pub struct Context {
@@ -31,8 +31,6 @@ pub struct Context {
     pub stats: Arc<Stats>,
     /// The rate limit on values rewritten by puts with `ignore_value`.
     pub kept: KeptValues,
-    /// Notified when a lease is granted.
-    pub granted: Arc<Notify>,
     /// Receives the error if the store fails permanently.
     pub failed: watch::Sender<Option<Error>>,
 }
@@ -80,6 +78,10 @@ impl Context {
     fn evaluation(&self, base: Base, state: State) -> Evaluation {
         let mut evaluation = Evaluation::new(base, state);
         evaluation.overlay.kept_bytes_max = self.kept.available_bytes();
+        if self.tailer.is_some() && !self.job.leadership.borrow().is_leader {
+            let keyspace_ms = self.publisher.clock.now_ms();
+            evaluation.overlay.lease_margin_ms = self.publisher.lease_clock.margin_ms(keyspace_ms);
+        }
         evaluation
     }
 }

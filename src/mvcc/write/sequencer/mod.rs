@@ -30,7 +30,7 @@ use crate::mvcc::auth::Change;
 use crate::mvcc::cluster::writer_record;
 use crate::mvcc::commit::Committed;
 use crate::mvcc::keyspace::background::Job;
-use crate::mvcc::keyspace::{WriterRecord, clock, lookup};
+use crate::mvcc::keyspace::lookup;
 use crate::mvcc::lease::LOST_LEADER_GRACE;
 use crate::store::{ApplyError, BatchId, Consistency, Packing, StoreError};
 use attempt::Attempt;
@@ -246,7 +246,7 @@ impl Sequencer {
                         if waiting.iter().any(is_renewal) {
                             self.context
                                 .publisher
-                                .clock
+                                .lease_clock
                                 .suspend_expiry(LOST_LEADER_GRACE);
                         }
                         self.fail_waiting(waiting, &Error::Timeout);
@@ -563,12 +563,7 @@ impl Sequencer {
         if self.unresolved.is_empty() {
             let Context { job, publisher, .. } = &self.context;
             let last = publisher.state().batch;
-            let saved = (last.writer == job.writer).then(|| WriterRecord {
-                sequence: last.sequence,
-                written_ms: clock::now_ms(),
-                time_ms: publisher.clock.now_ms(),
-                leads: false,
-            });
+            let saved = (last.writer == job.writer).then(|| publisher.stamp(last.sequence, false));
             writer_record::forget(&job.store, &job.layout, job.writer, saved).await;
         }
     }

@@ -23,7 +23,7 @@ pub async fn resolve(job: &Job, view: &View, unresolved: &mut Vec<Attempt>) -> R
     let Some(last) = writer_record::last(view, &job.layout, job.writer).await? else {
         return Ok(Resolution::Unknowable);
     };
-    let is_last = |attempt: &Attempt| attempt.sequence == last.sequence;
+    let is_last = |attempt: &Attempt| attempt.sequence == last.record.sequence;
     if let Some(applied) = unresolved.iter().position(is_last) {
         let applied = unresolved.swap_remove(applied);
         return Ok(Resolution::Applied(Box::new(applied)));

@@ -42,9 +42,6 @@ impl Unpublished {
             let version = context.job.store.newest_version();
             context.relay.send(report, version);
         }
-        if attempt.has_grant {
-            context.granted.notify_one();
-        }
         respond(attempt.responses, &mut waiting);
     }
 }

@@ -1,0 +1,327 @@
+//! The lease clock, which lease deadlines refer to. It counts the time during which the keyspace
+//! could take a keep-alive.
+//!
+//! Every batch records this clock's time in a [`Stamp`]. A server starts from the last stamp, runs
+//! on with its monotonic clock, and adjusts to the stamps of other servers. No wall clock is
+//! involved, so the clock never advances by more than the time that has passed.
+//!
+//! A committed batch or a successful expiry scan *confirms* that the keyspace is available. A long
+//! time without a confirmation is an outage, and does not count. While leases exist, the leader
+//! commits a batch at least every [`CHECKPOINT_INTERVAL`]. That keeps the other servers' clocks
+//! running, and limits the time that a lease gains in a crash.
+
+use super::WriterRecord;
+use crate::error::Result;
+use bytes::{Buf, Bytes};
+use parking_lot::Mutex;
+use std::time::Duration;
+use tokio::time::Instant;
+
+/// How often an otherwise idle leader records the clock while leases exist.
+pub const CHECKPOINT_INTERVAL: Duration = Duration::from_secs(1);
+/// How far the leader's clock may be ahead of another server's stamp, in milliseconds. A stamp is
+/// older than it seems by the time of its commit. If each one set the clock back, the clock would
+/// stand still while servers take turns to write.
+const TOLERANCE_MS: i64 = 500;
+/// Minimum length of an outage or of a process stall.
+const MIN_OUTAGE: Duration = Duration::from_secs(2);
+/// How much of an outage counts, so that leases still expire on a store that is always that slow.
+const OUTAGE_COUNTS: Duration = Duration::from_millis(100);
+/// Interval of the ticks that are used to detect process stalls.
+const TICK: Duration = Duration::from_millis(500);
+/// How long lease expiry is suspended after a stall, so that clients can retry their keep-alives.
+const STALL_GRACE: Duration = Duration::from_secs(3);
+
+/// A writer record together with the time on the lease clock.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Stamp {
+    /// The batch, and its times on the other clocks.
+    pub record: WriterRecord,
+    /// The time on the lease clock. It is `None` if an older version wrote the record, because
+    /// those versions use the keyspace clock for leases.
+    pub lease_ms: Option<i64>,
+}
+
+impl Stamp {
+    /// Returns the time that the writer's lease deadlines refer to.
+    fn time_ms(&self) -> i64 {
+        self.lease_ms.unwrap_or(self.record.time_ms)
+    }
+
+    /// Encodes the record for subspace `w`. The lease clock takes the place in which older versions
+    /// expect the time for leases, and the keyspace time is appended.
+    pub fn encode(&self) -> Bytes {
+        let Some(time_ms) = self.lease_ms else {
+            return self.record.encode();
+        };
+        let first = WriterRecord {
+            time_ms,
+            ..self.record
+        };
+        let appended = self.record.time_ms.to_be_bytes();
+        [&first.encode()[..], &appended[..]].concat().into()
+    }
+
+    /// Decodes a record from subspace `w`. Fails if it is too short.
+    pub fn decode(encoded: Bytes) -> Result<Self> {
+        /// The length of the fields that [`WriterRecord`] decodes.
+        const FIRST_BYTES: usize = 25;
+        let mut record = WriterRecord::decode(encoded.clone())?;
+        let mut appended = encoded.get(FIRST_BYTES..).unwrap_or_default();
+        let keyspace_ms = appended.try_get_i64().ok();
+        let lease_ms = keyspace_ms.map(|time_ms| std::mem::replace(&mut record.time_ms, time_ms));
+        Ok(Self { record, lease_ms })
+    }
+}
+
+/// The clock that determines when leases expire.
+#[derive(Debug)]
+pub struct LeaseClock(Mutex<Inner>);
+
+#[derive(Debug)]
+struct Inner {
+    /// The time at the last confirmation, in microseconds. Rounding to milliseconds would lose too
+    /// much at every batch.
+    confirmed_us: i128,
+    /// When the keyspace was last known to be available.
+    confirmed: Instant,
+    /// The sequence number of the newest stamp of another server.
+    observed: u64,
+    /// Whether an older version wrote that stamp.
+    follows_older: bool,
+    /// When this server last stamped a batch.
+    stamped: Instant,
+    /// The end of the current grace period, during which no lease expires.
+    grace_until: Instant,
+    /// The time of the last tick, if stall detection is running.
+    ticked: Option<Instant>,
+}
+
+impl Inner {
+    fn time_us(&self, now: Instant) -> i128 {
+        let elapsed = now - self.confirmed;
+        let counted = match elapsed < MIN_OUTAGE {
+            true => elapsed,
+            false => OUTAGE_COUNTS,
+        };
+        self.confirmed_us + counted.as_micros() as i128
+    }
+
+    fn now_ms(&self) -> i64 {
+        (self.time_us(Instant::now()) / 1000) as i64
+    }
+
+    fn set(&mut self, time_ms: i64) {
+        (self.confirmed_us, self.confirmed) = (i128::from(time_ms) * 1000, Instant::now());
+    }
+}
+
+impl LeaseClock {
+    /// Creates a clock that starts at `time_ms`.
+    pub fn new(time_ms: i64) -> Self {
+        let now = Instant::now();
+        Self(Mutex::new(Inner {
+            confirmed_us: i128::from(time_ms) * 1000,
+            confirmed: now,
+            observed: 0,
+            follows_older: false,
+            stamped: now,
+            grace_until: now,
+            ticked: None,
+        }))
+    }
+
+    /// Returns the time in milliseconds.
+    pub fn now_ms(&self) -> i64 {
+        self.0.lock().now_ms()
+    }
+
+    /// Returns the time for the stamp of a batch.
+    pub fn stamp_ms(&self) -> i64 {
+        let mut inner = self.0.lock();
+        inner.stamped = Instant::now();
+        inner.now_ms()
+    }
+
+    /// Returns the time since this server last stamped a batch, or since it opened the keyspace.
+    pub fn since_stamp(&self) -> Duration {
+        self.0.lock().stamped.elapsed()
+    }
+
+    /// Records that the keyspace is available now.
+    pub fn confirm(&self) {
+        let mut inner = self.0.lock();
+        let now = Instant::now();
+        (inner.confirmed_us, inner.confirmed) = (inner.time_us(now), now);
+    }
+
+    /// Discards the time since the last confirmation, because there was no leader.
+    pub fn discard_unconfirmed(&self) {
+        self.0.lock().confirmed = Instant::now();
+    }
+
+    /// Continues from `stamp`, as if no time had passed since.
+    pub fn resume(&self, stamp: &Stamp) {
+        let mut inner = self.0.lock();
+        (inner.observed, inner.follows_older) = (stamp.record.sequence, stamp.lease_ms.is_none());
+        inner.set(stamp.time_ms());
+    }
+
+    /// Adjusts the clock to another server's `stamp`. `is_leader` describes this server, and
+    /// `all_expire` says whether every server expires leases.
+    ///
+    /// The batch may have set deadlines, so a clock that is ahead of it is always set back. Only a
+    /// server that expires leases can move the clock forward.
+    pub fn observe(&self, stamp: &Stamp, is_leader: bool, all_expire: bool) {
+        let mut inner = self.0.lock();
+        if stamp.record.sequence <= inner.observed {
+            return;
+        }
+        (inner.observed, inner.follows_older) = (stamp.record.sequence, stamp.lease_ms.is_none());
+        let (time_ms, leads) = (stamp.time_ms(), stamp.record.leads);
+        let latest_ms = match leads && !is_leader {
+            true => time_ms,
+            false => time_ms.saturating_add(TOLERANCE_MS),
+        };
+        let now_ms = inner.now_ms();
+        if now_ms > latest_ms {
+            inner.set(latest_ms);
+        } else if now_ms < time_ms && (leads || all_expire) {
+            inner.set(time_ms);
+        }
+    }
+
+    /// Returns what a server other than the leader must add to a deadline, in milliseconds, because
+    /// the leader's clock may be ahead. An older version stays on the keyspace clock, which is at
+    /// `keyspace_ms`.
+    pub fn margin_ms(&self, keyspace_ms: i64) -> i64 {
+        let inner = self.0.lock();
+        match inner.follows_older {
+            true => TOLERANCE_MS.max(keyspace_ms.saturating_sub(inner.now_ms())),
+            false => TOLERANCE_MS,
+        }
+    }
+
+    /// Suspends lease expiry for the given time.
+    pub fn suspend_expiry(&self, time: Duration) {
+        self.0.lock().grace_until = Instant::now() + time;
+    }
+
+    /// Returns whether lease expiry is suspended. Also suspends it after a stall, since keep-alives
+    /// sent during the stall are only now being read.
+    pub fn is_expiry_suspended(&self) -> bool {
+        let (mut inner, now) = (self.0.lock(), Instant::now());
+        if inner.ticked.is_some_and(|at| now - at >= MIN_OUTAGE) {
+            inner.ticked = Some(now);
+            inner.grace_until = inner.grace_until.max(now + STALL_GRACE);
+        }
+        now < inner.grace_until
+    }
+
+    /// Ticks periodically, so that a stall can be detected.
+    pub async fn tick_forever(&self) {
+        loop {
+            self.is_expiry_suspended();
+            self.0.lock().ticked = Some(Instant::now());
+            tokio::time::sleep(TICK).await;
+        }
+    }
+
+    /// Returns the time to compare lease deadlines with, for a request that was received at `at`.
+    pub fn expiry_time_ms(&self, at: Instant) -> i64 {
+        if self.is_expiry_suspended() {
+            // Only a lease that is already being revoked has deadline 0.
+            return 0;
+        }
+        // Reading the clocks in this order errs towards a later time.
+        let ago_ms = at.elapsed().as_millis() as i64;
+        self.now_ms() - ago_ms
+    }
+
+    /// Like [`expiry_time_ms`](Self::expiry_time_ms), for an expiry check that was due at `due_ms`.
+    /// The check stays due however long it takes, although that time may not count.
+    pub fn check_time_ms(&self, at: Instant, due_ms: i64) -> i64 {
+        match self.expiry_time_ms(at) {
+            0 => 0,
+            received_ms => received_ms.max(due_ms.min(self.now_ms())),
+        }
+    }
+}
+
+#[cfg(test)]
+#[allow(clippy::unwrap_used)]
+mod tests {
+    use super::*;
+    use tokio::time::advance;
+
+    fn stamp(sequence: u64, lease_ms: i64, leads: bool) -> Stamp {
+        let record = WriterRecord {
+            sequence,
+            written_ms: 1,
+            time_ms: 2,
+            leads,
+        };
+        let lease_ms = Some(lease_ms);
+        Stamp { record, lease_ms }
+    }
+
+    /// During a rolling upgrade, servers of different versions share a keyspace.
+    #[test]
+    fn older_versions_read_the_lease_clock_from_a_stamp() {
+        let new = stamp(7, 3, true);
+        assert_eq!(Stamp::decode(new.encode()).unwrap(), new);
+        assert_eq!(WriterRecord::decode(new.encode()).unwrap().time_ms, 3);
+        let old = Stamp::decode(new.record.encode()).unwrap();
+        assert_eq!((old.record, old.time_ms()), (new.record, 2));
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn only_confirmed_time_counts() {
+        let clock = LeaseClock::new(0);
+        for _ in 0..10 {
+            advance(Duration::from_micros(1500)).await;
+            clock.confirm();
+        }
+        assert_eq!(clock.now_ms(), 15);
+        advance(Duration::from_secs(60)).await;
+        clock.confirm();
+        advance(Duration::from_secs(1)).await;
+        assert_eq!(clock.now_ms(), 15 + 100 + 1000);
+        clock.discard_unconfirmed();
+        assert_eq!(clock.now_ms(), 15 + 100);
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn clock_is_never_far_ahead_of_a_stamp() {
+        for (time_ms, leads, is_leader, expected_ms) in [
+            // A follower adopts the leader's time.
+            (9900, true, false, 9900),
+            (20_000, true, false, 20_000),
+            // Another server's stamp can only set the leader's clock back.
+            (20_000, false, true, 10_000),
+            (9900, false, true, 10_000),
+            (5000, false, true, 5000 + TOLERANCE_MS),
+        ] {
+            let clock = LeaseClock::new(10_000);
+            clock.observe(&stamp(2, time_ms, leads), is_leader, false);
+            assert_eq!(clock.now_ms(), expected_ms, "{time_ms}");
+            // An earlier batch says nothing new.
+            clock.observe(&stamp(1, 0, true), is_leader, false);
+            assert_eq!(clock.now_ms(), expected_ms, "{time_ms}");
+        }
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn expiry_is_suspended_after_a_stall() {
+        let clock = LeaseClock::new(0);
+        tokio::select! {
+            () = clock.tick_forever() => {}
+            () = tokio::time::sleep(Duration::from_secs(60)) => {}
+        }
+        assert!(!clock.is_expiry_suspended());
+        advance(MIN_OUTAGE).await;
+        assert!(clock.is_expiry_suspended());
+        advance(STALL_GRACE).await;
+        assert!(clock.is_expiry_suspended());
+    }
+}
