@@ -20,6 +20,7 @@ mod forward;
 mod gateway;
 mod generated;
 mod kubernetes;
+mod large_delete;
 mod locks;
 mod members;
 mod metrics;

@@ -1,7 +1,7 @@
 //! Watches a key range from a given revision.
 
 use super::scan::KeyRange;
-use super::{Client, Transport};
+use super::{Client, MESSAGE_LIMIT_BYTES, Transport};
 use crate::pb::{
     etcdserverpb::{
         WatchCreateRequest, WatchProgressRequest, WatchRequest, WatchResponse,
@@ -13,13 +13,16 @@ use anyhow::{Result, bail};
 use std::time::Duration;
 use tokio::sync::mpsc;
 use tokio_stream::wrappers::ReceiverStream;
-use tonic::Streaming;
+use tonic::{Code, Streaming};
 
 /// The capacity of the request queue: one create request and one progress request.
 const REQUESTS_MAX: usize = 2;
 /// The interval between progress requests. They are repeated because a server drops them while the
 /// watcher is unsynced.
 const PROGRESS_INTERVAL: Duration = Duration::from_millis(200);
+
+/// The largest response that is received in one piece: about two million deleted keys of 100 bytes.
+const UNFRAGMENTED_BYTES_MAX: usize = 256 << 20;
 
 /// An update from a watch.
 #[derive(Debug)]
@@ -37,6 +40,8 @@ pub struct RangeWatch {
     client: WatchClient<Transport>,
     range: KeyRange,
     prev_kv: bool,
+    /// The first revision not yet received, while the watch does not ask for fragments.
+    unfragmented_from: Option<i64>,
     requests: mpsc::Sender<WatchRequest>,
     responses: Streaming<WatchResponse>,
 }
@@ -50,37 +55,78 @@ impl RangeWatch {
             client,
             range,
             prev_kv,
+            unfragmented_from: None,
             requests,
             responses,
         })
+    }
+
+    /// Like [`open`](Self::open), but asks for fragments only after a response was too large. The
+    /// time that etcd needs to build a fragment is quadratic in the number of its events, which
+    /// makes a large delete take many minutes. `start` must not be `0`.
+    pub(crate) async fn open_unfragmented(
+        client: &Client,
+        range: KeyRange,
+        start: i64,
+        prev_kv: bool,
+    ) -> Result<Self> {
+        let client = client.watch.clone();
+        let mut client = client.max_decoding_message_size(UNFRAGMENTED_BYTES_MAX);
+        let (requests, responses) = create(&mut client, &range, start, prev_kv, false).await?;
+        Ok(Self {
+            client,
+            range,
+            prev_kv,
+            unfragmented_from: Some(start),
+            requests,
+            responses,
+        })
+    }
+
+    /// Replaces the stream with one that starts at revision `start` and asks for fragments.
+    async fn reopen(&mut self, start: i64) -> Result<()> {
+        let client = self.client.clone();
+        let mut client = client.max_decoding_message_size(MESSAGE_LIMIT_BYTES);
+        (self.requests, self.responses) =
+            stream(&mut client, &self.range, start, self.prev_kv).await?;
+        self.unfragmented_from = None;
+        Ok(())
     }
 
     /// Waits for the next update, requesting progress while the watch is idle.
     pub async fn next(&mut self) -> Result<Step> {
         loop {
             let response = tokio::select! {
-                response = self.responses.message() => response?,
+                response = self.responses.message() => response,
                 () = tokio::time::sleep(PROGRESS_INTERVAL) => {
                     // A full queue means that the previous progress request is still unsent.
                     let _ = self.requests.try_send(progress());
                     continue;
                 }
             };
-            let Some(response) = response else {
+            if let (Err(status), Some(start)) = (&response, self.unfragmented_from)
+                && matches!(status.code(), Code::OutOfRange | Code::ResourceExhausted)
+            {
+                self.reopen(start).await?;
+                continue;
+            }
+            let Some(response) = response? else {
                 bail!("the server closed the watch stream");
             };
             if response.canceled && response.compact_revision > 0 {
                 let start = response.compact_revision;
                 // Open a new stream: etcd reports no progress on a stream that had a compacted
                 // watch.
-                (self.requests, self.responses) =
-                    stream(&mut self.client, &self.range, start, self.prev_kv).await?;
+                self.reopen(start).await?;
                 return Ok(Step::StartsAt(start));
             }
             if response.canceled {
                 bail!("the server canceled the watch: {}", response.cancel_reason);
             }
-            if !response.events.is_empty() {
+            if let Some(last) = response.events.last() {
+                if let (Some(from), Some(kv)) = (&mut self.unfragmented_from, &last.kv) {
+                    *from = kv.mod_revision + 1;
+                }
                 return Ok(Step::Events(response.events));
             }
             if !response.created
@@ -99,6 +145,16 @@ pub(crate) async fn stream(
     start_revision: i64,
     prev_kv: bool,
 ) -> Result<(mpsc::Sender<WatchRequest>, Streaming<WatchResponse>)> {
+    create(client, range, start_revision, prev_kv, true).await
+}
+
+async fn create(
+    client: &mut WatchClient<Transport>,
+    range: &KeyRange,
+    start_revision: i64,
+    prev_kv: bool,
+    fragment: bool,
+) -> Result<(mpsc::Sender<WatchRequest>, Streaming<WatchResponse>)> {
     let (requests, queue) = mpsc::channel(REQUESTS_MAX);
     // Queue the request first: some servers send response headers only after the first request.
     requests.try_send(WatchRequest {
@@ -107,7 +163,7 @@ pub(crate) async fn stream(
             range_end: range.end.clone(),
             start_revision,
             prev_kv,
-            fragment: true,
+            fragment,
             ..Default::default()
         })),
     })?;

@@ -87,6 +87,12 @@ impl Memory {
         Self::with(super::fdb::LIMITS, true)
     }
 
+    /// Like [`shared`](Self::shared), with the given batch limits.
+    #[cfg(test)]
+    pub(crate) fn shared_with_limits(limits: Limits) -> Self {
+        Self::with(limits, true)
+    }
+
     fn with(limits: Limits, is_shared: bool) -> Self {
         Self(Arc::new(Shared {
             state: Mutex::new(Some(State::default())),

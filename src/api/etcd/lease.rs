@@ -73,8 +73,8 @@ impl lease_server::Lease for Lease {
                 let begin = Instant::now();
                 loop {
                     match instance.lease_keep_alive(request).await {
-                        // The lease has expired and has too many keys to revoke at once. Retry
-                        // instead of failing the stream, which also renews other leases.
+                        // The lease has expired and still has some of its keys. Retry instead of
+                        // failing the stream, which also renews other leases.
                         Err(Error::Timeout) if begin.elapsed() < ENDS_WITHIN => {}
                         response => return Ok(response?),
                     }

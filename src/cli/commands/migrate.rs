@@ -264,7 +264,8 @@ async fn catch_up(source: &mut Client, target: &Target, mirror: &mut Mirror<'_>)
     }
     // Watch from the copy's last revision, not the next one: a compaction at the next one may have
     // dropped its deletions.
-    let mut follow = RangeWatch::open(source, KeyRange::prefix(b""), has, false).await?;
+    let mut follow =
+        RangeWatch::open_unfragmented(source, KeyRange::prefix(b""), has, false).await?;
     let revision = |event: &Event| event.kv.as_ref().map_or(0, |kv| kv.mod_revision);
     // Events of the last revision are held back, because more may follow.
     let mut events: Vec<Event> = Vec::new();
@@ -303,9 +304,8 @@ async fn catch_up(source: &mut Client, target: &Target, mirror: &mut Mirror<'_>)
         };
         let whole: Vec<_> = events.drain(..whole).collect();
         if !whole.is_empty() {
-            for (_, event) in known.drain() {
-                mirror.check(event).await?;
-            }
+            let known = Vec::from_iter(known.drain().map(|(_, event)| event));
+            mirror.check_all(known).await?;
             target.check_space()?;
             mirror.take(whole).await?;
         }

@@ -1,15 +1,16 @@
 //! The Lease API.
 
 use super::{Instance, unexpected_response};
-use crate::error::Result;
+use crate::error::{Error, Result};
 use crate::mvcc::auth::{Need, Rules};
-use crate::mvcc::keyspace::{LeaseRecord, successor};
+use crate::mvcc::keyspace::{LeaseRecord, State, successor};
 use crate::mvcc::tenant::usage::LEASE_BYTES;
 use crate::mvcc::write::request::{Request, Response};
 use crate::mvcc::{lease, overlay};
 use crate::pb::etcdserverpb::*;
 use crate::store::{Direction, PageLimit, View};
 use std::time::Duration;
+use tokio::time::timeout;
 
 /// Page size for scanning the attached keys of all leases.
 const PAGE: PageLimit = PageLimit {
@@ -83,7 +84,10 @@ impl Instance {
         request: LeaseTimeToLiveRequest,
     ) -> Result<LeaseTimeToLiveResponse> {
         self.check_rate(0)?;
-        let (view, state) = self.view(false).await?;
+        let (view, state) = match request.keys {
+            true => self.view_of_attachments().await?,
+            false => self.view(false).await?,
+        };
         let layout = &self.inner.layout;
         let rules = self.rules_at(&view, &state).await?;
         if let Some(rules) = &rules {
@@ -125,6 +129,10 @@ impl Instance {
         if let Some(rules) = self.rules_at(&view, &state).await? {
             rules.check_known(&self.caller)?;
             if rules.check_admin(&self.caller).is_err() {
+                let view = match state.is_partial() {
+                    true => self.view_of_attachments().await?.0,
+                    false => view,
+                };
                 self.check_attached(&view, &rules).await?;
             }
         }
@@ -136,6 +144,23 @@ impl Instance {
                 .map(|(id, _)| LeaseStatus { id })
                 .collect(),
         })
+    }
+
+    /// Opens a view in which no large transaction is being written. Attachments have no history, so
+    /// a reader cannot ignore the steps.
+    async fn view_of_attachments(&self) -> Result<(View, State)> {
+        let mut states = self.inner.publisher.states();
+        loop {
+            let (view, state) = self.view(false).await?;
+            if !state.is_partial() {
+                return Ok((view, state));
+            }
+            let next = states.wait_for(|next| next.batch.sequence > state.batch.sequence);
+            let next = timeout(self.inner.options.request_timeout, next);
+            if !next.await.is_ok_and(|next| next.is_ok()) {
+                return Err(Error::Timeout);
+            }
+        }
     }
 
     /// Returns whether this server has just written a batch, as it does every second while it

@@ -137,7 +137,7 @@ impl Instance {
         let hub = Arc::new(Hub::new(state));
         let cache = Arc::new(Cache::new(options.cache_bytes, state.revision));
         let publisher = Arc::new(Publisher::new(cache, hub.clone(), size));
-        if let Some(last) = writer_record::last_known(&view, &layout, state.batch.writer).await? {
+        if let Some(last) = writer_record::last_stamp(&view, &layout, state.batch.writer).await? {
             publisher.clock.resume(&last.record);
             // A stamp that was saved before the last batch can be arbitrarily old.
             if last.record.sequence == state.batch.sequence {
@@ -200,6 +200,7 @@ impl Instance {
         };
         let timeout = options.request_timeout;
         let (sequencer, queue) = queue::open(&job, publisher.state(), link, timeout, stats.clone());
+        let sequencer = sequencer.waiting_for(publisher.last_step.clone());
         let mut tasks = vec![
             tokio::spawn(sequencer::run(context, queue, closing_receiver)),
             tokio::spawn(expire_forever(

@@ -31,6 +31,7 @@ pub(crate) mod identity;
 mod layout;
 pub(crate) mod lease_clock;
 pub(crate) mod lookup;
+pub(crate) mod partial;
 mod peer;
 mod records;
 pub(crate) mod retention;

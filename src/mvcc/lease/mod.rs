@@ -15,6 +15,7 @@
 //!   the server is alone, the first leader after startup;
 //! - after a long store outage.
 
+mod keys;
 mod record;
 
 pub use record::{all, dated, undated};
@@ -25,8 +26,6 @@ use crate::mvcc::keyspace::{Due, LeaseRecord};
 use crate::pb::etcdserverpb::{
     LeaseGrantRequest, LeaseGrantResponse, LeaseKeepAliveRequest, LeaseKeepAliveResponse,
 };
-use crate::store::PageLimit;
-use bytes::Bytes;
 use record::due;
 use std::time::Duration;
 
@@ -40,14 +39,6 @@ pub const MAX_TTL_SECONDS: i64 = 9_000_000_000;
 pub(super) const FULL_SCAN_INTERVAL: Duration = Duration::from_secs(300);
 /// Maximum number of concurrent expiries, so that a mass expiry leaves capacity for client writes.
 pub(super) const MAX_EXPIRING_LEASES: usize = 256;
-/// Limit on the keys that an expiring lease deletes in one revision. Unit tests use a low value to
-/// exercise multi-revision expiry.
-const EXPIRING_KEYS: PageLimit = PageLimit {
-    items: if cfg!(test) { 20 } else { 4096 },
-    bytes: 512 << 10,
-};
-/// Number of a revoked lease's keys that are read at a time, including their values.
-const READ_KEYS: usize = 256;
 /// How long expiry is suspended after a leader change, so that clients can retry their keep-alives.
 pub const LEADER_CHANGE_GRACE: Duration = Duration::from_secs(3);
 /// How long expiry is suspended after the connection to the leader is lost, or after a store
@@ -89,8 +80,7 @@ pub async fn grant(
 /// lease is gone.
 ///
 /// A client that gets TTL 0 may immediately recreate the lease and its keys, so an expired lease is
-/// revoked here. If that takes more than one revision, the request times out and the client must
-/// retry.
+/// revoked here. If some of its keys remain, the request times out and the client must retry.
 pub async fn keep_alive(
     overlay: &mut Overlay,
     request: &LeaseKeepAliveRequest,
@@ -119,12 +109,11 @@ pub async fn keep_alive(
     Ok(response)
 }
 
-/// Revokes a lease and deletes its keys in one revision. Returns `false` if some keys are corrupt:
-/// the others are deleted, and the lease remains with the corrupt ones.
+/// Revokes a lease and deletes its keys in one revision. Returns `false` if the lease remains with
+/// some of its keys, because they are corrupt or it [expires in parts](Overlay::expires_in_parts).
 pub async fn revoke(overlay: &mut Overlay, id: i64) -> Result<bool> {
     let lease = overlay.lease(id).await?.ok_or(Error::LeaseNotFound)?;
-    let keys = overlay.attached_keys(id).await?;
-    if !delete(overlay, id, &keys).await? {
+    if !keys::delete(overlay, id).await? {
         mark_revoking(overlay, id, lease);
         return Ok(false);
     }
@@ -144,43 +133,6 @@ fn mark_revoking(overlay: &mut Overlay, id: i64, lease: LeaseRecord) {
     };
     overlay.set_lease(id, Some(revoking));
     overlay.end_transaction();
-}
-
-/// Deletes keys attached to a lease, skipping corrupt ones. Returns whether none was corrupt. Fails
-/// if corruption prevents every deletion, so a retry either makes progress or reports the error.
-async fn delete(overlay: &mut Overlay, lease: i64, keys: &[Bytes]) -> Result<bool> {
-    let (mut has_deleted, mut corruption) = (false, None);
-    'keys: for keys in keys.chunks(READ_KEYS) {
-        if overlay.is_too_large() {
-            break;
-        }
-        overlay.prefetch_revoked_keys(keys.to_vec()).await?;
-        for key in keys {
-            match delete_attached(overlay, lease, key).await {
-                Ok(is_deleted) => has_deleted |= is_deleted,
-                // Failing disk reads block all writes, so stop at the deadline. The first failure
-                // alone may exceed it, so it does not stop the loop.
-                Err(_) if corruption.is_some() && overlay.check_deadline().is_err() => break 'keys,
-                Err(error) if error.is_permanent() => corruption = Some(error),
-                Err(error) => return Err(error),
-            }
-        }
-    }
-    match corruption {
-        Some(error) if !has_deleted => Err(error),
-        corruption => Ok(corruption.is_none()),
-    }
-}
-
-/// Deletes a key if it is attached to `lease`. Returns whether it did.
-async fn delete_attached(overlay: &mut Overlay, lease: i64, key: &Bytes) -> Result<bool> {
-    let before = overlay.get(key).await?;
-    let Some(before) = before.filter(|before| before.lease == lease) else {
-        return Ok(false);
-    };
-    overlay.delete(key.clone(), &before).await?;
-    overlay.tally.add_deletes(1);
-    Ok(true)
 }
 
 /// Like [`expire`], but postpones a lease by [`FULL_SCAN_INTERVAL`] if corruption prevents deleting any
@@ -209,20 +161,13 @@ pub async fn expire_or_postpone(overlay: &mut Overlay, at: Due, received_ms: i64
 /// whether it did.
 ///
 /// A lease with time left is rescheduled for its deadline, so a keep-alive queued behind this check
-/// runs first. A lease with too many keys for one revision loses the first of them and stays due,
-/// as does one with corrupt keys.
+/// runs first. A lease that keeps some of its keys stays due.
 async fn expire(overlay: &mut Overlay, at: Due, received_ms: i64) -> Result<bool> {
     match overlay.lease(at.lease).await? {
         Some(lease) if lease.due_ms == at.due_ms && lease.deadline_ms > received_ms => {
             reschedule(overlay, at.lease, lease);
         }
         Some(lease) if lease.due_ms == at.due_ms => {
-            let first = overlay.first_attached(at.lease, EXPIRING_KEYS).await?;
-            if let Some(keys) = first {
-                delete(overlay, at.lease, &keys).await?;
-                mark_revoking(overlay, at.lease, lease);
-                return Ok(false);
-            }
             let is_revoked = revoke(overlay, at.lease).await?;
             overlay.tally.expired += u64::from(is_revoked);
             return Ok(is_revoked);

@@ -46,7 +46,7 @@ pub async fn expire_forever(job: Job, publisher: Arc<Publisher>, sequencer: Hand
             };
             leadership.wait_for(is_new_leader).await.is_ok()
         };
-        let expiry = Expiry::new(job.clone(), &publisher.lease_clock, &sequencer);
+        let expiry = Expiry::new(job.clone(), &publisher, &sequencer);
         tokio::select! {
             // A new leader must see the leader change before it expires anything.
             biased;
@@ -65,6 +65,7 @@ pub async fn expire_forever(job: Job, publisher: Arc<Publisher>, sequencer: Hand
 /// The state of the periodic scan for expired leases.
 struct Expiry<'a> {
     job: Job,
+    publisher: &'a Publisher,
     clock: &'a LeaseClock,
     sequencer: &'a Handle,
     /// Where the next scan starts.
@@ -76,10 +77,11 @@ struct Expiry<'a> {
 }
 
 impl<'a> Expiry<'a> {
-    fn new(job: Job, clock: &'a LeaseClock, sequencer: &'a Handle) -> Self {
+    fn new(job: Job, publisher: &'a Publisher, sequencer: &'a Handle) -> Self {
         Self {
             job,
-            clock,
+            publisher,
+            clock: &publisher.lease_clock,
             sequencer,
             from: shortly_before(0),
             last_full_scan: Instant::now(),
@@ -124,6 +126,10 @@ impl<'a> Expiry<'a> {
     /// The next scan starts shortly before the first due lease that is not corrupt or, without one,
     /// shortly before the current time.
     async fn scan(&mut self) -> Result<Duration> {
+        if self.publisher.state().is_partial() {
+            // Any write waits for the large transaction, or undoes it if its server is gone.
+            self.sequencer.submit(Call::no_op()).await?;
+        }
         let view = self.job.store.view(Consistency::Linearizable).await?;
         if self.from.due_ms > self.clock.now_ms() {
             // The clock was set back since the last scan.

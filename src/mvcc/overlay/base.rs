@@ -6,6 +6,7 @@ use crate::mvcc::cache::Snapshot;
 use crate::mvcc::keyspace::lease_clock::LeaseClock;
 use crate::mvcc::keyspace::{Current, KeyRange, Layout, State, lookup};
 use crate::mvcc::publish::Publisher;
+use crate::mvcc::read::{Cursor, KeyOverlay};
 use crate::store::{Consistency, Store, StoreError, View};
 use bytes::Bytes;
 use std::sync::{Arc, OnceLock};
@@ -103,7 +104,23 @@ impl Base {
         {
             return Ok(known);
         }
+        if self.state.is_partial() {
+            return Box::pin(self.visible(key)).await;
+        }
         lookup::current(self.view().await?, &self.layout, key).await
+    }
+
+    /// Returns the version of a key at this state's revision, ignoring any later changes.
+    async fn visible(&self, key: &[u8]) -> Result<Option<Current>> {
+        let (view, layout) = (self.view().await?.clone(), self.layout.clone());
+        let (unchanged, range) = (KeyOverlay::new(), KeyRange::Point(key.to_vec().into()));
+        let mut cursor = Cursor::over(layout, view, &unchanged, &self.state, range, 0);
+        while let Some(mut page) = cursor.next_page().await? {
+            if let Some((_, found)) = page.pop() {
+                return Ok(Some(found));
+            }
+        }
+        Ok(None)
     }
 
     /// Looks up `keys` in the cache. An outer `None` is a cache miss; an inner `None` means that

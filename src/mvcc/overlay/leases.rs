@@ -8,6 +8,7 @@ use crate::store::{Direction, Op, PageLimit, View};
 use bytes::Bytes;
 use foldhash::HashSet;
 use futures_util::future::try_join_all;
+use std::collections::BTreeSet;
 
 /// Page size for scanning a lease's attached keys.
 const PAGE: PageLimit = PageLimit {
@@ -63,26 +64,33 @@ impl Overlay {
         self.push(Op::Clear(self.layout.due(due)));
     }
 
-    /// Returns the keys attached to a lease, in ascending order.
-    pub async fn attached_keys(&mut self, lease: i64) -> Result<Vec<Bytes>> {
-        let first = (lease, Bytes::new());
-        let mut keys = match self.attached.get(&first) {
-            Some((keys, false)) => keys.clone(),
-            _ => attached_keys(self.base.view().await?, &self.layout, lease).await?,
+    /// Returns a page of the keys attached to a lease, in ascending order from `from`, and the start
+    /// of the next page, if any.
+    pub async fn attached_page(
+        &self,
+        lease: i64,
+        from: &Bytes,
+    ) -> Result<(Vec<Bytes>, Option<Bytes>)> {
+        let first = (lease, from.clone());
+        let (keys, more) = match self.attached.get(&first) {
+            Some(page) => page.clone(),
+            None => {
+                let view = self.base.view().await?;
+                first_attached(view, &self.layout, lease, from, PAGE).await?
+            }
         };
+        let next = keys.last().filter(|_| more).map(|last| successor(last));
+        let mut keys = BTreeSet::from_iter(keys);
         for ((id, key), attached) in self.attachments.range(first..) {
-            if *id != lease {
+            if *id != lease || next.as_ref().is_some_and(|next| key >= next) {
                 break;
             }
-            match (keys.binary_search(key), attached) {
-                (Err(index), true) => keys.insert(index, key.clone()),
-                (Ok(index), false) => {
-                    keys.remove(index);
-                }
-                _ => {}
-            }
+            match attached {
+                true => keys.insert(key.clone()),
+                false => keys.remove(key),
+            };
         }
-        Ok(keys)
+        Ok((Vec::from_iter(keys), next))
     }
 
     /// Returns the first key at or after `from` that is attached to a lease.
@@ -123,29 +131,6 @@ impl Overlay {
             self.attached.insert(at, (keys, more));
         }
         Ok(next)
-    }
-
-    /// Returns the first page of the keys that were attached to a lease before this batch, if more
-    /// pages follow. Otherwise caches the keys and returns `None`.
-    pub async fn first_attached(
-        &mut self,
-        lease: i64,
-        page: PageLimit,
-    ) -> Result<Option<Vec<Bytes>>> {
-        // A longer cached list might not fit in one page.
-        let first = (lease, Bytes::new());
-        if let Some((keys, false)) = self.attached.get(&first)
-            && keys.len() <= PREFETCH_PAGE.items
-        {
-            return Ok(None);
-        }
-        let view = self.base.view().await?;
-        let (keys, more) = first_attached(view, &self.layout, lease, &[], page).await?;
-        if more {
-            return Ok(Some(keys));
-        }
-        self.attached.insert(first, (keys, false));
-        Ok(None)
     }
 
     /// Prefetches the attached keys of already loaded leases concurrently, to avoid a round trip

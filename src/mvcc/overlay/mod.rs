@@ -5,6 +5,7 @@
 
 pub(crate) mod base;
 mod leases;
+pub(crate) mod steps;
 
 pub use leases::attached_keys;
 
@@ -31,6 +32,8 @@ use bytes::Bytes;
 use foldhash::{HashMap, HashMapExt};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
+use std::time::Duration;
+use steps::Steps;
 use tokio::task::coop::consume_budget;
 use tokio::time::Instant;
 
@@ -45,6 +48,12 @@ const EVENTS_BYTES_MAX: usize = 32 << 20;
 /// Limit on the memory used by a batch's responses. A small transaction can read the same keys many
 /// times.
 const RESPONSES_BYTES_MAX: usize = 256 << 20;
+
+/// How long one request may keep reading, and so block all others, before the sequencer defers it.
+///
+/// This matches the lifetime of a FoundationDB view. Views of the disk store never expire, and even
+/// a small transaction can read the whole keyspace thousands of times.
+pub const MAX_READ_TIME: Duration = Duration::from_secs(5);
 
 /// A large value whose chunks were written to the store before its request was queued.
 #[derive(Debug, Clone)]
@@ -78,6 +87,10 @@ pub struct Overlay {
     pub has_replicas: bool,
     /// What to add to each lease deadline. See [`LeaseClock::margin_ms`].
     pub lease_margin_ms: i64,
+    /// Whether an expired lease may lose only some of its keys, so that the batch stays small.
+    pub expires_in_parts: bool,
+    /// Commits the changes of a transaction that does not fit in one batch.
+    steps: Option<Box<Steps>>,
     /// The changed keys.
     keys: KeyOverlay,
     /// The current version of every key that was read or changed.
@@ -155,6 +168,8 @@ impl Overlay {
             kept_bytes_max: u64::MAX,
             has_replicas: false,
             lease_margin_ms: 0,
+            expires_in_parts: false,
+            steps: None,
             keys: KeyOverlay::new(),
             known: HashMap::with_capacity(KEYS_EXPECTED),
             turns: Vec::new(),
@@ -283,6 +298,11 @@ impl Overlay {
     /// own revision.
     pub fn read_revision(&self) -> i64 {
         self.state.revision + i64::from(self.written > 0)
+    }
+
+    /// Returns the number of changes in the current transaction.
+    pub fn written(&self) -> u32 {
+        self.written
     }
 
     /// Returns the live version of a key.
@@ -581,8 +601,9 @@ impl Overlay {
         self.ops.is_empty() && self.keys.is_empty() && !has_unused_chunks && self.state == *before
     }
 
-    /// Finishes the batch and builds its remaining ops.
-    pub fn finish(mut self) -> Outcome {
+    /// Builds the ops for the live versions and attachments of the changed keys, and returns the
+    /// changes.
+    fn push_live_records(&mut self) -> Vec<(Bytes, Option<Current>)> {
         let changes: Vec<_> = std::mem::take(&mut self.keys).into_iter().collect();
         for (key, change) in &changes {
             let layout = &self.layout;
@@ -601,6 +622,12 @@ impl Overlay {
                 Op::Clear(at)
             });
         }
+        changes
+    }
+
+    /// Finishes the batch and builds its remaining ops.
+    pub fn finish(mut self) -> Outcome {
+        let changes = self.push_live_records();
         for (staged, used) in std::mem::take(&mut self.staged) {
             self.push(Op::Clear(self.layout.staged(staged.blob.id)));
             if !used {

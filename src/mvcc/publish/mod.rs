@@ -17,7 +17,21 @@ use crate::mvcc::tenant::usage::Size;
 use crate::mvcc::watch::Hub;
 use parking_lot::Mutex;
 use std::sync::Arc;
+use std::time::Duration;
 use tokio::sync::watch;
+use tokio::time::Instant;
+
+/// When a step of a large transaction was last published. Clones share the same time.
+#[derive(Clone, Default)]
+pub struct LastStep(Arc<Mutex<Option<Instant>>>);
+
+impl LastStep {
+    /// Returns the time at which `timeout` has passed since the last step, if that is in the future.
+    pub fn later_deadline(&self, timeout: Duration) -> Option<Instant> {
+        let deadline = (*self.0.lock())? + timeout;
+        (deadline > Instant::now()).then_some(deadline)
+    }
+}
 
 /// Distributes committed batches. Several tasks may publish concurrently; each batch is published
 /// once.
@@ -32,6 +46,8 @@ pub struct Publisher {
     pub clock: Clock,
     /// The clock that lease deadlines refer to.
     pub lease_clock: LeaseClock,
+    /// The progress of a large transaction, for the writes that wait for it.
+    pub last_step: LastStep,
     hub: Arc<Hub>,
     order: Mutex<()>,
 }
@@ -45,6 +61,7 @@ impl Publisher {
             size,
             clock: Clock::default(),
             lease_clock: LeaseClock::new(clock::now_ms()),
+            last_step: LastStep::default(),
             hub,
             order: Mutex::new(()),
         }
@@ -72,7 +89,11 @@ impl Publisher {
             return;
         }
         self.size.note(&batch);
-        self.lease_clock.confirm();
+        match batch.state.is_partial() {
+            // Keep-alives get no response until the transaction ends.
+            true => *self.last_step.0.lock() = Some(Instant::now()),
+            false => self.lease_clock.confirm(),
+        }
         // Update the cache first, so that a task woken by the new state finds it in the cache.
         let Committed {
             from,

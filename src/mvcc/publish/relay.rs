@@ -93,7 +93,7 @@ impl Relay {
         let records: Vec<_> = ops.iter().filter_map(record).collect();
         let size = |record: &v1::Record| record.key.len() + record.change.len();
         let bytes: usize = records.iter().map(size).sum();
-        if bytes > BATCH_BYTES_MAX {
+        if bytes > BATCH_BYTES_MAX || batch.from == NO_REVISION {
             return Some(Report::state_only(&batch.state));
         }
         let message = v1::Batch {

@@ -300,8 +300,9 @@ impl CountLoader {
         // quorum.
         let view = store.view(Consistency::Serializable).await?;
         let state = lookup::state(&view, &layout).await?;
-        // The cache ignores data that is newer than its own revision.
-        if !self.reach(state.revision).await {
+        // The cache ignores data that is newer than its own revision, and is not filled while a
+        // large transaction is being written.
+        if state.is_partial() || !self.reach(state.revision).await {
             return Err(StoreError::ViewExpired.into());
         }
         let mut left = Some(range.clone());

@@ -97,15 +97,8 @@ impl Cursor<'static> {
         revision: i64,
     ) -> Self {
         let source = Source::View(view);
-        Self::new(
-            Some(store),
-            layout,
-            source,
-            None,
-            state.revision,
-            range,
-            revision,
-        )
+        let newest = state.revision;
+        Self::new(Some(store), layout, source, None, newest, range, revision).hiding_steps(state)
     }
 }
 
@@ -132,15 +125,16 @@ impl<'a> Cursor<'a> {
         revision: i64,
     ) -> Self {
         let source = Source::View(view);
-        Self::new(
-            None,
-            layout,
-            source,
-            Some(overlay),
-            state.revision,
-            range,
-            revision,
-        )
+        let (overlay, newest) = (Some(overlay), state.revision);
+        Self::new(None, layout, source, overlay, newest, range, revision).hiding_steps(state)
+    }
+
+    /// Reads the latest revision as an older one, if the view has a part of the next revision.
+    fn hiding_steps(mut self, state: &State) -> Self {
+        if state.is_partial() {
+            self.at = At::Revision(self.revision());
+        }
+        self
     }
 
     fn new(

@@ -17,7 +17,7 @@ use crate::mvcc::write::apply::alarm;
 use crate::pb::etcdserverpb::AlarmMember;
 use crate::pb::mvccpb::Event;
 use crate::pb::mvccpb::event::EventType;
-use crate::store::{Consistency, Op, Store, StoreError};
+use crate::store::{Consistency, Op, Store, StoreError, View};
 use bytes::Bytes;
 use std::collections::HashSet;
 use std::sync::Arc;
@@ -180,14 +180,33 @@ impl<'a> Mirror<'a> {
     ///
     /// Fails if the key differs, which means that the histories have diverged, or if the store
     /// cannot be read.
-    pub async fn check(&self, Event { r#type, kv, .. }: Event) -> Result<()> {
+    pub async fn check(&self, event: Event) -> Result<()> {
+        self.check_all(vec![event]).await
+    }
+
+    /// Like [`check`](Self::check) for each event, with far fewer reads of the store.
+    pub(crate) async fn check_all(&self, events: Vec<Event>) -> Result<()> {
+        for events in events.chunks(KEYS_AT_ONCE) {
+            let (view, _) =
+                lookup::open_view(self.store, self.layout, Consistency::Linearizable).await?;
+            let key = |event: &Event| Some(self.layout.current(&event.kv.as_ref()?.key));
+            let keys: Option<Vec<_>> = events.iter().map(key).collect();
+            let keys = keys.ok_or(corrupt_file("event without a key"))?;
+            for (event, record) in events.iter().zip(view.get_many(&keys).await?) {
+                self.compare(&view, event.clone(), record).await?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Compares an event with the record of its key's live version.
+    async fn compare(&self, view: &View, event: Event, record: Option<Bytes>) -> Result<()> {
+        let Event { r#type, kv, .. } = event;
         let kv = kv.ok_or(corrupt_file("event without a key"))?;
-        let (view, _) =
-            lookup::open_view(self.store, self.layout, Consistency::Linearizable).await?;
-        let found = match view.get(&self.layout.current(&kv.key)).await? {
+        let found = match record {
             Some(record) => {
                 let current = Current::decode(record)?;
-                let value = lookup::value(&view, self.layout, &current.value).await?;
+                let value = lookup::value(view, self.layout, &current.value).await?;
                 Some(current.to_key_value(kv.key.clone(), value))
             }
             None => None,

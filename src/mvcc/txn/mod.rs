@@ -9,7 +9,7 @@ mod write_set;
 use super::keyspace::lookup::check_revision;
 use super::overlay::Overlay;
 use crate::error::{Error, Result};
-use crate::mvcc::keyspace::{Current, KeyRange, Layout, State};
+use crate::mvcc::keyspace::{Current, KeyRange, Layout, State, successor};
 use crate::pb::etcdserverpb::range_request::{SortOrder, SortTarget};
 use crate::pb::etcdserverpb::request_op::Request;
 use crate::pb::etcdserverpb::response_op::Response;
@@ -334,6 +334,9 @@ async fn run(overlay: &mut Overlay, request: &TxnRequest, path: &Path) -> Result
         if overlay.is_too_large() {
             break;
         }
+        if overlay.is_step_over() {
+            overlay.end_step().await?;
+        }
         let response = match &op.request {
             None => return Err(Error::KeyNotFound),
             Some(Request::RequestRange(range)) => {
@@ -402,21 +405,44 @@ async fn do_delete(
                 delete_key(overlay, request, key, &before, &mut response).await?;
             }
         }
-        range => {
-            let changed = overlay.changed(&range);
-            let mut items = overlay.items(range, &changed).await?;
-            'range: while let Some(page) = items.next_page().await? {
-                for (key, before) in page {
-                    if overlay.is_too_large() {
-                        break 'range;
-                    }
-                    delete_key(overlay, request, key, &before, &mut response).await?;
-                }
+        KeyRange::Span(mut start, end) => loop {
+            let (rest, mut last) = (KeyRange::Span(start.clone(), end.clone()), None);
+            match delete_some(overlay, request, rest, &mut last, &mut response).await {
+                Ok(()) if overlay.is_too_large() || !overlay.is_step_over() => break,
+                Ok(()) => overlay.end_step().await?,
+                Err(error) => overlay.resume_after(error).await?,
             }
-        }
+            start = last.map_or(start, |last: Bytes| successor(&last));
+        },
     }
     response.header = Some(header(overlay.read_revision()));
     Ok(response)
+}
+
+/// Deletes the keys of `range` until the batch is too large or the step is over. Sets `last` to the
+/// last deleted key.
+async fn delete_some(
+    overlay: &mut Overlay,
+    request: &DeleteRangeRequest,
+    range: KeyRange,
+    last: &mut Option<Bytes>,
+    response: &mut DeleteRangeResponse,
+) -> Result<()> {
+    let changed = overlay.changed(&range);
+    let mut items = overlay.items(range, &changed).await?;
+    while let Some(page) = items.next_page().await? {
+        for (key, before) in page {
+            if overlay.is_too_large() || overlay.is_step_full() {
+                return Ok(());
+            }
+            delete_key(overlay, request, key.clone(), &before, response).await?;
+            *last = Some(key);
+        }
+        if overlay.is_step_over() {
+            break;
+        }
+    }
+    Ok(())
 }
 
 async fn delete_key(
@@ -430,8 +456,9 @@ async fn delete_key(
         let prev_kv = overlay.prev_kv(&key, before).await?;
         response.prev_kvs.push(prev_kv);
     }
+    overlay.delete(key, before).await?;
     response.deleted += 1;
-    overlay.delete(key, before).await
+    Ok(())
 }
 
 fn header(revision: i64) -> ResponseHeader {

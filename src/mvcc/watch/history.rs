@@ -169,7 +169,7 @@ impl History {
             newest: span.newest.min(state.revision),
             ..*span
         };
-        let (found, mut next) = self.scan(view, &readable, groups).await?;
+        let (found, mut next) = self.scan(view, &readable, state, groups).await?;
         let before = self
             .page_previous_versions(view, span, state, &found)
             .await?;
@@ -212,8 +212,10 @@ impl History {
         &self,
         view: &View,
         span: &Span,
+        state: &State,
         groups: &Groups<M>,
     ) -> Result<(Vec<Found>, i64)> {
+        let (mut view, mut has_read) = (view.clone(), false);
         let mut newest = span.newest;
         let mut end = changes::after(&self.layout, newest);
         let mut start = self.layout.history(Revision::first_of(span.from));
@@ -223,9 +225,16 @@ impl History {
         let mut last_scanned = span.from;
         let begin = Instant::now();
         while start < end {
-            let page = view
-                .scan(&start, &end, SCAN_LIMIT, Direction::Forward)
-                .await?;
+            let page = view.scan(&start, &end, SCAN_LIMIT, Direction::Forward);
+            let page = match page.await {
+                // One revision can outlast any view. Compaction may be deleting older revisions.
+                Err(StoreError::ViewExpired) if has_read && state.compacted <= last_scanned => {
+                    (view, has_read) = (self.renew_view(span, state).await?, false);
+                    continue;
+                }
+                page => page?,
+            };
+            has_read = true;
             for (key, record) in &page.items {
                 let revision = self.layout.history_revision(key)?;
                 let full = revisions >= span.page_revisions

@@ -1,13 +1,13 @@
 //! Batch evaluation. Requests are evaluated in arrival order, and each sees the effects of the
 //! earlier ones.
 
-use super::queue::Pending;
+use super::queue::{Mode, Pending};
 use super::request::{Request, Response};
 use crate::error::{Error, Result};
 use crate::mvcc::cache::Cache;
 use crate::mvcc::keyspace::{Current, State};
 use crate::mvcc::overlay::base::Base;
-use crate::mvcc::overlay::{MAX_PREFETCH_KEYS, Overlay};
+use crate::mvcc::overlay::{MAX_PREFETCH_KEYS, MAX_READ_TIME, Overlay};
 use bytes::Bytes;
 use foldhash::{HashMap, HashSet};
 use futures_util::FutureExt;
@@ -19,11 +19,6 @@ use tokio::time::Instant;
 /// Evaluation time after which a batch takes no more requests, so that slow requests complete one
 /// by one.
 const MAX_EVALUATION_TIME: Duration = Duration::from_millis(100);
-/// How long one request may keep reading, and so block all others, before the sequencer defers it.
-///
-/// This matches the lifetime of a FoundationDB view. Views of the disk store never expire, and even
-/// a small transaction can read the whole keyspace thousands of times.
-const MAX_READ_TIME: Duration = Duration::from_secs(5);
 
 /// Size limits for one batch.
 #[derive(Debug, Clone, Copy)]
@@ -72,7 +67,7 @@ impl Evaluation {
         // Index of the first request whose keys have not been prefetched.
         let mut prefetched = first;
         while let Some(pending) = waiting.get(self.responses.len())
-            && !self.is_full_for(&pending.call.request, limits)
+            && !self.is_full_for(pending, limits)
         {
             self.request_started = Instant::now();
             if started.is_some_and(|started| self.request_started - started >= MAX_EVALUATION_TIME)
@@ -116,10 +111,12 @@ impl Evaluation {
             started.get_or_insert(now);
             self.overlay.deadline = Some(now + MAX_READ_TIME);
             self.overlay.add_staged(pending.staged.iter().cloned());
+            self.overlay.expires_in_parts = pending.mode == Mode::InParts;
             let request = &pending.call.request;
             // Skip a cancelled request that reads more than single keys. It could be slow and would
             // delay requests that still have a client.
             let is_skipped = pending.is_cancelled()
+                && pending.mode == Mode::InOneBatch
                 && matches!(request, Request::Txn(_) | Request::Delete(_))
                 && !request.collect_reads(&mut Vec::new(), &mut Vec::new());
             let response = match is_skipped {
@@ -134,10 +131,14 @@ impl Evaluation {
         Ok(())
     }
 
-    fn is_full_for(&self, request: &Request, limits: BatchLimits) -> bool {
+    fn is_full_for(&self, pending: &Pending, limits: BatchLimits) -> bool {
         self.responses.len() >= limits.requests
             || self.overlay.bytes() > limits.bytes
-            || request.reads_uncommitted_revision(&self.overlay)
+            || (pending.mode == Mode::InSteps && self.overlay.last_step().is_none())
+            || pending
+                .call
+                .request
+                .reads_uncommitted_revision(&self.overlay)
     }
 }
 
@@ -202,7 +203,7 @@ impl<'a> Speculation<'a> {
                 .request
                 .collect_reads(&mut keys, &mut Vec::new());
             if !needs_only_keys
-                || self.evaluation.is_full_for(&pending.call.request, limits)
+                || self.evaluation.is_full_for(pending, limits)
                 || !self.load_keys(&keys)
             {
                 self.is_blocked = true;

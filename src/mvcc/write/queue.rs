@@ -11,6 +11,7 @@ use crate::error::{Error, Result};
 use crate::mvcc::keyspace::background::Job;
 use crate::mvcc::keyspace::{State, blob, clock};
 use crate::mvcc::overlay::Staged;
+use crate::mvcc::publish::LastStep;
 use crate::mvcc::stats::Stats;
 use futures_util::FutureExt;
 use futures_util::future::{BoxFuture, Either, ready};
@@ -22,7 +23,7 @@ use tokio::sync::{
     OwnedSemaphorePermit, Semaphore, SemaphorePermit, TryAcquireError, mpsc, oneshot,
 };
 use tokio::task::coop::unconstrained;
-use tokio::time::{Instant, Sleep, sleep_until, timeout, timeout_at};
+use tokio::time::{Instant, Sleep, sleep_until, timeout_at};
 
 /// Maximum number of queued requests from one server's clients. As in etcd, further requests are
 /// rejected; keep-alives wait instead. Another server can have as many forwarded requests in
@@ -42,10 +43,24 @@ pub struct Pending {
     pub call: Call,
     /// The request's large values, which have already been written to the store.
     pub staged: Vec<Staged>,
+    /// How the request's changes are committed.
+    pub mode: Mode,
     reply: oneshot::Sender<Outcome>,
     bytes: OwnedSemaphorePermit,
     /// The request's queue slot, held until the sequencer dequeues it.
     slot: Option<OwnedSemaphorePermit>,
+}
+
+/// How the changes of a request are committed.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Mode {
+    /// In one batch. Every request is tried this way first.
+    InOneBatch,
+    /// In several batches that become visible as one revision.
+    InSteps,
+    /// As far as they fit in one batch. Only for lease expiry, while an older server rules out
+    /// steps.
+    InParts,
 }
 
 /// Queue slots for the requests of one server's clients: either local requests or those forwarded
@@ -123,12 +138,18 @@ pub enum Taken {
 pub struct Queued {
     outcome: oneshot::Receiver<Outcome>,
     deadline: Pin<Box<Sleep>>,
+    timeout: Duration,
+    last_step: LastStep,
 }
 
 impl Queued {
-    fn new(outcome: oneshot::Receiver<Outcome>, deadline: Instant) -> Self {
-        let deadline = Box::pin(sleep_until(deadline));
-        Self { outcome, deadline }
+    fn new(handle: &Handle, outcome: oneshot::Receiver<Outcome>, deadline: Instant) -> Self {
+        Self {
+            outcome,
+            deadline: Box::pin(sleep_until(deadline)),
+            timeout: handle.timeout,
+            last_step: handle.last_step.clone(),
+        }
     }
 }
 
@@ -143,8 +164,16 @@ impl Future for Queued {
             Poll::Ready(Ok(Outcome::Redirected(..))) => Poll::Ready(None),
             Poll::Ready(Err(_)) => Poll::Ready(Some(Err(Error::Stopped))),
             Poll::Pending => {
-                let timed_out = unconstrained(&mut self.deadline).poll_unpin(context);
-                timed_out.map(|()| Some(Err(Error::Timeout)))
+                while unconstrained(&mut self.deadline)
+                    .poll_unpin(context)
+                    .is_ready()
+                {
+                    match self.last_step.later_deadline(self.timeout) {
+                        Some(later) => self.deadline.as_mut().reset(later),
+                        None => return Poll::Ready(Some(Err(Error::Timeout))),
+                    }
+                }
+                Poll::Pending
             }
         }
     }
@@ -165,6 +194,8 @@ pub struct Handle {
     job: Job,
     /// How long a request may wait for its response.
     timeout: Duration,
+    /// Each step of a large transaction restarts that time.
+    last_step: LastStep,
     stats: Arc<Stats>,
 }
 
@@ -192,12 +223,18 @@ pub fn open(
         newest_seen: Arc::new(NewestSeen::new(known)),
         job: job.clone(),
         timeout,
+        last_step: LastStep::default(),
         stats,
     };
     (handle, receiver)
 }
 
 impl Handle {
+    /// Lets requests wait for as long as a large transaction makes progress.
+    pub fn waiting_for(self, last_step: LastStep) -> Self {
+        Self { last_step, ..self }
+    }
+
     /// Submits a request and returns a future for its response.
     ///
     /// If there is capacity, the request is queued before the future is first polled. After
@@ -205,9 +242,17 @@ impl Handle {
     pub fn submit(&self, call: Call) -> impl Future<Output = Result<Response>> + Send + use<'_> {
         let submission = self.route(call);
         async move {
-            let response = pin!(self.await_response(submission));
-            let outcome = timeout(self.timeout, response).await;
-            let outcome = outcome.unwrap_or(Err(Error::Timeout));
+            let mut response = pin!(self.await_response(submission));
+            let mut deadline = Instant::now() + self.timeout;
+            let outcome = loop {
+                if let Ok(outcome) = timeout_at(deadline, &mut response).await {
+                    break outcome;
+                }
+                match self.last_step.later_deadline(self.timeout) {
+                    Some(later) => deadline = later,
+                    None => break Err(Error::Timeout),
+                }
+            };
             if let Err(Error::Timeout | Error::LeaderLost | Error::LeaderChanged) = outcome {
                 self.stats.failed.add(1);
             }
@@ -367,7 +412,7 @@ impl Handle {
         match self.try_enqueue(call, slots) {
             Submission::Queued(outcome) => {
                 self.stats.taken.add(1);
-                Taken::Queued(Queued::new(outcome, Instant::now() + self.timeout))
+                Taken::Queued(Queued::new(self, outcome, Instant::now() + self.timeout))
             }
             Submission::Refused(error) => Taken::Later(ready(refused(error)).boxed()),
             Submission::Waiting(call) => {
@@ -392,7 +437,7 @@ impl Handle {
         match timeout_at(deadline, queued).await {
             Ok(Ok(outcome)) => {
                 self.stats.taken.add(1);
-                Queued::new(outcome, deadline).await
+                Queued::new(&self, outcome, deadline).await
             }
             Ok(Err(error)) => refused(error),
             // Do not refuse the request: the sender would reconnect and get a fresh set of slots.
@@ -483,6 +528,7 @@ impl Handle {
         let queued = self.queue.try_send(Pending {
             call,
             staged,
+            mode: Mode::InOneBatch,
             reply,
             bytes,
             slot: Some(slot),

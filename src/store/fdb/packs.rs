@@ -158,9 +158,14 @@ pub(super) fn prune(
     let mut to_delete = BTreeSet::from_iter(keys);
     let mut ops = Vec::new();
     for (record, body) in packs {
+        let entries = appended.unpack(&body)?;
+        // Rewriting a pack beyond the range could bring it back after another writer deleted it.
+        if entries.first().is_some_and(|(key, _)| key.as_ref() >= end) {
+            continue;
+        }
         ops.push(Op::Clear(record));
         let mut rest = Pack::default();
-        for (key, value) in appended.unpack(&body)? {
+        for (key, value) in entries {
             if key.as_ref() >= end {
                 rest.add(appended, &key, &value);
             } else if !to_delete.remove(&key) {
@@ -256,6 +261,18 @@ mod tests {
             &key(5),
         ];
         assert_eq!(names.collect::<Vec<_>>(), want);
+    }
+
+    /// The pack may belong to a large transaction that is being undone.
+    #[test]
+    fn pack_beyond_the_pruned_range_is_not_rewritten() {
+        let ops = [5, 6].map(|number| Op::Set(key(number), Bytes::new()));
+        let [Op::Set(record, body)] = &appended().pack(&ops)[..] else {
+            panic!("the keys should share one pack");
+        };
+        let packs = vec![(record.clone(), body.clone())];
+        let pruned = prune(&appended(), packs, &key(5), vec![key(4)]);
+        assert_eq!(pruned.unwrap(), [Op::Clear(key(4))]);
     }
 
     proptest! {

@@ -4,7 +4,6 @@ use super::*;
 use crate::mvcc::keyspace::{Due, LeaseRecord};
 use crate::mvcc::lease;
 use crate::pb::mvccpb::event::EventType;
-use std::collections::BTreeSet;
 use tokio::time::Instant;
 
 /// Puts `keys` keys attached to a lease.
@@ -116,12 +115,8 @@ async fn lease_reported_as_expired_has_no_keys_left() {
     // There is no leader to expire the lease.
     let server = Server::open(&memory, "a", FOLLOWS).await;
     let id = server.grant(2).await;
-    // More keys than one revision deletes.
     put_many(&server, 30, id).await;
     write_for(&server, 3).await;
-    let renewal = LeaseKeepAliveRequest { id };
-    let renewed = server.instance.lease_keep_alive(renewal).await;
-    assert_eq!(renewed.err(), Some(Error::Timeout));
     assert_eq!(server.keep_alive(id).await, 0);
     for subspace in [b'a', b'c', b'd', b'l'] {
         assert_eq!(keys(&memory, subspace).await, Vec::<Bytes>::new());
@@ -155,32 +150,13 @@ async fn long_overdue_leases_are_found_by_periodic_full_scan() {
     assert_eq!(keys(&memory, b'd').await, Vec::<Bytes>::new());
 }
 
-/// A lease with more keys than fit in one batch expires over several revisions.
+/// Another server may expire a lease before a timely keep-alive is evaluated.
 #[tokio::test(start_paused = true)]
-async fn lease_with_many_keys_expires() {
-    let memory = Memory::shared();
-    let server = Server::open(&memory, "a", LEADS).await;
-    let id = server.grant(2).await;
-    put_many(&server, 100, id).await;
-    let mut watch = server.watch().await;
-    let events = watch.until(106).await;
-    let deleted: BTreeSet<_> = events
-        .iter()
-        .map(|it| it.kv.as_ref().unwrap().key.clone())
-        .collect();
-    assert_eq!((events.len(), deleted.len()), (100, 100));
-    assert_eq!(server.keep_alive(id).await, 0);
-    assert!(keys(&memory, b'l').await.is_empty());
-}
-
-/// Another server may start expiring a lease before a timely keep-alive is evaluated.
-#[tokio::test(start_paused = true)]
-async fn partly_expired_lease_cannot_be_renewed() {
+async fn expired_lease_cannot_be_renewed() {
     let memory = Memory::shared();
     let a = Server::open(&memory, "a", FOLLOWS).await;
     let b = Server::open(&memory, "b", FOLLOWS).await;
     let id = a.grant(2).await;
-    // More keys than one revision deletes.
     put_many(&a, 30, id).await;
     write_for(&a, 2).await;
     sleep(Duration::from_millis(400)).await;
@@ -190,9 +166,7 @@ async fn partly_expired_lease_cannot_be_renewed() {
     });
     let ending = async {
         sleep(Duration::from_millis(200)).await;
-        let renewal = LeaseKeepAliveRequest { id };
-        let renewed = b.instance.lease_keep_alive(renewal).await;
-        assert_eq!(renewed.err(), Some(Error::Timeout));
+        assert_eq!(b.keep_alive(id).await, 0);
         a.store.set_rates(Rates::default());
     };
     let (ttl, ()) = tokio::join!(a.keep_alive(id), ending);

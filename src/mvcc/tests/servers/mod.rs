@@ -3,10 +3,12 @@
 //!
 //! - `clusters`: concurrent writes, also on FoundationDB and Raft.
 //! - `compaction`: what compaction deletes and which server deletes it.
+//! - `large`: transactions that are written in steps.
 //! - `leases`: leases that are granted, renewed and revoked on different servers.
 
 mod clusters;
 mod compaction;
+mod large;
 mod leases;
 
 use crate::error::Error;

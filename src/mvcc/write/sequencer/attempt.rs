@@ -4,7 +4,7 @@ use super::Context;
 use crate::error::Result;
 use crate::mvcc::cache::Admission;
 use crate::mvcc::cluster::writer_record;
-use crate::mvcc::commit::Committed;
+use crate::mvcc::commit::{Committed, NO_REVISION};
 use crate::mvcc::keyspace::State;
 use crate::mvcc::overlay::Overlay;
 use crate::mvcc::publish::relay::Report;
@@ -50,9 +50,16 @@ impl Attempt {
         let stamp = context.publisher.stamp(id.sequence, is_leader);
         let mark = writer_record::mark(layout, id.writer, &stamp);
         outcome.ops.push(mark);
+        let mut from = before.revision;
+        if before.is_partial() {
+            // This batch ends a large transaction, most of whose changes are no longer in memory.
+            from = NO_REVISION;
+            let steps = layout.writer(before.batch.writer);
+            outcome.ops.push(Op::Clear(steps));
+        }
         let committed = Committed {
             state: outcome.state,
-            from: before.revision,
+            from,
             changes: outcome.changes,
             intake: Admission::All,
             turns: outcome.turns,

@@ -75,7 +75,8 @@ impl Context {
         Ok(self.evaluation(base, state))
     }
 
-    fn evaluation(&self, base: Base, state: State) -> Evaluation {
+    /// Starts an evaluation over `base`, which must be at `state`.
+    pub fn evaluation(&self, base: Base, state: State) -> Evaluation {
         let mut evaluation = Evaluation::new(base, state);
         evaluation.overlay.kept_bytes_max = self.kept.available_bytes();
         if self.tailer.is_some() && !self.job.leadership.borrow().is_leader {

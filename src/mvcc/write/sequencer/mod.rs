@@ -11,11 +11,15 @@
 //! - **Unknown.** Every batch stores its sequence number in the writer record, so reading that
 //!   record shows whether it was applied. Retrying is safe, because the guard lets at most one of
 //!   the attempts commit.
+//!
+//! A request that does not fit in one batch is written in steps; see `large`.
 
 mod attempt;
 mod contention;
 mod context;
 mod deferred;
+mod large;
+mod undo;
 mod unknown_outcome;
 mod unpublished;
 
@@ -23,7 +27,7 @@ pub use context::Context;
 
 use super::batch::{BatchLimits, Evaluation, Speculation};
 use super::linger::Linger;
-use super::queue::{Pending, Receiver};
+use super::queue::{Mode, Pending, Receiver};
 use super::request::{Request, Response};
 use crate::error::{Error, Result};
 use crate::mvcc::auth::Change;
@@ -69,6 +73,7 @@ pub async fn run(context: Context, mut receiver: Receiver, mut closing: watch::R
         deferred: Deferred::default(),
         evaluated: None,
         unpublished: None,
+        step_writers: [0; 2],
     };
     let mut waiting = VecDeque::new();
     let mut received = Vec::new();
@@ -128,6 +133,8 @@ struct Sequencer {
     evaluated: Option<Evaluation>,
     /// The last committed batch, if its publication is delayed until the next batch has been sent.
     unpublished: Option<Unpublished>,
+    /// The writer IDs of this sequencer's latest steps, which it need not wait for.
+    step_writers: [u64; 2],
 }
 
 /// What to do after an attempt.
@@ -302,10 +309,18 @@ impl Sequencer {
             }
             self.context.begin_evaluation_at(view).await?
         };
+        if evaluation.before.is_partial() {
+            return self.wait_or_undo(evaluation.before).await;
+        }
         let unpublished = self.unpublished.take();
-        // The cache does not have the unpublished batch yet, so no further requests can be
+        let is_large = waiting.front().is_some_and(|it| it.mode == Mode::InSteps);
+        // While a batch is unpublished, the cache does not have it, so no further requests can be
         // evaluated.
-        if unpublished.is_none() {
+        if unpublished.is_none() && is_large {
+            if let Some(step) = self.evaluate_in_steps(&mut evaluation, waiting).await? {
+                return Ok(step);
+            }
+        } else if unpublished.is_none() {
             let started = Instant::now();
             match evaluation.extend(waiting, self.batch_limits()).await {
                 // Time spent waiting for the store to open a view does not count against the
@@ -318,6 +333,12 @@ impl Sequencer {
                     // Unresolved attempts match responses to requests by position, so the queue
                     // must not be reordered.
                     if self.unresolved.is_empty() {
+                        let index = evaluation.responses.len();
+                        if evaluation.overlay.written() >= large::MANY_CHANGES
+                            && waiting.get(index).is_some_and(large::may_be_split)
+                        {
+                            return self.split(index, waiting).await;
+                        }
                         self.deferred.defer_if_slow(&evaluation, waiting);
                     }
                     return Ok(Step::Retry);
@@ -423,7 +444,12 @@ impl Sequencer {
                 };
                 Ok(Step::Retry)
             }
-            Err(ApplyError::TooLarge) if is_lagging => Ok(Step::Retry),
+            Err(ApplyError::TooLarge)
+                if size_check.is_ok() && waiting.front().is_some_and(large::may_be_split) =>
+            {
+                self.split(0, waiting).await
+            }
+            Err(ApplyError::TooLarge) if is_lagging && !is_large => Ok(Step::Retry),
             Err(ApplyError::TooLarge) => {
                 let error = match waiting.front().map(|pending| &pending.call.request) {
                     Some(Request::Auth(Change::RoleGrantPermission(grant))) => {

@@ -192,47 +192,6 @@ async fn long_reading_txn_is_deferred() {
     }
 }
 
-#[tokio::test(start_paused = true)]
-async fn oversized_delete_fails_but_succeeds_in_parts() {
-    const KEYS: usize = 300;
-    let limits = Limits {
-        batch_bytes: 100_000,
-        key_bytes: 200,
-        value_bytes: 100_000,
-    };
-    let server = Server::open(&Memory::with_limits(limits), "a", LEADS).await;
-    let lease = server.grant(1000).await;
-    let key = |number: usize| Bytes::from(format!("{number:0100}"));
-    let write = |number| {
-        server.instance.put(PutRequest {
-            key: key(number),
-            lease,
-            ..PutRequest::default()
-        })
-    };
-    for written in join_all((0..KEYS).map(write)).await {
-        written.unwrap();
-    }
-    let delete = async |keys| {
-        let request = DeleteRangeRequest {
-            key: key(0),
-            range_end: key(keys),
-            ..DeleteRangeRequest::default()
-        };
-        let deleted = server.instance.delete_range(request).await;
-        deleted.map(|response| response.deleted)
-    };
-    let revoke = async || {
-        let request = LeaseRevokeRequest { id: lease };
-        server.instance.lease_revoke(request).await.map(drop)
-    };
-    assert_eq!(delete(KEYS).await, Err(Error::TooManyChanges));
-    assert_eq!(revoke().await, Err(Error::TooManyChanges));
-    assert_eq!(delete(KEYS / 2).await, Ok(KEYS as i64 / 2));
-    assert_eq!(revoke().await, Ok(()));
-    assert_eq!(delete(KEYS).await, Ok(0));
-}
-
 /// Such a delete is slow to evaluate, and blocks all other requests each time.
 #[tokio::test(start_paused = true)]
 async fn oversized_delete_is_not_retried_repeatedly() {
@@ -264,10 +223,10 @@ async fn oversized_delete_is_not_retried_repeatedly() {
     });
     let (others, deleted) = tokio::join!(others, deletion);
     assert!(others.iter().all(Result::is_ok));
-    assert_eq!(deleted.unwrap_err(), Error::TooManyChanges);
+    assert_eq!(deleted.unwrap().deleted, KEYS as i64);
     write(0).await.unwrap();
-    // The four attempts: puts and delete together, the puts, the delete, and the final put.
-    assert_eq!(batches() - before, 4);
+    // Puts and delete together, the puts, the delete, 18 steps of 12,500 bytes and the final put.
+    assert!((20..=24).contains(&(batches() - before)));
 }
 
 /// In one batch they would all time out and be retried. Cancelled requests must not block others.

@@ -1,0 +1,95 @@
+//! Deletes the keys of a lease that is being revoked.
+
+use crate::error::{Error, Result};
+use crate::mvcc::overlay::Overlay;
+use bytes::Bytes;
+
+/// Number of keys that are read at a time, including their values.
+const READ_KEYS: usize = 256;
+
+/// Deletes the keys attached to a lease, skipping corrupt ones. Returns whether none is left. Fails
+/// if corruption prevents every deletion, so a retry either makes progress or reports the error.
+pub async fn delete(overlay: &mut Overlay, lease: i64) -> Result<bool> {
+    let mut deletion = Deletion {
+        lease,
+        next: Some(Bytes::new()),
+        has_deleted: false,
+        corruption: None,
+    };
+    while let Some(from) = deletion.next.clone().filter(|_| !is_batch_full(overlay)) {
+        if overlay.is_step_over() {
+            overlay.end_step().await?;
+        }
+        if let Err(error) = deletion.delete_page(overlay, &from).await {
+            overlay.resume_after(error).await?;
+        }
+    }
+    match deletion.corruption {
+        Some(error) if !deletion.has_deleted => Err(error),
+        corruption => Ok(corruption.is_none() && deletion.next.is_none()),
+    }
+}
+
+/// Returns whether the remaining keys must be left to another batch.
+fn is_batch_full(overlay: &Overlay) -> bool {
+    let is_part_full = overlay.expires_in_parts && overlay.bytes() > overlay.batch_bytes / 4;
+    is_part_full || overlay.is_too_large()
+}
+
+/// The progress of [`delete`].
+struct Deletion {
+    lease: i64,
+    /// Where to continue, or `None` at the end.
+    next: Option<Bytes>,
+    has_deleted: bool,
+    /// The error of the last corrupt key.
+    corruption: Option<Error>,
+}
+
+impl Deletion {
+    /// Deletes one page of keys, or fewer if the batch or the step becomes full.
+    async fn delete_page(&mut self, overlay: &mut Overlay, from: &Bytes) -> Result<()> {
+        let (keys, next_page) = overlay.attached_page(self.lease, from).await?;
+        for keys in keys.chunks(READ_KEYS) {
+            if overlay.is_step_over() {
+                self.next = keys.first().cloned();
+                return Ok(());
+            }
+            overlay.prefetch_revoked_keys(keys.to_vec()).await?;
+            for key in keys {
+                self.next = Some(key.clone());
+                if is_batch_full(overlay) || overlay.is_step_full() {
+                    return Ok(());
+                }
+                match self.delete_key(overlay, key).await {
+                    Ok(()) => {}
+                    // Failing disk reads block all writes, so stop at the deadline. The first
+                    // failure alone may exceed it, so it does not stop the loop.
+                    Err(_) if self.corruption.is_some() && overlay.check_deadline().is_err() => {
+                        self.next = None;
+                        return Ok(());
+                    }
+                    Err(error) if error.is_permanent() => self.corruption = Some(error),
+                    Err(error) => return Err(error),
+                }
+            }
+        }
+        self.next = next_page;
+        if self.next.is_some() {
+            // Reads from memory or a local disk never suspend, so yield to other tasks.
+            tokio::task::yield_now().await;
+        }
+        Ok(())
+    }
+
+    /// Deletes a key if it is attached to the lease.
+    async fn delete_key(&mut self, overlay: &mut Overlay, key: &Bytes) -> Result<()> {
+        let before = overlay.get(key).await?;
+        if let Some(before) = before.filter(|before| before.lease == self.lease) {
+            overlay.delete(key.clone(), &before).await?;
+            overlay.tally.add_deletes(1);
+            self.has_deleted = true;
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,165 @@
+//! Writes a request that does not fit in one batch, and recovers if that is interrupted (ADR 41).
+
+use super::{Sequencer, Step, respond, undo};
+use crate::error::{Error, Result};
+use crate::mvcc::keyspace::State;
+use crate::mvcc::overlay::base::Base;
+use crate::mvcc::overlay::steps::Steps;
+use crate::mvcc::write::batch::{BatchLimits, Evaluation};
+use crate::mvcc::write::queue::{Mode, Pending};
+use crate::mvcc::write::request::Request;
+use crate::store::{BatchId, StoreError};
+use std::collections::VecDeque;
+use std::time::Duration;
+use tokio::time::timeout;
+
+/// A request that outlasts its view after this many changes is written in steps. With fewer, the
+/// cause is a slow store or the request's reads, and steps would not help.
+pub const MANY_CHANGES: u32 = 256;
+/// How long another server's steps may make no progress before they are undone.
+const ABANDONED_AFTER: Duration = Duration::from_secs(5);
+
+/// Returns whether a request can have many changes and has so far been tried in one batch.
+pub fn may_be_split(pending: &Pending) -> bool {
+    let request = &pending.call.request;
+    let has_many = matches!(
+        request,
+        Request::Delete(_) | Request::Txn(_) | Request::LeaseRevoke(_)
+    );
+    pending.mode == Mode::InOneBatch && (has_many || is_expiry(request))
+}
+
+/// Returns whether the request deletes keys only if their lease has expired.
+fn is_expiry(request: &Request) -> bool {
+    matches!(
+        request,
+        Request::LeaseExpire(_) | Request::LeaseKeepAlive(_)
+    )
+}
+
+impl Sequencer {
+    /// Arranges for the request at `index` to be written in steps, or rejects it if it cannot be.
+    pub(super) async fn split(
+        &mut self,
+        index: usize,
+        waiting: &mut VecDeque<Pending>,
+    ) -> Result<Step> {
+        // The check that every server supports steps goes here.
+        let required: Result<()> = Ok(());
+        let Some(pending) = waiting.get_mut(index) else {
+            return Ok(Step::Retry);
+        };
+        match required {
+            Ok(()) => pending.mode = Mode::InSteps,
+            Err(Error::NewerFormat { .. }) if is_expiry(&pending.call.request) => {
+                pending.mode = Mode::InParts;
+            }
+            // Unresolved attempts match responses to requests by position.
+            Err(error @ Error::NewerFormat { .. }) if self.unresolved.is_empty() => {
+                if let Some(pending) = waiting.remove(index) {
+                    pending.respond(Err(error));
+                }
+                return Ok(Step::Done);
+            }
+            Err(error) => return retry_unless_fatal(error),
+        }
+        Ok(Step::Retry)
+    }
+
+    /// Evaluates the first request and commits all but the last of its steps, which is left in
+    /// `evaluation`. Returns what to do instead, if there is no last step to commit.
+    pub(super) async fn evaluate_in_steps(
+        &mut self,
+        evaluation: &mut Evaluation,
+        waiting: &mut VecDeque<Pending>,
+    ) -> Result<Option<Step>> {
+        let before = evaluation.before;
+        let mut steps = self.begin_steps(before);
+        // The first step is empty, so that it is quick enough to get ahead of other writers.
+        let first = async {
+            steps.commit(Vec::new()).await?;
+            steps.view().await
+        };
+        let view = match first.await {
+            Ok(view) => view,
+            Err(Error::Timeout) => return Ok(Some(Step::Conflict(1))),
+            Err(error) => return retry_unless_fatal(error).map(Some),
+        };
+        let revision = before.revision + 1;
+        tracing::info!(revision, "writing a large transaction; other writes wait");
+        let (publisher, layout) = (&self.context.publisher, &self.context.job.layout);
+        // The transaction must see its own steps, so its base is not marked as partial.
+        let base = Base::from_view(view, publisher.clone(), layout.clone(), before);
+        *evaluation = self.context.evaluation(base, before);
+        evaluation.overlay.write_in_steps(steps);
+        let limits = BatchLimits {
+            requests: 1,
+            ..self.batch_limits()
+        };
+        let extended = evaluation.extend(waiting, limits).await;
+        evaluation.before = evaluation.overlay.last_step().unwrap_or(before);
+        let error = match extended {
+            // The transaction has ended, possibly with an error that its changes go with.
+            Ok(()) if evaluation.overlay.written() == 0 => return Ok(None),
+            Ok(()) => evaluation.responses.pop().and_then(Result::err),
+            Err(error) => Some(error),
+        };
+        // The next attempt undoes the steps.
+        let error = match error.unwrap_or(Error::Timeout) {
+            error @ (Error::InstanceDeleted | Error::InstanceRestored) => return Err(error),
+            error if error.is_permanent() && limits.has_replicas => return Err(error),
+            error => error,
+        };
+        tracing::warn!(revision, %error, "could not finish a large transaction");
+        match error {
+            _ if !self.unresolved.is_empty() => self.fail_waiting(waiting, &Error::Timeout),
+            Error::Store(StoreError::ViewExpired) => respond(vec![Err(Error::Timeout)], waiting),
+            error => respond(vec![Err(error)], waiting),
+        }
+        Ok(Some(Step::Done))
+    }
+
+    /// Waits for the next step after the partial `state`, or undoes the steps if none can follow.
+    pub(super) async fn wait_or_undo(&mut self, state: State) -> Result<Step> {
+        if !self.step_writers.contains(&state.batch.writer) && self.context.job.has_peers() {
+            let mut states = self.context.publisher.states();
+            let next = states.wait_for(|next| next.batch.sequence > state.batch.sequence);
+            if timeout(ABANDONED_AFTER, next).await.is_ok() {
+                return Ok(Step::RetryAfterPause);
+            }
+        }
+        match self.undo(state).await {
+            Ok(()) => {
+                let revision = state.revision + 1;
+                tracing::info!(revision, "undid an unfinished large transaction");
+                Ok(Step::Retry)
+            }
+            Err(error) => retry_unless_fatal(error),
+        }
+    }
+
+    async fn undo(&mut self, state: State) -> Result<()> {
+        let mut steps = self.begin_steps(state);
+        undo::undo(&mut steps, &self.context.job.layout).await?;
+        self.sequence = self.sequence.max(steps.state().batch.sequence) + 1;
+        let (writer, sequence) = (self.context.job.writer, self.sequence);
+        steps.close(BatchId { writer, sequence }).await
+    }
+
+    fn begin_steps(&mut self, state: State) -> Steps {
+        let (job, publisher) = (self.context.job.clone(), self.context.publisher.clone());
+        let steps = Steps::new(job, publisher, state);
+        let earlier = Some(state.batch.writer).filter(|it| self.step_writers.contains(it));
+        self.step_writers = [earlier.unwrap_or_default(), steps.writer()];
+        steps
+    }
+}
+
+/// Returns `error` if the sequencer cannot go on after it.
+fn retry_unless_fatal(error: Error) -> Result<Step> {
+    match error {
+        Error::InstanceDeleted | Error::InstanceRestored => Err(error),
+        error if error.is_permanent() => Err(error),
+        _ => Ok(Step::RetryAfterPause),
+    }
+}

@@ -1,0 +1,102 @@
+//! Undoes the steps of a large transaction that was interrupted (ADR 41).
+//!
+//! The changes are undone from last to first. The store therefore always holds a prefix of the
+//! transaction, which readers can ignore and another server can continue to undo.
+
+use crate::error::Result;
+use crate::mvcc::keyspace::lookup::missing_change;
+use crate::mvcc::keyspace::{Change, Current, Layout, Revision, blob, changes};
+use crate::mvcc::overlay::steps::Steps;
+use crate::store::{Direction, Op, PageLimit, View};
+use bytes::Bytes;
+
+/// Number of replaced versions that are read at a time. Each value may be 64 KiB.
+const READ_KEYS: usize = 128;
+
+/// Removes all changes beyond the revision of the state of `steps`.
+pub async fn undo(steps: &mut Steps, layout: &Layout) -> Result<()> {
+    let revision = steps.state().revision;
+    let start = changes::after(layout, revision);
+    let mut end = changes::after(layout, revision + 1);
+    let limit = PageLimit {
+        items: usize::MAX,
+        // Undoing a change writes its key at least twice.
+        bytes: steps.step_bytes / 2,
+    };
+    loop {
+        let view = steps.view().await?;
+        let page = view.scan(&start, &end, limit, Direction::Backward).await?;
+        let (mut ops, undone) = undo_some(steps, &view, layout, page.items).await?;
+        let Some(first) = undone.last().cloned() else {
+            return Ok(());
+        };
+        ops.extend(view.prune(&first, &end, undone).await?);
+        steps.commit(ops).await?;
+        end = first;
+    }
+}
+
+/// Returns the ops that undo as many of the history `records` as fit in a step, and the keys of
+/// those records, which the caller must delete.
+async fn undo_some(
+    steps: &Steps,
+    view: &View,
+    layout: &Layout,
+    records: Vec<(Bytes, Bytes)>,
+) -> Result<(Vec<Op>, Vec<Bytes>)> {
+    let (mut ops, mut undone, mut bytes) = (Vec::new(), Vec::new(), 0);
+    for records in records.chunks(READ_KEYS) {
+        let decode = |(key, record): &(Bytes, Bytes)| changes::decode(layout, key, record.clone());
+        let found = records.iter().map(decode).collect::<Result<Vec<_>>>()?;
+        let replaced = found.iter().filter_map(|(_, change)| change.replaced);
+        let replaced = Vec::from_iter(replaced.map(|it| layout.history(it.revision)));
+        let mut replaced = view.get_many(&replaced).await?.into_iter();
+        for (at, change) in found {
+            let before = match change.replaced {
+                Some(version) => {
+                    let record = replaced.next().flatten().ok_or_else(missing_change)?;
+                    Change::decode(version.revision, record)?.put
+                }
+                None => None,
+            };
+            let first = ops.len();
+            ops.extend(restore(layout, at, &change, before));
+            // A staged blob belongs to its request, which may be tried again.
+            if let Some(value) = change.put.and_then(|put| put.value.blob())
+                && view.get(&layout.staged(value.id)).await?.is_none()
+            {
+                ops.push(blob::clear(layout, &value));
+                // Some stores read a blob to delete it.
+                bytes += value.len_bytes as usize;
+            }
+            undone.push(layout.history(at));
+            bytes += ops[first..].iter().map(Op::size_bytes).sum::<usize>();
+            if bytes >= steps.step_bytes {
+                return Ok((ops, undone));
+            }
+        }
+        if steps.is_slow() {
+            break;
+        }
+    }
+    Ok((ops, undone))
+}
+
+/// Returns the ops that give the key of `change` the version `before` again.
+fn restore(layout: &Layout, at: Revision, change: &Change, before: Option<Current>) -> Vec<Op> {
+    let (key, mut ops) = (&change.key, Vec::new());
+    if change.index_record().is_some() {
+        ops.push(Op::Clear(layout.index(key, at)));
+    }
+    if let Some(put) = change.put.as_ref().filter(|put| put.lease != 0) {
+        ops.push(Op::Clear(layout.attachment(put.lease, key)));
+    }
+    if let Some(before) = before.as_ref().filter(|before| before.lease != 0) {
+        ops.push(Op::Set(layout.attachment(before.lease, key), Bytes::new()));
+    }
+    ops.push(match before {
+        Some(before) => Op::Set(layout.current(key), before.encode()),
+        None => Op::Clear(layout.current(key)),
+    });
+    ops
+}

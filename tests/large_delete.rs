@@ -1,0 +1,136 @@
+//! Tests deletes and lease revocations that do not fit in one batch of the backend.
+
+use crate::snapshots::{run, text};
+use crate::support::client::Client;
+use crate::support::history::mod_revision;
+use crate::support::keyspace::{self, revision};
+use crate::support::server::{Program, Server, test_store};
+use kvtool::pb::etcdserverpb::*;
+use std::path::Path;
+use std::time::Duration;
+
+const LEASE: i64 = 7;
+const KEYS_AT_ONCE: usize = 100;
+
+/// Returns a number of keys and their length, whose deletion exceeds the backend's batch limit.
+/// Keys are long so that few are needed, but on FoundationDB several still share a pack.
+fn size() -> (usize, usize) {
+    match test_store().as_str() {
+        "fdb" => (6000, 900),
+        _ => (3000, 8000),
+    }
+}
+
+async fn start(directory: &Path) -> (Server, Client) {
+    let server = Server::start(&Program::subject(), directory, &[]);
+    let client = Client::connect(&server.endpoint()).await.expect("connects");
+    (server, client)
+}
+
+/// Attaches the keys to a new lease and returns the revision after that.
+async fn fill(client: &mut Client) -> i64 {
+    let (keys, bytes) = size();
+    let (ttl, id) = (1000, LEASE);
+    let grant = client.lease.lease_grant(LeaseGrantRequest { ttl, id });
+    grant.await.expect("grants");
+    let put = |number: usize| RequestOp {
+        request: Some(request_op::Request::RequestPut(PutRequest {
+            key: format!("k{number:05}{}", "-".repeat(bytes)).into(),
+            value: number.to_string().into(),
+            lease: LEASE,
+            ..PutRequest::default()
+        })),
+    };
+    for first in (0..keys).step_by(KEYS_AT_ONCE) {
+        let txn = TxnRequest {
+            success: (first..first + KEYS_AT_ONCE).map(put).collect(),
+            ..TxnRequest::default()
+        };
+        client.kv.txn(txn).await.expect("puts");
+    }
+    revision(client).await
+}
+
+fn delete_all() -> DeleteRangeRequest {
+    DeleteRangeRequest {
+        key: "k".into(),
+        range_end: "l".into(),
+        prev_kv: false,
+    }
+}
+
+/// Asserts that all keys were deleted in the revision after `filled`, which is the latest.
+async fn assert_deleted(client: &Client, filled: i64) {
+    assert_eq!(revision(client).await, filled + 1);
+    assert!(keyspace::everything(client, 0).await.is_empty());
+    let events = keyspace::history(client, filled + 1, filled + 1).await;
+    let is_whole = |event| mod_revision(event) == filled + 1;
+    assert!(events.iter().all(is_whole));
+    let values = events.iter().flat_map(|event| &event.prev_kv);
+    let expected = (0..size().0).map(|number| number.to_string());
+    assert!(values.map(|kv| kv.value.clone()).eq(expected));
+}
+
+async fn applied_index(client: &mut Client) -> u64 {
+    let status = client.maintenance.status(StatusRequest {}).await;
+    status.expect("a response").into_inner().raft_applied_index
+}
+
+#[tokio::test]
+async fn killed_delete_leaves_all_keys_or_none() {
+    let directory = tempfile::tempdir().expect("a temporary directory");
+    let (mut server, mut client) = start(directory.path()).await;
+    let filled = fill(&mut client).await;
+    let before = keyspace::everything(&client, 0).await;
+    let mut kv = client.kv.clone();
+    let deleting = tokio::spawn(async move { kv.delete_range(delete_all()).await });
+    let mut begun = None;
+    while !deleting.is_finished() {
+        let applied = applied_index(&mut client).await;
+        let is_writing = server.logged("writing a large transaction") > 0;
+        if is_writing && applied >= *begun.get_or_insert(applied) + 3 {
+            break;
+        }
+        tokio::time::sleep(Duration::from_millis(5)).await;
+    }
+    server.kill();
+    let (_server, mut client) = start(directory.path()).await;
+    if revision(&client).await == filled {
+        assert!(keyspace::everything(&client, 0).await == before);
+        // The revocation finds the keys only if their attachments were restored.
+        let revoke = client.lease.lease_revoke(LeaseRevokeRequest { id: LEASE });
+        revoke.await.expect("revokes");
+    }
+    assert_deleted(&client, filled).await;
+}
+
+#[tokio::test]
+async fn large_delete_is_migrated() {
+    let directory = tempfile::tempdir().expect("a temporary directory");
+    let (server, mut client) = start(&directory.path().join("source")).await;
+    let (endpoint, copy) = (server.endpoint(), directory.path().join("copy"));
+    let migrate = || {
+        let args = [
+            "migrate",
+            "--endpoints",
+            &endpoint,
+            "--data-dir",
+            text(&copy),
+        ];
+        let (is_done, output) = run(env!("CARGO_BIN_EXE_kvtool"), &args);
+        assert!(is_done && output.contains("hashes match"), "{output}");
+    };
+    migrate();
+    let filled = fill(&mut client).await;
+    let deleted = client.kv.delete_range(delete_all()).await.expect("deletes");
+    assert_eq!(deleted.into_inner().deleted, size().0 as i64);
+    assert_deleted(&client, filled).await;
+    migrate();
+    // This run first compares the events of the delete with the copy.
+    let put = PutRequest {
+        key: "later".into(),
+        ..PutRequest::default()
+    };
+    client.kv.put(put).await.expect("puts");
+    migrate();
+}
