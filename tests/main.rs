@@ -19,6 +19,7 @@ mod fdb_tls;
 mod forward;
 mod gateway;
 mod generated;
+mod grpc;
 mod kubernetes;
 mod large_delete;
 mod locks;

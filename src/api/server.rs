@@ -201,7 +201,9 @@ fn serve<S: ConnectionService>(
 
 fn grpc(instance: &Instance, version: EtcdVersion, limits: &Limits, stopping: &Stopping) -> Routes {
     let health = HealthServer::new(Health::new(stopping.clone()));
-    let health = health.accept_compressed(CompressionEncoding::Gzip);
+    let health = health
+        .max_decoding_message_size(limits.message_bytes_max())
+        .accept_compressed(CompressionEncoding::Gzip);
     etcd::routes(instance, version, limits.max_request_bytes, stopping).add_service(health)
 }
 

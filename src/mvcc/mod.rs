@@ -35,6 +35,7 @@
 //! - [`keyspace`]: the key layout, the record encodings and basic reads of records.
 //! - [`stats`]: the counters and histograms of an instance.
 //! - `offload`: moves slow work off a connection's task.
+//! - `oversize`: logs requests that exceed the size limit.
 //!
 //! `compat` only re-exports items under their released names.
 
@@ -51,6 +52,7 @@ mod lease;
 mod maintenance;
 pub(crate) mod offload;
 mod overlay;
+pub(crate) mod oversize;
 mod publish;
 mod read;
 pub(crate) mod reader;

@@ -4,7 +4,7 @@ use crate::api::etcd::kv;
 use crate::api::grpc::key_service::KeyService;
 use crate::api::grpc::unary::{KvHandler, Method};
 use crate::api::origin::Origin;
-use crate::api::transport::http2::RequestBody;
+use crate::api::transport::request_body::RequestBody;
 use crate::api::transport::unary_body::UnaryBody;
 use crate::api::transport::{ConnectionService, range_body};
 use crate::pb::etcdserverpb::kv_server::{Kv, SERVICE_NAME};

@@ -9,7 +9,7 @@ use crate::pb::etcdserverpb::{TxnRequest, TxnResponse, WatchRequest};
 use crate::store::Leadership;
 use futures_util::Stream;
 use std::sync::Arc;
-use tokio::sync::watch;
+use tokio::sync::{Semaphore, watch};
 use tonic::codegen::http::header::AUTHORIZATION;
 use tonic::codegen::http::{HeaderMap, HeaderName};
 use tonic::metadata::MetadataMap;
@@ -85,13 +85,16 @@ impl Authenticator {
         self.instance.leadership()
     }
 
-    /// Serves one watch stream for a client with these credentials.
+    /// Serves one watch stream for a client with these credentials. Its watchers count against
+    /// `budget`.
     pub fn watch(
         &self,
         credentials: Credentials,
+        budget: Option<Arc<Semaphore>>,
         requests: impl Stream<Item = WatchRequest> + Send + 'static,
     ) -> impl Stream<Item = Result<WatchOutput, Error>> + Send + 'static {
-        self.instance.watch(Some(credentials), requests)
+        self.instance
+            .watch_within(Some(credentials), budget, requests)
     }
 
     /// Returns the error that ends watch streams on shutdown.

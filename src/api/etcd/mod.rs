@@ -11,6 +11,7 @@ mod lock;
 mod maintenance;
 mod waiters;
 mod watch;
+mod watch_body;
 
 use super::grpc::conventions::requires_leader;
 use super::grpc::key_service::KeyService;
@@ -39,10 +40,7 @@ use tonic::service::Routes;
 #[doc(hidden)]
 pub use crate::api::compat::in_etcd::*;
 
-/// How far a request may exceed `--max-request-bytes` before the transport rejects it.
-///
-/// A request within this margin is read and then rejected with etcd's own error.
-pub const REQUEST_OVERHEAD_BYTES: usize = 512 * 1024;
+pub use super::limits::REQUEST_OVERHEAD_BYTES;
 
 /// How long a stream that requires a leader survives without one. Reconnecting costs more than a
 /// failed call; etcd waits for three election timeouts.
@@ -71,12 +69,7 @@ pub fn routes(
         };
     }
     let authenticator = Authenticator::new(instance.clone());
-    let watch = watch::Watch::new(
-        authenticator.clone(),
-        stopping.clone(),
-        decode_bytes_max,
-        RESPONSE_BYTES_MAX,
-    );
+    let watch = watch::Watch::new(authenticator.clone(), stopping.clone(), decode_bytes_max);
     Routes::new(watch)
         .add_service(limited!(
             LeaseServer,

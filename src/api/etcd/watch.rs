@@ -4,24 +4,29 @@
 //! arrive already encoded.
 
 use super::authenticate::{Authenticator, credentials};
+use super::watch_body::WatchBody;
 use super::{termination, until};
-use crate::api::grpc::conventions::to_etcd_status;
+use crate::api::grpc::conventions::{compression, to_etcd_status};
 use crate::api::shutdown::Stopping;
+use crate::api::transport::budget::WatcherBudget;
+use crate::api::transport::unary_body::grpc_response;
 use crate::error::Error;
 use crate::mvcc::WatchOutput;
 use crate::pb::etcdserverpb::*;
-use futures_util::{FutureExt, Stream, StreamExt, future, stream};
+use futures_util::{Stream, StreamExt, future, stream};
 use http_body::Body as HttpBody;
 use std::convert::Infallible;
 use std::task::{Context, Poll};
 use tokio::sync::oneshot;
 use tonic::body::Body;
-use tonic::codec::{Codec, CompressionEncoding, EncodeBuf, Encoder};
-use tonic::codegen::{BoxFuture, BoxStream, Service, StdError, http};
-use tonic::server::{Grpc, NamedService, StreamingService};
-use tonic::{Request, Response, Status, Streaming};
+use tonic::codec::BufferSettings;
+use tonic::codegen::{BoxStream, Service, StdError, http};
+use tonic::server::NamedService;
+use tonic::{Request, Status, Streaming};
 use tonic_prost::ProstDecoder;
 
+/// The initial size of a stream's request buffer, which fits most requests.
+const REQUEST_BUFFER_BYTES: usize = 512;
 const PATH: &str = "/etcdserverpb.Watch/Watch";
 
 /// The watch service.
@@ -30,24 +35,38 @@ pub struct Watch {
     authenticator: Authenticator,
     stopping: Stopping,
     decode_bytes_max: usize,
-    encode_bytes_max: usize,
 }
 
 impl Watch {
-    /// Creates the service with the given message size limits. Its streams end when the server
-    /// shuts down.
-    pub fn new(
-        authenticator: Authenticator,
-        stopping: Stopping,
-        decode_bytes_max: usize,
-        encode_bytes_max: usize,
-    ) -> Self {
+    /// Creates the service with a request size limit. Its streams end when the server shuts down.
+    pub fn new(authenticator: Authenticator, stopping: Stopping, decode_bytes_max: usize) -> Self {
         Self {
             authenticator,
             stopping,
             decode_bytes_max,
-            encode_bytes_max,
         }
+    }
+
+    /// Returns the responses to a stream of requests.
+    fn watch(&self, request: Request<Streaming<WatchRequest>>) -> BoxStream<WatchOutput> {
+        let credentials = credentials(request.metadata(), request.extensions());
+        let budget = request.extensions().get::<WatcherBudget>();
+        let budget = budget.map(|budget| budget.0.clone());
+        let ending = termination(request.metadata(), &self.authenticator, &self.stopping);
+        let (requests, broken) = until_broken(request.into_inner());
+        let responses = self.authenticator.watch(credentials, budget, requests);
+        let responses = responses.map(|response| Ok(response?));
+        let authenticator = self.authenticator.clone();
+        let end = async move {
+            tokio::select! {
+                status = broken => status,
+                error = ending => match error {
+                    Error::Stopped => authenticator.end_of_watches().into(),
+                    error => error.into(),
+                },
+            }
+        };
+        until(responses, end)
     }
 }
 
@@ -62,74 +81,27 @@ where
 {
     type Response = http::Response<Body>;
     type Error = Infallible;
-    type Future = BoxFuture<Self::Response, Infallible>;
+    type Future = future::Ready<Result<Self::Response, Infallible>>;
 
     fn poll_ready(&mut self, _: &mut Context<'_>) -> Poll<Result<(), Infallible>> {
         Poll::Ready(Ok(()))
     }
 
     fn call(&mut self, request: http::Request<B>) -> Self::Future {
-        if request.uri().path() != PATH {
-            return future::ready(Ok(Status::unimplemented("").into_http())).boxed();
-        }
-        let watch = self.clone();
-        let mut grpc = Grpc::new(WatchCodec)
-            .apply_max_message_size_config(Some(self.decode_bytes_max), Some(self.encode_bytes_max))
-            .accept_compressed(CompressionEncoding::Gzip);
-        async move { Ok(grpc.streaming(watch, request).await) }.boxed()
-    }
-}
-
-impl StreamingService<WatchRequest> for Watch {
-    type Response = WatchOutput;
-    type ResponseStream = BoxStream<WatchOutput>;
-    type Future = future::Ready<Result<Response<Self::ResponseStream>, Status>>;
-
-    fn call(&mut self, request: Request<Streaming<WatchRequest>>) -> Self::Future {
-        let credentials = credentials(request.metadata(), request.extensions());
-        let ending = termination(request.metadata(), &self.authenticator, &self.stopping);
-        let (requests, broken) = until_broken(request.into_inner());
-        let responses = self.authenticator.watch(credentials, requests);
-        let responses = responses.map(|response| Ok(response?));
-        let authenticator = self.authenticator.clone();
-        let end = async move {
-            tokio::select! {
-                status = broken => status,
-                error = ending => match error {
-                    Error::Stopped => authenticator.end_of_watches().into(),
-                    error => error.into(),
-                },
-            }
+        let encoding = match request.uri().path() {
+            PATH => compression(request.headers()),
+            _ => Err(Status::unimplemented("")),
         };
-        future::ready(Ok(Response::new(until(responses, end))))
-    }
-}
-
-/// Decodes watch requests and writes responses that may already be encoded.
-struct WatchCodec;
-
-impl Codec for WatchCodec {
-    type Encode = WatchOutput;
-    type Decode = WatchRequest;
-    type Encoder = Self;
-    type Decoder = ProstDecoder<WatchRequest>;
-
-    fn encoder(&mut self) -> Self {
-        Self
-    }
-
-    fn decoder(&mut self) -> Self::Decoder {
-        ProstDecoder::default()
-    }
-}
-
-impl Encoder for WatchCodec {
-    type Item = WatchOutput;
-    type Error = Status;
-
-    fn encode(&mut self, response: WatchOutput, buffer: &mut EncodeBuf<'_>) -> Result<(), Status> {
-        let encoded = response.encode(buffer);
-        encoded.map_err(|error| Status::internal(error.to_string()))
+        let encoding = match encoding {
+            Ok(encoding) => encoding,
+            Err(status) => return future::ready(Ok(status.into_http())),
+        };
+        let buffer = BufferSettings::new(REQUEST_BUFFER_BYTES, REQUEST_BUFFER_BYTES);
+        let (decoder, bytes_max) = (ProstDecoder::new(buffer), Some(self.decode_bytes_max));
+        let request =
+            request.map(|body| Streaming::new_request(decoder, body, encoding, bytes_max));
+        let body = WatchBody::Open(self.watch(Request::from_http(request)));
+        future::ready(Ok(grpc_response(Body::new(body))))
     }
 }
 
@@ -181,11 +153,10 @@ mod tests {
         let instance = instance.await.unwrap();
         let (stop, stopping) = Stopping::new();
         let authenticator = Authenticator::new(instance.clone());
-        let mut watch = Watch::new(authenticator, stopping, usize::MAX, usize::MAX);
+        let watch = Watch::new(authenticator, stopping, usize::MAX);
         let decoder = ProstDecoder::<WatchRequest>::default();
         let requests = Streaming::new_request(decoder, Body::empty(), None, None);
-        let responses = StreamingService::call(&mut watch, Request::new(requests)).await;
-        let mut responses = responses.unwrap().into_inner();
+        let mut responses = watch.watch(Request::new(requests));
         catalog::delete(&store, "test").await.unwrap();
         instance.failed().await;
         stop.send_replace(true);

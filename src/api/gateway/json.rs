@@ -1,5 +1,7 @@
 //! Converts between JSON and protobuf messages using the protobuf JSON mapping.
 
+use crate::api::limits::{JSON_FACTOR, REQUEST_OVERHEAD_BYTES};
+use crate::mvcc::oversize::log_oversized_request;
 use bytes::{Bytes, BytesMut};
 use futures_util::{Stream, StreamExt, stream};
 use prost::Message;
@@ -10,8 +12,8 @@ use serde_json::{Deserializer, Serializer, Value};
 use std::fmt::Display;
 use tokio::sync::Semaphore;
 use tokio::task::spawn_blocking;
-use tonic::Status;
 use tonic::body::Body;
+use tonic::{Code, Status};
 
 /// Matches etcd's output: field names as in `proto/`, with default values omitted.
 const WRITTEN: SerializeOptions = SerializeOptions::new().use_proto_field_name(true);
@@ -33,7 +35,7 @@ static MEDIUM: Semaphore = Semaphore::const_new(MEDIUM_MAX);
 static LONG: Semaphore = Semaphore::const_new(LONG_MAX);
 
 /// Converts an encoded response of type `kind` to JSON.
-pub(super) async fn translated(
+pub(crate) async fn translated(
     kind: &'static MessageDescriptor,
     response: Bytes,
 ) -> Result<Vec<u8>, Status> {
@@ -120,7 +122,7 @@ fn join_lines(json: &mut Value, kind: &MessageDescriptor) {
 
 /// Returns the encoded messages of a JSON body as they arrive. Each is limited to `bytes_max` bytes
 /// of JSON, and the stream ends after the first error.
-pub(super) fn messages(
+pub(crate) fn messages(
     body: Body,
     kind: &MessageDescriptor,
     bytes_max: usize,
@@ -142,14 +144,15 @@ pub(super) fn messages(
                     break value;
                 }
                 if values.held.len() > bytes_max {
+                    let limit = (bytes_max / JSON_FACTOR).saturating_sub(REQUEST_OVERHEAD_BYTES);
+                    log_oversized_request(values.held.len(), limit);
                     return Err(Status::resource_exhausted(format!(
                         "JSON message is larger than max ({bytes_max} bytes)"
                     )));
                 }
                 match body.next().await {
                     Some(Ok(bytes)) => values.feed(&bytes),
-                    // The client has disconnected.
-                    Some(Err(error)) => return Err(Status::cancelled(error.to_string())),
+                    Some(Err(error)) => return Err(body_error(error)),
                     None => match values.rest() {
                         Some(rest) => break rest,
                         None => return Ok(None),
@@ -163,6 +166,16 @@ pub(super) fn messages(
             Ok(Some((message, (body, values))))
         }
     })
+}
+
+/// Returns the status for a body that exceeds its connection's memory limit, or whose client has
+/// disconnected.
+fn body_error(error: axum::Error) -> Status {
+    let status = Status::from_error(error.into_inner());
+    match status.code() {
+        Code::ResourceExhausted => status,
+        _ => Status::cancelled(status.message()),
+    }
 }
 
 /// Splits a byte stream into JSON objects.
@@ -236,7 +249,6 @@ mod tests {
     use futures_util::FutureExt;
     use std::time::Duration;
     use tokio::time::timeout;
-    use tonic::Code;
 
     const FOREVER: Duration = Duration::from_secs(60);
 

@@ -6,25 +6,27 @@
 
 mod codec;
 mod cors;
-mod json;
+pub(crate) mod json;
 mod metadata;
 mod response;
-mod routes;
+pub(crate) mod routes;
 mod websocket;
 
 pub use cors::{Access, Allowed, host};
 
 use super::dispatch::middleware::Middleware;
-use super::etcd::REQUEST_OVERHEAD_BYTES;
 use super::forward;
 use super::grpc::call_metrics::{self, CountedResponseBody};
+use super::limits::{JSON_FACTOR, REQUEST_OVERHEAD_BYTES};
 use super::origin::Origin;
-use super::transport::http2::RequestBody;
+use super::transport::ConnectionService;
+use super::transport::budget::WatcherBudget;
+use super::transport::protocol::{self, Deadline};
+use super::transport::request_body::RequestBody;
 use super::transport::unary_body::{UnaryBody, is_grpc};
-use crate::api::transport::{ConnectionService, timeout, with_timeout};
 use bytes::Bytes;
 use codec::Encoded;
-use futures_util::future::{BoxFuture, Either, pending, ready};
+use futures_util::future::{BoxFuture, Either, ready};
 use futures_util::{FutureExt, Stream, StreamExt, stream};
 use routes::Method;
 use std::convert::Infallible;
@@ -42,8 +44,6 @@ use tonic::{Extensions, Status};
 /// The path prefix of the gateway. `OLD_ROOT` is the prefix that etcd 3.3 used.
 const ROOT: &str = "/v3/";
 const OLD_ROOT: &str = "/v3beta/";
-/// How many times larger than its message JSON may be, due to base64 and field names.
-const JSON_FACTOR: usize = 4;
 
 /// Plain HTTP settings for client ports.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -152,17 +152,12 @@ impl Shared {
             uncounted(response::unknown_origin(origin))
         } else if is_gateways && websocket::is_asked(request.headers()) {
             let bytes_max = self.json_bytes_max;
-            let translate = |request| async move { self.translate(request, origin).await };
+            let never = Deadline::default();
+            let translate =
+                move |request| async move { self.translate(request, origin, never).await };
             uncounted(websocket::open(request, bytes_max, translate).await)
         } else if is_gateways {
-            let timeout = timeout(request.headers());
-            let method = routes::method(request.uri().path());
-            let refuse = match method.is_some_and(|method| method.streams_responses) {
-                true => response::stream_error,
-                false => response::error,
-            };
-            let late = |status| refuse(&status);
-            uncounted(with_timeout(timeout, self.translate(request, origin), late).await)
+            uncounted(self.translate_until_deadline(request, origin).await)
         } else {
             rest.call(request).await?
         };
@@ -183,8 +178,38 @@ impl Shared {
         instance.is_ok_and(|instance| instance.state().auth.enabled)
     }
 
-    /// Translates a request to a gRPC call and makes that call.
-    async fn translate(&self, request: Request<Body>, origin: Arc<Origin>) -> Response<Body> {
+    /// Serves a request within the timeout in its headers. As in etcd's gateway, a timeout of zero
+    /// means none.
+    async fn translate_until_deadline(
+        &self,
+        request: Request<Body>,
+        origin: Arc<Origin>,
+    ) -> Response<Body> {
+        let deadline = match protocol::timeout(request.headers()) {
+            Ok(timeout) => Deadline::after(timeout.filter(|timeout| !timeout.is_zero())),
+            Err(given) => {
+                let message = format!("invalid grpc-timeout: {given}");
+                return response::error(&Status::invalid_argument(message));
+            }
+        };
+        let method = routes::method(request.uri().path());
+        let refuse = match method.is_some_and(|method| method.streams_responses) {
+            true => response::stream_error,
+            false => response::error,
+        };
+        // Box the future, or `limit` would reserve space for it twice.
+        let translating = Box::pin(self.translate(request, origin, deadline));
+        let response = deadline.limit(translating).await;
+        response.unwrap_or_else(|status| refuse(&status))
+    }
+
+    /// Translates a request to a gRPC call and makes that call. A stream ends at `deadline`.
+    async fn translate(
+        &self,
+        request: Request<Body>,
+        origin: Arc<Origin>,
+        deadline: Deadline,
+    ) -> Response<Body> {
         let Some(method) = routes::method(request.uri().path()) else {
             return response::error(&Status::not_found("Not Found"));
         };
@@ -196,6 +221,7 @@ impl Shared {
             method,
             parts,
             origin,
+            deadline,
             grpc: Grpc::new(self.grpc.clone()).max_decoding_message_size(usize::MAX),
         };
         let requests = json::messages(body, &method.request, self.json_bytes_max);
@@ -219,6 +245,7 @@ struct Call {
     method: &'static Method,
     parts: Parts,
     origin: Arc<Origin>,
+    deadline: Deadline,
     grpc: Grpc<Middleware>,
 }
 
@@ -231,6 +258,9 @@ impl Call {
             certified: None,
             ..Origin::clone(&self.origin)
         }));
+        if let Some(watchers) = self.parts.extensions.get::<WatcherBudget>() {
+            extensions.insert(watchers.clone());
+        }
         let metadata = metadata::of(&self.parts.headers);
         tonic::Request::from_parts(metadata, extensions, message)
     }
@@ -268,18 +298,20 @@ impl Call {
             Ok(replies) => replies.into_inner(),
             Err(status) => return response::stream_error(&status),
         };
-        let refused = refused.shared();
-        let last = refused.clone();
-        let refused = async {
-            // An error means that the requests ended normally, which does not end the call.
-            if refused.await.is_err() {
-                pending::<()>().await;
+        let deadline = self.deadline;
+        let aborted = async move {
+            tokio::select! {
+                // An error means that the requests ended normally, which does not end the call.
+                Ok(status) = refused => status,
+                () = deadline.expired() => Deadline::exceeded(),
             }
         };
+        let aborted = aborted.boxed().shared();
+        let last = aborted.clone();
         // The service may end its stream before the request error is polled, so check once more.
-        let last = async { last.now_or_never().and_then(Result::ok).map(Err) };
+        let last = async { last.now_or_never().map(Err) };
         let last = stream::once(last).filter_map(ready);
-        let mut replies = Box::pin(replies.take_until(refused).chain(last));
+        let mut replies = Box::pin(replies.take_until(aborted).chain(last));
         // The first response determines the HTTP status.
         match replies.next().await {
             None => Response::default(),

@@ -86,7 +86,7 @@ const PATHS: &[(&str, &str)] = &[
 
 /// A gRPC method.
 #[derive(Debug)]
-pub(super) struct Method {
+pub(crate) struct Method {
     /// The gRPC path.
     pub path: PathAndQuery,
     /// The request type.
@@ -100,7 +100,7 @@ pub(super) struct Method {
 }
 
 /// Returns the method for a gateway path.
-pub(super) fn method(path: &str) -> Option<&'static Method> {
+pub(crate) fn method(path: &str) -> Option<&'static Method> {
     METHODS.get(path.strip_prefix("/v3")?)
 }
 

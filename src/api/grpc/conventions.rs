@@ -1,10 +1,42 @@
 //! etcd's conventions for gRPC calls: the require-leader header and the texts of statuses.
 
+use crate::api::limits::REQUEST_OVERHEAD_BYTES;
+use crate::api::transport::request_body::DISCONNECTED;
+use crate::mvcc::oversize::log_oversized_request;
+use tonic::codec::CompressionEncoding;
 use tonic::codegen::http::{HeaderMap, HeaderName};
+use tonic::metadata::MetadataValue;
 use tonic::{Code, Status};
 
 /// Set to `true` by a client that would rather fail than hang on a server without a leader.
 pub(crate) static REQUIRE_LEADER: HeaderName = HeaderName::from_static("hasleader");
+
+/// Header that names the compression of a call's messages.
+pub(crate) static ENCODING: HeaderName = HeaderName::from_static("grpc-encoding");
+
+/// Returns the compression of a request's messages, or the error for an unsupported one.
+pub(crate) fn compression(metadata: &HeaderMap) -> Result<Option<CompressionEncoding>, Status> {
+    match metadata.get(&ENCODING).map(|name| name.as_bytes()) {
+        None | Some(b"identity") => Ok(None),
+        Some(b"gzip") => Ok(Some(CompressionEncoding::Gzip)),
+        Some(_) => {
+            let mut status = Status::unimplemented("grpc-encoding must be gzip or identity");
+            let supported = MetadataValue::from_static("gzip,identity");
+            status
+                .metadata_mut()
+                .insert("grpc-accept-encoding", supported);
+            Err(status)
+        }
+    }
+}
+
+/// Logs a message that exceeds the transport's `limit`, and returns etcd's error for it.
+pub(crate) fn reject_oversized(bytes: usize, limit: usize) -> Status {
+    log_oversized_request(bytes, limit.saturating_sub(REQUEST_OVERHEAD_BYTES));
+    Status::resource_exhausted(format!(
+        "grpc: received message larger than max ({bytes} vs. {limit})"
+    ))
+}
 
 /// Returns whether the client asked to fail rather than wait when there is no leader.
 pub(crate) fn requires_leader(metadata: &HeaderMap) -> bool {
@@ -17,24 +49,24 @@ pub(crate) fn requires_leader(metadata: &HeaderMap) -> bool {
 pub(crate) fn to_etcd_status(status: Status) -> Status {
     match status.code() {
         Code::OutOfRange => match oversize(status.message()) {
-            Some((found, limit)) => Status::resource_exhausted(format!(
-                "grpc: received message larger than max ({found} vs. {limit})"
-            )),
+            Some((found, limit)) => reject_oversized(found, limit),
             None => status,
         },
         Code::Unimplemented if status.message().is_empty() => {
             Status::unimplemented("method is not implemented by this server")
         }
         // The connection broke while requests were read from it.
-        Code::Unknown => Status::cancelled("client disconnected"),
+        Code::Unknown => Status::cancelled(DISCONNECTED),
+        Code::Aborted if status.message() == DISCONNECTED => Status::cancelled(DISCONNECTED),
         _ => status,
     }
 }
 
 /// Extracts the actual size and the limit from tonic's error for an oversized message.
-fn oversize(message: &str) -> Option<(&str, &str)> {
-    message
+fn oversize(message: &str) -> Option<(usize, usize)> {
+    let (found, limit) = message
         .strip_prefix("Error, decoded message length too large: found ")?
         .strip_suffix(" bytes")?
-        .split_once(" bytes, the limit is: ")
+        .split_once(" bytes, the limit is: ")?;
+    Some((found.parse().ok()?, limit.parse().ok()?))
 }

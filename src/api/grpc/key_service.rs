@@ -3,7 +3,7 @@
 use super::call_metrics::Call;
 use super::unary::{self, KvHandler, Method};
 use crate::api::origin::Origin;
-use crate::api::transport::http2::RequestBody;
+use crate::api::transport::request_body::RequestBody;
 use crate::api::transport::unary_body::UnaryBody;
 use crate::mvcc::RESPONSE_BYTES_MAX;
 use crate::pb::etcdserverpb::kv_server::{Kv, KvServer};

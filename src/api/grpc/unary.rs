@@ -2,9 +2,10 @@
 //! and boxing would dominate their cost.
 
 use super::call_metrics::Call;
+use super::conventions::{ENCODING, reject_oversized, to_etcd_status};
 use crate::api::origin::Origin;
 use crate::api::transport::range_body::RangeBody;
-use crate::api::transport::unary_body::{UnaryBody, is_grpc};
+use crate::api::transport::unary_body::{PREFIX_BYTES, UnaryBody, grpc_response, is_grpc};
 use crate::error::Error;
 use crate::mvcc::{RESPONSE_BYTES_MAX, RangeOutput, offload};
 use crate::pb::etcdserverpb::{
@@ -21,16 +22,11 @@ use std::pin::pin;
 use std::sync::Arc;
 use tonic::Status;
 use tonic::codegen::StdError;
-use tonic::codegen::http::header::CONTENT_TYPE;
 use tonic::codegen::http::request::Parts;
-use tonic::codegen::http::{HeaderMap, HeaderName, HeaderValue, Request, Response};
+use tonic::codegen::http::{HeaderMap, Request, Response};
 
-/// Size of the gRPC message prefix: the compression flag and the length.
-const PREFIX_BYTES: usize = 5;
 /// Responses with more keys than this are encoded in a separate task.
 const SHORT_ITEMS: usize = 1000;
-/// Header that names the message compression, which the fast path does not support.
-static ENCODING: HeaderName = HeaderName::from_static("grpc-encoding");
 
 /// The methods that have a fast path.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -145,10 +141,7 @@ where
                 if let Some(call) = &mut call {
                     call.finish_unary(reply.bytes());
                 }
-                let mut response = Response::new(reply);
-                let grpc = HeaderValue::from_static("application/grpc");
-                response.headers_mut().insert(CONTENT_TYPE, grpc);
-                response
+                grpc_response(reply)
             }
             Err(status) => refusal(status, call),
         }
@@ -260,7 +253,7 @@ fn encode(message: &impl Message) -> Result<UnaryBody, Status> {
 }
 
 /// Reads the one message of a body, without its prefix.
-async fn read<B>(body: B, bytes_max: usize) -> Result<Bytes, Status>
+pub(crate) async fn read<B>(body: B, bytes_max: usize) -> Result<Bytes, Status>
 where
     B: Body<Data = Bytes>,
     B::Error: Into<StdError>,
@@ -273,7 +266,7 @@ where
     while !body.is_end_stream()
         && let Some(frame) = poll_fn(|context| body.as_mut().poll_frame(context)).await
     {
-        let frame = frame.map_err(|error| Status::from_error(error.into()))?;
+        let frame = frame.map_err(|error| to_etcd_status(Status::from_error(error.into())))?;
         let read_bytes = first.len().max(all.len());
         // Data after the first message is ignored.
         let is_read = announced.is_some_and(|announced| announced <= read_bytes);
@@ -319,9 +312,7 @@ fn announced_bytes(mut begun: &[u8], bytes_max: usize) -> Result<Option<usize>, 
     }
     let length = begun.get_u32() as usize;
     if length > bytes_max {
-        return Err(Status::resource_exhausted(format!(
-            "grpc: received message larger than max ({length} vs. {bytes_max})"
-        )));
+        return Err(reject_oversized(length, bytes_max));
     }
     Ok(Some(PREFIX_BYTES + length))
 }

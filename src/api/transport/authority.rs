@@ -19,7 +19,7 @@
 use bytes::BytesMut;
 
 /// The HTTP/2 connection preface.
-const PREFACE: &[u8] = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
+pub(crate) const PREFACE: &[u8] = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
 const FRAME_HEADER_BYTES: usize = 9;
 /// Offset of the flags in a frame header.
 const FLAGS: usize = 4;
@@ -67,7 +67,7 @@ const SHORTEST_BITS: usize = 5;
 /// Otherwise it inspects the whole connection, because an invalid authority is sent again once it
 /// is evicted from the HPACK table, and an empty one is sent with every request.
 #[derive(Debug, Default)]
-pub(super) struct AuthorityRewriter {
+pub(crate) struct AuthorityRewriter {
     held: BytesMut,
     /// Number of bytes of `held` that are ready to be passed on.
     ready_bytes: usize,

@@ -1,6 +1,10 @@
 //! Serves HTTP/2 on a connection, using the `h2` crate directly.
 
-use super::response_writer::ResponseWriter;
+use super::budget::{CallBudget, Chunk, ConnectionBudget};
+use super::protocol::{self, Deadline, Rejection};
+use super::request_body::RequestBody;
+use super::response_writer::{Responder, ResponseWriter};
+use super::unary_body::is_grpc;
 use super::write_buffer::{PendingCalls, coalesce};
 use crate::api::limits::Limits;
 use bytes::Bytes;
@@ -9,7 +13,7 @@ use futures_util::task::AtomicWaker;
 use futures_util::{FutureExt, StreamExt};
 use h2::server::Builder;
 use h2::{Ping, PingPong, Reason, RecvStream};
-use http_body::{Body, Frame};
+use http_body::Body;
 use std::future::poll_fn;
 use std::ops::ControlFlow;
 use std::pin::{Pin, pin};
@@ -20,6 +24,7 @@ use std::time::Duration;
 use tokio::io::{AsyncRead, AsyncWrite, copy, sink};
 use tokio::task::coop::{has_budget_remaining, poll_proceed};
 use tokio::time::{Instant, Sleep, sleep, timeout};
+use tonic::Status;
 use tonic::codegen::StdError;
 use tonic::codegen::http::{Request, Response, StatusCode};
 
@@ -42,8 +47,8 @@ const HEAD_FIELDS_MAX: usize = 1000;
 /// Maximum number of bytes buffered per stream before the response body is paused.
 const WAITING_BYTES_MAX: usize = 400 * 1024;
 
-/// How long to try sending the final frames after a ping timeout. The client's host may be up but
-/// not reading.
+/// How long to try sending the final frames to a client that is being disconnected. Its host may be
+/// up but not reading.
 const GOAWAY_TIMEOUT: Duration = Duration::from_secs(1);
 /// How long to wait for the client to close a finished connection, as in grpc-go.
 const LINGER_TIMEOUT: Duration = Duration::from_secs(1);
@@ -56,6 +61,7 @@ const ROUNDS_MAX: usize = 4;
 pub(crate) async fn serve<S, L, A, B>(
     mut io: impl AsyncRead + AsyncWrite + Unpin,
     limits: &Limits,
+    budget: Arc<ConnectionBudget>,
     mut handler: impl FnMut(Request<RequestBody>) -> Dispatch<S, L>,
     stopping: impl Future,
 ) -> Result<(), h2::Error>
@@ -73,7 +79,7 @@ where
         let mut connection = Builder::new()
             .initial_window_size(STREAM_WINDOW_BYTES)
             .initial_connection_window_size(CONNECTION_WINDOW_BYTES)
-            .max_concurrent_streams(limits.max_concurrent_streams)
+            .max_concurrent_streams(limits.max_concurrent_streams.min(budget.streams_max()))
             .max_pending_accept_reset_streams(RESET_STREAMS_MAX)
             // This limit counts over the connection's lifetime and includes frames of rejected
             // requests.
@@ -81,7 +87,7 @@ where
             .data_frame_budget(UNREAD_FRAMES_BYTES)
             .max_header_list_size(HEAD_BYTES_MAX)
             .max_send_buffer_size(WAITING_BYTES_MAX)
-            .handshake::<_, Bytes>(stream)
+            .handshake::<_, Chunk>(stream)
             .await?;
         let interval = limits.keepalive_interval;
         let mut keepalive = interval
@@ -90,6 +96,8 @@ where
         let mut goaway_timer = None;
         let mut stopping = pin!(stopping);
         let mut is_stopping = false;
+        let budget = &budget;
+        let mut stalled = pin!(budget.stalled().fuse());
         let mut calls = FuturesUnordered::new();
         let suppressor = Arc::new(WakeSuppressor::default());
         let waker = Waker::from(suppressor.clone());
@@ -109,14 +117,21 @@ where
                     if let Some(keepalive) = &mut keepalive {
                         keepalive.has_activity = true;
                     }
-                    if request.headers().len() > HEAD_FIELDS_MAX {
-                        let mut refusal = Response::new(());
-                        *refusal.status_mut() = StatusCode::REQUEST_HEADER_FIELDS_TOO_LARGE;
-                        // Sending fails only if the client has gone.
-                        let _ = respond.send_response(refusal, true);
-                        continue;
-                    }
-                    match handler(request.map(RequestBody)) {
+                    let (deadline, budget) = match admit(&request, budget) {
+                        Ok(admitted) => admitted,
+                        Err(rejection) => {
+                            // Sending fails only if the client has gone.
+                            let _ = respond.send_response(rejection.into_http(), true);
+                            continue;
+                        }
+                    };
+                    let request = RequestBody::wrap(request, budget.clone(), limits);
+                    let respond = Responder {
+                        respond,
+                        deadline,
+                        budget,
+                    };
+                    match handler(request) {
                         Dispatch::Short(responding) => {
                             let mut call = ResponseWriter::new(responding, respond, None);
                             if call.poll_unpin(&mut beside).is_pending() {
@@ -141,11 +156,15 @@ where
             if ended.is_break() {
                 return Poll::Ready(Ok(()));
             }
-            if let Some(active) = &mut keepalive
-                && active.poll(context).is_ready()
-            {
+            let is_dead = keepalive
+                .as_mut()
+                .is_some_and(|it| it.poll(context).is_ready());
+            if is_dead || stalled.as_mut().poll(context).is_ready() {
                 keepalive = None;
-                connection.abrupt_shutdown(Reason::NO_ERROR);
+                connection.abrupt_shutdown(match is_dead {
+                    true => Reason::NO_ERROR,
+                    false => Reason::ENHANCE_YOUR_CALM,
+                });
                 goaway_timer = Some(Box::pin(sleep(GOAWAY_TIMEOUT)));
                 context.waker().wake_by_ref();
             }
@@ -162,6 +181,27 @@ where
     // reading for a while.
     let _ = timeout(LINGER_TIMEOUT, copy(&mut io, &mut sink())).await;
     result
+}
+
+/// Checks the headers of a new call, and returns its deadline and its reserved memory.
+fn admit(
+    request: &Request<RecvStream>,
+    budget: &Arc<ConnectionBudget>,
+) -> Result<(Deadline, Arc<CallBudget>), Rejection> {
+    if request.headers().len() > HEAD_FIELDS_MAX {
+        let message = format!("the request has more than {HEAD_FIELDS_MAX} header fields");
+        let status = Status::resource_exhausted(message);
+        return Err(Rejection(
+            StatusCode::REQUEST_HEADER_FIELDS_TOO_LARGE,
+            status,
+        ));
+    }
+    let deadline = protocol::check(request)?;
+    match budget.admit(request) {
+        Ok(reserved) => Ok((deadline, reserved)),
+        Err(status) if is_grpc(request.headers()) => Err(Rejection(StatusCode::OK, status)),
+        Err(status) => Err(Rejection(StatusCode::TOO_MANY_REQUESTS, status)),
+    }
 }
 
 /// A pending response and where it runs.
@@ -267,44 +307,6 @@ impl Keepalive {
             };
             self.sleep.as_mut().reset(Instant::now() + wait);
         }
-    }
-}
-
-/// The body of an HTTP/2 request.
-pub(crate) struct RequestBody(RecvStream);
-
-impl Body for RequestBody {
-    type Data = Bytes;
-    type Error = h2::Error;
-
-    fn poll_frame(
-        mut self: Pin<&mut Self>,
-        context: &mut Context<'_>,
-    ) -> Poll<Option<Result<Frame<Bytes>, h2::Error>>> {
-        let frame = match ready!(self.0.poll_data(context)) {
-            Some(Ok(data)) => {
-                // Return the flow control credit to the client.
-                self.0.flow_control().release_capacity(data.len())?;
-                Ok(Frame::data(data))
-            }
-            // Treat cancellation as a normal end of the body.
-            Some(Err(error))
-                if matches!(error.reason(), Some(Reason::NO_ERROR | Reason::CANCEL)) =>
-            {
-                return Poll::Ready(None);
-            }
-            Some(Err(error)) => Err(error),
-            None => match ready!(self.0.poll_trailers(context)) {
-                Ok(None) => return Poll::Ready(None),
-                Ok(Some(trailers)) => Ok(Frame::trailers(trailers)),
-                Err(error) => Err(error),
-            },
-        };
-        Poll::Ready(Some(frame))
-    }
-
-    fn is_end_stream(&self) -> bool {
-        self.0.is_end_stream()
     }
 }
 

@@ -3,28 +3,33 @@
 //! This replaces tonic's server, which cannot upgrade a connection to a WebSocket, boxes every
 //! call, and clones the service twice per call.
 
-mod authority;
+pub(crate) mod authority;
+pub(crate) mod budget;
 pub mod dialer;
 mod drain;
 pub(crate) mod http2;
 pub mod listener;
+pub(crate) mod protocol;
 pub mod range_body;
+pub(crate) mod request_body;
 mod response_writer;
 pub(crate) mod unary_body;
 pub(crate) mod write_buffer;
 
 use super::limits::Limits;
 use super::origin::Origin;
+use budget::{ConnectionBudget, WatcherBudget};
 use bytes::Bytes;
 use futures_util::future::{Either, Ready};
 use futures_util::{FutureExt, Stream, StreamExt};
-use http2::{Dispatch, RequestBody};
+use http2::Dispatch;
 use hyper::body::Incoming;
-use hyper::header::{CONNECTION, HeaderName, HeaderValue};
+use hyper::header::{CONNECTION, HeaderValue};
 use hyper::server::conn::http1;
 use hyper::service::service_fn;
 use hyper_util::rt::{TokioIo, TokioTimer};
 use listener::{Connection, OPENING_TIMEOUT};
+use request_body::RequestBody;
 use std::convert::Infallible;
 use std::future::pending;
 use std::pin::pin;
@@ -33,18 +38,14 @@ use std::time::Duration;
 use tokio::sync::{Notify, watch};
 use tonic::Status;
 use tonic::body::Body;
-use tonic::codegen::http::{HeaderMap, Request, Response};
+use tonic::codegen::http::{Request, Response};
 use tonic::codegen::{Service, StdError};
 use tonic::service::Routes;
-use unary_body::{UnaryBody, is_grpc};
+use unary_body::UnaryBody;
 
 /// Idle timeout of an HTTP/1.1 connection between requests and while reading later headers. It is
 /// longer than clients keep pooled connections.
 const IDLE_MAX: Duration = Duration::from_secs(300);
-/// Header that carries the client's timeout for a call.
-static TIMEOUT: HeaderName = HeaderName::from_static("grpc-timeout");
-/// Maximum number of digits in that header, according to the gRPC specification.
-const TIMEOUT_DIGITS_MAX: usize = 8;
 
 /// A service that handles the requests of connections. It must always be ready.
 pub(crate) trait ConnectionService:
@@ -144,20 +145,18 @@ async fn serve_connection(
         is_http2 = begun => is_http2??,
         _ = stopping.wait_for(|stopping| *stopping) => return Ok(()),
     };
+    let budget = ConnectionBudget::new(limits, origin.peer);
+    let watchers = budget.watchers();
     if is_http2 {
-        let calls = move |request: Request<RequestBody>| {
-            let timeout = timeout(request.headers());
-            match service.try_inline(request, &origin) {
-                Either::Left(responding) => {
-                    Dispatch::Short(with_timeout(timeout, responding, Status::into_http))
-                }
-                Either::Right(request) => {
-                    Dispatch::Long(call_service(&mut service, &origin, request))
-                }
+        let calls = move |request: Request<RequestBody>| match service.try_inline(request, &origin)
+        {
+            Either::Left(responding) => Dispatch::Short(responding),
+            Either::Right(request) => {
+                Dispatch::Long(call_service(&mut service, &origin, &watchers, request))
             }
         };
         let stopping = stopping.wait_for(|stopping| *stopping);
-        return Ok(http2::serve(connection, limits, calls, stopping).await?);
+        return Ok(http2::serve(connection, limits, budget, calls, stopping).await?);
     }
     let asked = Arc::new(Notify::new());
     let asking = asked.clone();
@@ -166,9 +165,19 @@ async fn serve_connection(
         let (head, body) = request.into_parts();
         let (body, rest) = drain::lend(body);
         let request = Request::from_parts(head, body);
-        let responding = call_service(&mut service.clone(), &origin, request);
+        let call = protocol::check(&request).map(|deadline| {
+            deadline.limit(call_service(
+                &mut service.clone(),
+                &origin,
+                &watchers,
+                request,
+            ))
+        });
         async move {
-            let mut response = responding.await;
+            let mut response = match call {
+                Ok(responding) => responding.await.unwrap_or_else(Status::into_http),
+                Err(rejection) => rejection.into_http(),
+            };
             if !rest.drain().await {
                 let close = HeaderValue::from_static("close");
                 response.headers_mut().insert(CONNECTION, close);
@@ -197,61 +206,21 @@ async fn serve_connection(
     Ok(serving.await?)
 }
 
-/// Calls the service, applying the gRPC timeout to the start of the response.
+/// Calls the service with a request that carries the properties of its connection.
 fn call_service<S: ConnectionService, B>(
     service: &mut S,
     origin: &Arc<Origin>,
+    watchers: &WatcherBudget,
     request: Request<B>,
 ) -> impl Future<Output = Response<S::Body>> + use<S, B>
 where
     B: http_body::Body<Data = Bytes> + Send + 'static,
     B::Error: Into<StdError>,
 {
-    // The gateway applies the timeout itself and reports it in its own format.
-    let timeout = timeout(request.headers()).filter(|_| is_grpc(request.headers()));
     let mut request = request.map(Body::new);
     request.extensions_mut().insert(origin.clone());
-    let responding = service.call(request).map(|Ok(response)| response);
-    with_timeout(timeout, responding, Status::into_http)
-}
-
-/// Returns the response if it starts within `timeout`, or else the result of `refuse`.
-pub(super) fn with_timeout<A, B>(
-    timeout: Option<Duration>,
-    responding: A,
-    refuse: impl FnOnce(Status) -> Response<B>,
-) -> impl Future<Output = Response<B>>
-where
-    A: Future<Output = Response<B>>,
-{
-    let Some(timeout) = timeout else {
-        return Either::Left(responding);
-    };
-    let late = |_| refuse(Status::deadline_exceeded("context deadline exceeded"));
-    let responding = tokio::time::timeout(timeout, responding);
-    // Box the future, or calls without a timeout would be just as large.
-    Either::Right(Box::pin(
-        responding.map(move |response| response.unwrap_or_else(late)),
-    ))
-}
-
-/// Parses the `grpc-timeout` header. Returns `None` if it is missing or invalid.
-pub(super) fn timeout(headers: &HeaderMap) -> Option<Duration> {
-    let text = headers.get(&TIMEOUT)?.to_str().ok()?;
-    let (count, unit) = text.split_at(text.len().checked_sub(1)?);
-    if count.len() > TIMEOUT_DIGITS_MAX {
-        return None;
-    }
-    let count: u64 = count.parse().ok()?;
-    match unit {
-        "H" => Some(Duration::from_secs(count * 3600)),
-        "M" => Some(Duration::from_secs(count * 60)),
-        "S" => Some(Duration::from_secs(count)),
-        "m" => Some(Duration::from_millis(count)),
-        "u" => Some(Duration::from_micros(count)),
-        "n" => Some(Duration::from_nanos(count)),
-        _ => None,
-    }
+    request.extensions_mut().insert(watchers.clone());
+    service.call(request).map(|Ok(response)| response)
 }
 
 #[cfg(test)]
@@ -284,30 +253,5 @@ mod tests {
             let spoken = tokio::time::timeout(IDLE_MAX / 2, speaking).await;
             assert!(spoken.is_ok(), "{said:?}");
         }
-    }
-
-    #[test]
-    fn a_timeout_is_a_number_with_a_unit() {
-        let given = |text: &'static str| {
-            let header = (TIMEOUT.clone(), HeaderValue::from_static(text));
-            timeout(&[header].into_iter().collect())
-        };
-        for (text, expected) in [
-            ("2H", Some(Duration::from_secs(7200))),
-            ("3M", Some(Duration::from_secs(180))),
-            ("4S", Some(Duration::from_secs(4))),
-            ("5m", Some(Duration::from_millis(5))),
-            ("6u", Some(Duration::from_micros(6))),
-            ("99999999n", Some(Duration::from_nanos(99_999_999))),
-            ("100000000n", None),
-            ("S", None),
-            ("", None),
-            ("1", None),
-            ("-1S", None),
-            ("1s", None),
-        ] {
-            assert_eq!(given(text), expected, "{text}");
-        }
-        assert_eq!(timeout(&HeaderMap::new()), None);
     }
 }

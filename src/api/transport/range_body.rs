@@ -3,7 +3,7 @@
 //! A tonic service returns a message that is encoded in one step. To avoid that, the service
 //! returns an empty message with the real response in an extension, and [`unfold`] substitutes it.
 
-use super::unary_body::ok_trailers;
+use super::unary_body::{PREFIX_BYTES, ok_trailers};
 use crate::mvcc::{CHUNK_BYTES, EncodedRange, RangeOutput};
 use crate::pb::etcdserverpb::RangeResponse;
 use bytes::{BufMut, Bytes, BytesMut};
@@ -14,8 +14,6 @@ use std::task::{Context, Poll};
 use tonic::body::Body;
 use tonic::codegen::http::Response;
 
-/// Size of the gRPC message prefix: the compression flag and the length.
-const HEAD_BYTES: usize = 5;
 /// Buffer size for one chunk, with slack because the last key-value pair overshoots the chunk size.
 const BUFFER_BYTES: usize = CHUNK_BYTES + 4 * 1024;
 
@@ -59,7 +57,7 @@ impl RangeBody {
     /// Returns the number of bytes that remain to be sent.
     pub fn left_bytes(&self) -> usize {
         match self {
-            Self::Begin(range) => HEAD_BYTES + range.left_bytes(),
+            Self::Begin(range) => PREFIX_BYTES + range.left_bytes(),
             Self::Rest(range) => range.left_bytes(),
             Self::Over => 0,
         }
@@ -79,7 +77,7 @@ impl http_body::Body for RangeBody {
             Self::Rest(range) => (range, false),
             Self::Over => return Poll::Ready(None),
         };
-        let room_bytes = (HEAD_BYTES + range.left_bytes()).min(BUFFER_BYTES);
+        let room_bytes = (PREFIX_BYTES + range.left_bytes()).min(BUFFER_BYTES);
         let mut chunk = BytesMut::with_capacity(room_bytes);
         if is_first {
             chunk.put_u8(0);

@@ -1,24 +1,41 @@
-//! Waits for the response of an HTTP/2 call and writes it to the stream.
+//! Waits for the response of an HTTP/2 call and writes it to the stream, until the call's deadline.
 
+use super::budget::{CallBudget, Chunk};
+use super::protocol::Deadline;
+use super::unary_body::{is_grpc, trailers};
 use super::write_buffer::Call;
-use bytes::Bytes;
+use bytes::{Buf, Bytes};
+use futures_util::FutureExt;
+use futures_util::future::BoxFuture;
 use h2::server::SendResponse;
 use h2::{Reason, SendStream};
 use http_body::Body;
 use std::pin::Pin;
+use std::sync::Arc;
 use std::task::{Context, Poll, ready};
+use tokio::time::{Sleep, sleep_until};
+use tonic::Status;
 use tonic::codegen::StdError;
 use tonic::codegen::http::Response;
 
+/// An accepted call's stream and limits.
+pub(super) struct Responder {
+    pub(super) respond: SendResponse<Chunk>,
+    pub(super) deadline: Deadline,
+    pub(super) budget: Arc<CallBudget>,
+}
+
 /// A future that waits for a response and sends it, unless the client resets the stream.
-pub(crate) struct ResponseWriter<F, B> {
+pub(super) struct ResponseWriter<F, B> {
     /// The handler future. It holds most of a waiting call's memory, so it is boxed and freed once
     /// it completes.
     responding: Option<Pin<Box<F>>>,
-    respond: SendResponse<Bytes>,
+    responder: Responder,
     /// Counts the call as pending until its response starts.
     underway: Option<Call>,
     sending: Option<BodyWriter<B>>,
+    /// The timer for the deadline. Calls that never wait do not need one.
+    timer: Option<Pin<Box<Sleep>>>,
 }
 
 impl<F, B> ResponseWriter<F, B>
@@ -26,30 +43,53 @@ where
     F: Future<Output = Response<B>>,
     B: Body<Data = Bytes, Error: Into<StdError>> + Unpin,
 {
-    pub(crate) fn new(responding: F, respond: SendResponse<Bytes>, underway: Option<Call>) -> Self {
+    pub(super) fn new(responding: F, responder: Responder, underway: Option<Call>) -> Self {
         Self {
             responding: Some(Box::pin(responding)),
-            respond,
+            responder,
             underway,
             sending: None,
+            timer: None,
         }
     }
 
+    fn advance_until_deadline(&mut self, context: &mut Context<'_>) -> Poll<Result<(), h2::Error>> {
+        // Check the deadline first, so that a request that is completed too late is not executed.
+        if !self.responder.deadline.has_passed() {
+            let advanced = self.advance(context);
+            let (Poll::Pending, Some(deadline)) = (&advanced, self.responder.deadline.0) else {
+                return advanced;
+            };
+            let timer = || Box::pin(sleep_until(deadline));
+            ready!(self.timer.get_or_insert_with(timer).poll_unpin(context));
+        }
+        Poll::Ready(match &mut self.sending {
+            Some(sending) => sending.abort(&Deadline::exceeded(), Reason::CANCEL),
+            None => {
+                let response = Deadline::exceeded().into_http();
+                let respond = &mut self.responder.respond;
+                respond.send_response(response, true).map(drop)
+            }
+        })
+    }
+
     fn advance(&mut self, context: &mut Context<'_>) -> Poll<Result<(), h2::Error>> {
+        let Responder {
+            respond, budget, ..
+        } = &mut self.responder;
         if let Some(responding) = &mut self.responding {
             let Poll::Ready(response) = responding.as_mut().poll(context) else {
-                let reason = ready!(self.respond.poll_reset(context))?;
+                let reason = ready!(respond.poll_reset(context))?;
                 return Poll::Ready(Err(reason.into()));
             };
             (self.responding, self.underway) = (None, None);
             let (head, body) = response.into_parts();
-            let is_all = body.is_end_stream();
-            let head = Response::from_parts(head, ());
-            let stream = self.respond.send_response(head, is_all)?;
-            self.sending = (!is_all).then(|| BodyWriter::new(stream, body));
+            let (is_all, is_grpc) = (body.is_end_stream(), is_grpc(&head.headers));
+            let stream = respond.send_response(Response::from_parts(head, ()), is_all)?;
+            self.sending = (!is_all).then(|| BodyWriter::new(stream, body, is_grpc));
         }
         match &mut self.sending {
-            Some(sending) => sending.advance(context),
+            Some(sending) => sending.advance(budget, context),
             None => Poll::Ready(Ok(())),
         }
     }
@@ -63,7 +103,7 @@ where
     type Output = ();
 
     fn poll(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<()> {
-        if let Err(error) = ready!(self.advance(context)) {
+        if let Err(error) = ready!(self.advance_until_deadline(context)) {
             tracing::debug!(%error, "call failed");
         }
         Poll::Ready(())
@@ -72,31 +112,39 @@ where
 
 /// Writes a response body to its stream.
 struct BodyWriter<B> {
-    stream: SendStream<Bytes>,
+    stream: SendStream<Chunk>,
     body: B,
+    is_grpc: bool,
     /// The next chunk to send.
-    data: Option<Bytes>,
+    data: Option<Chunk>,
     is_first: bool,
+    /// The wait for the connection's backlog to shrink.
+    pause: Option<BoxFuture<'static, ()>>,
 }
 
 impl<B: Body<Data = Bytes, Error: Into<StdError>> + Unpin> BodyWriter<B> {
-    fn new(stream: SendStream<Bytes>, body: B) -> Self {
+    fn new(stream: SendStream<Chunk>, body: B, is_grpc: bool) -> Self {
         Self {
             stream,
             body,
+            is_grpc,
             data: None,
             is_first: true,
+            pause: None,
         }
     }
 
-    fn advance(&mut self, context: &mut Context<'_>) -> Poll<Result<(), h2::Error>> {
+    fn advance(
+        &mut self,
+        budget: &Arc<CallBudget>,
+        context: &mut Context<'_>,
+    ) -> Poll<Result<(), h2::Error>> {
         loop {
-            if let Some(data) = &self.data {
-                // Send the first chunk without waiting for capacity, since it is already in memory.
-                if !self.is_first && !data.is_empty() {
-                    ready!(self.poll_send_capacity(context))?;
-                }
-                let data = self.data.take().unwrap_or_default();
+            // Send the first chunk without waiting for capacity, since it is already in memory.
+            if !self.is_first && self.data.as_ref().is_some_and(Buf::has_remaining) {
+                ready!(self.poll_send_capacity(context))?;
+            }
+            if let Some(data) = self.data.take() {
                 let is_last = self.body.is_end_stream();
                 self.stream.send_data(data, is_last)?;
                 if is_last {
@@ -104,12 +152,19 @@ impl<B: Body<Data = Bytes, Error: Into<StdError>> + Unpin> BodyWriter<B> {
                 }
                 self.is_first = false;
             }
-            let Poll::Ready(frame) = Pin::new(&mut self.body).poll_frame(context) else {
+            let frame = match self.poll_backlog(budget, context) {
+                Poll::Ready(()) => Pin::new(&mut self.body).poll_frame(context),
+                Poll::Pending => Poll::Pending,
+            };
+            let Poll::Ready(frame) = frame else {
                 let reason = ready!(self.stream.poll_reset(context))?;
                 return Poll::Ready(Err(reason.into()));
             };
             let frame = match frame {
-                None => return Poll::Ready(self.stream.send_data(Bytes::new(), true)),
+                None => {
+                    let end = budget.later_chunk(Bytes::new());
+                    return Poll::Ready(self.stream.send_data(end, true));
+                }
                 Some(Ok(frame)) => frame,
                 Some(Err(error)) => {
                     let error: StdError = error.into();
@@ -119,13 +174,41 @@ impl<B: Body<Data = Bytes, Error: Into<StdError>> + Unpin> BodyWriter<B> {
                 }
             };
             match frame.into_data() {
-                Ok(data) => self.data = Some(data),
+                Ok(data) if self.is_first => match budget.first_chunk(data) {
+                    Ok(chunk) => self.data = Some(chunk),
+                    Err(status) => {
+                        return Poll::Ready(self.abort(&status, Reason::ENHANCE_YOUR_CALM));
+                    }
+                },
+                Ok(data) => self.data = Some(budget.later_chunk(data)),
                 Err(frame) => {
                     let trailers = frame.into_trailers().unwrap_or_default();
                     return Poll::Ready(self.stream.send_trailers(trailers));
                 }
             }
         }
+    }
+
+    /// Ends the response early with `status`. If the client would not understand a status or is not
+    /// reading, or a message may be half sent, this resets the stream instead.
+    fn abort(&mut self, status: &Status, reason: Reason) -> Result<(), h2::Error> {
+        if self.is_grpc && self.data.is_none() && self.pause.is_none() {
+            return self.stream.send_trailers(trailers(status));
+        }
+        self.stream.send_reset(reason);
+        Ok(())
+    }
+
+    /// Waits until the connection may buffer another chunk of this body.
+    fn poll_backlog(&mut self, budget: &CallBudget, context: &mut Context<'_>) -> Poll<()> {
+        let connection = &budget.connection;
+        if !self.is_first && connection.is_backlogged() && self.body.size_hint().upper() != Some(0)
+        {
+            let drained = || connection.clone().drained().boxed();
+            ready!(self.pause.get_or_insert_with(drained).poll_unpin(context));
+        }
+        self.pause = None;
+        Poll::Ready(())
     }
 
     /// Waits until the stream has send capacity.

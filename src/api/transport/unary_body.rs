@@ -2,14 +2,16 @@
 
 use super::range_body::RangeBody;
 use bytes::Bytes;
-use http_body::{Body, Frame};
+use http_body::{Body, Frame, SizeHint};
 use std::convert::Infallible;
 use std::pin::Pin;
 use std::task::{Context, Poll};
 use tonic::Status;
 use tonic::codegen::http::header::CONTENT_TYPE;
-use tonic::codegen::http::{HeaderMap, HeaderValue};
+use tonic::codegen::http::{HeaderMap, HeaderValue, Response};
 
+/// Size of the gRPC message prefix: the compression flag and the length.
+pub(crate) const PREFIX_BYTES: usize = 5;
 /// The `grpc-status` of a successful call.
 const OK: &str = "0";
 
@@ -17,6 +19,14 @@ const OK: &str = "0";
 pub(crate) fn is_grpc(headers: &HeaderMap) -> bool {
     let content_type = headers.get(CONTENT_TYPE);
     content_type.is_some_and(|value| value.as_bytes().starts_with(b"application/grpc"))
+}
+
+/// Returns a gRPC response whose status follows `body` in the trailers.
+pub(crate) fn grpc_response<B>(body: B) -> Response<B> {
+    let mut response = Response::new(body);
+    let grpc = HeaderValue::from_static("application/grpc");
+    response.headers_mut().insert(CONTENT_TYPE, grpc);
+    response
 }
 
 /// The body of a fast path response.
@@ -50,6 +60,14 @@ pub(crate) fn ok_trailers() -> HeaderMap {
     trailers
 }
 
+/// Returns the trailers of a call that ends with `status`.
+pub(crate) fn trailers(status: &Status) -> HeaderMap {
+    let mut trailers = HeaderMap::new();
+    // The message is percent-encoded, so it is always a valid header value.
+    let _ = status.add_header(&mut trailers);
+    trailers
+}
+
 impl Body for UnaryBody {
     type Data = Bytes;
     type Error = Infallible;
@@ -70,6 +88,10 @@ impl Body for UnaryBody {
         };
         *self = rest;
         Poll::Ready(Some(Ok(frame)))
+    }
+
+    fn size_hint(&self) -> SizeHint {
+        SizeHint::with_exact(self.bytes() as u64)
     }
 
     fn is_end_stream(&self) -> bool {

@@ -3,6 +3,7 @@
 use super::{Inner, Instance};
 use crate::error::{Error, Result};
 use crate::mvcc::auth::Caller;
+use crate::mvcc::oversize::log_oversized_request;
 use crate::mvcc::tenant::limits::TenantLimits;
 use crate::mvcc::tenant::quota::Quota;
 use crate::mvcc::txn;
@@ -66,7 +67,9 @@ impl Instance {
             Request::Txn(txn) => txn::check_txn(txn, &self.request_limits()),
             _ => Ok(()),
         }?;
-        if call.size_bytes + LOG_ENVELOPE_BYTES > self.inner.options.max_request_bytes {
+        let size = call.size_bytes + LOG_ENVELOPE_BYTES;
+        if size > self.inner.options.max_request_bytes {
+            log_oversized_request(size, self.inner.options.max_request_bytes);
             return Err(Error::RequestTooLarge);
         }
         self.check_token()

@@ -405,6 +405,16 @@ impl Instance {
         credentials: Option<Credentials>,
         requests: impl Stream<Item = WatchRequest> + Send + 'static,
     ) -> impl Stream<Item = Result<WatchOutput>> + Send + 'static {
+        self.watch_within(credentials, None, requests)
+    }
+
+    /// Like [`Instance::watch`], but the watchers also count against `budget`, in bytes.
+    pub(crate) fn watch_within(
+        &self,
+        credentials: Option<Credentials>,
+        budget: Option<Arc<Semaphore>>,
+        requests: impl Stream<Item = WatchRequest> + Send + 'static,
+    ) -> impl Stream<Item = Result<WatchOutput>> + Send + 'static {
         let inner = &self.inner;
         let context = WatchContext {
             hub: inner.hub.clone(),
@@ -436,7 +446,7 @@ impl Instance {
                 (request, permitted)
             }
         });
-        watch::serve(context, requests)
+        watch::serve_within(context, budget, requests)
     }
 
     /// Returns the instance's name.

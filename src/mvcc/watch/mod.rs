@@ -29,6 +29,7 @@ mod tests;
 pub use hub::{Hub, WatcherCounts};
 pub use response::WatchOutput;
 pub use stream::serve;
+pub(crate) use stream::serve_within;
 
 use crate::mvcc::keyspace::Layout;
 use crate::mvcc::stats::Stats;

@@ -16,7 +16,7 @@ use std::collections::{HashMap, VecDeque};
 use std::pin::Pin;
 use std::sync::Arc;
 use std::time::Duration;
-use tokio::sync::OwnedSemaphorePermit;
+use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio::time::{Instant, Interval, MissedTickBehavior, interval_at};
 
 /// The approximate memory use of a stream, and of a watcher excluding its keys.
@@ -33,10 +33,20 @@ pub fn serve(
     context: WatchContext,
     requests: impl Stream<Item = (WatchRequest, Permitted)> + Send + 'static,
 ) -> impl Stream<Item = Result<WatchOutput, Error>> + Send + 'static {
+    serve_within(context, None, requests)
+}
+
+/// Like [`serve`], but the watchers also count against the `budget` of the client's connection.
+pub(crate) fn serve_within(
+    context: WatchContext,
+    budget: Option<Arc<Semaphore>>,
+    requests: impl Stream<Item = (WatchRequest, Permitted)> + Send + 'static,
+) -> impl Stream<Item = Result<WatchOutput, Error>> + Send + 'static {
     let Some(memory) = context.reserve(STREAM_BYTES) else {
         return stream::iter([Err(Error::TooManyRequests)]).left_stream();
     };
-    let session = Session::new(context, Box::pin(requests), memory);
+    let mut session = Session::new(context, Box::pin(requests), memory);
+    session.budget = budget;
     let outputs = stream::unfold(session, |mut session| async move {
         let response = session.next().await?;
         Some((response, session))
@@ -64,6 +74,8 @@ struct Session {
     sending: Option<(Arc<Vec<i64>>, Arc<Delivery>, usize)>,
     fragments: VecDeque<WatchResponse>,
     ended: bool,
+    /// The memory budget of the client's connection, in bytes.
+    budget: Option<Arc<Semaphore>>,
     _memory: OwnedSemaphorePermit,
 }
 
@@ -72,8 +84,11 @@ struct Watcher {
     progress_notify: bool,
     /// Whether the watcher received no event since the last tick.
     quiet: bool,
-    _memory: OwnedSemaphorePermit,
+    _memory: WatcherMemory,
 }
+
+/// A watcher's share of the budgets of its instance and of its connection.
+type WatcherMemory = (OwnedSemaphorePermit, Option<OwnedSemaphorePermit>);
 
 impl Session {
     fn new(context: WatchContext, requests: Requests, memory: OwnedSemaphorePermit) -> Self {
@@ -93,6 +108,7 @@ impl Session {
             sending: None,
             fragments: VecDeque::new(),
             ended: false,
+            budget: None,
             _memory: memory,
         }
     }
@@ -214,8 +230,7 @@ impl Session {
             return reject(&Error::Compacted.to_string());
         }
         let bytes = WATCHER_BYTES + create.key.len() + create.range_end.len();
-        let memory =
-            permitted.and_then(|()| self.context.reserve(bytes).ok_or(Error::TooManyRequests));
+        let memory = permitted.and_then(|()| self.reserve(bytes).ok_or(Error::TooManyRequests));
         let memory = match memory {
             Ok(memory) => memory,
             Err(error) => {
@@ -246,6 +261,13 @@ impl Session {
             selector: Arc::new(selector),
             start_revision: create.start_revision,
         }
+    }
+
+    fn reserve(&self, bytes: usize) -> Option<WatcherMemory> {
+        let permits = u32::try_from(bytes).ok()?;
+        let budget = self.budget.clone();
+        let connection = budget.map(|budget| budget.try_acquire_many_owned(permits));
+        Some((self.context.reserve(bytes)?, connection.transpose().ok()?))
     }
 
     fn free_id(&mut self) -> i64 {

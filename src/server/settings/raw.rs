@@ -410,7 +410,8 @@ pub struct RawSettings {
     cache_bytes: Option<String>,
     /// Maximum streams per connection [default: 4294967295]
     ///
-    /// 0 is unlimited.
+    /// 0 is unlimited. The calls of one connection may also use at most 512MiB of memory, which
+    /// fits about 28,000 streams. Setting this flag raises that limit to 32KiB per stream.
     #[arg(long, value_name = "COUNT", help_heading = "Limits")]
     max_concurrent_streams: Option<String>,
 

@@ -2,6 +2,7 @@ use super::*;
 use futures_util::FutureExt;
 use futures_util::future::{BoxFuture, ready};
 use h2::client::{self, SendRequest};
+use http_body::Frame;
 use std::sync::atomic::AtomicUsize;
 use tokio::io::{AsyncReadExt, AsyncWriteExt, duplex};
 use tokio::sync::{mpsc, oneshot};
@@ -100,11 +101,15 @@ async fn connect(
             "/short" => Dispatch::Short(handler(request)),
             _ => Dispatch::Long(handler(request)),
         };
-        serve(there, &limits, handler, stopping).await
+        serve(there, &limits, budget(), handler, stopping).await
     });
     let (client, connection) = client::handshake(here).await.unwrap();
     tokio::spawn(connection);
     (client, serving)
+}
+
+fn budget() -> Arc<ConnectionBudget> {
+    ConnectionBudget::new(&LIMITS, None)
 }
 
 fn request(path: &str) -> Request<()> {
@@ -187,7 +192,13 @@ async fn a_call_that_waits_does_not_wake_its_connection() {
     let (here, there) = duplex(1 << 20);
     let watched = polled.clone();
     tokio::spawn(async move {
-        let mut serving = pin!(serve(there, &LIMITS, handler, std::future::pending::<()>()));
+        let mut serving = pin!(serve(
+            there,
+            &LIMITS,
+            budget(),
+            handler,
+            std::future::pending::<()>()
+        ));
         let waker = Waker::from(watched.clone());
         poll_fn(|context| {
             watched.task.register(context.waker());
@@ -380,7 +391,13 @@ async fn unresponsive_client_is_disconnected() {
         let handler = |_| {
             Dispatch::<_, ResponseFuture>::Short(ready(Response::<ChunkedBody>::default()).boxed())
         };
-        let serving = serve(there, &limits, handler, std::future::pending::<()>());
+        let serving = serve(
+            there,
+            &limits,
+            budget(),
+            handler,
+            std::future::pending::<()>(),
+        );
         here.write_all(BEGIN).await.unwrap();
         let begun = Instant::now();
         timeout(100 * SECOND, serving).await.unwrap().unwrap();
@@ -400,7 +417,14 @@ async fn finished_connection_lingers_for_client() {
             Dispatch::<_, ResponseFuture>::Short(ready(Response::<ChunkedBody>::default()).boxed())
         };
         let serving = tokio::spawn(async move {
-            serve(there, &LIMITS, handler, std::future::pending::<()>()).await
+            serve(
+                there,
+                &LIMITS,
+                budget(),
+                handler,
+                std::future::pending::<()>(),
+            )
+            .await
         });
         here.write_all(&[BEGIN, &GO_AWAY].concat()).await.unwrap();
         here.read_to_end(&mut Vec::new()).await.unwrap();
@@ -467,4 +491,33 @@ async fn a_connection_outlives_many_refusals() {
         let _ = sending.send_data(vec![7; 1_000].into(), true);
         response.await.unwrap();
     }
+}
+
+/// Streams that are not read pause all others, so their client must not stay connected.
+#[tokio::test(start_paused = true)]
+async fn client_that_leaves_its_streams_unread_is_disconnected() {
+    const BYTES: usize = 4 << 20;
+    let taken = Arc::new(AtomicUsize::new(0));
+    let counted = taken.clone();
+    let handler = move |_| {
+        let chunks = ChunkedBody {
+            left: 10,
+            bytes: BYTES,
+            taken: counted.clone(),
+        };
+        ready(Response::new(chunks)).boxed()
+    };
+    let stopping = std::future::pending::<()>();
+    let (mut client, mut serving) = connect(LIMITS, handler, stopping).await;
+    let mut open = |streams| {
+        let requests = (0..streams).map(|_| client.send_request(request("/long"), true));
+        requests.map(Result::unwrap).collect::<Vec<_>>()
+    };
+    // Each stream buffers its first chunk and one more, and 32 of those fill the budget.
+    let _within_budget = open(31);
+    assert!(timeout(100 * SECOND, &mut serving).await.is_err());
+    let _beyond_budget = open(9);
+    // Sending the final frames may fail.
+    let _ = timeout(100 * SECOND, serving).await.unwrap().unwrap();
+    assert_eq!(taken.load(Ordering::Relaxed), 40 + 32);
 }

@@ -1,0 +1,265 @@
+//! Limits the memory that the calls of one connection use.
+//!
+//! HTTP/2 flow control does not: a client can open any number of streams, leave a request
+//! unfinished on each, and read none of the responses. A connection therefore has three budgets.
+//!
+//! | Budget | Holds | When it is used up |
+//! |---|---|---|
+//! | Calls | Open calls, their headers and requests, and watchers | New ones are rejected |
+//! | Responses | The first chunk of each response, which is all of a unary one | Large responses use the budget for calls, and are then rejected |
+//! | Streams | The later chunks of responses | Streams pause until the client has read more |
+
+use crate::api::limits::Limits;
+use bytes::{Buf, Bytes};
+use parking_lot::Mutex;
+use std::net::SocketAddr;
+use std::sync::Arc;
+use std::sync::atomic::Ordering::Relaxed;
+use std::sync::atomic::{AtomicBool, AtomicUsize};
+use std::time::Duration;
+use tokio::sync::{Notify, OwnedSemaphorePermit, Semaphore};
+use tokio::time::{Instant, sleep};
+use tonic::Status;
+use tonic::codegen::http::Request;
+
+/// The default budget for calls. It fits about 28,000 watch streams.
+const CALLS_BYTES: usize = 512 << 20;
+/// The budget for the first chunks of responses. One response may exceed it, so that it does not
+/// limit the size of a response.
+const RESPONSES_BYTES: usize = 256 << 20;
+/// The budget for the later chunks of responses.
+const STREAMS_BYTES: usize = 128 << 20;
+
+/// The memory use of an open call. A watch stream, which uses the most, was measured at 16 KiB.
+const CALL_BYTES: usize = 16 << 10;
+/// Requests and responses up to this size are included in [`CALL_BYTES`].
+const INCLUDED_BYTES: usize = 4 << 10;
+/// The memory use of a header field and of a queued chunk, excluding their contents.
+const FIELD_BYTES: usize = 128;
+const CHUNK_BYTES: usize = 512;
+
+/// How often a paused stream checks whether it may continue.
+const PAUSE: Duration = Duration::from_millis(100);
+/// How long streams stay paused, without the client reading anything, before it is disconnected.
+const STALL_TIMEOUT: Duration = Duration::from_secs(10);
+
+/// The memory budgets of one connection.
+pub(crate) struct ConnectionBudget {
+    client: Option<SocketAddr>,
+    /// The unused part of the budget for calls, in bytes.
+    calls: Arc<Semaphore>,
+    calls_bytes_max: usize,
+    response_bytes: AtomicUsize,
+    stream_bytes: AtomicUsize,
+    /// Changes whenever part of a stream is written to the connection.
+    stream_writes: AtomicUsize,
+    stalled: Notify,
+    has_warned: AtomicBool,
+}
+
+/// A request extension with the budget that the request's watchers count against.
+#[derive(Clone)]
+pub(crate) struct WatcherBudget(pub(crate) Arc<Semaphore>);
+
+impl ConnectionBudget {
+    /// Creates the budgets of a connection. The budget for calls grows to fit the number of streams
+    /// and the request size that the operator allows.
+    pub(crate) fn new(limits: &Limits, client: Option<SocketAddr>) -> Arc<Self> {
+        let streams = match limits.max_concurrent_streams {
+            u32::MAX => 0,
+            streams => streams as usize,
+        };
+        let calls_bytes_max = CALLS_BYTES
+            .max(streams.saturating_mul(2 * CALL_BYTES))
+            .max(limits.message_bytes_max().saturating_mul(8))
+            .min(Semaphore::MAX_PERMITS);
+        Arc::new(Self {
+            client,
+            calls: Arc::new(Semaphore::new(calls_bytes_max)),
+            calls_bytes_max,
+            response_bytes: AtomicUsize::new(0),
+            stream_bytes: AtomicUsize::new(0),
+            stream_writes: AtomicUsize::new(0),
+            stalled: Notify::new(),
+            has_warned: AtomicBool::new(false),
+        })
+    }
+
+    /// Returns the stream limit to announce. It is above the number of calls that fit the budget,
+    /// so that clients get an error rather than wait, and it bounds the rejections that a client
+    /// leaves unread.
+    pub(super) fn streams_max(&self) -> u32 {
+        u32::try_from(self.calls_bytes_max / CALL_BYTES * 2).unwrap_or(u32::MAX)
+    }
+
+    /// Returns the budget for the connection's watchers.
+    pub(super) fn watchers(&self) -> WatcherBudget {
+        WatcherBudget(self.calls.clone())
+    }
+
+    /// Reserves the memory for a new call.
+    pub(super) fn admit<B>(
+        self: &Arc<Self>,
+        request: &Request<B>,
+    ) -> Result<Arc<CallBudget>, Status> {
+        let uri = request.uri();
+        let target = uri.path_and_query().map_or(0, |it| it.as_str().len());
+        let authority = uri.authority().map_or(0, |it| it.as_str().len());
+        let fields = request.headers().iter();
+        let fields = fields.map(|(name, value)| FIELD_BYTES + name.as_str().len() + value.len());
+        let reserved = self.reserve(CALL_BYTES + target + authority + fields.sum::<usize>())?;
+        Ok(Arc::new(CallBudget {
+            connection: self.clone(),
+            reserved: Mutex::new(reserved),
+            request_bytes: AtomicUsize::new(INCLUDED_BYTES),
+            unanswered_bytes: AtomicUsize::new(0),
+        }))
+    }
+
+    fn reserve(&self, bytes: usize) -> Result<OwnedSemaphorePermit, Status> {
+        let bytes = u32::try_from(bytes).unwrap_or(u32::MAX);
+        let reserved = self.calls.clone().try_acquire_many_owned(bytes);
+        reserved.map_err(|_| {
+            if !self.has_warned.swap(true, Relaxed) {
+                tracing::warn!(
+                    remote = self.client.map(|client| client.to_string()),
+                    limit = self.calls_bytes_max,
+                    "rejecting calls because their connection has reached its memory limit; the \
+                     client may be leaking streams. If it needs this many, set \
+                     --max-concurrent-streams to their number"
+                );
+            }
+            Status::resource_exhausted(format!(
+                "the calls on this connection have reached their memory limit of {} MiB: close \
+                 unused streams, read pending responses or use more connections",
+                self.calls_bytes_max >> 20
+            ))
+        })
+    }
+
+    /// Returns whether streams must pause.
+    pub(super) fn is_backlogged(&self) -> bool {
+        self.stream_bytes.load(Relaxed) >= STREAMS_BYTES
+    }
+
+    /// Completes when paused streams may continue.
+    pub(super) async fn drained(self: Arc<Self>) {
+        let (mut writes, mut since) = (self.stream_writes.load(Relaxed), Instant::now());
+        while self.is_backlogged() {
+            if writes != self.stream_writes.load(Relaxed) {
+                (writes, since) = (self.stream_writes.load(Relaxed), Instant::now());
+            } else if since.elapsed() >= STALL_TIMEOUT {
+                self.stalled.notify_one();
+            }
+            sleep(PAUSE).await;
+        }
+    }
+
+    /// Completes when streams that the client does not read have blocked its others for too long.
+    pub(super) async fn stalled(&self) {
+        self.stalled.notified().await;
+        tracing::warn!(
+            remote = self.client.map(|client| client.to_string()),
+            limit = STREAMS_BYTES,
+            "closing a connection whose client has stopped reading its streams"
+        );
+    }
+}
+
+/// The memory of one call. It stays reserved until the call's last chunk has been written.
+pub(super) struct CallBudget {
+    pub(super) connection: Arc<ConnectionBudget>,
+    reserved: Mutex<OwnedSemaphorePermit>,
+    /// The size of the largest request so far. A stream keeps a buffer of this size.
+    request_bytes: AtomicUsize,
+    /// The number of bytes received since the last response chunk.
+    unanswered_bytes: AtomicUsize,
+}
+
+impl CallBudget {
+    /// Reserves the memory for a request message.
+    pub(super) fn hold_request(&self, bytes: usize) -> Result<(), Status> {
+        let more = bytes.saturating_sub(self.request_bytes.load(Relaxed));
+        if more > 0 {
+            self.reserved.lock().merge(self.connection.reserve(more)?);
+            self.request_bytes.store(bytes, Relaxed);
+        }
+        Ok(())
+    }
+
+    /// Counts received bytes, and returns how many have arrived since the last response chunk.
+    pub(super) fn count_unanswered(&self, bytes: usize) -> usize {
+        self.unanswered_bytes.fetch_add(bytes, Relaxed) + bytes
+    }
+
+    /// Reserves the memory for the first chunk of the response.
+    pub(super) fn first_chunk(self: &Arc<Self>, data: Bytes) -> Result<Chunk, Status> {
+        let connection = &self.connection;
+        let charge = if data.len() <= INCLUDED_BYTES {
+            Charge::Included
+        } else if connection.response_bytes.load(Relaxed) < RESPONSES_BYTES {
+            connection.response_bytes.fetch_add(data.len(), Relaxed);
+            Charge::Responses(data.len())
+        } else {
+            let _reserved = connection.reserve(data.len())?;
+            Charge::Calls { _reserved }
+        };
+        Ok(self.chunk(data, charge))
+    }
+
+    /// Counts a later chunk of the response.
+    pub(super) fn later_chunk(self: &Arc<Self>, data: Bytes) -> Chunk {
+        let bytes = CHUNK_BYTES + data.len();
+        self.connection.stream_bytes.fetch_add(bytes, Relaxed);
+        self.chunk(data, Charge::Streams(bytes))
+    }
+
+    fn chunk(self: &Arc<Self>, data: Bytes, charge: Charge) -> Chunk {
+        self.unanswered_bytes.store(0, Relaxed);
+        let call = self.clone();
+        Chunk { data, charge, call }
+    }
+}
+
+/// Response data that counts against a budget until the HTTP/2 library has written and dropped it.
+pub(super) struct Chunk {
+    data: Bytes,
+    charge: Charge,
+    call: Arc<CallBudget>,
+}
+
+/// The budget that a chunk counts against.
+enum Charge {
+    Included,
+    Calls { _reserved: OwnedSemaphorePermit },
+    Responses(usize),
+    Streams(usize),
+}
+
+impl Buf for Chunk {
+    fn remaining(&self) -> usize {
+        self.data.len()
+    }
+
+    fn chunk(&self) -> &[u8] {
+        &self.data
+    }
+
+    fn advance(&mut self, bytes: usize) {
+        self.data.advance(bytes);
+        if matches!(self.charge, Charge::Streams(_)) {
+            self.call.connection.stream_writes.fetch_add(1, Relaxed);
+        }
+    }
+}
+
+impl Drop for Chunk {
+    fn drop(&mut self) {
+        let connection = &self.call.connection;
+        match self.charge {
+            Charge::Responses(bytes) => connection.response_bytes.fetch_sub(bytes, Relaxed),
+            Charge::Streams(bytes) => connection.stream_bytes.fetch_sub(bytes, Relaxed),
+            Charge::Included | Charge::Calls { .. } => 0,
+        };
+    }
+}
