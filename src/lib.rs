@@ -4,6 +4,7 @@
 //!
 //! Each module imports only modules that are listed below it.
 //!
+//! - `fuzz`: the harnesses that the fuzz targets and their quick tests share.
 //! - [`cli`]: the command line: its subcommands and the program entry points.
 //! - `bench`: the load generator behind `kvtool bench`.
 //! - `source`: reads the keys of a server, snapshot, data directory or instance.
@@ -29,6 +30,8 @@ pub mod cli;
 pub mod client;
 pub mod error;
 mod kubernetes;
+#[doc(hidden)]
+pub mod fuzz;
 pub mod mvcc;
 pub mod output;
 pub mod pb;

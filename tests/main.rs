@@ -17,6 +17,7 @@ mod etcdctl;
 mod faults;
 mod fdb_tls;
 mod forward;
+mod fuzz;
 mod gateway;
 mod generated;
 mod grpc;

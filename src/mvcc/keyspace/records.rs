@@ -207,7 +207,7 @@ impl Current {
 
     /// Returns the numbers that every encoded version contains.
     fn numbers(&self) -> [u64; 3] {
-        let age = self.mod_revision - self.create_revision;
+        let age = self.mod_revision.wrapping_sub(self.create_revision);
         [age, self.version, self.lease].map(|number| number as u64)
     }
 

@@ -3,7 +3,7 @@
 //! etcd's files are left unchanged, so that a rollback is possible. The keyspace is copied from
 //! etcd's database to a subdirectory, which is used from then on.
 
-mod wal;
+pub(crate) mod wal;
 
 use super::settings::Backend;
 use super::systemd;

@@ -51,7 +51,7 @@ pub(super) struct ConfChange {
 
 /// A summary of an etcd WAL.
 #[derive(Debug, Default)]
-pub(super) struct Log {
+pub(crate) struct Log {
     /// The ID of the member that wrote the WAL.
     pub(super) member: Option<u64>,
     /// The members that the WAL adds, if it contains nothing else. That is the case after a
@@ -61,7 +61,7 @@ pub(super) struct Log {
     pub(super) last: u64,
     /// The name of the newest file. `bytes` is the length of its written part.
     pub(super) file: String,
-    pub(super) bytes: u64,
+    pub(crate) bytes: u64,
 }
 
 impl Log {
@@ -87,7 +87,7 @@ impl Log {
     }
 
     /// Reads the length-prefixed records of the next file, up to its preallocated zeros.
-    pub(super) fn read_next(&mut self, mut file: impl Read) -> io::Result<()> {
+    pub(crate) fn read_next(&mut self, mut file: impl Read) -> io::Result<()> {
         self.bytes = 0;
         loop {
             let mut head = [0; 8];
