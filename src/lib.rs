@@ -19,6 +19,7 @@
 //! - [`bolt`]: the bbolt file format of etcd's snapshots.
 //! - `kubernetes`: decodes the keys and objects that Kubernetes stores.
 //! - [`pb`]: messages, clients and servers generated from `proto/`.
+//! - `pem`: reads certificate and key files.
 //! - [`stats`]: counters and histograms.
 //! - [`units`]: parsers for durations, sizes and limits.
 //! - `yaml`: reads YAML files as people save them.
@@ -35,6 +36,7 @@ pub mod fuzz;
 pub mod mvcc;
 pub mod output;
 pub mod pb;
+mod pem;
 pub mod server;
 pub mod shard;
 mod source;

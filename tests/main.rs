@@ -5,6 +5,7 @@
 mod api;
 mod auth;
 mod bench;
+mod certificates;
 mod cli;
 mod clients;
 mod corrupt;

@@ -5,6 +5,7 @@ use crate::api::tls::{Encryption, HTTP2, Identity, Trust, system_authorities};
 use crate::api::transport::dialer;
 use crate::api::transport::listener::ListenAddress;
 use crate::error::UsageError;
+use crate::pem::{self, Content};
 use crate::units::duration;
 use anyhow::{Context, Result};
 use clap::Args;
@@ -15,7 +16,7 @@ use std::ffi::OsStr;
 use std::io::IsTerminal;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
-use std::{env, fmt, fs, io};
+use std::{env, fmt, io};
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::UnixStream;
 use tonic::codegen::http::uri::Scheme;
@@ -230,14 +231,14 @@ impl ClientArgs {
     fn encryption(&self) -> Result<Encryption> {
         let roots = match &self.cacert {
             _ if self.insecure_skip_tls_verify => None,
-            Some(file) => Some(read("--cacert", file)?),
+            Some(file) => Some(read("--cacert", file, Content::Certificates)?),
             None => Some(system_bundle()?),
         };
         let trust = roots.map_or(Trust::Anyone, Trust::Authorities);
         let identity = match (&self.cert, &self.key) {
             (Some(cert), Some(key)) => Some(Identity {
-                certificate: read("--cert", cert)?,
-                key: read("--key", key)?,
+                certificate: read("--cert", cert, Content::Certificates)?,
+                key: read("--key", key, Content::PrivateKey)?,
             }),
             _ => None,
         };
@@ -267,7 +268,7 @@ fn plain(uri: Uri) -> Result<Uri> {
 
 fn system_bundle() -> Result<Vec<u8>> {
     match system_authorities() {
-        Some(file) => read("system CA bundle", &file),
+        Some(file) => read("system CA bundle", &file, Content::Certificates),
         None => Err(UsageError::new(
             "https needs a CA bundle and the system's was not found: use --cacert",
         )
@@ -275,8 +276,8 @@ fn system_bundle() -> Result<Vec<u8>> {
     }
 }
 
-fn read(what: &str, file: &Path) -> Result<Vec<u8>> {
-    fs::read(file).map_err(|error| {
+fn read(what: &str, file: &Path, content: Content) -> Result<Vec<u8>> {
+    pem::read(file, content).map_err(|error| {
         UsageError::new(format!("{what}: cannot read {}: {error}", file.display())).into()
     })
 }

@@ -1,19 +1,22 @@
-//! Certificate parsing, revocation lists and self-signed certificates.
+//! Certificate parsing, key pairs, revocation lists and self-signed certificates.
 
-use super::TlsError;
+use super::{TlsError, chain};
+use crate::pem;
 use std::collections::HashSet;
 use std::io::Write;
 use std::net::IpAddr;
 use std::os::unix::fs::OpenOptionsExt;
 use std::path::Path;
-use tokio_rustls::rustls::client::verify_server_name;
+use std::sync::Arc;
+use tokio_rustls::rustls::Error;
+use tokio_rustls::rustls::crypto::aws_lc_rs::sign::any_supported_type;
 use tokio_rustls::rustls::pki_types::pem::PemObject;
 use tokio_rustls::rustls::pki_types::{
-    CertificateDer, CertificateRevocationListDer, ServerName, UnixTime,
+    CertificateDer, CertificateRevocationListDer, PrivateKeyDer,
 };
-use tokio_rustls::rustls::server::ParsedCertificate;
+use tokio_rustls::rustls::sign::{CertifiedKey, SingleCertAndKey};
 use x509_parser::prelude::{
-    ASN1Time, CertificateRevocationList, FromDer, GeneralName, X509Certificate, X509Name,
+    CertificateRevocationList, FromDer, GeneralName, X509Certificate, X509Name,
 };
 
 /// The subject names of a verified certificate.
@@ -53,6 +56,21 @@ impl CertificateNames {
     pub fn common_name(&self) -> Option<&str> {
         self.common_names.last().map(String::as_str)
     }
+
+    /// Returns whether the certificate is valid for `host`. A wildcard stands for one label.
+    pub(super) fn covers(&self, host: &str) -> bool {
+        if let Ok(address) = host.parse::<IpAddr>() {
+            return self.addresses.contains(&address);
+        }
+        let host = host.strip_suffix('.').unwrap_or(host);
+        let parent = host.split_once('.').map(|(_, parent)| parent);
+        self.dns_names
+            .iter()
+            .any(|name| match name.strip_prefix("*.") {
+                Some(domain) => parent.is_some_and(|parent| parent.eq_ignore_ascii_case(domain)),
+                None => name.eq_ignore_ascii_case(host),
+            })
+    }
 }
 
 fn address(bytes: &[u8]) -> Option<IpAddr> {
@@ -68,15 +86,25 @@ fn common_names(subject: &X509Name<'_>) -> Vec<String> {
     names.unwrap_or_default()
 }
 
-/// Returns whether a certificate is valid for `host`.
-pub fn is_valid_for_host(certificate: &CertificateDer<'_>, host: &str) -> bool {
-    let (Ok(parsed), Ok(host)) = (
-        ParsedCertificate::try_from(certificate),
-        ServerName::try_from(host),
-    ) else {
-        return false;
-    };
-    verify_server_name(&parsed, &host).is_ok()
+/// Combines a certificate chain with its private key. rustls's own function would reject the
+/// certificates that only `chain` can verify.
+pub(super) fn certified_key(
+    certificates: Vec<CertificateDer<'static>>,
+    key: PrivateKeyDer<'static>,
+) -> Result<Arc<SingleCertAndKey>, Error> {
+    let invalid = |message: &str| Error::General(message.to_owned());
+    let key = any_supported_type(&key).map_err(|_| {
+        invalid(
+            "the key must be P-256, P-384, P-521, Ed25519, or RSA with 2048 to 8192 bits: generate \
+             one with `openssl genrsa 3072` and issue a certificate for it",
+        )
+    })?;
+    let own = certificates.first().ok_or(Error::NoCertificatesPresented)?;
+    let public = key.public_key();
+    if public.as_deref() != Some(chain::parse(own)?.public_key().raw) {
+        return Err(invalid("the key does not belong to the certificate"));
+    }
+    Ok(Arc::new(CertifiedKey::new(certificates, key).into()))
 }
 
 /// The side of the connection that presents a certificate.
@@ -88,15 +116,9 @@ pub enum Role {
     Server,
 }
 
-/// Returns whether a certificate is valid at `now` and its extended key usage permits `role`.
-pub fn is_valid_for_role(role: Role, certificate: &CertificateDer<'_>, now: UnixTime) -> bool {
-    let Ok((_, certificate)) = X509Certificate::from_der(certificate) else {
-        return false;
-    };
-    let now = i64::try_from(now.as_secs()).ok();
-    let now = now.and_then(|now| ASN1Time::from_timestamp(now).ok());
-    let is_valid = now.is_some_and(|now| certificate.validity().is_valid_at(now));
-    let use_is_right = match certificate.extended_key_usage() {
+/// Returns whether the extended key usage of a certificate permits `role`.
+pub(super) fn allows_role(certificate: &X509Certificate<'_>, role: Role) -> bool {
+    match certificate.extended_key_usage() {
         Ok(Some(usage)) if usage.value.any => true,
         Ok(Some(usage)) => match role {
             Role::Client => usage.value.client_auth,
@@ -104,8 +126,7 @@ pub fn is_valid_for_role(role: Role, certificate: &CertificateDer<'_>, now: Unix
         },
         Ok(None) => true,
         Err(_) => false,
-    };
-    is_valid && use_is_right
+    }
 }
 
 /// The issuer and serial number of each revoked certificate.
@@ -115,7 +136,7 @@ pub struct Revoked(HashSet<(Vec<u8>, Vec<u8>)>);
 impl Revoked {
     /// Parses a CRL in PEM or DER format.
     pub fn read(text: &[u8]) -> Option<Self> {
-        let der = match CertificateRevocationListDer::from_pem_slice(text) {
+        let der = match CertificateRevocationListDer::from_pem_slice(&pem::ascii(text)) {
             Ok(der) => der.to_vec(),
             Err(_) => text.to_vec(),
         };
@@ -194,7 +215,6 @@ fn write(path: &Path, text: &str) -> Result<(), TlsError> {
 mod tests {
     use super::*;
     use rcgen::ExtendedKeyUsagePurpose::{ClientAuth, ServerAuth};
-    use std::time::Duration;
 
     #[test]
     fn last_common_name_is_used() {
@@ -210,23 +230,38 @@ mod tests {
     }
 
     #[test]
-    fn certificate_must_be_unexpired_and_match_role() {
-        let now = UnixTime::since_unix_epoch(Duration::from_secs(1_700_000_000));
-        for (until, uses, for_client, for_server) in [
-            (2100, vec![], true, true),
-            (2100, vec![ServerAuth, ClientAuth], true, true),
-            (2100, vec![ServerAuth], false, true),
-            (2100, vec![ClientAuth], true, false),
-            (2020, vec![], false, false),
+    fn extended_key_usage_must_match_role() {
+        for (uses, for_client, for_server) in [
+            (vec![], true, true),
+            (vec![ServerAuth, ClientAuth], true, true),
+            (vec![ServerAuth], false, true),
+            (vec![ClientAuth], true, false),
         ] {
             let mut params = rcgen::CertificateParams::new(Vec::new()).unwrap();
-            params.not_before = rcgen::date_time_ymd(2000, 1, 1);
-            params.not_after = rcgen::date_time_ymd(until, 1, 1);
             params.extended_key_usages = uses;
             let made = params.self_signed(&rcgen::KeyPair::generate().unwrap());
             let made = made.unwrap();
-            assert_eq!(is_valid_for_role(Role::Client, made.der(), now), for_client);
-            assert_eq!(is_valid_for_role(Role::Server, made.der(), now), for_server);
+            let certificate = chain::parse(made.der()).unwrap();
+            assert_eq!(allows_role(&certificate, Role::Client), for_client);
+            assert_eq!(allows_role(&certificate, Role::Server), for_server);
+        }
+    }
+
+    #[test]
+    fn host_must_match_an_alternative_name() {
+        let names = CertificateNames {
+            common_names: vec!["common".to_owned()],
+            addresses: vec!["192.0.2.1".parse().unwrap()],
+            dns_names: ["One", "*.example.com", "192.0.2.2"]
+                .map(String::from)
+                .into(),
+            uris: Vec::new(),
+        };
+        for host in ["one", "one.", "a.EXAMPLE.com", "192.0.2.1"] {
+            assert!(names.covers(host), "{host}");
+        }
+        for host in ["common", "example.com", "a.b.example.com", "192.0.2.2", ""] {
+            assert!(!names.covers(host), "{host}");
         }
     }
 }

@@ -1,7 +1,9 @@
 //! The TLS client.
 
+use super::certificate::certified_key;
 use super::trust::{AnyCertificate, SignedOrCa};
-use super::{TlsError, certificates};
+use super::{Ciphers, TlsError, errors};
+use crate::pem::{certificates, private_key};
 use std::io;
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -9,9 +11,7 @@ use tokio::io::{AsyncRead, AsyncWrite};
 use tokio_rustls::TlsConnector;
 use tokio_rustls::client::TlsStream;
 use tokio_rustls::rustls::client::WebPkiServerVerifier;
-use tokio_rustls::rustls::crypto::aws_lc_rs;
-use tokio_rustls::rustls::pki_types::pem::PemObject;
-use tokio_rustls::rustls::pki_types::{PrivateKeyDer, ServerName};
+use tokio_rustls::rustls::pki_types::ServerName;
 use tokio_rustls::rustls::{ClientConfig, RootCertStore};
 
 /// The usual locations of the system CA bundle. The first that exists is used.
@@ -56,7 +56,7 @@ impl Encryption {
     ///
     /// Fails if a certificate or key is not valid PEM or is not supported.
     pub fn new(trust: Trust, identity: Option<Identity>) -> Result<Self, TlsError> {
-        let provider = Arc::new(aws_lc_rs::default_provider());
+        let provider = Arc::new(Ciphers::default().provider());
         let config = ClientConfig::builder_with_provider(provider.clone())
             .with_safe_default_protocol_versions()?
             .dangerous();
@@ -82,8 +82,8 @@ impl Encryption {
             None => config.with_no_client_auth(),
             Some(Identity { certificate, key }) => {
                 let chain = certificates(&certificate).map_err(TlsError::Certificate)?;
-                let key = PrivateKeyDer::from_pem_slice(&key).map_err(TlsError::Key)?;
-                config.with_client_auth_cert(chain, key)?
+                let key = private_key(&key).map_err(TlsError::Key)?;
+                config.with_client_cert_resolver(certified_key(chain, key)?)
             }
         };
         Ok(Self(TlsConnector::from(Arc::new(config))))
@@ -102,6 +102,9 @@ impl Encryption {
     ) -> io::Result<TlsStream<S>> {
         let name = ServerName::try_from(host.to_owned()).map_err(io::Error::other)?;
         let connector = self.0.with_alpn(vec![protocol.to_vec()]);
-        connector.connect(name, stream).await
+        connector
+            .connect(name, stream)
+            .await
+            .map_err(errors::explain)
     }
 }

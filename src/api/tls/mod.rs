@@ -4,6 +4,7 @@
 //! are invalid, the server logs a warning and keeps the previous certificates.
 
 mod certificate;
+mod chain;
 mod client;
 mod errors;
 mod peer_san;
@@ -14,7 +15,8 @@ pub use certificate::CertificateNames;
 pub use client::{Encryption, Identity, Trust, system_authorities};
 use trust::{AllowlistVerifier, SignedOrCa};
 
-use certificate::{Revoked, SelfSigned};
+use crate::pem::{self as pem_file, Content};
+use certificate::{Revoked, SelfSigned, certified_key};
 use parking_lot::Mutex;
 use std::fmt;
 use std::io;
@@ -24,8 +26,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio_rustls::LazyConfigAcceptor;
-use tokio_rustls::rustls::pki_types::pem::{self, PemObject};
-use tokio_rustls::rustls::pki_types::{CertificateDer, PrivateKeyDer};
+use tokio_rustls::rustls::pki_types::pem;
 use tokio_rustls::rustls::server::{
     Acceptor, NoServerSessionStorage, VerifierBuilderError, WebPkiClientVerifier,
 };
@@ -104,13 +105,13 @@ pub enum TlsError {
         error: io::Error,
     },
     /// The certificate file contains no certificate or a malformed one.
-    #[error("the certificate file cannot be read as PEM: {0}")]
+    #[error("the certificate file cannot be read as PEM: {}", errors::of_pem(.0))]
     Certificate(#[source] pem::Error),
     /// The key file contains no private key or a malformed one.
-    #[error("the key file cannot be read as PEM: {0}")]
+    #[error("the key file cannot be read as PEM: {}", errors::of_pem(.0))]
     Key(#[source] pem::Error),
     /// The trusted CA file cannot be parsed.
-    #[error("the trusted CA file cannot be read as PEM: {0}")]
+    #[error("the trusted CA file cannot be read as PEM: {}", errors::of_pem(.0))]
     Authority(#[source] pem::Error),
     /// The CRL file cannot be parsed.
     #[error("the CRL file does not contain a valid certificate revocation list")]
@@ -152,17 +153,8 @@ impl From<io::Error> for Rejected {
         Self {
             server_name: None,
             shown: None,
-            error: explain_error(error),
+            error: errors::explain(error),
         }
-    }
-}
-
-/// Replaces the text of a handshake error with an actionable message.
-fn explain_error(error: io::Error) -> io::Error {
-    let found = error.get_ref().and_then(|it| it.downcast_ref());
-    match found.map(errors::of) {
-        Some(message) => io::Error::new(error.kind(), message),
-        None => error,
     }
 }
 
@@ -191,7 +183,6 @@ impl Tls {
     /// Fails if a file cannot be read or used, or if generation fails.
     pub fn open(options: Options) -> Result<Self, TlsError> {
         let current = match (read_all(&options), &options.self_signed) {
-            // This also covers a key left by etcd, whose type is not supported here.
             (Err(why), Some((hosts, years))) if why.is_key_pair_error(&options) => {
                 tracing::info!(%why, "generating a self-signed certificate");
                 let made = SelfSigned {
@@ -303,6 +294,20 @@ fn read(path: &Path) -> Result<Vec<u8>, TlsError> {
     })
 }
 
+/// Reads and parses a PEM file. An error in its content names the file and becomes a `variant`.
+fn read_pem<T>(
+    path: &Path,
+    content: Content,
+    parse: fn(&[u8]) -> Result<T, pem::Error>,
+    variant: fn(pem::Error) -> TlsError,
+) -> Result<T, TlsError> {
+    let file = read(path)?;
+    parse(&file).map_err(|_| {
+        let problem = format!("{}: {}", path.display(), pem_file::explain(&file, content));
+        variant(pem::Error::Io(io::Error::other(problem)))
+    })
+}
+
 fn read_all(options: &Options) -> Result<Current, TlsError> {
     // Record the versions first, so that a change during the read triggers another reload.
     let files = file_versions(options);
@@ -310,13 +315,15 @@ fn read_all(options: &Options) -> Result<Current, TlsError> {
         None => Revoked::default(),
         Some(path) => Revoked::read(&read(path)?).ok_or(TlsError::Revoked)?,
     };
+    let certificates =
+        |path, variant| read_pem(path, Content::Certificates, pem_file::certificates, variant);
     let provider = Arc::new(options.ciphers.provider());
     let builder = ServerConfig::builder_with_provider(provider.clone())
         .with_protocol_versions(&options.ciphers.versions())?;
     let builder = match &options.authorities {
         None => builder.with_no_client_auth(),
         Some(path) => {
-            let authorities = certificates(&read(path)?).map_err(TlsError::Authority)?;
+            let authorities = certificates(path, TlsError::Authority)?;
             let mut roots = RootCertStore::empty();
             for certificate in &authorities {
                 roots.add(certificate.clone())?;
@@ -337,9 +344,18 @@ fn read_all(options: &Options) -> Result<Current, TlsError> {
             }))
         }
     };
-    let chain = certificates(&read(&options.certificate)?).map_err(TlsError::Certificate)?;
-    let key = PrivateKeyDer::from_pem_slice(&read(&options.key)?).map_err(TlsError::Key)?;
-    let mut config = builder.with_single_cert(chain, key)?;
+    let chain = certificates(&options.certificate, TlsError::Certificate)?;
+    let key = read_pem(
+        &options.key,
+        Content::PrivateKey,
+        pem_file::private_key,
+        TlsError::Key,
+    )?;
+    let pair = certified_key(chain, key).map_err(|error| {
+        let (certificate, key) = (options.certificate.display(), options.key.display());
+        rustls::Error::General(format!("{certificate} and {key}: {}", errors::of(&error)))
+    })?;
+    let mut config = builder.with_cert_resolver(pair);
     config.alpn_protocols = PROTOCOLS.iter().map(|name| name.to_vec()).collect();
     if options.authorities.is_some() {
         // Disable session resumption, which would skip verifying a certificate that may have
@@ -350,14 +366,6 @@ fn read_all(options: &Options) -> Result<Current, TlsError> {
         files,
         config: Arc::new(config),
     })
-}
-
-fn certificates(pem: &[u8]) -> Result<Vec<CertificateDer<'static>>, pem::Error> {
-    let found: Vec<_> = CertificateDer::pem_slice_iter(pem).collect::<Result<_, _>>()?;
-    if found.is_empty() {
-        return Err(pem::Error::NoItemsFound);
-    }
-    Ok(found)
 }
 
 #[cfg(test)]

@@ -3,7 +3,7 @@
 use std::fmt;
 use tokio_rustls::rustls::crypto::{CryptoProvider, aws_lc_rs};
 use tokio_rustls::rustls::version::{TLS12, TLS13};
-use tokio_rustls::rustls::{SupportedCipherSuite, SupportedProtocolVersion};
+use tokio_rustls::rustls::{NamedGroup, SupportedCipherSuite, SupportedProtocolVersion};
 
 /// The allowed TLS versions and TLS 1.2 cipher suites. The default allows all secure ones.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -88,6 +88,12 @@ impl Ciphers {
     pub(super) fn provider(&self) -> CryptoProvider {
         let mut provider = aws_lc_rs::default_provider();
         provider.cipher_suites.retain(|suite| self.has(suite));
+        // Prefer the post-quantum key exchange, as etcd does. A client also offers its X25519 half
+        // separately, so a server without it needs no extra round trip.
+        let is_classic = |name| name != NamedGroup::X25519MLKEM768;
+        provider
+            .kx_groups
+            .sort_by_key(|group| is_classic(group.name()));
         provider
     }
 

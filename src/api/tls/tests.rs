@@ -4,28 +4,6 @@ use std::time::SystemTime;
 use tokio::io::{AsyncReadExt, AsyncWriteExt, duplex};
 use tokio_rustls::rustls::HandshakeKind;
 
-/// A P-521 key, like the one etcd generates for itself.
-const FOREIGN_KEY: &str = "\
------BEGIN EC PRIVATE KEY-----
-MIHcAgEBBEIAqQdo3CYOssgXkABQgUSj3sXjn+ai1hc9IiIrYj4OE1/LIOyl+qPG
-AskygwW1uo3SxDMpJ/f7MIaSTXNe1y0YSbOgBwYFK4EEACOhgYkDgYYABABG+gFv
-pPuVdpXfBq1BHx4cTho2ZSOkau9oubx/Un8/liVrMMzzk3NieA6NnlPcipY8dAcV
-9QE4FUPGFQVAvCIZiQBAX3ks6rKvBzh7muY7Z5XC1tb8jSotA/75Fbt5MkiSnW86
-6am+jnVnw4ytqhR0On1Gpqm4L71Li6F0bYjYjUSuZg==
------END EC PRIVATE KEY-----
-";
-/// An X.509 version 1 certificate.
-const OLD_CERTIFICATE: &str = "\
------BEGIN CERTIFICATE-----
-MIIBFDCBuwIUYt6ETY5Lvm1VJXFgDvWpuUDKQhwwCgYIKoZIzj0EAwIwDDEKMAgG
-A1UECgwBYTAgFw0yNjEyMjEwMDU0MDlaGA8yMTI2MTEyNzAwNTQwOVowDDEKMAgG
-A1UECgwBYTBZMBMGByqGSM49AgEGCCqGSM49AwEHA0IABPa/jkqQ0Nh0ImX/Vrte
-JARwqMkcqFpTTEbgdyeMcOgHysD2Pu6joyZyUq5cfRqT3ubOC14xmLLaBBlH3Q+R
-gyYwCgYIKoZIzj0EAwIDSAAwRQIhAMwuzn5RoirWtRjsjydADTNmKYGkP552iRK6
-7jxXCC4sAiB6A5UaUjgOgeIR1G9Pk0n8cCEkp6SQVXLLB3nIMUsBQw==
------END CERTIFICATE-----
-";
-
 #[test]
 fn valid_key_pair_loads_and_invalid_files_get_specific_errors() {
     let directory = tempfile::tempdir().unwrap();
@@ -40,8 +18,6 @@ fn valid_key_pair_loads_and_invalid_files_get_specific_errors() {
     let key = write("key", made.signing_key.serialize_pem());
     let other_key = write("other", other.signing_key.serialize_pem());
     let bad = write("bad", "x".to_owned());
-    let foreign_key = write("foreign", FOREIGN_KEY.to_owned());
-    let old = write("old", OLD_CERTIFICATE.to_owned());
     let open = |certificate: &PathBuf, key: &PathBuf, authorities: Option<&PathBuf>| {
         Tls::open(Options {
             certificate: certificate.clone(),
@@ -64,23 +40,16 @@ fn valid_key_pair_loads_and_invalid_files_get_specific_errors() {
         error(&certificate, &other_key, None),
         TlsError::Pair(_)
     ));
-    for (certificate, key, expected) in [
-        (&certificate, &foreign_key, "generate a P-256"),
-        (&old, &key, "issue one of version 3"),
-    ] {
-        let message = error(certificate, key, None).to_string();
-        assert!(message.contains(expected), "{message}");
-    }
     let missing = directory.path().join("missing");
     assert!(matches!(error(&missing, &key, None), TlsError::File { .. }));
 }
 
 #[test]
-fn unusable_etcd_certificate_is_replaced_by_self_signed() {
+fn unusable_certificate_is_replaced_by_self_signed() {
     let directory = tempfile::tempdir().unwrap();
     let path = |name: &str| directory.path().join(name);
-    std::fs::write(path("certificate"), OLD_CERTIFICATE).unwrap();
-    std::fs::write(path("key"), FOREIGN_KEY).unwrap();
+    std::fs::write(path("certificate"), "damaged").unwrap();
+    std::fs::write(path("key"), "damaged").unwrap();
     let open = || {
         let options = Options {
             certificate: path("certificate"),
@@ -92,7 +61,7 @@ fn unusable_etcd_certificate_is_replaced_by_self_signed() {
         std::fs::read_to_string(path("certificate")).unwrap()
     };
     let made = open();
-    assert_ne!(made, OLD_CERTIFICATE);
+    assert_ne!(made, "damaged");
     assert_eq!(open(), made);
 }
 

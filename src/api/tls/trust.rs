@@ -1,21 +1,21 @@
 //! Custom certificate verifiers.
 
-use super::certificate::{CertificateNames, Revoked, Role, is_valid_for_host, is_valid_for_role};
+use super::certificate::{CertificateNames, Revoked, Role};
+use super::chain::{self, ChainSearch};
 use std::sync::Arc;
 use tokio_rustls::rustls::client::WebPkiServerVerifier;
 use tokio_rustls::rustls::client::danger::{
     HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier,
 };
-use tokio_rustls::rustls::crypto::{
-    CryptoProvider, verify_tls12_signature, verify_tls13_signature,
-};
+use tokio_rustls::rustls::crypto::{CryptoProvider, verify_tls13_signature_with_raw_key};
 use tokio_rustls::rustls::pki_types::{CertificateDer, ServerName, UnixTime};
 use tokio_rustls::rustls::server::danger::{ClientCertVerified, ClientCertVerifier};
 use tokio_rustls::rustls::{
     CertificateError, DigitallySignedStruct, DistinguishedName, Error, SignatureScheme,
 };
 
-/// Implements the handshake signature checks using the verifier's crypto provider.
+/// Implements the handshake signature checks using the verifier's crypto provider. They take only
+/// the key from the certificate, because rustls cannot parse every certificate that is accepted.
 macro_rules! signatures {
     () => {
         fn verify_tls12_signature(
@@ -25,7 +25,12 @@ macro_rules! signatures {
             signature: &DigitallySignedStruct,
         ) -> Result<HandshakeSignatureValid, Error> {
             let algorithms = &self.provider.signature_verification_algorithms;
-            verify_tls12_signature(message, certificate, signature, algorithms)
+            let schemes = algorithms.mapping.iter();
+            let named = schemes.filter(|(scheme, _)| *scheme == signature.scheme);
+            let algorithms = named.flat_map(|(_, algorithms)| algorithms.iter());
+            let signer = chain::parse(certificate)?;
+            chain::verify_signature(&signer, algorithms, message, signature.signature())?;
+            Ok(HandshakeSignatureValid::assertion())
         }
 
         fn verify_tls13_signature(
@@ -35,7 +40,9 @@ macro_rules! signatures {
             signature: &DigitallySignedStruct,
         ) -> Result<HandshakeSignatureValid, Error> {
             let algorithms = &self.provider.signature_verification_algorithms;
-            verify_tls13_signature(message, certificate, signature, algorithms)
+            let signer = chain::parse(certificate)?;
+            let key = signer.public_key().raw.into();
+            verify_tls13_signature_with_raw_key(message, &key, signature, algorithms)
         }
 
         fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {
@@ -67,8 +74,8 @@ impl ServerCertVerifier for AnyCertificate {
     signatures!();
 }
 
-/// Accepts certificates signed by the trusted CAs, and the CA certificates themselves. A
-/// self-signed certificate from `openssl req -x509` is its own CA, and Go accepts it.
+/// Accepts certificates signed by the trusted CAs, and the CA certificates themselves. rustls decides
+/// first, and `chain` gives those that it rejects a second chance under Go's rules.
 #[derive(Debug)]
 pub(super) struct SignedOrCa<V: ?Sized> {
     pub(super) signed: Arc<V>,
@@ -77,8 +84,34 @@ pub(super) struct SignedOrCa<V: ?Sized> {
 }
 
 impl<V: ?Sized> SignedOrCa<V> {
-    fn is_authority(&self, certificate: &CertificateDer<'_>) -> bool {
-        self.authorities.iter().any(|known| known == certificate)
+    /// Returns the final result for a certificate, given the result from rustls.
+    fn decide(
+        &self,
+        strict: Result<(), Error>,
+        role: Role,
+        certificate: &CertificateDer<'_>,
+        intermediates: &[CertificateDer<'_>],
+        now: UnixTime,
+    ) -> Result<(), Error> {
+        let Err(strict) = strict else {
+            return chain::check_key(&chain::parse(certificate)?);
+        };
+        let search = ChainSearch {
+            role,
+            now,
+            authorities: &self.authorities,
+            intermediates,
+            algorithms: &self.provider.signature_verification_algorithms,
+        };
+        search.verify(certificate).map_err(|lenient| match strict {
+            // These errors are independent of the certificate's form, and have more details.
+            Error::InvalidCertificate(
+                CertificateError::ExpiredContext { .. }
+                | CertificateError::NotValidYetContext { .. }
+                | CertificateError::NotValidForNameContext { .. },
+            ) => strict,
+            _ => lenient,
+        })
     }
 }
 
@@ -96,12 +129,14 @@ impl ClientCertVerifier for SignedOrCa<dyn ClientCertVerifier> {
         let signed = self
             .signed
             .verify_client_cert(certificate, intermediates, now);
-        let is_trusted =
-            || self.is_authority(certificate) && is_valid_for_role(Role::Client, certificate, now);
-        match signed {
-            Err(_) if is_trusted() => Ok(ClientCertVerified::assertion()),
-            result => result,
-        }
+        self.decide(
+            signed.map(drop),
+            Role::Client,
+            certificate,
+            intermediates,
+            now,
+        )?;
+        Ok(ClientCertVerified::assertion())
     }
 
     signatures!();
@@ -119,15 +154,25 @@ impl ServerCertVerifier for SignedOrCa<WebPkiServerVerifier> {
         let signed = self
             .signed
             .verify_server_cert(certificate, intermediates, name, ocsp, now);
-        let is_trusted = || {
-            self.is_authority(certificate)
-                && is_valid_for_role(Role::Server, certificate, now)
-                && is_valid_for_host(certificate, &name.to_str())
-        };
-        match signed {
-            Err(_) if is_trusted() => Ok(ServerCertVerified::assertion()),
-            result => result,
+        self.decide(
+            signed.map(drop),
+            Role::Server,
+            certificate,
+            intermediates,
+            now,
+        )?;
+        let names = CertificateNames::read(certificate).ok_or(CertificateError::BadEncoding)?;
+        if names.covers(&name.to_str()) {
+            return Ok(ServerCertVerified::assertion());
         }
+        let addresses = names.addresses.iter().map(ToString::to_string);
+        let presented = addresses.chain(names.dns_names).collect();
+        let expected = name.to_owned();
+        Err(CertificateError::NotValidForNameContext {
+            expected,
+            presented,
+        }
+        .into())
     }
 
     signatures!();
@@ -148,12 +193,11 @@ pub(super) struct AllowlistVerifier {
 
 impl AllowlistVerifier {
     fn admits(&self, certificate: &CertificateDer<'_>) -> bool {
-        let shown = CertificateNames::read(certificate);
-        let name = shown.as_ref().and_then(CertificateNames::common_name);
+        let shown = CertificateNames::read(certificate).unwrap_or_default();
+        let name = shown.common_name();
         let (mut names, mut hosts) = (self.names.iter(), self.hosts.iter());
         let is_named = self.names.is_empty() || names.any(|it| Some(it.as_str()) == name);
-        is_named
-            && (self.hosts.is_empty() || hosts.any(|host| is_valid_for_host(certificate, host)))
+        is_named && (self.hosts.is_empty() || hosts.any(|host| shown.covers(host)))
     }
 }
 

@@ -4,6 +4,7 @@ use super::http2::{CONNECTION_WINDOW_BYTES, STREAM_WINDOW_BYTES};
 use super::listener::Io;
 use crate::api::tls;
 use crate::api::tls::{Encryption, HTTP1, HTTP2, Identity};
+use crate::pem::{self, Content};
 use futures_util::StreamExt;
 use futures_util::stream::FuturesUnordered;
 use hyper_util::rt::TokioIo;
@@ -65,18 +66,19 @@ struct Files {
 impl Files {
     /// Reads the files for each connection, since they may change while the server runs.
     fn read(&self) -> Result<(tls::Trust, Identity), String> {
-        let read = |path: &PathBuf| {
-            let read = std::fs::read(path);
+        let read = |path: &PathBuf, content| {
+            let read = pem::read(path, content);
             read.map_err(|error| format!("cannot read {}: {error}", path.display()))
         };
         let identity = Identity {
-            certificate: read(&self.certificate)?,
-            key: read(&self.key)?,
+            certificate: read(&self.certificate, Content::Certificates)?,
+            key: read(&self.key, Content::PrivateKey)?,
         };
         let authorities = self.authorities.clone().or_else(tls::system_authorities);
         let authorities = authorities
             .ok_or("no trusted CA file is configured and no system CA bundle was found")?;
-        Ok((tls::Trust::Authorities(read(&authorities)?), identity))
+        let authorities = read(&authorities, Content::Certificates)?;
+        Ok((tls::Trust::Authorities(authorities), identity))
     }
 }
 

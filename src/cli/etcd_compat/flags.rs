@@ -168,6 +168,13 @@ const IGNORED_FLAGS: &[(&str, Kind, &str)] = &[
         "--max-snapshots is deprecated in 3.6 and will be decommissioned in 3.8: kvtool does \
          not use etcd's file formats",
     ),
+    ("client-cert-file", Kind::Text, NO_LOOPBACK),
+    ("client-key-file", Kind::Text, NO_LOOPBACK),
+    (
+        "client-skip-client-san-verification",
+        Kind::Switch,
+        "a client's address is never compared with its certificate",
+    ),
     ("max-wals", Kind::Unsigned, DISK),
     ("memory-mlock", Kind::Switch, DISK),
     ("backend-bbolt-freelist-type", Kind::Text, DISK),
@@ -304,7 +311,7 @@ pub(super) const DISCOVERY: &[(&str, Kind, &str)] = &[
 
 const OTHER_DISCOVERY: &str = "list the members with --initial-cluster, or use --discovery-endpoints and \
      --discovery-token";
-const NOT_YET: &str = "it is not supported";
+const NO_LOOPBACK: &str = "etcd uses it only for connections to itself, which kvtool does not make";
 
 /// Flags that are rejected, because ignoring them would give a different server than intended.
 const REFUSED: &[(&str, &str)] = &[
@@ -316,13 +323,6 @@ const REFUSED: &[(&str, &str)] = &[
     ("discovery-proxy", OTHER_DISCOVERY),
     ("discovery-srv", OTHER_DISCOVERY),
     ("discovery-srv-name", OTHER_DISCOVERY),
-    ("client-cert-file", NOT_YET),
-    ("client-key-file", NOT_YET),
-    ("client-cert-allowed-cn", "etcd supports it only for peers"),
-    (
-        "client-skip-client-san-verification",
-        "etcd supports it only for peers",
-    ),
 ];
 
 /// Returns whether a value is equivalent to omitting the flag.
@@ -501,7 +501,8 @@ mod tests {
         let listed: Vec<_> = all().collect();
         let distinct: BTreeSet<_> = listed.iter().collect();
         assert_eq!(listed.len(), distinct.len(), "a flag has two meanings");
-        for (key, _) in supported() {
+        // etcd has this setting only in its config file.
+        for (key, _) in supported().filter(|(key, _)| *key != "client-cert-allowed-cn") {
             assert!(etcd.contains(key), "{key} is not an etcd flag");
         }
         for (_, key) in GATES {

@@ -167,6 +167,11 @@ pub struct RawSettings {
     /// default, any host name is allowed.
     #[arg(long, value_name = "HOSTS", help_heading = "TLS")]
     client_cert_allowed_hostname: Option<String>,
+    /// Common names allowed in client certificates
+    ///
+    /// A comma-separated list. By default, any common name is allowed.
+    #[arg(long, value_name = "NAMES", help_heading = "TLS")]
+    client_cert_allowed_cn: Option<String>,
     /// Use a self-signed certificate for clients [default: false]
     ///
     /// The certificate is generated and stored in the data directory.
@@ -529,6 +534,7 @@ pub(crate) const DEFAULTS: &[(&str, &str)] = &[
     ("client-cert-auth", "false"),
     ("client-crl-file", ""),
     ("client-cert-allowed-hostname", ""),
+    ("client-cert-allowed-cn", ""),
     ("auto-tls", "false"),
     ("self-signed-cert-validity", "1"),
     ("tls-min-version", "TLS1.2"),

@@ -105,12 +105,12 @@ fn restrictions(
         revoked: Some(revoked)
             .filter(|path| !path.is_empty())
             .map(PathBuf::from),
+        allowed_names: list(&format!("{side}cert-allowed-cn"))?,
         allowed_hosts: list(&format!("{side}cert-allowed-hostname"))?,
         ciphers: ciphers(layers)?,
         ..tls::Options::default()
     };
     if !prefix.is_empty() {
-        options.allowed_names = list(&format!("{side}cert-allowed-cn"))?;
         let skip = layers.get(&format!("{prefix}skip-client-san-verification"));
         options.is_for_caller = !parse(skip, str::parse::<bool>)?;
     }
@@ -177,11 +177,12 @@ const CLIENT_URLS: [&str; 3] = [
 const PEER_URLS: [&str; 2] = ["listen-peer-urls", "initial-advertise-peer-urls"];
 
 /// The settings for CA-issued certificates, which conflict with a self-signed certificate.
-const CLIENT_ISSUED: [&str; 5] = [
+const CLIENT_ISSUED: [&str; 6] = [
     "cert-file",
     "key-file",
     "trusted-ca-file",
     "client-crl-file",
+    "client-cert-allowed-cn",
     "client-cert-allowed-hostname",
 ];
 

@@ -2,7 +2,9 @@
 
 use super::{Layers, duration, parse};
 use crate::error::UsageError;
-use crate::mvcc::auth::{Jwt, TokenOptions};
+use crate::mvcc::auth::{Jwt, TokenError, TokenOptions};
+use crate::pem::{self, Content};
+use std::path::Path;
 use std::time::Duration;
 
 /// The default lifetime of a JSON Web Token, as in etcd.
@@ -27,15 +29,13 @@ fn simple_ttl(text: &str) -> Result<Duration, &'static str> {
 
 fn jwt<'a>(parts: impl Iterator<Item = &'a str>) -> Result<TokenOptions, String> {
     let (mut method, mut private, mut public, mut ttl) = (None, None, None, JWT_TTL);
-    let read = |path: &str| {
-        let read = std::fs::read(path);
-        read.map_err(|error| format!("cannot read {path}: {error}"))
-    };
     for part in parts {
         match part.split_once('=') {
             Some(("sign-method", name)) => method = Some(name),
-            Some(("priv-key", path)) => private = Some(read(path)?),
-            Some(("pub-key", path)) => public = Some(read(path)?),
+            // As in etcd, an empty value is the same as none.
+            Some(("priv-key" | "pub-key" | "ttl", "")) => {}
+            Some(("priv-key", path)) => private = Some(path),
+            Some(("pub-key", path)) => public = Some(path),
             Some(("ttl", text)) => ttl = duration::parse(text)?,
             _ => {
                 return Err(format!(
@@ -44,8 +44,25 @@ fn jwt<'a>(parts: impl Iterator<Item = &'a str>) -> Result<TokenOptions, String>
             }
         }
     }
+    // An HMAC secret is not PEM.
+    let is_secret = method.is_some_and(|method| method.starts_with("HS"));
+    let read = |path: Option<&str>, content| {
+        let read = path.map(|path| {
+            let file = match is_secret {
+                true => std::fs::read(path),
+                false => pem::read(Path::new(path), content),
+            };
+            file.map_err(|error| format!("cannot read {path}: {error}"))
+        });
+        read.transpose()
+    };
+    let private_key = read(private, Content::PrivateKey)?;
+    let public_key = read(public, Content::PublicKey)?;
     let method = method.ok_or("jwt requires a signing method, such as sign-method=RS256")?;
-    let jwt = Jwt::new(method, private.as_deref(), public.as_deref(), ttl);
-    let jwt = jwt.map_err(|error| error.to_string())?;
-    Ok(TokenOptions::Jwt(jwt))
+    let jwt = Jwt::new(method, private_key.as_deref(), public_key.as_deref(), ttl);
+    jwt.map(TokenOptions::Jwt).map_err(|error| match error {
+        TokenError::PrivateKey => format!("{}: {error}", private.unwrap_or_default()),
+        TokenError::PublicKey => format!("{}: {error}", public.unwrap_or_default()),
+        _ => error.to_string(),
+    })
 }

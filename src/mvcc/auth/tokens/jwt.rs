@@ -4,8 +4,11 @@
 
 use crate::mvcc::auth::Caller;
 use crate::mvcc::keyspace::clock::now_ms;
+use crate::pem;
 use aws_lc_rs::rand::SystemRandom;
-use aws_lc_rs::signature::{self, EcdsaKeyPair, Ed25519KeyPair, KeyPair, RsaKeyPair};
+use aws_lc_rs::signature::{
+    self, EcdsaKeyPair, Ed25519KeyPair, KeyPair, ParsedPublicKey, RsaKeyPair,
+};
 use aws_lc_rs::{hmac, rsa};
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
@@ -13,9 +16,11 @@ use serde::{Deserialize, Serialize};
 use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
-use tokio_rustls::rustls::pki_types::pem::{self, PemObject};
-use tokio_rustls::rustls::pki_types::{CertificateDer, PrivateKeyDer, SubjectPublicKeyInfoDer};
-use x509_parser::prelude::{FromDer, SubjectPublicKeyInfo, X509Certificate};
+use tokio_rustls::rustls::pki_types::PrivateKeyDer;
+use x509_parser::pem::Pem;
+
+/// The supported sizes of RSA keys.
+const RSA_BITS: std::ops::RangeInclusive<u32> = 2048..=8192;
 
 /// An invalid JWT configuration.
 #[derive(Debug, thiserror::Error)]
@@ -23,7 +28,7 @@ pub enum TokenError {
     /// The signing method is not supported.
     #[error(
         "unsupported sign-method: expected HS256, HS384, HS512, RS256, RS384, RS512, PS256, \
-         PS384, PS512, ES256, ES384 or EdDSA"
+         PS384, PS512, ES256, ES384, ES512 or EdDSA"
     )]
     Method,
     /// No key was given for signing or verification.
@@ -54,8 +59,7 @@ pub struct Jwt {
 enum Key {
     Hmac(hmac::Key),
     Pair {
-        verify: &'static dyn signature::VerificationAlgorithm,
-        public: Vec<u8>,
+        public: ParsedPublicKey,
         /// `None` if tokens are issued externally.
         private: Option<Private>,
     },
@@ -201,9 +205,7 @@ impl Key {
     fn verifies(&self, message: &[u8], signature: &[u8]) -> bool {
         match self {
             Self::Hmac(key) => hmac::verify(key, message, signature).is_ok(),
-            Self::Pair { verify, public, .. } => signature::UnparsedPublicKey::new(*verify, public)
-                .verify(message, signature)
-                .is_ok(),
+            Self::Pair { public, .. } => public.verify_sig(message, signature).is_ok(),
         }
     }
 }
@@ -218,8 +220,11 @@ fn key(method: &str, private: Option<&[u8]>, public: Option<&[u8]>) -> Result<Ke
         let read = |key: &PrivateKeyDer<'_>| rsa_key(key).map(|pair| Private::Rsa(pair, encoding));
         pair(verify, private, public, read)
     };
-    let ecdsa = |verify, algorithm: &'static signature::EcdsaSigningAlgorithm, curve| {
-        let read = |key: &PrivateKeyDer<'_>| ecdsa_key(algorithm, curve, key).map(Private::Ecdsa);
+    let ecdsa = |verify, algorithm: &'static signature::EcdsaSigningAlgorithm| {
+        let read = |key: &PrivateKeyDer<'_>| {
+            let pair = EcdsaKeyPair::from_private_key_der(algorithm, key.secret_der());
+            pair.ok().map(Private::Ecdsa)
+        };
         pair(verify, private, public, read)
     };
     match method {
@@ -253,12 +258,14 @@ fn key(method: &str, private: Option<&[u8]>, public: Option<&[u8]>) -> Result<Ke
         "ES256" => ecdsa(
             &signature::ECDSA_P256_SHA256_FIXED,
             &signature::ECDSA_P256_SHA256_FIXED_SIGNING,
-            P256,
         ),
         "ES384" => ecdsa(
             &signature::ECDSA_P384_SHA384_FIXED,
             &signature::ECDSA_P384_SHA384_FIXED_SIGNING,
-            P384,
+        ),
+        "ES512" => ecdsa(
+            &signature::ECDSA_P521_SHA512_FIXED,
+            &signature::ECDSA_P521_SHA512_FIXED_SIGNING,
         ),
         "EdDSA" => pair(&signature::ED25519, private, public, |key| match key {
             PrivateKeyDer::Pkcs8(der) => {
@@ -278,42 +285,50 @@ fn pair(
     public: Option<&[u8]>,
     read: impl FnOnce(&PrivateKeyDer<'_>) -> Option<Private>,
 ) -> Result<Key, TokenError> {
-    let public = public.map(public_key).transpose()?;
+    let public = public.map(|file| public_key(verify, file).ok_or(TokenError::PublicKey));
+    let public = public.transpose()?;
     let Some(private) = private else {
         return Ok(Key::Pair {
-            verify,
             public: public.ok_or(TokenError::NoKey)?,
             private: None,
         });
     };
-    let key = PrivateKeyDer::from_pem_slice(private).map_err(|_| TokenError::PrivateKey)?;
+    let key = pem::private_key(private).map_err(|_| TokenError::PrivateKey)?;
     let private = read(&key).ok_or(TokenError::PrivateKey)?;
     let own = match &private {
-        Private::Rsa(pair, _) => pair.public_key().as_ref().to_vec(),
-        Private::Ecdsa(pair) => pair.public_key().as_ref().to_vec(),
-        Private::Ed25519(pair) => pair.public_key().as_ref().to_vec(),
+        Private::Rsa(pair, _) => ParsedPublicKey::new(verify, pair.public_key()),
+        Private::Ecdsa(pair) => ParsedPublicKey::new(verify, pair.public_key()),
+        Private::Ed25519(pair) => ParsedPublicKey::new(verify, pair.public_key()),
     };
-    if public.is_some_and(|public| public != own) {
-        return Err(TokenError::Mismatch);
-    }
-    Ok(Key::Pair {
-        verify,
-        public: own,
+    let pair = Key::Pair {
+        public: public.or(own.ok()).ok_or(TokenError::PrivateKey)?,
         private: Some(private),
-    })
+    };
+    // A public key has several encodings, so test it instead of comparing it.
+    match pair.sign(b"test") {
+        Some(signature) if pair.verifies(b"test", &signature) => Ok(pair),
+        _ => Err(TokenError::Mismatch),
+    }
 }
 
-/// Extracts the public key from a PEM public key or certificate.
-fn public_key(text: &[u8]) -> Result<Vec<u8>, TokenError> {
-    if let Ok(der) = CertificateDer::from_pem_slice(text) {
-        let certificate = X509Certificate::from_der(&der);
-        let (_, certificate) = certificate.map_err(|_| TokenError::PublicKey)?;
-        return Ok(certificate.public_key().subject_public_key.data.to_vec());
+/// Returns the key of the first PEM public key or certificate, if it fits `algorithm`.
+fn public_key(
+    algorithm: &'static dyn signature::VerificationAlgorithm,
+    file: &[u8],
+) -> Option<ParsedPublicKey> {
+    let text = pem::ascii(file);
+    let mut sections = Pem::iter_from_buffer(&text).map_while(Result::ok);
+    let der = sections.find_map(|section| match section.label.as_str() {
+        "CERTIFICATE" => Some(section.parse_x509().ok()?.public_key().raw.to_vec()),
+        "PUBLIC KEY" | "RSA PUBLIC KEY" => Some(section.contents.clone()),
+        _ => None,
+    })?;
+    // Parsing accepts RSA keys of any size, but they would verify nothing.
+    let rsa = rsa::PublicKey::from_der(&der).ok();
+    if rsa.is_some_and(|key| !RSA_BITS.contains(&(8 * key.modulus_len() as u32))) {
+        return None;
     }
-    let der: Result<_, pem::Error> = SubjectPublicKeyInfoDer::from_pem_slice(text);
-    let der = der.map_err(|_| TokenError::PublicKey)?;
-    let (_, info) = SubjectPublicKeyInfo::from_der(&der).map_err(|_| TokenError::PublicKey)?;
-    Ok(info.subject_public_key.data.to_vec())
+    ParsedPublicKey::new(algorithm, der).ok()
 }
 
 fn rsa_key(key: &PrivateKeyDer<'_>) -> Option<RsaKeyPair> {
@@ -322,44 +337,6 @@ fn rsa_key(key: &PrivateKeyDer<'_>) -> Option<RsaKeyPair> {
         PrivateKeyDer::Pkcs8(der) => RsaKeyPair::from_pkcs8(der.secret_pkcs8_der()).ok(),
         _ => None,
     }
-}
-
-/// The DER prefix that wraps a SEC1 key as PKCS#8: version 0 and the OIDs of `ecPublicKey` and the
-/// curve.
-const P256: &[u8] = &[
-    0x02, 0x01, 0x00, 0x30, 0x13, 0x06, 0x07, 0x2a, 0x86, 0x48, 0xce, 0x3d, 0x02, 0x01, 0x06, 0x08,
-    0x2a, 0x86, 0x48, 0xce, 0x3d, 0x03, 0x01, 0x07,
-];
-const P384: &[u8] = &[
-    0x02, 0x01, 0x00, 0x30, 0x10, 0x06, 0x07, 0x2a, 0x86, 0x48, 0xce, 0x3d, 0x02, 0x01, 0x06, 0x05,
-    0x2b, 0x81, 0x04, 0x00, 0x22,
-];
-
-fn ecdsa_key(
-    algorithm: &'static signature::EcdsaSigningAlgorithm,
-    curve: &[u8],
-    key: &PrivateKeyDer<'_>,
-) -> Option<EcdsaKeyPair> {
-    let der = match key {
-        PrivateKeyDer::Pkcs8(der) => der.secret_pkcs8_der().to_vec(),
-        PrivateKeyDer::Sec1(der) => {
-            let key = tagged(0x04, der.secret_sec1_der())?;
-            tagged(0x30, &[curve, &key].concat())?
-        }
-        _ => return None,
-    };
-    EcdsaKeyPair::from_pkcs8(algorithm, &der).ok()
-}
-
-/// Encodes a DER tag, length and value. No key of these curves is longer than 255 bytes.
-fn tagged(tag: u8, value: &[u8]) -> Option<Vec<u8>> {
-    let length = u8::try_from(value.len()).ok()?;
-    let head = if length < 0x80 {
-        vec![tag, length]
-    } else {
-        vec![tag, 0x81, length]
-    };
-    Some([&head, value].concat())
 }
 
 #[cfg(test)]

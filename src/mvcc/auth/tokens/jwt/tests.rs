@@ -20,6 +20,7 @@ fn token_verifies_only_with_the_matching_key() {
     for (method, algorithm) in [
         ("ES256", &rcgen::PKCS_ECDSA_P256_SHA256),
         ("ES384", &rcgen::PKCS_ECDSA_P384_SHA384),
+        ("ES512", &rcgen::PKCS_ECDSA_P521_SHA512),
         ("EdDSA", &rcgen::PKCS_ED25519),
     ] {
         let ((private, public), (other, other_public)) = (pem(algorithm), pem(algorithm));
@@ -66,7 +67,7 @@ fn token_verifies_only_with_the_matching_key() {
     ));
 }
 
-// ring cannot generate RSA keys, so these are public test keys. OpenSSL signed the tokens.
+// RSA keys are slow to generate, so these are public test keys. OpenSSL signed the tokens.
 const RSA: &[u8] = include_bytes!("../testdata/rsa.pem");
 const RSA_PKCS1: &[u8] = include_bytes!("../testdata/rsa_pkcs1.pem");
 const RSA_PUBLIC: &[u8] = include_bytes!("../testdata/rsa_public.pem");

@@ -1,0 +1,83 @@
+//! Reads PEM files as editors and other systems save them, and explains what is wrong with files
+//! that are not PEM.
+
+use std::io;
+use std::path::Path;
+use tokio_rustls::rustls::pki_types::pem::{self, PemObject};
+use tokio_rustls::rustls::pki_types::{CertificateDer, PrivateKeyDer};
+
+/// The first byte of every certificate and key in DER format.
+const DER_SEQUENCE: u8 = 0x30;
+
+/// What a file should contain.
+#[derive(Debug, Clone, Copy)]
+pub(crate) enum Content {
+    Certificates,
+    PrivateKey,
+    PublicKey,
+}
+
+/// Removes the bytes that PEM does not use. That removes byte-order marks, also from the middle of
+/// concatenated files, and converts UTF-16.
+pub(crate) fn ascii(file: &[u8]) -> Vec<u8> {
+    let is_used = |byte: &u8| byte.is_ascii() && *byte != 0;
+    file.iter().copied().filter(is_used).collect()
+}
+
+/// Returns the certificates in a file, of which there must be at least one.
+pub(crate) fn certificates(file: &[u8]) -> Result<Vec<CertificateDer<'static>>, pem::Error> {
+    let found = CertificateDer::pem_slice_iter(&ascii(file)).collect::<Result<Vec<_>, _>>()?;
+    match found.is_empty() {
+        true => Err(pem::Error::NoItemsFound),
+        false => Ok(found),
+    }
+}
+
+/// Returns the first private key in a file.
+pub(crate) fn private_key(file: &[u8]) -> Result<PrivateKeyDer<'static>, pem::Error> {
+    PrivateKeyDer::from_pem_slice(&ascii(file))
+}
+
+/// Reads a file and checks that it has the expected content.
+///
+/// # Errors
+///
+/// Fails if the file cannot be read, or with `InvalidData` and an explanation.
+pub(crate) fn read(path: &Path, content: Content) -> io::Result<Vec<u8>> {
+    let file = std::fs::read(path)?;
+    let is_valid = match content {
+        Content::Certificates => certificates(&file).is_ok(),
+        Content::PrivateKey => private_key(&file).is_ok(),
+        Content::PublicKey => contains(&file, "PUBLIC KEY-----") || certificates(&file).is_ok(),
+    };
+    match is_valid {
+        true => Ok(file),
+        false => Err(io::Error::new(
+            io::ErrorKind::InvalidData,
+            explain(&file, content),
+        )),
+    }
+}
+
+/// Says why a file does not have the expected content, and how to convert it.
+pub(crate) fn explain(file: &[u8], content: Content) -> String {
+    let (name, command) = match content {
+        Content::Certificates => ("certificate", "x509"),
+        Content::PrivateKey => ("private key", "pkey"),
+        Content::PublicKey => ("public key", "pkey -pubin"),
+    };
+    if matches!(content, Content::PrivateKey) && contains(file, "ENCRYPTED") {
+        "the key is encrypted: decrypt it with `openssl pkey -in FILE -out NEW_FILE`".to_owned()
+    } else if file.first() == Some(&DER_SEQUENCE) && !contains(file, "-----BEGIN") {
+        format!(
+            "the file is in DER format: convert it to PEM with `openssl {command} -inform DER -in \
+             FILE -out NEW_FILE`"
+        )
+    } else {
+        format!("the file contains no valid {name} in PEM format")
+    }
+}
+
+fn contains(file: &[u8], text: &str) -> bool {
+    String::from_utf8_lossy(&ascii(file)).contains(text)
+}
