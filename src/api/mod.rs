@@ -18,6 +18,7 @@
 //! - `origin`: what the server knows about the client of a connection.
 //! - `tls`: TLS configuration and certificate verification.
 //! - `limits`: the limits on connections and requests.
+//! - `peer_version`: the version that servers announce to each other.
 //! - `shutdown`: notifies the services that the server is shutting down.
 //! - `version`: the etcd version that the server reports.
 
@@ -31,6 +32,7 @@ pub mod grpc;
 pub mod limits;
 pub mod metrics;
 pub mod origin;
+mod peer_version;
 pub mod probes;
 pub mod raft;
 pub mod server;

@@ -291,6 +291,17 @@ pub enum Error {
         /// The newest format this build reads.
         supported: u32,
     },
+    /// The request needs a newer format than one of the servers is known to support.
+    #[error(
+        "this request needs keyspace format {format}, but the server {server:?} runs an older kvtool \
+         or has not been reached: upgrade, start or remove that server; nothing was changed"
+    )]
+    OlderServer {
+        /// The name of the server, or the ID of a member that has never started.
+        server: String,
+        /// The format that the request needs.
+        format: u32,
+    },
     /// A stored record cannot be decoded.
     #[error("corrupted record in subspace '{subspace}': {detail}")]
     CorruptRecord {
@@ -442,6 +453,7 @@ impl Error {
             Self::InstanceExists
             | Self::InstanceInUse
             | Self::TooManyChanges
+            | Self::OlderServer { .. }
             | Self::LeaseExists
             | Self::MemberExists
             | Self::OutOfReach

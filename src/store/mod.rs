@@ -25,6 +25,7 @@ pub mod memory;
 pub mod raft;
 #[cfg(test)]
 pub(crate) mod testing;
+pub(crate) mod version;
 mod view;
 
 use crate::stats::Distribution;

@@ -2,12 +2,14 @@
 
 use super::framing::{FrameReader, FrameWriter};
 use super::{PATH, PROTOCOL, SILENCE_MAX, TOKEN, wire};
+use crate::api::peer_version;
 use crate::api::transport::dialer::{CONNECT_TIMEOUT, Dialer, error_chain};
 use crate::api::transport::listener::Io;
 use crate::mvcc::Tailer;
 use crate::mvcc::keyspace::{PeerRecord, State};
 use crate::mvcc::write::forward::{Call, ForwardOutcome, Link, MAX_IN_FLIGHT, Peers};
 use crate::pb::kvtool::peer::v1::{Answers, Request, request};
+use crate::store::version::VERSION;
 use futures_util::FutureExt;
 use futures_util::future::BoxFuture;
 use hyper::StatusCode;
@@ -94,10 +96,14 @@ async fn upgrade(stream: Box<dyn Io>, token: u128) -> Result<Upgraded, StdError>
         .header(CONNECTION, "upgrade")
         .header(UPGRADE, PROTOCOL)
         .header(TOKEN, format!("{token:032x}"))
+        .header(peer_version::HEADER, VERSION)
         .body(String::new())?;
     let response = sender.send_request(request).await?;
     match response.status() {
-        StatusCode::SWITCHING_PROTOCOLS => Ok(hyper::upgrade::on(response).await?),
+        StatusCode::SWITCHING_PROTOCOLS => {
+            peer_version::check(response.headers())?;
+            Ok(hyper::upgrade::on(response).await?)
+        }
         refused => Err(format!("server rejected the upgrade ({refused})").into()),
     }
 }

@@ -2,9 +2,11 @@
 
 use super::framing::{FrameReader, FrameWriter};
 use super::{HEARTBEAT_INTERVAL, PATH, PROTOCOL, TOKEN, wire};
+use crate::api::peer_version;
 use crate::api::shutdown::Stopping;
 use crate::mvcc::{Instance, QueueSlots, Queued, RESPONSE_BYTES_MAX, Report, Taken};
 use crate::pb::kvtool::peer::v1::{self, Answer, Answers, answer, request};
+use crate::store::version::VERSION;
 use axum::Router;
 use axum::extract::Request;
 use axum::http::header::{CONNECTION, UPGRADE};
@@ -94,12 +96,16 @@ pub fn routes(taking: &ForwardReceiver, stopping: &Stopping) -> Router {
 }
 
 impl ForwardReceiver {
-    /// Upgrades the connection to the forwarding protocol if its token is valid.
+    /// Upgrades the connection to the forwarding protocol if its token and version are valid.
     fn accept(&self, mut request: Request, stopping: &Stopping) -> Response {
         let Some(instance) = self.requested_instance(request.headers()) else {
             let why = "this is not the server that leads, or not the one that was called\n";
             return (StatusCode::PRECONDITION_FAILED, why).into_response();
         };
+        if let Err(reason) = check_version(request.headers(), &instance) {
+            tracing::warn!("rejected a forwarding connection: {reason}");
+            return (StatusCode::UPGRADE_REQUIRED, reason + "\n").into_response();
+        }
         let serving = ForwardConnection {
             stopping: stopping.clone(),
             is_closing: false,
@@ -119,7 +125,8 @@ impl ForwardReceiver {
             }
         });
         let go_on = [(CONNECTION, "upgrade"), (UPGRADE, PROTOCOL)];
-        (StatusCode::SWITCHING_PROTOCOLS, go_on).into_response()
+        let version = [(peer_version::HEADER, VERSION)];
+        (StatusCode::SWITCHING_PROTOCOLS, version, go_on).into_response()
     }
 
     /// Returns the instance that a request's token names, if this server is its leader.
@@ -128,6 +135,21 @@ impl ForwardReceiver {
         let token = u128::from_str_radix(token, 16).ok()?;
         let instance = self.instance(token)?;
         instance.admits(token).then_some(instance)
+    }
+}
+
+/// Checks that the calling server can read the responses and the batches of `instance`.
+fn check_version(headers: &HeaderMap, instance: &Instance) -> Result<(), String> {
+    if headers.get(UPGRADE).is_none_or(|name| name != PROTOCOL) {
+        return Err(format!("this server supports only the protocol {PROTOCOL}"));
+    }
+    let version = peer_version::check(headers)?;
+    match instance.state().fenced_format() {
+        Some(format) if version < format => Err(format!(
+            "the keyspace has format {format}, but the calling server supports formats up to \
+             {version}: upgrade that server"
+        )),
+        _ => Ok(()),
     }
 }
 

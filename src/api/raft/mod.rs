@@ -29,6 +29,8 @@ pub use corruption_check::PeerHashClient;
 pub use listener::{PEER_CONNECTIONS_MAX, PeerPort};
 pub use network::{Network, describe};
 
+use super::peer_version;
+use crate::store::version::VERSION;
 use std::time::Duration;
 use tonic::metadata::MetadataMap;
 
@@ -66,7 +68,9 @@ struct Route {
 }
 
 impl Route {
+    /// Writes the route and the sender's version.
     fn write(&self, headers: &mut MetadataMap) {
+        headers.insert(peer_version::HEADER, VERSION.into());
         let ids = [(CLUSTER, self.cluster_id), (FROM, self.from), (TO, self.to)];
         for (name, id) in ids {
             let id = format!("{id:x}").parse();

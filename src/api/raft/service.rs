@@ -6,11 +6,13 @@ use super::{
     wire,
 };
 use crate::api::forward::ForwardReceiver;
+use crate::api::peer_version;
 use crate::pb::kvtool::raft::v1::{
     Chunk, DescribeRequest, Description, End, Frame, HashAnswer, HashRequest, Wanted, raft_server,
 };
 use crate::store::raft::eraftpb::Message;
 use crate::store::raft::{Members, Raft};
+use crate::store::version::VERSION;
 use futures_util::stream;
 use protobuf::Message as _;
 use raft_server::RaftServer;
@@ -65,6 +67,8 @@ impl Service {
             format!("this is the member {own:x}, and {to:x} was meant")
         } else if members.was_removed(from) {
             return Err(Status::permission_denied(removal(from)));
+        } else if let Err(reason) = peer_version::check(request.metadata().as_ref()) {
+            reason
         } else {
             return Ok(route);
         };
@@ -110,7 +114,7 @@ impl raft_server::Raft for Service {
         };
         // The response stream carries only the final status. Dropping it with the connection stops
         // the receiver.
-        Ok(Response::new(Box::pin(stream::once(end))))
+        Ok(with_version(Box::pin(stream::once(end))))
     }
 
     type InstallStream = BoxStream<Wanted>;
@@ -146,6 +150,14 @@ impl raft_server::Raft for Service {
         let description = wire::description(&members.borrow(), self.raft.is_disk_full());
         Ok(Response::new(description))
     }
+}
+
+/// Returns a response that announces this member's version.
+fn with_version(stream: BoxStream<End>) -> Response<BoxStream<End>> {
+    let mut response = Response::new(stream);
+    let headers = response.metadata_mut();
+    headers.insert(peer_version::HEADER, VERSION.into());
+    response
 }
 
 /// Completes shortly after member `id` is removed. A lagging member may never receive the entry

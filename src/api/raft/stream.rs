@@ -8,6 +8,7 @@
 
 use super::{FRAME_BYTES, FRAME_BYTES_MAX, PEER_URLS, Route, STARTED, removal, snapshot};
 use crate::api::metrics::peer_stats::PeerStats;
+use crate::api::peer_version;
 use crate::api::transport::dialer::{CONNECT_TIMEOUT, Dialer, failure};
 use crate::pb::kvtool::raft::v1::raft_client::RaftClient;
 use crate::pb::kvtool::raft::v1::{DescribeRequest, End, Frame};
@@ -60,6 +61,8 @@ struct LinkState {
     open_since: Mutex<Option<Instant>>,
     /// The time of the peer's last disk report, and whether its disk was nearly full.
     disk: Mutex<(Instant, bool)>,
+    /// The version that the peer announced when a stream was last opened.
+    version: Mutex<Option<u32>>,
 }
 
 impl LinkState {
@@ -87,6 +90,7 @@ impl Link {
             exchange,
             open_since: Mutex::default(),
             disk: Mutex::new((Instant::now(), false)),
+            version: Mutex::default(),
         });
         let calling = LinkTask {
             dialer: dialer.clone(),
@@ -144,6 +148,11 @@ impl Link {
     pub(super) fn has_room(&self) -> Option<bool> {
         let (reported_at, is_full) = *self.load.disk.lock();
         (reported_at.elapsed() < DISK_REPORT_TTL).then_some(!is_full)
+    }
+
+    /// Returns the version that the member last announced, or `None` if it has not been reached.
+    pub(super) fn version(&self) -> Option<u32> {
+        *self.load.version.lock()
     }
 
     /// Sends a snapshot to the member on a separate connection.
@@ -267,10 +276,14 @@ impl LinkTask {
             request.metadata_mut().insert(STARTED, yes);
         }
         match tokio::time::timeout(CONNECT_TIMEOUT, client.carry(request)).await {
-            Ok(Ok(end)) => Ok(Stream {
-                frames,
-                end: end.into_inner(),
-            }),
+            Ok(Ok(end)) => {
+                let version = peer_version::check(end.metadata().as_ref());
+                *self.load.version.lock() = version.as_ref().ok().copied();
+                version.map(|_| Stream {
+                    frames,
+                    end: end.into_inner(),
+                })
+            }
             Ok(Err(status)) => {
                 // A proxy may also deny calls, so check the message too.
                 let is_denied = status.code() == Code::PermissionDenied;

@@ -7,10 +7,11 @@ use crate::error::{Error, Result};
 use crate::mvcc::keyspace::background::{Job, pause_after, with_shutdown_timeout};
 use crate::mvcc::keyspace::clock;
 use crate::mvcc::keyspace::{Layout, PeerRecord, successor};
+use crate::store::version::{UNANNOUNCED, VERSION};
 use crate::store::{
     ApplyError, Batch, Consistency, Direction, Guard, Op, PageLimit, StoreError, View,
 };
-use bytes::Bytes;
+use bytes::{Buf, Bytes};
 use std::time::Duration;
 
 /// How often a server renews its record.
@@ -50,7 +51,7 @@ impl Registration {
         let key = self.key();
         for _ in 0..MAX_ATTEMPTS {
             let found = get(&self.job, &key).await?;
-            if found.as_ref() == Some(&self.record.encode()) {
+            if found.as_ref() == Some(&encode(&self.record)) {
                 return Ok(());
             }
             match replace(&self.job, &key, found, Some(&self.record)).await {
@@ -113,6 +114,24 @@ impl Registration {
         let record = PeerRecord::decode(record?.clone());
         Some(record.is_ok_and(|record| record.token == self.record.token))
     }
+}
+
+/// Encodes this server's record, followed by its version. Older servers ignore the version.
+fn encode(record: &PeerRecord) -> Bytes {
+    [&record.encode()[..], &VERSION.to_be_bytes()].concat().into()
+}
+
+/// Returns the name of a registered server that does not support `version`, if there is one.
+pub async fn server_older_than(view: &View, layout: &Layout, version: u32) -> Result<Option<String>> {
+    let now_ms = clock::now_ms();
+    for (_, stored) in records(view, layout).await? {
+        let record = PeerRecord::decode(stored.clone())?;
+        let mut rest = stored.get(record.encode().len()..).unwrap_or_default();
+        if rest.try_get_u32().unwrap_or(UNANNOUNCED) < version && !is_stale(&record, now_ms) {
+            return Ok(Some(record.name));
+        }
+    }
+    Ok(None)
 }
 
 /// Returns a server's record.
@@ -183,7 +202,7 @@ async fn replace(
     record: Option<&PeerRecord>,
 ) -> Result<(), ApplyError> {
     let op = match record {
-        Some(record) => Op::Set(key.clone(), record.encode()),
+        Some(record) => Op::Set(key.clone(), encode(record)),
         None => Op::Clear(key.clone()),
     };
     let batch = Batch {

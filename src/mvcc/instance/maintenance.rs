@@ -3,12 +3,13 @@
 use super::corruption_check::{Comparison, KvHash};
 use super::{Inner, Instance, corruption_check, unexpected_response};
 use crate::error::{Error, Result};
-use crate::mvcc::keyspace::{Layout, lookup};
+use crate::mvcc::keyspace::{FENCED_FORMAT, Layout, lookup};
 use crate::mvcc::maintenance::hash::KvHasher;
 use crate::mvcc::maintenance::{compaction, hash};
 use crate::mvcc::read::pinned::Views;
 use crate::mvcc::snapshot;
 use crate::mvcc::write::apply::{alarm, downgrade};
+use crate::mvcc::write::format;
 use crate::mvcc::write::request::{Call, Request, Response};
 use crate::pb::etcdserverpb::alarm_request::AlarmAction;
 use crate::pb::etcdserverpb::downgrade_request::DowngradeAction;
@@ -122,6 +123,19 @@ impl Instance {
     pub async fn downgrade(&self) -> Result<DowngradeInfo> {
         let view = self.inner.store.view(Consistency::Serializable).await?;
         self.downgrade_at(&view).await
+    }
+
+    /// Raises the keyspace to the newest format now, which otherwise happens when a request first
+    /// needs that format. Older versions of kvtool can no longer open the keyspace afterwards.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the caller lacks permission, a server is not known to support the format, or
+    /// continuous writes leave no gap for the change.
+    pub async fn upgrade_format(&self) -> Result<()> {
+        self.check_operator().await?;
+        let job = &self.inner.announcement.job;
+        format::require(job, self.inner.tailer.as_deref(), FENCED_FORMAT).await
     }
 
     async fn downgrade_at(&self, view: &View) -> Result<DowngradeInfo> {
@@ -321,7 +335,7 @@ impl Instance {
     /// Like [`progress`](Self::progress), given a view at sequence number `batch`, which may be
     /// older or newer than what this server has already reported.
     fn progress_at(&self, batch: u64) -> Progress {
-        let batches = batch.max(self.state().batch.sequence);
+        let batches = batch.max(self.state().batch_number());
         // All tenants share the Raft log, so its indexes are not shown to them.
         let log = self.inner.store.progress();
         log.filter(|_| !self.inner.options.is_tenant)
@@ -352,7 +366,7 @@ impl Instance {
         Ok(InstanceStatus {
             header: self.header_at(state.revision),
             leadership,
-            progress: self.progress_at(state.batch.sequence),
+            progress: self.progress_at(state.batch_number()),
             usage,
             quota_bytes: self.effective_quota(usage.allocated_bytes),
             alarms: self.alarms(&view).await?,

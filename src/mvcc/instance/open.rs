@@ -1,12 +1,12 @@
 //! Prepares a keyspace when a server opens it: writes its first records, upgrades its format and
 //! determines its cluster and member IDs. The IDs come from Raft, or are generated on first use.
 
-use crate::error::{Error, Result};
+use crate::error::Result;
 use crate::mvcc::keyspace::identity::{
     MAX_ATTEMPTS, META_DENSE_UNTIL, META_FORMAT, RESTORED, UNFINISHED, first_records, fixed,
     format, format_guard, get_or_create, newest_format, number, random_id,
 };
-use crate::mvcc::keyspace::{DENSE_FORMAT, Layout, State, lookup, retention};
+use crate::mvcc::keyspace::{DENSE_FORMAT, Layout, State, check_format, lookup, retention};
 use crate::mvcc::snapshot::initialize_restored;
 use crate::store::{ApplyError, Batch, BatchId, Op, Store, StoreError, View};
 use bytes::Bytes;
@@ -59,10 +59,7 @@ pub async fn establish(store: &Store, layout: &Layout, name: &str) -> Result<Ide
              finish or run it again";
         return Err(StoreError::Unreadable(message.into()).into());
     }
-    let supported = newest_format(store);
-    if found > supported {
-        return Err(Error::NewerFormat { found, supported });
-    }
+    check_format(found)?;
     if let Some(member) = store.member() {
         return Ok(Identity {
             cluster_id: member.cluster_id(),
@@ -79,8 +76,8 @@ pub async fn establish(store: &Store, layout: &Layout, name: &str) -> Result<Ide
     })
 }
 
-/// Marks a keyspace as having the newest format, because older builds would not find the versions
-/// written from now on.
+/// Marks a keyspace from before the first release as having the format of a new one, because older
+/// builds would not find the versions written from now on. Later formats are set by `write::format`.
 async fn upgrade(store: &Store, layout: &Layout, view: &View, older: u32) -> Result<()> {
     let mut ops = vec![format(layout, newest_format(store))];
     if older == DENSE_FORMAT {

@@ -34,7 +34,7 @@ pub async fn dense_until(view: &View, layout: &Layout) -> Result<i64> {
     }
 }
 
-/// Returns the format in which new data is written to `store`.
+/// Returns the format that a keyspace in `store` has at least, once it has been opened.
 pub(crate) fn newest_format(store: &Store) -> u32 {
     match store.packs() {
         true => PACKED_FORMAT,

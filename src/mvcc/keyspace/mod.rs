@@ -27,6 +27,7 @@ pub(crate) mod blob;
 pub(crate) mod changes;
 pub(crate) mod clock;
 mod counts;
+mod fence;
 pub(crate) mod identity;
 mod layout;
 pub(crate) mod lease_clock;
@@ -37,6 +38,7 @@ mod records;
 pub(crate) mod retention;
 
 pub use counts::{CountsChunk, CountsRecord};
+pub(crate) use fence::check_format;
 pub use layout::Layout;
 pub use peer::PeerRecord;
 pub use records::{
@@ -51,12 +53,16 @@ use bytes::{BufMut, Bytes, BytesMut};
 #[doc(hidden)]
 pub use crate::mvcc::compat::in_keyspace::*;
 
-/// The newest record format of this build, for stores that do not
+/// The record format of a new keyspace, for stores that do not
 /// [pack](crate::store::Store::packs) records.
 pub const FORMAT: u32 = 2;
 
-/// The newest record format for stores that pack. Records in `h` may be packs.
+/// The record format of a new keyspace for stores that pack. Records in `h` may be packs.
 pub const PACKED_FORMAT: u32 = 3;
+
+/// The first format that the state record itself names, which stops older servers that have the
+/// keyspace open. A keyspace gets it only on demand (`write::format`).
+pub(crate) const FENCED_FORMAT: u32 = 4;
 
 /// The old format in which every version had a record in `k`.
 pub const DENSE_FORMAT: u32 = 1;

@@ -1,6 +1,6 @@
 //! Encoding of the values of an instance's records.
 
-use super::{Revision, truncated};
+use super::{Revision, fence, truncated};
 use crate::error::{Error, Result};
 use crate::pb::mvccpb::KeyValue;
 use crate::store::BatchId;
@@ -417,8 +417,9 @@ impl State {
 
     /// Encodes the record for subspace `m`. The auth revision is appended only once auth is in use,
     /// so a build that would not enforce auth can read the record until then, but not afterwards.
+    /// A fenced format is appended for the same reason.
     pub fn encode(&self) -> Bytes {
-        let mut out = BytesMut::with_capacity(STATE_BYTES + 8);
+        let mut out = BytesMut::with_capacity(STATE_BYTES + 12);
         out.put_i64(self.revision);
         out.put_i64(self.compacted);
         let flags = [self.no_space, self.corrupt, self.auth.enabled];
@@ -430,6 +431,9 @@ impl State {
         );
         out.put_u64(self.batch.writer);
         out.put_u64(self.batch.sequence);
+        if let Some(format) = self.fenced_format() {
+            out.put_u32(format);
+        }
         if self.auth != AuthState::default() {
             out.put_u64(self.auth.revision);
         }
@@ -440,10 +444,9 @@ impl State {
     ///
     /// # Errors
     ///
-    /// Fails if the record has the wrong length.
+    /// Fails if the record has the wrong length or a newer format.
     pub fn decode(mut record: Bytes) -> Result<Self> {
-        let has_auth = record.len() == STATE_BYTES + 8;
-        if record.len() != STATE_BYTES && !has_auth {
+        if record.len() < STATE_BYTES {
             return Err(truncated('m'));
         }
         let revision = record.get_i64();
@@ -453,11 +456,20 @@ impl State {
             writer: record.get_u64(),
             sequence: record.get_u64(),
         };
-        let mut auth = AuthState::default();
-        if has_auth {
-            auth.enabled = flags & 4 != 0;
-            auth.revision = record.get_u64();
+        if let Some(format) = fence::format_of(batch.sequence) {
+            if record.try_get_u32().ok() != Some(format) {
+                return Err(truncated('m'));
+            }
+            fence::check_format(format)?;
         }
+        let auth = match record.len() {
+            0 => AuthState::default(),
+            8 => AuthState {
+                enabled: flags & 4 != 0,
+                revision: record.get_u64(),
+            },
+            _ => return Err(truncated('m')),
+        };
         Ok(Self {
             revision,
             compacted,

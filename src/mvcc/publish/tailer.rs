@@ -99,7 +99,8 @@ impl Tailer {
             .send_if_modified(|before| std::mem::replace(before, has_readers) != has_readers);
     }
 
-    /// Tails the store until the instance is deleted or restored, and returns that error.
+    /// Tails the store until the instance is deleted, restored or given a newer format, and returns
+    /// that error.
     pub async fn run(self: Arc<Self>) -> Error {
         loop {
             // Subscribe before reading, so that no write after the read is missed.
@@ -114,7 +115,7 @@ impl Tailer {
                     // This limits the delay for watchers if the store ever fails to notify.
                     () = tokio::time::sleep(POLL_INTERVAL), if self.publisher.is_watched() => {}
                 },
-                Err(error @ (Error::InstanceDeleted | Error::InstanceRestored)) => return error,
+                Err(error @ (Error::InstanceDeleted | Error::InstanceRestored | Error::NewerFormat { .. })) => return error,
                 Err(error) => {
                     tracing::warn!(%error, "could not read the writes of other servers");
                     tokio::time::sleep(pause_after(&error, RETRY_PAUSE)).await;

@@ -10,6 +10,8 @@
 //! 5. `mvcc::publish` passes the committed batch to the cache and the watchers, and then the
 //!    clients get their responses.
 //!
+//! A write that older servers would misread first raises the keyspace's `format`.
+//!
 //! A *state* is the value of the keyspace's [`State`](super::keyspace::State) record, which every
 //! batch rewrites. Each batch is *guarded* by the state that it was evaluated against: like an etcd
 //! transaction with one compare, it is applied only if that record is unchanged.
@@ -17,6 +19,7 @@
 pub(crate) mod apply;
 pub mod authorize;
 pub(crate) mod batch;
+pub(crate) mod format;
 pub mod forward;
 mod linger;
 pub(crate) mod queue;

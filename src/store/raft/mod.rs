@@ -81,8 +81,8 @@ use std::collections::{HashMap, HashSet, VecDeque};
 use std::fs::{self, File};
 use std::io;
 use std::path::Path;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Weak};
 use std::time::{Duration, Instant};
 use tokio::sync::{Mutex, OwnedMutexGuard, mpsc, oneshot, watch};
 use wal::Wal;
@@ -140,6 +140,11 @@ pub trait RaftTransport: Send + Sync {
     fn has_room(&self, _: u64) -> Option<bool> {
         Some(true)
     }
+
+    /// Returns the version that a member last announced, or `None` if it has not been reached.
+    fn version_of(&self, _: u64) -> Option<u32> {
+        None
+    }
 }
 
 /// A transport that drops everything, for single-member clusters.
@@ -182,6 +187,8 @@ pub struct Raft {
     /// The data directory.
     path: Arc<Path>,
     local: Local,
+    /// Weak, so that a handle does not keep connections open after the member has stopped.
+    transport: Weak<dyn RaftTransport>,
     requests: mpsc::Sender<DriverRequest>,
     messages: MessageSender,
     states: mpsc::Sender<Arrived>,
@@ -318,7 +325,8 @@ impl Raft {
             id,
             node,
             shared,
-            transport,
+            path: path.into(),
+            transport: transport.clone(),
             policy: options.policy,
             leadership,
             progress: progress.clone(),
@@ -358,6 +366,7 @@ impl Raft {
             id,
             path: path.into(),
             local,
+            transport: Arc::downgrade(&transport),
             requests,
             messages,
             states,
@@ -385,6 +394,17 @@ impl Raft {
     /// Returns a receiver for the current membership and its changes.
     pub fn members(&self) -> watch::Receiver<Members> {
         self.members.clone()
+    }
+
+    /// Returns another member that is not known to support `version`, if there is one. A member that
+    /// has not been reached since this one started may have any version.
+    pub(crate) fn member_older_than(&self, version: u32) -> Option<Member> {
+        let transport = self.transport.upgrade();
+        let version_of = |id| transport.as_ref()?.version_of(id);
+        // The transport takes locks of its own, so the membership is not borrowed meanwhile.
+        let members = self.members.borrow().members.clone();
+        let mut others = members.into_values().filter(|member| member.id != self.id);
+        others.find(|member| version_of(member.id).is_none_or(|known| known < version))
     }
 
     /// Queues a message from a peer. The message is dropped if the queue's count or byte limit is

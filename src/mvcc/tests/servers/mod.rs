@@ -5,11 +5,13 @@
 //! - `compaction`: what compaction deletes and which server deletes it.
 //! - `large`: transactions that are written in steps.
 //! - `leases`: leases that are granted, renewed and revoked on different servers.
+//! - `versions`: raising the format while servers of different versions have the keyspace open.
 
 mod clusters;
 mod compaction;
 mod large;
 mod leases;
+mod versions;
 
 use crate::error::Error;
 use crate::mvcc::cluster::writer_record;

@@ -1,0 +1,80 @@
+//! The format number in the state record, which every read and every write checks (ADR 39).
+//!
+//! The number occupies the highest bits of the batch's sequence number. A batch takes a higher
+//! sequence number than its predecessor, so every later state inherits the format.
+
+use super::State;
+use crate::error::{Error, Result};
+use crate::store::BatchId;
+use crate::store::version::VERSION;
+
+/// The number of low bits of a sequence number that count batches.
+const COUNTER_BITS: u32 = 56;
+
+/// Returns the format in a sequence number, or `None` before
+/// [`FENCED_FORMAT`](super::FENCED_FORMAT).
+pub(super) fn format_of(sequence: u64) -> Option<u32> {
+    Some((sequence >> COUNTER_BITS) as u32).filter(|format| *format > 0)
+}
+
+/// Rejects a format that this build does not support.
+pub(crate) fn check_format(found: u32) -> Result<()> {
+    match found <= VERSION {
+        true => Ok(()),
+        false => Err(Error::NewerFormat {
+            found,
+            supported: VERSION,
+        }),
+    }
+}
+
+impl State {
+    /// Returns the format that a server must support to read this state, if the state names one.
+    pub(crate) fn fenced_format(&self) -> Option<u32> {
+        format_of(self.batch.sequence)
+    }
+
+    /// Returns the batch's sequence number without the format.
+    pub(crate) fn batch_number(&self) -> u64 {
+        self.batch.sequence & ((1 << COUNTER_BITS) - 1)
+    }
+
+    /// Returns the state after a batch of `writer` that only raises the format.
+    pub(crate) fn with_format(&self, format: u32, writer: u64) -> Self {
+        let sequence = (u64::from(format) << COUNTER_BITS) | (self.batch_number() + 1);
+        Self {
+            batch: BatchId { writer, sequence },
+            ..*self
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::mvcc::keyspace::{AuthState, FENCED_FORMAT};
+
+    #[test]
+    fn older_servers_cannot_decode_a_fenced_state() {
+        let with_auth = AuthState {
+            enabled: true,
+            revision: 7,
+        };
+        for auth in [AuthState::default(), with_auth] {
+            let before = State {
+                auth,
+                ..State::new(BatchId::NOBODY)
+            };
+            let fenced = before.with_format(FENCED_FORMAT, 9);
+            assert_eq!(State::decode(fenced.encode()), Ok(fenced));
+            assert_eq!((fenced.batch_number(), fenced.lacks(&before)), (1, false));
+            // Servers that announce no version accept only these lengths.
+            assert!(![33, 41].contains(&fenced.encode().len()));
+            let newer = before.with_format(VERSION + 1, 9).encode();
+            let longer = [&newer[..], &[0; 100]].concat().into();
+            for record in [newer, longer] {
+                assert_eq!(State::decode(record).map(drop), check_format(VERSION + 1));
+            }
+        }
+    }
+}

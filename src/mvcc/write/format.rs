@@ -1,0 +1,89 @@
+//! Raises the format of a keyspace when a write needs it and every server supports it (ADR 39).
+//!
+//! Checking the servers' versions keeps a rolling upgrade available. Safety does not depend on that
+//! check: the new format is written into the state record, so an older server that the check missed
+//! can neither read from the store nor commit.
+
+use crate::error::{Error, Result};
+use crate::mvcc::cluster::{registry, writer_record};
+use crate::mvcc::keyspace::background::Job;
+use crate::mvcc::keyspace::{State, WriterRecord, identity, lookup};
+use crate::mvcc::publish::tailer::Tailer;
+use crate::store::{ApplyError, Batch, Consistency, Guard, Op, View};
+
+/// Attempts to raise the format while other batches keep changing the state record.
+const MAX_ATTEMPTS: u32 = 100;
+
+/// Ensures that the keyspace has at least `format`.
+///
+/// On a shared store, raising the format commits a batch that changes the state record, as a write
+/// of another server would. That batch is published before this function returns.
+///
+/// # Errors
+///
+/// Fails with [`Error::OlderServer`] if a server is not known to support the format.
+pub(crate) async fn require(job: &Job, tailer: Option<&Tailer>, format: u32) -> Result<()> {
+    let Job { store, layout, .. } = job;
+    for attempt in 0..MAX_ATTEMPTS {
+        let (view, state) = lookup::open_view(store, layout, Consistency::Linearizable).await?;
+        let record = view.get(&layout.meta(identity::META_FORMAT)).await?;
+        if identity::number(record.ok_or(Error::InstanceDeleted)?)? >= format {
+            if let Some(tailer) = tailer.filter(|_| attempt > 0) {
+                tailer.catch_up().await?;
+            }
+            return Ok(());
+        }
+        if let Some(server) = older_server(job, &view, format).await? {
+            return Err(Error::OlderServer { server, format });
+        }
+        match store.apply(raise(job, &view, &state, format).await?).await {
+            Ok(()) => tracing::info!(format, "raised the keyspace format; older versions of kvtool can no longer open it"),
+            // The next attempt reads the format again.
+            Err(ApplyError::Conflict | ApplyError::Unknown) => {}
+            Err(error) => return Err(error.into()),
+        }
+    }
+    Err(Error::Timeout)
+}
+
+/// Returns the name of a server that is not known to support `format`, if there is one.
+async fn older_server(job: &Job, view: &View, format: u32) -> Result<Option<String>> {
+    // A Raft member counts even while it does not have the keyspace open.
+    let Some(raft) = job.store.member() else {
+        return registry::server_older_than(view, &job.layout, format).await;
+    };
+    let older = raft.member_older_than(format);
+    Ok(older.map(|member| match member.name.is_empty() {
+        true => format!("{:x}", member.id),
+        false => member.name,
+    }))
+}
+
+/// Returns the batch that raises the format from that of `view`, whose state is `before`.
+async fn raise(job: &Job, view: &View, before: &State, format: u32) -> Result<Batch> {
+    let layout = &job.layout;
+    // The sequencer resolves unknown outcomes by its writer record, so this batch has its own writer.
+    let after = before.with_format(format, rand::random());
+    let mut ops = vec![identity::format(layout, format)];
+    // No other server can have an unshared store open, and no tailer would publish the new state.
+    if job.store.is_shared() {
+        ops.push(Op::Set(layout.state(), after.encode()));
+        // A server resumes the keyspace clock from the record of the last writer.
+        if let Some(last) = writer_record::last_known(view, layout, before.batch.writer).await? {
+            let record = WriterRecord {
+                sequence: after.batch.sequence,
+                leads: false,
+                ..last
+            };
+            ops.push(Op::Set(layout.writer(after.batch.writer), record.encode()));
+        }
+    }
+    Ok(Batch {
+        id: after.batch,
+        guard: Some(Guard {
+            key: layout.state(),
+            expected: Some(before.encode()),
+        }),
+        ops,
+    })
+}
