@@ -7,6 +7,7 @@ use crate::error::{Error, Result};
 use crate::mvcc::Instance;
 use crate::pb::etcdserverpb::{AlarmType, RangeRequest};
 use crate::store::Leadership;
+use crate::store::raft::HAS_FORKED;
 use axum::Router;
 use axum::extract::{Query, Request, State};
 use axum::http::{Method, StatusCode, header};
@@ -105,6 +106,32 @@ pub fn startup_router(leadership: Option<watch::Receiver<Leadership>>) -> Router
         .fallback(not_found)
 }
 
+/// Returns the endpoints of a member whose history has forked. Every probe and every request fails.
+pub(crate) fn forked_router() -> Router {
+    let health = || async {
+        let body = health_body(false, "ALARM CORRUPT") + "\n";
+        text(StatusCode::SERVICE_UNAVAILABLE, body)
+    };
+    let metrics = || async {
+        (
+            [(header::CONTENT_TYPE, CONTENT_TYPE)],
+            metrics::waiting(false),
+        )
+    };
+    let refuse = |request: Request| async move {
+        let message = format!("{}: {HAS_FORKED}", Error::Corrupt);
+        match is_grpc(&request) {
+            // On this code, etcd's clients retry a read on another member.
+            true => Status::unavailable(message).into_http(),
+            false => text(StatusCode::SERVICE_UNAVAILABLE, message + "\n"),
+        }
+    };
+    Router::new()
+        .route("/health", only_get(get(health)))
+        .route("/metrics", any(metrics))
+        .fallback(refuse)
+}
+
 fn endpoints(
     instance: Instance,
     metrics: Arc<Metrics>,
@@ -156,13 +183,17 @@ async fn method_not_allowed() -> Response {
 /// Responds to an unknown path in the protocol of the request, since one port serves both gRPC and
 /// HTTP.
 pub(super) async fn not_found(request: Request) -> Response {
-    let content_type = request.headers().get(header::CONTENT_TYPE);
-    if content_type.is_some_and(|value| value.as_bytes().starts_with(b"application/grpc")) {
+    if is_grpc(&request) {
         let path = request.uri().path().trim_start_matches('/');
         let service = path.split_once('/').map_or(path, |(service, _)| service);
         return Status::unimplemented(format!("unknown service {service}")).into_http();
     }
     text(StatusCode::NOT_FOUND, "404 page not found\n")
+}
+
+fn is_grpc(request: &Request) -> bool {
+    let content_type = request.headers().get(header::CONTENT_TYPE);
+    content_type.is_some_and(|value| value.as_bytes().starts_with(b"application/grpc"))
 }
 
 /// Converts an error to a plain HTTP response.

@@ -174,6 +174,16 @@ pub async fn serve_startup_probes(
     pending().await
 }
 
+/// Serves the ports of a member whose history has forked, until the future is dropped.
+pub(crate) async fn serve_forked(listeners: Vec<Listener>, limits: &Limits) {
+    let connections = connections(listeners, limits.max_connections);
+    let routes = Routes::from(probes::forked_router());
+    let never = pending::<()>();
+    Transport::new(limits)
+        .serve(routes, connections, never)
+        .await;
+}
+
 /// Splits the connection limit into the limit for client ports and the limit for each kind of
 /// auxiliary port. All ports share one budget because the store needs the remaining file
 /// descriptors.

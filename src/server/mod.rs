@@ -2,6 +2,7 @@
 //!
 //! - `settings`: merges and validates flags, environment variables and the config file.
 //! - `member`: starts a Raft member by bootstrapping, joining or restarting.
+//! - `out_of_service`: refuses all requests on a member whose history has forked.
 //! - `discovery`: finds the initial members through etcd's v3 discovery protocol.
 //! - `takeover`: takes over an etcd data directory.
 //! - `logging`: log filtering, formats and destinations.
@@ -13,6 +14,7 @@ pub(crate) mod discovery;
 pub(crate) mod file_limit;
 pub(crate) mod logging;
 pub(super) mod member;
+mod out_of_service;
 pub mod settings;
 pub(crate) mod signals;
 pub(crate) mod systemd;
@@ -68,7 +70,8 @@ async fn open_and_serve(
     ports: Listeners,
     signals: Signals,
 ) -> Result<()> {
-    let mut stop = pin!(signals.first());
+    let mut signal = pin!(futures_util::FutureExt::fuse(signals.first()));
+    let mut stop = signal.as_mut();
     let name = &settings.options.name;
     let mut others = None;
     let (store, peer_port, links) = match (settings.home.clone(), &settings.group) {
@@ -126,6 +129,13 @@ async fn open_and_serve(
     };
     let outcome = serving.run(options, ports.served, stop).await;
     let closed = store.close().await.map_err(Error::from);
+    if let Some(raft) = store.member()
+        && let Some(reason) = raft.fork()
+    {
+        drop(serving);
+        out_of_service::refuse_until(signal, settings, raft).await;
+        return Err(Error::Store(StoreError::Unreadable(reason)).into());
+    }
     match store.member() {
         // A removed member has already logged the reason, and exits successfully, as in etcd.
         Some(member) if member.was_removed() => Ok(()),

@@ -108,7 +108,8 @@ mod tests {
     #[test]
     fn newer_layout_is_refused() {
         let read = |layout: &str| {
-            let text = format!(r#"{{{layout}"plane":"p","number":1,"groups":{{}},"partitions":[]}}"#);
+            let text =
+                format!(r#"{{{layout}"plane":"p","number":1,"groups":{{}},"partitions":[]}}"#);
             Stored::read(Some(KeyValue {
                 value: text.into(),
                 ..KeyValue::default()

@@ -139,7 +139,7 @@ impl ForwardReceiver {
 }
 
 /// Checks that the calling server can read the responses and the batches of `instance`.
-fn check_version(headers: &HeaderMap, instance: &Instance) -> Result<(), String> {
+pub(super) fn check_version(headers: &HeaderMap, instance: &Instance) -> Result<(), String> {
     if headers.get(UPGRADE).is_none_or(|name| name != PROTOCOL) {
         return Err(format!("this server supports only the protocol {PROTOCOL}"));
     }

@@ -389,3 +389,23 @@ async fn broken_connection_affects_only_sent_requests() {
         other.put(format!("own/{number}"), 1).await.unwrap();
     }
 }
+
+#[tokio::test]
+async fn server_that_cannot_read_the_keyspace_is_refused() {
+    let opened = Instance::open(Store::Memory(Memory::shared()), "test", Options::default());
+    let instance = opened.await.unwrap();
+    let is_accepted = |protocol: &str, version: Option<u32>| {
+        let mut headers = hyper::HeaderMap::new();
+        headers.insert(hyper::header::UPGRADE, protocol.parse().unwrap());
+        if let Some(version) = version {
+            headers.insert(crate::api::peer_version::HEADER, version.into());
+        }
+        super::server::check_version(&headers, &instance).is_ok()
+    };
+    assert!(is_accepted("kvtool-peer-1", None));
+    assert!(!is_accepted("kvtool-peer-2", None));
+    instance.upgrade_format().await.unwrap();
+    assert!(!is_accepted("kvtool-peer-1", None));
+    assert!(is_accepted("kvtool-peer-1", Some(4)));
+    instance.close().await;
+}

@@ -6,6 +6,7 @@
 //! - `snapshot`: sends Raft snapshots to lagging members.
 //! - `service`: receives messages from peers.
 //! - `corruption_check`: fetches keyspace hashes from peers.
+//! - `fork_report`: has the CORRUPT alarm raised for a member whose history has forked.
 //! - `listener`: serves all of the above, and forwarded writes, on the peer ports.
 //!
 //! Each stream names the cluster, the sender and the recipient, and any other recipient rejects it
@@ -14,6 +15,7 @@
 //! know.
 
 mod corruption_check;
+mod fork_report;
 mod listener;
 mod network;
 mod service;
@@ -26,6 +28,7 @@ mod wire;
 
 pub use super::metrics::peer_stats::{PeerStats, Traffic};
 pub use corruption_check::PeerHashClient;
+pub(crate) use fork_report::report_fork;
 pub use listener::{PEER_CONNECTIONS_MAX, PeerPort};
 pub use network::{Network, describe};
 
@@ -45,6 +48,8 @@ const TO: &str = "kvtool-to";
 const PEER_URLS: &str = "kvtool-peer-urls";
 /// Present if the sender knows that the recipient has started before.
 const STARTED: &str = "kvtool-started";
+/// Present if the stream has no messages and only reports that the sender's history has forked.
+const FORKED: &str = "kvtool-forked";
 
 /// No more messages are added to a frame once it reaches this size.
 const FRAME_BYTES: usize = 1 << 20;

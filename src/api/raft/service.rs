@@ -2,11 +2,13 @@
 
 use super::stream::OTHER_CLUSTER;
 use super::{
-    FRAME_BYTES_MAX, Network, PEER_URLS, REMOVAL_GRACE, Route, STARTED, Traffic, removal, snapshot,
-    wire,
+    FORKED, FRAME_BYTES_MAX, Network, PEER_URLS, REMOVAL_GRACE, Route, STARTED, Traffic, removal,
+    snapshot, wire,
 };
 use crate::api::forward::ForwardReceiver;
 use crate::api::peer_version;
+use crate::error::Error;
+use crate::mvcc::Instance;
 use crate::pb::kvtool::raft::v1::{
     Chunk, DescribeRequest, Description, End, Frame, HashAnswer, HashRequest, Wanted, raft_server,
 };
@@ -78,6 +80,24 @@ impl Service {
         );
         Err(Status::failed_precondition(refusal))
     }
+
+    fn instance(&self) -> Result<&Instance, Status> {
+        let instance = self.taking.own();
+        instance.ok_or_else(|| Status::unavailable("the keyspace is not open"))
+    }
+
+    /// Raises the CORRUPT alarm for a member that reports that its history has forked.
+    async fn raise_alarm(&self, member: u64) -> Result<(), Status> {
+        if !self.raft.members().borrow().members.contains_key(&member) {
+            return Err(Error::MemberNotFound.into());
+        }
+        tracing::error!(
+            member = format!("{member:x}"),
+            "a member's history has forked from the cluster's; raising the CORRUPT alarm, which \
+             blocks writes: see that member's log"
+        );
+        Ok(self.instance()?.raise_corrupt(member).await?)
+    }
 }
 
 #[async_trait]
@@ -89,6 +109,10 @@ impl raft_server::Raft for Service {
         request: Request<Streaming<Frame>>,
     ) -> Result<Response<Self::CarryStream>, Status> {
         let route = self.admit(&request)?;
+        if request.metadata().contains_key(FORKED) {
+            self.raise_alarm(route.from).await?;
+            return Ok(with_version(Box::pin(stream::empty())));
+        }
         if request.metadata().get(STARTED).is_some() {
             // Check this before the first message, since a member that has lost its vote record
             // must not vote.
@@ -136,8 +160,7 @@ impl raft_server::Raft for Service {
 
     async fn hash(&self, request: Request<HashRequest>) -> Result<Response<HashAnswer>, Status> {
         self.admit(&request)?;
-        let instance = self.taking.own();
-        let instance = instance.ok_or_else(|| Status::unavailable("the keyspace is not open"))?;
+        let instance = self.instance()?;
         let keyspace = instance.compute_hash(request.into_inner().revision).await?;
         Ok(Response::new(HashAnswer {
             hash: keyspace.hash,

@@ -560,3 +560,19 @@ fn membership_texts_are_those_of_the_release() {
     let removed = crate::store::raft::removed(0xab);
     assert!(removed.starts_with("the member has been permanently removed from the cluster"));
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn members_exchange_versions_and_refuse_one_that_is_too_old() {
+    use crate::store::version::VERSION;
+    let cluster = TestCluster::open().await;
+    cluster.assert_replicates("1").await;
+    let leader = cluster.leader().await;
+    assert_eq!(leader.member_older_than(VERSION), None);
+    assert!(leader.member_older_than(VERSION + 1).is_some());
+    let too_old = |headers: &mut MetadataMap| {
+        route(CLUSTER_ID, 2, 1)(headers);
+        headers.insert(crate::api::peer_version::HEADER, 2_u32.into());
+    };
+    let refused = send(&cluster.urls[0], too_old, Vec::new()).await;
+    assert!(refused.unwrap_err().message().contains("version 2"));
+}

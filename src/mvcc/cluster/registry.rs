@@ -118,11 +118,17 @@ impl Registration {
 
 /// Encodes this server's record, followed by its version. Older servers ignore the version.
 fn encode(record: &PeerRecord) -> Bytes {
-    [&record.encode()[..], &VERSION.to_be_bytes()].concat().into()
+    [&record.encode()[..], &VERSION.to_be_bytes()]
+        .concat()
+        .into()
 }
 
 /// Returns the name of a registered server that does not support `version`, if there is one.
-pub async fn server_older_than(view: &View, layout: &Layout, version: u32) -> Result<Option<String>> {
+pub async fn server_older_than(
+    view: &View,
+    layout: &Layout,
+    version: u32,
+) -> Result<Option<String>> {
     let now_ms = clock::now_ms();
     for (_, stored) in records(view, layout).await? {
         let record = PeerRecord::decode(stored.clone())?;

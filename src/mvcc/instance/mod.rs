@@ -555,8 +555,11 @@ impl Instance {
     /// Returns the error that ends watch streams when the server stops. If the history is gone, it
     /// is the one that [`end_watches`](Self::end_watches) uses.
     pub fn end_of_watches(&self) -> Error {
+        let member = self.inner.store.member();
         match &*self.inner.failed.borrow() {
             Some(Error::InstanceDeleted | Error::InstanceRestored) => Error::Compacted,
+            // The other members have different events at the revisions that the watchers have seen.
+            _ if member.is_some_and(|member| member.fork().is_some()) => Error::Compacted,
             _ => Error::Stopped,
         }
     }

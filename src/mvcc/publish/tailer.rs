@@ -115,7 +115,11 @@ impl Tailer {
                     // This limits the delay for watchers if the store ever fails to notify.
                     () = tokio::time::sleep(POLL_INTERVAL), if self.publisher.is_watched() => {}
                 },
-                Err(error @ (Error::InstanceDeleted | Error::InstanceRestored | Error::NewerFormat { .. })) => return error,
+                Err(
+                    error @ (Error::InstanceDeleted
+                    | Error::InstanceRestored
+                    | Error::NewerFormat { .. }),
+                ) => return error,
                 Err(error) => {
                     tracing::warn!(%error, "could not read the writes of other servers");
                     tokio::time::sleep(pause_after(&error, RETRY_PAUSE)).await;

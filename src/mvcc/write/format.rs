@@ -37,7 +37,10 @@ pub(crate) async fn require(job: &Job, tailer: Option<&Tailer>, format: u32) -> 
             return Err(Error::OlderServer { server, format });
         }
         match store.apply(raise(job, &view, &state, format).await?).await {
-            Ok(()) => tracing::info!(format, "raised the keyspace format; older versions of kvtool can no longer open it"),
+            Ok(()) => tracing::info!(
+                format,
+                "raised the keyspace format; older versions of kvtool can no longer open it"
+            ),
             // The next attempt reads the format again.
             Err(ApplyError::Conflict | ApplyError::Unknown) => {}
             Err(error) => return Err(error.into()),
@@ -63,7 +66,7 @@ async fn older_server(job: &Job, view: &View, format: u32) -> Result<Option<Stri
 async fn raise(job: &Job, view: &View, before: &State, format: u32) -> Result<Batch> {
     let layout = &job.layout;
     // The sequencer resolves unknown outcomes by its writer record, so this batch has its own writer.
-    let after = before.with_format(format, rand::random());
+    let after = before.with_format(format, rand::random::<u64>() >> 1);
     let mut ops = vec![identity::format(layout, format)];
     // No other server can have an unshared store open, and no tailer would publish the new state.
     if job.store.is_shared() {

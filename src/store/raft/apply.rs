@@ -4,6 +4,7 @@ use super::entry::{self, Malformed};
 use super::members::{MEMBERS_KEY, Member, Members};
 use super::ready::{Committed, Payload};
 use super::{Point, Token};
+use crate::store::ApplyError;
 use crate::store::apply::{ApplyResult, Base, ChangeSet, Overlay};
 use crate::store::local::LIMITS;
 use bytes::Bytes;
@@ -17,6 +18,8 @@ pub(super) struct Outcome {
     pub(super) point: Point,
     /// Responses to send to local callers once the changes are applied.
     pub(super) responses: Vec<(Token, ApplyResult)>,
+    /// The index of each entry that has a guard, and whether the guard held.
+    pub(super) guards: Vec<(u64, bool)>,
 }
 
 /// An error that prevents entries from being applied. The member must stop.
@@ -36,7 +39,7 @@ pub(super) fn evaluate<B: Base>(
 ) -> Result<Outcome, ApplyFailure<B::Error>> {
     let mut state = Overlay::new(base, LIMITS.batch_bytes);
     let mut point = point.clone();
-    let mut responses = Vec::new();
+    let (mut responses, mut guards) = (Vec::new(), Vec::new());
     for entry in committed {
         debug_assert_eq!(entry.index, point.index + 1);
         (point.index, point.term) = (entry.index, entry.term);
@@ -44,7 +47,11 @@ pub(super) fn evaluate<B: Base>(
             Payload::Nothing => Ok(()),
             Payload::Data(data) => {
                 let batch = entry::decode(data, LIMITS.batch_bytes).map_err(ApplyFailure::Entry)?;
-                state.add(batch).map_err(ApplyFailure::State)?
+                let has_guard = batch.guard.is_some();
+                let result = state.add(batch).map_err(ApplyFailure::State)?;
+                let has_held = result != Err(ApplyError::Conflict);
+                guards.extend(has_guard.then_some((entry.index, has_held)));
+                result
             }
             Payload::Members(Some(roles), context) => {
                 let key = Bytes::from_static(MEMBERS_KEY);
@@ -59,7 +66,7 @@ pub(super) fn evaluate<B: Base>(
                 point.members = roles;
                 Ok(())
             }
-            Payload::Members(None, _) => Err(crate::store::ApplyError::Conflict),
+            Payload::Members(None, _) => Err(ApplyError::Conflict),
         };
         responses.extend(entry.token.map(|token| (token, response)));
     }
@@ -67,5 +74,6 @@ pub(super) fn evaluate<B: Base>(
         changes: state.changes,
         point,
         responses,
+        guards,
     })
 }

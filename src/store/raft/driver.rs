@@ -18,7 +18,7 @@ use super::validate::Refusal;
 use super::wal::{GroupLog, encode_point};
 use super::{
     Incoming, MessageReceiver, NotProposed, Outgoing, POINT_KEY, Point, RaftTransport, Stage,
-    Token, encode, removed,
+    Token, encode, marker, removed,
 };
 use crate::store::apply::ApplyResult;
 use crate::store::local::{Engine, LocalView, Shared};
@@ -29,6 +29,7 @@ use prost::Message as _;
 use raft::eraftpb::{Message, MessageType};
 use std::collections::{HashMap, HashSet, VecDeque};
 use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::path::PathBuf;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
@@ -98,6 +99,8 @@ pub(super) struct Driver {
     pub(super) id: u64,
     pub(super) node: Node<GroupLog>,
     pub(super) shared: Arc<Shared>,
+    /// The data directory.
+    pub(super) path: PathBuf,
     pub(super) transport: Arc<dyn RaftTransport>,
     pub(super) policy: Policy,
     pub(super) leadership: watch::Sender<Leadership>,
@@ -338,12 +341,23 @@ impl Driver {
                 self.handle_forwarded_changes();
                 Ok(())
             }
-            Err(refusal @ Refusal::LogLost) => Err(StoreError::Fatal(refusal.to_string().into())),
-            Err(refusal) => {
-                self.log_refusal(from, refusal);
-                Ok(())
-            }
+            Err(refusal) => self.handle_refusal(from, refusal),
         }
+    }
+
+    /// Stops the member for good if a rejected message shows that its log cannot be trusted.
+    fn handle_refusal(&mut self, from: u64, refusal: Refusal) -> Result<(), StoreError> {
+        let (file, reason) = match (self.node.fork(), refusal) {
+            (Some(fork), _) => (marker::FORKED, marker::forked(fork)),
+            (None, Refusal::LogLost) => (marker::ROLLED_BACK, refusal.to_string()),
+            (None, _) => {
+                self.log_refusal(from, refusal);
+                return Ok(());
+            }
+        };
+        tracing::error!(leader = format!("{from:x}"), "{reason}");
+        marker::write(&self.path, file, &reason);
+        Err(StoreError::Fatal(reason.into()))
     }
 
     /// Logs a rejected message, once per sender and reason.
@@ -623,6 +637,7 @@ impl Driver {
             ApplyFailure::State(error) => fault(error),
             ApplyFailure::Entry(error) => StoreError::Unreadable(error.to_string().into()),
         })?;
+        self.node.record_guards(&outcome.guards);
         let members = outcome.changes.get(MEMBERS_KEY).cloned().flatten();
         let members = members.map(decode_members).transpose()?;
         let record = Bytes::from(encode_point(&outcome.point));

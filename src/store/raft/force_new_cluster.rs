@@ -4,7 +4,9 @@ use super::apply::{ApplyFailure, evaluate};
 use super::data_dir::unreadable;
 use super::log::Log;
 use super::members::{MEMBERS_KEY, Member, Members};
-use super::{Committed, DataDir, GROUP, Local, POINT_KEY, Payload, Raft, Wal, removed, wal};
+use super::{
+    Committed, DataDir, GROUP, Local, POINT_KEY, Payload, Raft, Wal, marker, removed, wal,
+};
 use crate::store::StoreError;
 use crate::store::local::BlockCache;
 use bytes::Bytes;
@@ -39,8 +41,10 @@ pub struct ForcedCluster {
 /// directory until this function succeeds. The other members must not be restarted, because a
 /// quorum of them would continue as a separate cluster.
 ///
+/// A member that refused to start because it had forked or was rolled back can start again.
+///
 /// With `dry_run`, the result is reported and nothing is changed. Returns `None`, and changes
-/// nothing, if the member knows of no other members.
+/// no data, if the member knows of no other members.
 ///
 /// # Errors
 ///
@@ -86,7 +90,17 @@ pub fn force_new_cluster(path: &Path, dry_run: bool) -> Result<Option<ForcedClus
             "the member has not received the cluster's state yet",
         ));
     };
+    let clear_markers = || {
+        marker::clear(path).map_err(|error| {
+            let directory = path.display();
+            StoreError::Fatal(format!("cannot remove a marker file in {directory}: {error}").into())
+        })
+    };
     if known.members.len() == 1 {
+        // An earlier run may have been interrupted before its last step.
+        if !dry_run {
+            clear_markers()?;
+        }
         return Ok(None);
     }
     let own = Member {
@@ -114,6 +128,7 @@ pub fn force_new_cluster(path: &Path, dry_run: bool) -> Result<Option<ForcedClus
     if !dry_run {
         wal.force(GROUP, last_index)?;
         engine.commit(outcome.changes).map_err(fault)?;
+        clear_markers()?;
     }
     let Members { mut members, .. } = known;
     members.remove(&id);

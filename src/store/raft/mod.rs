@@ -8,6 +8,7 @@
 //! - `log`: the read interface of the log.
 //! - `proposals`, `read_index`: pending proposals and linearizable reads.
 //! - `validate`: checks messages from peers.
+//! - `fork`: detects that this member's history has forked from the leader's.
 //! - `conf_change`: validates membership changes.
 //! - `members`: the membership record.
 //! - `apply`: applies committed entries to the state machine.
@@ -18,6 +19,7 @@
 //!
 //! - `wal`, `entry_cache`: the log on disk, and its tail in memory.
 //! - `data_dir`: initializes and loads a member's data directory.
+//! - `marker`: the files that keep a forked or rolled-back member from starting.
 //! - `bootstrap`: starts a cluster from existing data.
 //! - `force_new_cluster`: recovers a single-member cluster after quorum loss.
 //! - `offline`: reads the directory of a stopped server without modifying it.
@@ -34,8 +36,10 @@ mod driver;
 mod entry;
 mod entry_cache;
 pub(crate) mod force_new_cluster;
+mod fork;
 mod log;
 mod logger;
+mod marker;
 mod members;
 mod node;
 pub(crate) mod offline;
@@ -60,6 +64,7 @@ pub use ::raft::eraftpb;
 pub use bootstrap::bootstrap_with_state;
 pub use conf_change::{Change, NotChanged, Policy, Refused};
 pub use force_new_cluster::{ForcedCluster, force_new_cluster};
+pub(crate) use marker::HAS_FORKED;
 pub use node::{Node, NodeStatus, Role, Settings};
 pub use ready::{Committed, Effects, Payload, ReadyBatch, Write};
 pub use snapshot::{Incoming, Outgoing};
@@ -76,6 +81,7 @@ use arc_swap::ArcSwap;
 use data_dir::DataDir;
 use driver::{Driver, DriverRequest, Inbox};
 use futures_util::future::BoxFuture;
+use marker::ALREADY_STARTED;
 use snapshot::Arrived;
 use std::collections::{HashMap, HashSet, VecDeque};
 use std::fs::{self, File};
@@ -101,9 +107,6 @@ const LOG: &str = "log";
 /// A marker file that exists until the data directory is fully initialized, in case the first start
 /// is interrupted.
 const BEGINNING: &str = "BEGINNING";
-/// A marker file that prevents the member from starting, because it bootstrapped its cluster a
-/// second time.
-const ALREADY_STARTED: &str = "ALREADY_STARTED";
 /// The initial index and term of a new cluster.
 const FIRST: u64 = 1;
 /// The capacity of the driver's request queue. Further callers wait.
@@ -248,6 +251,7 @@ impl Raft {
         transport: Arc<dyn RaftTransport>,
     ) -> Result<Self, StoreError> {
         let local = Local::open_replica(path, options.blocks)?;
+        marker::check(path)?;
         let shared = local.shared().clone();
         let engine = shared.engine().map_err(StoreError::Fatal)?;
         let fault = |error| engine.store_error("reading the applied index", &error);
@@ -578,16 +582,13 @@ impl Raft {
                     "the Raft log may contain member additions that are not applied yet".to_owned(),
                 );
             }
-            let reason = bootstrapped_again(self.id);
-            // Without the marker, each restart would serve clients until a peer connects. If this
-            // write fails, the next start tries again.
-            let _ = std::fs::write(self.path.join(ALREADY_STARTED), &reason);
-            reason
+            bootstrapped_again(self.id)
         } else if self.empty_log_start.is_some_and(is_new) {
             already_started(self.id)
         } else {
             return Ok(());
         };
+        marker::write(&self.path, ALREADY_STARTED, &reason);
         self.stop(reason.as_str().into()).await;
         Err(reason)
     }
@@ -609,6 +610,13 @@ impl Raft {
     pub fn was_removed(&self) -> bool {
         let ended = self.local.shared().engine().err();
         ended.is_some_and(|reason| reason == removed(self.id))
+    }
+
+    /// Returns the error message if the member has stopped because its history has forked from the
+    /// cluster's.
+    pub(crate) fn fork(&self) -> Option<Arc<str>> {
+        let ended = self.local.shared().engine().err();
+        ended.filter(|reason| reason.starts_with(HAS_FORKED))
     }
 
     /// Transfers leadership to `to`, if this member is the leader. Returns `false` if `to` does not

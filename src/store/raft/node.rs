@@ -19,6 +19,7 @@
 //! - Provide no input between `begin` and `end`.
 
 use super::conf_change::PeerHealth;
+use super::fork::{self, Detector, Fork};
 use super::log::{Log, LogStorage, Point};
 use super::proposals::{ForwardedProposals, NotProposed, Proposals};
 use super::read_index::Reads;
@@ -101,6 +102,9 @@ pub struct Node<L: Log> {
     forwarded_changes: Vec<(u64, Entry)>,
     refused: Vec<(Token, u64)>,
     reads: Reads,
+    detector: Detector,
+    /// See [`fork`](Self::fork).
+    fork: Option<Fork>,
     outbox: Vec<Message>,
     ticks: u64,
     /// The tick at which each peer's last message arrived.
@@ -163,6 +167,8 @@ impl<L: Log> Node<L> {
             heard: HashMap::new(),
             restoring: HashSet::new(),
             reads: Reads::new(settings.id, settings.opening),
+            detector: Detector::default(),
+            fork: None,
             random: SmallRng::seed_from_u64(settings.opening),
             election_ticks: settings.election_ticks,
             timeout: 0,
@@ -223,7 +229,8 @@ impl<L: Log> Node<L> {
     ///
     /// # Errors
     ///
-    /// Fails if the message is invalid or shows that a member has lost log entries.
+    /// Fails if the message is invalid or shows that a member has lost log entries. The error is
+    /// [`Refusal::Ahead`] on either side of a forked history.
     pub fn step(&mut self, message: Message) -> Result<(), Refusal> {
         let own = LocalState {
             id: self.raw.raft.id,
@@ -232,6 +239,15 @@ impl<L: Log> Node<L> {
             is_leader: self.is_leader(),
         };
         validate::check(&message, &own)?;
+        if message.term >= own.term && fork::is_from_leader(&message) {
+            // A rolled-back member can elect a second leader in one term. Following both would make
+            // this member's history differ from one of theirs.
+            let leader = self.status().leader.filter(|_| message.term == own.term);
+            if leader.is_some_and(|leader| leader != message.from) {
+                return Ok(());
+            }
+            self.check_history(&message)?;
+        }
         self.heard.insert(message.from, self.ticks);
         if message.get_msg_type() == MessageType::MsgPropose {
             self.handle_forwarded(message);
@@ -252,6 +268,30 @@ impl<L: Log> Node<L> {
         let _ = self.raw.step(message);
         self.override_timeout();
         Ok(())
+    }
+
+    /// Rejects a leader's message that contradicts this member's history.
+    fn check_history(&mut self, message: &Message) -> Result<(), Refusal> {
+        let raft = &self.raw.raft;
+        let Err(fork) = self.detector.check(&raft.raft_log, &self.reads, message) else {
+            return Ok(());
+        };
+        // After force-new-cluster, an unknown sender may lead what is left of the old cluster.
+        if raft.prs().get(message.from).is_some() {
+            self.fork = Some(fork);
+        }
+        Err(Refusal::Ahead)
+    }
+
+    /// Returns the evidence, if this member's history has forked from the cluster's. The member must
+    /// then stop.
+    pub(super) fn fork(&self) -> Option<Fork> {
+        self.fork
+    }
+
+    /// Reports, for applied entries that have a guard, the index and whether the guard held.
+    pub(super) fn record_guards(&mut self, guards: &[(u64, bool)]) {
+        self.detector.record(guards);
     }
 
     /// Intercepts the response to a [keepalive](Self::send_keepalives) from a peer that is being probed,
@@ -578,6 +618,7 @@ impl<L: Log> Node<L> {
         if std::mem::replace(&mut self.written, term_and_vote) == term_and_vote {
             send.append(&mut late);
         }
+        self.detector.describe(&self.raw.raft.raft_log, &mut send);
         Some(ReadyBatch {
             send,
             write: Write {
@@ -611,6 +652,7 @@ impl<L: Log> Node<L> {
         let mut light = self.raw.advance_append(ready);
         self.is_commit_unwritten |= light.commit_index().is_some();
         send.append(&mut light.take_messages());
+        self.detector.describe(&self.raw.raft.raft_log, &mut send);
         entries.append(&mut light.take_committed_entries());
         if let Some(snapshot) = write.install {
             self.applied(Point::of(&snapshot));
@@ -721,7 +763,7 @@ impl<L: Log> Node<L> {
             StateRole::Leader => raft.commit_to_current_term(),
             _ => raft.leader_id != 0,
         };
-        if can_succeed && let Some(name) = self.reads.next_round() {
+        if can_succeed && let Some(name) = self.reads.next_round(raft.raft_log.committed) {
             self.raw.read_index(name);
         }
     }

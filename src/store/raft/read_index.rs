@@ -28,6 +28,8 @@ pub(super) struct Reads {
 
 struct Round {
     name: Vec<u8>,
+    /// This member's commit index when the round started.
+    committed: u64,
     /// The reads that are not part of an earlier round.
     tokens: Vec<Token>,
     /// Ticks since the round started. Only counted for the latest round.
@@ -71,8 +73,8 @@ impl Reads {
         }
     }
 
-    /// Starts a round if one is due, and returns its ID.
-    pub(super) fn next_round(&mut self) -> Option<Vec<u8>> {
+    /// Starts a round if one is due, and returns its ID. `committed` is this member's commit index.
+    pub(super) fn next_round(&mut self, committed: u64) -> Option<Vec<u8>> {
         // Empty rounds after a round with reads are kept, because their responses also confirm
         // those reads.
         let is_over = |round: &Round| round.tokens.is_empty();
@@ -100,10 +102,17 @@ impl Reads {
         let name = name.to_vec();
         self.rounds.push_back(Round {
             name: name.clone(),
+            committed,
             tokens,
             ticks: 0,
         });
         Some(name)
+    }
+
+    /// Returns this member's commit index at the start of a pending round.
+    pub(super) fn committed_before(&self, name: &[u8]) -> Option<u64> {
+        let round = self.rounds.iter().find(|round| round.name == name)?;
+        Some(round.committed)
     }
 
     /// Completes a round and all earlier ones. Every write acknowledged before the round started is
@@ -133,11 +142,15 @@ mod tests {
     fn retried_round_has_a_new_id_etcd_20418() {
         let mut reads = Reads::new(1, 7);
         reads.add(1);
-        let first = reads.next_round().expect("a read is waiting");
+        let first = reads.next_round(0).expect("a read is waiting");
         reads.add(2);
-        assert_eq!(reads.next_round(), None, "the first round is still pending");
+        assert_eq!(
+            reads.next_round(0),
+            None,
+            "the first round is still pending"
+        );
         (0..READ_RETRY_TICKS).for_each(|_| reads.tick());
-        let second = reads.next_round().expect("two reads are waiting");
+        let second = reads.next_round(0).expect("two reads are waiting");
         assert_ne!(first, second);
         reads.confirm(&first, 10);
         assert_eq!(reads.safe(u64::MAX - 1), [1]);
@@ -149,7 +162,7 @@ mod tests {
         // Another incarnation uses different IDs.
         let mut again = Reads::new(1, 8);
         again.add(1);
-        let other = again.next_round().expect("a read is waiting");
+        let other = again.next_round(0).expect("a read is waiting");
         assert!(other != first && other != second);
     }
 
@@ -162,7 +175,7 @@ mod tests {
         for token in 0..ROUNDS {
             reads.add(token);
             reads.retry();
-            last = reads.next_round().expect("no round has completed");
+            last = reads.next_round(0).expect("no round has completed");
         }
         assert_eq!(reads.rounds.len(), ROUNDS_MAX);
         // The earlier rounds were lost, but their reads were waiting when the last one started.
@@ -170,17 +183,17 @@ mod tests {
         let mut safe = reads.safe(10);
         safe.sort_unstable();
         assert!(safe.into_iter().eq(0..ROUNDS));
-        assert_eq!(reads.next_round(), None);
+        assert_eq!(reads.next_round(0), None);
     }
 
     #[test]
     fn cancelled_reads_are_dropped() {
         let mut reads = Reads::new(1, 7);
         reads.add(1);
-        reads.next_round().expect("a read is waiting");
+        reads.next_round(0).expect("a read is waiting");
         reads.add(2);
         reads.retry();
         reads.retain(|_| false);
-        assert_eq!(reads.next_round(), None);
+        assert_eq!(reads.next_round(0), None);
     }
 }

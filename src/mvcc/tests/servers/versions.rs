@@ -83,7 +83,10 @@ async fn newer_format_stops_a_server_that_has_the_keyspace_open() {
 #[tokio::test]
 async fn sole_server_keeps_serving_after_it_raises_the_format() {
     let root = tempfile::tempdir().unwrap();
-    for store in [Store::Memory(Memory::new()), Store::Raft(alone(root.path()))] {
+    for store in [
+        Store::Memory(Memory::new()),
+        Store::Raft(alone(root.path())),
+    ] {
         for version in [2, 4] {
             let server = Server::open_on(store.clone(), "one", None).await;
             server.put("key", "before", 0).await;

@@ -246,7 +246,8 @@ impl Scene<'_> {
                 process.staged.extend(envelope.state);
                 let sent = format!("{:?}", envelope.message);
                 if let Err(refusal) = core.step(envelope.message) {
-                    panic!("member {id} rejected a peer's message: {refusal}: {sent}");
+                    let fork = core.fork();
+                    panic!("member {id} rejected a peer's message: {refusal}: {fork:?}: {sent}");
                 }
                 for (from, entry) in core.asked() {
                     let name = entry.context.clone();
@@ -379,6 +380,7 @@ impl Scene<'_> {
             let response = if always_ok { Ok(()) } else { response };
             self.out.push(Output::Response(token, response));
         }
+        self.process(id).core.record_guards(&outcome.guards);
         self.process(id).core.applied(outcome.point);
         if self.random.below(1000) < self.odds.flush {
             self.flush_and_cut(id);

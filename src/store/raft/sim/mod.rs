@@ -11,7 +11,8 @@
 //!
 //! After every step, the checker verifies that there is one leader per term, logs match, committed
 //! entries are durable on a quorum and never lost, states are equal at equal indexes, responses are
-//! correct and reads are not stale. At the end all faults stop, and the members must converge.
+//! correct and reads are not stale. No member may report a fork. At the end all faults stop, and
+//! the members must converge.
 //!
 //! A seed determines a run. `KVTOOL_SIM_SEEDS=10000` runs more seeds, and `KVTOOL_SIM_SEED=17` runs
 //! one.

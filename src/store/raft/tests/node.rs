@@ -1,6 +1,8 @@
 //! Tests of cases that the simulator reaches too rarely.
 #![allow(clippy::unwrap_used)]
 
+mod fork;
+
 use crate::store::raft::apply::evaluate;
 use crate::store::raft::node::{Node, Settings};
 use crate::store::raft::sim::disk::{Disk, Shared};
@@ -82,6 +84,7 @@ impl Member {
             let (point, map) = self.disk.state();
             let outcome = evaluate(map, point, effects.committed).ok().unwrap();
             self.disk.apply(outcome.point.clone(), outcome.changes);
+            self.core.record_guards(&outcome.guards);
             self.core.applied(outcome.point);
         }
         sent

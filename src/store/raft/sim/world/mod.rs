@@ -71,6 +71,8 @@ pub struct Counts {
     pub changes: u64,
     /// Forwarded proposals that were delivered.
     pub forwarded: u64,
+    /// Delivered heartbeats with an entry ID and a guard's outcome, which are checked for a fork.
+    pub compared: u64,
 }
 
 impl World {
@@ -334,6 +336,11 @@ impl World {
         if envelope.message.get_msg_type() == MessageType::MsgPropose {
             self.counts.forwarded += copies.len() as u64;
         }
+        let message = &envelope.message;
+        let is_heartbeat = message.get_msg_type() == MessageType::MsgHeartbeat;
+        if is_heartbeat && message.reject_hint > 0 && message.index > 0 {
+            self.counts.compared += copies.len() as u64;
+        }
         for delay in copies {
             self.later(delay, Event::Deliver(envelope.clone()));
         }
@@ -411,6 +418,7 @@ impl Counts {
         self.installs += other.installs;
         self.changes += other.changes;
         self.forwarded += other.forwarded;
+        self.compared += other.compared;
     }
 
     /// Asserts that every kind of event occurred often enough.
@@ -423,6 +431,7 @@ impl Counts {
             self.installs,
             self.changes,
             self.forwarded,
+            self.compared,
         ];
         assert!(rare.iter().all(|count| *count > 20), "{self:?}");
     }

@@ -1,0 +1,74 @@
+//! The files that keep a member from starting once it has found that its log cannot be trusted.
+//!
+//! The evidence comes from peers. Without a file, each restart would let the member serve and vote
+//! until it finds the evidence again, and after a change of leader it might never find it.
+
+use super::fork::Fork;
+use crate::store::StoreError;
+use crate::store::local::sync_directory;
+use std::fs::{self, File};
+use std::io::{self, ErrorKind, Write};
+use std::path::Path;
+
+/// The member's history has forked from the cluster's.
+pub(super) const FORKED: &str = "FORKED";
+/// The member has lost entries that it had acknowledged.
+pub(super) const ROLLED_BACK: &str = "ROLLED_BACK";
+/// The member has started before, but its directory is as new.
+pub(super) const ALREADY_STARTED: &str = "ALREADY_STARTED";
+
+/// The start of the error message of a member whose history has forked.
+pub(crate) const HAS_FORKED: &str = "this member's history has forked from the cluster's";
+
+const FORK_ADVICE: &str = "This happens when another member was started from an older copy of its \
+    data directory. This member may hold acknowledged writes that the others lack, so keep a copy of \
+    its directory. To continue with the cluster's history, run `kvtool member remove` and `kvtool \
+    member add` for this member, start it with an empty data directory, and run `etcdctl alarm \
+    disarm`. To continue with this member's history, stop all members and run `kvtool \
+    force-new-cluster` here";
+
+/// Returns the error message for a member that has found a fork.
+pub(super) fn forked(fork: Fork) -> String {
+    format!("{HAS_FORKED}: {fork}. {FORK_ADVICE}")
+}
+
+/// Durably writes the marker `name`, with the reason for people to read. A failure is only logged,
+/// because the member stops in any case.
+pub(super) fn write(directory: &Path, name: &str, reason: &str) {
+    let written = File::create(directory.join(name)).and_then(|mut file| {
+        writeln!(file, "{reason}")?;
+        file.sync_all()?;
+        sync_directory(directory)
+    });
+    if let Err(error) = written {
+        tracing::error!(%error, "cannot write the file {name}: do not restart this member");
+    }
+}
+
+/// Fails if the member has forked or was rolled back.
+pub(super) fn check(directory: &Path) -> Result<(), StoreError> {
+    let message = if directory.join(FORKED).exists() {
+        format!("{HAS_FORKED}, as the file {FORKED} records. {FORK_ADVICE}")
+    } else if directory.join(ROLLED_BACK).exists() {
+        format!(
+            "this member's log has lost entries that it had acknowledged, as the file {ROLLED_BACK} \
+             records: run `kvtool member remove` and `kvtool member add` for this member and start \
+             it with an empty data directory; or, if the other members are lost, run `kvtool \
+             force-new-cluster` here"
+        )
+    } else {
+        return Ok(());
+    };
+    Err(StoreError::Unreadable(message.into()))
+}
+
+/// Removes the markers that [`check`] looks for.
+pub(super) fn clear(directory: &Path) -> io::Result<()> {
+    for name in [FORKED, ROLLED_BACK] {
+        match fs::remove_file(directory.join(name)) {
+            Err(error) if error.kind() == ErrorKind::NotFound => {}
+            removed => removed?,
+        }
+    }
+    sync_directory(directory)
+}

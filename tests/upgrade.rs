@@ -1,0 +1,241 @@
+//! Rolling upgrades from the first release under load, with the checks of the fault tests.
+//!
+//! `KVTOOL_TEST_RELEASED` names the binary of that release. Without it, `KVTOOL_TEST_LONG=1` builds
+//! the binary from the Git history.
+
+use crate::support::client::Client;
+use crate::support::cluster::Cluster;
+use crate::support::drill::{Deployment, Drill};
+use crate::support::raft_cluster::RaftCluster;
+use crate::support::server::{Server, free_port};
+use crate::support::{long, skip};
+use kvtool::error::Error;
+use kvtool::mvcc::keyspace::Layout;
+use kvtool::mvcc::{Instance, Options};
+use kvtool::pb::etcdserverpb::{PutRequest, RangeRequest};
+use kvtool::store::{Batch, BatchId, Op, Store, fdb};
+use std::net::SocketAddr;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+use std::sync::OnceLock;
+
+const RELEASE: &str = "6bc1a0a";
+const SERVERS: usize = 3;
+const INSTANCE: &str = "upgraded";
+
+fn current() -> &'static Path {
+    Path::new(env!("CARGO_BIN_EXE_kvtool"))
+}
+
+/// Returns the released binary, or `None` if the test is skipped.
+fn released(test: &str) -> Option<&'static Path> {
+    static BINARY: OnceLock<Option<PathBuf>> = OnceLock::new();
+    let binary = BINARY.get_or_init(|| {
+        let named = std::env::var_os("KVTOOL_TEST_RELEASED").map(PathBuf::from);
+        named.or_else(|| long().then(build_release).flatten())
+    });
+    if binary.is_none() {
+        skip(
+            test,
+            "set KVTOOL_TEST_RELEASED, or KVTOOL_TEST_LONG=1 in a full Git clone",
+        );
+    }
+    binary.as_deref()
+}
+
+/// Builds the release. Returns `None` if the Git history does not have it.
+fn build_release() -> Option<PathBuf> {
+    let root = Path::new(env!("CARGO_TARGET_TMPDIR")).join(RELEASE);
+    let succeeds = |command: &mut Command| command.status().is_ok_and(|status| status.success());
+    std::fs::create_dir_all(&root).expect("a directory for the build");
+    let mut git = Command::new("git");
+    git.current_dir(env!("CARGO_MANIFEST_DIR"));
+    git.args(["archive", RELEASE, "--output"]);
+    if !succeeds(git.arg(root.join("source.tar"))) {
+        return None;
+    }
+    let mut tar = Command::new("tar");
+    assert!(succeeds(tar.args(["-xf", "source.tar"]).current_dir(&root)));
+    let mut cargo = Command::new(env!("CARGO"));
+    cargo.args(["build", "--locked", "--bin=kvtool", "--target-dir=target"]);
+    assert!(succeeds(cargo.current_dir(&root)), "{RELEASE} builds");
+    Some(root.join("target/debug/kvtool"))
+}
+
+/// Servers that can be restarted with another binary.
+trait Upgradable: Deployment {
+    /// Stops a server cleanly, and starts `program` in its place.
+    fn restart(&mut self, number: usize, program: &Path);
+}
+
+/// Upgrades every server, takes one back to the release, and upgrades it again.
+async fn upgrade(mut drill: Drill<impl Upgradable>, released: &Path) {
+    drill.resume().await;
+    let upgrades = (0..SERVERS).map(|number| (number, current()));
+    for (number, program) in upgrades.chain([(0, released), (0, current())]) {
+        // This lets the load run on each mix of versions.
+        drill.should_continue().await;
+        drill.site.restart(number, program);
+        drill.resume().await;
+    }
+    drill.end().await;
+}
+
+struct Members(RaftCluster);
+
+impl Members {
+    fn start(&mut self, number: usize, program: &Path) {
+        let mut command = Command::new(program);
+        command.args(self.0.command(number).get_args());
+        self.0.start_as(number, command);
+    }
+}
+
+impl Deployment for Members {
+    const SERVERS: usize = SERVERS;
+
+    async fn client(&self, number: usize) -> Client {
+        self.0.client(number).await
+    }
+
+    fn logged(&mut self, text: &str) -> usize {
+        (0..SERVERS)
+            .map(|number| self.0.server(number).logged(text))
+            .sum()
+    }
+}
+
+impl Upgradable for Members {
+    fn restart(&mut self, number: usize, program: &Path) {
+        assert!(self.0.server(number).terminate().success());
+        self.start(number, program);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn three_members_are_upgraded_under_load() {
+    const TEST: &str = "rolling upgrade of three members";
+    let Some(released) = released(TEST) else {
+        return;
+    };
+    let start = async {
+        let mut members = Members(RaftCluster::new(SERVERS, &[]));
+        (0..SERVERS).for_each(|number| members.start(number, released));
+        Some(members)
+    };
+    let drill = Drill::begin(TEST, start).await;
+    upgrade(drill.expect("it can always be made"), released).await;
+}
+
+/// Servers on one FoundationDB cluster.
+struct Servers {
+    // Declared first so that the servers are dropped before the cluster.
+    servers: Vec<Server>,
+    cluster: Cluster,
+}
+
+/// Starts a server on FoundationDB without waiting for it.
+fn serve(cluster: &Cluster, program: &Path, port: u16) -> Server {
+    let address = SocketAddr::from(([127, 0, 0, 1], port));
+    let mut command = Command::new(program);
+    command.args(["serve", "--store=fdb", "--instance", INSTANCE]);
+    command.arg(format!("--name={port}"));
+    command.arg(format!("--listen-client-urls=http://{address}"));
+    command.arg("--fdb-cluster-file").arg(cluster.file());
+    Server::run(command, address)
+}
+
+fn ready(server: Server) -> Server {
+    assert!(server.wait_for_log("ready to serve client requests"));
+    server
+}
+
+impl Deployment for Servers {
+    const SERVERS: usize = SERVERS;
+
+    async fn client(&self, number: usize) -> Client {
+        let client = Client::connect(&self.servers[number].endpoint()).await;
+        client.expect("connects")
+    }
+
+    fn logged(&mut self, text: &str) -> usize {
+        self.servers.iter().map(|server| server.logged(text)).sum()
+    }
+}
+
+impl Upgradable for Servers {
+    fn restart(&mut self, number: usize, program: &Path) {
+        let server = &mut self.servers[number];
+        assert!(server.terminate().success());
+        *server = ready(serve(&self.cluster, program, server.port()));
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn foundationdb_servers_are_upgraded_under_load() {
+    const TEST: &str = "rolling upgrade on FoundationDB";
+    let Some(released) = released(TEST) else {
+        return;
+    };
+    let start = async {
+        let cluster = Cluster::own(TEST)?;
+        let start = |_| ready(serve(&cluster, released, free_port()));
+        let servers = (0..SERVERS).map(start).collect();
+        Some(Servers { servers, cluster })
+    };
+    if let Some(drill) = Drill::begin(TEST, start).await {
+        upgrade(drill, released).await;
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn released_server_delays_a_new_format_or_is_stopped_by_it() {
+    const TEST: &str = "format fence on FoundationDB";
+    let Some(released) = released(TEST) else {
+        return;
+    };
+    let Some(cluster) = Cluster::own(TEST) else {
+        return;
+    };
+    let mut old = ready(serve(&cluster, released, free_port()));
+    let mut client = Client::connect(&old.endpoint()).await.expect("connects").kv;
+    let put = PutRequest {
+        key: "key".into(),
+        ..PutRequest::default()
+    };
+    let range = RangeRequest {
+        key: "key".into(),
+        ..RangeRequest::default()
+    };
+    let options = fdb::Options {
+        cluster_file: Some(cluster.file()),
+        ..fdb::Options::default()
+    };
+    let store = Store::Fdb(fdb::Fdb::open(&options).await.unwrap());
+    let opened = Instance::open(store.clone(), INSTANCE, Options::default()).await;
+    let instance = opened.unwrap();
+    let refused = instance.upgrade_format().await;
+    assert!(
+        matches!(refused, Err(Error::OlderServer { .. })),
+        "{refused:?}"
+    );
+    let header = client.put(put.clone()).await.unwrap().into_inner().header;
+
+    // A server that was frozen for long enough has lost its record.
+    let layout = Layout::new(store.instance_prefix(INSTANCE).await.unwrap());
+    let forget = Batch {
+        id: BatchId::NOBODY,
+        guard: None,
+        ops: vec![Op::Clear(layout.peer(header.unwrap().member_id))],
+    };
+    store.apply(forget).await.unwrap();
+    instance.upgrade_format().await.unwrap();
+    assert!(client.range(range.clone()).await.is_err());
+    assert!(client.put(put).await.is_err());
+    assert!(!old.wait_exit().success());
+    let mut again = serve(&cluster, released, free_port());
+    assert!(!again.wait_exit().success() && again.log().contains("format 4"));
+    assert_eq!(instance.range(range).await.unwrap().kvs[0].version, 1);
+    instance.close().await;
+    store.close().await.unwrap();
+}
