@@ -23,6 +23,8 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
         "proto/election.proto",
         "proto/health.proto",
         "proto/kvtool/control/v1/control.proto",
+        "proto/kvtool/data/v1/data.proto",
+        "proto/kvtool/master/v1/master.proto",
         "proto/kvtool/peer/v1/peer.proto",
         "proto/kvtool/raft/v1/raft.proto",
     ];

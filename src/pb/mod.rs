@@ -46,6 +46,22 @@ pub mod kvtool {
         }
     }
 
+    /// The data plane of the sharded service.
+    pub mod data {
+        /// Version 1.
+        pub mod v1 {
+            tonic::include_proto!("kvtool.data.v1");
+        }
+    }
+
+    /// The control plane of the sharded service.
+    pub mod master {
+        /// Version 1.
+        pub mod v1 {
+            tonic::include_proto!("kvtool.master.v1");
+        }
+    }
+
     /// The protocol between servers that share an instance.
     pub mod peer {
         /// Version 1.
