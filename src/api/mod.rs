@@ -4,6 +4,7 @@
 //! Each module depends only on those listed after it:
 //!
 //! - `server`: runs all services on their listeners until shutdown.
+//! - `shard`: the data plane and control plane of the sharded service.
 //! - `raft`: the Raft transport between cluster members.
 //! - `control`: the operator service for managing instances.
 //! - `gateway`: etcd's JSON gateway.
@@ -36,6 +37,7 @@ mod peer_version;
 pub mod probes;
 pub mod raft;
 pub mod server;
+pub(crate) mod shard;
 pub mod shutdown;
 pub mod tenant;
 pub mod tls;

@@ -6,6 +6,8 @@ use super::gateway::{Gateway, Web};
 use super::grpc::health::Health;
 pub use super::limits::Limits;
 use super::metrics::Metrics;
+use super::shard::ShardApi;
+use super::shard::beside::Beside;
 pub use super::shutdown::{SHUTDOWN_GRACE, Stopping};
 use super::tenant::{ConnectionLimiter, Tenancy};
 use super::transport::listener::{Listener, connections};
@@ -59,6 +61,18 @@ pub async fn run(
     tenancy: impl Tenancy,
     metrics: Metrics,
     limits: Limits,
+    shutdown: impl Future<Output = ()>,
+) {
+    run_with(ports, tenancy, metrics, limits, None, shutdown).await;
+}
+
+/// Like [`run`], but the client and HTTP ports also serve the data plane of a shard node.
+pub(crate) async fn run_with(
+    ports: Ports,
+    tenancy: impl Tenancy,
+    metrics: Metrics,
+    limits: Limits,
+    shard: Option<&ShardApi>,
     shutdown: impl Future<Output = ()>,
 ) {
     let (stop, stopping) = Stopping::new();
@@ -126,13 +140,16 @@ pub async fn run(
         let max_request_bytes = limits.max_request_bytes;
         Gateway::new(ports.web.clone(), rest, clients.clone(), max_request_bytes)
     };
-    let http = with_gateway(http);
+    let http = Beside::new(with_gateway(http), shard);
     let http = serve(http, ports.http, &tenancy, &auxiliary, &stopping);
     let listeners = ports.clients;
     let clients = match is_http_apart {
-        true => serve(clients, listeners, &tenancy, &limits, &stopping).left_future(),
+        true => {
+            let clients = Beside::new(clients, shard);
+            serve(clients, listeners, &tenancy, &limits, &stopping).left_future()
+        }
         false => {
-            let clients = with_gateway(clients.clone());
+            let clients = Beside::new(with_gateway(clients.clone()), shard);
             serve(clients, listeners, &tenancy, &limits, &stopping).right_future()
         }
     };

@@ -6,6 +6,7 @@
 //! - `scan`: scans a key range at one revision.
 //! - `watch`: watches a key range from a given revision.
 //! - `shard`: a shard keyspace accessed over gRPC.
+//! - `sharded`: the client for the data plane of the sharded service.
 //! - `testing`: an in-process server with authentication enabled, for tests.
 
 pub mod endpoint;
@@ -13,6 +14,7 @@ pub(crate) mod errors;
 pub mod host_url;
 pub mod scan;
 pub(crate) mod shard;
+pub mod sharded;
 #[cfg(test)]
 pub(crate) mod testing;
 pub(crate) mod watch;

@@ -5,13 +5,19 @@ use super::errors::{error_message, is_transient, status_message};
 use super::scan::needs_reauthentication;
 use super::{Client, ConnectError, Dialer};
 use crate::error::Error;
-use crate::pb::etcdserverpb::{LeaseGrantRequest, LeaseRevokeRequest, TxnRequest, TxnResponse};
-use crate::shard::{Fault, Keyspace};
+use crate::pb::etcdserverpb::watch_request::RequestUnion;
+use crate::pb::etcdserverpb::{
+    LeaseGrantRequest, LeaseRevokeRequest, TxnRequest, TxnResponse, WatchCreateRequest,
+    WatchRequest,
+};
+use crate::shard::{Fault, Keyspace, WatchStream};
 use anyhow::Result;
+use futures_util::{StreamExt, stream};
 use std::sync::Arc;
 use tokio::sync::Mutex;
 use tokio::time::timeout;
-use tonic::{Code, Response, Status};
+use tonic::metadata::MetadataValue;
+use tonic::{Code, Request, Response, Status};
 
 /// A lazily opened connection to any available server of a keyspace.
 #[derive(Clone)]
@@ -116,6 +122,23 @@ impl Keyspace for Remote {
         let request = client.request(LeaseGrantRequest { ttl, id: 0 });
         let response = client.lease.lease_grant(request).await;
         Ok(self.classify(client, response).await?.id)
+    }
+
+    async fn watch(&self, request: WatchCreateRequest) -> Result<WatchStream, Fault> {
+        // This read renews an expired token, which a watch would report only as a cancellation.
+        self.txn(TxnRequest::default()).await?;
+        let mut client = self.connected().await?;
+        let request = WatchRequest {
+            request_union: Some(RequestUnion::CreateRequest(request)),
+        };
+        let mut request = Request::new(stream::iter([request]).chain(stream::pending()));
+        // A member that is cut off from its cluster would otherwise stay silent.
+        let required = MetadataValue::from_static("true");
+        request.metadata_mut().insert("hasleader", required);
+        let response = client.watch.watch(request).await;
+        let responses = self.classify(client, response).await?;
+        let broken = |status: Status| Fault::Unsettled(status_message(&status).into());
+        Ok(responses.map(move |it| it.map_err(broken)).boxed())
     }
 
     async fn revoke(&self, id: i64) -> Result<(), Fault> {

@@ -5,6 +5,7 @@
 //! - `out_of_service`: refuses all requests on a member whose history has forked.
 //! - `discovery`: finds the initial members through etcd's v3 discovery protocol.
 //! - `takeover`: takes over an etcd data directory.
+//! - `shard`: runs a gateway or a node of the sharded service.
 //! - `logging`: log filtering, formats and destinations.
 //! - `signals`: the signals that stop a server or a subcommand.
 //! - `systemd`: readiness notifications for systemd.
@@ -16,6 +17,7 @@ pub(crate) mod logging;
 pub(super) mod member;
 mod out_of_service;
 pub mod settings;
+pub(crate) mod shard;
 pub(crate) mod signals;
 pub(crate) mod systemd;
 pub(crate) mod takeover;
@@ -43,6 +45,7 @@ use crate::store::memory::Memory;
 use crate::store::{Store, StoreError, fdb};
 use anyhow::{Context, Result, anyhow};
 use discovery::Registry;
+use settings::shard::NodeSettings;
 use settings::{Backend, HostUrl, Settings, Tenants};
 use std::pin::{Pin, pin};
 use std::sync::Arc;
@@ -55,10 +58,19 @@ const OPEN_PAUSE: Duration = Duration::from_millis(500);
 /// Serves until SIGTERM or SIGINT arrives or the store fails. With a `registry`, a new member first
 /// discovers the other initial members.
 pub(crate) async fn serve(settings: &Settings, registry: Option<&Registry>) -> Result<()> {
+    serve_with(settings, registry, None).await
+}
+
+/// Like [`serve`], but with `node` the server is also a node of the sharded service.
+pub(crate) async fn serve_with(
+    settings: &Settings,
+    registry: Option<&Registry>,
+    node: Option<NodeSettings>,
+) -> Result<()> {
     abort_on_panic();
     let signals = Signals::listen()?;
     // Bind first, so that configuration errors surface before the data is touched.
-    let ports = bind(settings).await?;
+    let ports = bind(settings, node).await?;
     let outcome = open_and_serve(settings, registry, ports, signals).await;
     fdb::shut_down();
     outcome
@@ -127,7 +139,7 @@ async fn open_and_serve(
         peer_port,
         others,
     };
-    let outcome = serving.run(options, ports.served, stop).await;
+    let outcome = serving.run(options, ports.served, ports.node, stop).await;
     let closed = store.close().await.map_err(Error::from);
     if let Some(raft) = store.member()
         && let Some(reason) = raft.fork()
@@ -156,6 +168,7 @@ impl Serving<'_> {
         &self,
         options: Options,
         ports: Ports,
+        node: Option<shard::Node>,
         mut stop: Pin<&mut impl Future<Output = ()>>,
     ) -> Result<()> {
         let settings = self.settings;
@@ -197,6 +210,7 @@ impl Serving<'_> {
                 tracing::info!(urls = urls(listeners), "{what}");
             }
         }
+        let node = node.map(|it| it.start(&instance, &options.advertised.client_urls, &limits));
         notify_init("READY=1");
         let mut failure = None;
         let shutdown = async {
@@ -208,12 +222,18 @@ impl Serving<'_> {
             if let Some(port) = &self.peer_port {
                 port.stop_taking();
             }
+            if let Some(node) = &node {
+                node.stop();
+            }
         };
         let version = settings.version;
         let traffic = self.peer_port.as_ref().map(PeerPort::traffic);
         let metrics = Metrics::new(version, settings.slow_after, traffic.unwrap_or_default());
         match settings.tenants {
-            None => server::run(ports, instance.clone(), metrics, limits, shutdown).await,
+            None => {
+                let shard = node.as_ref().map(|node| &node.api);
+                server::run_with(ports, instance.clone(), metrics, limits, shard, shutdown).await;
+            }
             Some(Tenants {
                 rule,
                 open_max,
@@ -239,6 +259,7 @@ impl Serving<'_> {
                 closing.await.context("cannot close the tenant instances")?;
             }
         }
+        drop(node);
         if let Some(port) = &self.peer_port {
             port.drained().await;
         }
@@ -331,9 +352,10 @@ fn advertised(settings: &Settings, listeners: &[Listener]) -> Advertised {
 struct Listeners {
     served: Ports,
     peers: Vec<Listener>,
+    node: Option<shard::Node>,
 }
 
-async fn bind(settings: &Settings) -> Result<Listeners> {
+async fn bind(settings: &Settings, node: Option<NodeSettings>) -> Result<Listeners> {
     let tls = settings.tls.as_ref();
     let cluster = settings.group.as_ref();
     let of_peers = cluster.and_then(|cluster| cluster.tls.as_ref());
@@ -349,6 +371,10 @@ async fn bind(settings: &Settings) -> Result<Listeners> {
         peers: match cluster {
             Some(cluster) => bind_all(&cluster.listen, of_peers).await?,
             None => Vec::new(),
+        },
+        node: match node {
+            Some(node) => Some(shard::Node::bind(node, settings).await?),
+            None => None,
         },
         served: Ports {
             http: bind_all(&settings.listen_http, tls).await?,

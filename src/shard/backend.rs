@@ -6,18 +6,26 @@ use crate::pb::etcdserverpb::request_op::Request;
 use crate::pb::etcdserverpb::response_op::Response;
 use crate::pb::etcdserverpb::{
     Compare, DeleteRangeRequest, PutRequest, RangeRequest, RangeResponse, RequestOp, TxnRequest,
-    TxnResponse,
+    TxnResponse, WatchCreateRequest, WatchResponse,
 };
 use crate::pb::mvccpb::KeyValue;
 use bytes::Bytes;
+use futures_util::stream::BoxStream;
 use std::sync::Arc;
 use std::time::Duration;
-use tokio::time::Instant;
 
 /// How long an operation is retried before it fails.
 pub(super) const RETRY_TIMEOUT: Duration = Duration::from_secs(30);
 /// The delay between retries.
 pub(super) const RETRY_DELAY: Duration = Duration::from_millis(if cfg!(test) { 1 } else { 50 });
+/// The maximum keys and bytes per bulk write. The size stays below etcd's limit of 1.5 MiB.
+pub(super) const WRITE_KEYS: usize = 1000;
+pub(super) const WRITE_BYTES: usize = 1 << 20;
+/// The maximum number of keys per page.
+pub(super) const PAGE_KEYS: i64 = 1000;
+
+/// The responses to a watch.
+pub type WatchStream = BoxStream<'static, Result<WatchResponse, Fault>>;
 
 /// The reason a keyspace request failed.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -58,6 +66,16 @@ pub trait Keyspace: Clone + Send + Sync + 'static {
 
     /// Revokes a lease.
     fn revoke(&self, lease: i64) -> impl Future<Output = Result<(), Fault>> + Send;
+
+    /// Opens a watch. Without this method, a partition has no change log, and it is unavailable for
+    /// longer while it moves.
+    fn watch(
+        &self,
+        _request: WatchCreateRequest,
+    ) -> impl Future<Output = Result<WatchStream, Fault>> + Send {
+        let unsupported = Error::Unsupported("this keyspace does not support watches");
+        std::future::ready(Err(Fault::Refused(unsupported)))
+    }
 }
 
 /// Returns a compare that succeeds if the key's value equals `value`.
@@ -158,45 +176,88 @@ pub(super) fn get_results(response: TxnResponse) -> impl Iterator<Item = Option<
     range_responses(response).map(|found| found.kvs.into_iter().next())
 }
 
-/// A keyspace and the name that identifies it in errors.
-#[derive(Debug, Clone)]
-pub struct Group<K> {
-    /// The group name.
-    pub name: String,
-    /// The handle to its keyspace.
-    pub keyspace: K,
+/// Returns a keys-only range request. A `limit` of 0 means no limit.
+pub(super) fn keys_only(start: &Bytes, end: &Bytes, limit: i64) -> RangeRequest {
+    RangeRequest {
+        keys_only: true,
+        ..with_values(start, end, limit)
+    }
 }
 
-impl<K: Keyspace> Group<K> {
-    /// Executes an idempotent transaction, retrying while the outcome is unknown.
-    pub async fn txn(&self, request: TxnRequest) -> Result<TxnResponse, super::Error> {
-        let deadline = Instant::now() + RETRY_TIMEOUT;
-        loop {
-            match self.keyspace.txn(request.clone()).await {
-                Ok(response) => return Ok(response),
-                Err(fault) => self.back_off(fault, deadline).await?,
+/// Returns a range request for keys and values. A `limit` of 0 means no limit.
+pub(super) fn with_values(start: &Bytes, end: &Bytes, limit: i64) -> RangeRequest {
+    RangeRequest {
+        key: start.clone(),
+        range_end: end.clone(),
+        limit,
+        ..RangeRequest::default()
+    }
+}
+
+/// Returns a transaction that runs `success` if all of `compare` hold.
+pub(super) fn when(compare: Vec<Compare>, success: Vec<RequestOp>) -> TxnRequest {
+    TxnRequest {
+        compare,
+        success,
+        failure: Vec::new(),
+    }
+}
+
+/// Returns an operation that sets a key unless its value is already greater.
+pub(super) fn raise(key: &Bytes, value: Bytes) -> RequestOp {
+    let bound = TargetUnion::Value(value.clone());
+    let is_greater = compare(key, CompareResult::Greater, CompareTarget::Value, bound);
+    operation(Request::RequestTxn(TxnRequest {
+        compare: vec![is_greater],
+        success: Vec::new(),
+        failure: vec![put(key, value, 0)],
+    }))
+}
+
+/// Packs any number of operations into nested transactions.
+///
+/// etcd allows 128 operations, but it counts only the widest list on each level of nesting. A tree
+/// with a small fan-out therefore holds far more.
+pub(super) fn nest(mut operations: Vec<RequestOp>) -> Vec<RequestOp> {
+    const FLAT_MAX: usize = 100;
+    const FAN_OUT: usize = 24;
+    if operations.len() <= FLAT_MAX {
+        return operations;
+    }
+    while operations.len() > FAN_OUT {
+        let mut rest = std::mem::take(&mut operations).into_iter();
+        while rest.len() > 0 {
+            let nested = when(Vec::new(), rest.by_ref().take(FAN_OUT).collect());
+            operations.push(operation(Request::RequestTxn(nested)));
+        }
+    }
+    operations
+}
+
+/// Splits `items` into batches of at most `max_items` items and `WRITE_BYTES` bytes. A larger item
+/// gets its own batch.
+pub(crate) fn batches<T>(
+    items: Vec<T>,
+    max_items: usize,
+    size: impl Fn(&T) -> usize,
+) -> Vec<Vec<T>> {
+    let mut parts: Vec<Vec<T>> = Vec::new();
+    let mut bytes = 0;
+    for item in items {
+        let size = size(&item);
+        match parts.last_mut() {
+            Some(part) if part.len() < max_items && bytes + size <= WRITE_BYTES => part.push(item),
+            _ => {
+                parts.push(vec![item]);
+                bytes = 0;
             }
         }
+        bytes += size;
     }
+    parts
+}
 
-    /// Grants a lease, retrying while the outcome is unknown. A lease whose response was lost
-    /// simply expires.
-    pub async fn grant(&self, seconds: i64) -> Result<i64, super::Error> {
-        let deadline = Instant::now() + RETRY_TIMEOUT;
-        loop {
-            match self.keyspace.grant(seconds).await {
-                Ok(lease) => return Ok(lease),
-                Err(fault) => self.back_off(fault, deadline).await?,
-            }
-        }
-    }
-
-    /// Sleeps before a retry. Fails if the request was rejected or the deadline has passed.
-    async fn back_off(&self, fault: Fault, deadline: Instant) -> Result<(), super::Error> {
-        if matches!(fault, Fault::Refused(_)) || Instant::now() >= deadline {
-            return Err(fault.into_error(&self.name));
-        }
-        tokio::time::sleep(RETRY_DELAY).await;
-        Ok(())
-    }
+/// Returns the smallest key after `key`.
+pub(super) fn successor(key: &Bytes) -> Bytes {
+    [key, &b"\0"[..]].concat().into()
 }

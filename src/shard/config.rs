@@ -7,8 +7,8 @@ use bytes::Bytes;
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de::Error as _};
 use std::collections::BTreeMap;
 
-/// The ID of the initial partition. Later partitions take the number of the configuration that
-/// creates them.
+/// The ID of the initial partition. By default, later partitions take the number of the
+/// configuration that creates them.
 pub(super) const FIRST_PARTITION: u64 = 1;
 
 /// One numbered version of the partition assignment, stored in the master keyspace.
@@ -30,7 +30,7 @@ pub struct Configuration {
 /// A key range that extends to the start of the next partition.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Partition {
-    /// The partition ID, which is never reused.
+    /// The partition ID.
     pub id: u64,
     /// The first key.
     #[serde(
@@ -63,7 +63,7 @@ pub enum Task {
         /// The group name.
         group: String,
     },
-    /// Splits a partition in two.
+    /// Splits a partition in two. A split at its first key only changes its ID.
     Split {
         /// The existing partition.
         partition: u64,
@@ -100,7 +100,8 @@ pub enum Task {
         #[serde(default, skip_serializing_if = "Option::is_none")]
         left: Option<(u64, String)>,
     },
-    /// Deletes a partition's keys from a group that does not own it.
+    /// Deletes a partition's keys from a group that does not own it. Only release 6bc1a0a starts
+    /// this task; later releases delete such keys in the background.
     Clear {
         /// The partition to delete.
         partition: u64,
@@ -199,6 +200,12 @@ impl Configuration {
         self.owned_by(group).count()
     }
 
+    /// Returns each partition with the start of its successor, if any.
+    pub(crate) fn ranges(&self) -> Vec<(&Partition, Option<&Bytes>)> {
+        let ends = self.partitions.iter().skip(1).map(|it| Some(&it.start));
+        self.partitions.iter().zip(ends.chain([None])).collect()
+    }
+
     /// Returns the fence value of a partition assigned by configuration `since`.
     pub(super) fn fence_value(&self, since: u64) -> String {
         format!("{} {}", self.plane, number_text(since))
@@ -289,12 +296,29 @@ impl Configuration {
         if partition.start == at {
             return Err(Error::Refused("a partition already starts at that key"));
         }
-        let task = Task::Split {
-            partition: partition.id,
+        self.split_as(at, self.unused_id(0))
+    }
+
+    /// Returns the next configuration, which starts giving the keys from `at` to the end of their
+    /// partition to partition `new`.
+    pub(super) fn split_as(&self, at: &[u8], new: u64) -> Result<Self> {
+        if self.find(new).is_ok() {
+            return Err(Error::Refused("a partition with that ID already exists"));
+        }
+        self.next_with_task(Task::Split {
+            partition: self.partition_of(at).ok_or(Error::NoGroups)?.id,
             at: Bytes::copy_from_slice(at),
-            new: self.number + 1,
-        };
-        self.next_with_task(task)
+            new,
+        })
+    }
+
+    /// Returns an ID for a new partition, other than `reserved`.
+    pub(super) fn unused_id(&self, reserved: u64) -> u64 {
+        let mut id = self.number + 1;
+        while id == reserved || self.find(id).is_ok() {
+            id += 1;
+        }
+        id
     }
 
     /// Returns the next configuration, which starts merging a partition with its successor.
@@ -358,8 +382,7 @@ impl Configuration {
         Some((partition.id, least.clone()))
     }
 
-    /// Returns the next configuration, with the current change applied. A cleanup task may follow
-    /// it.
+    /// Returns the next configuration, with the current change applied.
     pub(super) fn completed(&self) -> Result<Self> {
         let mut next = self.clone();
         next.number += 1;
@@ -383,7 +406,10 @@ impl Configuration {
                     start: at,
                     ..next.partitions[index].clone()
                 };
-                next.partitions.insert(index + 1, new);
+                match new.start == next.partitions[index].start {
+                    true => next.partitions[index] = new,
+                    false => next.partitions.insert(index + 1, new),
+                }
             }
             Task::Merge {
                 partition,
@@ -397,19 +423,13 @@ impl Configuration {
             Task::Move { partition, to } => {
                 let index = next.index_of(partition)?;
                 next.partitions[index].since = number;
-                let group = std::mem::replace(&mut next.partitions[index].group, to);
-                let task = Task::Clear { partition, group };
-                next.change = Some(Change { number, task });
+                next.partitions[index].group = to;
             }
-            Task::Keep { group, left } => {
+            Task::Keep { group, .. } => {
                 let partitions = next.partitions.iter_mut();
                 for partition in partitions.filter(|partition| partition.group == group) {
                     partition.since = number;
                 }
-                next.change = left.map(|(partition, group)| Change {
-                    number,
-                    task: Task::Clear { partition, group },
-                });
             }
             Task::Clear { .. } => {}
         }
@@ -441,107 +461,4 @@ impl Configuration {
 
 #[cfg(test)]
 #[allow(clippy::unwrap_used)]
-mod tests {
-    use super::*;
-    use proptest::prelude::*;
-
-    fn with_groups(groups: usize) -> Configuration {
-        let mut configuration = Configuration::default();
-        for group in 0..groups {
-            let joined = configuration.joined(&format!("g{group}"), Vec::new());
-            configuration = joined.unwrap();
-            if configuration.change.is_some() {
-                configuration = configuration.completed().unwrap();
-            }
-        }
-        configuration
-    }
-
-    fn finished(ordered: Result<Configuration>) -> Configuration {
-        let mut configuration = ordered.unwrap();
-        while configuration.change.is_some() {
-            configuration = configuration.completed().unwrap();
-        }
-        configuration
-    }
-
-    #[test]
-    fn only_one_change_runs_at_a_time() {
-        let ordered = with_groups(1).split(b"m").unwrap();
-        let busy = |result: Result<Configuration>| matches!(result, Err(Error::Busy(_)));
-        assert!(busy(ordered.split(b"x")) && busy(ordered.joined("new", Vec::new())));
-        assert!(busy(ordered.joined("g0", Vec::new())));
-    }
-
-    #[test]
-    fn invalid_changes_are_rejected() {
-        let one = with_groups(2);
-        assert_eq!(Configuration::default().split(b"m"), Err(Error::NoGroups));
-        assert_eq!(one.moved(7, "g1"), Err(Error::NoSuchPartition(7)));
-        let (id, owner) = (one.partitions[0].id, &one.partitions[0].group);
-        assert_eq!(one.moved(id, "g7"), Err(Error::NoSuchGroup("g7".into())));
-        for refused in [
-            one.moved(id, owner),
-            one.merged(id),
-            one.left(owner),
-            one.split(b""),
-        ] {
-            assert!(matches!(refused, Err(Error::Refused(_))), "{refused:?}");
-        }
-        let two = finished(finished(one.split(b"m")).moved(id, "g1"));
-        assert!(matches!(two.merged(id), Err(Error::Refused(_))));
-    }
-
-    #[test]
-    fn leaving_group_is_drained_evenly() {
-        let mut configuration = with_groups(3);
-        for at in [b"b", b"d", b"f", b"h", b"j", b"l", b"n", b"p"] {
-            configuration = finished(configuration.split(at));
-        }
-        let mut moves = 0;
-        while let Some((id, to)) = configuration.next_move(None) {
-            configuration = finished(configuration.moved(id, &to));
-            moves += 1;
-        }
-        assert_eq!(moves, 6);
-        while let Some((id, to)) = configuration.next_move(Some("g0")) {
-            configuration = finished(configuration.moved(id, &to));
-            moves += 1;
-        }
-        assert_eq!(moves, 9);
-        let configuration = configuration.left("g0").unwrap();
-        let loads = ["g0", "g1", "g2"].map(|group| configuration.load(group));
-        assert_eq!(loads[0], 0);
-        assert!(loads[1].abs_diff(loads[2]) <= 1, "{loads:?}");
-    }
-
-    proptest! {
-        #[test]
-        fn each_key_is_always_in_one_partition(
-            steps in prop::collection::vec((0..3u8, any::<[u8; 2]>(), 0..9usize), 0..40)
-        ) {
-            let mut configuration = with_groups(3);
-            for (kind, key, choice) in steps {
-                let id = configuration.partitions[choice % configuration.partitions.len()].id;
-                let ordered = match kind {
-                    0 => configuration.split(&key),
-                    1 => configuration.merged(id),
-                    _ => configuration.moved(id, &format!("g{}", choice % 3)),
-                };
-                if ordered.is_ok() {
-                    configuration = finished(ordered);
-                }
-                let partitions = &configuration.partitions;
-                prop_assert!(partitions[0].start.is_empty());
-                prop_assert!(partitions.is_sorted_by(|one, next| one.start < next.start));
-                let ids: std::collections::BTreeSet<_> = partitions.iter().map(|it| it.id).collect();
-                prop_assert_eq!(ids.len(), partitions.len());
-                let partition = configuration.partition_of(&key).unwrap();
-                let (_, end) = configuration.find(partition.id).unwrap();
-                prop_assert!(partition.start <= key[..] && end.is_none_or(|end| *end > key[..]));
-                let text = serde_json::to_string(&configuration).unwrap();
-                prop_assert_eq!(serde_json::from_str::<Configuration>(&text).unwrap(), configuration.clone());
-            }
-        }
-    }
-}
+mod tests;

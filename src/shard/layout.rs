@@ -5,13 +5,21 @@ use bytes::Bytes;
 /// The prefix of all keys that the sharded plane stores.
 const PREFIX: &str = "kvtool/shard/";
 
+/// A range of storage keys: the first key, and the first key after the range.
+pub(super) type Range = (Bytes, Bytes);
+
+/// Returns the user key of a storage key in a [`data_range`].
+pub(super) fn user_key(key: &Bytes) -> Bytes {
+    key.slice(PREFIX.len() + b"d/".len()..)
+}
+
 /// Returns the storage key of a user key.
 pub(super) fn data_key(key: &[u8]) -> Bytes {
     [PREFIX.as_bytes(), b"d/", key].concat().into()
 }
 
 /// Returns the storage range of the user keys in `[start, end)`. `None` means no upper bound.
-pub(super) fn data_range(start: &[u8], end: Option<&[u8]>) -> (Bytes, Bytes) {
+pub(super) fn data_range(start: &[u8], end: Option<&[u8]>) -> Range {
     // '0' is the byte after '/', so "d0" sorts after every key that starts with "d/".
     let all = || [PREFIX.as_bytes(), b"d0"].concat().into();
     (data_key(start), end.map_or_else(all, data_key))
@@ -26,7 +34,7 @@ pub(super) fn fence_key(partition: u64) -> Bytes {
 }
 
 /// Returns the range of all fences.
-pub(super) fn fence_range() -> (Bytes, Bytes) {
+pub(super) fn fence_range() -> Range {
     (format!("{PREFIX}p/").into(), format!("{PREFIX}p0").into())
 }
 
@@ -46,19 +54,53 @@ pub(super) fn change_key() -> Bytes {
     format!("{PREFIX}change").into()
 }
 
-/// Returns the key of a session's floor: the lowest sequence number it may still write with.
-pub(super) fn floor_key(session: u64) -> Bytes {
-    format!("{PREFIX}f/{session:016x}").into()
+/// Returns the key whose create revision is the point from which the group served a partition
+/// under the assignment `since`.
+pub(super) fn origin_key(partition: u64, since: u64) -> Bytes {
+    format!("{PREFIX}o/{partition:016x}/{since:016x}").into()
 }
 
-/// Returns the key of the marker that records a completed write of a session.
-pub(super) fn done_key(session: u64, number: u64) -> Bytes {
-    format!("{PREFIX}s/{session:016x}/{}", number_text(number)).into()
+/// Returns the key of the latest timestamp that a write to the partition has received.
+pub(super) fn clock_key(partition: u64) -> Bytes {
+    format!("{PREFIX}t/{partition:016x}").into()
 }
 
-/// Returns the range of all completion markers.
-pub(super) fn done_range() -> (Bytes, Bytes) {
+/// Returns the key of a client's floor: the lowest request number that it may still use.
+pub(super) fn floor_key(client: u128) -> Bytes {
+    format!("{PREFIX}s/r/{client:032x}").into()
+}
+
+/// Returns whether `key` is the floor of some client.
+pub(super) fn is_floor_key(key: &[u8]) -> bool {
+    let client = key.strip_prefix(PREFIX.as_bytes());
+    let client = client.and_then(|rest| rest.strip_prefix(b"s/r/"));
+    client.is_some_and(|client| !client.contains(&b'/'))
+}
+
+/// Returns the key of the marker that records a completed write of a client.
+pub(super) fn done_key(client: u128, number: u64) -> Bytes {
+    format!("{PREFIX}s/r/{client:032x}/{number:016x}").into()
+}
+
+/// Returns the key of the marker that records a write with an idempotency key.
+pub(super) fn idempotency_key(digest: u128) -> Bytes {
+    format!("{PREFIX}s/k/{digest:032x}").into()
+}
+
+/// Returns the range of all markers and floors. Release 6bc1a0a keeps its markers in the same
+/// range, and copies all of it when it moves a partition.
+pub(super) fn done_range() -> Range {
     (format!("{PREFIX}s/").into(), format!("{PREFIX}s0").into())
+}
+
+/// Returns the range of everything that the sharded plane stores.
+pub(super) fn whole_range() -> Range {
+    (PREFIX.into(), "kvtool/shard0".into())
+}
+
+/// Decodes the result of [`number_text`].
+pub(super) fn parse_number(text: &[u8]) -> Option<u64> {
+    u64::from_str_radix(str::from_utf8(text).ok()?, 16).ok()
 }
 
 /// Encodes a number so that text order matches numeric order.
@@ -79,6 +121,7 @@ mod tests {
         let (first, last) = fence_range();
         assert!((first..last).contains(&fence_key(u64::MAX)));
         let (first, last) = done_range();
-        assert!((first..last).contains(&done_key(u64::MAX, u64::MAX)));
+        assert!((first..last).contains(&done_key(u128::MAX, u64::MAX)));
+        assert!(is_floor_key(&floor_key(7)) && !is_floor_key(&done_key(7, 1)));
     }
 }

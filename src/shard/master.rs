@@ -1,7 +1,8 @@
 //! Stores configurations in the master keyspace.
 
-use super::backend::{Group, Keyspace, get, get_results, mod_revision_equals, put};
+use super::backend::{Keyspace, get, get_results, mod_revision_equals, put};
 use super::config::Configuration;
+use super::group::Group;
 use super::{Error, Result};
 use crate::pb::etcdserverpb::TxnRequest;
 use crate::pb::mvccpb::KeyValue;
@@ -35,7 +36,7 @@ pub struct Stored {
 }
 
 /// The keyspace that holds all configurations.
-#[derive(Debug, Clone)]
+#[derive(Clone)]
 pub struct Master<K>(pub Group<K>);
 
 /// Returns the key of the configuration with this number.

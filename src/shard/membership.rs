@@ -4,20 +4,29 @@
 //! planes. Its change record shows how current it is: a different keyspace with the same name has
 //! not seen the group's latest assignments.
 
-use super::backend::{Group, Keyspace, delete, mod_revision_equals, put};
+use super::backend::{Keyspace, delete, mod_revision_equals, put, when};
 use super::config::Configuration;
+use super::group::Group;
 use super::layout::{change_key, data_range, name_key, name_text, number_text};
-use super::operator::{
-    Operator, PAGE_KEYS, Record, WRONG_KEYSPACE, keys_only, read, read_key, successor,
-};
+use super::lock::{Record, WRONG_KEYSPACE};
+use super::operator::Operator;
 use super::{Error, Result};
 use crate::pb::etcdserverpb::TxnRequest;
 use bytes::Bytes;
 use std::time::Duration;
 use tokio::time::timeout;
+use tonic::Code;
 
 /// The timeout for reading the change record of each other group.
 const PROBE_TIMEOUT: Duration = Duration::from_secs(2);
+
+/// Rejects a group name that would be awkward in messages and records.
+pub(crate) fn check_group_name(name: &str) -> Result<(), &'static str> {
+    match (1..=255).contains(&name.len()) && !name.contains(char::is_control) {
+        true => Ok(()),
+        false => Err("a group name must have 1 to 255 bytes and no control characters"),
+    }
+}
 
 impl<K: Keyspace> Operator<K> {
     /// Adds a group or updates its URLs. The first group is assigned all keys. With `force`, the
@@ -34,6 +43,7 @@ impl<K: Keyspace> Operator<K> {
         }
         self.check_newest(name).await?;
         let group = self.0.group_at(name, &endpoints)?;
+        group.probe().await?;
         let state = |known: &Configuration| (known.groups.contains_key(name), known.load(name) > 0);
         let before = state(&self.verify_or_claim(&group, force).await?);
         let joined = |known: &Configuration| match state(known) == before {
@@ -45,13 +55,44 @@ impl<K: Keyspace> Operator<K> {
         self.run_change(joined).await
     }
 
+    /// Adds this shard node's group, or updates its URLs if they do not include `own`. Returns
+    /// whether the configuration already listed the node. With `has_joined`, a missing group has left
+    /// and is not added again.
+    pub(crate) async fn register(
+        &self,
+        own: &[String],
+        mut urls: Vec<String>,
+        has_joined: bool,
+    ) -> Result<bool> {
+        let name = self.0.home().unwrap_or_default();
+        let known = self.configuration(None).await?;
+        if has_joined {
+            known.endpoints(name)?;
+        }
+        if let Some(listed) = known.groups.get(name) {
+            // Another cluster that was given the same group name must not take the group over.
+            Record::load(&known, &self.0.group(&known, name)?).await?;
+            if own.iter().any(|url| listed.contains(url)) {
+                return Ok(true);
+            }
+        }
+        urls.extend_from_slice(own);
+        urls.sort();
+        urls.dedup();
+        self.join(name, urls, false).await?;
+        Ok(false)
+    }
+
     /// Fails if another reachable group has seen a later configuration. The master keyspace was
     /// then restored from a backup, and following its old configuration would delete newer writes.
     async fn check_newest(&self, joining: &str) -> Result<()> {
         let known = self.configuration(None).await?;
-        for name in known.groups.keys().filter(|name| *name != joining) {
+        for name in known.groups.keys() {
+            if name == joining {
+                continue;
+            }
             let group = self.0.group(&known, name)?;
-            let result = timeout(PROBE_TIMEOUT, read_key(&group, &change_key())).await;
+            let result = timeout(PROBE_TIMEOUT, group.read_key(&change_key())).await;
             if let Ok(Ok(Some(record))) = result
                 && Record::read(&record.value)?.number > known.number
                 && self.configuration(None).await? == known
@@ -69,13 +110,18 @@ impl<K: Keyspace> Operator<K> {
     async fn verify_or_claim(&self, group: &Group<K>, force: bool) -> Result<Configuration> {
         loop {
             // The transaction below detects any change made after these reads.
-            let record = read_key(group, &change_key()).await?;
+            let record = group.read_key(&change_key()).await?;
             let record_at = record.as_ref().map_or(0, |it| it.mod_revision);
-            let found = read_key(group, &name_key()).await?;
+            let found = group.read_key(&name_key()).await?;
             let known = self.configuration(None).await?;
             known.next()?;
             let text = name_text(&known.plane, &group.name);
             let is_named = found.as_ref().map(|found| found.value == text);
+            if let Some(found) = &found
+                && is_named == Some(false)
+            {
+                return Err(already_a_group(&known, &found.value));
+            }
             let record = record.map(|it| Record::read(&it.value)).transpose()?;
             let seen = record.filter(|_| is_named == Some(true));
             let seen = seen.map_or(0, |record| record.number);
@@ -83,12 +129,6 @@ impl<K: Keyspace> Operator<K> {
                 Some(since) if seen >= since => return Ok(known),
                 Some(_) if !force => return Err(WRONG_KEYSPACE),
                 _ => {}
-            }
-            if is_named == Some(false) {
-                return Err(Error::Refused(
-                    "that keyspace is already a group of this or another plane: if its data \
-                     is no longer needed, delete its keys under kvtool/shard/",
-                ));
             }
             // The new record fences off all earlier changes.
             let newest = Record {
@@ -124,7 +164,7 @@ impl<K: Keyspace> Operator<K> {
             known.endpoints(name)?;
             if known.load(name) == 0 {
                 let group = self.0.group(&known, name)?;
-                let found = read_key(&group, &name_key()).await;
+                let found = group.read_key(&name_key()).await;
                 self.run_change(|known| known.left(name)).await?;
                 return match found {
                     Ok(Some(found)) => release(&group, found.mod_revision).await,
@@ -136,33 +176,46 @@ impl<K: Keyspace> Operator<K> {
                     }
                 };
             }
-            let next = known.next_move(Some(name));
-            let (id, to) = next.ok_or(Error::Refused("no other group can take its partitions"))?;
+            let last = "no other group can take its partitions: the last group cannot leave";
+            let (id, to) = known.next_move(Some(name)).ok_or(Error::Refused(last))?;
             self.relocate(id, &to).await?;
         }
     }
 }
 
-/// Deletes the leftovers of canceled changes from a keyspace, then its group name. Stops if the
-/// keyspace has rejoined. Session keys expire with their leases.
-async fn release<K: Keyspace>(group: &Group<K>, named_at: i64) -> Result<()> {
-    let delete = async |start: &Bytes, end: &Bytes| {
-        let request = TxnRequest {
-            compare: vec![mod_revision_equals(&name_key(), named_at)],
-            success: vec![delete(start, end)],
-            failure: Vec::new(),
-        };
-        group.txn(request).await
+/// Returns the error for joining with a keyspace whose name record is `text`.
+fn already_a_group(known: &Configuration, text: &[u8]) -> Error {
+    let text = String::from_utf8_lossy(text);
+    let (plane, group) = text.split_once(' ').unwrap_or_default();
+    let name = group.escape_debug();
+    let problem = if plane != known.plane {
+        format!(
+            "it is group {name} of another sharded service ({}): remove it there with `kvtool \
+             shard leave`",
+            plane.escape_debug()
+        )
+    } else if known.groups.contains_key(group) {
+        format!(
+            "it is already group {name}: give the URLs of another cluster, or first run `kvtool \
+             shard leave {name}`"
+        )
+    } else {
+        format!("it was group {name}, which has left: join it under that name")
     };
-    let (start, end) = data_range(b"", None);
-    loop {
-        let page = read(group, keys_only(&start, &end, PAGE_KEYS)).await?;
-        let Some(last) = page.kvs.last() else {
-            delete(&name_key(), &Bytes::new()).await?;
-            return Ok(());
-        };
-        if !delete(&start, &successor(&last.key)).await?.succeeded {
-            return Ok(());
-        }
+    Error::rejected(
+        "the keyspace at these URLs",
+        Code::FailedPrecondition,
+        problem,
+    )
+}
+
+/// Deletes the keys of former partitions from a keyspace, then its group name. Stops if the
+/// keyspace has rejoined.
+async fn release<K: Keyspace>(group: &Group<K>, named_at: i64) -> Result<()> {
+    let guard = vec![mod_revision_equals(&name_key(), named_at)];
+    if group.clear(&data_range(b"", None), &guard).await? {
+        let unname = vec![delete(&name_key(), &Bytes::new())];
+        group.txn(when(guard, unname)).await?;
     }
+    Ok(())
 }

@@ -4,34 +4,71 @@
 //! group. It is stored in the master keyspace, which may also be a group. Everything uses etcd
 //! transactions, so a group can be a kvtool Raft cluster, kvtool servers on FoundationDB, or etcd.
 //!
-//! - `config`: the partition assignment and its transitions, without I/O.
-//! - `layout`: the keys in a group's keyspace. Every transaction checks the partition's fence, so
-//!   clients need no timely notice of a move.
-//! - `backend`: the interface to a keyspace.
-//! - `master`: storage of the configuration.
-//! - `session`: deduplication of retried writes.
-//! - `router`: routing of reads and writes to the owning group.
-//! - `membership`: adding and removing groups.
-//! - `operator`: moving, splitting and merging partitions, and resuming interrupted changes.
+//! Each module imports only from its own group and the groups below it.
 //!
-//! ADR 37 explains the design, and `docs/LAYOUT.md` describes the stored records.
+//! - Operations on the assignment: `operator` runs changes and resumes interrupted ones, and
+//!   `transfer` copies a moving partition under a `lock`. `membership` adds and removes groups,
+//!   `partitions` adds and removes partitions, `balance` evens out sizes, and `cleanup` deletes
+//!   what moves leave behind.
+//! - Operations on data: `read`, `write` (with `full_group`), `changes`, `snapshot` and `usage`.
+//!   `service` puts the [`pipeline`] in front of the writes.
+//! - Routing: `router` finds the owner of a key, `retry` paces the attempts of one `request`, and
+//!   `session` numbers writes so that retries are recognized.
+//! - Storage: `config` is the partition assignment, and `master` stores it. `layout` names the keys
+//!   in a group's keyspace. Every transaction checks the partition's fence, so clients need no
+//!   timely notice of a move.
+//! - Access to keyspaces: `backend` is the interface, `group` adds retries, `local` calls the
+//!   keyspace in this process, and `history` reads past and future changes.
+//!
+//! ADRs 37, 47 and 48 explain the design, and `docs/LAYOUT.md` describes the stored records.
 
 mod backend;
+mod balance;
+mod changes;
+mod cleanup;
 mod config;
+mod full_group;
+mod group;
+mod history;
 mod layout;
+mod local;
+mod lock;
 mod master;
 mod membership;
 mod operator;
+mod partitions;
+pub mod pipeline;
+mod read;
+mod request;
+mod retry;
 mod router;
+mod service;
 mod session;
+pub(crate) mod snapshot;
 #[cfg(test)]
 #[allow(clippy::unwrap_used)]
 mod tests;
+mod transfer;
+mod usage;
+mod write;
 
-pub use backend::{Fault, Keyspace};
+pub use backend::{Fault, Keyspace, WatchStream};
 pub use config::{Change, Configuration, Partition, Task};
 pub use operator::Operator;
-pub use router::{Router, Write};
+pub use read::Page;
+pub use request::{
+    Batch, Condition, DataError, Identity, Operation, Outcome, Version, Versions, Write,
+    WriteRequest,
+};
+pub use router::Router;
+pub use session::{ClientId, RequestId};
+
+pub(crate) use backend::batches;
+pub(crate) use membership::check_group_name;
+pub(crate) use read::{Scanner, prefix_end};
+pub(crate) use service::DataPlane;
+pub(crate) use session::{CLIENT_TTL, Session, Ticket};
+pub(crate) use usage::Usage;
 
 use std::sync::Arc;
 use tonic::Code;
@@ -81,10 +118,10 @@ pub enum Error {
     /// An atomic write spans more than one partition.
     #[error("the keys span several partitions: only keys of one partition can be written together")]
     SeveralPartitions,
-    /// A group's keyspace rejected the request.
+    /// A group's keyspace rejected the request, or the request is invalid for the named object.
     #[error("{group}: {error}")]
     Keyspace {
-        /// The group name, or `the master`.
+        /// The group name, `the master`, or the object that the error is about.
         group: String,
         /// The error that the keyspace returned.
         error: crate::error::Error,
@@ -111,6 +148,17 @@ pub enum Error {
 }
 
 impl Error {
+    /// Returns an error that says what is wrong with `subject`.
+    pub(crate) fn rejected(subject: impl ToString, code: Code, problem: impl ToString) -> Self {
+        Self::Keyspace {
+            group: subject.to_string(),
+            error: crate::error::Error::Relayed {
+                code,
+                text: problem.to_string().into(),
+            },
+        }
+    }
+
     /// Returns whether a group rejected the write because it is out of space.
     pub fn is_full(&self) -> bool {
         matches!(self, Self::Keyspace { error, .. } if *error == crate::error::Error::NoSpace)
@@ -136,5 +184,11 @@ impl From<Error> for crate::error::Error {
             code,
             text: error.to_string().into(),
         }
+    }
+}
+
+impl From<Error> for tonic::Status {
+    fn from(error: Error) -> Self {
+        crate::error::Error::from(error).into()
     }
 }

@@ -1,25 +1,28 @@
-//! Routes reads and writes to the group that owns the key.
+//! Finds the group that owns a key, from a cached configuration.
 
-use super::backend::{
-    Fault, Group, Keyspace, RETRY_DELAY, RETRY_TIMEOUT, delete, get, get_results,
-    mod_revision_equals, put, value_equals, value_less_than,
-};
+use super::backend::{Keyspace, value_equals};
 use super::config::{Configuration, Partition};
-use super::layout::{data_key, done_key, fence_key, floor_key, number_text};
+use super::group::Group;
+use super::layout::fence_key;
 use super::master::{Master, Stored};
-use super::session::{LEASE_SECONDS, Session, Sessions, Ticket};
+use super::request::DataError;
+use super::retry::Retry;
+use super::session::{ClientId, ROUTER_TTL, Session, SharedLease, Ticket, wall_clock};
 use super::{Error, Result};
-use crate::error;
-use crate::pb::etcdserverpb::{Compare, RequestOp, TxnRequest};
+use crate::mvcc::Instance;
+use crate::pb::etcdserverpb::Compare;
+use crate::pb::kvtool::data::v1 as pb;
 use bytes::Bytes;
 use futures_util::FutureExt;
-use parking_lot::Mutex;
-use std::collections::{BTreeMap, HashMap};
-use std::sync::Arc;
+use futures_util::future::join_all;
+use parking_lot::{Mutex, RwLock};
+use std::collections::HashMap;
+use std::sync::atomic::AtomicU64;
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 use tokio::time::{Instant, timeout, timeout_at};
 
-/// The timeout for reloading the configuration when a group does not respond.
+/// The timeout for reloading a configuration that may well be current.
 const REFRESH_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// Reads and writes keys in any group. Clones share their state and session.
@@ -33,118 +36,101 @@ impl<K> Clone for Router<K> {
 
 struct Inner<K> {
     master: Master<K>,
-    known: Mutex<CachedConfiguration>,
+    /// The name and keyspace of the group that this process serves, on a shard node.
+    home: Option<(String, Instance)>,
+    /// The cached configuration, and when it was last confirmed to be the newest.
+    known: RwLock<(Arc<Table<K>>, Option<Instant>)>,
     loading: tokio::sync::Mutex<()>,
     /// Keyspace handles, by server URLs.
     keyspaces: Mutex<HashMap<Vec<String>, K>>,
-    sessions: Sessions,
+    session: Mutex<Option<Arc<Session>>>,
+    /// The latest timestamp that this process has issued or seen.
+    clock: AtomicU64,
 }
 
-#[derive(Clone)]
-struct CachedConfiguration {
+/// A configuration with the routes to its partitions, which are built on first use.
+struct Table<K> {
     stored: Arc<Stored>,
-    at: Option<Instant>,
+    routes: Vec<OnceLock<Arc<Route<K>>>>,
 }
 
-/// A write operation.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub enum Write {
-    /// Atomically puts keys of one partition.
-    Put(BTreeMap<Bytes, Bytes>),
-    /// Appends to a key's value.
-    Append(Bytes, Bytes),
-    /// Deletes a key if it exists.
-    Remove(Bytes),
+impl<K> Table<K> {
+    fn new(stored: Arc<Stored>) -> Arc<Self> {
+        let partitions = stored.configuration.partitions.iter();
+        let routes = partitions.map(|_| OnceLock::new()).collect();
+        Arc::new(Self { stored, routes })
+    }
+
+    fn index_of(&self, key: &[u8]) -> Option<usize> {
+        let partitions = &self.stored.configuration.partitions;
+        let after = partitions.partition_point(|partition| partition.start <= key);
+        after.checked_sub(1)
+    }
 }
 
 /// The group that owns a partition, and the fence that proves it.
-struct Route<K> {
-    group: Group<K>,
-    fence: Bytes,
-    fence_value: String,
+pub(super) struct Route<K> {
+    pub(super) group: Group<K>,
+    pub(super) partition: u64,
+    /// The first key after the partition, unless it is the last one.
+    pub(super) end: Option<Bytes>,
+    pub(super) fence: Bytes,
+    pub(super) fence_value: Bytes,
+    /// The master's revision of the configuration.
+    pub(super) revision: i64,
+    /// The lease for the markers of idempotency keys.
+    pub(super) lease: SharedLease,
 }
 
 impl<K> Route<K> {
-    fn fence_compare(&self) -> Compare {
+    pub(super) fn fence_compare(&self) -> Compare {
         value_equals(&self.fence, self.fence_value.clone())
     }
+
+    /// Returns whether the partition extends to `key`.
+    pub(super) fn reaches(&self, key: &[u8]) -> bool {
+        self.end.as_ref().is_none_or(|end| *key < end[..])
+    }
 }
 
-/// The retry state of one request.
-struct Retry {
-    deadline: Instant,
-    /// The revision of the configuration that proved stale, and when that was detected.
-    stale: Option<(i64, Instant)>,
-    /// The last group that failed to respond, and the reason.
-    unresponsive: Option<(String, Arc<str>)>,
-    /// The group that may have applied the write, and the session lease that its completion marker
-    /// would be attached to.
-    marker_lease: Option<(String, i64)>,
+/// Returns the name and URLs of a group.
+pub(super) fn describe_group(known: &Configuration, name: &str) -> pb::Group {
+    pb::Group {
+        name: name.to_owned(),
+        urls: known.groups.get(name).cloned().unwrap_or_default(),
+    }
 }
 
-impl Retry {
-    fn new() -> Self {
-        Self {
-            deadline: Instant::now() + RETRY_TIMEOUT,
-            stale: None,
-            unresponsive: None,
-            marker_lease: None,
-        }
-    }
-
-    /// Records that the configuration at `revision` is stale. Returns whether an earlier one was
-    /// stale too.
-    fn was_stale(&mut self, revision: i64) -> bool {
-        let now = Instant::now();
-        self.stale.replace((revision, now)).is_some()
-    }
-
-    /// Sleeps before a retry. Fails if the deadline has passed.
-    async fn pause(&self) -> Result<()> {
-        self.check()?;
-        tokio::time::sleep(RETRY_DELAY).await;
-        // Check again: a suspended process may have slept much longer.
-        self.check()
-    }
-
-    /// Fails if the deadline has passed.
-    fn check(&self) -> Result<()> {
-        if Instant::now() < self.deadline {
-            return Ok(());
-        }
-        let (group, reason) = self.unresponsive.clone().unwrap_or_else(|| {
-            let moving = "its partition is moving, or `kvtool shard resume` is needed";
-            ("the group".to_owned(), moving.into())
-        });
-        Err(Error::Unavailable { group, reason })
-    }
-
-    /// Records that a group did not respond. A rejection is final and is returned as an error.
-    fn failed(&mut self, group: &str, fault: Fault) -> Result<()> {
-        let Fault::Unsettled(reason) = fault else {
-            return Err(fault.into_error(group));
-        };
-        self.unresponsive = Some((group.to_owned(), reason));
-        Ok(())
-    }
+/// Returns the error that sends a caller to the owner of `partition`.
+pub(super) fn bad_node(known: &Configuration, partition: u64, owner: &str) -> DataError {
+    DataError::BadNode(Box::new(pb::BadNode {
+        configuration: known.number,
+        partition,
+        owner: Some(describe_group(known, owner)),
+    }))
 }
 
 impl<K: Keyspace> Router<K> {
     /// Creates a router that reads its configuration from `master`.
     pub fn new(master: K) -> Self {
+        Self::with_home(master, None)
+    }
+
+    /// Creates a router that, on a shard node, uses the keyspace of the named group directly.
+    pub(crate) fn with_home(master: K, home: Option<(String, Instance)>) -> Self {
         let master = Group {
             name: "the master".to_owned(),
             keyspace: master,
+            local: None,
         };
         Self(Arc::new(Inner {
             master: Master(master),
-            known: Mutex::new(CachedConfiguration {
-                stored: Arc::default(),
-                at: None,
-            }),
+            home,
+            known: RwLock::new((Table::new(Arc::default()), None)),
             loading: tokio::sync::Mutex::default(),
             keyspaces: Mutex::default(),
-            sessions: Sessions::default(),
+            session: Mutex::default(),
+            clock: AtomicU64::default(),
         }))
     }
 
@@ -152,10 +138,28 @@ impl<K: Keyspace> Router<K> {
         &self.0.master
     }
 
+    pub(super) fn clock(&self) -> &AtomicU64 {
+        &self.0.clock
+    }
+
+    /// Returns the name of this shard node's group, or `None` if this is not a shard node.
+    pub(crate) fn home(&self) -> Option<&str> {
+        self.0.home.as_ref().map(|(name, _)| name.as_str())
+    }
+
+    /// Returns the retry state for a client's request, which a shard node serves only for its own
+    /// group.
+    pub(super) fn retry(&self) -> Retry {
+        Retry::new(self.0.home.is_some())
+    }
+
     /// Returns a handle to a group of `configuration`.
     pub(super) fn group(&self, configuration: &Configuration, name: &str) -> Result<Group<K>> {
-        let endpoints = configuration.endpoints(name)?;
-        self.group_at(name, endpoints)
+        let home = self.0.home.as_ref().filter(|(home, _)| home == name);
+        Ok(Group {
+            local: home.map(|(_, instance)| instance.clone()),
+            ..self.group_at(name, configuration.endpoints(name)?)?
+        })
     }
 
     /// Returns a handle to the group at `endpoints`.
@@ -173,361 +177,153 @@ impl<K: Keyspace> Router<K> {
         Ok(Group {
             name: name.to_owned(),
             keyspace,
+            local: None,
         })
     }
 
-    /// Returns the value of a key.
-    ///
-    /// # Errors
-    ///
-    /// Fails if there are no groups, or the master or owning group is unavailable or rejects the
-    /// read.
-    pub async fn get(&self, key: &[u8]) -> Result<Option<Bytes>> {
-        let mut retry = Retry::new();
-        let at = data_key(key);
-        loop {
-            let (route, revision) = self.route(&retry, std::iter::once(key)).await?;
-            let request = TxnRequest {
-                compare: vec![route.fence_compare()],
-                success: vec![get(&at)],
-                failure: Vec::new(),
-            };
-            match route.group.keyspace.txn(request).await {
-                Ok(response) if response.succeeded => {
-                    let found = get_results(response).next().flatten();
-                    return Ok(found.map(|found| found.value));
-                }
-                // Retry the first fence failure at once: reloading the configuration may be enough.
-                Ok(_) if !retry.was_stale(revision) => {
-                    retry.check()?;
-                    continue;
-                }
-                Ok(_) => {}
-                Err(fault) => retry.failed(&route.group.name, fault)?,
-            }
-            retry.pause().await?;
-        }
-    }
-
-    /// Applies a write at most once, however often it is retried.
-    ///
-    /// # Errors
-    ///
-    /// After [`Error::Unknown`] the write may have taken effect. After any other error it has not.
-    pub async fn write(&self, write: Write) -> Result<()> {
-        let ticket = self.0.sessions.ticket();
-        let session = ticket.session.clone();
-        let written = self.apply(&ticket, &write).await;
-        drop(ticket);
-        if let Some(floor) = session.take_prune_floor() {
-            tokio::spawn(self.clone().prune_markers(session, floor));
-        }
-        written
-    }
-
-    async fn apply(&self, ticket: &Ticket, write: &Write) -> Result<()> {
-        let noted = self.apply_with_marker(ticket, write).await;
-        match (noted, write) {
-            (Err(error), Write::Remove(key)) if error.is_full() => self.delete_when_full(key).await,
-            (noted, _) => noted,
-        }
-    }
-
-    /// Deletes a key from a full group, which cannot store a completion marker. The delete is
-    /// conditional on the key's mod revision, so retrying it is safe.
-    async fn delete_when_full(&self, key: &Bytes) -> Result<()> {
-        let mut retry = Retry::new();
-        let mut found = DeleteTarget::default();
-        let freed = self.delete_version(key, &mut retry, &mut found).await;
-        match (freed, retry.unresponsive) {
-            (Err(_), Some((group, reason))) if found.may_be_gone => {
-                Err(Error::Unknown { group, reason })
-            }
-            (freed, _) => freed,
-        }
-    }
-
-    async fn delete_version(
-        &self,
-        key: &Bytes,
-        retry: &mut Retry,
-        found: &mut DeleteTarget,
-    ) -> Result<()> {
-        let at = data_key(key);
-        loop {
-            let (route, revision) = self.route(retry, std::iter::once(key.as_ref())).await?;
-            if found.fence_value != route.fence_value {
-                if found.may_be_gone {
-                    // The partition has moved, and revisions are not comparable between groups.
-                    return Err(Error::Overtaken);
-                }
-                found.fence_value = route.fence_value.clone();
-                found.revision = 0;
-            }
-            let request = TxnRequest {
-                compare: vec![
-                    route.fence_compare(),
-                    mod_revision_equals(&at, found.revision),
-                ],
-                success: vec![delete(&at, &Bytes::new())],
-                failure: vec![get(&route.fence), get(&at)],
-            };
-            let response = match route.group.keyspace.txn(request).await {
-                Ok(response) if response.succeeded => return Ok(()),
-                Ok(response) => response,
-                Err(fault) => {
-                    retry.failed(&route.group.name, fault)?;
-                    found.may_be_gone = found.revision > 0;
-                    retry.pause().await?;
-                    continue;
-                }
-            };
-            let mut keys = get_results(response);
-            let (fence, data) = (keys.next().flatten(), keys.next().flatten());
-            if fence.is_none_or(|fence| fence.value != route.fence_value) {
-                if retry.was_stale(revision) {
-                    retry.pause().await?;
-                }
-            } else if found.may_be_gone {
-                // The key was deleted, or has been overwritten since.
-                return Ok(());
-            } else {
-                found.revision = data.map_or(0, |data| data.mod_revision);
-            }
-            retry.check()?;
-        }
-    }
-
-    async fn apply_with_marker(&self, ticket: &Ticket, write: &Write) -> Result<()> {
-        let mut retry = Retry::new();
-        // Set once an attempt may have been applied, or may still be.
-        let mut unknown = None;
-        let mut before = None;
-        loop {
-            let outcome = self.attempt(ticket, write, &mut retry, &mut before).await;
-            let paused = match outcome {
-                Ok(Attempt::Done) => return Ok(()),
-                Ok(Attempt::Again) => retry.check(),
-                Ok(Attempt::Later) => retry.pause().await,
-                Ok(Attempt::SessionLost) => match unknown {
-                    None => retry.check(),
-                    // That attempt's completion marker may have expired with the session.
-                    Some((group, reason)) => return Err(Error::Unknown { group, reason }),
-                },
-                Ok(Attempt::NoResponse) => {
-                    unknown.clone_from(&retry.unresponsive);
-                    retry.pause().await
-                }
-                Err(error) => Err(error),
-            };
-            if let Err(error) = paused {
-                return Err(match unknown {
-                    Some((group, reason)) => Error::Unknown { group, reason },
-                    None => error,
-                });
-            }
-        }
-    }
-
-    /// Makes one attempt. For an append, `before` holds the last observed value and its fence,
-    /// because revisions are not comparable between groups.
-    async fn attempt(
-        &self,
-        ticket: &Ticket,
-        write: &Write,
-        retry: &mut Retry,
-        before: &mut Option<Seen>,
-    ) -> Result<Attempt> {
-        let (route, revision) = self.route(retry, write.keys()).await?;
-        let (session, group) = (&ticket.session, &route.group);
-        let seen = before
-            .take()
-            .filter(|seen| seen.fence_value == route.fence_value);
-        let known = session.lease(&group.name);
-        let Ok(mut held) = timeout_at(retry.deadline, known.lock()).await else {
-            return Ok(Attempt::Later);
-        };
-        let lease = match *held {
-            Some(lease) => lease,
-            None => match register_session(session, group).await {
-                Ok(granted) => *held.insert(granted),
-                Err(fault) => {
-                    retry.failed(&group.name, fault)?;
-                    return Ok(Attempt::Later);
-                }
-            },
-        };
-        drop(held);
-        // A different lease means the old one expired and took the marker with it. A process can be
-        // suspended for longer than the lease TTL.
-        let is_noted = |(name, noted): &(String, i64)| *name != group.name || *noted == lease;
-        if !retry.marker_lease.as_ref().is_none_or(is_noted) {
-            return Ok(Attempt::SessionLost);
-        }
-        let lost = async || {
-            let mut known = known.lock().await;
-            *known = known.filter(|known| *known != lease);
-            Ok(Attempt::SessionLost)
-        };
-        let floor = floor_key(session.id);
-        let done = done_key(session.id, ticket.number);
-        let mut compare = vec![
-            route.fence_compare(),
-            value_less_than(&floor, number_text(ticket.number + 1)),
-            mod_revision_equals(&done, 0),
-        ];
-        let mut failure = vec![get(&route.fence), get(&floor), get(&done)];
-        let mut success = write.operations(seen.as_ref());
-        success.push(put(&done, Bytes::new(), lease));
-        if let Write::Append(key, _) = write {
-            let key = data_key(key);
-            compare.push(mod_revision_equals(
-                &key,
-                seen.map_or(0, |seen| seen.revision),
-            ));
-            failure.push(get(&key));
-        }
-        let request = TxnRequest {
-            compare,
-            success,
-            failure,
-        };
-        let response = match group.keyspace.txn(request).await {
-            Ok(response) if response.succeeded => return Ok(Attempt::Done),
-            Ok(response) => response,
-            // The lease was revoked or has expired.
-            Err(Fault::Refused(error::Error::LeaseNotFound)) => return lost().await,
-            Err(fault) => {
-                retry.failed(&group.name, fault)?;
-                retry.marker_lease = Some((group.name.clone(), lease));
-                return Ok(Attempt::NoResponse);
-            }
-        };
-        let mut found = get_results(response);
-        let (fence, floor, done) = (found.next(), found.next(), found.next());
-        if done.flatten().is_some() {
-            return Ok(Attempt::Done);
-        }
-        if fence
-            .flatten()
-            .is_none_or(|fence| fence.value != route.fence_value)
-        {
-            return Ok(match retry.was_stale(revision) {
-                true => Attempt::Later,
-                false => Attempt::Again,
-            });
-        }
-        if floor.flatten().is_none() {
-            return lost().await;
-        }
-        let data = found.next().flatten();
-        *before = data.map(|data| Seen {
-            value: data.value,
-            revision: data.mod_revision,
-            fence_value: route.fence_value,
+    /// Returns a number for a write whose caller has none.
+    pub(super) fn ticket(&self) -> Ticket {
+        let mut current = self.0.session.lock();
+        let session = current.take().filter(|session| session.is_fresh());
+        let session = session.unwrap_or_else(|| {
+            Session::new(ClientId::expiring_at(wall_clock() + ROUTER_TTL), ROUTER_TTL)
         });
-        Ok(Attempt::Again)
+        current.insert(session).clone().ticket()
     }
 
-    /// Deletes the session's completion markers below `floor` in every group. An unreachable group
-    /// is cleaned up next time.
-    async fn prune_markers(self, session: Arc<Session>, floor: u64) {
-        let stored = self.0.known.lock().stored.clone();
-        for (name, lease) in session.leases() {
-            let Ok(group) = self.group(&stored.configuration, &name) else {
-                continue;
-            };
-            let key = floor_key(session.id);
-            let request = TxnRequest {
-                compare: vec![value_less_than(&key, number_text(floor))],
-                success: vec![
-                    put(&key, number_text(floor), lease),
-                    delete(&done_key(session.id, 0), &done_key(session.id, floor)),
-                ],
-                failure: Vec::new(),
-            };
-            if let Err(fault) = group.keyspace.txn(request).await {
-                tracing::debug!(?fault, name, "session cleanup failed; retrying later");
-            }
-        }
-    }
-
-    /// Ends the session and revokes its leases. If a write is still in flight, they are left to
-    /// expire within an hour.
+    /// Deletes the markers of this router's finished writes.
     pub async fn close(&self) {
-        let session = self.0.sessions.end();
-        let Some(session) = session.filter(|session| session.is_idle()) else {
+        let Some(session) = self.0.session.lock().take() else {
             return;
         };
-        let stored = self.0.known.lock().stored.clone();
-        for (name, lease) in session.leases() {
-            if let Ok(group) = self.group(&stored.configuration, &name) {
-                // If this fails, the lease expires by itself.
-                let _ = group.keyspace.revoke(lease).await;
-            }
-        }
+        let mut used = self.cached().configuration.clone();
+        used.groups
+            .retain(|_, urls| self.0.keyspaces.lock().contains_key(urls));
+        self.prune(&used, session.client, session.acknowledged())
+            .await;
     }
 
-    /// Returns the route to the partition of `keys`, and the revision of the configuration used.
-    async fn route<'a>(
+    /// Deletes the markers of a client's writes up to `acknowledged`.
+    pub(crate) async fn acknowledge(&self, client: ClientId, acknowledged: u64) -> Result<()> {
+        client.check()?;
+        let stored = self.load().await?;
+        self.prune(&stored.configuration, client, acknowledged)
+            .await;
+        Ok(())
+    }
+
+    /// Prunes markers in all groups of `known`. An unreachable group keeps them until they expire.
+    async fn prune(&self, known: &Configuration, client: ClientId, acknowledged: u64) {
+        let mut attempts = Vec::new();
+        for name in known.groups.keys() {
+            if let Ok(group) = self.group(known, name) {
+                attempts.push(async move { group.attempt(client.prune(acknowledged)).await });
+            }
+        }
+        join_all(attempts).await;
+    }
+
+    /// Returns the route to the partition that holds the keys from `first` to `last`.
+    pub(super) async fn route(
         &self,
         retry: &Retry,
-        mut keys: impl Iterator<Item = &'a [u8]> + Send,
-    ) -> Result<(Route<K>, i64)> {
+        (first, last): (&[u8], &[u8]),
+    ) -> Result<Arc<Route<K>>, DataError> {
+        if retry.stale.is_none()
+            && retry.unresponsive.is_none()
+            && let Some(route) = self.cached_route(first)
+            && route.reaches(last)
+            && (!retry.is_local_only || route.group.local.is_some())
+        {
+            return Ok(route);
+        }
+        // Box the slow path, or its state would enlarge the future of every request.
+        let routing = self.find_route(retry, first, last).boxed();
+        let routed = timeout_at(retry.deadline, routing).await;
+        routed.unwrap_or_else(|_| {
+            let master = || (self.0.master.0.name.clone(), "timed out".into());
+            let (group, reason) = retry.unresponsive.clone().unwrap_or_else(master);
+            Err(Error::Unavailable { group, reason }.into())
+        })
+    }
+
+    fn cached_route(&self, key: &[u8]) -> Option<Arc<Route<K>>> {
+        let (table, _) = &*self.0.known.read();
+        table.routes[table.index_of(key)?].get().cloned()
+    }
+
+    async fn find_route(
+        &self,
+        retry: &Retry,
+        first: &[u8],
+        last: &[u8],
+    ) -> Result<Arc<Route<K>>, DataError> {
         if retry.unresponsive.is_some() {
             self.refresh().await;
         }
-        let in_time = async |reading| {
-            let read = timeout_at(retry.deadline, reading).await;
-            read.unwrap_or_else(|_| {
-                Err(Error::Unavailable {
-                    group: self.0.master.0.name.clone(),
-                    reason: "timed out".into(),
-                })
-            })
-        };
-        let first = keys.next().unwrap_or_default();
-        let keys: Vec<_> = keys.collect();
-        let mut stored = in_time(self.configuration(retry.stale).boxed()).await?;
-        if !stored.configuration.are_together(first, &keys) {
-            // Their partitions may have been merged.
-            stored = in_time(self.load().boxed()).await?;
-            if !stored.configuration.are_together(first, &keys) {
-                return Err(Error::SeveralPartitions);
+        let mut table = self.table(retry.stale).await?;
+        let is_foreign = |route: &Route<K>| retry.is_local_only && route.group.local.is_none();
+        let mut route = self.route_in(&table, first)?;
+        if is_foreign(&route) || !route.reaches(last) {
+            // The partition may just have moved here, or have been merged.
+            let suspect = Some((table.stored.revision, Instant::now()));
+            if let Ok(Ok(newest)) = timeout(REFRESH_TIMEOUT, self.table(suspect)).await {
+                table = newest;
+                route = self.route_in(&table, first)?;
             }
         }
-        let configuration = &stored.configuration;
-        let partition = configuration.partition_of(first).ok_or(Error::NoGroups)?;
+        if !route.reaches(last) {
+            return Err(Error::SeveralPartitions.into());
+        }
+        if is_foreign(&route) {
+            let known = &table.stored.configuration;
+            return Err(bad_node(known, route.partition, &route.group.name));
+        }
+        Ok(route)
+    }
+
+    fn route_in(&self, table: &Table<K>, key: &[u8]) -> Result<Arc<Route<K>>> {
+        let index = table.index_of(key).ok_or(Error::NoGroups)?;
+        if let Some(route) = table.routes[index].get() {
+            return Ok(route.clone());
+        }
+        let known = &table.stored.configuration;
         let Partition {
             id, group, since, ..
-        } = partition;
+        } = &known.partitions[index];
+        let next = known.partitions.get(index + 1);
         let route = Route {
-            group: self.group(configuration, group)?,
+            group: self.group(known, group)?,
+            partition: *id,
+            end: next.map(|next| next.start.clone()),
             fence: fence_key(*id),
-            fence_value: configuration.fence_value(*since),
+            fence_value: known.fence_value(*since).into(),
+            revision: table.stored.revision,
+            lease: SharedLease::default(),
         };
-        Ok((route, stored.revision))
+        Ok(table.routes[index].get_or_init(|| Arc::new(route)).clone())
     }
 
     /// Returns the cached configuration, reloading it if it is missing or no newer than the `stale`
     /// one.
-    async fn configuration(&self, stale: Option<(i64, Instant)>) -> Result<Arc<Stored>> {
+    async fn table(&self, stale: Option<(i64, Instant)>) -> Result<Arc<Table<K>>> {
         let known = || {
-            let known = self.0.known.lock().clone();
+            let (table, read_at) = self.0.known.read().clone();
             let is_good = |read_at: Instant| {
-                stale.is_none_or(|(revision, at)| known.stored.revision > revision || read_at > at)
+                stale.is_none_or(|(revision, at)| table.stored.revision > revision || read_at > at)
             };
-            known.at.is_some_and(is_good).then_some(known.stored)
+            read_at.is_some_and(is_good).then_some(table)
         };
-        if let Some(stored) = known() {
-            return Ok(stored);
+        if let Some(table) = known() {
+            return Ok(table);
         }
         let _one = self.0.loading.lock().await;
         // Another task may have reloaded it while this one waited for the lock.
-        if let Some(stored) = known() {
-            return Ok(stored);
+        if let Some(table) = known() {
+            return Ok(table);
         }
-        self.load().await
+        self.load().await?;
+        Ok(self.0.known.read().0.clone())
     }
 
     /// Checks that the plane can serve requests.
@@ -539,9 +335,34 @@ impl<K: Keyspace> Router<K> {
         self.load().await.map(drop)
     }
 
+    /// Returns the cached configuration, which is empty before the first request.
+    pub(super) fn cached(&self) -> Arc<Stored> {
+        self.0.known.read().0.stored.clone()
+    }
+
+    /// Returns the newest configuration, or the cached one if the master does not respond.
+    pub(crate) async fn newest_known(&self) -> Result<Configuration> {
+        let cached = self.table(None).await?;
+        let suspect = Some((cached.stored.revision, Instant::now()));
+        let table = match timeout(REFRESH_TIMEOUT, self.table(suspect)).await {
+            Ok(Ok(newest)) => newest,
+            _ => cached,
+        };
+        Ok(table.stored.configuration.clone())
+    }
+
+    /// Returns the configuration with the given number, or the latest one.
+    pub(super) async fn configuration(&self, number: Option<u64>) -> Result<Configuration> {
+        let known = self.0.master.load(number).await?.configuration;
+        match number {
+            Some(number) if known.number != number => Err(Error::NoSuchConfiguration(number)),
+            _ => Ok(known),
+        }
+    }
+
     /// Loads and caches the latest configuration.
     pub(super) async fn load(&self) -> Result<Arc<Stored>> {
-        let before = self.0.known.lock().stored.clone();
+        let before = self.cached();
         let at = Some(Instant::now());
         let stored = Arc::new(self.0.master.load(None).await?);
         if stored.configuration.partitions.is_empty() {
@@ -550,15 +371,14 @@ impl<K: Keyspace> Router<K> {
         if stored.configuration.is_behind(&before.configuration) {
             return Err(Error::PutBack);
         }
-        let mut known = self.0.known.lock();
+        let (table, read_at) = &mut *self.0.known.write();
         // A concurrent load may have cached a newer one.
-        if !stored.configuration.is_behind(&known.stored.configuration) {
-            *known = CachedConfiguration {
-                stored: stored.clone(),
-                at,
-            };
+        if !stored.configuration.is_behind(&table.stored.configuration) {
+            *read_at = at;
+            if table.stored != stored {
+                *table = Table::new(stored.clone());
+            }
         }
-        drop(known);
         Ok(stored)
     }
 
@@ -567,75 +387,6 @@ impl<K: Keyspace> Router<K> {
     async fn refresh(&self) {
         if let Ok(_one) = self.0.loading.try_lock() {
             let _ = timeout(REFRESH_TIMEOUT, self.load()).await;
-        }
-    }
-}
-
-/// Registers a session with a group and returns its lease there.
-async fn register_session<K: Keyspace>(session: &Session, group: &Group<K>) -> Result<i64, Fault> {
-    let lease = group.keyspace.grant(LEASE_SECONDS).await?;
-    let floor = floor_key(session.id);
-    let request = TxnRequest {
-        compare: vec![mod_revision_equals(&floor, 0)],
-        success: vec![put(&floor, number_text(session.floor()), lease)],
-        failure: Vec::new(),
-    };
-    group.keyspace.txn(request).await?;
-    Ok(lease)
-}
-
-/// The version of a key to delete.
-#[derive(Default)]
-struct DeleteTarget {
-    revision: i64,
-    /// The fence value under which `revision` was read.
-    fence_value: String,
-    /// Whether an earlier attempt may have deleted the key.
-    may_be_gone: bool,
-}
-
-/// A key's value and revision, and the fence value under which they were read.
-struct Seen {
-    value: Bytes,
-    revision: i64,
-    fence_value: String,
-}
-
-/// The outcome of one write attempt.
-enum Attempt {
-    /// This attempt or an earlier one applied the write.
-    Done,
-    /// Not applied because of outdated information; retry immediately.
-    Again,
-    /// Not applied; retry after a delay.
-    Later,
-    /// Not applied, and the group no longer knows the session.
-    SessionLost,
-    /// No response arrived, so the outcome is unknown.
-    NoResponse,
-}
-
-impl Write {
-    fn keys(&self) -> Box<dyn Iterator<Item = &[u8]> + Send + '_> {
-        match self {
-            Self::Put(pairs) => Box::new(pairs.keys().map(AsRef::as_ref)),
-            Self::Append(key, _) | Self::Remove(key) => Box::new(std::iter::once(key.as_ref())),
-        }
-    }
-
-    fn operations(&self, before: Option<&Seen>) -> Vec<RequestOp> {
-        match self {
-            Self::Put(pairs) => {
-                let pairs = pairs.iter();
-                pairs
-                    .map(|(key, value)| put(&data_key(key), value.clone(), 0))
-                    .collect()
-            }
-            Self::Append(key, value) => {
-                let before = before.map_or(&b""[..], |before| &before.value);
-                vec![put(&data_key(key), [before, value].concat(), 0)]
-            }
-            Self::Remove(key) => vec![delete(&data_key(key), &Bytes::new())],
         }
     }
 }

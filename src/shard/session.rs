@@ -1,45 +1,173 @@
-//! Write sessions. Each write has a sequence number, so it is applied once however often it is
-//! sent.
+//! Client IDs and request numbers, by which a write is applied once however often it is sent.
 //!
-//! A group stores a marker for each completed write, and the session's floor: the lowest number
-//! that may still arrive. Both are attached to a lease, so a dead client leaves nothing behind.
+//! A group stores a marker for each completed write, and the client's floor: the lowest number that
+//! may still arrive. Markers below the floor are deleted. A client ID begins with its expiry time,
+//! so any server can validate it, and the records of expired clients form one range.
 
+use super::backend::{Keyspace, delete, put, value_less_than, when};
+use super::group::Group;
+use super::layout::{Range, done_key, floor_key, number_text};
+use super::{Error, Result};
+use crate::pb::etcdserverpb::TxnRequest;
 use parking_lot::Mutex;
-use std::collections::{BTreeSet, HashMap};
+use std::collections::BTreeSet;
+use std::fmt;
+use std::str::FromStr;
 use std::sync::Arc;
-use std::time::Duration;
+use std::time::{Duration, SystemTime, UNIX_EPOCH};
 use tokio::time::Instant;
+use tonic::Code;
 
-/// The TTL of a session's lease in each group.
-pub(super) const LEASE_SECONDS: i64 = 3600;
-/// The age at which new writes switch to a new session. Its writes then finish long before its
-/// leases expire.
-const AGE_MAX: Duration = Duration::from_secs(1800);
-/// The number of completed writes after which their markers are pruned.
-const PRUNE_BATCH: u64 = 64;
+/// How long the ID of a registered client is valid.
+pub(crate) const CLIENT_TTL: Duration = Duration::from_secs(24 * 3600);
+/// How long the ID that a router uses for its own retries is valid.
+pub(super) const ROUTER_TTL: Duration = Duration::from_secs(3600);
+/// How far the clocks of servers may differ. Records are kept this long after their client expires.
+const CLOCK_SKEW_MAX: Duration = Duration::from_secs(3600);
+/// The maximum number of writes that a client may leave unacknowledged.
+const UNACKNOWLEDGED_MAX: u64 = 100_000;
+/// The number of random bits in a client ID. The bits above them hold the expiry time in seconds.
+const RANDOM_BITS: u32 = 88;
+/// The TTL of the leases of idempotency keys.
+const LEASE_SECONDS: i64 = 3600;
+/// The age and the number of keys at which such a lease gets no further keys.
+const LEASE_AGE_MAX: Duration = Duration::from_secs(600);
+const LEASE_KEYS_MAX: usize = 1000;
 
-/// The writes that one process starts within `AGE_MAX`.
-pub(super) struct Session {
-    pub(super) id: u64,
-    begun: Instant,
+/// Returns the wall-clock time since the Unix epoch.
+pub(super) fn wall_clock() -> Duration {
+    let now = SystemTime::now().duration_since(UNIX_EPOCH);
+    now.unwrap_or_default()
+}
+
+/// The ID under which a client numbers its writes.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct ClientId(pub(super) u128);
+
+impl ClientId {
+    /// Creates an ID that is valid for 24 hours.
+    pub fn register() -> Self {
+        Self::expiring_at(wall_clock() + CLIENT_TTL)
+    }
+
+    pub(super) fn expiring_at(time: Duration) -> Self {
+        let random = rand::random::<u128>() >> (u128::BITS - RANDOM_BITS);
+        Self((u128::from(time.as_secs()) << RANDOM_BITS) | random)
+    }
+
+    /// Fails if the ID has expired, or cannot have been issued yet.
+    pub(super) fn check(self) -> Result<()> {
+        let expiry = Duration::from_secs((self.0 >> RANDOM_BITS) as u64);
+        let now = wall_clock();
+        if (now..now + CLIENT_TTL + CLOCK_SKEW_MAX).contains(&expiry) {
+            return Ok(());
+        }
+        let problem = "the ID has expired or was never issued: call Register for a new one";
+        Err(self.rejected(Code::FailedPrecondition, problem))
+    }
+
+    pub(super) fn rejected(self, code: Code, problem: impl ToString) -> Error {
+        Error::rejected(format!("client {self}"), code, problem)
+    }
+
+    /// Returns the transaction that raises the floor past `acknowledged` and deletes the markers
+    /// below it. The transaction does nothing in a group that has no floor for the client.
+    pub(super) fn prune(self, acknowledged: u64) -> TxnRequest {
+        let (key, floor) = (floor_key(self.0), acknowledged.saturating_add(1));
+        let markers = delete(&done_key(self.0, 0), &done_key(self.0, floor));
+        when(
+            vec![value_less_than(&key, number_text(floor))],
+            vec![put(&key, number_text(floor), 0), markers],
+        )
+    }
+}
+
+impl fmt::Display for ClientId {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{:032x}", self.0)
+    }
+}
+
+impl FromStr for ClientId {
+    type Err = Error;
+
+    fn from_str(text: &str) -> Result<Self> {
+        let id = u128::from_str_radix(text, 16).ok();
+        id.filter(|_| text.len() == 32).map(Self).ok_or_else(|| {
+            let problem = "expected the 32 hexadecimal digits that Register returns";
+            Error::rejected("the client ID", Code::InvalidArgument, problem)
+        })
+    }
+}
+
+/// Returns the range of the floors and markers that no server needs any more.
+pub(super) fn expired_range() -> Range {
+    let before = wall_clock().saturating_sub(CLOCK_SKEW_MAX).as_secs();
+    (floor_key(0), floor_key(u128::from(before) << RANDOM_BITS))
+}
+
+/// Identifies one write of a client.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct RequestId {
+    /// The client.
+    pub client: ClientId,
+    /// The number of the write, from 1.
+    pub number: u64,
+    /// The client will never again send a write whose number is at most this.
+    pub acknowledged: u64,
+}
+
+impl RequestId {
+    /// Fails if the numbers that a client has sent are inconsistent.
+    pub(super) fn check_numbers(&self) -> Result<()> {
+        let Self {
+            client,
+            number,
+            acknowledged,
+        } = *self;
+        if number <= acknowledged || number == u64::MAX {
+            let problem = format!(
+                "invalid request number {number}: numbers start at 1 and must exceed the \
+                 acknowledged number, {acknowledged}"
+            );
+            return Err(client.rejected(Code::InvalidArgument, problem));
+        }
+        if number - acknowledged > UNACKNOWLEDGED_MAX {
+            let problem = format!(
+                "more than {UNACKNOWLEDGED_MAX} writes are unacknowledged: set `acknowledged` in \
+                 the request ID"
+            );
+            return Err(client.rejected(Code::ResourceExhausted, problem));
+        }
+        Ok(())
+    }
+
+    /// Returns whether this write also prunes its client's markers, as one in 64 does. The number
+    /// is hashed, so that no regular pattern of writes makes a group miss every turn.
+    pub(super) fn is_due_to_prune(&self) -> bool {
+        self.acknowledged > 0 && self.number.wrapping_mul(0x9e37_79b9_7f4a_7c15) >> 58 == 0
+    }
+}
+
+/// Numbers the writes of one client ID.
+pub(crate) struct Session {
+    pub(crate) client: ClientId,
+    /// The wall-clock time from which new writes need a new session. Earlier writes then have half
+    /// of the TTL to finish.
+    renew_at: Duration,
     numbers: Mutex<Numbers>,
-    leases: Mutex<HashMap<String, Lease>>,
 }
 
+#[derive(Default)]
 struct Numbers {
-    next: u64,
+    last: u64,
     unfinished: BTreeSet<u64>,
-    /// Markers below this number have been pruned.
-    pruned_below: u64,
 }
 
-/// The session's lease in one group. The lock is held while the session is being registered there.
-pub(super) type Lease = Arc<tokio::sync::Mutex<Option<i64>>>;
-
-/// The sequence number of a write, which counts as unfinished until this is dropped.
-pub(super) struct Ticket {
-    pub(super) session: Arc<Session>,
-    pub(super) number: u64,
+/// The number of a write, which counts as unfinished until this is dropped.
+pub(crate) struct Ticket {
+    pub(crate) session: Arc<Session>,
+    pub(crate) number: u64,
 }
 
 impl Drop for Ticket {
@@ -48,80 +176,65 @@ impl Drop for Ticket {
     }
 }
 
-/// The current session, which new writes use.
-#[derive(Default)]
-pub(super) struct Sessions(Mutex<Option<Arc<Session>>>);
-
-impl Sessions {
-    pub(super) fn ticket(&self) -> Ticket {
-        let mut current = self.0.lock();
-        let young = current.take().filter(|it| it.begun.elapsed() < AGE_MAX);
-        let session = young.unwrap_or_else(Session::new);
-        *current = Some(session.clone());
-        let mut numbers = session.numbers.lock();
-        let number = numbers.next;
-        numbers.next += 1;
-        numbers.unfinished.insert(number);
-        drop(numbers);
-        Ticket { session, number }
+impl Session {
+    /// Creates a session for an ID that is valid for `ttl`.
+    pub(crate) fn new(client: ClientId, ttl: Duration) -> Arc<Self> {
+        Arc::new(Self {
+            client,
+            renew_at: wall_clock() + ttl / 2,
+            numbers: Mutex::default(),
+        })
     }
 
-    /// Removes and returns the current session, so no more writes start in it.
-    pub(super) fn end(&self) -> Option<Arc<Session>> {
-        self.0.lock().take()
+    /// Returns whether new writes may still use this session.
+    pub(crate) fn is_fresh(&self) -> bool {
+        wall_clock() < self.renew_at
+    }
+
+    /// Returns the number for a new write.
+    pub(crate) fn ticket(self: Arc<Self>) -> Ticket {
+        let mut numbers = self.numbers.lock();
+        numbers.last += 1;
+        let number = numbers.last;
+        numbers.unfinished.insert(number);
+        drop(numbers);
+        Ticket {
+            session: self,
+            number,
+        }
+    }
+
+    /// Returns the number up to which all writes have finished.
+    pub(crate) fn acknowledged(&self) -> u64 {
+        let numbers = self.numbers.lock();
+        let first = numbers.unfinished.first();
+        first.map_or(numbers.last, |first| first - 1)
     }
 }
 
-impl Session {
-    fn new() -> Arc<Self> {
-        Arc::new(Self {
-            id: rand::random(),
-            begun: Instant::now(),
-            numbers: Mutex::new(Numbers {
-                next: 1,
-                unfinished: BTreeSet::new(),
-                pruned_below: 1,
-            }),
-            leases: Mutex::default(),
-        })
+/// A lease that many markers in one group share: its ID, its age and the number of its keys.
+#[derive(Default)]
+pub(super) struct SharedLease(tokio::sync::Mutex<Option<(i64, Instant, usize)>>);
+
+impl SharedLease {
+    /// Returns a lease for one more key. It lasts for at least 50 minutes.
+    pub(super) async fn get<K: Keyspace>(&self, group: &Group<K>) -> Result<i64> {
+        if let Some((lease, granted, keys)) = &mut *self.0.lock().await
+            && granted.elapsed() < LEASE_AGE_MAX
+            && *keys < LEASE_KEYS_MAX
+        {
+            *keys += 1;
+            return Ok(*lease);
+        }
+        // The lock is not held here, or callers would wait in turn for a group that is down.
+        let granted = Instant::now();
+        let lease = group.grant(LEASE_SECONDS).await?;
+        *self.0.lock().await = Some((lease, granted, 1));
+        Ok(lease)
     }
 
-    /// Returns the lowest sequence number that a write may still have.
-    pub(super) fn floor(&self) -> u64 {
-        let numbers = self.numbers.lock();
-        numbers.unfinished.first().copied().unwrap_or(numbers.next)
-    }
-
-    /// Returns the floor if it has advanced enough that the caller should prune markers now.
-    pub(super) fn take_prune_floor(&self) -> Option<u64> {
-        let floor = self.floor();
-        let mut numbers = self.numbers.lock();
-        let is_due = floor >= numbers.pruned_below + PRUNE_BATCH;
-        is_due.then(|| {
-            numbers.pruned_below = floor;
-            floor
-        })
-    }
-
-    /// Returns the session's lease slot for a group.
-    pub(super) fn lease(&self, group: &str) -> Lease {
-        self.leases
-            .lock()
-            .entry(group.to_owned())
-            .or_default()
-            .clone()
-    }
-
-    /// Returns the lease in each group where the session is registered.
-    pub(super) fn leases(&self) -> Vec<(String, i64)> {
-        let leases = self.leases.lock();
-        let known =
-            |(group, lease): (&String, &Lease)| Some((group.clone(), (*lease.try_lock().ok()?)?));
-        leases.iter().filter_map(known).collect()
-    }
-
-    /// Returns whether all writes have finished.
-    pub(super) fn is_idle(&self) -> bool {
-        self.numbers.lock().unfinished.is_empty()
+    /// Stops using the current lease, which was revoked.
+    pub(super) async fn forget(&self) {
+        *self.0.lock().await = None;
     }
 }

@@ -236,7 +236,7 @@ fn encode_offloaded(
 }
 
 /// Encodes a message with its gRPC prefix.
-fn encode(message: &impl Message) -> Result<UnaryBody, Status> {
+pub(crate) fn encode(message: &impl Message) -> Result<UnaryBody, Status> {
     let length = message.encoded_len();
     if length > RESPONSE_BYTES_MAX {
         let error = Error::AnswerTooLarge {

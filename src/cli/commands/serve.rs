@@ -1,8 +1,9 @@
 //! `kvtool serve`: runs a server.
 
 use crate::output::{Format, OutputArgs, table};
+use crate::server::settings::shard::NodeSettings;
 use crate::server::settings::{Layers, Log, RawSettings, Settings};
-use crate::server::{logging, serve};
+use crate::server::{logging, serve_with};
 use anyhow::{Context, Result};
 use clap::Args;
 use serde_json::{Map, Value, json};
@@ -83,14 +84,16 @@ pub async fn run(mut args: ServeArgs) -> Result<()> {
             // The write fails if the terminal is gone, and there is nowhere to report that.
             let _ = writeln!(io::stderr(), "kvtool: warning: {warning}");
         }
-        Settings::validate(&layers)?;
+        NodeSettings::validate(&layers, &mut Settings::validate(&layers)?)?;
         return print_config(&layers, args.output.unwrap_or(Format::Yaml));
     }
     logging::start(&log)?;
     for warning in layers.warnings() {
         tracing::warn!(problem = warning, "check the configuration");
     }
-    serve(&Settings::validate(&layers)?, None).await
+    let mut settings = Settings::validate(&layers)?;
+    let node = NodeSettings::validate(&layers, &mut settings)?;
+    serve_with(&settings, None, node).await
 }
 
 fn print_config(layers: &Layers, format: Format) -> Result<()> {

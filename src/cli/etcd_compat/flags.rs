@@ -5,11 +5,12 @@ use crate::server::settings::raw::{ALIASES, DEFAULTS};
 use crate::server::settings::spelling;
 
 /// Prefixes of the settings that have no etcd flag. They are read from `KVTOOL_` variables.
-const KVTOOL_ONLY: [&str; 10] = [
+const KVTOOL_ONLY: [&str; 11] = [
     "compact-hash-check-enabled",
     "initial-corrupt-check",
     "set-member-localaddr",
     "store",
+    "shard-",
     "instance",
     "forward-writes",
     "listen-control-urls",

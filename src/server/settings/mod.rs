@@ -7,6 +7,7 @@ pub(crate) mod file;
 pub(crate) mod layers;
 mod log;
 pub(crate) mod raw;
+pub(crate) mod shard;
 pub(crate) mod spelling;
 mod tls;
 mod tokens;

@@ -1,5 +1,6 @@
 //! Unvalidated server settings, one string per flag, and their defaults.
 
+use super::shard::ShardArgs;
 use super::{FdbArgs, InitialMembersArgs};
 use crate::error::UsageError;
 use clap::Args;
@@ -388,6 +389,10 @@ pub struct RawSettings {
     #[serde(flatten)]
     pub(super) fdb: FdbArgs,
 
+    #[command(flatten)]
+    #[serde(flatten)]
+    shard: ShardArgs,
+
     /// Maximum request size, such as 10MiB [default: 1572864]
     #[arg(long, value_name = "BYTES", help_heading = "Limits")]
     max_request_bytes: Option<String>,
@@ -579,6 +584,17 @@ pub(crate) const DEFAULTS: &[(&str, &str)] = &[
     ("fdb-trace-dir", ""),
     ("fdb-transaction-tag", ""),
     ("fdb-priority", "default"),
+    ("shard-group", ""),
+    ("shard-master", ""),
+    ("shard-cacert", ""),
+    ("shard-cert", ""),
+    ("shard-key", ""),
+    ("shard-user", ""),
+    ("shard-password-file", ""),
+    ("shard-auth-file", ""),
+    ("shard-pipeline", ""),
+    ("shard-control-url", ""),
+    ("shard-snapshot-dir", ""),
     ("max-request-bytes", "1572864"),
     ("max-txn-ops", "128"),
     ("quota-backend-bytes", "0"),

@@ -1,25 +1,20 @@
 //! `kvtool shard`: one key-value space, sharded across several groups.
 
-mod gateway;
+mod keys;
+mod list;
+mod serve;
+mod snapshot;
 
 use super::member::Common;
 use crate::cli::interruptible;
 use crate::client::endpoint::ClientArgs;
 use crate::client::shard::Remote;
 use crate::error::Error;
-use crate::output::encoding::printable;
-use crate::output::{or_dash, table};
-use crate::server::logging;
-use crate::server::settings::{HostUrl, Log, Output};
-use crate::shard::{Change, Configuration, Operator, Router, Write};
-use anyhow::{Context, Result};
-use bytes::Bytes;
+use crate::output::progress;
+use crate::shard::{Operator, Router, Write};
+use anyhow::Result;
 use clap::{Args, Subcommand};
-use std::io::{self, Read, Write as _};
-use tracing::Level;
-
-/// The maximum length of a key in a table.
-const KEY_CHARS_MAX: usize = 40;
+use keys::{Pair, write};
 
 /// Shard keys across several kvtool or etcd clusters
 ///
@@ -47,7 +42,8 @@ Examples:
 
 JSON and YAML fields:
   plane (name of the sharded key space), number, groups (URLs by group name), partitions (each with
-  id, start_base64, group, since), change (the change in progress, if any)")]
+  id, start_base64, group, since and, in `list`, keys, bytes, bytes_estimated), change (the change
+  in progress, if any)")]
 pub struct ShardArgs {
     #[command(subcommand)]
     action: Action,
@@ -56,40 +52,25 @@ pub struct ShardArgs {
 #[derive(Debug, Subcommand)]
 enum Action {
     #[command(flatten)]
-    Short(OneShot),
-    /// Serve the sharded keys over HTTP
-    ///
-    /// /v1/kv/KEY supports GET, PUT, POST (append) and DELETE. PUT /v1/kv writes a JSON object of
-    /// keys and values (Content-Type: application/json), which must all be in one partition. GET
-    /// /v1/shards returns the configuration, and GET /health checks the master.
-    #[command(after_help = "Examples:\n  kvtool shard serve --listen-url http://127.0.0.1:2390")]
-    Serve {
-        /// URL to listen on
-        ///
-        /// There is no authentication: any client that connects by IP address or localhost can read
-        /// and write all keys.
-        #[arg(
-            long,
-            env = "KVTOOL_SHARD_LISTEN_URL",
-            hide_env_values = true,
-            value_name = "URL",
-            default_value = "http://127.0.0.1:2390"
-        )]
-        listen_url: HostUrl,
-        #[command(flatten)]
-        client: ClientArgs,
-    },
+    Short(Box<OneShot>),
+    Serve(Box<serve::ServeArgs>),
 }
 
 /// The subcommands that run to completion.
 #[derive(Debug, Subcommand)]
 enum OneShot {
     /// List the partitions and groups
+    ///
+    /// Counts the keys of each partition and reads them to sum their size. Beyond 100,000 keys or 64
+    /// MiB, the size is extrapolated and marked with ~. A group that is down shows no sizes.
     #[command(after_help = "Examples:\n  kvtool shard list -o json")]
     List {
         /// Show the configuration with this number
         #[arg(long, value_name = "NUMBER")]
         number: Option<u64>,
+        /// Read all keys instead of extrapolating sizes
+        #[arg(long, conflicts_with = "number")]
+        exact: bool,
         #[command(flatten)]
         common: Common,
     },
@@ -115,6 +96,9 @@ Examples:
         /// group's keys. The lost keyspace must never come back.
         #[arg(long)]
         force: bool,
+        /// Then spread the data evenly, as `balance --split` does
+        #[arg(long)]
+        rebalance: bool,
         #[command(flatten)]
         common: Common,
     },
@@ -128,6 +112,9 @@ Examples:
         common: Common,
     },
     /// Move a partition to another group
+    ///
+    /// Gateways and shard nodes then delete the old group's copy in the background. If none is
+    /// running, use `kvtool shard resume`.
     #[command(after_help = "Examples:\n  kvtool shard move 2 b")]
     Move {
         /// Partition ID
@@ -140,8 +127,13 @@ Examples:
         common: Common,
     },
     /// Spread the partitions evenly across the groups
-    #[command(after_help = "Examples:\n  kvtool shard balance")]
+    #[command(after_help = "Examples:\n  kvtool shard balance\n  kvtool shard balance --split")]
     Balance {
+        /// Even out bytes instead of partition counts, splitting as needed
+        ///
+        /// Reads all keys, and cuts a partition at the key that leaves the groups with equal sizes.
+        #[arg(long)]
+        split: bool,
         #[command(flatten)]
         common: Common,
     },
@@ -165,9 +157,41 @@ Examples:
         #[command(flatten)]
         common: Common,
     },
-    /// Finish an interrupted change
+    /// Make a key range a partition of its own
     ///
-    /// `kvtool shard serve` does this automatically after 30 seconds.
+    /// The range must lie within one partition. Its keys stay where they are.
+    #[command(after_help = "\
+Examples:
+  kvtool shard add-partition users/ users0 --id 100")]
+    AddPartition {
+        /// First key of the range
+        #[arg(value_name = "START")]
+        start: String,
+        /// First key after the range [default: no upper bound]
+        #[arg(value_name = "END")]
+        end: Option<String>,
+        /// ID of the new partition [default: chosen automatically]
+        #[arg(long, value_name = "ID")]
+        id: Option<u64>,
+        #[command(flatten)]
+        common: Common,
+    },
+    /// Give a partition's range and keys to an adjacent partition
+    ///
+    /// No key is deleted. The partition moves first if no adjacent one is in its group.
+    #[command(after_help = "Examples:\n  kvtool shard remove-partition 100")]
+    RemovePartition {
+        /// Partition ID
+        #[arg(value_name = "PARTITION")]
+        partition: u64,
+        #[command(flatten)]
+        common: Common,
+    },
+    Snapshot(snapshot::SnapshotArgs),
+    Restore(snapshot::RestoreArgs),
+    /// Finish an interrupted change, and clean up after moves
+    ///
+    /// Gateways and shard nodes do both automatically: they take over a change after 30 seconds.
     #[command(after_help = "Examples:\n  kvtool shard resume")]
     Resume {
         #[command(flatten)]
@@ -176,21 +200,23 @@ Examples:
     /// Cancel the change in progress
     ///
     /// Use this when a group stops responding, for example. All partitions stay where they were. If
-    /// a group cannot take part in the cancellation, run this again, and rejoin the group when it
-    /// is back.
+    /// their group is down, it serves them again when it is back and a gateway, a shard node or
+    /// `kvtool shard resume` has reached it.
     #[command(after_help = "Examples:\n  kvtool shard cancel")]
     Cancel {
         #[command(flatten)]
         common: Common,
     },
     /// Print the value of a key, or nothing if it is missing
-    #[command(after_help = "Examples:\n  kvtool shard get greeting")]
+    #[command(
+        after_help = "Examples:\n  kvtool shard get greeting\n\nJSON and YAML fields:\n  key, found, value_base64"
+    )]
     Get {
         /// Key to read
         #[arg(value_name = "KEY")]
         name: String,
         #[command(flatten)]
-        client: ClientArgs,
+        common: Common,
     },
     /// Set the value of a key
     #[command(after_help = "Examples:\n  kvtool shard put greeting hello")]
@@ -219,59 +245,44 @@ Examples:
     },
 }
 
-#[derive(Debug, Args)]
-struct Pair {
-    /// Key to write
-    #[arg(value_name = "KEY")]
-    name: String,
-    /// Value to write [default: read from standard input]
-    #[arg(value_name = "VALUE")]
-    value: Option<String>,
-}
-
-impl Pair {
-    fn read(self) -> Result<(Bytes, Bytes)> {
-        let value = match self.value {
-            Some(value) => value.into(),
-            None => {
-                let mut value = Vec::new();
-                let read = io::stdin().lock().read_to_end(&mut value);
-                read.context("cannot read the value")?;
-                value.into()
-            }
-        };
-        Ok((self.name.into(), value))
-    }
-}
-
 pub(crate) async fn run(args: ShardArgs) -> Result<()> {
     match args.action {
-        Action::Serve { listen_url, client } => {
-            logging::start(&Log {
-                level: Level::INFO,
-                json: false,
-                outputs: [Output::Stderr].into(),
-            })?;
-            gateway::serve(connect(client).await?, &listen_url).await
-        }
-        Action::Short(action) => interruptible(act(action)).await,
+        Action::Serve(args) => serve::run(*args).await,
+        Action::Short(action) => interruptible(act(*action)).await,
     }
 }
 
 async fn act(action: OneShot) -> Result<()> {
     match action {
-        OneShot::List { number, common } => {
+        OneShot::List {
+            number,
+            exact,
+            common,
+        } => {
             let operator = Operator::new(connect(common.client).await?);
             let known = operator.configuration(number).await.map_err(Error::from)?;
-            common.output.print(&known, draw)
+            let spinner = progress::status().with_message("measuring the partitions");
+            let usages = match number {
+                Some(_) => Vec::new(),
+                None => operator.usages(&known, exact).await,
+            };
+            spinner.finish_and_clear();
+            list::print(&common.output, &known, &usages)
         }
         OneShot::Join {
             group,
             urls,
             force,
+            rebalance,
             common,
         } => {
-            let joined = async |it: &Operator<_>| it.join(&group, urls.clone(), force).await;
+            let joined = async |it: &Operator<_>| {
+                it.join(&group, urls.clone(), force).await?;
+                if rebalance {
+                    it.balance_by_size().await?;
+                }
+                Ok(())
+            };
             common.change(joined).await
         }
         OneShot::Leave { group, common } => common.change(async |it| it.leave(&group).await).await,
@@ -284,7 +295,30 @@ async fn act(action: OneShot) -> Result<()> {
                 .change(async |it| it.relocate(partition, &group).await)
                 .await
         }
-        OneShot::Balance { common } => common.change(async |it| it.balance().await.map(drop)).await,
+        OneShot::Balance { split, common } => {
+            let balanced = async |it: &Operator<_>| match split {
+                true => it.balance_by_size().await.map(drop),
+                false => it.balance().await.map(drop),
+            };
+            common.change(balanced).await
+        }
+        OneShot::AddPartition {
+            start,
+            end,
+            id,
+            common,
+        } => {
+            let end = end.as_deref().filter(|end| !end.is_empty());
+            let (start, end) = (start.as_bytes(), end.map(str::as_bytes));
+            let added = async |it: &Operator<_>| it.add_partition(id, start, end).await.map(drop);
+            common.change(added).await
+        }
+        OneShot::RemovePartition { partition, common } => {
+            let removed = async |it: &Operator<_>| it.remove_partition(partition).await;
+            common.change(removed).await
+        }
+        OneShot::Snapshot(args) => snapshot::save(args).await,
+        OneShot::Restore(args) => snapshot::restore(args).await,
         OneShot::Split { name, common } => {
             common
                 .change(async |it| it.split(name.as_bytes()).await)
@@ -293,18 +327,22 @@ async fn act(action: OneShot) -> Result<()> {
         OneShot::Merge { partition, common } => {
             common.change(async |it| it.merge(partition).await).await
         }
-        OneShot::Resume { common } => common.change(async |it| it.resume().await.map(drop)).await,
-        OneShot::Cancel { common } => common.change(async |it| it.cancel().await).await,
-        OneShot::Get { name, client } => {
-            let router = connect(client).await?;
-            let value = router.get(name.as_bytes()).await.map_err(Error::from)?;
-            let mut out = io::stdout().lock();
-            if let Some(value) = value {
-                out.write_all(&value)?;
-                out.write_all(b"\n")?;
-            }
-            Ok(out.flush()?)
+        OneShot::Resume { common } => {
+            let resumed = async |it: &Operator<_>| {
+                it.resume().await?;
+                match it.clean().await {
+                    // The change is finished, and a group that is down is cleaned later.
+                    Err(error @ crate::shard::Error::Unavailable { .. }) => {
+                        progress::note(format!("a group was not cleaned up: {error}"));
+                        Ok(())
+                    }
+                    cleaned => cleaned,
+                }
+            };
+            common.change(resumed).await
         }
+        OneShot::Cancel { common } => common.change(async |it| it.cancel().await).await,
+        OneShot::Get { name, common } => keys::get(name, common).await,
         OneShot::Put { pair, client } => {
             let pair = pair.read()?;
             write(client, Write::Put([pair].into())).await
@@ -324,13 +362,6 @@ async fn connect(client: ClientArgs) -> Result<Router<Remote>> {
     Ok(Router::new(master))
 }
 
-async fn write(client: ClientArgs, write: Write) -> Result<()> {
-    let router = connect(client).await?;
-    let written = router.write(write).await;
-    router.close().await;
-    Ok(written.map_err(Error::from)?)
-}
-
 impl Common {
     /// Applies a configuration change and prints the resulting configuration.
     async fn change(
@@ -338,39 +369,11 @@ impl Common {
         change: impl AsyncFnOnce(&Operator<Remote>) -> crate::shard::Result<()>,
     ) -> Result<()> {
         let operator = Operator::new(connect(self.client).await?);
-        change(&operator).await.map_err(Error::from)?;
+        let spinner = progress::status().with_message("changing the configuration");
+        let changed = change(&operator).await;
+        spinner.finish_and_clear();
+        changed.map_err(Error::from)?;
         let known = operator.configuration(None).await.map_err(Error::from)?;
-        self.output.print(&known, draw)
+        list::print(&self.output, &known, &[])
     }
-}
-
-fn draw(known: &Configuration) -> String {
-    let mut partitions = table(
-        &["PARTITION", "FROM", "GROUP", "SINCE"],
-        &["PARTITION", "SINCE"],
-    );
-    for partition in &known.partitions {
-        partitions.add_row([
-            partition.id.to_string(),
-            or_dash(
-                (!partition.start.is_empty()).then(|| printable(&partition.start, KEY_CHARS_MAX)),
-            ),
-            partition.group.clone(),
-            partition.since.to_string(),
-        ]);
-    }
-    let mut groups = table(&["GROUP", "PARTITIONS", "SERVERS"], &["PARTITIONS"]);
-    for (name, urls) in &known.groups {
-        groups.add_row([name.clone(), known.load(name).to_string(), urls.join(",")]);
-    }
-    let under_way = match &known.change {
-        Some(Change { task, .. }) => format!("\nin progress: {task}\n"),
-        None => String::new(),
-    };
-    format!(
-        "configuration {}\n\n{}\n\n{}\n{under_way}",
-        known.number,
-        partitions.draw().trim_end(),
-        groups.draw().trim_end()
-    )
 }

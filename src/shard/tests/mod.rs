@@ -1,175 +1,25 @@
 //! Tests of reads and writes during splits, merges and moves, with interrupted operators and lost
 //! or delayed messages.
 
+mod data;
+mod moves;
+mod network;
+
 use super::layout::{change_key, data_key, data_range, fence_range};
 use super::*;
 use crate::mvcc::{Instance, Options};
-use crate::pb::etcdserverpb::{
-    LeaseGrantRequest, LeaseLeasesRequest, LeaseRevokeRequest, LeaseStatus, RangeRequest,
-};
-use crate::pb::etcdserverpb::{RequestOp, TxnRequest, TxnResponse, request_op::Request};
+use crate::pb::etcdserverpb::TxnRequest;
 use crate::store::Store;
 use crate::store::memory::Memory;
 use bytes::Bytes;
-use parking_lot::Mutex;
+use network::Network;
 use rand::rngs::StdRng;
 use rand::{RngExt, SeedableRng};
-use std::collections::{BTreeMap, HashMap, HashSet};
-use std::ops::Range;
+use std::collections::{BTreeMap, HashMap};
 use std::time::Duration;
-use tonic::Code;
 
 const GROUPS: [&str; 3] = ["a", "b", "c"];
 const KEYS: [&str; 4] = ["", "k", "m", "z"];
-
-/// In-process keyspaces behind an unreliable network.
-#[derive(Clone)]
-struct Network {
-    /// The URL of the keyspace that this handle addresses.
-    url: String,
-    /// The keyspace behind each URL. A URL without one rejects all requests.
-    all: Arc<Mutex<HashMap<String, Instance>>>,
-    /// The fault injection settings.
-    faults: Arc<Mutex<Faults>>,
-    /// The URLs of keyspaces that are out of space.
-    full: Arc<Mutex<HashSet<String>>>,
-}
-
-/// The random generator, the fault rate as one in N requests (0 disables faults), and the range of
-/// fault kinds.
-type Faults = (StdRng, u32, Range<u32>);
-
-fn fault(error: crate::error::Error) -> Fault {
-    match error.code() {
-        Code::Unavailable | Code::DeadlineExceeded => Fault::Unsettled(error.to_string().into()),
-        _ => Fault::Refused(error),
-    }
-}
-
-impl Network {
-    async fn new(seed: u64) -> Self {
-        let mut all = HashMap::new();
-        for name in ["master", "a", "b", "c"] {
-            let store = Store::Memory(Memory::new());
-            let opened = Instance::open(store, name, Options::default()).await;
-            all.insert(name.to_owned(), opened.unwrap());
-        }
-        Self {
-            url: "master".to_owned(),
-            all: Arc::new(Mutex::new(all)),
-            faults: Arc::new(Mutex::new((StdRng::seed_from_u64(seed), 0, 1..4))),
-            full: Arc::default(),
-        }
-    }
-
-    fn router(&self) -> Router<Self> {
-        Router::new(self.clone())
-    }
-
-    fn operator(&self) -> Operator<Self> {
-        Operator::new(self.router())
-    }
-
-    fn set_faults(&self, one_in: u32) {
-        self.faults.lock().1 = one_in;
-    }
-
-    fn draw(&self) -> u32 {
-        let (random, one_in, kinds) = &mut *self.faults.lock();
-        match *one_in > 0 && random.random_ratio(1, *one_in) {
-            true => random.random_range(kinds.clone()),
-            false => 0,
-        }
-    }
-
-    async fn names(&self, group: &str, (key, range_end): (Bytes, Bytes)) -> Vec<Bytes> {
-        let request = RangeRequest {
-            key,
-            range_end,
-            keys_only: true,
-            ..RangeRequest::default()
-        };
-        let instance = self.all.lock()[group].clone();
-        let found = instance.range(request).await.unwrap();
-        found.kvs.into_iter().map(|kv| kv.key).collect()
-    }
-
-    /// Makes the keyspace at `url` reject all requests, and returns it.
-    fn close(&self, url: &str) -> Instance {
-        self.all.lock().remove(url).unwrap()
-    }
-
-    fn open(&self, url: &str, instance: Instance) {
-        self.all.lock().insert(url.to_owned(), instance);
-    }
-
-    fn check_space(&self) -> Result<(), Fault> {
-        match self.full.lock().contains(&self.url) {
-            true => Err(Fault::Refused(crate::error::Error::NoSpace)),
-            false => Ok(()),
-        }
-    }
-
-    fn instance(&self) -> Result<Instance, Fault> {
-        let found = self.all.lock().get(&self.url).cloned();
-        found.ok_or(Fault::Refused(crate::error::Error::NoSpace))
-    }
-}
-
-impl Keyspace for Network {
-    fn beside(&self, endpoints: &[String]) -> Result<Self, Fault> {
-        Ok(Self {
-            url: endpoints[0].clone(),
-            ..self.clone()
-        })
-    }
-
-    async fn txn(&self, request: TxnRequest) -> Result<TxnResponse, Fault> {
-        let is_put = |it: &RequestOp| matches!(it.request, Some(Request::RequestPut(_)));
-        if request.success.iter().any(is_put) {
-            self.check_space()?;
-        }
-        let lost = || Fault::Unsettled("a fault".into());
-        match self.draw() {
-            1 => return Err(lost()),
-            2 => {
-                // The request arrives after the caller has given up.
-                let instance = self.instance()?;
-                tokio::spawn(async move {
-                    tokio::time::sleep(Duration::from_millis(20)).await;
-                    let _ = instance.txn(request).await;
-                });
-                return Err(lost());
-            }
-            3 => {
-                self.instance()?.txn(request).await.map_err(fault)?;
-                return Err(lost());
-            }
-            _ => {}
-        }
-        self.instance()?.txn(request).await.map_err(fault)
-    }
-
-    async fn grant(&self, ttl: i64) -> Result<i64, Fault> {
-        self.check_space()?;
-        let request = LeaseGrantRequest { ttl, id: 0 };
-        Ok(self
-            .instance()?
-            .lease_grant(request)
-            .await
-            .map_err(fault)?
-            .id)
-    }
-
-    async fn revoke(&self, id: i64) -> Result<(), Fault> {
-        let request = LeaseRevokeRequest { id };
-        self.instance()?
-            .lease_revoke(request)
-            .await
-            .map_err(fault)?;
-        Ok(())
-    }
-}
 
 /// Appends words to random keys and reads them. Returns each key, word and whether the append was
 /// acknowledged.
@@ -214,13 +64,14 @@ async fn shuffle(operator: Operator<Network>, seed: u64) {
         let at = [random.random_range(b'a'..=b'z')];
         let timeout = Duration::from_millis(random.random_range(1..60));
         let change = async {
-            match random.random_range(0..8) {
+            match random.random_range(0..9) {
                 0 => operator.split(&at).await,
                 1 => operator.merge(id).await,
                 2 => operator.resume().await.map(drop),
                 3 => operator.balance().await.map(drop),
                 4 => operator.cancel().await,
                 5 => operator.join(group, vec![group.to_owned()], false).await,
+                6 => operator.clean().await,
                 _ => operator.relocate(id, group).await,
             }
         };
@@ -307,8 +158,12 @@ async fn writes_apply_exactly_once_while_partitions_move() {
     assert_no_leftovers(&network).await;
 }
 
-/// Asserts that no group holds keys or fences of a partition that it does not own.
+/// Cleans up, and asserts that no group holds keys or fences of a partition that it does not own.
 async fn assert_no_leftovers(network: &Network) {
+    // The first pass may only complete a cancellation.
+    for _ in 0..2 {
+        network.operator().clean().await.unwrap();
+    }
     let known = network.operator().configuration(None).await.unwrap();
     assert_eq!(known.change, None);
     for group in GROUPS {
@@ -364,10 +219,14 @@ async fn move_transfers_all_keys_and_leaves_none() {
     assert_eq!(network.names("c", data_range(b"", None)).await.len(), 2999);
     // Join rejects a keyspace that is already a group, and a different keyspace for an existing
     // group.
-    for (name, url) in [("a", "c"), ("c", "a")] {
-        let joined = operator.join(name, vec![url.to_owned()], false).await;
-        assert!(matches!(joined, Err(Error::Refused(_))), "{joined:?}");
-    }
+    let joined = operator.join("a", vec!["c".to_owned()], false).await;
+    let message = joined.unwrap_err().to_string();
+    assert!(
+        message.contains("already group c") && !message.contains("delete"),
+        "{message}"
+    );
+    let joined = operator.join("c", vec!["a".to_owned()], false).await;
+    assert!(matches!(joined, Err(Error::Refused(_))), "{joined:?}");
     operator
         .join("a", vec!["a".to_owned()], false)
         .await
@@ -411,36 +270,6 @@ fn put(value: &str) -> Write {
     Write::Put([("k".into(), value.to_owned().into())].into())
 }
 
-/// Otherwise a stuck change would block all later ones.
-#[tokio::test]
-async fn stuck_change_can_be_canceled() {
-    let network = with_groups(1).await;
-    let (router, operator) = (network.router(), network.operator());
-    router.write(put("value")).await.unwrap();
-    let refuses = |refused| matches!(refused, Err(Error::Keyspace { .. }));
-    let there = network.close("b");
-    assert!(refuses(operator.relocate(1, "b").await));
-    assert!(matches!(operator.split(b"m").await, Err(Error::Busy(_))));
-    // The partition stays in place, but cleaning up the destination fails.
-    assert!(refuses(operator.cancel().await));
-    assert_eq!(router.get(b"k").await.unwrap().unwrap(), "value");
-    operator.cancel().await.unwrap();
-    operator.split(b"m").await.unwrap();
-    let idle = operator.cancel().await;
-    assert!(matches!(idle, Err(Error::Refused(_))), "{idle:?}");
-    network.open("b", there);
-
-    let there = network.close("a");
-    assert!(refuses(operator.relocate(1, "b").await));
-    assert!(refuses(operator.cancel().await));
-    operator.cancel().await.unwrap();
-    network.open("a", there);
-    operator.join("a", vec!["a".into()], false).await.unwrap();
-    router.write(put("new")).await.unwrap();
-    assert_eq!(router.get(b"k").await.unwrap().unwrap(), "new");
-    assert_no_leftovers(&network).await;
-}
-
 #[tokio::test]
 async fn keys_can_be_deleted_from_a_full_group() {
     let network = with_groups(1).await;
@@ -474,35 +303,14 @@ async fn restored_configuration_is_detected() {
     assert_eq!(router.check().await, Err(Error::PutBack));
     let joined = network.operator().join("a", vec!["a".into()], false).await;
     assert!(matches!(joined, Err(Error::Ahead(_))), "{joined:?}");
-}
-
-/// The marker expires with the lease, after which the outcome cannot be determined.
-#[tokio::test]
-async fn append_is_not_repeated_after_its_marker_expires() {
-    let network = with_groups(1).await;
-    let router = network.router();
-    router.write(put("")).await.unwrap();
-    // Every request is applied, but its response is lost.
-    network.faults.lock().2 = 3..4;
-    network.set_faults(1);
-    let mut appending = Box::pin(router.write(Write::Append("word".into(), "word".into())));
-    while network.names("a", data_range(b"w", None)).await.is_empty() {
-        tokio::select! {
-            written = &mut appending => panic!("{written:?}"),
-            () = tokio::time::sleep(Duration::from_millis(1)) => {}
-        }
+    // Cleaning must spare the only copy, also once the numbers have caught up.
+    for _ in 0..4 {
+        network.operator().clean().await.unwrap();
+        let newest = router.master().load(None).await.unwrap();
+        let next = newest.configuration.next().unwrap();
+        router.master().store(&newest, next).await.unwrap();
     }
-    network.set_faults(0);
-    let group = network.all.lock()["a"].clone();
-    let leases = group.lease_leases(LeaseLeasesRequest {}).await.unwrap();
-    for LeaseStatus { id } in leases.leases {
-        group.lease_revoke(LeaseRevokeRequest { id }).await.unwrap();
-    }
-    // Another write detects the loss first and gives the session a new lease.
-    router.write(put("new")).await.unwrap();
-    let outcome = appending.await;
-    assert!(matches!(outcome, Err(Error::Unknown { .. })), "{outcome:?}");
-    assert_eq!(router.get(b"word").await.unwrap().unwrap(), "word");
+    assert_eq!(network.names("b", data_range(b"", None)).await.len(), 1);
 }
 
 /// Lost keys must not be reported as absent.
@@ -518,7 +326,6 @@ async fn group_with_lost_data_is_not_treated_as_empty() {
     let urls = || vec!["a".to_owned()];
     let refuses = |refused| matches!(refused, Err(Error::Refused(_)));
     assert!(refuses(operator.relocate(1, "b").await));
-    assert!(refuses(operator.cancel().await));
     operator.cancel().await.unwrap();
     assert!(refuses(operator.join("a", urls(), false).await));
     operator.join("a", urls(), true).await.unwrap();
@@ -537,7 +344,7 @@ async fn move_restarts_after_its_source_is_restored() {
     let number = next.number;
     router.master().store(&known, next).await.unwrap();
     // Simulate a partial copy made at a revision that the source has not reached again.
-    let record = operator::Record {
+    let record = lock::Record {
         number,
         process: 1,
         revision: 1_000_000,
@@ -578,9 +385,8 @@ async fn planes_cannot_read_each_others_keys() {
 
 #[test]
 fn batches_are_limited_by_count_and_size() {
-    let sizes = |items: &[usize], most| -> Vec<Vec<usize>> {
-        operator::batches(items.to_vec(), most, |size| *size)
-    };
+    let sizes =
+        |items: &[usize], most| -> Vec<Vec<usize>> { batches(items.to_vec(), most, |size| *size) };
     assert!(sizes(&[], 2).is_empty());
     assert_eq!(sizes(&[1, 1, 1], 2), [vec![1, 1], vec![1]]);
     let large = 900 << 10;

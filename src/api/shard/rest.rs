@@ -1,14 +1,9 @@
-//! `kvtool shard serve`: an HTTP gateway to the sharded keyspace.
+//! The REST API of the sharded service.
 
+use super::REQUEST_BYTES_MAX;
 use crate::api::gateway::host;
-use crate::api::transport::listener::ListenAddress;
-use crate::client::shard::Remote;
-use crate::error::{Error, UsageError};
-use crate::server::file_limit::raise_file_limit;
-use crate::server::settings::HostUrl;
-use crate::server::signals::Signals;
-use crate::shard::{self, Operator, Router, Write};
-use anyhow::{Context, Result};
+use crate::error::Error;
+use crate::shard::{DataError, DataPlane, Identity, Keyspace, Operator, Write, WriteRequest};
 use axum::extract::{DefaultBodyLimit, Json, Path, Request, State};
 use axum::http::{StatusCode, header};
 use axum::middleware::{Next, from_fn};
@@ -18,58 +13,30 @@ use bytes::Bytes;
 use std::collections::BTreeMap;
 use std::net::IpAddr;
 use std::time::Duration;
-use tokio::net::TcpListener;
 use tokio::time::timeout;
-
-/// The maximum request body size. A group accepts 1.5 MiB per request, and JSON adds overhead.
-const REQUEST_BYTES_MAX: usize = 4 << 20;
 
 /// The timeout for receiving and handling a request. The router itself gives up after 30 seconds.
 const REQUEST_TIME: Duration = Duration::from_secs(120);
 
 /// The health check path, which accepts any `Host` so that monitoring can reach it.
-const HEALTH: &str = "/health";
+pub(super) const HEALTH: &str = "/health";
 
-type Plane = State<Router<Remote>>;
+type Plane<K> = State<DataPlane<K>>;
 
-/// Serves until SIGTERM or SIGINT.
-pub(crate) async fn serve(router: Router<Remote>, url: &HostUrl) -> Result<()> {
-    let ListenAddress::Tcp { host, port } = &url.place else {
-        return Err(UsageError::new("--listen-url must have the form http://HOST:PORT").into());
-    };
-    if url.tls {
-        return Err(UsageError::new(
-            "--listen-url supports only http: use a reverse proxy for TLS",
-        )
-        .into());
-    }
-    let listener = TcpListener::bind((host.as_str(), *port)).await;
-    let listener = listener.with_context(|| format!("cannot listen on {url}"))?;
-    let stopped = Signals::listen()?.first();
-    raise_file_limit();
-    let pages = routes(router.clone());
-    let operator = Operator::new(router.clone());
-    let serving = axum::serve(listener, pages).with_graceful_shutdown(stopped);
-    tracing::info!(%url, "ready to serve");
-    tokio::select! {
-        served = serving => served.context("cannot serve")?,
-        () = operator.attend() => {}
-    }
-    router.close().await;
-    Ok(())
-}
-
-fn routes(router: Router<Remote>) -> axum::Router {
-    let one = get(read).put(write).post(append).delete(remove);
+pub(super) fn routes<K: Keyspace>(plane: DataPlane<K>) -> axum::Router {
+    let one = get(read::<K>)
+        .put(write::<K>)
+        .post(append::<K>)
+        .delete(remove::<K>);
     axum::Router::new()
-        .route("/v1/kv", put(write_all))
+        .route("/v1/kv", put(write_all::<K>))
         .route("/v1/kv/{*key}", one.clone())
         .route("/v1/kv/", one)
-        .route("/v1/shards", get(configuration))
-        .route(HEALTH, get(health))
+        .route("/v1/shards", get(configuration::<K>))
+        .route(HEALTH, get(health::<K>))
         .layer(DefaultBodyLimit::max(REQUEST_BYTES_MAX))
         .layer(from_fn(reject_browsers))
-        .with_state(router)
+        .with_state(plane)
 }
 
 /// Rejects requests from web pages, which either send `Origin` or use DNS rebinding to point a host
@@ -87,7 +54,19 @@ async fn reject_browsers(request: Request, next: Next) -> Response {
     response.unwrap_or_else(|_| StatusCode::REQUEST_TIMEOUT.into_response())
 }
 
-fn error_response(error: shard::Error) -> Response {
+fn error_response(error: impl Into<DataError>) -> Response {
+    let error = match error.into() {
+        DataError::Shard(error) => error,
+        error => {
+            let status = match error {
+                DataError::BadNode(_) => StatusCode::MISDIRECTED_REQUEST,
+                DataError::ConditionFailed => StatusCode::PRECONDITION_FAILED,
+                DataError::Overloaded(_) => StatusCode::TOO_MANY_REQUESTS,
+                _ => StatusCode::UNPROCESSABLE_ENTITY,
+            };
+            return (status, format!("{error}\n")).into_response();
+        }
+    };
     let is_full = error.is_full();
     let error = Error::from(error);
     let status = StatusCode::from_u16(error.http_status());
@@ -102,8 +81,10 @@ fn error_response(error: shard::Error) -> Response {
     (status, format!("{error}\n")).into_response()
 }
 
-fn done(written: shard::Result<()>) -> Response {
-    written.map_or_else(error_response, |()| StatusCode::NO_CONTENT.into_response())
+async fn apply<K: Keyspace>(plane: &DataPlane<K>, write: Write) -> Response {
+    let request = WriteRequest::new(write, Identity::Automatic);
+    let written = plane.write(request).await;
+    written.map_or_else(error_response, |_| StatusCode::NO_CONTENT.into_response())
 }
 
 /// The key in the request path, which may be empty.
@@ -113,42 +94,46 @@ fn bytes(key: Key) -> Bytes {
     key.map_or_else(Bytes::new, |Path(key)| key.into())
 }
 
-async fn read(State(plane): Plane, key: Key) -> Response {
-    match plane.get(&bytes(key)).await {
+async fn read<K: Keyspace>(State(plane): Plane<K>, key: Key) -> Response {
+    match plane.router.read(&bytes(key), false).await {
         Ok(Some(value)) => value.into_response(),
         Ok(None) => StatusCode::NOT_FOUND.into_response(),
         Err(error) => error_response(error),
     }
 }
 
-async fn write(State(plane): Plane, key: Key, value: Bytes) -> Response {
-    done(plane.write(Write::Put([(bytes(key), value)].into())).await)
+async fn write<K: Keyspace>(State(plane): Plane<K>, key: Key, value: Bytes) -> Response {
+    apply(&plane, Write::Put([(bytes(key), value)].into())).await
 }
 
-async fn write_all(State(plane): Plane, Json(pairs): Json<BTreeMap<String, String>>) -> Response {
+async fn write_all<K: Keyspace>(
+    State(plane): Plane<K>,
+    Json(pairs): Json<BTreeMap<String, String>>,
+) -> Response {
     let pairs = pairs.into_iter();
     let pairs = pairs.map(|(key, value)| (key.into(), value.into()));
-    done(plane.write(Write::Put(pairs.collect())).await)
+    let write = Write::Put(pairs.collect());
+    apply(&plane, write).await
 }
 
-async fn append(State(plane): Plane, key: Key, value: Bytes) -> Response {
-    done(plane.write(Write::Append(bytes(key), value)).await)
+async fn append<K: Keyspace>(State(plane): Plane<K>, key: Key, value: Bytes) -> Response {
+    apply(&plane, Write::Append(bytes(key), value)).await
 }
 
-async fn remove(State(plane): Plane, key: Key) -> Response {
-    done(plane.write(Write::Remove(bytes(key))).await)
+async fn remove<K: Keyspace>(State(plane): Plane<K>, key: Key) -> Response {
+    apply(&plane, Write::Remove(bytes(key))).await
 }
 
-async fn configuration(State(plane): Plane) -> Response {
-    match Operator::new(plane).configuration(None).await {
+async fn configuration<K: Keyspace>(State(plane): Plane<K>) -> Response {
+    match Operator::new(plane.router).configuration(None).await {
         Ok(configuration) => Json(configuration).into_response(),
         Err(error) => error_response(error),
     }
 }
 
 /// Reports whether the master responds. Each group's servers report their own health.
-async fn health(State(plane): Plane) -> Response {
-    match plane.check().await {
+async fn health<K: Keyspace>(State(plane): Plane<K>) -> Response {
+    match plane.router.check().await {
         Ok(()) => "ok\n".into_response(),
         Err(error) => error_response(error),
     }

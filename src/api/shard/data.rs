@@ -1,0 +1,267 @@
+//! `kvtool.data.v1.Data`.
+
+use super::REQUEST_BYTES_MAX;
+use crate::api::grpc::unary;
+use crate::api::shutdown::Stopping;
+use crate::api::transport::request_body::RequestBody;
+use crate::api::transport::unary_body::{UnaryBody, grpc_response};
+use crate::error::Error;
+use crate::pb::kvtool::data::v1::{self as pb, data_server};
+use crate::shard::{
+    Batch, CLIENT_TTL, ClientId, DataPlane, Identity, Keyspace, RequestId, Scanner, Write,
+    WriteRequest, batches, prefix_end,
+};
+use futures_util::future::BoxFuture;
+use futures_util::{FutureExt, StreamExt, TryStreamExt, stream};
+use prost::Message;
+use std::sync::Arc;
+use tonic::codegen::{BoxStream, http};
+use tonic::{Request, Response, Status, async_trait};
+
+/// The start of the paths of all methods.
+pub(super) const PATH_PREFIX: &str = "/kvtool.data.v1.Data/";
+/// The maximum size of the keys and values of an `Upsert`.
+const UPSERT_BYTES_MAX: usize = 1 << 20;
+
+/// The methods that bypass tonic, for the same reason as the calls in `api/grpc/unary.rs`.
+#[derive(Clone, Copy)]
+pub(super) enum InlineMethod {
+    Get,
+    Put,
+}
+
+impl InlineMethod {
+    pub(super) fn of<B>(request: &http::Request<B>) -> Option<Self> {
+        let method = match request.uri().path().strip_prefix(PATH_PREFIX)? {
+            "Get" => Self::Get,
+            "Put" => Self::Put,
+            _ => return None,
+        };
+        (!request.headers().contains_key("grpc-encoding")).then_some(method)
+    }
+}
+
+/// Handles a call of an [`InlineMethod`].
+pub(super) type Inline = Box<
+    dyn Fn(InlineMethod, RequestBody) -> BoxFuture<'static, http::Response<UnaryBody>>
+        + Send
+        + Sync,
+>;
+
+/// The gRPC service of the data plane.
+pub(super) struct Data<K> {
+    plane: DataPlane<K>,
+    stopping: Stopping,
+}
+
+impl<K: Keyspace> Data<K> {
+    pub(super) fn new(plane: DataPlane<K>, stopping: Stopping) -> Self {
+        Self { plane, stopping }
+    }
+
+    /// Returns the handler of the calls that bypass tonic.
+    pub(super) fn inline(self: Arc<Self>) -> Inline {
+        Box::new(move |method, body| {
+            let data = self.clone();
+            match method {
+                InlineMethod::Get => {
+                    let call = async move { unary::encode(&data.read(decode(body).await?).await?) };
+                    call.map(respond).boxed()
+                }
+                InlineMethod::Put => {
+                    let call = async move { unary::encode(&data.set(decode(body).await?).await?) };
+                    call.map(respond).boxed()
+                }
+            }
+        })
+    }
+
+    async fn read(&self, request: pb::GetRequest) -> Result<pb::GetResponse, Status> {
+        let value = self.plane.router.read(&request.key, request.stale).await?;
+        Ok(pb::GetResponse {
+            found: value.is_some(),
+            value: value.unwrap_or_default(),
+        })
+    }
+
+    async fn set(&self, request: pb::PutRequest) -> Result<pb::WriteResponse, Status> {
+        let write = Write::Put([(request.key, request.value)].into());
+        self.write(write.into(), request.id).await
+    }
+
+    async fn write(
+        &self,
+        batch: Batch,
+        id: Option<pb::RequestId>,
+    ) -> Result<pb::WriteResponse, Status> {
+        let has_id = id.is_some();
+        let identity = match id {
+            Some(id) => Identity::Numbered(RequestId {
+                client: id.client.parse::<ClientId>()?,
+                number: id.number,
+                acknowledged: id.acknowledged,
+            }),
+            // A node has no connection to its group that could break, so like etcd it reports the
+            // rare unknown outcome instead of storing a marker for every write.
+            None if self.plane.router.home().is_some() => Identity::Unrecorded,
+            None => Identity::Automatic,
+        };
+        let outcome = self.plane.write(WriteRequest::new(batch, identity)).await?;
+        Ok(pb::WriteResponse {
+            duplicate: has_id && outcome.is_duplicate,
+            timestamp: outcome.timestamp,
+            filtered: outcome.filtered as u32,
+        })
+    }
+}
+
+async fn decode<M: Message + Default>(body: RequestBody) -> Result<M, Status> {
+    let message = unary::read(body, REQUEST_BYTES_MAX).await?;
+    M::decode(message).map_err(|error| Status::internal(error.to_string()))
+}
+
+fn respond(result: Result<UnaryBody, Status>) -> http::Response<UnaryBody> {
+    result.map_or_else(Status::into_http, grpc_response)
+}
+
+/// Reads the next page of a scan of at most `left` keys, and divides it into responses that stay
+/// below the message size limit of gRPC clients.
+async fn scan_page<K: Keyspace>(
+    scanner: &mut Scanner<K>,
+    left: &mut usize,
+) -> Result<Vec<Result<pb::ScanResponse, Status>>, Status> {
+    let pairs = scanner.next(*left).await?;
+    *left -= pairs.len();
+    let pairs = pairs
+        .into_iter()
+        .map(|(key, value)| pb::Pair { key, value });
+    let parts = batches(pairs.collect(), usize::MAX, pb::Pair::encoded_len).into_iter();
+    Ok(parts.map(|pairs| Ok(pb::ScanResponse { pairs })).collect())
+}
+
+#[async_trait]
+impl<K: Keyspace> data_server::Data for Data<K> {
+    type ScanStream = BoxStream<pb::ScanResponse>;
+    type ChangesStream = BoxStream<pb::ChangesResponse>;
+
+    async fn get(
+        &self,
+        request: Request<pb::GetRequest>,
+    ) -> Result<Response<pb::GetResponse>, Status> {
+        self.read(request.into_inner()).await.map(Response::new)
+    }
+
+    async fn put(
+        &self,
+        request: Request<pb::PutRequest>,
+    ) -> Result<Response<pb::WriteResponse>, Status> {
+        self.set(request.into_inner()).await.map(Response::new)
+    }
+
+    async fn append(
+        &self,
+        request: Request<pb::AppendRequest>,
+    ) -> Result<Response<pb::WriteResponse>, Status> {
+        let pb::AppendRequest { key, value, id } = request.into_inner();
+        let batch = Write::Append(key, value).into();
+        self.write(batch, id).await.map(Response::new)
+    }
+
+    async fn remove(
+        &self,
+        request: Request<pb::RemoveRequest>,
+    ) -> Result<Response<pb::WriteResponse>, Status> {
+        let pb::RemoveRequest { key, id } = request.into_inner();
+        let batch = Write::Remove(key).into();
+        self.write(batch, id).await.map(Response::new)
+    }
+
+    async fn upsert(
+        &self,
+        request: Request<pb::UpsertRequest>,
+    ) -> Result<Response<pb::WriteResponse>, Status> {
+        let pb::UpsertRequest { pairs, id } = request.into_inner();
+        let pairs = pairs.into_iter().map(|pair| (pair.key, pair.value));
+        let batch = Batch::from(Write::Put(pairs.collect()));
+        match batch.bytes() {
+            _ if batch.pairs.is_empty() => Ok(Response::new(pb::WriteResponse::default())),
+            ..=UPSERT_BYTES_MAX => self.write(batch, id).await.map(Response::new),
+            bytes => Err(Status::invalid_argument(format!(
+                "the batch has {bytes} bytes of keys and values, but the limit is \
+                 {UPSERT_BYTES_MAX} (1 MiB): divide it"
+            ))),
+        }
+    }
+
+    async fn scan(
+        &self,
+        request: Request<pb::ScanRequest>,
+    ) -> Result<Response<Self::ScanStream>, Status> {
+        let request = request.into_inner();
+        if !request.end.is_empty() && request.end < request.start {
+            return Err(Status::invalid_argument("the range ends before it starts"));
+        }
+        let ends = [request.end, prefix_end(&request.prefix).unwrap_or_default()];
+        let end = ends.into_iter().filter(|end| !end.is_empty()).min();
+        let start = request.start.max(request.prefix);
+        let scanner = Scanner::new(self.plane.router.clone(), start, end, request.stale);
+        let limit = usize::try_from(request.limit).ok().filter(|it| *it > 0);
+        let state = (scanner, limit.unwrap_or(usize::MAX));
+        let pages = stream::try_unfold(state, |(mut scanner, mut left)| async move {
+            let page = scan_page(&mut scanner, &mut left).await?;
+            let page = (!page.is_empty()).then(|| (stream::iter(page), (scanner, left)));
+            Ok::<_, Status>(page)
+        });
+        Ok(Response::new(pages.try_flatten().boxed()))
+    }
+
+    async fn changes(
+        &self,
+        request: Request<pb::ChangesRequest>,
+    ) -> Result<Response<Self::ChangesStream>, Status> {
+        let missing = || Status::invalid_argument("set `after.partition` to a partition ID");
+        let after = request.into_inner().after.ok_or_else(missing)?;
+        let reader = self.plane.router.changes(after).await?;
+        let state = (reader, self.stopping.clone());
+        let responses = stream::try_unfold(state, |(mut reader, stopping)| async move {
+            let response = tokio::select! {
+                response = reader.next() => response?,
+                () = stopping.wait() => return Err(Status::from(Error::Stopped)),
+            };
+            Ok(response.map(|response| (response, (reader, stopping))))
+        });
+        Ok(Response::new(responses.boxed()))
+    }
+
+    async fn register(
+        &self,
+        _: Request<pb::RegisterRequest>,
+    ) -> Result<Response<pb::RegisterResponse>, Status> {
+        Ok(Response::new(pb::RegisterResponse {
+            client: ClientId::register().to_string(),
+            ttl_seconds: CLIENT_TTL.as_secs(),
+        }))
+    }
+
+    async fn acknowledge(
+        &self,
+        request: Request<pb::AcknowledgeRequest>,
+    ) -> Result<Response<pb::AcknowledgeResponse>, Status> {
+        let request = request.into_inner();
+        let client: ClientId = request.client.parse()?;
+        let router = &self.plane.router;
+        router.acknowledge(client, request.acknowledged).await?;
+        Ok(Response::new(pb::AcknowledgeResponse {}))
+    }
+
+    async fn locate(
+        &self,
+        _: Request<pb::LocateRequest>,
+    ) -> Result<Response<pb::LocateResponse>, Status> {
+        let known = self.plane.router.newest_known().await?;
+        Ok(Response::new(pb::LocateResponse {
+            configuration: Some((&known).into()),
+            group: self.plane.router.home().unwrap_or_default().to_owned(),
+        }))
+    }
+}

@@ -1,0 +1,247 @@
+//! The APIs of the sharded service, for gateways and shard nodes alike.
+//!
+//! - `beside`: adds the data plane to the client ports of a server.
+//! - `data` and `rest`: the data plane over gRPC and over plain HTTP.
+//! - `control` and `jobs`: the control plane, and its snapshots and restores.
+//! - `access`: identifies callers by token or certificate.
+//! - `wire`: conversions to and from protobuf messages.
+//!
+//! [`ShardApi`] checks the caller's role before it routes a request, so no handler has to.
+
+pub(crate) mod access;
+pub(crate) mod beside;
+mod control;
+mod data;
+mod jobs;
+mod rest;
+pub(crate) mod wire;
+
+use super::grpc::health::Health;
+use super::origin::Origin;
+use super::shutdown::Stopping;
+use super::transport::ConnectionService;
+use super::transport::request_body::RequestBody;
+use super::transport::unary_body::{UnaryBody, is_grpc};
+use crate::mvcc::TenantLimits;
+use crate::mvcc::tenant::rate_limit::Rates;
+use crate::pb::health::health_server::HealthServer;
+use crate::pb::kvtool::data::v1::data_server::{self, DataServer};
+use crate::pb::kvtool::master::v1::master_server::{self, MasterServer};
+use crate::shard::{DataPlane, Keyspace, Operator};
+use access::{Access, Role};
+use axum::response::IntoResponse;
+use data::{Data, Inline, InlineMethod};
+use futures_util::future::{BoxFuture, Either, Ready, ready};
+use std::convert::Infallible;
+use std::path::PathBuf;
+use std::sync::Arc;
+use std::task::{Context, Poll};
+use tonic::body::Body;
+use tonic::codec::CompressionEncoding;
+use tonic::codegen::Service;
+use tonic::codegen::http::header::WWW_AUTHENTICATE;
+use tonic::codegen::http::{HeaderMap, Method, Request, Response, StatusCode, Version};
+use tonic::service::Routes;
+use tonic::{Code, Status};
+use tonic_reflection::server::Builder;
+
+/// The maximum size of a request. A group accepts 1.5 MiB, and framing or JSON adds overhead.
+pub(crate) const REQUEST_BYTES_MAX: usize = 4 << 20;
+/// The rate limit of the control plane.
+const CONTROL_CALLS_PER_SECOND: u64 = 10;
+/// The descriptors of all files in `proto/`.
+const DESCRIPTORS: &[u8] = include_bytes!(concat!(env!("OUT_DIR"), "/descriptors.bin"));
+
+/// The data plane or the control plane, as a service for listeners.
+#[derive(Clone)]
+pub(crate) struct ShardApi {
+    routes: Routes,
+    shared: Arc<Shared>,
+}
+
+struct Shared {
+    access: Access,
+    plane: Plane,
+}
+
+enum Plane {
+    Data(Inline),
+    Control(Rates),
+}
+
+impl ShardApi {
+    /// Returns the data plane. Its streams end when `stopping` is signaled.
+    pub(crate) fn data<K: Keyspace>(
+        plane: DataPlane<K>,
+        access: Access,
+        stopping: Stopping,
+    ) -> Self {
+        let data = Arc::new(Data::new(plane.clone(), stopping.clone()));
+        let server = DataServer::from_arc(data.clone())
+            .max_decoding_message_size(REQUEST_BYTES_MAX)
+            .accept_compressed(CompressionEncoding::Gzip);
+        let grpc = reflection(data_server::SERVICE_NAME)
+            .add_service(server)
+            .add_service(HealthServer::new(Health::new(stopping)));
+        let routes = grpc.into_axum_router().reset_fallback();
+        let routes = routes.merge(rest::routes(plane));
+        Self::new(routes, access, Plane::Data(data.inline()))
+    }
+
+    /// Returns the control plane. Without a `snapshot_dir`, it rejects snapshots and restores.
+    pub(crate) fn control<K: Keyspace>(
+        operator: Operator<K>,
+        access: Access,
+        snapshot_dir: Option<PathBuf>,
+    ) -> Self {
+        let server = MasterServer::new(control::Control::new(operator, snapshot_dir));
+        let routes = reflection(master_server::SERVICE_NAME).add_service(server);
+        let routes = routes.into_axum_router().reset_fallback();
+        Self::new(routes, access, Plane::Control(Rates::default()))
+    }
+
+    fn new(routes: axum::Router, access: Access, plane: Plane) -> Self {
+        Self {
+            routes: Routes::from(routes.fallback(not_found)).prepare(),
+            shared: Arc::new(Shared { access, plane }),
+        }
+    }
+
+    /// Starts a `Get` or `Put` that can bypass tonic and run on the connection's task.
+    fn start_inline(
+        &self,
+        request: Request<RequestBody>,
+        origin: &Origin,
+    ) -> Either<BoxFuture<'static, Response<UnaryBody>>, Request<RequestBody>> {
+        match (&self.shared.plane, InlineMethod::of(&request)) {
+            (Plane::Data(inline), Some(method))
+                if self.shared.admit(&request, Some(origin)).is_none() =>
+            {
+                Either::Left(inline(method, request.into_body()))
+            }
+            _ => Either::Right(request),
+        }
+    }
+}
+
+impl Shared {
+    /// Returns the response that rejects a request, or `None` if the request may proceed.
+    fn admit<B>(&self, request: &Request<B>, origin: Option<&Origin>) -> Option<Response<Body>> {
+        let path = request.uri().path();
+        let is_call = path.starts_with("/kvtool.") || path.starts_with("/grpc.");
+        // A web page can send other content types, or HTTP/1, to any address.
+        let is_post = request.method() == Method::POST && request.version() == Version::HTTP_2;
+        if is_call && !(is_post && is_grpc(request.headers())) {
+            let problem = "this path accepts only gRPC\n";
+            let response = (StatusCode::UNSUPPORTED_MEDIA_TYPE, problem).into_response();
+            return Some(response.map(Body::new));
+        }
+        let needed = match &self.plane {
+            Plane::Control(_) => Role::Admin,
+            Plane::Data(_) => data_role(request.method(), path)?,
+        };
+        let status = match (
+            self.access.check(request.headers(), origin, needed),
+            &self.plane,
+        ) {
+            (Err(status), _) => status,
+            (Ok(()), Plane::Control(rates)) if path.starts_with("/kvtool.") => {
+                let limits = TenantLimits {
+                    requests_per_second: Some(CONTROL_CALLS_PER_SECOND),
+                    ..TenantLimits::default()
+                };
+                if rates.admit(&limits, 0) {
+                    return None;
+                }
+                Status::resource_exhausted(format!(
+                    "the control plane accepts {CONTROL_CALLS_PER_SECOND} calls per second: retry \
+                     later"
+                ))
+            }
+            (Ok(()), _) => return None,
+        };
+        if is_call {
+            return Some(status.into_http());
+        }
+        let text = format!("{}\n", status.message());
+        let response = match status.code() {
+            Code::Unauthenticated => (
+                StatusCode::UNAUTHORIZED,
+                [(WWW_AUTHENTICATE, "Bearer")],
+                text,
+            )
+                .into_response(),
+            _ => (StatusCode::FORBIDDEN, text).into_response(),
+        };
+        Some(response.map(Body::new))
+    }
+}
+
+/// Returns the role that a request to the data plane needs, or `None` for a health check.
+fn data_role(method: &Method, path: &str) -> Option<Role> {
+    let is_read = match path.strip_prefix(data::PATH_PREFIX) {
+        Some(name) => matches!(name, "Get" | "Scan" | "Changes" | "Locate"),
+        None if path == rest::HEALTH || path.starts_with("/grpc.health.") => return None,
+        None => method.is_safe() || path.starts_with("/grpc.reflection."),
+    };
+    Some(if is_read { Role::Read } else { Role::Write })
+}
+
+/// Returns both versions of the reflection service, which list only `service`.
+fn reflection(service: &str) -> Routes {
+    let builder = || {
+        Builder::configure()
+            .register_encoded_file_descriptor_set(DESCRIPTORS)
+            .with_service_name(service)
+    };
+    match (builder().build_v1(), builder().build_v1alpha()) {
+        (Ok(v1), Ok(v1alpha)) => Routes::new(v1).add_service(v1alpha),
+        (Err(error), _) | (_, Err(error)) => {
+            tracing::error!(%error, "cannot serve gRPC reflection");
+            Routes::default()
+        }
+    }
+}
+
+async fn not_found(headers: HeaderMap) -> axum::response::Response {
+    match is_grpc(&headers) {
+        true => Status::unimplemented("this port does not serve that service").into_http(),
+        false => StatusCode::NOT_FOUND.into_response(),
+    }
+}
+
+impl Service<Request<Body>> for ShardApi {
+    type Response = Response<Body>;
+    type Error = Infallible;
+    type Future = Either<
+        Ready<Result<Response<Body>, Infallible>>,
+        <Routes as Service<Request<Body>>>::Future,
+    >;
+
+    fn poll_ready(&mut self, _: &mut Context<'_>) -> Poll<Result<(), Infallible>> {
+        Poll::Ready(Ok(()))
+    }
+
+    fn call(&mut self, request: Request<Body>) -> Self::Future {
+        let origin = request.extensions().get::<Arc<Origin>>();
+        match self.shared.admit(&request, origin.map(|origin| &**origin)) {
+            Some(refusal) => Either::Left(ready(Ok(refusal))),
+            None => Either::Right(self.routes.call(request)),
+        }
+    }
+}
+
+impl ConnectionService for ShardApi {
+    type Body = Body;
+
+    fn try_inline(
+        &mut self,
+        request: Request<RequestBody>,
+        origin: &Arc<Origin>,
+    ) -> Either<
+        impl Future<Output = Response<UnaryBody>> + Send + 'static + use<>,
+        Request<RequestBody>,
+    > {
+        self.start_inline(request, origin)
+    }
+}

@@ -1,0 +1,73 @@
+//! The subcommands that read and write single keys. They go to the groups directly, so no pipeline
+//! applies to them.
+
+use super::connect;
+use crate::cli::commands::member::Common;
+use crate::client::endpoint::ClientArgs;
+use crate::error::Error;
+use crate::output::Format;
+use crate::shard::Write;
+use anyhow::{Context, Result};
+use base64::{Engine, engine::general_purpose::STANDARD};
+use bytes::Bytes;
+use clap::Args;
+use serde::Serialize;
+use std::io::{self, Read, Write as _};
+
+#[derive(Debug, Args)]
+pub(super) struct Pair {
+    /// Key to write
+    #[arg(value_name = "KEY")]
+    name: String,
+    /// Value to write [default: read from standard input]
+    #[arg(value_name = "VALUE")]
+    value: Option<String>,
+}
+
+impl Pair {
+    pub(super) fn read(self) -> Result<(Bytes, Bytes)> {
+        let value = match self.value {
+            Some(value) => value.into(),
+            None => {
+                let mut value = Vec::new();
+                let read = io::stdin().lock().read_to_end(&mut value);
+                read.context("cannot read the value")?;
+                value.into()
+            }
+        };
+        Ok((self.name.into(), value))
+    }
+}
+
+#[derive(Serialize)]
+struct Found {
+    key: String,
+    found: bool,
+    value_base64: Option<String>,
+}
+
+pub(super) async fn get(key: String, common: Common) -> Result<()> {
+    let router = connect(common.client).await?;
+    let value = router.get(key.as_bytes()).await.map_err(Error::from)?;
+    if common.output.format != Format::Table {
+        let found = Found {
+            key,
+            found: value.is_some(),
+            value_base64: value.map(|value| STANDARD.encode(value)),
+        };
+        return common.output.print(&found, |_| String::new());
+    }
+    let mut out = io::stdout().lock();
+    if let Some(value) = value {
+        out.write_all(&value)?;
+        out.write_all(b"\n")?;
+    }
+    Ok(out.flush()?)
+}
+
+pub(super) async fn write(client: ClientArgs, write: Write) -> Result<()> {
+    let router = connect(client).await?;
+    let written = router.write(write).await;
+    router.close().await;
+    Ok(written.map_err(Error::from)?)
+}

@@ -1,0 +1,152 @@
+//! `kvtool shard serve`: a gateway to the sharded service.
+
+use super::connect;
+use crate::api::tls;
+use crate::client::endpoint::ClientArgs;
+use crate::error::UsageError;
+use crate::server::logging;
+use crate::server::settings::shard::ServiceFlags;
+use crate::server::settings::{HostUrl, Layers, Log, Output, Settings};
+use crate::server::shard::serve_gateway;
+use anyhow::Result;
+use clap::Args;
+use std::path::PathBuf;
+use tracing::Level;
+
+/// Serve the sharded keys over gRPC and HTTP
+///
+/// The gateway sends each request to the group that owns its key. It also finishes interrupted
+/// changes and deletes the keys that moves leave behind.
+///
+/// The gRPC service is kvtool.data.v1.Data, with reflection. Over HTTP, /v1/kv/KEY supports GET,
+/// PUT, POST (append) and DELETE. PUT /v1/kv writes a JSON object of keys and values (Content-Type:
+/// application/json), which must all be in one partition. GET /v1/shards returns the configuration,
+/// and GET /health checks the master.
+#[derive(Debug, Args)]
+#[command(after_help = "\
+Examples:
+  kvtool shard serve --listen-url http://127.0.0.1:2390
+  kvtool shard serve --listen-url https://0.0.0.0:2390 --cert-file server.pem --key-file server.key \\
+      --auth-file clients.yaml --control-url https://0.0.0.0:2391 --snapshot-dir /var/backups/shards")]
+pub(super) struct ServeArgs {
+    /// URL to listen on
+    ///
+    /// Without --auth-file or --trusted-ca-file, any client that can connect can read and write all
+    /// keys.
+    #[arg(
+        long,
+        env = "KVTOOL_SHARD_LISTEN_URL",
+        hide_env_values = true,
+        value_name = "URL",
+        default_value = "http://127.0.0.1:2390"
+    )]
+    listen_url: HostUrl,
+    /// URL to listen on for the control plane
+    ///
+    /// Serves the gRPC service kvtool.master.v1.Master to the admins in --auth-file.
+    #[arg(
+        long,
+        env = "KVTOOL_SHARD_CONTROL_URL",
+        hide_env_values = true,
+        value_name = "URL"
+    )]
+    control_url: Option<HostUrl>,
+    /// Directory for the control plane's snapshot files
+    #[arg(
+        long,
+        env = "KVTOOL_SHARD_SNAPSHOT_DIR",
+        hide_env_values = true,
+        value_name = "DIR"
+    )]
+    snapshot_dir: Option<PathBuf>,
+    /// YAML file with the tokens and certificates of clients
+    ///
+    /// The file has a list named `clients`. Each entry has a `role` (read, write or admin), and
+    /// either a bearer `token` or the `common-name` of a client certificate. All other callers are
+    /// rejected.
+    #[arg(
+        long,
+        env = "KVTOOL_SHARD_AUTH_FILE",
+        hide_env_values = true,
+        value_name = "FILE"
+    )]
+    auth_file: Option<PathBuf>,
+    /// YAML file with the stages that writes pass through
+    ///
+    /// The file has a list named `stages`, of timestamp, filter, enrich, sanitize and rate-limit.
+    #[arg(
+        long,
+        env = "KVTOOL_SHARD_PIPELINE",
+        hide_env_values = true,
+        value_name = "FILE"
+    )]
+    pipeline: Option<PathBuf>,
+    /// Server certificate (PEM), required for https
+    #[arg(
+        long,
+        env = "KVTOOL_SHARD_CERT_FILE",
+        hide_env_values = true,
+        value_name = "FILE",
+        requires = "key_file"
+    )]
+    cert_file: Option<PathBuf>,
+    /// Private key for --cert-file (PEM)
+    #[arg(
+        long,
+        env = "KVTOOL_SHARD_KEY_FILE",
+        hide_env_values = true,
+        value_name = "FILE",
+        requires = "cert_file"
+    )]
+    key_file: Option<PathBuf>,
+    /// CA certificates for verifying clients (PEM)
+    ///
+    /// When this is set, every client of an https URL must present a certificate signed by one of
+    /// these CAs.
+    #[arg(
+        long,
+        env = "KVTOOL_SHARD_TRUSTED_CA_FILE",
+        hide_env_values = true,
+        value_name = "FILE",
+        requires = "cert_file"
+    )]
+    trusted_ca_file: Option<PathBuf>,
+    #[command(flatten)]
+    client: ClientArgs,
+}
+
+pub(super) async fn run(args: ServeArgs) -> Result<()> {
+    logging::start(&Log {
+        level: Level::INFO,
+        json: false,
+        outputs: [Output::Stderr].into(),
+    })?;
+    let tls = args.cert_file.zip(args.key_file);
+    let tls = tls.map(|(certificate, key)| tls::Options {
+        certificate,
+        key,
+        authorities: args.trusted_ca_file,
+        ..tls::Options::default()
+    });
+    let uses_tls = args.listen_url.tls || args.control_url.as_ref().is_some_and(|url| url.tls);
+    if uses_tls != tls.is_some() {
+        return Err(UsageError::new(match uses_tls {
+            true => "https needs --cert-file and --key-file",
+            false => "--cert-file has no effect: use https in --listen-url or --control-url",
+        })
+        .into());
+    }
+    let flags = ServiceFlags {
+        prefix: "",
+        auth_file: args.auth_file.as_deref(),
+        pipeline: args.pipeline.as_deref(),
+        control_url: args.control_url,
+        snapshot_dir: args.snapshot_dir.as_deref(),
+        tls,
+    };
+    let settings = flags.validate()?;
+    // A gateway has the default stream limit and keepalive of a server.
+    let limits = Settings::validate(&Layers::of(|_| None))?.limits(usize::MAX);
+    let router = connect(args.client).await?;
+    serve_gateway(router, args.listen_url, settings, limits).await
+}

@@ -1,0 +1,199 @@
+//! A client for the sharded service.
+//!
+//! ```no_run
+//! let client = ShardClient::new(["http://10.0.0.1:2379"])?;
+//! client.append("greeting", "hello").await?;
+//! assert!(client.get("greeting").await?.is_some());
+//! client.close().await;
+//! ```
+//!
+//! The endpoints are either gateways or shard nodes. With nodes, the client caches the configuration,
+//! sends each request to the owning group and follows `BadNode` errors. It numbers its writes and
+//! retries them for 30 seconds, so each call is applied at most once.
+
+mod routing;
+mod streams;
+
+pub use crate::api::shard::wire::bad_node;
+pub use streams::{Changes, Scan};
+
+use super::endpoint::ClientArgs;
+use crate::pb::kvtool::data::v1 as pb;
+use crate::shard::{ClientId, Session, Ticket};
+use anyhow::Result;
+use bytes::Bytes;
+use clap::{Args, Command, FromArgMatches};
+use routing::{Routing, Target};
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::sync::Mutex;
+use tonic::Status;
+
+/// Returns the default connection settings for `endpoints`, ignoring the environment.
+pub fn default_args(endpoints: Vec<String>) -> ClientArgs {
+    let command = ClientArgs::augment_args(Command::new("kvtool"));
+    let command = command.mut_args(|arg| arg.env(None::<&'static str>));
+    match ClientArgs::from_arg_matches(&command.get_matches_from(["kvtool"])) {
+        Ok(args) => ClientArgs { endpoints, ..args },
+        Err(error) => unreachable!("every connection flag has a default: {error}"),
+    }
+}
+
+/// A client for the sharded service. Clones share their connections and request numbers.
+///
+/// Every call fails with the server's status if the server rejects it, or with the last transient
+/// error after 30 seconds. In that case a write may have been applied.
+#[derive(Clone)]
+pub struct ShardClient {
+    routing: Arc<Routing>,
+    session: Arc<Mutex<Option<Arc<Session>>>>,
+}
+
+impl ShardClient {
+    /// Creates a client without credentials. It connects on first use.
+    ///
+    /// # Errors
+    ///
+    /// Fails if an endpoint is invalid.
+    pub fn new(endpoints: impl IntoIterator<Item = impl Into<String>>) -> Result<Self> {
+        let endpoints = endpoints.into_iter().map(Into::into).collect();
+        Self::with_args(default_args(endpoints), None)
+    }
+
+    /// Creates a client with the endpoints, TLS files and timeouts of `args`, and a bearer token.
+    ///
+    /// # Errors
+    ///
+    /// Fails if an endpoint, a TLS file or the token is invalid.
+    pub fn with_args(args: ClientArgs, token: Option<&str>) -> Result<Self> {
+        Ok(Self {
+            routing: Arc::new(Routing::new(args, token)?),
+            session: Arc::default(),
+        })
+    }
+
+    /// Returns the value of a key, if it exists.
+    pub async fn get(&self, key: impl Into<Bytes>) -> Result<Option<Bytes>, Status> {
+        self.read(key.into(), false).await
+    }
+
+    /// Like [`get`](Self::get), but needs no quorum and may return an outdated value.
+    pub async fn get_stale(&self, key: impl Into<Bytes>) -> Result<Option<Bytes>, Status> {
+        self.read(key.into(), true).await
+    }
+
+    async fn read(&self, key: Bytes, stale: bool) -> Result<Option<Bytes>, Status> {
+        let found = self.routing.call(Target::Key(key.clone()), |mut stub| {
+            let key = key.clone();
+            async move { stub.get(pb::GetRequest { key, stale }).await }
+        });
+        let found = found.await?;
+        Ok(found.found.then_some(found.value))
+    }
+
+    /// Sets the value of a key.
+    pub async fn put(
+        &self,
+        key: impl Into<Bytes>,
+        value: impl Into<Bytes>,
+    ) -> Result<pb::WriteResponse, Status> {
+        let (key, value, ticket) = (key.into(), value.into(), self.ticket().await?);
+        let writing = self.routing.call(Target::Key(key.clone()), |mut stub| {
+            let (key, value, id) = (key.clone(), value.clone(), request_id(&ticket));
+            async move { stub.put(pb::PutRequest { key, value, id }).await }
+        });
+        writing.await
+    }
+
+    /// Appends to the value of a key, or sets it if the key is missing.
+    pub async fn append(
+        &self,
+        key: impl Into<Bytes>,
+        value: impl Into<Bytes>,
+    ) -> Result<pb::WriteResponse, Status> {
+        let (key, value, ticket) = (key.into(), value.into(), self.ticket().await?);
+        let writing = self.routing.call(Target::Key(key.clone()), |mut stub| {
+            let (key, value, id) = (key.clone(), value.clone(), request_id(&ticket));
+            async move { stub.append(pb::AppendRequest { key, value, id }).await }
+        });
+        writing.await
+    }
+
+    /// Deletes a key if it exists.
+    pub async fn remove(&self, key: impl Into<Bytes>) -> Result<pb::WriteResponse, Status> {
+        let (key, ticket) = (key.into(), self.ticket().await?);
+        let writing = self.routing.call(Target::Key(key.clone()), |mut stub| {
+            let (key, id) = (key.clone(), request_id(&ticket));
+            async move { stub.remove(pb::RemoveRequest { key, id }).await }
+        });
+        writing.await
+    }
+
+    /// Atomically sets keys of one partition. The keys and values may total 1 MiB.
+    pub async fn upsert(&self, pairs: Vec<pb::Pair>) -> Result<pb::WriteResponse, Status> {
+        let first = pairs.first().map(|pair| pair.key.clone());
+        let (target, ticket) = (Target::Key(first.unwrap_or_default()), self.ticket().await?);
+        let writing = self.routing.call(target, |mut stub| {
+            let (pairs, id) = (pairs.clone(), request_id(&ticket));
+            async move { stub.upsert(pb::UpsertRequest { pairs, id }).await }
+        });
+        writing.await
+    }
+
+    /// Starts a scan, which continues after the last key if its connection breaks.
+    pub fn scan(&self, request: pb::ScanRequest) -> Scan {
+        Scan::new(self.routing.clone(), request)
+    }
+
+    /// Starts reading a partition's change log, which continues at the last position if its
+    /// connection breaks.
+    pub fn changes(&self, after: pb::Position) -> Changes {
+        Changes::new(self.routing.clone(), after)
+    }
+
+    /// Returns the newest configuration.
+    pub async fn configuration(&self) -> Result<pb::Configuration, Status> {
+        let located = self.routing.locate().await?;
+        Ok(located.configuration.clone().unwrap_or_default())
+    }
+
+    /// Lets the groups delete the records of this client's finished writes. Otherwise, or if no
+    /// server responds, the last few remain for about a day.
+    pub async fn close(&self) {
+        let Some(session) = self.session.lock().await.take() else {
+            return;
+        };
+        let request = pb::AcknowledgeRequest {
+            client: session.client.to_string(),
+            acknowledged: session.acknowledged(),
+        };
+        let closing = self.routing.call(Target::Any, |mut stub| {
+            let request = request.clone();
+            async move { stub.acknowledge(request).await }
+        });
+        let _ = tokio::time::timeout(self.routing.attempt_timeout(), closing).await;
+    }
+
+    /// Returns the number for a new write, registering first if necessary.
+    async fn ticket(&self) -> Result<Ticket, Status> {
+        let mut current = self.session.lock().await;
+        if let Some(session) = current.clone().filter(|session| session.is_fresh()) {
+            return Ok(session.ticket());
+        }
+        let registering = self.routing.call(Target::Any, |mut stub| async move {
+            stub.register(pb::RegisterRequest {}).await
+        });
+        let registered = registering.await?;
+        let client: ClientId = registered.client.parse()?;
+        let session = Session::new(client, Duration::from_secs(registered.ttl_seconds));
+        Ok(current.insert(session).clone().ticket())
+    }
+}
+
+fn request_id(ticket: &Ticket) -> Option<pb::RequestId> {
+    Some(pb::RequestId {
+        client: ticket.session.client.to_string(),
+        number: ticket.number,
+        acknowledged: ticket.session.acknowledged(),
+    })
+}

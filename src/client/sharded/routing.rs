@@ -1,0 +1,216 @@
+//! Chooses the server for each call, and retries the call elsewhere.
+
+use super::bad_node;
+use crate::client::MESSAGE_LIMIT_BYTES;
+use crate::client::endpoint::ClientArgs;
+use crate::client::errors::{error_message, is_transient};
+use crate::pb::kvtool::data::v1::data_client::DataClient;
+use crate::pb::kvtool::data::v1::{LocateRequest, LocateResponse};
+use anyhow::{Context, Result};
+use bytes::Bytes;
+use parking_lot::Mutex;
+use std::collections::HashMap;
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::time::{Instant, sleep, timeout};
+use tonic::metadata::{Ascii, MetadataValue};
+use tonic::service::Interceptor;
+use tonic::service::interceptor::InterceptedService;
+use tonic::transport::Channel;
+use tonic::{Code, Request, Response, Status};
+
+/// How long a call is retried.
+pub(super) const RETRY_TIMEOUT: Duration = Duration::from_secs(30);
+/// The delay between retries.
+pub(super) const RETRY_DELAY: Duration = Duration::from_millis(50);
+
+/// A connection to one server.
+pub(super) type Stub = DataClient<InterceptedService<Channel, Bearer>>;
+
+/// Adds the token, if any, to every request.
+#[derive(Clone)]
+pub(super) struct Bearer(Option<MetadataValue<Ascii>>);
+
+impl Interceptor for Bearer {
+    fn call(&mut self, mut request: Request<()>) -> Result<Request<()>, Status> {
+        if let Some(value) = &self.0 {
+            request
+                .metadata_mut()
+                .insert("authorization", value.clone());
+        }
+        Ok(request)
+    }
+}
+
+/// The servers that can serve a call.
+pub(super) enum Target {
+    /// Every server.
+    Any,
+    /// The owner of this key.
+    Key(Bytes),
+}
+
+/// What a client knows about the servers.
+pub(super) struct Routing {
+    args: ClientArgs,
+    bearer: Bearer,
+    located: Mutex<Option<Arc<LocateResponse>>>,
+    stubs: Mutex<HashMap<String, Stub>>,
+    /// When each URL last failed. The one that has gone longest without a failure is used.
+    failures: Mutex<HashMap<String, Instant>>,
+}
+
+impl Routing {
+    pub(super) fn new(args: ClientArgs, token: Option<&str>) -> Result<Self> {
+        args.endpoints()?;
+        let bearer = token.map(|token| format!("Bearer {token}").parse::<MetadataValue<Ascii>>());
+        Ok(Self {
+            args,
+            bearer: Bearer(bearer.transpose().context("the token is not valid ASCII")?),
+            located: Mutex::default(),
+            stubs: Mutex::default(),
+            failures: Mutex::default(),
+        })
+    }
+
+    pub(super) fn attempt_timeout(&self) -> Duration {
+        self.args.command_timeout
+    }
+
+    /// Sends a call, and repeats it after transient errors and `BadNode`.
+    pub(super) async fn call<T, F>(
+        &self,
+        target: Target,
+        send: impl Fn(Stub) -> F,
+    ) -> Result<T, Status>
+    where
+        F: Future<Output = Result<Response<T>, Status>>,
+    {
+        let deadline = Instant::now() + RETRY_TIMEOUT;
+        let mut owner = None;
+        let mut is_first = true;
+        loop {
+            let urls = match owner.take() {
+                Some(urls) => urls,
+                None => self.urls(&target),
+            };
+            let status = match self.attempt(&urls, &send).await {
+                Ok(response) => return Ok(response),
+                Err(status) => status,
+            };
+            let redirect = bad_node(&status);
+            if Instant::now() >= deadline || (redirect.is_none() && !is_transient(&status)) {
+                return Err(status);
+            }
+            if !std::mem::take(&mut is_first) {
+                sleep(RETRY_DELAY).await;
+            }
+            // An unresponsive group may have lost the key, or have new URLs.
+            let known = self.number();
+            let is_outdated = match &redirect {
+                Some(redirect) => Some(redirect.configuration) > known,
+                None => known.is_some(),
+            };
+            if is_outdated {
+                let _ = self.locate_once().await;
+            }
+            owner = redirect.and_then(|it| it.owner).map(|owner| owner.urls);
+        }
+    }
+
+    /// Returns the number of the cached configuration.
+    fn number(&self) -> Option<u64> {
+        let located = self.located.lock().clone()?;
+        located.configuration.as_ref().map(|it| it.number)
+    }
+
+    /// Loads and caches the newest configuration.
+    pub(super) async fn locate(&self) -> Result<Arc<LocateResponse>, Status> {
+        let located = Arc::new(self.call(Target::Any, send_locate).await?);
+        *self.located.lock() = Some(located.clone());
+        Ok(located)
+    }
+
+    async fn locate_once(&self) -> Result<(), Status> {
+        let urls = self.urls(&Target::Any);
+        let located = self.attempt(&urls, &send_locate).await?;
+        *self.located.lock() = Some(Arc::new(located));
+        Ok(())
+    }
+
+    /// Returns the URLs for a call. The configuration is first loaded after a `BadNode`, which a
+    /// gateway never sends.
+    fn urls(&self, target: &Target) -> Vec<String> {
+        let located = self.located.lock().clone();
+        let from_node = located.as_ref().filter(|it| !it.group.is_empty());
+        let Some(known) = from_node.and_then(|it| it.configuration.as_ref()) else {
+            return self.args.endpoints.clone();
+        };
+        let groups = known.groups.iter();
+        if let Target::Key(key) = target
+            && let Some(partition) = known.partitions.iter().rfind(|it| it.start <= key)
+            && let Some(owner) = groups.clone().find(|it| it.name == partition.group)
+        {
+            return owner.urls.clone();
+        }
+        let others = groups.flat_map(|group| &group.urls);
+        self.args.endpoints.iter().chain(others).cloned().collect()
+    }
+
+    /// Sends a call once, to the most reliable of `urls`.
+    async fn attempt<T, F>(&self, urls: &[String], send: &impl Fn(Stub) -> F) -> Result<T, Status>
+    where
+        F: Future<Output = Result<Response<T>, Status>>,
+    {
+        let url = {
+            let failures = self.failures.lock();
+            urls.iter().min_by_key(|url| failures.get(*url).copied())
+        };
+        let url = url.ok_or_else(|| Status::unavailable("the group has no URLs"))?;
+        let stub = self.stub(url).await;
+        let sent = match stub {
+            Ok(stub) => timeout(self.args.command_timeout, send(stub)).await,
+            Err(status) => Ok(Err(status)),
+        };
+        let status = match sent {
+            Ok(Ok(response)) => return Ok(response.into_inner()),
+            Ok(Err(status)) if status.code() == Code::Unimplemented => {
+                Status::unimplemented(format!(
+                    "{url} is not a shard node: start it with --shard-group, or connect to \
+                     `kvtool shard serve`"
+                ))
+            }
+            Ok(Err(status)) => status,
+            Err(_) => Status::deadline_exceeded(format!("{url} did not respond in time")),
+        };
+        if is_transient(&status) || status.code() == Code::Unimplemented {
+            self.failures.lock().insert(url.clone(), Instant::now());
+            self.stubs.lock().remove(url);
+        }
+        Err(status)
+    }
+
+    async fn stub(&self, url: &str) -> Result<Stub, Status> {
+        if let Some(stub) = self.stubs.lock().get(url) {
+            return Ok(stub.clone());
+        }
+        let args = ClientArgs {
+            endpoints: vec![url.to_owned()],
+            ..self.args.clone()
+        };
+        let invalid = |error| Status::invalid_argument(error_message(&error));
+        let endpoint = args.endpoints().map_err(invalid)?.remove(0);
+        let connected = timeout(args.dial_timeout, endpoint.connect()).await;
+        let channel = connected.unwrap_or_else(|_| Err("timed out".to_owned()));
+        let channel =
+            channel.map_err(|cause| Status::unavailable(format!("cannot reach {url}: {cause}")))?;
+        let stub = DataClient::with_interceptor(channel, self.bearer.clone());
+        let stub = stub.max_decoding_message_size(MESSAGE_LIMIT_BYTES);
+        let mut stubs = self.stubs.lock();
+        Ok(stubs.entry(url.to_owned()).or_insert(stub).clone())
+    }
+}
+
+async fn send_locate(mut stub: Stub) -> Result<Response<LocateResponse>, Status> {
+    stub.locate(LocateRequest {}).await
+}

@@ -1,0 +1,124 @@
+//! Scans and change logs that survive broken connections.
+
+use super::routing::{RETRY_DELAY, RETRY_TIMEOUT, Routing, Target};
+use crate::client::errors::is_transient;
+use crate::pb::kvtool::data::v1 as pb;
+use std::sync::Arc;
+use tokio::time::{Instant, sleep};
+use tonic::{Status, Streaming};
+
+/// Sleeps before a broken stream is reopened, or returns its error if that is pointless.
+async fn pause(status: Status, deadline: &mut Option<Instant>) -> Result<(), Status> {
+    let deadline = *deadline.get_or_insert(Instant::now() + RETRY_TIMEOUT);
+    if !is_transient(&status) || Instant::now() >= deadline {
+        return Err(status);
+    }
+    sleep(RETRY_DELAY).await;
+    Ok(())
+}
+
+/// A scan in progress.
+pub struct Scan {
+    routing: Arc<Routing>,
+    /// The rest of the scan, or `None` if it has ended.
+    request: Option<pb::ScanRequest>,
+    responses: Option<Streaming<pb::ScanResponse>>,
+}
+
+impl Scan {
+    pub(super) fn new(routing: Arc<Routing>, request: pb::ScanRequest) -> Self {
+        Self {
+            routing,
+            request: Some(request),
+            responses: None,
+        }
+    }
+
+    /// Returns further keys in order, or `None` at the end.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the server rejects the scan, or a group stays unavailable.
+    pub async fn page(&mut self) -> Result<Option<Vec<pb::Pair>>, Status> {
+        let mut deadline = None;
+        while let Some(mut request) = self.request.clone() {
+            let mut responses = match self.responses.take() {
+                Some(responses) => responses,
+                None => {
+                    let start = request.start.clone().max(request.prefix.clone());
+                    let opening = self.routing.call(Target::Key(start), |mut stub| {
+                        let request = request.clone();
+                        async move { stub.scan(request).await }
+                    });
+                    opening.await?
+                }
+            };
+            match responses.message().await {
+                Ok(Some(pb::ScanResponse { pairs })) => {
+                    if let Some(last) = pairs.last() {
+                        request.start = [&last.key[..], b"\0"].concat().into();
+                    }
+                    let is_complete = (1..=pairs.len() as u64).contains(&request.limit);
+                    request.limit = request.limit.saturating_sub(pairs.len() as u64);
+                    self.request = (!is_complete).then_some(request);
+                    self.responses = Some(responses);
+                    return Ok(Some(pairs));
+                }
+                Ok(None) => self.request = None,
+                Err(status) => pause(status, &mut deadline).await?,
+            }
+        }
+        Ok(None)
+    }
+}
+
+/// A reader of one partition's change log.
+pub struct Changes {
+    routing: Arc<Routing>,
+    /// The position after the last response, or `None` if that response named the successors.
+    after: Option<pb::Position>,
+    responses: Option<Streaming<pb::ChangesResponse>>,
+}
+
+impl Changes {
+    pub(super) fn new(routing: Arc<Routing>, after: pb::Position) -> Self {
+        Self {
+            routing,
+            after: Some(after),
+            responses: None,
+        }
+    }
+
+    /// Waits for the next response. Returns `None` after the response whose `next` says where the
+    /// log continues.
+    ///
+    /// # Errors
+    ///
+    /// Fails with `OUT_OF_RANGE` if the changes have been compacted, or if the group stays
+    /// unavailable.
+    pub async fn message(&mut self) -> Result<Option<pb::ChangesResponse>, Status> {
+        let mut deadline = None;
+        while let after @ Some(_) = self.after {
+            let mut responses = match self.responses.take() {
+                Some(responses) => responses,
+                None => {
+                    let opening = self.routing.call(Target::Any, |mut stub| async move {
+                        stub.changes(pb::ChangesRequest { after }).await
+                    });
+                    opening.await?
+                }
+            };
+            let status = match responses.message().await {
+                Ok(Some(response)) => {
+                    self.after = response.position.filter(|_| response.next.is_empty());
+                    self.responses = Some(responses);
+                    return Ok(Some(response));
+                }
+                Ok(None) => Status::unavailable("the server ended the stream"),
+                Err(status) => status,
+            };
+            pause(status, &mut deadline).await?;
+        }
+        Ok(None)
+    }
+}

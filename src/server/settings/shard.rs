@@ -1,0 +1,222 @@
+//! The settings of a shard node, and those that it shares with a gateway.
+
+use super::{HostUrl, Layers, Settings, Source, parse};
+use crate::api::shard::access::Clients;
+use crate::api::tls;
+use crate::client::endpoint::ClientArgs;
+use crate::client::sharded::default_args;
+use crate::error::UsageError;
+use crate::shard::check_group_name;
+use crate::shard::pipeline::Pipeline;
+use crate::yaml;
+use clap::{Args, ValueHint};
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+use std::fmt::Display;
+use std::marker::PhantomData;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+/// The default `--max-request-bytes` of a shard node. With the shortest keys, the transaction for a
+/// batch of 1 MiB is nine times as large as the batch.
+const NODE_REQUEST_BYTES: usize = 10 << 20;
+
+/// The flags of a shard node before validation.
+#[derive(Debug, Default, Args, Serialize)]
+#[serde(rename_all = "kebab-case")]
+pub(super) struct ShardArgs {
+    /// Serve the sharded service as a node of this group
+    ///
+    /// The client URLs then also serve the gRPC and REST APIs of `kvtool shard serve` for the keys
+    /// of this group, and the server registers the group with --shard-master. The default of
+    /// --max-request-bytes becomes 10 MiB.
+    #[arg(long, value_name = "NAME", help_heading = "Shard node")]
+    shard_group: Option<String>,
+    /// Client URLs of the master, comma-separated
+    #[arg(long, value_name = "URLS", help_heading = "Shard node")]
+    shard_master: Option<String>,
+    /// CA bundle for verifying the master and other groups
+    #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath, help_heading = "Shard node")]
+    shard_cacert: Option<String>,
+    /// Client certificate for the master and other groups
+    #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath, help_heading = "Shard node")]
+    shard_cert: Option<String>,
+    /// Private key for --shard-cert
+    #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath, help_heading = "Shard node")]
+    shard_key: Option<String>,
+    /// User for the master and other groups
+    #[arg(long, value_name = "NAME", help_heading = "Shard node")]
+    shard_user: Option<String>,
+    /// File with the password of --shard-user
+    #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath, help_heading = "Shard node")]
+    shard_password_file: Option<String>,
+    /// YAML file with the tokens and certificates of clients
+    ///
+    /// See --auth-file in `kvtool shard serve --help`. The file does not protect the etcd API on
+    /// the same ports: enable etcd's authentication for that.
+    #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath, help_heading = "Shard node")]
+    shard_auth_file: Option<String>,
+    /// YAML file with the stages that writes pass through
+    #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath, help_heading = "Shard node")]
+    shard_pipeline: Option<String>,
+    /// URL to listen on for the control plane
+    ///
+    /// Requires an admin in --shard-auth-file. An https URL has the TLS settings of the client URLs.
+    #[arg(long, value_name = "URL", help_heading = "Shard node")]
+    shard_control_url: Option<String>,
+    /// Directory for the control plane's snapshot files
+    #[arg(long, value_name = "DIR", value_hint = ValueHint::DirPath, help_heading = "Shard node")]
+    shard_snapshot_dir: Option<String>,
+}
+
+/// The settings of the APIs, before their files are read.
+pub(crate) struct ServiceFlags<'a> {
+    /// What precedes the name of each flag, after its two dashes.
+    pub(crate) prefix: &'static str,
+    pub(crate) auth_file: Option<&'a Path>,
+    pub(crate) pipeline: Option<&'a Path>,
+    pub(crate) control_url: Option<HostUrl>,
+    pub(crate) snapshot_dir: Option<&'a Path>,
+    /// The TLS options of all https URLs.
+    pub(crate) tls: Option<tls::Options>,
+}
+
+/// The validated settings of the APIs.
+pub(crate) struct ServiceSettings {
+    pub(crate) clients: Option<Arc<Clients>>,
+    pub(crate) pipeline: Pipeline,
+    pub(crate) control_url: Option<HostUrl>,
+    /// A canonical path.
+    pub(crate) snapshot_dir: Option<PathBuf>,
+    pub(crate) tls: Option<tls::Options>,
+}
+
+impl ServiceFlags<'_> {
+    /// Reads the files and checks that the settings fit together.
+    pub(crate) fn validate(self) -> Result<ServiceSettings, UsageError> {
+        let prefix = self.prefix;
+        let invalid = |flag: &str, path: &Path, problem: &dyn Display| {
+            UsageError::new(format!("--{prefix}{flag} {}: {problem}", path.display()))
+        };
+        let mut clients = None;
+        if let Some(path) = self.auth_file {
+            let read: Clients = read_yaml(path).map_err(|it| invalid("auth-file", path, &it))?;
+            if read.has_names() && self.tls.as_ref().is_none_or(|it| it.authorities.is_none()) {
+                let problem = "common-name needs an https URL and --trusted-ca-file";
+                return Err(invalid("auth-file", path, &problem));
+            }
+            clients = Some(Arc::new(read));
+        }
+        let pipeline = match self.pipeline {
+            Some(path) => read_yaml(path).map_err(|it| invalid("pipeline", path, &it))?,
+            None => Pipeline::default(),
+        };
+        if let Some(url) = &self.control_url {
+            let refuse = |problem: &str| {
+                Err(UsageError::new(format!(
+                    "--{prefix}control-url {url}: {problem}"
+                )))
+            };
+            if !clients.as_ref().is_some_and(|it| it.has_admin()) {
+                return refuse(&format!(
+                    "needs a client with `role: admin` in --{prefix}auth-file"
+                ));
+            }
+            if url.tls && self.tls.is_none() {
+                return refuse("https needs --cert-file, --key-file and an https client URL");
+            }
+        }
+        let mut snapshot_dir = None;
+        if let Some(path) = self.snapshot_dir {
+            if self.control_url.is_none() {
+                let problem = format!("only the control plane uses it: add --{prefix}control-url");
+                return Err(invalid("snapshot-dir", path, &problem));
+            }
+            let real = std::fs::create_dir_all(path).and_then(|()| path.canonicalize());
+            snapshot_dir = Some(real.map_err(|it| invalid("snapshot-dir", path, &it))?);
+        }
+        Ok(ServiceSettings {
+            clients,
+            pipeline,
+            control_url: self.control_url,
+            snapshot_dir,
+            tls: self.tls,
+        })
+    }
+}
+
+fn read_yaml<T: DeserializeOwned>(path: &Path) -> Result<T, yaml::Error> {
+    let document = yaml::Document::read(path)?;
+    document.deserialize(PhantomData::<T>)
+}
+
+/// The validated settings of a shard node.
+pub(crate) struct NodeSettings {
+    pub(crate) group: String,
+    /// How to reach the master and, at other endpoints, the groups.
+    pub(crate) master: ClientArgs,
+    pub(crate) service: ServiceSettings,
+}
+
+impl NodeSettings {
+    /// Returns `None` if the server is not a shard node. Otherwise adjusts the defaults in
+    /// `settings` for a node.
+    pub(crate) fn validate(
+        layers: &Layers,
+        settings: &mut Settings,
+    ) -> Result<Option<Self>, UsageError> {
+        let given = |key: &str| Some(layers.get(key)).filter(|it| !it.text.is_empty());
+        let path = |key: &str| given(key).map(|it| Path::new(&it.text));
+        let Some(group) = given("shard-group") else {
+            return match layers.find_explicit("shard-") {
+                Some(setting) => {
+                    Err(setting.refuse("only a shard node uses it: set --shard-group"))
+                }
+                None => Ok(None),
+            };
+        };
+        parse(group, check_group_name)?;
+        if settings.tenants.is_some() {
+            return Err(group.refuse("conflicts with --instance-from: a group is one keyspace"));
+        }
+        let urls = given("shard-master").ok_or_else(|| group.refuse("needs --shard-master"))?;
+        for (one, other) in [("cert", "key"), ("user", "password-file")] {
+            for (one, other) in [(one, other), (other, one)] {
+                let (one, other) = (format!("shard-{one}"), format!("shard-{other}"));
+                if let (Some(setting), None) = (given(&one), given(&other)) {
+                    return Err(setting.refuse(format!("needs --{other}")));
+                }
+            }
+        }
+        let password = given("shard-password-file");
+        let password = password.map(|it| parse(it, |path| std::fs::read_to_string(path)));
+        let password = password.transpose()?;
+        let master = ClientArgs {
+            cacert: path("shard-cacert").map(Path::to_owned),
+            cert: path("shard-cert").map(Path::to_owned),
+            key: path("shard-key").map(Path::to_owned),
+            user: given("shard-user").map(|it| it.text.clone()),
+            password: password.map(|it| it.trim_end_matches(['\r', '\n']).to_owned()),
+            ..default_args(urls.text.split(',').map(str::to_owned).collect())
+        };
+        master.endpoints().map_err(|error| urls.refuse(error))?;
+        let control_url = given("shard-control-url").map(|it| parse(it, str::parse::<HostUrl>));
+        let flags = ServiceFlags {
+            prefix: "shard-",
+            auth_file: path("shard-auth-file"),
+            pipeline: path("shard-pipeline"),
+            control_url: control_url.transpose()?,
+            snapshot_dir: path("shard-snapshot-dir"),
+            tls: settings.tls.clone(),
+        };
+        let limit = layers.get("max-request-bytes");
+        if limit.source != Source::Flag && limit.is_default() {
+            settings.options.max_request_bytes = NODE_REQUEST_BYTES;
+        }
+        Ok(Some(Self {
+            group: group.text.clone(),
+            master,
+            service: flags.validate()?,
+        }))
+    }
+}

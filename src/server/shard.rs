@@ -1,0 +1,223 @@
+//! Runs the sharded service, as a gateway or as a node inside a server.
+
+use super::bind_all;
+use super::file_limit::{left_for_clients, raise_file_limit};
+use super::settings::shard::{NodeSettings, ServiceSettings};
+use super::settings::{HostUrl, Settings};
+use super::signals::Signals;
+use super::systemd::notify_init;
+use crate::api::limits::Limits;
+use crate::api::shard::ShardApi;
+use crate::api::shard::access::Access;
+use crate::api::shutdown::{SHUTDOWN_GRACE, Stopping};
+use crate::api::transport::Transport;
+use crate::api::transport::listener::{Listener, connections};
+use crate::client::shard::Remote;
+use crate::mvcc::Instance;
+use crate::shard::{self, DataPlane, Operator, Router};
+use anyhow::Result;
+use std::time::Duration;
+use tokio::sync::watch;
+use tokio::task::JoinSet;
+use tokio::time::{Instant, sleep, timeout};
+
+/// The maximum number of connections to the control plane.
+const CONTROL_CONNECTIONS_MAX: usize = 64;
+/// The file descriptors that a gateway keeps for connections to groups.
+const GROUP_CONNECTIONS: usize = 1024;
+/// The longest delay between a node's attempts to register.
+const REGISTER_DELAY_MS: u64 = 1000;
+/// How often a node must find itself registered. Another member that registers at the same time may
+/// overwrite the first entry.
+const CONFIRMATIONS: usize = 3;
+/// How often a node warns that it cannot register.
+const WARNING_INTERVAL: Duration = Duration::from_secs(10);
+
+/// The data plane and the background tasks of a gateway or node. Dropping it ends the tasks.
+pub(super) struct Service {
+    pub(super) api: ShardApi,
+    stop: watch::Sender<bool>,
+    stopping: Stopping,
+    tasks: JoinSet<()>,
+}
+
+impl Service {
+    fn start(
+        router: Router<Remote>,
+        settings: ServiceSettings,
+        keyspace: Option<Instance>,
+        control: Vec<Listener>,
+        limits: &Limits,
+    ) -> Self {
+        let (stop, stopping) = Stopping::new();
+        let clients = settings.clients;
+        let access = Access { clients, keyspace };
+        let operator = Operator::new(router.clone());
+        let plane = DataPlane::new(router, settings.pipeline);
+        let mut service = Self {
+            api: ShardApi::data(plane, access.clone(), stopping.clone()),
+            stop,
+            stopping,
+            tasks: JoinSet::new(),
+        };
+        if let Some(url) = control.first().map(Listener::url) {
+            tracing::info!(url, "serving the control plane of the sharded service");
+            let api = ShardApi::control(operator.clone(), access, settings.snapshot_dir);
+            let limits = Limits {
+                max_connections: CONTROL_CONNECTIONS_MAX,
+                ..*limits
+            };
+            let serving = service.serve(api, control, &limits);
+            service.tasks.spawn(serving);
+        }
+        service.tasks.spawn(async move { operator.attend().await });
+        service
+    }
+
+    fn serve(
+        &self,
+        api: ShardApi,
+        listeners: Vec<Listener>,
+        limits: &Limits,
+    ) -> impl Future<Output = ()> + use<> {
+        let stopping = self.stopping.clone();
+        let connections = connections(listeners, limits.max_connections);
+        Transport::new(limits).serve(api, connections, async move { stopping.wait().await })
+    }
+
+    /// Closes the listeners and ends the streams.
+    pub(super) fn stop(&self) {
+        self.stop.send_replace(true);
+    }
+}
+
+/// Warns about each URL at which other machines can use the service without credentials, or must
+/// send them in the clear.
+fn warn_if_exposed(urls: &[HostUrl], settings: &ServiceSettings, auth_flag: &str) {
+    let has_authorities = settings
+        .tls
+        .as_ref()
+        .is_some_and(|it| it.authorities.is_some());
+    for url in urls.iter().chain(&settings.control_url) {
+        let plain = HostUrl {
+            tls: false,
+            ..url.clone()
+        };
+        if plain.is_private() {
+            continue;
+        }
+        if settings.clients.is_none() && !(url.tls && has_authorities) {
+            tracing::warn!(
+                %url,
+                "NO AUTHENTICATION: anyone who can reach this URL can read, overwrite and delete \
+                 every sharded key; set {auth_flag}, or use https with --trusted-ca-file"
+            );
+        } else if !url.tls {
+            tracing::warn!(%url, "tokens are sent unencrypted to this URL: use https");
+        }
+    }
+}
+
+async fn bind(urls: &[HostUrl], settings: &ServiceSettings) -> Result<Vec<Listener>> {
+    bind_all(urls, settings.tls.as_ref()).await
+}
+
+/// Serves as a gateway until SIGTERM or SIGINT.
+pub(crate) async fn serve_gateway(
+    router: Router<Remote>,
+    url: HostUrl,
+    settings: ServiceSettings,
+    limits: Limits,
+) -> Result<()> {
+    let signals = Signals::listen()?;
+    let urls = [url];
+    let control = bind(settings.control_url.as_slice(), &settings).await?;
+    let listeners = bind(&urls, &settings).await?;
+    warn_if_exposed(&urls, &settings, "--auth-file");
+    let files = raise_file_limit().and_then(|files| usize::try_from(files).ok());
+    let limits = Limits {
+        max_connections: files.map_or(usize::MAX, |it| left_for_clients(it, 0, GROUP_CONNECTIONS)),
+        ..limits
+    };
+    let url = super::urls(&listeners);
+    let service = Service::start(router.clone(), settings, None, control, &limits);
+    let serving = tokio::spawn(service.serve(service.api.clone(), listeners, &limits));
+    tracing::info!(%url, "ready to serve");
+    notify_init("READY=1");
+    signals.first().await;
+    service.stop();
+    if timeout(SHUTDOWN_GRACE, serving).await.is_err() {
+        tracing::warn!("shutdown grace period expired; aborting in-flight requests");
+    }
+    // Markers that remain are deleted when they expire.
+    let _ = timeout(SHUTDOWN_GRACE, router.close()).await;
+    Ok(())
+}
+
+/// A shard node whose keyspace is not open yet.
+pub(super) struct Node {
+    group: String,
+    master: Remote,
+    settings: ServiceSettings,
+    control: Vec<Listener>,
+}
+
+impl Node {
+    /// Binds the control port.
+    pub(super) async fn bind(node: NodeSettings, server: &Settings) -> Result<Self> {
+        let settings = node.service;
+        let urls = [&server.listen[..], &server.listen_http[..]].concat();
+        warn_if_exposed(&urls, &settings, "--shard-auth-file");
+        Ok(Self {
+            group: node.group,
+            master: Remote::new(node.master)?,
+            control: bind(settings.control_url.as_slice(), &settings).await?,
+            settings,
+        })
+    }
+
+    /// Starts serving from `instance`, and registers the group. `own` are this server's URLs.
+    pub(super) fn start(self, instance: &Instance, own: &[String], limits: &Limits) -> Service {
+        if self.settings.clients.is_some() && !instance.state().auth.enabled {
+            tracing::warn!(
+                "--shard-auth-file does not protect the etcd API on the same ports, which can read \
+                 and write the same keys: enable authentication with `etcdctl auth enable`"
+            );
+        }
+        let router = Router::with_home(self.master, Some((self.group, instance.clone())));
+        let operator = Operator::new(router.clone());
+        let keyspace = Some(instance.clone());
+        let mut service = Service::start(router, self.settings, keyspace, self.control, limits);
+        let registering = register(operator, instance.clone(), own.to_vec());
+        service.tasks.spawn(registering);
+        service
+    }
+}
+
+/// Adds this server to the configuration. A node does this only at startup, so that a group that
+/// has left stays out.
+async fn register(operator: Operator<Remote>, instance: Instance, own: Vec<String>) {
+    let (mut confirmed, mut warned) = (0, Instant::now());
+    while confirmed < CONFIRMATIONS {
+        let members = instance.members(false).await.unwrap_or_default();
+        let urls = members.into_iter().flat_map(|it| it.client_ur_ls).collect();
+        match operator.register(&own, urls, confirmed > 0).await {
+            Ok(true) => {
+                if confirmed == 0 {
+                    tracing::info!("this server is registered with the shard master");
+                }
+                confirmed += 1;
+            }
+            Ok(false) => continue,
+            Err(shard::Error::NoSuchGroup(_)) => return,
+            Err(error) if warned.elapsed() > WARNING_INTERVAL => {
+                tracing::warn!(%error, "cannot register with the shard master; retrying");
+                warned = Instant::now();
+            }
+            Err(error) => tracing::debug!(%error, "cannot register with the shard master yet"),
+        }
+        // The delay is random, so that members do not keep interrupting each other.
+        let delay = rand::random_range(REGISTER_DELAY_MS / 10..REGISTER_DELAY_MS);
+        sleep(Duration::from_millis(delay)).await;
+    }
+}

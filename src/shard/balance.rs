@@ -1,0 +1,122 @@
+//! Spreads the data evenly over the groups, by size.
+//!
+//! Each step moves what the largest group has too much, or the smallest too little, from the one to
+//! the other. A partition is cut at the key that yields this amount, which for two groups is the
+//! median by size. A step thus settles one group, unless it has to move several small partitions.
+
+use super::backend::Keyspace;
+use super::config::Configuration;
+use super::operator::Operator;
+use super::{Error, Result};
+use bytes::Bytes;
+use std::collections::HashMap;
+
+/// A group may differ from the mean by this fraction of it, as a divisor.
+const TOLERANCE: u64 = 10;
+
+/// One move of a plan.
+#[derive(Debug, PartialEq, Eq)]
+struct Step {
+    partition: u64,
+    to: String,
+    /// If set, only about this many bytes from the end of the partition move.
+    tail_bytes: Option<u64>,
+    /// Moving this many bytes or more would not reduce the imbalance.
+    gap: u64,
+}
+
+/// Returns the next move, or `None` if the groups are even.
+fn next_step(known: &Configuration, sizes: &HashMap<u64, u64>) -> Option<Step> {
+    let size = |id: u64| sizes.get(&id).copied().unwrap_or(0);
+    let load = |group: &String| known.owned_by(group).map(|it| size(it.id)).sum::<u64>();
+    let largest = known.groups.keys().max_by_key(|group| load(group))?;
+    let smallest = known.groups.keys().min_by_key(|group| load(group))?;
+    let mean = known.groups.keys().map(load).sum::<u64>() / known.groups.len() as u64;
+    let (gap, slack) = (load(largest) - load(smallest), mean / TOLERANCE);
+    if gap <= 2 * slack {
+        return None;
+    }
+    let wanted = (load(largest) - mean).min(mean - load(smallest)).max(1);
+    let mut owned: Vec<_> = known.owned_by(largest).map(|it| it.id).collect();
+    owned.sort_by_key(|id| size(*id));
+    let mut sufficient = owned.iter().filter(|id| size(**id) + slack >= wanted);
+    let partition = sufficient.find(|id| size(**id) > 0).or(owned.last());
+    let partition = *partition?;
+    let is_too_large = size(partition) > wanted + slack || size(partition) >= gap;
+    Some(Step {
+        partition,
+        to: smallest.clone(),
+        tail_bytes: is_too_large.then_some(wanted),
+        gap,
+    })
+}
+
+impl<K: Keyspace> Operator<K> {
+    /// Splits and moves partitions until the sizes of the groups differ by at most a fifth of their
+    /// mean, as far as the sizes of single keys allow. Returns the number of moves.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the master or a group is unavailable, or a split or move fails.
+    pub async fn balance_by_size(&self) -> Result<usize> {
+        let mut known = self.configuration(None).await?;
+        known.next()?;
+        let mut sizes = HashMap::new();
+        for partition in &known.partitions {
+            sizes.insert(partition.id, self.usage(partition.id, true).await?.bytes);
+        }
+        if sizes.values().sum::<u64>() == 0 {
+            return self.balance().await;
+        }
+        let moves_max = known.partitions.len() + 2 * known.groups.len();
+        let mut moves = 0;
+        while moves < moves_max
+            && let Some(step) = next_step(&known, &sizes)
+        {
+            let mut moving = step.partition;
+            if let Some(wanted) = step.tail_bytes {
+                let size = sizes.get(&moving).copied().unwrap_or(0);
+                let (at, head) = match self.find_cut(moving, size.saturating_sub(wanted)).await? {
+                    Some((at, head)) if (1..step.gap).contains(&size.saturating_sub(head)) => {
+                        (at, head)
+                    }
+                    _ => break,
+                };
+                self.probe(&known, &step.to).await?;
+                self.split(&at).await?;
+                let split = self.configuration(None).await?;
+                moving = split.partition_of(&at).ok_or(Error::NoGroups)?.id;
+                sizes.extend([(step.partition, head), (moving, size - head)]);
+            }
+            self.relocate(moving, &step.to).await?;
+            moves += 1;
+            known = self.configuration(None).await?;
+        }
+        Ok(moves)
+    }
+
+    /// Returns the key, other than the first, before which a partition holds closest to `bytes`,
+    /// and the size before that key.
+    async fn find_cut(&self, id: u64, bytes: u64) -> Result<Option<(Bytes, u64)>> {
+        let mut reader = self.read_partition(id).await?;
+        let (mut best, mut before) = (None::<(Bytes, u64)>, 0_u64);
+        loop {
+            let pairs = reader.next().await?;
+            if pairs.is_empty() {
+                return Ok(best);
+            }
+            for (key, value) in pairs {
+                let distance = before.abs_diff(bytes);
+                if best
+                    .as_ref()
+                    .is_some_and(|it| it.1.abs_diff(bytes) < distance)
+                {
+                    return Ok(best);
+                }
+                let size = (key.len() + value.len()) as u64;
+                best = (before > 0).then_some((key, before));
+                before += size;
+            }
+        }
+    }
+}

@@ -1,0 +1,174 @@
+//! Cleans up groups between changes.
+//!
+//! A move leaves the partition's keys in its old group, a canceled move leaves a partial copy, and a
+//! group that was down during a cancellation lacks its fences. Nothing records this work: it follows
+//! from comparing a group with the configuration.
+
+use super::backend::{Keyspace, delete, keys_only, with_values};
+use super::config::{Configuration, Task};
+use super::layout::{Range, data_range, fence_key, fence_range, parse_number};
+use super::lock::{ChangeLock, Record};
+use super::operator::Operator;
+use super::session::expired_range;
+use super::{Error, Result};
+use crate::pb::mvccpb::KeyValue;
+use bytes::Bytes;
+use std::collections::HashMap;
+use std::time::Duration;
+use tokio::time::Instant;
+
+/// How often a group is cleaned while the configuration stays the same.
+const CLEAN_INTERVAL: Duration = Duration::from_secs(30);
+
+/// When each group was last cleaned, and under which configuration.
+#[derive(Default)]
+pub(super) struct Cleaned(HashMap<String, (u64, Instant)>);
+
+impl<K: Keyspace> Operator<K> {
+    /// Deletes the keys that finished and canceled moves have left behind and the records of expired
+    /// clients, and completes cancellations that a group has missed. Does nothing while a change is
+    /// in progress.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the master or a group is unavailable. The other groups are still cleaned.
+    pub async fn clean(&self) -> Result<()> {
+        let mut result = Ok(());
+        for name in self.configuration(None).await?.groups.into_keys() {
+            let known = self.configuration(None).await?;
+            result = result.and(self.clean_group(&known, &name).await);
+        }
+        result
+    }
+
+    /// Cleans the groups that are due. A shard node cleans only its own.
+    pub(super) async fn clean_if_due(&self, cleaned: &mut Cleaned) {
+        let stored = self.0.cached();
+        let known = &stored.configuration;
+        cleaned
+            .0
+            .retain(|_, (number, at)| *number == known.number && at.elapsed() < CLEAN_INTERVAL);
+        for name in known.groups.keys() {
+            if cleaned.0.contains_key(name) || self.0.home().is_some_and(|home| home != name) {
+                continue;
+            }
+            match self.clean_group(known, name).await {
+                Ok(()) => {
+                    let now = (known.number, Instant::now());
+                    cleaned.0.insert(name.clone(), now);
+                }
+                Err(error) => tracing::debug!(%error, name, "cannot clean a group; retrying later"),
+            }
+        }
+    }
+
+    async fn clean_group(&self, known: &Configuration, name: &str) -> Result<()> {
+        if known.change.is_some() {
+            return Ok(());
+        }
+        let group = self.0.group(known, name)?;
+        group.probe().await?;
+        let (start, end) = fence_range();
+        let mut strays = group.read(with_values(&start, &end, 0)).await?.kvs;
+        let (record, _) = Record::load(known, &group).await?;
+        if record.number > known.number {
+            return Ok(());
+        }
+        group.clear(&expired_range(), &[]).await?;
+        let found = strays.len();
+        strays.retain(|fence| !is_current(known, name, fence));
+        if found - strays.len() < known.load(name) {
+            return self.repair(known, name, record.number).await;
+        }
+        // Any other fence means that the configuration is outdated, as after a restore of the
+        // master alone. The group's keys may then be the only copy.
+        for fence in &strays {
+            if !self.is_from_canceled_move(known, name, fence).await? {
+                return Ok(());
+            }
+        }
+        let mut leftovers = Vec::new();
+        for (start, end) in foreign_ranges(known, name) {
+            if !group.read(keys_only(&start, &end, 1)).await?.kvs.is_empty() {
+                leftovers.push((start, end));
+            }
+        }
+        if leftovers.is_empty() && strays.is_empty() {
+            return Ok(());
+        }
+        let fences = strays.iter().map(|it| delete(&it.key, &Bytes::new()));
+        let fences = fences.collect();
+        let deleting = async {
+            // Any later change takes the lock, before it copies keys into the group.
+            let mut lock = ChangeLock::take(known, group, known.number).await?;
+            lock.write_all(fences).await?;
+            for range in &leftovers {
+                lock.clear(range).await?;
+            }
+            Ok(())
+        };
+        match deleting.await {
+            Err(Error::Overtaken | Error::Ahead(_)) => Ok(()),
+            deleted => deleted,
+        }
+    }
+
+    /// Gives a group new fences if the last change that it saw, `seen`, was canceled.
+    async fn repair(&self, known: &Configuration, name: &str, seen: u64) -> Result<()> {
+        for number in seen..=known.number.min(seen + 1) {
+            let change = self.configuration(Some(number)).await?.change;
+            if change.is_some_and(|it| matches!(it.task, Task::Keep { group, .. } if group == name))
+            {
+                let urls = known.endpoints(name)?.to_vec();
+                let rejoined = |newest: &Configuration| match newest == known {
+                    true => known.joined(name, urls.clone()),
+                    false => Err(Error::Overtaken),
+                };
+                return self.run_change(rejoined).await;
+            }
+        }
+        Ok(())
+    }
+
+    /// Returns whether a move to this group wrote `fence` and was then canceled.
+    async fn is_from_canceled_move(
+        &self,
+        known: &Configuration,
+        name: &str,
+        fence: &KeyValue,
+    ) -> Result<bool> {
+        let since = fence.value.rsplit(|byte| *byte == b' ').next();
+        let since = since.and_then(parse_number);
+        let Some(since) = since.filter(|since| *since < known.number) else {
+            return Ok(false);
+        };
+        let change = self.configuration(Some(since + 1)).await?.change;
+        Ok(match change.map(|change| change.task) {
+            Some(Task::Keep {
+                left: Some((id, to)),
+                ..
+            }) => to == name && fence.key == fence_key(id),
+            _ => false,
+        })
+    }
+}
+
+/// Returns whether `fence` is the one that the configuration assigns to the group.
+fn is_current(known: &Configuration, name: &str, fence: &KeyValue) -> bool {
+    let mut owned = known.owned_by(name);
+    owned.any(|it| fence.key == fence_key(it.id) && fence.value == known.fence_value(it.since))
+}
+
+/// Returns the storage ranges of the partitions that a group does not own.
+fn foreign_ranges(known: &Configuration, name: &str) -> Vec<Range> {
+    let mut ranges: Vec<Range> = Vec::new();
+    for (partition, end) in known.ranges() {
+        let (start, end) = data_range(&partition.start, end.map(AsRef::as_ref));
+        match ranges.last_mut() {
+            _ if partition.group == name => {}
+            Some(last) if last.1 == start => last.1 = end,
+            _ => ranges.push((start, end)),
+        }
+    }
+    ranges
+}

@@ -1,0 +1,132 @@
+//! Requests to one group's keyspace, with retries.
+
+use super::backend::{
+    Fault, Keyspace, PAGE_KEYS, RETRY_DELAY, RETRY_TIMEOUT, WatchStream, delete, get, get_results,
+    keys_only, range, range_responses, successor, when,
+};
+use super::layout::{Range, name_key};
+use super::{Result, local};
+use crate::mvcc::Instance;
+use crate::pb::etcdserverpb::{
+    Compare, LeaseGrantRequest, RangeRequest, RangeResponse, TxnRequest, TxnResponse,
+    WatchCreateRequest,
+};
+use crate::pb::mvccpb::KeyValue;
+use bytes::Bytes;
+use futures_util::FutureExt;
+use std::time::Duration;
+use tokio::time::Instant;
+
+/// How long [`Group::probe`] starts new attempts.
+const PROBE_TIME: Duration = Duration::from_secs(1);
+
+/// A keyspace and the name that identifies it in errors.
+#[derive(Clone)]
+pub struct Group<K> {
+    /// The group name.
+    pub name: String,
+    /// The handle to its keyspace.
+    pub keyspace: K,
+    /// The keyspace itself, if this process serves it. It is then used instead of the handle.
+    pub local: Option<Instance>,
+}
+
+impl<K: Keyspace> Group<K> {
+    /// Sends a transaction once.
+    pub async fn attempt(&self, request: TxnRequest) -> Result<TxnResponse, Fault> {
+        match &self.local {
+            Some(instance) => instance.txn(request).await.map_err(local::fault),
+            // Box the remote call, or its state would enlarge the future of every local one.
+            None => self.keyspace.txn(request).boxed().await,
+        }
+    }
+
+    /// Opens a watch.
+    pub async fn watch(&self, request: WatchCreateRequest) -> Result<WatchStream, Fault> {
+        match &self.local {
+            Some(instance) => Ok(local::watch(instance, request)),
+            None => self.keyspace.watch(request).boxed().await,
+        }
+    }
+
+    /// Executes an idempotent transaction, retrying while the outcome is unknown.
+    pub async fn txn(&self, request: TxnRequest) -> Result<TxnResponse> {
+        self.txn_within(RETRY_TIMEOUT, request).await
+    }
+
+    async fn txn_within(&self, time: Duration, request: TxnRequest) -> Result<TxnResponse> {
+        let deadline = Instant::now() + time;
+        loop {
+            match self.attempt(request.clone()).boxed().await {
+                Ok(response) => return Ok(response),
+                Err(fault) => self.back_off(fault, deadline).await?,
+            }
+        }
+    }
+
+    /// Fails quickly if the group cannot serve a linearizable read.
+    pub async fn probe(&self) -> Result<()> {
+        let request = when(Vec::new(), vec![get(&name_key())]);
+        self.txn_within(PROBE_TIME, request).await.map(drop)
+    }
+
+    /// Reads a range.
+    pub async fn read(&self, request: RangeRequest) -> Result<RangeResponse> {
+        let response = self.txn(when(Vec::new(), vec![range(request)])).await?;
+        Ok(range_responses(response).next().unwrap_or_default())
+    }
+
+    /// Reads one key.
+    pub async fn read_key(&self, key: &Bytes) -> Result<Option<KeyValue>> {
+        let response = self.txn(when(Vec::new(), vec![get(key)])).await?;
+        Ok(get_results(response).next().flatten())
+    }
+
+    /// Returns the current revision.
+    pub async fn revision(&self) -> Result<i64> {
+        let response = self.txn(when(Vec::new(), vec![get(&name_key())])).await?;
+        Ok(response.header.unwrap_or_default().revision)
+    }
+
+    /// Deletes a range, one page at a time. Returns `false` as soon as `guard` does not hold.
+    pub async fn clear(&self, (start, end): &Range, guard: &[Compare]) -> Result<bool> {
+        loop {
+            let page = self.read(keys_only(start, end, PAGE_KEYS)).await?;
+            let Some(last) = page.kvs.last() else {
+                return Ok(true);
+            };
+            let request = when(guard.to_vec(), vec![delete(start, &successor(&last.key))]);
+            if !self.txn(request).await?.succeeded {
+                return Ok(false);
+            }
+        }
+    }
+
+    /// Grants a lease, retrying while the outcome is unknown. A lease whose response was lost
+    /// simply expires.
+    pub async fn grant(&self, ttl: i64) -> Result<i64> {
+        let deadline = Instant::now() + RETRY_TIMEOUT;
+        loop {
+            let granted = match &self.local {
+                Some(instance) => {
+                    let granted = instance.lease_grant(LeaseGrantRequest { ttl, id: 0 }).await;
+                    granted.map(|lease| lease.id).map_err(local::fault)
+                }
+                None => self.keyspace.grant(ttl).boxed().await,
+            };
+            match granted {
+                Ok(lease) => return Ok(lease),
+                Err(fault) => self.back_off(fault, deadline).await?,
+            }
+        }
+    }
+
+    /// Sleeps before a retry. Fails if the request was rejected or the deadline has passed.
+    pub async fn back_off(&self, fault: Fault, deadline: Instant) -> Result<()> {
+        if matches!(fault, Fault::Refused(_)) || Instant::now() >= deadline {
+            return Err(fault.into_error(&self.name));
+        }
+        tokio::time::sleep(RETRY_DELAY).await;
+        Ok(())
+    }
+}

@@ -1,0 +1,98 @@
+//! Reads every change to the sharded plane's keys in one group, in order.
+
+use super::backend::{Fault, Keyspace, RETRY_TIMEOUT, WatchStream};
+use super::group::Group;
+use super::layout::whole_range;
+use super::{Error, Result};
+use crate::error;
+use crate::pb::etcdserverpb::WatchCreateRequest;
+use crate::pb::mvccpb::{KeyValue, event::EventType};
+use futures_util::StreamExt;
+use tokio::time::Instant;
+use tonic::Code;
+
+/// A put or a deletion.
+pub(super) struct Event {
+    /// The key, its new value and, as the mod revision, the revision of the event.
+    pub(super) kv: KeyValue,
+    pub(super) is_deletion: bool,
+}
+
+/// A watch that reconnects. It covers data, fences and markers alike, because separate watches
+/// would not be ordered relative to each other.
+pub(super) struct History<K> {
+    group: Group<K>,
+    /// All events up to this revision have been returned.
+    pub(super) revision: i64,
+    responses: Option<WatchStream>,
+}
+
+impl<K: Keyspace> History<K> {
+    /// Prepares to read the events after `revision`.
+    pub(super) fn after(group: Group<K>, revision: i64) -> Self {
+        Self {
+            group,
+            revision,
+            responses: None,
+        }
+    }
+
+    /// Waits for the next response and returns its events, which make up whole revisions.
+    pub(super) async fn next(&mut self) -> Result<Vec<Event>> {
+        let mut deadline = None;
+        loop {
+            match self.receive().await {
+                Ok(events) => return Ok(events),
+                Err(fault) => {
+                    self.responses = None;
+                    let deadline = *deadline.get_or_insert(Instant::now() + RETRY_TIMEOUT);
+                    self.group.back_off(fault, deadline).await?;
+                }
+            }
+        }
+    }
+
+    async fn receive(&mut self) -> Result<Vec<Event>, Fault> {
+        let responses = match &mut self.responses {
+            Some(responses) => responses,
+            unopened => {
+                let (key, range_end) = whole_range();
+                let request = WatchCreateRequest {
+                    key,
+                    range_end,
+                    start_revision: self.revision + 1,
+                    progress_notify: true,
+                    ..WatchCreateRequest::default()
+                };
+                unopened.insert(self.group.watch(request).await?)
+            }
+        };
+        let response = responses.next().await;
+        let response = response.ok_or_else(|| Fault::Unsettled("the watch ended".into()))??;
+        if response.compact_revision > 0 {
+            return Err(Fault::Refused(error::Error::Compacted));
+        }
+        if response.canceled {
+            let reason = format!("the watch was canceled: {}", response.cancel_reason);
+            return Err(Fault::Unsettled(reason.into()));
+        }
+        let events = response.events.into_iter().map(|event| Event {
+            is_deletion: event.r#type() == EventType::Delete,
+            kv: event.kv.unwrap_or_default(),
+        });
+        let events: Vec<_> = events.collect();
+        let reached = match events.last() {
+            Some(last) => last.kv.mod_revision,
+            None if response.created => 0,
+            None => response.header.unwrap_or_default().revision,
+        };
+        self.revision = self.revision.max(reached);
+        Ok(events)
+    }
+}
+
+/// Returns whether `error` means that the group cannot supply the requested history.
+pub(super) fn is_missing(error: &Error) -> bool {
+    let is_missing = |code| matches!(code, Code::OutOfRange | Code::Unimplemented);
+    matches!(error, Error::Keyspace { error, .. } if is_missing(error.code()))
+}

@@ -1,0 +1,109 @@
+//! Adds and removes partitions by range, in terms of splits, merges and moves. Partitions always
+//! cover all keys, so neither operation creates or deletes data.
+
+use super::backend::Keyspace;
+use super::config::Configuration;
+use super::operator::Operator;
+use super::{Error, Result};
+use tonic::Code;
+
+impl<K: Keyspace> Operator<K> {
+    /// Makes `[start, end)` a partition of its own, and returns its ID. Without `end`, the range has
+    /// no upper bound.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the ID is in use, the range is empty or does not lie within one partition, or a
+    /// split fails.
+    pub async fn add_partition(
+        &self,
+        id: Option<u64>,
+        start: &[u8],
+        end: Option<&[u8]>,
+    ) -> Result<u64> {
+        let known = self.configuration(None).await?;
+        let (group, needs_end) = check_new_range(&known, id, start, end)?;
+        self.probe(&known, group).await?;
+        if let Some(end) = end.filter(|_| needs_end) {
+            let reserved = id.unwrap_or(0);
+            self.run_change(|known| known.split_as(end, known.unused_id(reserved)))
+                .await?;
+        }
+        let is_boundary = known
+            .partition_of(start)
+            .is_some_and(|it| it.start == start);
+        match id {
+            Some(id) => self.run_change(|known| known.split_as(start, id)).await?,
+            None if is_boundary => {}
+            None => self.split(start).await?,
+        }
+        let known = self.configuration(None).await?;
+        Ok(known.partition_of(start).ok_or(Error::NoGroups)?.id)
+    }
+
+    /// Gives a partition's range and keys to an adjacent partition, if possible one of the same
+    /// group.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the partition does not exist or is the only one, or a move or merge fails.
+    pub async fn remove_partition(&self, id: u64) -> Result<()> {
+        let known = self.configuration(None).await?;
+        let (removed, _) = known.find(id)?;
+        let mut neighbors = Vec::new();
+        for pair in known.partitions.windows(2) {
+            match pair {
+                [before, it] if it.id == id => neighbors.push(before),
+                [it, after] if it.id == id => neighbors.push(after),
+                _ => {}
+            }
+        }
+        neighbors.sort_by_key(|it| it.group != removed.group);
+        let only = Error::Refused("the only partition cannot be removed");
+        let heir = *neighbors.first().ok_or(only)?;
+        match heir.group == removed.group {
+            true => self.probe(&known, &heir.group).await?,
+            false => self.relocate(id, &heir.group).await?,
+        }
+        if heir.start < removed.start {
+            return self.merge(heir.id).await;
+        }
+        // A merge keeps the ID of the first partition, so the result is renamed.
+        self.merge(id).await?;
+        self.run_change(|known| known.split_as(&removed.start, heir.id))
+            .await
+    }
+}
+
+/// Validates a new partition. Returns its group, and whether a split at `end` is needed.
+fn check_new_range<'a>(
+    known: &'a Configuration,
+    id: Option<u64>,
+    start: &[u8],
+    end: Option<&[u8]>,
+) -> Result<(&'a str, bool)> {
+    let invalid = |code, problem: String| Err(Error::rejected("the new partition", code, problem));
+    let around = known.partition_of(start).ok_or(Error::NoGroups)?;
+    let limit = known.find(around.id)?.1.map(|limit| &limit[..]);
+    if let Some(id) = id.filter(|id| *id == 0 || known.find(*id).is_ok()) {
+        let problem = format!("the ID {id} is in use or reserved: choose another, or omit it");
+        return invalid(Code::FailedPrecondition, problem);
+    }
+    if end.is_some_and(|end| end <= start) {
+        let problem = "its range is empty: the end must sort after the start".to_owned();
+        return invalid(Code::InvalidArgument, problem);
+    }
+    if let Some(limit) = limit.filter(|limit| end.is_none_or(|end| end > *limit)) {
+        let next = known.partition_of(limit).map_or(0, |next| next.id);
+        let problem = format!(
+            "its range overlaps partitions {} and {next}: choose a range within one partition",
+            around.id
+        );
+        return invalid(Code::FailedPrecondition, problem);
+    }
+    if around.start == start && end == limit {
+        let problem = format!("partition {} already has this range", around.id);
+        return invalid(Code::FailedPrecondition, problem);
+    }
+    Ok((&around.group, end != limit))
+}

@@ -1,0 +1,191 @@
+//! The queue of each partition, which keeps its writes in order through the stages and the commit.
+
+use super::{Pipeline, Rejection, Stage};
+use crate::shard::backend::{Keyspace, WRITE_BYTES};
+use crate::shard::request::{DataError, Outcome, WriteRequest};
+use crate::shard::router::Router;
+use crate::shard::write::Pending;
+use futures_util::future::ready;
+use futures_util::{FutureExt, StreamExt};
+use parking_lot::Mutex;
+use std::collections::{HashMap, HashSet};
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::sync::{mpsc, oneshot};
+use tokio_stream::wrappers::ReceiverStream;
+
+/// The maximum number of writes that wait for the first stage of one partition.
+const QUEUED_MAX: usize = 4096;
+/// The maximum number of one partition's writes in one stage.
+const IN_STAGE_MAX: usize = 64;
+/// How long a stage may take for one write.
+const STAGE_TIMEOUT: Duration = Duration::from_secs(10);
+/// The maximum number of writes per transaction. Each needs two of etcd's 128 compares.
+const TOGETHER_MAX: usize = 48;
+
+/// A write in the pipeline.
+struct Job {
+    pending: Pending,
+    reply: Reply,
+}
+
+struct Reply {
+    /// The number of keys before the first stage.
+    keys: usize,
+    sender: oneshot::Sender<Result<Outcome, DataError>>,
+}
+
+impl Reply {
+    fn send(self, pending: &Pending, result: Result<Outcome, DataError>) {
+        let filtered = self.keys.saturating_sub(pending.batch.pairs.len());
+        let result = result.map(|outcome| Outcome {
+            filtered,
+            ..outcome
+        });
+        // The caller may have given up.
+        let _ = self.sender.send(result);
+    }
+}
+
+/// The queues of a pipeline, by partition ID.
+pub(crate) struct Queues {
+    pipeline: Pipeline,
+    queues: Mutex<HashMap<u64, mpsc::Sender<Job>>>,
+}
+
+impl Queues {
+    /// Returns `None` for a pipeline without stages.
+    pub(crate) fn new(pipeline: Pipeline) -> Option<Self> {
+        (!pipeline.0.is_empty()).then(|| Self {
+            pipeline,
+            queues: Mutex::default(),
+        })
+    }
+
+    /// Queues a write and waits for its outcome.
+    pub(crate) async fn submit<K: Keyspace>(
+        &self,
+        router: &Router<K>,
+        request: WriteRequest,
+    ) -> Result<Outcome, DataError> {
+        let pending = router.begin(request)?;
+        let route = router.route(&pending.retry, pending.batch.bounds()).await?;
+        let (partition, keys) = (route.partition, pending.batch.pairs.len());
+        let (sender, outcome) = oneshot::channel();
+        let reply = Reply { keys, sender };
+        let job = Job { pending, reply };
+        let overloaded = || {
+            DataError::Overloaded(format!(
+                "the pipeline of partition {partition} has {QUEUED_MAX} writes waiting: retry later"
+            ))
+        };
+        let queued = self.queue(router, partition).try_send(job);
+        queued.map_err(|_| overloaded())?;
+        outcome.await.unwrap_or_else(|_| {
+            Err(DataError::Shard(crate::shard::Error::Unknown {
+                group: route.group.name.clone(),
+                reason: "the pipeline has stopped".into(),
+            }))
+        })
+    }
+
+    fn queue<K: Keyspace>(&self, router: &Router<K>, partition: u64) -> mpsc::Sender<Job> {
+        let mut queues = self.queues.lock();
+        if let Some(queue) = queues.get(&partition).filter(|it| !it.is_closed()) {
+            return queue.clone();
+        }
+        // The tasks of a removed partition end when they have drained its queue.
+        let stored = router.cached();
+        queues.retain(|id, _| stored.configuration.find(*id).is_ok());
+        let (queue, queued) = mpsc::channel(QUEUED_MAX);
+        let (staged, to_commit) = mpsc::channel(2 * TOGETHER_MAX);
+        tokio::spawn(run_stages(self.pipeline.clone(), partition, queued, staged));
+        tokio::spawn(commit_all(router.clone(), to_commit));
+        queues.insert(partition, queue.clone());
+        queue
+    }
+}
+
+async fn run_stages(
+    pipeline: Pipeline,
+    partition: u64,
+    queued: mpsc::Receiver<Job>,
+    staged: mpsc::Sender<Job>,
+) {
+    let mut jobs = ReceiverStream::new(queued).boxed();
+    for (name, stage) in pipeline.0 {
+        let name: Arc<str> = name.into();
+        let passing =
+            jobs.map(move |job| pass(name.clone(), stage.clone(), partition, job).boxed());
+        // `buffered` yields the results in the order of the inputs.
+        jobs = passing.buffered(IN_STAGE_MAX).filter_map(ready).boxed();
+    }
+    while let Some(job) = jobs.next().await {
+        if staged.send(job).await.is_err() {
+            return;
+        }
+    }
+}
+
+/// Passes a write through one stage. Returns it unless it has ended there.
+async fn pass(name: Arc<str>, stage: Arc<dyn Stage>, partition: u64, mut job: Job) -> Option<Job> {
+    let processing = stage.process(partition, &mut job.pending.batch);
+    let processed = tokio::time::timeout(STAGE_TIMEOUT, processing).await;
+    let timed_out = |_| Err(Rejection::Overloaded("timed out".to_owned()));
+    let result = match processed.unwrap_or_else(timed_out) {
+        Ok(()) if !job.pending.batch.pairs.is_empty() => return Some(job),
+        Ok(()) => Ok(Outcome::default()),
+        Err(Rejection::Invalid(why)) => Err(DataError::Rejected(format!("stage {name}: {why}"))),
+        Err(Rejection::Overloaded(why)) => {
+            Err(DataError::Overloaded(format!("stage {name}: {why}")))
+        }
+    };
+    let Job { pending, reply } = job;
+    reply.send(&pending, result);
+    None
+}
+
+/// Commits writes in order. Consecutive blind writes to distinct keys share a transaction.
+async fn commit_all<K: Keyspace>(router: Router<K>, mut staged: mpsc::Receiver<Job>) {
+    let mut jobs = Vec::new();
+    while staged.recv_many(&mut jobs, TOGETHER_MAX).await > 0 {
+        jobs.retain(|job| !job.reply.sender.is_closed());
+        while !jobs.is_empty() {
+            let count = count_compatible(&jobs).max(1);
+            let (mut writes, mut replies) = (Vec::new(), Vec::new());
+            for job in jobs.drain(..count) {
+                writes.push(job.pending);
+                replies.push(job.reply);
+            }
+            let outcomes = match count {
+                1 => None,
+                _ => router.commit_together(&mut writes).await,
+            };
+            let mut outcomes = outcomes.unwrap_or_default().into_iter();
+            for (mut pending, reply) in writes.into_iter().zip(replies) {
+                let result = match outcomes.next() {
+                    Some(outcome) => Ok(outcome),
+                    None => router.commit(&mut pending).await,
+                };
+                reply.send(&pending, result);
+            }
+        }
+    }
+}
+
+/// Returns how many of the first jobs can share a transaction.
+fn count_compatible(jobs: &[Job]) -> usize {
+    let (mut keys, mut markers, mut bytes) = (HashSet::new(), HashSet::new(), 0);
+    let fitting = jobs.iter().map(|job| &job.pending).take_while(|pending| {
+        bytes += pending.batch.bytes();
+        pending.is_blind()
+            && bytes <= WRITE_BYTES
+            && markers.insert(pending.marker_key())
+            && pending
+                .batch
+                .pairs
+                .keys()
+                .all(|key| keys.insert(key.clone()))
+    });
+    fitting.count()
+}

@@ -1,0 +1,169 @@
+//! The built-in stages.
+
+use super::{Rejection, Stage, json};
+use crate::mvcc::TenantLimits;
+use crate::mvcc::tenant::rate_limit::Rates;
+use crate::shard::request::{Batch, Operation, Stamp};
+use futures_util::FutureExt;
+use futures_util::future::{BoxFuture, ready};
+use parking_lot::Mutex;
+use serde::Deserialize;
+use serde_json::Value;
+use serde_json::value::to_raw_value;
+use std::collections::{BTreeMap, HashMap};
+use std::num::NonZeroU64;
+
+type Processed<'a> = BoxFuture<'a, Result<(), Rejection>>;
+
+/// Gives each write a timestamp that is greater than all earlier ones of its partition. The number
+/// is chosen at commit, because only the transaction can prove that it is the greatest.
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(super) struct Timestamp {
+    /// The field of JSON objects that receives the timestamp.
+    field: Option<String>,
+}
+
+impl Stage for Timestamp {
+    fn process<'a>(&'a self, _: u64, batch: &'a mut Batch) -> Processed<'a> {
+        let field = self.field.clone();
+        batch.stamp = Some(Stamp { field });
+        ready(Ok(())).boxed()
+    }
+}
+
+/// Drops or rejects puts and appends that match a key prefix and JSON fields.
+#[derive(Deserialize)]
+#[serde(try_from = "FilterSettings")]
+pub(super) struct Filter(FilterSettings);
+
+#[derive(Default, Deserialize)]
+#[serde(default, deny_unknown_fields, rename_all = "kebab-case")]
+struct FilterSettings {
+    key_prefix: String,
+    /// The values that top-level fields must have.
+    fields: BTreeMap<String, Value>,
+    action: Action,
+}
+
+#[derive(Default, Clone, Copy, PartialEq, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+enum Action {
+    /// Drops the keys that match.
+    #[default]
+    Drop,
+    /// Drops the keys that do not match.
+    Keep,
+    /// Rejects the whole write if a key matches.
+    Reject,
+}
+
+impl TryFrom<FilterSettings> for Filter {
+    type Error = &'static str;
+
+    fn try_from(settings: FilterSettings) -> Result<Self, Self::Error> {
+        match settings.key_prefix.is_empty() && settings.fields.is_empty() {
+            true => Err("the filter would match every write: set key-prefix or fields"),
+            false => Ok(Self(settings)),
+        }
+    }
+}
+
+impl Filter {
+    fn matches(&self, key: &[u8], value: &[u8]) -> bool {
+        let fields = &self.0.fields;
+        let has_fields = |found: Value| fields.iter().all(|(name, it)| found.get(name) == Some(it));
+        key.starts_with(self.0.key_prefix.as_bytes())
+            && (fields.is_empty() || serde_json::from_slice(value).is_ok_and(has_fields))
+    }
+}
+
+impl Stage for Filter {
+    fn process<'a>(&'a self, _: u64, batch: &'a mut Batch) -> Processed<'a> {
+        let mut result = Ok(());
+        let pairs = &mut batch.pairs;
+        match self.0.action {
+            _ if batch.operation == Operation::Remove => {}
+            Action::Drop => pairs.retain(|key, value| !self.matches(key, value)),
+            Action::Keep => pairs.retain(|key, value| self.matches(key, value)),
+            Action::Reject if pairs.iter().any(|(key, value)| self.matches(key, value)) => {
+                result = Err(Rejection::Invalid(
+                    "the write matches the filter".to_owned(),
+                ));
+            }
+            Action::Reject => {}
+        }
+        ready(result).boxed()
+    }
+}
+
+/// Sets top-level fields in values that are JSON objects.
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(super) struct Enrich {
+    fields: BTreeMap<String, Value>,
+}
+
+impl Stage for Enrich {
+    fn process<'a>(&'a self, _: u64, batch: &'a mut Batch) -> Processed<'a> {
+        let fields = self.fields.iter();
+        let fields = fields.filter_map(|(name, it)| Some((name.clone(), to_raw_value(it).ok()?)));
+        let fields = fields.collect();
+        for value in batch.pairs.values_mut() {
+            *value = json::with_fields(value, &fields);
+        }
+        ready(Ok(())).boxed()
+    }
+}
+
+/// Removes named fields from JSON values, at any depth.
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(super) struct Sanitize {
+    fields: Vec<String>,
+}
+
+impl Stage for Sanitize {
+    fn process<'a>(&'a self, _: u64, batch: &'a mut Batch) -> Processed<'a> {
+        let result = batch.pairs.values_mut().try_for_each(|value| {
+            *value = json::remove_fields(value, &self.fields)?;
+            Ok(())
+        });
+        let result = result.map_err(|json::Unsupported| {
+            Rejection::Invalid(format!(
+                "a JSON value has more than {} levels or an invalid field name",
+                json::DEPTH_MAX
+            ))
+        });
+        ready(result).boxed()
+    }
+}
+
+/// Limits the writes to each partition that pass through this server.
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields, rename_all = "kebab-case")]
+pub(super) struct RateLimit {
+    writes_per_second: NonZeroU64,
+    bytes_per_second: Option<NonZeroU64>,
+    #[serde(skip)]
+    partitions: Mutex<HashMap<u64, Rates>>,
+}
+
+impl Stage for RateLimit {
+    fn process<'a>(&'a self, partition: u64, batch: &'a mut Batch) -> Processed<'a> {
+        let limits = TenantLimits {
+            requests_per_second: Some(self.writes_per_second.get()),
+            write_bytes_per_second: self.bytes_per_second.map(NonZeroU64::get),
+            ..TenantLimits::default()
+        };
+        let mut partitions = self.partitions.lock();
+        let rates = partitions.entry(partition).or_default();
+        let result = match rates.admit(&limits, batch.bytes() as u64) {
+            true => Ok(()),
+            false => Err(Rejection::Overloaded(format!(
+                "partition {partition} has reached its rate limit: retry later"
+            ))),
+        };
+        ready(result).boxed()
+    }
+}

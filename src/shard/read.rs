@@ -1,0 +1,180 @@
+//! Reads single keys and ranges from the groups that own them.
+
+use super::backend::{Keyspace, PAGE_KEYS, range, range_responses, successor, when, with_values};
+use super::layout::{data_key, data_range, user_key};
+use super::request::DataError;
+use super::retry::Retry;
+use super::router::{Route, Router};
+use super::{Result, local};
+use crate::pb::etcdserverpb::{RangeRequest, RangeResponse};
+use crate::pb::mvccpb::KeyValue;
+use bytes::Bytes;
+use futures_util::FutureExt;
+
+/// The size that pages with values adapt to.
+const PAGE_BYTES: usize = 4 << 20;
+/// The size of the first page with values. It is small because value sizes are still unknown.
+pub(super) const FIRST_PAGE_KEYS: usize = 16;
+
+/// Returns the number of keys to request after `page`.
+pub(super) fn next_page_keys(page: &[KeyValue]) -> usize {
+    let sizes = page.iter().map(|kv| kv.key.len() + kv.value.len());
+    let fitting = page.len() * PAGE_BYTES / sizes.sum::<usize>().max(1);
+    let grown = (4 * page.len()).clamp(FIRST_PAGE_KEYS, PAGE_KEYS as usize);
+    match page.is_empty() {
+        true => FIRST_PAGE_KEYS,
+        false => fitting.clamp(1, grown),
+    }
+}
+
+/// Consecutive keys and their values.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Page {
+    /// The keys in ascending order.
+    pub pairs: Vec<(Bytes, Bytes)>,
+    /// The key at which the scan continues, or `None` at the end of the range.
+    pub next: Option<Bytes>,
+}
+
+/// Reads a range of keys across partitions. Each page is read at one revision of one group.
+pub(crate) struct Scanner<K> {
+    router: Router<K>,
+    next: Option<Bytes>,
+    end: Option<Bytes>,
+    is_stale: bool,
+    page_keys: usize,
+}
+
+impl<K: Keyspace> Scanner<K> {
+    /// Prepares to read `[start, end)`. `None` means no upper bound.
+    pub(crate) fn new(router: Router<K>, start: Bytes, end: Option<Bytes>, is_stale: bool) -> Self {
+        Self {
+            router,
+            next: Some(start).filter(|start| end.as_ref().is_none_or(|end| start < end)),
+            end,
+            is_stale,
+            page_keys: FIRST_PAGE_KEYS,
+        }
+    }
+
+    /// Returns at least one and at most `limit` further pairs, or none at the end of the range.
+    pub(crate) async fn next(&mut self, limit: usize) -> Result<Vec<(Bytes, Bytes)>> {
+        while limit > 0
+            && let Some(start) = self.next.clone()
+        {
+            let kvs = self.read(start, limit.min(self.page_keys)).await?;
+            self.page_keys = next_page_keys(&kvs);
+            if !kvs.is_empty() {
+                let pairs = kvs.into_iter().map(|kv| (user_key(&kv.key), kv.value));
+                return Ok(pairs.collect());
+            }
+        }
+        Ok(Vec::new())
+    }
+
+    /// Reads one page from the partition of `start`, and advances past it.
+    async fn read(&mut self, start: Bytes, limit: usize) -> Result<Vec<KeyValue>> {
+        let mut retry = Retry::new(false);
+        loop {
+            let route = self.router.route(&retry, (&start[..], &start[..])).await?;
+            let boundary = route.end.clone();
+            let boundary = boundary.filter(|it| self.end.as_ref().is_none_or(|end| it < end));
+            let (first, last) = data_range(&start, boundary.as_deref().or(self.end.as_deref()));
+            let request = RangeRequest {
+                serializable: self.is_stale,
+                ..with_values(&first, &last, limit as i64)
+            };
+            if let Some(page) = read_fenced(&route, request, &mut retry).await? {
+                self.next = match page.kvs.last() {
+                    Some(last) if page.more => Some(successor(&user_key(&last.key))),
+                    _ => boundary,
+                };
+                return Ok(page.kvs);
+            }
+        }
+    }
+}
+
+/// Reads a range if the route is still valid. Returns `None` if the caller must try again.
+async fn read_fenced<K: Keyspace>(
+    route: &Route<K>,
+    request: RangeRequest,
+    retry: &mut Retry,
+) -> Result<Option<RangeResponse>> {
+    let request = when(vec![route.fence_compare()], vec![range(request)]);
+    match route.group.attempt(request).await {
+        Ok(response) if response.succeeded => return Ok(range_responses(response).next()),
+        Ok(_) => retry.fenced(route.revision).await?,
+        Err(fault) => retry.failed(&route.group.name, fault).await?,
+    }
+    Ok(None)
+}
+
+impl<K: Keyspace> Router<K> {
+    /// Returns the value of a key.
+    ///
+    /// # Errors
+    ///
+    /// Fails if there are no groups, or the master or owning group is unavailable or rejects the
+    /// read.
+    pub async fn get(&self, key: &[u8]) -> Result<Option<Bytes>> {
+        Ok(self.read(key, false).await?)
+    }
+
+    /// Returns the value of a key. A stale read may come from any member of the owning group.
+    pub(crate) async fn read(
+        &self,
+        key: &[u8],
+        is_stale: bool,
+    ) -> Result<Option<Bytes>, DataError> {
+        let mut retry = self.retry();
+        let at = data_key(key);
+        loop {
+            let route = self.route(&retry, (key, key)).await?;
+            let fence = (&route.fence, &route.fence_value);
+            if let Some(instance) = &route.group.local
+                && let Ok(Some(value)) = local::get_fenced(instance, fence, &at, is_stale).await
+            {
+                return Ok(value);
+            }
+            let request = RangeRequest {
+                key: at.clone(),
+                serializable: is_stale,
+                ..RangeRequest::default()
+            };
+            if let Some(mut found) = read_fenced(&route, request, &mut retry).boxed().await? {
+                return Ok(found.kvs.pop().map(|found| found.value));
+            }
+        }
+    }
+
+    /// Reads up to `limit` keys of `[start, end)`, across partitions. `None` means no upper bound.
+    /// The page ends early once it holds 4 MiB.
+    ///
+    /// # Errors
+    ///
+    /// Fails for the same reasons as [`get`](Self::get).
+    pub async fn scan(&self, start: Bytes, end: Option<Bytes>, limit: usize) -> Result<Page> {
+        let mut scanner = Scanner::new(self.clone(), start, end, false);
+        let (mut pairs, mut bytes) = (Vec::new(), 0);
+        while bytes < PAGE_BYTES {
+            let more = scanner.next(limit - pairs.len()).await?;
+            if more.is_empty() {
+                break;
+            }
+            for (key, value) in more {
+                bytes += key.len() + value.len();
+                pairs.push((key, value));
+            }
+        }
+        let next = scanner.next;
+        Ok(Page { pairs, next })
+    }
+}
+
+/// Returns the first key after all keys with `prefix`, if there is one.
+pub(crate) fn prefix_end(prefix: &[u8]) -> Option<Bytes> {
+    let last = prefix.iter().rposition(|byte| *byte < u8::MAX)?;
+    Some([&prefix[..last], &[prefix[last] + 1]].concat().into())
+}

@@ -1,0 +1,194 @@
+//! The format of a partition's snapshot file, which `docs/LAYOUT.md` describes. All I/O blocks.
+
+use aws_lc_rs::digest::{Context, SHA256, SHA256_OUTPUT_LEN};
+use bytes::Bytes;
+use std::fs::File;
+use std::io::{self, BufReader, BufWriter, ErrorKind, Read, Seek, Write};
+use std::path::{Path, PathBuf};
+use tempfile::NamedTempFile;
+
+/// The start of every file, which is followed by the format number in one byte.
+const MAGIC: &[u8; 15] = b"kvtool-shard-sn";
+const FORMAT: u8 = 1;
+/// The maximum size of a field, far above what a group accepts by default.
+const FIELD_BYTES_MAX: u32 = 256 << 20;
+
+/// The first record of a file.
+#[derive(Clone, PartialEq, prost::Message)]
+pub(crate) struct Header {
+    /// The ID of the sharded service.
+    #[prost(string, tag = "1")]
+    pub(crate) plane: String,
+    #[prost(uint64, tag = "2")]
+    pub(crate) partition: u64,
+    #[prost(bytes = "bytes", tag = "3")]
+    pub(crate) start: Bytes,
+    /// The first key after the range, or empty if there is no upper bound.
+    #[prost(bytes = "bytes", tag = "4")]
+    pub(crate) end: Bytes,
+    /// The revision of the group at which the keys were read.
+    #[prost(int64, tag = "5")]
+    pub(crate) revision: i64,
+    /// The number of keys that follow.
+    #[prost(uint64, tag = "6")]
+    pub(crate) keys: u64,
+}
+
+/// Writes a file under a temporary name, which is removed unless the file is finished.
+pub(super) struct Writer {
+    file: BufWriter<NamedTempFile>,
+    path: PathBuf,
+    hash: Context,
+}
+
+fn directory_of(path: &Path) -> &Path {
+    let parent = path.parent().filter(|it| !it.as_os_str().is_empty());
+    parent.unwrap_or(Path::new("."))
+}
+
+impl Writer {
+    pub(super) fn create(path: &Path, header: &Header) -> io::Result<Self> {
+        if path.symlink_metadata().is_ok() {
+            return Err(ErrorKind::AlreadyExists.into());
+        }
+        let mut writer = Self {
+            file: BufWriter::new(NamedTempFile::new_in(directory_of(path))?),
+            path: path.to_owned(),
+            hash: Context::new(&SHA256),
+        };
+        writer.write(MAGIC)?;
+        writer.write(&[FORMAT])?;
+        writer.field(&prost::Message::encode_to_vec(header))?;
+        Ok(writer)
+    }
+
+    fn write(&mut self, bytes: &[u8]) -> io::Result<()> {
+        self.hash.update(bytes);
+        self.file.write_all(bytes)
+    }
+
+    fn field(&mut self, bytes: &[u8]) -> io::Result<()> {
+        let length = u32::try_from(bytes.len()).ok();
+        let length = length.filter(|length| *length <= FIELD_BYTES_MAX);
+        let length = length.ok_or_else(|| io::Error::other("a value exceeds 256 MiB"))?;
+        self.write(&length.to_be_bytes())?;
+        self.write(bytes)
+    }
+
+    pub(super) fn append(&mut self, pairs: &[(Bytes, Bytes)]) -> io::Result<()> {
+        for (key, value) in pairs {
+            self.field(key)?;
+            self.field(value)?;
+        }
+        Ok(())
+    }
+
+    /// Makes the file durable and gives it its name. An existing file is never replaced.
+    pub(super) fn finish(mut self) -> io::Result<()> {
+        self.file.write_all(self.hash.finish().as_ref())?;
+        let file = self.file.into_inner().map_err(|it| it.into_error())?;
+        file.as_file().sync_all()?;
+        file.persist_noclobber(&self.path).map_err(|it| it.error)?;
+        File::open(directory_of(&self.path))?.sync_all()
+    }
+}
+
+/// Reads a file that has been verified.
+pub(super) struct Reader {
+    file: BufReader<File>,
+    hash: Context,
+    pub(super) header: Header,
+    /// The number of keys that are still unread.
+    left: u64,
+}
+
+fn invalid(problem: impl Into<String>) -> io::Error {
+    io::Error::new(ErrorKind::InvalidData, problem.into())
+}
+
+impl Reader {
+    /// Opens a file and checks all of it.
+    pub(super) fn open(path: &Path) -> io::Result<Self> {
+        // Opening a named pipe would block.
+        if !path.metadata()?.is_file() {
+            return Err(invalid("it is not a regular file"));
+        }
+        let mut reader = Self {
+            file: BufReader::new(File::open(path)?),
+            hash: Context::new(&SHA256),
+            header: Header::default(),
+            left: 0,
+        };
+        reader.verify().map_err(|error| match error.kind() {
+            ErrorKind::UnexpectedEof => invalid("the file is truncated or corrupt"),
+            _ => error,
+        })?;
+        reader.file.rewind()?;
+        reader.read_header()?;
+        Ok(reader)
+    }
+
+    fn read_header(&mut self) -> io::Result<()> {
+        if !self
+            .read(MAGIC.len() as u32)
+            .is_ok_and(|it| it == MAGIC[..])
+        {
+            return Err(invalid("it was not written by `kvtool shard snapshot`"));
+        }
+        let format = self.read(1)?[0];
+        if format != FORMAT {
+            return Err(invalid(format!(
+                "it has format {format}: use a newer kvtool"
+            )));
+        }
+        let header = prost::Message::decode(self.field()?);
+        self.header = header.map_err(|_| invalid("its header is corrupt"))?;
+        self.left = self.header.keys;
+        Ok(())
+    }
+
+    fn verify(&mut self) -> io::Result<()> {
+        self.read_header()?;
+        let Header { start, end, .. } = self.header.clone();
+        let (mut last, mut is_ordered) = (None, true);
+        while let Some((key, _)) = self.next()? {
+            is_ordered &= key >= start && (end.is_empty() || key < end);
+            is_ordered &= last.replace(key.clone()).is_none_or(|last| last < key);
+        }
+        let expected = self.hash.clone().finish();
+        let found = self.read(SHA256_OUTPUT_LEN as u32)?;
+        if !is_ordered || found != expected.as_ref() || self.file.read(&mut [0])? != 0 {
+            return Err(invalid(
+                "the file is corrupt: its checksum or key order is wrong",
+            ));
+        }
+        Ok(())
+    }
+
+    fn read(&mut self, length: u32) -> io::Result<Bytes> {
+        // The buffer grows with the data, so a corrupt length allocates nothing.
+        let mut bytes = Vec::new();
+        let mut limited = self.file.by_ref().take(length.into());
+        if limited.read_to_end(&mut bytes)? < length as usize {
+            return Err(ErrorKind::UnexpectedEof.into());
+        }
+        self.hash.update(&bytes);
+        Ok(bytes.into())
+    }
+
+    fn field(&mut self) -> io::Result<Bytes> {
+        match bytes::Buf::get_u32(&mut self.read(4)?) {
+            length @ ..=FIELD_BYTES_MAX => self.read(length),
+            _ => Err(ErrorKind::UnexpectedEof.into()),
+        }
+    }
+
+    /// Returns the next key and its value.
+    pub(super) fn next(&mut self) -> io::Result<Option<(Bytes, Bytes)>> {
+        if self.left == 0 {
+            return Ok(None);
+        }
+        self.left -= 1;
+        Ok(Some((self.field()?, self.field()?)))
+    }
+}

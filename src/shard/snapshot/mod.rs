@@ -1,0 +1,205 @@
+//! Saves one partition to a file, and restores a key range from such a file.
+//!
+//! Each job is prepared first, which rejects bad input before anything is written, and then run.
+
+mod file;
+
+pub(crate) use file::Header;
+
+use super::backend::{Keyspace, WRITE_BYTES, WRITE_KEYS, batches, successor};
+use super::operator::Operator;
+use super::read::Scanner;
+use super::request::{Batch, Identity, Operation, WriteRequest};
+use super::router::Router;
+use super::usage::PartitionReader;
+use super::{Error, Result};
+use bytes::Bytes;
+use file::{Reader, Writer};
+use std::collections::BTreeMap;
+use std::io::{self, ErrorKind};
+use std::path::{Path, PathBuf};
+use tonic::Code;
+
+/// Runs file I/O on a blocking thread. `name` identifies the file in errors.
+async fn blocking<T: Send + 'static>(
+    name: &str,
+    work: impl FnOnce() -> io::Result<T> + Send + 'static,
+) -> Result<T> {
+    let result = tokio::task::spawn_blocking(work).await;
+    let result = result.unwrap_or_else(|error| Err(io::Error::other(error)));
+    result.map_err(|error| match error.kind() {
+        ErrorKind::AlreadyExists => {
+            let problem = "the file already exists: choose another name";
+            Error::rejected(name, Code::AlreadyExists, problem)
+        }
+        ErrorKind::NotFound => Error::rejected(name, Code::NotFound, error),
+        ErrorKind::InvalidData => Error::rejected(name, Code::DataLoss, error),
+        _ => Error::rejected(name, Code::Internal, error),
+    })
+}
+
+/// A snapshot whose revision is fixed and whose file is started.
+pub(crate) struct Save<K> {
+    pub(crate) header: Header,
+    name: String,
+    reader: PartitionReader<K>,
+    writer: Writer,
+}
+
+impl<K: Keyspace> Save<K> {
+    /// Prepares to save a partition to the new file `path`, which errors call `name`.
+    pub(crate) async fn prepare(
+        operator: &Operator<K>,
+        partition: u64,
+        path: &Path,
+        name: String,
+    ) -> Result<Self> {
+        let reader = operator.read_partition(partition).await?;
+        let (found, end) = reader.known.find(partition)?;
+        let header = Header {
+            plane: reader.known.plane.clone(),
+            partition,
+            start: found.start.clone(),
+            end: end.cloned().unwrap_or_default(),
+            revision: reader.revision,
+            keys: reader.keys,
+        };
+        let (path, copy) = (path.to_owned(), header.clone());
+        let writer = blocking(&name, move || Writer::create(&path, &copy)).await?;
+        Ok(Self {
+            header,
+            name,
+            reader,
+            writer,
+        })
+    }
+
+    /// Writes the file. It appears under its name only when it is complete. `progress` receives the
+    /// number of keys so far.
+    pub(crate) async fn run(mut self, progress: impl Fn(u64)) -> Result<()> {
+        let (mut writer, mut done) = (self.writer, 0);
+        loop {
+            let pairs = self.reader.next().await?;
+            if pairs.is_empty() {
+                return blocking(&self.name, move || writer.finish()).await;
+            }
+            done += pairs.len() as u64;
+            let appending = move || writer.append(&pairs).map(|()| writer);
+            writer = blocking(&self.name, appending).await?;
+            progress(done);
+        }
+    }
+}
+
+/// A restore whose file is verified.
+pub(crate) struct Restore<K> {
+    pub(crate) header: Header,
+    name: String,
+    router: Router<K>,
+    reader: Reader,
+}
+
+impl<K: Keyspace> Restore<K> {
+    /// Verifies the file `path`, which errors call `name`. With `force`, it may come from another
+    /// sharded service.
+    pub(crate) async fn prepare(
+        operator: &Operator<K>,
+        path: PathBuf,
+        name: String,
+        force: bool,
+    ) -> Result<Self> {
+        let reader = blocking(&name, move || Reader::open(&path)).await?;
+        let stored = operator.0.load().await?;
+        if reader.header.plane != stored.configuration.plane && !force {
+            let problem = "it is a snapshot of another sharded service: use --force, or `force` \
+                           in the request, to restore it here";
+            return Err(Error::rejected(name, Code::FailedPrecondition, problem));
+        }
+        Ok(Self {
+            header: reader.header.clone(),
+            name,
+            router: operator.0.clone(),
+            reader,
+        })
+    }
+
+    /// Makes the snapshot's range hold exactly the snapshot's keys. This takes ordinary writes, so
+    /// it works however the range is partitioned now, and can be repeated after a failure.
+    pub(crate) async fn run(self, progress: impl Fn(u64)) -> Result<()> {
+        let (mut reader, mut done) = (self.reader, 0);
+        let mut start = self.header.start.clone();
+        loop {
+            let wanted;
+            (reader, wanted) = blocking(&self.name, move || read_chunk(reader)).await?;
+            let Some((last, _)) = wanted.last_key_value() else {
+                let end = Some(self.header.end).filter(|end| !end.is_empty());
+                return replace(&self.router, start, end, wanted).await;
+            };
+            let end = successor(last);
+            done += wanted.len() as u64;
+            replace(&self.router, start, Some(end.clone()), wanted).await?;
+            start = end;
+            progress(done);
+        }
+    }
+}
+
+fn read_chunk(mut reader: Reader) -> io::Result<(Reader, BTreeMap<Bytes, Bytes>)> {
+    let (mut pairs, mut bytes) = (BTreeMap::new(), 0);
+    while pairs.len() < WRITE_KEYS
+        && bytes < WRITE_BYTES
+        && let Some((key, value)) = reader.next()?
+    {
+        bytes += key.len() + value.len();
+        pairs.insert(key, value);
+    }
+    Ok((reader, pairs))
+}
+
+/// Makes `[start, end)` hold exactly `wanted`, writing only what differs.
+async fn replace<K: Keyspace>(
+    router: &Router<K>,
+    start: Bytes,
+    end: Option<Bytes>,
+    mut wanted: BTreeMap<Bytes, Bytes>,
+) -> Result<()> {
+    let mut scanner = Scanner::new(router.clone(), start, end, false);
+    loop {
+        let pairs = scanner.next(WRITE_KEYS).await?;
+        if pairs.is_empty() {
+            return write_all(router, Operation::Put, Vec::from_iter(wanted)).await;
+        }
+        let mut gone = Vec::new();
+        for (key, value) in pairs {
+            match wanted.get(&key) {
+                None => gone.push((key, Bytes::new())),
+                Some(same) if *same == value => drop(wanted.remove(&key)),
+                Some(_) => {}
+            }
+        }
+        write_all(router, Operation::Remove, gone).await?;
+    }
+}
+
+/// Writes keys of any partitions.
+async fn write_all<K: Keyspace>(
+    router: &Router<K>,
+    operation: Operation,
+    pairs: Vec<(Bytes, Bytes)>,
+) -> Result<()> {
+    let mut parts = batches(pairs, WRITE_KEYS, |(key, value)| key.len() + value.len());
+    while let Some(mut part) = parts.pop() {
+        let batch = Batch::new(operation, BTreeMap::from_iter(part.clone()));
+        let mut pending = router.begin(WriteRequest::new(batch, Identity::Automatic))?;
+        pending.retry.is_local_only = false;
+        match router.commit(&mut pending).await.map_err(Error::from) {
+            Ok(_) => {}
+            Err(Error::SeveralPartitions) => {
+                parts.push(part.split_off(part.len() / 2));
+                parts.push(part);
+            }
+            Err(error) => return Err(error),
+        }
+    }
+    Ok(())
+}

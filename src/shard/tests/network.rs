@@ -1,0 +1,187 @@
+//! Keyspaces for tests.
+
+use crate::mvcc::{Instance, Options};
+use crate::pb::etcdserverpb::request_op::Request;
+use crate::pb::etcdserverpb::{
+    LeaseGrantRequest, LeaseRevokeRequest, RangeRequest, RequestOp, TxnRequest, TxnResponse,
+    WatchCreateRequest,
+};
+use crate::shard::local::{self, fault};
+use crate::shard::{Fault, Keyspace, Operator, Router, WatchStream};
+use crate::store::Store;
+use crate::store::memory::Memory;
+use bytes::Bytes;
+use futures_util::StreamExt;
+use parking_lot::Mutex;
+use rand::rngs::StdRng;
+use rand::{RngExt, SeedableRng};
+use std::collections::{HashMap, HashSet};
+use std::ops::Range;
+use std::sync::Arc;
+use std::time::Duration;
+
+/// In-process keyspaces behind an unreliable network.
+#[derive(Clone)]
+pub(super) struct Network {
+    /// The URL of the keyspace that this handle addresses.
+    url: String,
+    /// The keyspace behind each URL. A URL without one rejects all requests.
+    pub(super) all: Arc<Mutex<HashMap<String, Instance>>>,
+    /// The fault injection settings.
+    pub(super) faults: Arc<Mutex<Faults>>,
+    /// The URLs of keyspaces that are out of space.
+    pub(super) full: Arc<Mutex<HashSet<String>>>,
+    /// The number of watches that will fail because the history is compacted.
+    pub(super) compactions: Arc<Mutex<usize>>,
+    /// Every transaction that was sent, if this is set.
+    pub(super) log: Arc<Mutex<Option<Vec<TxnRequest>>>>,
+}
+
+/// The random generator, the fault rate as one in N requests (0 disables faults), and the range of
+/// fault kinds.
+type Faults = (StdRng, u32, Range<u32>);
+
+impl Network {
+    pub(super) async fn new(seed: u64) -> Self {
+        let mut all = HashMap::new();
+        for name in ["master", "a", "b", "c"] {
+            let store = Store::Memory(Memory::new());
+            let opened = Instance::open(store, name, Options::default()).await;
+            all.insert(name.to_owned(), opened.unwrap());
+        }
+        Self {
+            url: "master".to_owned(),
+            all: Arc::new(Mutex::new(all)),
+            faults: Arc::new(Mutex::new((StdRng::seed_from_u64(seed), 0, 1..4))),
+            full: Arc::default(),
+            compactions: Arc::default(),
+            log: Arc::default(),
+        }
+    }
+
+    pub(super) fn router(&self) -> Router<Self> {
+        Router::new(self.clone())
+    }
+
+    pub(super) fn operator(&self) -> Operator<Self> {
+        Operator::new(self.router())
+    }
+
+    pub(super) fn set_faults(&self, one_in: u32) {
+        self.faults.lock().1 = one_in;
+    }
+
+    fn draw(&self) -> u32 {
+        let (random, one_in, kinds) = &mut *self.faults.lock();
+        match *one_in > 0 && random.random_ratio(1, *one_in) {
+            true => random.random_range(kinds.clone()),
+            false => 0,
+        }
+    }
+
+    pub(super) async fn names(&self, group: &str, (key, range_end): (Bytes, Bytes)) -> Vec<Bytes> {
+        let request = RangeRequest {
+            key,
+            range_end,
+            keys_only: true,
+            ..RangeRequest::default()
+        };
+        let instance = self.all.lock()[group].clone();
+        let found = instance.range(request).await.unwrap();
+        found.kvs.into_iter().map(|kv| kv.key).collect()
+    }
+
+    /// Makes the keyspace at `url` reject all requests, and returns it.
+    pub(super) fn close(&self, url: &str) -> Instance {
+        self.all.lock().remove(url).unwrap()
+    }
+
+    pub(super) fn open(&self, url: &str, instance: Instance) {
+        self.all.lock().insert(url.to_owned(), instance);
+    }
+
+    fn check_space(&self) -> Result<(), Fault> {
+        match self.full.lock().contains(&self.url) {
+            true => Err(Fault::Refused(crate::error::Error::NoSpace)),
+            false => Ok(()),
+        }
+    }
+
+    fn instance(&self) -> Result<Instance, Fault> {
+        let found = self.all.lock().get(&self.url).cloned();
+        found.ok_or(Fault::Refused(crate::error::Error::NoSpace))
+    }
+}
+
+impl Keyspace for Network {
+    fn beside(&self, endpoints: &[String]) -> Result<Self, Fault> {
+        Ok(Self {
+            url: endpoints[0].clone(),
+            ..self.clone()
+        })
+    }
+
+    async fn txn(&self, request: TxnRequest) -> Result<TxnResponse, Fault> {
+        if let Some(log) = &mut *self.log.lock() {
+            log.push(request.clone());
+        }
+        let is_put = |it: &RequestOp| matches!(it.request, Some(Request::RequestPut(_)));
+        if request.success.iter().any(is_put) {
+            self.check_space()?;
+        }
+        let lost = || Fault::Unsettled("a fault".into());
+        match self.draw() {
+            1 => return Err(lost()),
+            2 => {
+                // The request arrives after the caller has given up.
+                let instance = self.instance()?;
+                tokio::spawn(async move {
+                    tokio::time::sleep(Duration::from_millis(20)).await;
+                    let _ = instance.txn(request).await;
+                });
+                return Err(lost());
+            }
+            3 => {
+                self.instance()?.txn(request).await.map_err(fault)?;
+                return Err(lost());
+            }
+            _ => {}
+        }
+        self.instance()?.txn(request).await.map_err(fault)
+    }
+
+    async fn watch(&self, request: WatchCreateRequest) -> Result<WatchStream, Fault> {
+        let mut compactions = self.compactions.lock();
+        if *compactions > 0 {
+            *compactions -= 1;
+            return Err(Fault::Refused(crate::error::Error::Compacted));
+        }
+        let network = self.clone();
+        let responses = local::watch(&self.instance()?, request);
+        let responses = responses.map(move |response| match network.draw() {
+            0 => response,
+            _ => Err(Fault::Unsettled("a fault".into())),
+        });
+        Ok(responses.boxed())
+    }
+
+    async fn grant(&self, ttl: i64) -> Result<i64, Fault> {
+        self.check_space()?;
+        let request = LeaseGrantRequest { ttl, id: 0 };
+        Ok(self
+            .instance()?
+            .lease_grant(request)
+            .await
+            .map_err(fault)?
+            .id)
+    }
+
+    async fn revoke(&self, id: i64) -> Result<(), Fault> {
+        let request = LeaseRevokeRequest { id };
+        self.instance()?
+            .lease_revoke(request)
+            .await
+            .map_err(fault)?;
+        Ok(())
+    }
+}

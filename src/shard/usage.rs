@@ -1,0 +1,174 @@
+//! Reads a whole partition at one revision, and measures it.
+
+use super::backend::{
+    Keyspace, range, range_responses, successor, value_equals, when, with_values,
+};
+use super::config::{Configuration, Partition};
+use super::group::Group;
+use super::layout::{data_range, fence_key, user_key};
+use super::operator::Operator;
+use super::read::{FIRST_PAGE_KEYS, next_page_keys};
+use super::retry::Retry;
+use super::{Error, Result, history};
+use crate::pb::etcdserverpb::RangeRequest;
+use bytes::Bytes;
+use futures_util::future::join_all;
+use tonic::Code;
+
+/// The number of keys and bytes after which a partition's size is extrapolated.
+const SAMPLE_KEYS: u64 = 100_000;
+const SAMPLE_BYTES: u64 = 64 << 20;
+
+/// The size of a partition.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, serde::Serialize)]
+pub(crate) struct Usage {
+    pub(crate) keys: u64,
+    /// The size of the keys and values.
+    pub(crate) bytes: u64,
+    /// Whether `bytes` is extrapolated from the first keys.
+    #[serde(rename = "bytes_estimated")]
+    pub(crate) is_estimate: bool,
+}
+
+/// Reads a partition as it was at one revision of its group, even if it moves meanwhile.
+pub(super) struct PartitionReader<K> {
+    group: Group<K>,
+    /// The configuration in which the group owned the partition at that revision.
+    pub(super) known: Configuration,
+    pub(super) revision: i64,
+    /// The number of keys in the partition.
+    pub(super) keys: u64,
+    next: Option<Bytes>,
+    end: Bytes,
+    page_keys: usize,
+}
+
+impl<K: Keyspace> PartitionReader<K> {
+    /// Returns further keys and values in order, or none at the end.
+    pub(super) async fn next(&mut self) -> Result<Vec<(Bytes, Bytes)>> {
+        let Some(start) = self.next.take() else {
+            return Ok(Vec::new());
+        };
+        let request = RangeRequest {
+            revision: self.revision,
+            ..with_values(&start, &self.end, self.page_keys as i64)
+        };
+        let page = self.group.read(request).await.map_err(|error| {
+            let problem = "it compacted its history while the partition was being read: try again";
+            match history::is_missing(&error) {
+                true => Error::rejected(&self.group.name, Code::Aborted, problem),
+                false => error,
+            }
+        })?;
+        let last = page.kvs.last().filter(|_| page.more);
+        self.next = last.map(|last| successor(&last.key));
+        self.page_keys = next_page_keys(&page.kvs);
+        let pairs = page.kvs.into_iter().map(|kv| (user_key(&kv.key), kv.value));
+        Ok(pairs.collect())
+    }
+}
+
+impl<K: Keyspace> Operator<K> {
+    /// Starts reading a partition at the current revision of its group.
+    pub(super) async fn read_partition(&self, id: u64) -> Result<PartitionReader<K>> {
+        let mut retry = Retry::new(false);
+        loop {
+            let stored = self.0.load().await?;
+            let known = &stored.configuration;
+            let (partition, end) = known.find(id)?;
+            let group = self.0.group(known, &partition.group)?;
+            group.probe().await?;
+            let (start, end) = data_range(&partition.start, end.map(AsRef::as_ref));
+            let count = RangeRequest {
+                count_only: true,
+                ..with_values(&start, &end, 0)
+            };
+            let fence = value_equals(&fence_key(id), known.fence_value(partition.since));
+            let response = group.txn(when(vec![fence], vec![range(count)])).await?;
+            let revision = response.header.unwrap_or_default().revision;
+            if let Some(counted) = range_responses(response).next() {
+                return Ok(PartitionReader {
+                    group,
+                    known: known.clone(),
+                    revision,
+                    keys: counted.count as u64,
+                    next: Some(start),
+                    end,
+                    page_keys: FIRST_PAGE_KEYS,
+                });
+            }
+            retry.fenced(stored.revision).await?;
+        }
+    }
+
+    /// Measures a partition. Unless `is_exact` is set, a large one is only sampled.
+    pub(super) async fn usage(&self, id: u64, is_exact: bool) -> Result<Usage> {
+        let mut reader = self.read_partition(id).await?;
+        let (mut keys, mut bytes) = (0_u64, 0_u64);
+        while is_exact || (keys < SAMPLE_KEYS && bytes < SAMPLE_BYTES) {
+            let pairs = reader.next().await?;
+            if pairs.is_empty() {
+                break;
+            }
+            for (key, value) in pairs {
+                keys += 1;
+                bytes += (key.len() + value.len()) as u64;
+            }
+        }
+        Ok(Usage {
+            keys: reader.keys,
+            bytes: (u128::from(bytes) * u128::from(reader.keys) / u128::from(keys.max(1))) as u64,
+            is_estimate: keys < reader.keys,
+        })
+    }
+
+    /// Measures the partitions of `known`, and returns the results in their order. A partition that
+    /// its group does not serve at the moment has no result.
+    pub(crate) async fn usages(&self, known: &Configuration, is_exact: bool) -> Vec<Option<Usage>> {
+        let mut groups = Vec::new();
+        for name in known.groups.keys() {
+            groups.push(self.group_usages(known, name, is_exact));
+        }
+        let mut usages = vec![None; known.partitions.len()];
+        for (index, usage) in join_all(groups).await.into_iter().flatten() {
+            usages[index] = Some(usage);
+        }
+        usages
+    }
+
+    async fn group_usages(
+        &self,
+        known: &Configuration,
+        name: &str,
+        is_exact: bool,
+    ) -> Vec<(usize, Usage)> {
+        let mut usages = Vec::new();
+        for (index, partition) in known.partitions.iter().enumerate() {
+            if partition.group != name {
+                continue;
+            }
+            match self.usage_if_served(known, partition, is_exact).await {
+                Ok(usage) => usages.extend(usage.map(|usage| (index, usage))),
+                Err(Error::Unavailable { .. }) => break,
+                Err(error) => tracing::debug!(%error, "cannot measure a partition"),
+            }
+        }
+        usages
+    }
+
+    /// Does not wait for a partition without a fence, so that a stuck change can be inspected.
+    async fn usage_if_served(
+        &self,
+        known: &Configuration,
+        partition: &Partition,
+        is_exact: bool,
+    ) -> Result<Option<Usage>> {
+        let group = self.0.group(known, &partition.group)?;
+        group.probe().await?;
+        let fence = group.read_key(&fence_key(partition.id)).await?;
+        if fence.is_none_or(|fence| fence.value != known.fence_value(partition.since)) {
+            return Ok(None);
+        }
+        self.usage(partition.id, is_exact).await.map(Some)
+    }
+}

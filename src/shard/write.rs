@@ -1,0 +1,467 @@
+//! Commits writes. One transaction checks the fence, checks and stores the marker, and changes the
+//! keys.
+
+use super::backend::{
+    Fault, Keyspace, delete, get, get_results, mod_revision_equals, nest, put, value_less_than,
+    when,
+};
+use super::layout::{
+    clock_key, data_key, done_key, floor_key, idempotency_key, number_text, parse_number,
+};
+use super::pipeline::json;
+use super::request::{
+    Batch, Condition, DataError, Identity, Operation, Outcome, Write, WriteRequest, digest,
+};
+use super::retry::Retry;
+use super::router::{Route, Router};
+use super::session::{RequestId, Ticket, wall_clock};
+use super::{Error, Result};
+use crate::error;
+use crate::pb::etcdserverpb::{TxnRequest, TxnResponse};
+use crate::pb::mvccpb::KeyValue;
+use bytes::Bytes;
+use futures_util::FutureExt;
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+use tokio::time::Instant;
+use tonic::Code;
+
+/// The largest key and value that a shard node stores. A node accepts larger requests than other
+/// groups do, but every value must be able to move to any of them.
+const PAIR_BYTES_MAX: usize = (1536 - 4) << 10;
+
+/// A write in progress.
+pub(super) struct Pending {
+    pub(super) batch: Batch,
+    condition: Option<Condition>,
+    marker: Marker,
+    pub(super) retry: Retry,
+    /// Set once an attempt may have been applied, or may still be: the group and the reason.
+    unknown: Option<(String, Arc<str>)>,
+    /// The last observed state of the key, for an append or a condition.
+    seen: Option<Seen>,
+    /// Keeps an automatic number unfinished.
+    _ticket: Option<Ticket>,
+}
+
+/// The record that identifies a write.
+enum Marker {
+    None,
+    Numbered(RequestId),
+    /// The storage key, and the fingerprint of the write.
+    Key(Bytes, String),
+}
+
+/// A key's state and the fence under which it was read, because revisions are not comparable
+/// between groups.
+struct Seen {
+    found: Option<KeyValue>,
+    fence_value: Bytes,
+}
+
+impl Pending {
+    /// Returns whether the write depends on the current value of its key.
+    fn reads(&self) -> bool {
+        self.batch.operation == Operation::Append || self.condition.is_some()
+    }
+
+    /// Returns whether the write can share a transaction with writes to other keys.
+    pub(super) fn is_blind(&self) -> bool {
+        !self.reads() && !matches!(self.marker, Marker::Key(..))
+    }
+
+    /// Returns the key of the write's marker.
+    pub(super) fn marker_key(&self) -> Option<Bytes> {
+        match &self.marker {
+            Marker::None => None,
+            Marker::Numbered(id) => Some(done_key(id.client.0, id.number)),
+            Marker::Key(key, _) => Some(key.clone()),
+        }
+    }
+
+    /// Adds the write to `txn`, and returns its outcome if the transaction succeeds.
+    fn plan(&self, txn: &mut TxnRequest, timestamp: u64, lease: i64) -> Outcome {
+        let found = self.seen.as_ref().and_then(|seen| seen.found.as_ref());
+        let before = found.map(|found| &found.value[..]);
+        let stamp = self.batch.stamp.as_ref();
+        let mut outcome = Outcome {
+            timestamp: stamp.map_or(0, |_| timestamp),
+            ..Outcome::default()
+        };
+        for (key, value) in &self.batch.pairs {
+            let key = data_key(key);
+            if self.reads() {
+                // The key is assumed to be missing until it has been seen. If the condition rules
+                // that out, an impossible revision turns the transaction into a read.
+                let revision = match self.condition.as_ref().is_none_or(|it| it.holds(before)) {
+                    true => found.map_or(0, |found| found.mod_revision),
+                    false => -1,
+                };
+                txn.compare.push(mod_revision_equals(&key, revision));
+            }
+            if self.batch.operation == Operation::Remove {
+                txn.success.push(delete(&key, &Bytes::new()));
+                continue;
+            }
+            let mut value = match stamp.and_then(|stamp| stamp.field.as_deref()) {
+                Some(field) => json::with_number(value, field, timestamp),
+                None => value.clone(),
+            };
+            if self.batch.operation == Operation::Append {
+                value = [before.unwrap_or_default(), &value[..]].concat().into();
+            }
+            outcome.value = (self.batch.pairs.len() == 1).then(|| value.clone());
+            txn.success.push(put(&key, value, 0));
+        }
+        let receipt = match &self.marker {
+            Marker::None => return outcome,
+            Marker::Numbered(id) => {
+                let (floor, above) = (floor_key(id.client.0), number_text(id.number + 1));
+                txn.compare.push(value_less_than(&floor, above));
+                stamp.map(|_| number_text(timestamp)).unwrap_or_default()
+            }
+            Marker::Key(_, fingerprint) => {
+                format!("{} {fingerprint}", number_text(outcome.timestamp))
+            }
+        };
+        if let Some(key) = self.marker_key() {
+            txn.compare.push(mod_revision_equals(&key, 0));
+            txn.success.push(put(&key, receipt, lease));
+        }
+        outcome
+    }
+
+    /// Returns the keys that show why a transaction failed: the fence, the marker, the floor, the
+    /// clock and the data. The fence stands in for those that the write does not use.
+    fn evidence<K>(&self, route: &Route<K>) -> [Bytes; 5] {
+        let floor = match &self.marker {
+            Marker::Numbered(id) => Some(floor_key(id.client.0)),
+            _ => None,
+        };
+        let clock = self.batch.stamp.as_ref();
+        let clock = clock.map(|_| clock_key(route.partition));
+        let data = self.reads().then(|| data_key(self.batch.bounds().0));
+        [None, self.marker_key(), floor, clock, data]
+            .map(|key| key.unwrap_or_else(|| route.fence.clone()))
+    }
+
+    /// Returns the outcome of the earlier attempt that stored `receipt` in the marker.
+    fn duplicate(&self, receipt: &[u8]) -> Result<Outcome, DataError> {
+        let mut parts = receipt.split(|byte| *byte == b' ');
+        let timestamp = parts.next().and_then(parse_number).unwrap_or(0);
+        if let (Marker::Key(_, own), Some(stored)) = (&self.marker, parts.next())
+            && own.as_bytes() != stored
+        {
+            return Err(DataError::KeyReused);
+        }
+        Ok(Outcome {
+            is_duplicate: true,
+            timestamp,
+            ..Outcome::default()
+        })
+    }
+
+    /// Records that an attempt got no response. From then on, even a shard node follows the
+    /// partition to other groups, because only the marker can settle the outcome.
+    fn lose_response(&mut self, group: &str, reason: &Arc<str>) {
+        self.unknown = Some((group.to_owned(), reason.clone()));
+        self.retry.is_local_only = false;
+    }
+}
+
+impl<K: Keyspace> Router<K> {
+    /// Applies a write at most once, however often it is retried.
+    ///
+    /// # Errors
+    ///
+    /// After [`Error::Unknown`] the write may have taken effect. After any other error it has not.
+    pub async fn write(&self, write: Write) -> Result<()> {
+        let request = WriteRequest::new(write, Identity::Automatic);
+        self.apply(request).await?;
+        Ok(())
+    }
+
+    /// Applies a write with a precondition or an identity of the caller's choice.
+    ///
+    /// # Errors
+    ///
+    /// Fails like [`write`](Self::write), and if the precondition or the identity is rejected.
+    pub async fn apply(&self, request: WriteRequest) -> Result<Outcome, DataError> {
+        let mut pending = self.begin(request)?;
+        self.commit(&mut pending).await
+    }
+
+    /// Validates the identity of a write and starts its timeout.
+    pub(super) fn begin(&self, request: WriteRequest) -> Result<Pending> {
+        let mut ticket = None;
+        let marker = match request.identity {
+            Identity::Unrecorded => Marker::None,
+            Identity::Automatic => {
+                let ticket = ticket.insert(self.ticket());
+                Marker::Numbered(RequestId {
+                    client: ticket.session.client,
+                    number: ticket.number,
+                    acknowledged: ticket.session.acknowledged(),
+                })
+            }
+            Identity::Numbered(id) => {
+                id.check_numbers()?;
+                Marker::Numbered(id)
+            }
+            Identity::Key(key) => Marker::Key(
+                idempotency_key(digest([&key[..]])),
+                format!("{:032x}", request.batch.fingerprint()),
+            ),
+        };
+        Ok(Pending {
+            batch: request.batch,
+            condition: request.condition,
+            marker,
+            retry: self.retry(),
+            unknown: None,
+            seen: None,
+            _ticket: ticket,
+        })
+    }
+
+    /// Commits one write, retrying as necessary.
+    pub(super) async fn commit(&self, pending: &mut Pending) -> Result<Outcome, DataError> {
+        if pending.reads() && pending.batch.pairs.len() != 1 {
+            let problem = "an append or a conditional write must have exactly one key";
+            return Err(Error::rejected("the write", Code::InvalidArgument, problem).into());
+        }
+        let mut attempts = 0;
+        let error = loop {
+            match self.attempt(pending, attempts).await {
+                Ok(Some(outcome)) => return Ok(outcome),
+                Ok(None) => attempts += 1,
+                Err(DataError::Shard(error)) => break error,
+                Err(settled) => return Err(settled),
+            }
+        };
+        if let Some((group, reason)) = pending.unknown.take() {
+            return Err(Error::Unknown { group, reason }.into());
+        }
+        let batch = &pending.batch;
+        let is_deletion = batch.operation == Operation::Remove && batch.pairs.len() == 1;
+        if error.is_full() && is_deletion && !pending.reads() {
+            self.delete_when_full(batch.bounds().0).boxed().await?;
+            return Ok(Outcome::default());
+        }
+        Err(error.into())
+    }
+
+    /// Makes one attempt to commit blind writes to distinct keys in one transaction. Returns `None`
+    /// if they must be committed one by one.
+    pub(super) async fn commit_together(&self, writes: &mut [Pending]) -> Option<Vec<Outcome>> {
+        let (mut first, mut last) = writes.first()?.batch.bounds();
+        for pending in writes.iter() {
+            let bounds = pending.batch.bounds();
+            (first, last) = (first.min(bounds.0), last.max(bounds.1));
+            pending.retry.check().ok()?;
+            if let Marker::Numbered(id) = &pending.marker {
+                id.client.check().ok()?;
+            }
+        }
+        let route = self.route(&writes[0].retry, (first, last)).await.ok()?;
+        let (txn, outcomes) = self.plan(&route, writes, 0).ok()?;
+        match route.group.attempt(txn).await {
+            Ok(response) if response.succeeded => {
+                for pending in writes.iter() {
+                    prune_if_due(&route, pending);
+                }
+                return Some(outcomes);
+            }
+            Err(Fault::Unsettled(reason)) => {
+                for pending in writes {
+                    pending.lose_response(&route.group.name, &reason);
+                }
+            }
+            Ok(_) | Err(Fault::Refused(_)) => {}
+        }
+        None
+    }
+
+    /// Builds the transaction for `writes`, and returns their outcomes if it succeeds.
+    fn plan(
+        &self,
+        route: &Route<K>,
+        writes: &[Pending],
+        lease: i64,
+    ) -> Result<(TxnRequest, Vec<Outcome>)> {
+        let mut txn = when(vec![route.fence_compare()], Vec::with_capacity(2));
+        let mut outcomes = Vec::with_capacity(writes.len());
+        // The first and the last timestamp.
+        let mut stamped = None;
+        for pending in writes {
+            let mut timestamp = 0;
+            if pending.batch.stamp.is_some() {
+                let now = wall_clock().as_micros() as u64;
+                self.clock().fetch_max(now, Ordering::Relaxed);
+                timestamp = self.clock().fetch_add(1, Ordering::Relaxed);
+                stamped.get_or_insert((timestamp, timestamp)).1 = timestamp;
+            }
+            let outcome = pending.plan(&mut txn, timestamp, lease);
+            if route.group.local.is_some()
+                && let Some(value) = &outcome.value
+                && pending.batch.bounds().0.len() + value.len() > PAIR_BYTES_MAX
+            {
+                let problem = format!("the key and its value would exceed {PAIR_BYTES_MAX} bytes");
+                return Err(Error::rejected("the write", Code::InvalidArgument, problem));
+            }
+            outcomes.push(outcome);
+        }
+        txn.success = nest(txn.success);
+        if let Some((first, last)) = stamped {
+            let key = clock_key(route.partition);
+            txn.compare.push(value_less_than(&key, number_text(first)));
+            txn.success.push(put(&key, number_text(last), 0));
+        }
+        Ok((txn, outcomes))
+    }
+
+    /// Makes one attempt. Returns `None` if another is needed.
+    async fn attempt(
+        &self,
+        pending: &mut Pending,
+        attempts: u64,
+    ) -> Result<Option<Outcome>, DataError> {
+        let route = self.route(&pending.retry, pending.batch.bounds()).await?;
+        let group = &route.group;
+        pending
+            .seen
+            .take_if(|seen| seen.fence_value != route.fence_value);
+        let mut lease = 0;
+        match &pending.marker {
+            Marker::None => {}
+            Marker::Numbered(id) => id.client.check()?,
+            Marker::Key(..) => lease = route.lease.get(group).boxed().await?,
+        }
+        let (mut txn, mut outcomes) = self.plan(&route, std::slice::from_ref(pending), lease)?;
+        // The first attempt at a blind write nearly always succeeds, so it omits these reads.
+        let has_evidence = attempts > 0 || pending.reads();
+        let mut started = None;
+        if has_evidence {
+            txn.failure = pending.evidence(&route).iter().map(get).collect();
+            started = Some(Instant::now());
+        }
+        match group.attempt(txn).await {
+            Ok(response) if response.succeeded => {
+                prune_if_due(&route, pending);
+                return Ok(outcomes.pop());
+            }
+            Ok(response) => {
+                if let Some(started) = started {
+                    let lead = attempts * started.elapsed().as_micros() as u64;
+                    let stamped = outcomes.pop().map_or(0, |outcome| outcome.timestamp);
+                    let diagnosis = self.diagnose(&route, pending, response, (stamped, lead));
+                    return diagnosis.boxed().await;
+                }
+            }
+            Err(Fault::Refused(error::Error::LeaseNotFound)) if pending.unknown.is_none() => {
+                route.lease.forget().boxed().await;
+                pending.retry.check()?;
+            }
+            Err(Fault::Refused(error)) => return Err(explain(&group.name, error).into()),
+            Err(Fault::Unsettled(reason)) => {
+                pending.lose_response(&group.name, &reason);
+                let fault = Fault::Unsettled(reason);
+                if matches!(pending.marker, Marker::None) {
+                    return Err(fault.into_error(&group.name).into());
+                }
+                pending.retry.failed(&group.name, fault).boxed().await?;
+            }
+        }
+        Ok(None)
+    }
+
+    /// Finds out why a transaction with this `timestamp` failed, and prepares the next attempt. The
+    /// result is that of [`attempt`](Self::attempt).
+    ///
+    /// If another server issued a later timestamp first, the next one is `lead` microseconds ahead,
+    /// or a server far from the leader would lose every time.
+    async fn diagnose(
+        &self,
+        route: &Route<K>,
+        pending: &mut Pending,
+        response: TxnResponse,
+        (timestamp, lead): (u64, u64),
+    ) -> Result<Option<Outcome>, DataError> {
+        let mut found = Vec::from_iter(get_results(response)).into_iter();
+        let [fence, marker, floor, clock, data] = [(); 5].map(|()| found.next().flatten());
+        if let (Some(_), Some(marker)) = (pending.marker_key(), marker) {
+            return pending.duplicate(&marker.value).map(Some);
+        }
+        if fence.is_none_or(|fence| fence.value != route.fence_value) {
+            pending.retry.fenced(route.revision).await?;
+            return Ok(None);
+        }
+        // A value compare fails on a missing key, so the floor and the clock must be created.
+        let mut missing = Vec::new();
+        if let Marker::Numbered(id) = &pending.marker {
+            match floor.map(|floor| parse_number(&floor.value)) {
+                None => missing.push((floor_key(id.client.0), id.acknowledged + 1)),
+                Some(Some(floor)) if floor > id.number => {
+                    let problem = format!("request {} was already acknowledged", id.number);
+                    return Err(id.client.rejected(Code::FailedPrecondition, problem).into());
+                }
+                Some(_) => {}
+            }
+        }
+        if pending.batch.stamp.is_some() {
+            match clock.map(|clock| parse_number(&clock.value)) {
+                None => missing.push((clock_key(route.partition), 0)),
+                Some(Some(latest)) if latest >= timestamp => {
+                    let ahead = wall_clock().as_micros() as u64 + lead;
+                    let next = ahead.max(latest + 1 + lead / 16);
+                    self.clock().fetch_max(next, Ordering::Relaxed);
+                }
+                Some(_) => {}
+            }
+        }
+        if pending.reads() {
+            let value = data.as_ref().map(|data| &data.value[..]);
+            if !pending.condition.as_ref().is_none_or(|it| it.holds(value)) {
+                return Err(DataError::ConditionFailed);
+            }
+            pending.seen = Some(Seen {
+                found: data,
+                fence_value: route.fence_value.clone(),
+            });
+        }
+        for (key, number) in missing {
+            let create = vec![put(&key, number_text(number), 0)];
+            let request = when(vec![mod_revision_equals(&key, 0)], create);
+            if let Err(fault) = route.group.attempt(request).await {
+                pending.retry.failed(&route.group.name, fault).await?;
+            }
+        }
+        pending.retry.check()?;
+        Ok(None)
+    }
+}
+
+/// Deletes the markers that the client of a committed write has acknowledged, in the background.
+fn prune_if_due<K: Keyspace>(route: &Arc<Route<K>>, pending: &Pending) {
+    if let Marker::Numbered(id) = pending.marker
+        && id.is_due_to_prune()
+    {
+        let route = route.clone();
+        tokio::spawn(async move {
+            if let Err(fault) = route.group.attempt(id.client.prune(id.acknowledged)).await {
+                tracing::debug!(?fault, "cannot delete acknowledged markers; retrying later");
+            }
+        });
+    }
+}
+
+/// Converts a group's rejection of a write, naming the flag that limits its size.
+fn explain(group: &str, error: error::Error) -> Error {
+    let is_oversized = error == error::Error::RequestTooLarge
+        || error.to_string().contains("message larger than max");
+    if !is_oversized {
+        return Fault::Refused(error).into_error(group);
+    }
+    let problem = format!("{error}: write less at once, or raise the group's --max-request-bytes");
+    Error::rejected(group, error.code(), problem)
+}
