@@ -83,6 +83,10 @@ pub enum Target {
     /// Like fdb-per-put, but each transaction is first in its commit batch, so the commit version
     /// can serve as its revision
     FdbFirstInBatch,
+    /// The data plane of the shard nodes or gateways at --endpoints (put and get only)
+    Shard,
+    /// Like shard, but each put has a request ID, so that it could be retried safely
+    ShardNumbered,
 }
 
 /// Which servers to measure.

@@ -10,6 +10,7 @@
 //! - `noop` is the no-op server, which with a `log` becomes the bare server. `fdb_baseline` writes
 //!   to FoundationDB directly.
 //! - `prefill` writes the keys before a run, and `cleanup` deletes them afterwards.
+//! - `shard` sends the `put` and `get` workloads to the sharded service.
 //! - `process` reads the memory and CPU time of a process.
 
 mod args;
@@ -30,6 +31,7 @@ mod record;
 mod report;
 mod runner;
 mod schedule;
+mod shard;
 mod stats;
 mod stop;
 mod suite;

@@ -13,6 +13,7 @@ use super::target::{BenchServer, BenchServers, Noop};
 use super::watch::Fanout;
 use super::worker::{Destination, Event, Worker};
 use super::workload::Versions;
+use crate::client::sharded::ShardClient;
 use crate::client::{Client, Dialer};
 use anyhow::{Context, Result};
 use indicatif::{ProgressBar, ProgressDrawTarget, ProgressStyle};
@@ -63,6 +64,8 @@ enum Kind {
         cleanup: Option<Cleanup>,
     },
     Raw(Arc<Cluster>),
+    /// The sharded service, and whether puts are numbered.
+    Shard(Arc<Dialer>, ShardClient, bool),
 }
 
 impl Prepared {
@@ -87,6 +90,10 @@ impl Prepared {
             Kind::Raw(Arc::new(
                 Cluster::open(&sides.fdb, is_first_in_batch).await?,
             ))
+        } else if side.is_shard() {
+            let client = ShardClient::with_args(side.client.clone(), None)?;
+            let is_numbered = side.target == Some(Target::ShardNumbered);
+            Kind::Shard(Arc::new(Dialer::new(&side.client)?), client, is_numbered)
         } else {
             let dialer = match &noop {
                 Some(noop) => Dialer::new(&noop.client(&side.client)),
@@ -138,6 +145,7 @@ impl Prepared {
             Kind::Server { noop: Some(_), .. } => Ok(()),
             Kind::Server { client, .. } => prefill::write(client, &plan.data, puts, stop).await,
             Kind::Raw(cluster) => cluster.fill(&plan.data, puts, stop).await,
+            Kind::Shard(_, client, _) => super::shard::prefill(client, &plan.data, stop).await,
         }
     }
 
@@ -154,7 +162,7 @@ impl Prepared {
                 let deleted = async { cleanup.finish(&dialer.connect_again(&client).await?).await };
                 deleted.await.context("cannot delete the benchmark's keys")
             }
-            Kind::Server { .. } => Ok(()),
+            Kind::Server { .. } | Kind::Shard(..) => Ok(()),
             Kind::Raw(cluster) => cluster.clear().await,
         }
     }
@@ -178,6 +186,7 @@ impl Prepared {
         match &self.kind {
             Kind::Server { dialer, .. } => Destination::Server(dialer.clone()),
             Kind::Raw(cluster) => Destination::Raw(cluster.clone()),
+            Kind::Shard(dialer, _, is_numbered) => Destination::Shard(dialer.clone(), *is_numbered),
         }
     }
 

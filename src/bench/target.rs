@@ -113,6 +113,14 @@ impl BenchServers {
 
     /// Rejects a workload that one of the servers does not support.
     pub fn check(&self, workload: &Workload) -> Result<(), UsageError> {
+        if let Some(shard) = self.all.iter().find(|side| side.is_shard())
+            && (self.cleanup || !matches!(workload, Workload::Put | Workload::Get { .. }))
+        {
+            let name = &shard.name;
+            return usage_error(format!(
+                "{name} supports only put and get, without --cleanup"
+            ));
+        }
         let raw = self.all.iter().find(|side| side.is_fdb_baseline());
         match (raw, workload) {
             (None, _) | (Some(_), Workload::Put | Workload::TxnPut { .. }) => Ok(()),
@@ -126,6 +134,11 @@ impl BenchServers {
 }
 
 impl BenchServer {
+    /// Returns whether this is the data plane of the sharded service.
+    pub fn is_shard(&self) -> bool {
+        matches!(self.target, Some(Target::Shard | Target::ShardNumbered))
+    }
+
     /// Returns whether this is a FoundationDB baseline.
     pub fn is_fdb_baseline(&self) -> bool {
         matches!(
@@ -156,12 +169,14 @@ fn name_of(target: Target) -> &'static str {
         Target::Bare => "bare",
         Target::FdbPerPut => "fdb-per-put",
         Target::FdbFirstInBatch => "fdb-first-in-batch",
+        Target::Shard => "shard",
+        Target::ShardNumbered => "shard-numbered",
     }
 }
 
 fn parse_server(spec: &str, client: &ClientArgs) -> BenchServer {
     let (endpoint, name) = spec.split_once(',').unwrap_or((spec, spec));
-    BenchServer {
+    let mut server = BenchServer {
         name: name.to_owned(),
         client: ClientArgs {
             endpoints: endpoint.split('+').map(str::to_owned).collect(),
@@ -172,7 +187,11 @@ fn parse_server(spec: &str, client: &ClientArgs) -> BenchServer {
             .copied()
             .find(|target| name_of(*target) == endpoint),
         pids: Vec::new(),
+    };
+    if server.is_shard() {
+        server.client = client.clone();
     }
+    server
 }
 
 fn duplicate_name(sides: &[BenchServer]) -> Option<&str> {

@@ -6,6 +6,7 @@ use crate::client::MESSAGE_LIMIT_BYTES;
 use crate::pb::etcdserverpb::{
     PutRequest, PutResponse, RangeRequest, RangeResponse, TxnRequest, TxnResponse,
 };
+use crate::pb::kvtool::data::v1 as shard;
 use bytes::{Buf, BufMut, Bytes, BytesMut};
 use h2::RecvStream;
 use prost::Message;
@@ -31,6 +32,8 @@ pub struct Kv {
     range: Request<()>,
     put: Request<()>,
     txn: Request<()>,
+    shard_get: Request<()>,
+    shard_put: Request<()>,
 }
 
 impl Kv {
@@ -51,6 +54,8 @@ impl Kv {
             range: head("/etcdserverpb.KV/Range")?,
             put: head("/etcdserverpb.KV/Put")?,
             txn: head("/etcdserverpb.KV/Txn")?,
+            shard_get: head("/kvtool.data.v1.Data/Get")?,
+            shard_put: head("/kvtool.data.v1.Data/Put")?,
             channel,
         })
     }
@@ -63,6 +68,22 @@ impl Kv {
     /// Writes a key.
     pub async fn put(&mut self, request: PutRequest) -> Result<PutResponse, Status> {
         call::<PutRequest, _>(&mut self.channel, &self.put, request).await
+    }
+
+    /// Reads a key of the sharded service.
+    pub async fn shard_get(
+        &mut self,
+        request: shard::GetRequest,
+    ) -> Result<shard::GetResponse, Status> {
+        call::<shard::GetRequest, _>(&mut self.channel, &self.shard_get, request).await
+    }
+
+    /// Writes a key of the sharded service.
+    pub async fn shard_put(
+        &mut self,
+        request: shard::PutRequest,
+    ) -> Result<shard::WriteResponse, Status> {
+        call::<shard::PutRequest, _>(&mut self.channel, &self.shard_put, request).await
     }
 
     /// Executes a transaction.

@@ -7,6 +7,7 @@ use super::h2_client::Connection;
 use super::pacing::{Gate, Ticket};
 use super::plan::{Limit, Plan, Workload};
 use super::record::Record;
+use super::shard::{ShardGetSession, ShardPutSession};
 use super::stop::Stop;
 use super::workload::{
     CatchUpSession, ClientSlot, GetSession, LeaseSession, MixedSession, PageSession, PutSession,
@@ -48,6 +49,8 @@ pub enum Destination {
     Server(Arc<Dialer>),
     /// FoundationDB directly.
     Raw(Arc<fdb_baseline::Cluster>),
+    /// The data plane of the sharded service, and whether puts are numbered.
+    Shard(Arc<Dialer>, bool),
 }
 
 /// The inputs of one generator thread.
@@ -103,6 +106,23 @@ impl Worker {
         match self.destination.clone() {
             Destination::Server(dialer) => self.work_with_server(&dialer).await,
             Destination::Raw(cluster) => self.work_with_cluster(cluster).await,
+            Destination::Shard(dialer, numbered) => self.work_with_shard(&dialer, numbered).await,
+        }
+    }
+
+    async fn work_with_shard(self, dialer: &Arc<Dialer>, numbered: bool) -> Result<Option<Record>> {
+        let conns = self.share(self.plan.load.connections as u64);
+        let clients = Connection::open_many(dialer, dialer.endpoints(), conns).await?;
+        match self.plan.workload {
+            Workload::Put => {
+                let open = |slot: ClientSlot| ShardPutSession::new(slot, numbered);
+                self.drive(&clients, open).await
+            }
+            Workload::Get { serializable } => {
+                let open = |slot: ClientSlot| ShardGetSession::new(slot, serializable);
+                self.drive(&clients, open).await
+            }
+            _ => bail!("the sharded service supports only put and get"),
         }
     }
 

@@ -72,9 +72,13 @@ struct RowReport {
 /// Runs the selected rows.
 pub async fn run(args: &AllArgs) -> Result<()> {
     let mut sides = BenchServers::new(&args.sides, &args.client)?;
-    if let Some(raw) = sides.all.iter().find(|side| side.is_fdb_baseline()) {
+    if let Some(raw) = sides
+        .all
+        .iter()
+        .find(|side| side.is_fdb_baseline() || side.is_shard())
+    {
         return Err(UsageError::new(format!(
-            "bench all measures only servers: measure {} with bench put or txn-put",
+            "bench all measures only servers: measure {} with bench put",
             raw.name
         ))
         .into());

@@ -1,0 +1,131 @@
+//! The `put` and `get` workloads on the data plane of the sharded service.
+
+use super::keys::Values;
+use super::plan::Data;
+use super::stop::Stop;
+use super::unary::Kv;
+use super::workload::{ClientSlot, Picker, Session};
+use crate::client::sharded::ShardClient;
+use crate::error::Interrupted;
+use crate::pb::kvtool::data::v1::{GetRequest, Pair, PutRequest, RequestId};
+use crate::shard::ClientId;
+use anyhow::{Context, Result};
+use futures_util::{StreamExt, TryStreamExt, stream};
+use rand::SeedableRng;
+use rand::rngs::SmallRng;
+use std::sync::Arc;
+use tonic::{Code, Status};
+
+/// The size of the batches that fill the key space, and how many are sent at once.
+const BATCH_BYTES: usize = 256 << 10;
+const BATCHES_IN_FLIGHT: usize = 4;
+
+/// A client that puts random values.
+pub struct ShardPutSession {
+    kv: Kv,
+    picker: Picker,
+    values: Arc<Values>,
+    /// The ID of the last write, if writes are numbered.
+    id: Option<RequestId>,
+}
+
+impl ShardPutSession {
+    /// Creates a client for the `put` workload.
+    pub fn new(slot: ClientSlot, is_numbered: bool) -> Self {
+        Self {
+            kv: slot.client.kv,
+            picker: slot.picker,
+            values: slot.values,
+            id: is_numbered.then(|| RequestId {
+                client: ClientId::register().to_string(),
+                ..RequestId::default()
+            }),
+        }
+    }
+}
+
+impl Session for ShardPutSession {
+    async fn send(&mut self, index: u64) -> Result<usize, Status> {
+        if let Some(id) = &mut self.id {
+            id.acknowledged = id.number;
+            id.number += 1;
+        }
+        let request = PutRequest {
+            key: self.picker.key(index),
+            value: self.values.pick(self.picker.rng()),
+            id: self.id.clone(),
+        };
+        self.kv.shard_put(request).await?;
+        Ok(0)
+    }
+}
+
+/// A client that reads single keys.
+pub struct ShardGetSession {
+    kv: Kv,
+    picker: Picker,
+    stale: bool,
+}
+
+impl ShardGetSession {
+    /// Creates a client for the `get` workload.
+    pub fn new(slot: ClientSlot, stale: bool) -> Self {
+        Self {
+            kv: slot.client.kv,
+            picker: slot.picker,
+            stale,
+        }
+    }
+}
+
+impl Session for ShardGetSession {
+    async fn send(&mut self, index: u64) -> Result<usize, Status> {
+        let request = GetRequest {
+            key: self.picker.key(index),
+            stale: self.stale,
+        };
+        match self.kv.shard_get(request).await?.found {
+            true => Ok(0),
+            false => Err(Status::not_found("key not found: add --prefill")),
+        }
+    }
+}
+
+/// Writes every key once.
+pub async fn prefill(client: &ShardClient, data: &Data, stop: &Stop) -> Result<()> {
+    let mut rng = SmallRng::seed_from_u64(data.seed);
+    let at_once = (BATCH_BYTES / (data.keys.key_bytes() + data.values.value_bytes() + 32)).max(1);
+    let count = data.keys.count();
+    let batches = (0..count).step_by(at_once).map(|from| {
+        let pair = |number| Pair {
+            key: data.keys.key(number),
+            value: data.values.pick(&mut rng),
+        };
+        (from..count.min(from + at_once as u64)).map(pair).collect()
+    });
+    let sent = batches.map(|pairs: Vec<Pair>| async move {
+        if stop.is_set() {
+            return Err(Interrupted.into());
+        }
+        write(client, pairs).await.context("cannot write the keys")
+    });
+    stream::iter(sent)
+        .buffer_unordered(BATCHES_IN_FLIGHT)
+        .try_collect::<()>()
+        .await?;
+    client.close().await;
+    Ok(())
+}
+
+async fn write(client: &ShardClient, pairs: Vec<Pair>) -> Result<(), Status> {
+    match client.upsert(pairs.clone()).await {
+        // The batch spans two partitions.
+        Err(status) if status.code() == Code::InvalidArgument => {
+            for Pair { key, value } in pairs {
+                client.put(key, value).await?;
+            }
+            Ok(())
+        }
+        written => written.map(drop),
+    }
+}
