@@ -1,12 +1,18 @@
 //! Tests `kvtool shard` through its subcommands and over HTTP: one keyspace across several groups,
 //! one of which is a real etcd if one is installed.
 
+mod access;
+mod control;
+mod nodes;
+mod pipeline;
+
 use crate::snapshots::run;
 use crate::support::json::Http;
 use crate::support::server::{Etcd, Program, Server, free_port};
 use crate::support::skip;
 use serde_json::Value;
 use std::process::Command;
+use std::time::{Duration, Instant};
 
 /// A sharded keyspace, identified by the URL of its master.
 struct Plane(String);
@@ -35,12 +41,26 @@ impl Plane {
 
     /// Starts the HTTP server for the sharded keyspace.
     fn serve(&self) -> Server {
+        self.serve_with("http", &[])
+    }
+
+    /// Starts a gateway with this URL scheme and further flags.
+    fn serve_with(&self, scheme: &str, flags: &[&str]) -> Server {
         let port = free_port();
-        let url = format!("http://127.0.0.1:{port}");
+        let url = format!("{scheme}://127.0.0.1:{port}");
         let mut command = Command::new(env!("CARGO_BIN_EXE_kvtool"));
         command.args(["shard", "serve", "--listen-url", &url]);
-        command.args(["--endpoints", &self.0]);
+        command.args(["--endpoints", &self.0]).args(flags);
         Server::launch(command, ([127, 0, 0, 1], port).into())
+    }
+}
+
+/// Waits until `holds` returns true.
+async fn eventually(holds: impl AsyncFn() -> bool) {
+    let deadline = Instant::now() + Duration::from_secs(120);
+    while !holds().await {
+        assert!(Instant::now() < deadline, "the condition never held");
+        tokio::time::sleep(Duration::from_millis(200)).await;
     }
 }
 
