@@ -8,6 +8,7 @@ mod bench;
 mod certificates;
 mod cli;
 mod clients;
+mod compressed;
 mod corrupt;
 mod crash;
 mod denied;

@@ -1,7 +1,7 @@
 //! `kvtool snapshot`: saves, inspects and restores snapshots in etcd's file format.
 
 use super::restore_target::{Target, TargetArgs};
-use crate::bolt::{BoltError, Database};
+use crate::bolt::{BoltError, Database, open_snapshot};
 use crate::cli::{interrupted, interruptible};
 use crate::client::endpoint::ClientArgs;
 use crate::client::{Client, MESSAGE_LIMIT_BYTES};
@@ -15,7 +15,7 @@ use crate::server::settings::{Backend, InitialMembers, InitialMembersArgs};
 use crate::server::takeover::{check_space_in, hold_stopped};
 use crate::store::StoreError;
 use crate::store::raft::bootstrap_with_state;
-use anyhow::{Context, Result, bail};
+use anyhow::{Context, Result, anyhow, bail};
 use aws_lc_rs::digest;
 use clap::{Args, Subcommand};
 use futures_util::{Stream, TryStreamExt};
@@ -23,7 +23,7 @@ use prost::Message;
 use serde::Serialize;
 use std::collections::HashSet;
 use std::fs::File;
-use std::io::{Read, Seek, SeekFrom, Write};
+use std::io::{ErrorKind, Read, Seek, SeekFrom, Write};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
@@ -91,7 +91,7 @@ JSON and YAML fields:
   hash (of all records, as etcdutl computes it), revision, total_keys (live keys),
   total_size (bytes), version (storage version)")]
 struct StatusArgs {
-    /// Snapshot file
+    /// Snapshot file, which may be compressed with gzip, zstd or zip
     file: PathBuf,
     #[command(flatten)]
     output: OutputArgs,
@@ -117,7 +117,7 @@ Examples:
 JSON and YAML fields:
   revision, compacted (-1 if never), keys (live keys), changes, leases")]
 struct RestoreArgs {
-    /// Snapshot file
+    /// Snapshot file, which may be compressed with gzip, zstd or zip
     file: PathBuf,
     /// Accept a file that has no integrity hash
     ///
@@ -396,8 +396,14 @@ async fn digest_of(mut file: File, bump: Bump, instance: String) -> Result<u64> 
 /// database, its size and the open file, because the path may be replaced later.
 fn open(path: &Path, optional: bool) -> Result<(Database, u64, File)> {
     let shown = path.display();
-    let mut file = File::open(path)
-        .map_err(|error| UsageError::new(format!("cannot read {shown}: {error}")))?;
+    let mut file = open_snapshot(path).map_err(|error| {
+        let message = format!("cannot read {shown}: {error}");
+        match error.kind() {
+            ErrorKind::InvalidData => anyhow!(corrupt(&message)),
+            ErrorKind::StorageFull => anyhow!(message),
+            _ => anyhow!(UsageError::new(message)),
+        }
+    })?;
     match verify_hash(&mut file).with_context(|| format!("cannot read {shown}"))? {
         Some(true) => {}
         Some(false) => bail!(corrupt("the snapshot does not match its hash")),
