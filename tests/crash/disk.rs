@@ -99,7 +99,7 @@ async fn fill(directory: &Path) {
 }
 
 /// Waits for a server to exit with a failure, and returns its error message.
-fn refused(server: &mut Server) -> String {
+pub(super) fn refused(server: &mut Server) -> String {
     let status = server.wait_exit();
     let log = server.log();
     assert!(!status.success(), "the server exited successfully: {log}");
@@ -125,7 +125,7 @@ async fn assert_intact(directory: &Path) {
 }
 
 /// Returns every file under `directory` with its content.
-fn files(directory: &Path) -> BTreeMap<PathBuf, Vec<u8>> {
+pub(super) fn files(directory: &Path) -> BTreeMap<PathBuf, Vec<u8>> {
     let mut found = BTreeMap::new();
     for entry in std::fs::read_dir(directory).expect("lists") {
         let path = entry.expect("lists").path();

@@ -8,6 +8,7 @@
 mod checker;
 mod disk;
 mod lease;
+mod log;
 
 use crate::support;
 use crate::support::checker::Report;

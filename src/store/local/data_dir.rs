@@ -5,8 +5,7 @@
 //! FORMAT        "kvtool data format N", replaced by rename. 1: journaled engine.
 //!               2: the journal is optional. 3: adds key-value separation.
 //!               4: adds a separate tree for appended keys
-//! ACKNOWLEDGED  the last acknowledged commit number (8 bytes) and its CRC (4 bytes),
-//!               then the same for the last acknowledged Raft log entry, if any
+//! ACKNOWLEDGED  how much of the journal or the Raft log is known to be durable
 //! data/         the engine's files
 //! data.new/     an engine being created; renamed to data/ when complete
 //! data.stage/   a Raft snapshot being received; discarded at startup
@@ -24,14 +23,14 @@
 //! therefore leaves a directory that is either complete or can be created again, and both cases
 //! differ from a directory that has lost its `data`.
 
+use super::acknowledged::{ACKNOWLEDGED, Acknowledged};
 use super::errors;
 use crate::store::StoreError;
-use crc32c::crc32c;
 use rustix::process::geteuid;
 use std::ffi::OsString;
 use std::fs::{self, DirBuilder, File, OpenOptions, TryLockError};
 use std::io::{self, ErrorKind, Read, Write};
-use std::os::unix::fs::{DirBuilderExt, FileExt, MetadataExt};
+use std::os::unix::fs::{DirBuilderExt, MetadataExt};
 use std::path::{Path, PathBuf};
 
 /// The lock file, which restricts a data directory to one process at a time.
@@ -39,7 +38,6 @@ pub const LOCK: &str = "LOCK";
 /// The file that marks a kvtool data directory and holds its format version.
 pub const FORMAT: &str = "FORMAT";
 const FORMAT_NEW: &str = "FORMAT.new";
-const ACKNOWLEDGED: &str = "ACKNOWLEDGED";
 const DATA: &str = "data";
 const DATA_NEW: &str = "data.new";
 const DATA_STAGE: &str = "data.stage";
@@ -66,10 +64,6 @@ const FIRST_FORMAT: u64 = 1;
 pub(super) const MEMBER_FORMAT: u64 = 4;
 /// Longer than any format line.
 const FORMAT_BYTES_MAX: u64 = 64;
-
-/// Offsets of the records in `ACKNOWLEDGED`.
-const COMMIT_AT: u64 = 0;
-const ENTRY_AT: u64 = 12;
 
 /// The mode of a new data directory. It is private because it holds all keys, and the secrets of
 /// users and servers.
@@ -119,7 +113,7 @@ pub fn remove_store(path: &Path) -> Result<(), StoreError> {
 pub(super) struct DataDir {
     path: PathBuf,
     lock: File,
-    acknowledged: File,
+    acknowledged: Acknowledged,
 }
 
 impl DataDir {
@@ -163,13 +157,8 @@ impl DataDir {
     }
 
     fn locked(path: &Path, lock: File) -> Result<Self, StoreError> {
-        let acknowledged = OpenOptions::new()
-            .create(true)
-            .truncate(false)
-            .read(true)
-            .write(true)
-            .open(path.join(ACKNOWLEDGED))
-            .map_err(fatal(path, "opening its ACKNOWLEDGED file"))?;
+        let acknowledged =
+            Acknowledged::open(path).map_err(fatal(path, "opening its ACKNOWLEDGED file"))?;
         let dir = Self {
             path: path.to_owned(),
             lock,
@@ -217,23 +206,22 @@ impl DataDir {
 
     /// Records that a commit is durable. Numbers must increase.
     pub(super) fn acknowledge(&self, commit: u64) -> io::Result<()> {
-        self.note(COMMIT_AT, commit)
+        self.acknowledged.set_commit(commit)
     }
 
     /// Records that a Raft log entry is committed and durable.
     pub(super) fn acknowledge_entry(&self, index: u64) -> io::Result<()> {
-        self.note(ENTRY_AT, index)
+        self.acknowledged.set_entry(index)
     }
 
-    fn note(&self, at: u64, number: u64) -> io::Result<()> {
-        let number = number.to_be_bytes();
-        let record = [number.as_slice(), &crc32c(&number).to_be_bytes()].concat();
-        self.acknowledged.write_all_at(&record, at)
+    /// Returns the last commit that is known to be acknowledged.
+    pub(super) fn acknowledged_commit(&self) -> u64 {
+        self.acknowledged.commit()
     }
 
     /// Fails if the engine's last commit is older than the last acknowledged one.
     pub(super) fn check_complete(&self, last_commit: u64) -> Result<(), StoreError> {
-        let missing = self.acknowledged(COMMIT_AT).saturating_sub(last_commit);
+        let missing = self.acknowledged.commit().saturating_sub(last_commit);
         if missing == 0 {
             return Ok(());
         }
@@ -247,7 +235,7 @@ impl DataDir {
 
     /// Fails if the Raft log and the state both end before the last acknowledged entry.
     pub(super) fn check_log(&self, last_index: u64) -> Result<(), StoreError> {
-        let missing = self.acknowledged(ENTRY_AT).saturating_sub(last_index);
+        let missing = self.acknowledged.entry().saturating_sub(last_index);
         if missing == 0 {
             return Ok(());
         }
@@ -259,21 +247,6 @@ impl DataDir {
             self.path.display()
         );
         Err(StoreError::Unreadable(message.into()))
-    }
-
-    /// Returns the last commit or entry known to be acknowledged, or 0 if the record is missing or
-    /// invalid. That is safe because no acknowledged data depends on this file.
-    fn acknowledged(&self, at: u64) -> u64 {
-        let (mut number, mut check) = ([0; 8], [0; 4]);
-        let file = &self.acknowledged;
-        let read = file
-            .read_exact_at(&mut number, at)
-            .and_then(|()| file.read_exact_at(&mut check, at + number.len() as u64));
-        if read.is_ok() && check == crc32c(&number).to_be_bytes() {
-            u64::from_be_bytes(number)
-        } else {
-            0
-        }
     }
 
     /// Creates the engine atomically.

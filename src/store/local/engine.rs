@@ -1,10 +1,10 @@
 //! The storage engine: an LSM tree in a data directory, with a commit counter.
 
 use super::data_dir::DataDir;
-use super::errors;
 use super::staging::Staged;
 use super::tree::unjournaled::MEMTABLE_BYTES;
 use super::tree::{BlockCache, Snapshot, Tree, spare_bytes};
+use super::{errors, journal};
 use crate::stats::Histogram;
 use crate::store::apply::{Base, ChangeSet};
 use crate::store::{DISK_LATENCY_BUCKETS, StoreError, Usage};
@@ -60,6 +60,7 @@ impl Engine {
 
     /// Converts a journaled engine to an unjournaled one, for a caller that has its own log.
     pub(super) fn drop_journal(dir: &DataDir) -> Result<(), StoreError> {
+        journal::recover(dir)?;
         let taken = Tree::take_from_journal(&dir.data());
         let tree =
             taken.map_err(|error| errors::engine(dir.path(), "removing its journal", &error));
@@ -85,12 +86,14 @@ impl Engine {
 
     /// Opens the engine without committing anything.
     pub(super) fn open_replica(dir: DataDir, blocks: BlockCache) -> Result<Self, StoreError> {
+        journal::recover(&dir)?;
         let tree = Tree::open(&dir.data(), blocks);
         Self::with_tree(tree, dir, blocks)
     }
 
     /// Opens the engine read-only, without flushes or compactions.
     pub(super) fn open_read_only(dir: DataDir, blocks: BlockCache) -> Result<Self, StoreError> {
+        journal::recover(&dir)?;
         let tree = Tree::open_read_only(&dir.data(), blocks);
         Self::with_tree(tree, dir, blocks)
     }

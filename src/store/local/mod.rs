@@ -1,6 +1,8 @@
 //! A store in a directory on a local disk.
 //!
 //! - `data_dir`: the layout, lock and format version of the data directory.
+//! - `acknowledged`: the record of how much data is known to be durable.
+//! - `log_file`, `journal`: tell a torn write from corruption before an engine replays its log.
 //! - `tree`: the log-structured merge (LSM) tree, its limits and its snapshots.
 //! - `engine`: combines a tree with its data directory.
 //! - `staging`: receives a Raft snapshot next to the current state.
@@ -8,9 +10,12 @@
 //! - `writer`: the single writer thread, which commits all waiting batches with one fsync.
 //! - `errors`: turns disk errors into messages that an operator can act on.
 
+mod acknowledged;
 mod data_dir;
 mod engine;
 mod errors;
+mod journal;
+pub(super) mod log_file;
 pub(crate) mod scratch;
 mod staging;
 #[cfg(test)]
@@ -24,6 +29,7 @@ use super::{
     Usage, closed, collect,
 };
 use crate::stats::Distribution;
+pub(super) use acknowledged::Acknowledged;
 use bytes::Bytes;
 pub use data_dir::{
     CERTIFICATES, ETCD_DATABASE, FORMAT, LOCK, TAKEOVER_DIR, foreign_entry, make_directory,

@@ -1,5 +1,7 @@
 //! The write-ahead log. All Raft groups of a process share one set of files and one fsync.
 
+mod recovery;
+
 use super::Log;
 use super::entry_cache::EntryCache;
 use super::log::{LogError, Point};
@@ -10,10 +12,8 @@ use protobuf::Message as _;
 use raft::eraftpb::{Entry, HardState};
 use raft_engine::internals::LogQueue;
 use raft_engine::{Command, Config, Engine, LogBatch, MessageExt, ReadableSize, RecoveryMode};
-use std::ffi::OsStr;
-use std::fs::{self, File};
-use std::io::{self, ErrorKind};
-use std::path::{Path, PathBuf};
+use recovery::SyncedEnd;
+use std::path::Path;
 use std::sync::Arc;
 use std::time::Instant;
 
@@ -44,7 +44,7 @@ impl MessageExt for Indexed {
 
 /// The logs of all groups of a process.
 #[derive(Clone)]
-pub(super) struct Wal(Arc<Engine>);
+pub(super) struct Wal(Arc<Engine>, Arc<SyncedEnd>);
 
 /// The log of one Raft group.
 pub(super) struct GroupLog {
@@ -83,69 +83,42 @@ fn fault(doing: &str, error: &raft_engine::Error) -> StoreError {
     StoreError::Fatal(message.into())
 }
 
-/// Returns the log files and their sequence numbers. The directory does not have to exist.
-fn files(directory: &Path) -> io::Result<Vec<(u64, PathBuf)>> {
-    let entries = match fs::read_dir(directory) {
-        Err(error) if error.kind() == ErrorKind::NotFound => return Ok(Vec::new()),
-        entries => entries?,
-    };
-    let mut files = Vec::new();
-    for entry in entries {
-        let path = entry?.path();
-        let number = path
-            .file_stem()
-            .and_then(|stem| stem.to_str()?.parse().ok());
-        if path.extension() == Some(OsStr::new("raftlog")) {
-            files.extend(number.map(|number| (number, path)));
-        }
-    }
-    Ok(files)
-}
-
-/// Checks that the newest file is readable. raft-engine would treat a read error as a torn tail and
-/// truncate the file.
-fn read_newest(directory: &Path) -> io::Result<()> {
-    if let Some((_, newest)) = files(directory)?.into_iter().max() {
-        io::copy(&mut File::open(newest)?, &mut io::sink())?;
-    }
-    Ok(())
-}
-
-/// Removes the files before the engine's first active file. The engine keeps old files for reuse,
-/// but leaks them if it crashes before reusing them.
-fn remove_leaked_files(directory: &Path, engine: &Engine) -> io::Result<()> {
-    let (first, _) = engine.file_span(LogQueue::Append);
-    for (number, path) in files(directory)? {
-        if number < first {
-            fs::remove_file(path)?;
-        }
-    }
-    Ok(())
+/// Logs a failure to read entries, because raft-rs may end the process with a bare panic.
+fn unreadable(error: raft_engine::Error) -> LogError {
+    tracing::error!(%error, "cannot read the Raft log; the next start checks its files");
+    LogError(Box::new(error))
 }
 
 impl Wal {
-    /// Opens the WAL in a directory, creating it if needed.
+    /// Opens the WAL in a subdirectory of the data directory, creating it if needed.
     pub(super) fn open(directory: &Path) -> Result<Self, StoreError> {
         let config = Config {
             dir: directory.to_string_lossy().into_owned(),
-            recovery_mode: RecoveryMode::TolerateTailCorruption,
+            // The engine must never truncate a file. A torn tail is cut before it starts.
+            recovery_mode: RecoveryMode::AbsoluteConsistency,
             // Values are often compressed already, and a log is read once at most.
             batch_compression_threshold: ReadableSize(0),
             target_file_size: ReadableSize(FILE_BYTES),
             purge_threshold: ReadableSize(REUSE_BYTES),
             ..Config::default()
         };
-        let read = read_newest(directory).map_err(raft_engine::Error::from);
-        let opened = read.and_then(|()| {
-            let engine = Engine::open(config)?;
-            remove_leaked_files(directory, &engine)?;
-            // Earlier versions rewrote live data from old files. Purge those rewrites once they are
-            // mostly obsolete.
-            engine.purge_expired_files()?;
-            Ok(engine)
-        });
-        let engine = opened.map_err(|error| fault("being opened", &error))?;
-        Ok(Self(Arc::new(engine)))
+        let synced = Arc::new(recovery::recover(directory)?);
+        let fault = |error| fault("being opened", &error);
+        let engine = Engine::open_with_listeners(config, vec![synced.clone()]).map_err(fault)?;
+        recovery::remove_leaked_files(directory, &engine)?;
+        // Earlier versions rewrote live data from old files. Purge those rewrites once they are
+        // mostly obsolete.
+        engine.purge_expired_files().map_err(fault)?;
+        Ok(Self(Arc::new(engine), synced))
+    }
+
+    /// Writes a batch. A batch with entries must be synced, because recovery relies on that.
+    fn write(&self, batch: &mut LogBatch, must_sync: bool) -> raft_engine::Result<()> {
+        // The engine does not sync for an empty batch.
+        if self.0.write(batch, must_sync)? > 0 && must_sync {
+            self.1.advance();
+        }
+        Ok(())
     }
 
     /// Loads a group's log and hard state. Returns `None` if the group has no log yet.
@@ -195,7 +168,7 @@ impl Wal {
         let mut batch = LogBatch::default();
         let begun = put_reset(&mut batch, group, (point.index, point.term))
             .and_then(|()| batch.put(group, OWNER_KEY.to_vec(), owner.to_be_bytes().to_vec()))
-            .and_then(|()| self.0.write(&mut batch, true));
+            .and_then(|()| self.write(&mut batch, true));
         begun.map_err(|error| fault("being initialized", &error))?;
         let begun = self.group(group)?;
         begun.ok_or_else(|| {
@@ -208,7 +181,7 @@ impl Wal {
         let mut batch = LogBatch::default();
         let noted = batch
             .put(group, FORCED_KEY.to_vec(), index.to_be_bytes().to_vec())
-            .and_then(|()| self.0.write(&mut batch, true));
+            .and_then(|()| self.write(&mut batch, true));
         noted.map_err(|error| fault("being written", &error))?;
         Ok(())
     }
@@ -261,7 +234,7 @@ impl GroupLog {
                 Some(state) => batch.put_message(group, HARD_STATE_KEY.to_vec(), state),
                 None => Ok(()),
             })
-            .and_then(|()| self.wal.0.write(batch, write.must_sync));
+            .and_then(|()| self.wal.write(batch, write.must_sync));
         filled.map_err(|error| fault("being written", &error))?;
         if write.must_sync {
             self.write_times.note_time(begin.elapsed());
@@ -292,7 +265,7 @@ impl GroupLog {
             }
         }
         // Sync, because the file with the previous compaction point may be deleted below.
-        engine.write(&mut batch, true).map_err(fault)?;
+        self.wal.write(&mut batch, true).map_err(fault)?;
         self.cut = (index, term);
         // Remove obsolete files. The engine's normal purge would also rewrite live entries from
         // other files, which is most of the log while a member lags. This call rewrites only up to
@@ -318,7 +291,7 @@ impl Log for GroupLog {
             return Ok(term);
         }
         let entry = self.wal.0.get_entry::<Indexed>(self.group, index);
-        let entry = entry.map_err(|error| LogError(Box::new(error)))?;
+        let entry = entry.map_err(unreadable)?;
         let missing = || LogError(format!("entry {index} is missing").into());
         Ok(entry.ok_or_else(missing)?.term)
     }
@@ -333,7 +306,7 @@ impl Log for GroupLog {
             self.wal
                 .0
                 .fetch_entries_to::<Indexed>(self.group, low, high, bytes_max, &mut entries);
-        read.map_err(|error| LogError(Box::new(error)))?;
+        read.map_err(unreadable)?;
         Ok(entries)
     }
 
@@ -365,6 +338,7 @@ pub(super) fn decode_point(record: &[u8]) -> Option<Point> {
 #[allow(clippy::unwrap_used)]
 mod tests {
     use super::*;
+    use std::fs;
 
     /// The copy resembles a log after a crash, with preallocated space after the last entry.
     #[test]
@@ -408,8 +382,9 @@ mod tests {
     /// Compaction rewrites no entries and keeps the hard state.
     #[test]
     fn compaction_removes_obsolete_files() {
-        let directory = tempfile::tempdir().unwrap();
-        let wal = Wal::open(directory.path()).unwrap();
+        let root = tempfile::tempdir().unwrap();
+        let directory = root.path().join("log");
+        let wal = Wal::open(&directory).unwrap();
         let (mut log, _) = wal.reset(1, 7, &Point::default()).unwrap();
         wal.force(1, 1).unwrap();
         let votes = HardState {
@@ -439,13 +414,9 @@ mod tests {
         assert_eq!(wal.0.file_span(LogQueue::Rewrite), (1, 1));
         drop((log, wal));
         // Simulate a file that was kept for reuse.
-        let left = directory.path().join("0000000000000001.raftlog");
+        let left = directory.join("0000000000000001.raftlog");
         fs::write(&left, "").unwrap();
-        let (log, found) = Wal::open(directory.path())
-            .unwrap()
-            .group(1)
-            .unwrap()
-            .unwrap();
+        let (log, found) = Wal::open(&directory).unwrap().group(1).unwrap().unwrap();
         assert_eq!((log.owner, log.forced, found), (7, 1, votes));
         assert!(!left.exists());
         assert_eq!((log.cut(), log.last_index()), ((30, 1), 40));
@@ -455,10 +426,11 @@ mod tests {
     /// unreadable file.
     #[test]
     fn unreadable_newest_file_fails_open() {
-        let directory = tempfile::tempdir().unwrap();
-        drop(Wal::open(directory.path()).unwrap());
-        fs::create_dir(directory.path().join("0000000000000002.raftlog")).unwrap();
-        let refused = Wal::open(directory.path()).err().unwrap().to_string();
+        let root = tempfile::tempdir().unwrap();
+        let directory = root.path().join("log");
+        drop(Wal::open(&directory).unwrap());
+        fs::create_dir(directory.join("0000000000000002.raftlog")).unwrap();
+        let refused = Wal::open(&directory).err().unwrap().to_string();
         assert!(refused.contains("repair the disk"), "{refused}");
     }
 

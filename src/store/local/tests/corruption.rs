@@ -184,6 +184,42 @@ async fn last_batch_with_a_hole_is_discarded() {
     assert_eq!(count(&store, VALUE_BYTES), Ok(2));
 }
 
+/// Whatever byte of a batch is damaged, the batches behind it are not cut off.
+#[tokio::test]
+async fn damage_inside_the_journal_is_refused_and_left_unchanged() {
+    let directory = tempfile::tempdir().unwrap();
+    let path = directory.path();
+    open_and_write(path, 0..5).await.close().await.unwrap();
+    // Reopen once, because that truncates the journal's unwritten tail.
+    open_and_write(path, 5..5).await.close().await.unwrap();
+    let journal = path.join("data/0.jnl");
+    let intact = fs::read(&journal).unwrap();
+    let ends = (0..=intact.len()).filter(|end| intact[..*end].ends_with(b"FJL\x03"));
+    let ends: Vec<_> = ends.collect();
+    for _ in 0..2 {
+        for at in ends[1]..ends[2] {
+            let mut damaged = intact.clone();
+            damaged[at] ^= 0x80;
+            fs::write(&journal, &damaged).unwrap();
+            let message = open_error(path);
+            assert!(message.contains("0.jnl is corrupt at"), "{at}: {message}");
+            assert!(fs::read(&journal).unwrap() == damaged, "{at}");
+        }
+        fs::remove_file(path.join("ACKNOWLEDGED")).unwrap();
+    }
+    // An older file has no torn tail, and must lead up to the next one.
+    fs::write(path.join("data/1.jnl"), &intact[ends[2]..]).unwrap();
+    for length in [ends[1], ends[2] - 1] {
+        fs::write(&journal, &intact[..length]).unwrap();
+        let message = open_error(path);
+        let expected = format!("0.jnl is corrupt at offset {}", ends[1]);
+        assert!(message.contains(&expected), "{message}");
+    }
+    fs::write(&journal, &intact[..ends[2]]).unwrap();
+    let store = Local::open(path, BlockCache::default()).unwrap();
+    assert_eq!(count(&store, 100), Ok(5));
+}
+
 const KILLED_DIRECTORY: &str = "KVTOOL_TEST_KILLED_DIRECTORY";
 
 /// The child process that gets killed. It writes continuously and prints each acknowledged batch.

@@ -13,12 +13,12 @@ use super::merged::Contents;
 use super::shutdown::ShutdownSignal;
 use super::{
     BlockCache, Hold, L0_STALL_TABLES, OPEN_FILES_MAX, SEALED_MEMTABLES_MAX, Snapshot, TABLE_BYTES,
-    Trees, compaction_strategy, journal_repair, require,
+    Trees, compaction_strategy, require,
 };
 use crate::store::apply::ChangeSet;
 use fjall::{
-    AbstractTree, CompressionType, Database, Error, JournalRecoveryError, Keyspace,
-    KeyspaceCreateOptions, OwnedWriteBatch, PersistMode, SeqNo,
+    AbstractTree, CompressionType, Database, Keyspace, KeyspaceCreateOptions, OwnedWriteBatch,
+    PersistMode, SeqNo,
 };
 use parking_lot::{Mutex, RwLock};
 use std::path::{Path, PathBuf};
@@ -111,28 +111,18 @@ impl Tree {
             }
         }
         let shutdown = ShutdownSignal::default();
-        let open = || {
-            let shutdown = shutdown.clone();
-            Database::builder(data)
-                .cache_size(blocks.0)
-                .max_cached_files(Some(OPEN_FILES_MAX))
-                .max_journaling_size(JOURNALS_BYTES)
-                // The engine verifies a journal by compressing it again. Another compressor version
-                // could produce different bytes, and everything would appear corrupt.
-                .journal_compression(CompressionType::None)
-                // `worker_threads` does not accept 0.
-                .worker_threads_unchecked(threads)
-                .with_compaction_filter_factories(Arc::new(move |_: &str| shutdown.factory()))
-                .open()
-        };
-        let database = match open() {
-            Err(Error::JournalRecovery(JournalRecoveryError::ChecksumMismatch))
-                if journal_repair::truncate_torn_batch(data)? =>
-            {
-                open()?
-            }
-            opened => opened?,
-        };
+        let filter = shutdown.clone();
+        let database = Database::builder(data)
+            .cache_size(blocks.0)
+            .max_cached_files(Some(OPEN_FILES_MAX))
+            .max_journaling_size(JOURNALS_BYTES)
+            // The engine verifies a journal by compressing it again. Another compressor version
+            // could produce different bytes, and everything would appear corrupt.
+            .journal_compression(CompressionType::None)
+            // `worker_threads` does not accept 0.
+            .worker_threads_unchecked(threads)
+            .with_compaction_filter_factories(Arc::new(move |_: &str| filter.factory()))
+            .open()?;
         let keyspace = database.keyspace(KEYSPACE, || {
             KeyspaceCreateOptions::default()
                 .max_memtable_size(u64::MAX)

@@ -4,6 +4,7 @@
 //! view can see it. Such a view keeps reading the memtable even after the flush, so tables need
 //! only the newest versions.
 
+use super::blobs;
 use super::split::{Range, Side};
 use crate::store::Direction;
 use crate::store::apply::ChangeSet;
@@ -245,6 +246,9 @@ impl Memtable {
             })
         });
         if let Some((tables, blob_files)) = tree.flush_to_tables(items)? {
+            if blob_files.as_ref().is_some_and(|files| !files.is_empty()) {
+                blobs::sync(&tree.tree_config().path)?;
+            }
             tree.register_tables(&tables, blob_files.as_deref(), None, &[], oldest)?;
         }
         Ok(())

@@ -9,8 +9,8 @@
 //! threads flush full memtables and compact tables. Memory use is the block cache, about three
 //! memtables of 32 MiB, and one commit group.
 
+mod blobs;
 mod corruption;
-mod journal_repair;
 mod journaled;
 mod major_compaction;
 mod memtable;

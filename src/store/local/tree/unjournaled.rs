@@ -25,7 +25,7 @@ use super::snapshots::Views;
 use super::watermark::Watermark;
 use super::{
     BlockCache, Hold, L0_STALL_TABLES, OPEN_FILES_MAX, SEALED_MEMTABLES_MAX, Snapshot, Trees,
-    compaction_strategy, corruption, require, target_table_bytes,
+    blobs, compaction_strategy, corruption, require, target_table_bytes,
 };
 use crate::store::apply::ChangeSet;
 use crate::store::local::POINT_KEY;
@@ -207,7 +207,11 @@ fn open(
         .file_target_size(BLOB_FILE_BYTES)
         // A compaction rewrites the oldest fraction of the eligible blob files.
         .age_cutoff(rewritten_part);
-    let open = |separation| {
+    let open = |separation: Option<KvSeparationOptions>| {
+        let filter = match separation {
+            Some(_) => blobs::filter(data, shutdown),
+            None => shutdown.factory(),
+        };
         // The tree's own visibility counter is unused, because `Views` tracks visibility.
         Config::new(data, seqno.clone(), SequenceNumberCounter::default())
             .use_cache(cache.clone())
@@ -225,7 +229,7 @@ fn open(
                 CompressionType::Lz4,
             ]))
             .with_kv_separation(separation)
-            .with_compaction_filter_factory(shutdown.factory())
+            .with_compaction_filter_factory(filter)
             .open()
     };
     match open(Some(separation)) {

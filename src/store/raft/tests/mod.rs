@@ -253,8 +253,7 @@ async fn log_replay_restores_unflushed_state() {
     assert!(read(&raft, "50", Consistency::Serializable).await.is_some());
 }
 
-/// If the newest log file is corrupt, the engine drops everything after the corruption. The log is
-/// the only copy of the writes acknowledged since the last flush.
+/// The log is the only copy of the writes acknowledged since the last flush.
 #[tokio::test]
 async fn log_missing_acknowledged_entries_fails_open() {
     let root = tempfile::tempdir().unwrap();
@@ -270,12 +269,13 @@ async fn log_missing_acknowledged_entries_fails_open() {
     let end = bytes.iter().rposition(|byte| *byte != 0).unwrap();
     // Corrupt more than one write.
     bytes[end / 2..end * 3 / 4].fill(0);
-    fs::write(&log, bytes).unwrap();
+    fs::write(&log, &bytes).unwrap();
     for _ in 0..2 {
         let refused = Raft::open(&crashed, &options(1, 1), Arc::new(NullTransport));
         let message = refused.err().unwrap().to_string();
         assert!(message.contains("entries are missing"), "{message}");
     }
+    fs::write(&log, &bytes[..end / 2]).unwrap();
     fs::remove_file(crashed.join("ACKNOWLEDGED")).unwrap();
     let raft = alone(&crashed);
     raft.apply(batch("a", "21")).await.unwrap();

@@ -1,0 +1,75 @@
+//! The file `ACKNOWLEDGED`, which records how much data is known to be durable.
+//!
+//! ```text
+//! offset 0    the number of the last acknowledged commit
+//! offset 12   the index of the last acknowledged Raft log entry
+//! offset 24   the file number and the offset up to which the Raft log was synced
+//! ```
+//!
+//! Each record consists of 8-byte numbers and their 4-byte CRC. It is written after the data is
+//! durable, and without an fsync. After a power loss it may therefore be too low, but it is never
+//! too high. A missing or invalid record reads as 0.
+
+use crc32c::crc32c;
+use std::fs::{File, OpenOptions};
+use std::io;
+use std::os::unix::fs::FileExt;
+use std::path::Path;
+
+/// The name of the file in the data directory.
+pub(super) const ACKNOWLEDGED: &str = "ACKNOWLEDGED";
+
+const COMMIT_AT: u64 = 0;
+const ENTRY_AT: u64 = 12;
+const LOG_END_AT: u64 = 24;
+
+/// The open file.
+pub(in crate::store) struct Acknowledged(File);
+
+impl Acknowledged {
+    /// Opens the file of a data directory, creating it if necessary.
+    pub(in crate::store) fn open(directory: &Path) -> io::Result<Self> {
+        let mut options = OpenOptions::new();
+        options.create(true).truncate(false).read(true).write(true);
+        options.open(directory.join(ACKNOWLEDGED)).map(Self)
+    }
+
+    pub(super) fn commit(&self) -> u64 {
+        self.read(COMMIT_AT).map_or(0, u64::from_be_bytes)
+    }
+
+    pub(super) fn set_commit(&self, number: u64) -> io::Result<()> {
+        self.write(COMMIT_AT, &number.to_be_bytes())
+    }
+
+    pub(super) fn entry(&self) -> u64 {
+        self.read(ENTRY_AT).map_or(0, u64::from_be_bytes)
+    }
+
+    pub(super) fn set_entry(&self, index: u64) -> io::Result<()> {
+        self.write(ENTRY_AT, &index.to_be_bytes())
+    }
+
+    /// Returns the file number and the offset up to which the Raft log was synced.
+    pub(in crate::store) fn log_end(&self) -> (u64, u64) {
+        let both = self.read(LOG_END_AT).map_or(0, u128::from_be_bytes);
+        ((both >> 64) as u64, both as u64)
+    }
+
+    pub(in crate::store) fn set_log_end(&self, (file, offset): (u64, u64)) -> io::Result<()> {
+        let both = (u128::from(file) << 64) | u128::from(offset);
+        self.write(LOG_END_AT, &both.to_be_bytes())
+    }
+
+    fn write(&self, at: u64, numbers: &[u8]) -> io::Result<()> {
+        let record = [numbers, &crc32c(numbers).to_be_bytes()].concat();
+        self.0.write_all_at(&record, at)
+    }
+
+    fn read<const BYTES: usize>(&self, at: u64) -> Option<[u8; BYTES]> {
+        let (mut numbers, mut check) = ([0; BYTES], [0; 4]);
+        self.0.read_exact_at(&mut numbers, at).ok()?;
+        self.0.read_exact_at(&mut check, at + BYTES as u64).ok()?;
+        (check == crc32c(&numbers).to_be_bytes()).then_some(numbers)
+    }
+}

@@ -1,0 +1,58 @@
+//! Makes the names of new blob files durable. The engine syncs each file but not their directory,
+//! so after a power loss the table list could refer to a file that does not exist.
+
+use super::shutdown::ShutdownSignal;
+use crate::store::local::sync_directory;
+use lsm_tree::compaction::filter::{CompactionFilter, Context, Factory, ItemAccessor, Verdict};
+use lsm_tree::file::BLOBS_FOLDER;
+use std::io;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+/// Syncs the blob directory of the tree in `data`.
+pub(super) fn sync(data: &Path) -> io::Result<()> {
+    sync_directory(&data.join(BLOBS_FOLDER))
+}
+
+/// Returns the compaction filter of a tree that has blob files. The engine finishes a filter after
+/// a compaction has created its files and before it updates the table list.
+pub(super) fn filter(data: &Path, shutdown: &ShutdownSignal) -> Option<Arc<dyn Factory>> {
+    Some(Arc::new(SyncingFilter {
+        data: data.to_owned(),
+        shutdown: shutdown.clone(),
+    }))
+}
+
+#[derive(Clone)]
+struct SyncingFilter {
+    data: PathBuf,
+    shutdown: ShutdownSignal,
+}
+
+impl Factory for SyncingFilter {
+    fn name(&self) -> &str {
+        "syncing"
+    }
+
+    fn make_filter(&self, _: &Context) -> Box<dyn CompactionFilter> {
+        Box::new(self.clone())
+    }
+}
+
+impl CompactionFilter for SyncingFilter {
+    fn filter_item(
+        &mut self,
+        item: ItemAccessor<'_>,
+        context: &Context,
+    ) -> lsm_tree::Result<Verdict> {
+        self.shutdown.filter_item(item, context)
+    }
+
+    fn finish(self: Box<Self>) {
+        // The engine takes no error here.
+        if let Err(error) = sync(&self.data) {
+            let path = self.data.display();
+            tracing::error!(%error, %path, "cannot sync the directory of large values: check the disk");
+        }
+    }
+}

@@ -1,0 +1,253 @@
+//! Checks the files of the Raft log before the engine opens them, and cuts off a torn tail.
+//! [`log_file`] explains how that is told from corruption.
+//!
+//! ```text
+//! file     magic, version u64, alignment u64 (since version 2), then the batches
+//! batch    length u56, compression u8, footer offset u64,
+//!          the entries and their CRC (if there are entries), the footer and its CRC
+//! ```
+//!
+//! CRCs are little-endian, and other integers are big-endian. Since version 2, the footer's CRC is
+//! XORed with the file number, so the old batches in a reused file are invalid.
+
+use super::{CUT_KEY, fault};
+use crate::store::StoreError;
+use crate::store::local::log_file::{self, Frame, LogFile, corrupt};
+use crate::store::local::{Acknowledged, sync_directory};
+use parking_lot::Mutex;
+use raft_engine::Engine;
+use raft_engine::internals::{EventListener, FileBlockHandle, FileId, FileNameExt, LogQueue};
+use std::fs;
+use std::io::{self, ErrorKind};
+use std::path::{Path, PathBuf};
+
+const MAGIC: &[u8] = b"RAFT-LOG-FILE-HEADER-9986AB3E47F320B394C8E84916EB0ED5";
+const VERSION_1: &[u8] = &[0, 0, 0, 0, 0, 0, 0, 1];
+/// Version 2 without alignment.
+const VERSION_2: &[u8] = &[0, 0, 0, 0, 0, 0, 0, 2, 0, 0, 0, 0, 0, 0, 0, 0];
+const BATCH_HEADER_BYTES: usize = 16;
+/// The largest footer that is considered in the search for batches behind damage, which tries every
+/// offset. A footer takes about three bytes per entry.
+const SEARCHED_FOOTER_BYTES_MAX: usize = 16 << 10;
+/// The smallest unit that a disk writes.
+const SECTOR_BYTES: usize = 512;
+
+/// Records in `ACKNOWLEDGED` how far the log is durable.
+pub(super) struct SyncedEnd {
+    acknowledged: Acknowledged,
+    /// The file number and the offset after the last batch that was written.
+    written: Mutex<(u64, u64)>,
+}
+
+impl EventListener for SyncedEnd {
+    fn on_append_log_file(&self, batch: FileBlockHandle) {
+        if batch.id.queue == LogQueue::Append {
+            *self.written.lock() = (batch.id.seq, batch.offset + batch.len as u64);
+        }
+    }
+}
+
+impl SyncedEnd {
+    /// Records that the last batch was synced.
+    pub(super) fn advance(&self) {
+        // A failure leaves the record too low, as a power loss can.
+        let _ = self.acknowledged.set_log_end(*self.written.lock());
+    }
+}
+
+fn failed(error: io::Error) -> StoreError {
+    fault("being opened", &error.into())
+}
+
+fn missing(directory: impl AsRef<Path>, seq: u64) -> StoreError {
+    let queue = LogQueue::Append;
+    let path = FileId { queue, seq }.build_file_path(directory);
+    log_file::refusal(format!("{} is missing", path.display()))
+}
+
+/// Fails if the log in `directory`, a subdirectory of the data directory, is corrupt. Otherwise
+/// cuts off a torn tail.
+pub(super) fn recover(directory: &Path) -> Result<SyncedEnd, StoreError> {
+    let data_dir = directory.parent().unwrap_or(directory);
+    let acknowledged = Acknowledged::open(data_dir).map_err(failed)?;
+    let appended = live_files(directory, LogQueue::Append)?;
+    let rewritten = live_files(directory, LogQueue::Rewrite)?;
+    // Nothing is cut until all files have been checked.
+    let tails = [
+        check(&rewritten, (0, 0))?,
+        check(&appended, acknowledged.log_end())?,
+    ];
+    for (path, file, end) in tails.into_iter().flatten() {
+        let cut = match end {
+            // The file was created, but its header did not reach the disk.
+            0 => fs::remove_file(path).and_then(|()| sync_directory(directory)),
+            _ => file.cut_tail(end),
+        };
+        cut.map_err(failed)?;
+    }
+    Ok(SyncedEnd {
+        acknowledged,
+        written: Mutex::default(),
+    })
+}
+
+/// Returns the files of a queue, oldest first. The directory does not have to exist.
+fn files(directory: &Path, queue: LogQueue) -> io::Result<Vec<(FileId, PathBuf)>> {
+    let entries = match fs::read_dir(directory) {
+        Err(error) if error.kind() == ErrorKind::NotFound => return Ok(Vec::new()),
+        entries => entries?,
+    };
+    let mut files = Vec::new();
+    for entry in entries {
+        let entry = entry?;
+        let name = entry.file_name();
+        let id = name.to_str().filter(|name| name.is_ascii());
+        let id = id.and_then(FileId::parse_file_name);
+        files.extend(
+            id.filter(|id| id.queue == queue)
+                .map(|id| (id, entry.path())),
+        );
+    }
+    files.sort_unstable_by_key(|(id, _)| id.seq);
+    Ok(files)
+}
+
+/// Returns the files that the engine reads: those after the last gap in the numbers.
+fn live_files(directory: &Path, queue: LogQueue) -> Result<Vec<(FileId, PathBuf)>, StoreError> {
+    let mut files = files(directory, queue).map_err(failed)?;
+    let mut pairs = files.windows(2);
+    let gap = pairs.rposition(|pair| pair[0].0.seq + 1 != pair[1].0.seq);
+    Ok(files.split_off(gap.map_or(0, |before| before + 1)))
+}
+
+/// Checks the files of a queue, which is known to be durable up to the file number and offset
+/// `synced`. Returns the newest file and the length of its intact part.
+fn check(
+    files: &[(FileId, PathBuf)],
+    synced: (u64, u64),
+) -> Result<Option<(&Path, LogFile<'_>, usize)>, StoreError> {
+    let Some(((id, path), older)) = files.split_last() else {
+        return Ok(None);
+    };
+    for (id, path) in older {
+        let file = LogFile::read(path).map_err(failed)?;
+        let (end, _) = intact_part(&file.bytes, id.seq);
+        if end == 0 || (end as u64) < file.length {
+            return Err(corrupt(path, end, "a newer log file follows"));
+        }
+        if id.seq == synced.0 && (end as u64) < synced.1 {
+            return Err(corrupt(path, end, "acknowledged entries are missing"));
+        }
+    }
+    let file = LogFile::read(path).map_err(failed)?;
+    let (end, signature) = intact_part(&file.bytes, id.seq);
+    if id.seq < synced.0 {
+        return Err(missing(path.with_file_name(""), synced.0));
+    }
+    if (id.seq, end as u64) < synced {
+        return Err(corrupt(path, end, "acknowledged entries are missing"));
+    }
+    // A header lies within one sector, so it is either written or not. Only the first file
+    // gets batches before its header is synced.
+    if end == 0 && file.bytes.len() >= MAGIC.len() + VERSION_2.len() && !file.is_blank_from(0) {
+        let has_header = file.bytes.iter().take(SECTOR_BYTES).any(|byte| *byte != 0);
+        if has_header || id.seq > 1 {
+            return Err(corrupt(path, 0, "its header is invalid"));
+        }
+    }
+    let frame = |at| {
+        let (entries, end) = parse(&file.bytes, at, signature, SEARCHED_FOOTER_BYTES_MAX)?;
+        let is_synced = !entries.is_empty();
+        Some(Frame { end, is_synced })
+    };
+    // The engine syncs a rewrite only after its last batch. It does not reuse those files, so a
+    // sector that was not written reads as zeros.
+    let may_be_torn = id.queue == LogQueue::Rewrite && has_hole(&file.bytes, end);
+    if !may_be_torn && file.was_synced_after(end, frame) {
+        return Err(corrupt(path, end, "later entries follow"));
+    }
+    Ok(Some((path, file, end)))
+}
+
+/// Returns whether a sector is blank from the offset `at` on, and a later one is not.
+fn has_hole(bytes: &[u8], at: usize) -> bool {
+    let (first, rest) = bytes.split_at(at.next_multiple_of(SECTOR_BYTES).min(bytes.len()));
+    let sectors = std::iter::once(&first[at..]).chain(rest.chunks(SECTOR_BYTES));
+    let is_blank = |sector: &[u8]| !sector.is_empty() && sector.iter().all(|byte| *byte == 0);
+    sectors
+        .skip_while(|sector| !is_blank(sector))
+        .any(|sector| !is_blank(sector))
+}
+
+/// Returns the length of the header and the intact batches after it, which is 0 if the header is
+/// invalid, and the signature of the file's batches.
+fn intact_part(bytes: &[u8], number: u64) -> (usize, u32) {
+    let (version, signature) = match bytes.strip_prefix(MAGIC) {
+        Some(rest) if rest.starts_with(VERSION_2) => (VERSION_2, number as u32),
+        // The engine starts a file again in version 1 if it finds the header torn.
+        Some(rest) if rest.starts_with(VERSION_1) => (VERSION_1, 0),
+        _ => return (0, number as u32),
+    };
+    let mut at = MAGIC.len() + version.len();
+    while let Some((entries, end)) = parse(bytes, at, signature, usize::MAX)
+        && (entries.is_empty() || matches_crc(entries, 0))
+    {
+        at = end;
+    }
+    (at, signature)
+}
+
+/// Returns the unverified entries and the end of the batch at the offset `at`, if its header and
+/// footer are intact.
+fn parse(bytes: &[u8], at: usize, signature: u32, footer_max: usize) -> Option<(&[u8], usize)> {
+    let rest = bytes.get(at..)?;
+    let header = u128::from_be_bytes(*rest.first_chunk()?);
+    let (length, compression, footer_at) = (header >> 72, (header >> 64) as u8, header as u64);
+    let batch = rest.get(..usize::try_from(length).ok()?)?;
+    let (front, footer) = batch.split_at_checked(usize::try_from(footer_at).ok()?)?;
+    let entries = front.get(BATCH_HEADER_BYTES..)?;
+    // No CRC covers the compression type, and entries are never compressed.
+    let is_intact =
+        compression == 0 && footer.len() <= footer_max && matches_crc(footer, signature);
+    is_intact.then_some((entries, at + batch.len()))
+}
+
+/// Returns whether `block` has contents and ends with their CRC, XORed with `signature`.
+fn matches_crc(block: &[u8], signature: u32) -> bool {
+    block.split_last_chunk().is_some_and(|(contents, stored)| {
+        let mut crc = flate2::Crc::new();
+        crc.update(contents);
+        !contents.is_empty() && crc.sum() ^ signature == u32::from_le_bytes(*stored)
+    })
+}
+
+/// Removes the files before the engine's first active file. The engine keeps old files for reuse,
+/// but leaks them if it crashes before reusing them. It also ignores all files before one that was
+/// lost, so this fails if the remaining log is incomplete.
+pub(super) fn remove_leaked_files(directory: &Path, engine: &Engine) -> Result<(), StoreError> {
+    let queue = LogQueue::Append;
+    let (first, _) = engine.file_span(queue);
+    let is_complete = |group: &u64| {
+        let cut = engine.get(*group, CUT_KEY);
+        let cut = cut.and_then(|cut| Some(u64::from_be_bytes(*cut.first_chunk()?)));
+        cut.is_some_and(|cut| {
+            engine
+                .first_index(*group)
+                .is_none_or(|index| index <= cut + 1)
+        })
+    };
+    let groups = engine.raft_groups();
+    if first > 1 && (groups.is_empty() || !groups.iter().all(is_complete)) {
+        return Err(missing(directory, first - 1));
+    }
+    for (id, path) in files(directory, queue).map_err(failed)? {
+        if id.seq < first {
+            fs::remove_file(path).map_err(failed)?;
+        }
+    }
+    Ok(())
+}
+
+#[cfg(test)]
+#[allow(clippy::unwrap_used)]
+mod tests;
