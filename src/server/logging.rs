@@ -1,5 +1,6 @@
 //! Server logging: filtering, formatting and destinations.
 
+use super::library_log;
 use super::settings::{Log, Output};
 use anyhow::{Context, Result};
 use serde_json::{Map, Value};
@@ -11,6 +12,7 @@ use std::sync::Arc;
 use std::time::SystemTime;
 use std::{fmt, io};
 use tracing::field::{Field, Visit};
+use tracing::subscriber::set_global_default;
 use tracing::{Event, Metadata, Subscriber};
 use tracing_subscriber::EnvFilter;
 use tracing_subscriber::fmt::format::{FormatEvent, FormatFields, Writer};
@@ -33,11 +35,12 @@ pub fn start(log: &Log) -> Result<()> {
         // Internal errors are printed to stderr, which would end the process if stderr is closed.
         .log_internal_errors(false)
         .with_writer(sinks);
-    if log.json {
-        lines.event_format(Json).init();
-    } else {
-        lines.init();
-    }
+    // `init` would also forward the `log` records of every dependency.
+    match log.json {
+        true => set_global_default(lines.event_format(Json).finish()),
+        false => set_global_default(lines.finish()),
+    }?;
+    library_log::forward(log.level);
     Ok(())
 }
 

@@ -1,0 +1,49 @@
+//! Forwards the records of the storage libraries, which use the `log` crate, to the server's log.
+
+use log::{Level, LevelFilter, Log, Metadata, Record};
+
+/// The libraries whose records are forwarded. Others, such as rustls, warn about what any client
+/// can cause at will.
+const LIBRARIES: [&str; 3] = ["raft_engine", "fjall", "lsm_tree"];
+
+/// Parts of errors that the libraries log in normal operation: when a tree without blob files is
+/// opened, and when a compaction is cancelled at shutdown.
+const EXPECTED: [&str; 2] = [
+    "but the existing tree is of type",
+    "the compaction was cancelled",
+];
+
+struct Forwarder;
+
+/// Starts forwarding. The libraries' progress reports appear only at the debug level.
+pub(super) fn forward(level: tracing::Level) {
+    // This fails only if a program that embeds the server has a logger, which then gets the records.
+    if log::set_logger(&Forwarder).is_ok() {
+        log::set_max_level(match level >= tracing::Level::DEBUG {
+            true => LevelFilter::Info,
+            false => LevelFilter::Warn,
+        });
+    }
+}
+
+impl Log for Forwarder {
+    fn enabled(&self, metadata: &Metadata<'_>) -> bool {
+        let target = metadata.target();
+        LIBRARIES.iter().any(|library| target.starts_with(library))
+    }
+
+    fn log(&self, record: &Record<'_>) {
+        if !self.enabled(record.metadata()) {
+            return;
+        }
+        let (module, message) = (record.target(), record.args().to_string());
+        let is_expected = EXPECTED.iter().any(|part| message.contains(part));
+        match record.level() {
+            Level::Error if !is_expected => tracing::error!(module, "{message}"),
+            Level::Warn if !is_expected => tracing::warn!(module, "{message}"),
+            _ => tracing::debug!(module, "{message}"),
+        }
+    }
+
+    fn flush(&self) {}
+}
