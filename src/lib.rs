@@ -30,9 +30,9 @@ pub mod bolt;
 pub mod cli;
 pub mod client;
 pub mod error;
-mod kubernetes;
 #[doc(hidden)]
 pub mod fuzz;
+mod kubernetes;
 pub mod mvcc;
 pub mod output;
 pub mod pb;

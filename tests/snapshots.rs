@@ -170,7 +170,7 @@ fn kvtool(args: &[&str]) {
 }
 
 /// Returns the installed etcdutl, if there is one.
-fn etcdutl() -> Option<&'static str> {
+pub fn etcdutl() -> Option<&'static str> {
     ["etcdutl37", "etcdutl"].into_iter().find(|name| {
         let version = Command::new(name)
             .arg("version")

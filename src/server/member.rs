@@ -10,7 +10,7 @@ use crate::error::{Error, UsageError};
 use crate::store::local::BlockCache;
 use crate::store::raft::{Member, Members, Options, Raft, already_started, cluster_id, member_id};
 use anyhow::{Context, Result, bail};
-use futures_util::future::join_all;
+use futures_util::future::{join_all, select_ok};
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -232,6 +232,24 @@ async fn join(config: &ClusterConfig, own: &[HostUrl], dialer: &Dialer) -> Resul
         "cannot fetch cluster info from peer urls: could not retrieve cluster information from \
          the given URLs ({reasons})"
     );
+}
+
+/// Returns the ID under which the cluster waits for the joining member `name` to start for the first
+/// time, according to the first other member that responds.
+pub(super) async fn awaited_id(name: &str, config: &ClusterConfig) -> Option<u64> {
+    let dialer = tls_dialer(config.tls.as_ref(), config.calls_as.clone());
+    let dialer = dialer.from_address(config.calls_from);
+    let own = own_urls(name, config);
+    let urls = config.initial.values().flatten().map(HostUrl::to_string);
+    let others: Vec<_> = urls.filter(|url| !texts(own).contains(url)).collect();
+    if others.is_empty() {
+        return None;
+    }
+    let asking = others
+        .iter()
+        .map(|url| Box::pin(fetch_members(&dialer, url)));
+    let (known, _) = select_ok(asking).await.ok()?;
+    check(config, own, known).ok().map(|(id, _)| id)
 }
 
 /// Fetches the current membership, which may differ from the flags, from the first member that

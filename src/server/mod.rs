@@ -7,12 +7,14 @@
 //! - `takeover`: takes over an etcd data directory.
 //! - `shard`: runs a gateway or a node of the sharded service.
 //! - `logging`: log filtering, formats and destinations.
+//! - `library_log`: forwards the log records of the storage libraries.
 //! - `signals`: the signals that stop a server or a subcommand.
 //! - `systemd`: readiness notifications for systemd.
 //! - `file_limit`: raises the limit on open files and derives the connection limit from it.
 
 pub(crate) mod discovery;
 pub(crate) mod file_limit;
+mod library_log;
 pub(crate) mod logging;
 pub(super) mod member;
 mod out_of_service;
@@ -69,6 +71,9 @@ pub(crate) async fn serve_with(
 ) -> Result<()> {
     abort_on_panic();
     let signals = Signals::listen()?;
+    if let Some(path) = settings.home.directory() {
+        takeover::check_beside(path)?;
+    }
     // Bind first, so that configuration errors surface before the data is touched.
     let ports = bind(settings, node).await?;
     let outcome = open_and_serve(settings, registry, ports, signals).await;

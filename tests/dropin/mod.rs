@@ -4,6 +4,7 @@
 mod discovery;
 mod kubeadm;
 mod peers;
+mod runbooks;
 mod takeover;
 
 use crate::support;

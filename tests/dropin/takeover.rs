@@ -63,10 +63,10 @@ impl Node {
 
     /// Restores etcd's database into a new directory. Returns whether that succeeded, and the
     /// output.
-    fn restore(&self) -> (bool, String) {
+    fn restore(&self, member: &str) -> (bool, String) {
         let directory = TempDir::new().unwrap();
         let output = clean_command(Path::new(env!("CARGO_BIN_EXE_kvtool")), self.path())
-            .args(["snapshot", "restore", "data/member/snap/db"])
+            .args(["snapshot", "restore", &format!("data/{member}/snap/db")])
             .args(["--skip-hash-check", "--data-dir"])
             .arg(directory.path())
             .output()
@@ -108,7 +108,7 @@ impl Node {
 }
 
 /// Runs a kvtool that must fail at startup, and returns its error.
-fn refusal(mut command: Command) -> String {
+pub(super) fn refusal(mut command: Command) -> String {
     let output = command.output().unwrap();
     assert_eq!(output.status.code(), Some(1));
     let log = String::from_utf8(output.stderr).unwrap();
@@ -194,19 +194,19 @@ async fn an_etcd_that_was_stopped_is_taken_over() {
     node.put("a", 0).await;
     let (then, now) = (node.all(second).await, node.all(0).await);
     assert!(node.refusal().contains("it is running"));
-    let (restored, output) = node.restore();
+    let (restored, output) = node.restore("member");
     assert!(!restored && output.contains("it is running"), "{output}");
     // After a kill, the last writes may be only in etcd's WAL.
     drop(theirs);
     let refusal = node.refusal();
     assert!(refusal.contains("stop it with SIGTERM"), "{refusal}");
-    let (restored, output) = node.restore();
+    let (restored, output) = node.restore("member");
     assert!(
         !restored && output.contains("stop it with SIGTERM"),
         "{output}"
     );
     node.start_etcd(&program.path).stop();
-    let (restored, output) = node.restore();
+    let (restored, output) = node.restore("member");
     assert!(restored && output.contains("restored 2 keys"), "{output}");
 
     let ours = node.start_kvtool();
@@ -222,10 +222,17 @@ async fn an_etcd_that_was_stopped_is_taken_over() {
     assert_eq!(node.all(0).await.count, 3);
     assert_eq!(ours.stop(), Some(0));
     // etcd's database lacks the writes since the takeover.
-    let (restored, output) = node.restore();
+    let (restored, output) = node.restore("member.before-kvtool");
     assert!(!restored && output.contains("was taken over"), "{output}");
 
+    // etcd does not start by accident, with outdated data or with none.
+    let mut accident = Server::spawn(node.with_flags(clean_command(&program.path, node.path())));
+    accident.until(|entry| entry["level"] == "fatal");
+    drop(accident);
     // Rolling back to etcd returns to the state before the takeover.
+    let data = node.path().join("data");
+    fs::remove_dir_all(data.join("member")).unwrap();
+    fs::rename(data.join("member.before-kvtool"), data.join("member")).unwrap();
     let theirs = node.start_etcd(&program.path);
     assert_eq!(node.all(0).await, now);
     node.put("d", 0).await;
@@ -235,7 +242,6 @@ async fn an_etcd_that_was_stopped_is_taken_over() {
     let refusal = node.refusal();
     assert!(refusal.contains("has run since"), "{refusal}");
     node.start_etcd(&program.path).stop();
-    let data = node.path().join("data");
     fs::rename(data.join("member/wal"), data.join("wal")).unwrap();
     let refusal = node.refusal();
     assert!(refusal.contains("has run since"), "{refusal}");

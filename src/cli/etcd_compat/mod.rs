@@ -519,6 +519,9 @@ impl EtcdConfig {
         let cluster = settings.group.as_ref();
         let alone = cluster.map(|cluster| server::member::bootstrap_single(name, cluster));
         if let Backend::Raft(path) | Backend::Local(path) = &mut settings.home {
+            if let Some(cluster) = cluster {
+                runtime.block_on(takeover::make_way_to_rejoin(path, name, cluster))?;
+            }
             *path = runtime.block_on(takeover::resolve_data_dir(
                 path,
                 self.wal_dir.as_deref(),

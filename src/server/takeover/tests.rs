@@ -1,10 +1,18 @@
 //! Tests of which etcd data directories are taken over, and what remains on disk.
 
-use super::wal::{CONF_CHANGE, ConfChange, ENTRY, Entry, METADATA, Metadata, Record};
+use super::neighbor::RESTORED;
+use super::space::check_space_for;
+use super::wal::{
+    CONF_CHANGE, ConfChange, ENTRY, Entry, METADATA, Metadata, Record, SNAPSHOT, Snapshot,
+};
 use super::*;
 use crate::bolt::Writer;
+use crate::pb::mvccpb::KeyValue;
 use crate::store::local::Local;
+use aws_lc_rs::digest::{SHA256, digest};
 use proptest::prelude::*;
+use prost::Message;
+use rustix::fs::statvfs;
 use std::os::unix::fs::symlink;
 use std::time::SystemTime;
 
@@ -40,10 +48,14 @@ fn entry(index: u64) -> Record {
 
 /// Returns an entry that adds a member.
 fn addition(index: u64, member: u64) -> Record {
+    let added = ConfChange {
+        member,
+        ..ConfChange::default()
+    };
     let entry = Entry {
         kind: CONF_CHANGE,
         index,
-        data: ConfChange { member }.encode_to_vec().into(),
+        data: added.encode_to_vec().into(),
     };
     record(ENTRY, &entry)
 }
@@ -279,6 +291,9 @@ async fn restored_data_is_served_unless_etcd_has_run_since() {
     let note = File::open(own.join(RESTORED)).unwrap();
     note.set_modified(SystemTime::UNIX_EPOCH).unwrap();
     assert_eq!(begin().await.unwrap(), own);
+    let member = directory.path().join(MEMBER);
+    fs::remove_dir_all(&member).unwrap();
+    fs::rename(directory.path().join("member.before-kvtool"), member).unwrap();
     fs::write(&database, "written").unwrap();
     note.set_modified(SystemTime::now()).unwrap();
     let refusal = begin().await.unwrap_err().to_string();
@@ -371,6 +386,56 @@ fn etcd_before_3_5_needs_a_final_write() {
         let refusal = progress(&database, log).unwrap_err().to_string();
         assert!(refusal.contains("stop it with SIGTERM"), "{refusal}");
         assert_eq!(refusal.contains("etcdctl put"), notes_only_writes);
+    }
+}
+
+/// An etcd that was started by mistake and never had a quorum must not replace kvtool's data.
+#[test]
+fn bootstrap_is_not_a_restore() {
+    let mut log = [addition(1, 1), addition(2, 2)]
+        .map(|it| framed(&it))
+        .concat();
+    assert!(!read(&log).is_restored());
+    log.extend(framed(&record(SNAPSHOT, &Snapshot { index: 2 })));
+    assert!(read(&log).is_restored());
+    log.extend(framed(&entry(3)));
+    assert!(!read(&log).is_restored());
+}
+
+/// Earlier versions left etcd's files in place and recorded only their position.
+#[tokio::test]
+async fn earlier_takeover_is_served_unless_a_later_restore_replaced_it() {
+    let directory = etcd();
+    let (path, own) = (directory.path(), directory.path().join(TAKEOVER_DIR));
+    let database = path.join(ETCD_DATABASE);
+    let mut writer = Writer::new(File::create(&database).unwrap()).unwrap();
+    writer.bucket(META).unwrap();
+    let applied = 1u64.to_be_bytes().to_vec();
+    writer.put(APPLIED.to_vec(), applied).unwrap();
+    let file = writer.finish().unwrap();
+    let log = [addition(1, 1), record(SNAPSHOT, &Snapshot { index: 1 })];
+    let log = log.map(|it| framed(&it)).concat();
+    fs::create_dir(path.join(LOG)).unwrap();
+    fs::write(path.join(LOG).join("0.wal"), &log).unwrap();
+    fs::create_dir(&own).unwrap();
+    fs::write(own.join(FORMAT), "").unwrap();
+    let note = format!(r#"{{"applied":1,"log":"0.wal","log_bytes":{}}}"#, log.len());
+    fs::write(own.join(PROGRESS), note).unwrap();
+    let begin = || resolve_data_dir(path, None, "default", None, false, None);
+
+    let later = SystemTime::now() + std::time::Duration::from_secs(60);
+    file.set_modified(later).unwrap();
+    let refusal = begin().await.unwrap_err().to_string();
+    assert!(refusal.contains("was restored"), "{refusal}");
+    assert!(check_beside(&own).is_err());
+
+    file.set_modified(SystemTime::UNIX_EPOCH).unwrap();
+    check_beside(&own).unwrap();
+    for _ in 0..2 {
+        assert_eq!(begin().await.unwrap(), own);
+        assert!(!database.exists() && replace::has_placeholder(path));
+        assert!(path.join("member.before-kvtool/snap/db").exists());
+        fs::remove_dir_all(path.join(MEMBER)).unwrap();
     }
 }
 

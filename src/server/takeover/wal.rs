@@ -1,4 +1,4 @@
-//! Reads the member ID and the last index from an etcd write-ahead log (WAL).
+//! Reads the member ID, the initial members and the last index from an etcd write-ahead log (WAL).
 
 use anyhow::{Context, Result};
 use bytes::Bytes;
@@ -10,6 +10,8 @@ use std::path::Path;
 /// The WAL record type of metadata. `ENTRY` is that of Raft entries.
 pub(super) const METADATA: i64 = 1;
 pub(super) const ENTRY: i64 = 2;
+/// The WAL record type that marks a Raft snapshot.
+pub(super) const SNAPSHOT: i64 = 5;
 /// The entry type of membership changes.
 pub(super) const CONF_CHANGE: i32 = 1;
 /// The maximum record size. A larger length indicates corruption.
@@ -47,6 +49,16 @@ pub(super) struct Entry {
 pub(super) struct ConfChange {
     #[prost(uint64, tag = "3")]
     pub(super) member: u64,
+    /// The member's name and URLs, as JSON.
+    #[prost(bytes = "bytes", tag = "4")]
+    pub(super) context: Bytes,
+}
+
+/// The position of a Raft snapshot.
+#[derive(Clone, PartialEq, Message)]
+pub(super) struct Snapshot {
+    #[prost(uint64, tag = "1")]
+    pub(super) index: u64,
 }
 
 /// A summary of an etcd WAL.
@@ -56,7 +68,9 @@ pub(crate) struct Log {
     pub(super) member: Option<u64>,
     /// The members that the WAL adds, if it contains nothing else. That is the case after a
     /// bootstrap or restore, before the first election.
-    pub(super) initial_members: Vec<u64>,
+    pub(super) initial_members: Vec<ConfChange>,
+    /// The index of the last Raft snapshot.
+    snapshot: u64,
     /// The index of the last entry.
     pub(super) last: u64,
     /// The name of the newest file. `bytes` is the length of its written part.
@@ -65,6 +79,12 @@ pub(crate) struct Log {
 }
 
 impl Log {
+    /// Returns whether `etcdutl snapshot restore` wrote this WAL and no leader has added to it. A
+    /// bootstrap writes the same entries, but no snapshot after them.
+    pub(super) fn is_restored(&self) -> bool {
+        !self.initial_members.is_empty() && self.snapshot == self.last
+    }
+
     /// Reads all WAL files in a directory.
     pub(super) fn read(directory: &Path) -> Result<Self> {
         let listed = fs::read_dir(directory);
@@ -117,6 +137,7 @@ impl Log {
             match record.kind {
                 METADATA => self.member = Some(Metadata::decode(data)?.member),
                 ENTRY => self.take(Entry::decode(data)?)?,
+                SNAPSHOT => self.snapshot = Snapshot::decode(data)?.index,
                 _ => {}
             }
             self.bytes += 8 + wanted;
@@ -127,7 +148,7 @@ impl Log {
         self.last = entry.index;
         if entry.kind == CONF_CHANGE && entry.index == self.initial_members.len() as u64 + 1 {
             let added = ConfChange::decode(entry.data)?;
-            self.initial_members.push(added.member);
+            self.initial_members.push(added);
         } else {
             self.initial_members.clear();
         }

@@ -678,6 +678,12 @@ impl Raft {
         path.join(LOG).is_dir() && !path.join(BEGINNING).exists()
     }
 
+    /// Returns the ID of the stopped member in a data directory, or `None` if its log is empty.
+    pub(crate) fn id_in(path: &Path) -> Result<Option<u64>, StoreError> {
+        let group = Wal::open(&path.join(LOG))?.group(GROUP)?;
+        Ok(group.map(|(log, _)| log.owner))
+    }
+
     /// Waits until the member stops serving, and returns the reason. This includes a removed member
     /// that is still running only to vote.
     pub async fn failed(&self) -> Arc<str> {

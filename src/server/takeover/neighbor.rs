@@ -1,0 +1,216 @@
+//! Finds out whether etcd's files in a data directory hold anything that kvtool's data lacks.
+
+use super::{APPLIED, LOG, MEMBER, PROGRESS, TAKEN_OVER, meta_number, restored};
+use crate::bolt::Database;
+use crate::error::Error;
+use crate::store::local::{ETCD_DATABASE, FORMAT, TAKEOVER_DIR};
+use anyhow::{Context, Result, anyhow};
+use aws_lc_rs::digest::{Digest, SHA256, digest};
+use serde::{Deserialize, Serialize};
+use std::fs::{self, File};
+use std::io::{self, ErrorKind, Read, Write};
+use std::os::unix::fs::FileExt;
+use std::path::{Path, PathBuf};
+
+/// The file that marks a restored keyspace. It contains the [restore ID](restore_id) and, if the
+/// keyspace replaces an etcd, the digest of that etcd's database when the restore began.
+pub(super) const RESTORED: &str = "RESTORED";
+/// Covers the two meta pages of etcd's database, one of which changes with every write transaction.
+/// Pages have the machine's page size, at most 64 KiB.
+const HEAD_BYTES: u64 = 128 << 10;
+
+/// How etcd's files relate to kvtool's data in the same data directory.
+pub(super) enum Neighbor {
+    /// There is no etcd database.
+    Absent,
+    /// kvtool's data was copied from these files, or was restored to replace them.
+    Copied,
+    /// The files may be those that were taken over, or another restore that resembles them.
+    Uncertain,
+    /// etcd has run since, or its files were replaced or never taken over.
+    Different,
+}
+
+/// Returns the directory of kvtool's data in the data directory `given`, if there is any.
+pub(super) fn store_in(given: &Path) -> Option<PathBuf> {
+    let mut places = [given.join(TAKEOVER_DIR), given.to_owned()].into_iter();
+    places.find(|place| place.join(FORMAT).is_file())
+}
+
+/// Returns whether kvtool's directory `own` has taken the place of an etcd.
+pub(super) fn was_taken_over(own: &Path) -> bool {
+    own.join(PROGRESS).is_file() || own.join(TAKEN_OVER).is_file()
+}
+
+/// Compares etcd's files in `given` with kvtool's data in `store`, which is that directory or its
+/// subdirectory.
+pub(super) fn neighbor(given: &Path, store: &Path) -> Result<Neighbor> {
+    let compare = || -> Result<_> {
+        let database = match fs::metadata(given.join(ETCD_DATABASE)) {
+            Err(error)
+                if matches!(error.kind(), ErrorKind::NotFound | ErrorKind::NotADirectory) =>
+            {
+                return Ok(Neighbor::Absent);
+            }
+            database => database?,
+        };
+        if store == given {
+            return Ok(Neighbor::Different);
+        }
+        let path = store.join(PROGRESS);
+        let note = match fs::read(&path) {
+            // etcd's files were moved aside, or a snapshot was restored next to them.
+            Err(error) if error.kind() == ErrorKind::NotFound => {
+                return Ok(
+                    match store.join(TAKEN_OVER).exists() || has_written_since(store)? {
+                        true => Neighbor::Different,
+                        false => Neighbor::Copied,
+                    },
+                );
+            }
+            note => note.with_context(|| format!("cannot read {}", path.display()))?,
+        };
+        let then: Progress = serde_json::from_slice(&note)
+            .with_context(|| format!("{} is corrupt", path.display()))?;
+        if then.has_advanced(given)? {
+            return Ok(Neighbor::Different);
+        }
+        // All restores for the same members have the same position, so only the time tells them
+        // apart. Copying the whole directory can change it too.
+        let is_newer = database.modified()? > fs::metadata(&path)?.modified()?;
+        let log = given.join(LOG).join(&then.log);
+        Ok(match is_newer && restored::is_in(given, log.parent()) {
+            true => Neighbor::Uncertain,
+            false => Neighbor::Copied,
+        })
+    };
+    compare().with_context(|| format!("cannot inspect the etcd in {}", given.display()))
+}
+
+/// Returns the error for etcd files in `given` that may differ from kvtool's data in `store`.
+pub(super) fn conflict(given: &Path, store: &Path) -> anyhow::Error {
+    let member = given.join(MEMBER);
+    let (etcd, ours, member) = (given.display(), store.display(), member.display());
+    match store == given {
+        true => anyhow!(
+            "{etcd} contains both kvtool data and etcd data: move {member} away to keep kvtool's \
+             data, or move everything else in {etcd} away to take over etcd's data"
+        ),
+        false => anyhow!(
+            "the etcd in {etcd} has run since {ours} was created, or was restored or never \
+             taken over, so its data may be missing there. Stop it, then move {ours} away to \
+             take over its current data, or move {member} away to continue without that data"
+        ),
+    }
+}
+
+/// Fails if etcd's files next to the data in `store` may hold other data, which the server would
+/// ignore. Warns if they are merely outdated.
+pub(crate) fn check_beside(store: &Path) -> Result<()> {
+    if !store.join(FORMAT).is_file() {
+        return Ok(());
+    }
+    let is_below = store.ends_with(TAKEOVER_DIR) && was_taken_over(store);
+    let given = store.parent().filter(|_| is_below).unwrap_or(store);
+    match neighbor(given, store)? {
+        Neighbor::Absent => {}
+        Neighbor::Copied => tracing::warn!(
+            directory = %given.join(MEMBER).display(),
+            "etcd's files lack all writes since the takeover: move them away, so that no backup \
+             job copies them"
+        ),
+        Neighbor::Uncertain | Neighbor::Different => return Err(conflict(given, store)),
+    }
+    Ok(())
+}
+
+/// Returns a digest of the etcd database next to `own` that changes with every write, or `None` if
+/// there is no database. The file is not parsed, because its corruption may be the reason for a
+/// restore.
+pub(crate) fn etcd_digest(own: &Path) -> io::Result<Option<Digest>> {
+    let database = match File::open(own.with_file_name(ETCD_DATABASE)) {
+        Err(error) if matches!(error.kind(), ErrorKind::NotFound | ErrorKind::NotADirectory) => {
+            return Ok(None);
+        }
+        database => database?,
+    };
+    let mut head = Vec::new();
+    database.take(HEAD_BYTES).read_to_end(&mut head)?;
+    Ok(Some(digest(&SHA256, &head)))
+}
+
+/// Marks `own` as restored from a snapshot. `etcd` is the [digest](etcd_digest) of the adjacent
+/// etcd database when the restore began, if there is one. Without this marker, the data is not
+/// served in place of that etcd.
+pub(crate) fn mark_restored(own: &Path, etcd: Option<&Digest>) -> io::Result<()> {
+    let mut note = File::create(own.join(RESTORED))?;
+    note.write_all(&rand::random::<u64>().to_be_bytes())?;
+    if let Some(etcd) = etcd {
+        note.write_all(etcd.as_ref())?;
+    }
+    note.sync_all()?;
+    File::open(own)?.sync_all()
+}
+
+/// Returns an ID that is unique to each restore, even of the same snapshot, or `None` if the
+/// directory was not restored. Markers from older versions contain only the digest, or nothing.
+pub(crate) fn restore_id(own: &Path) -> Result<Option<u64>> {
+    match fs::read(own.join(RESTORED)) {
+        Err(error) if matches!(error.kind(), ErrorKind::NotFound | ErrorKind::NotADirectory) => {
+            Ok(None)
+        }
+        note => {
+            let context = || format!("cannot open the data directory {}", own.display());
+            let note = note.with_context(context)?;
+            let id = note.first_chunk().map(|id| u64::from_be_bytes(*id));
+            Ok(Some(id.unwrap_or_default()))
+        }
+    }
+}
+
+/// Returns whether the etcd next to `own` has written to its database, as it does on every start,
+/// since the restore. Also returns true if there is an etcd but no restore.
+fn has_written_since(own: &Path) -> Result<bool> {
+    let Some(etcd) = etcd_digest(own)? else {
+        return Ok(false);
+    };
+    match fs::read(own.join(RESTORED)) {
+        Err(error) if error.kind() == ErrorKind::NotFound => Ok(true),
+        note => Ok(!note?.ends_with(etcd.as_ref())),
+    }
+}
+
+/// The position of an etcd in its database and WAL.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct Progress {
+    /// The index of the last entry applied to the database.
+    pub(super) applied: u64,
+    /// The newest WAL file, as an absolute path if it is elsewhere. `log_bytes` is its written
+    /// length.
+    pub(super) log: String,
+    pub(super) log_bytes: u64,
+}
+
+impl Progress {
+    /// Returns whether the etcd in `given` has written anything since this position. On every
+    /// start, etcd appends to its WAL before serving, while the database may be updated later.
+    pub(super) fn has_advanced(&self, given: &Path) -> Result<bool> {
+        let file = match File::open(given.join(ETCD_DATABASE)) {
+            // The database was deleted to free space, or moved to continue without it.
+            Err(error) if error.kind() == ErrorKind::NotFound => return Ok(false),
+            file => file?,
+        };
+        let mut next = [0; 8];
+        let log = File::open(given.join(LOG).join(&self.log));
+        match log.and_then(|log| log.read_exact_at(&mut next, self.log_bytes)) {
+            Ok(()) if next != [0; 8] => return Ok(true),
+            Ok(()) => {}
+            Err(error) if error.kind() == ErrorKind::UnexpectedEof => {}
+            Err(error) if error.kind() == ErrorKind::NotFound => {}
+            Err(error) => return Err(error.into()),
+        }
+        let bytes = file.metadata()?.len();
+        let database = Database::open(file, bytes).map_err(Error::from)?;
+        Ok(meta_number(&database, APPLIED)? != self.applied)
+    }
+}

@@ -1,0 +1,191 @@
+//! Moves data that is no longer served out of the way. Nothing is deleted.
+//!
+//! etcd's runbooks and backup jobs work on the subdirectory `member`. After a takeover, its files
+//! are moved aside, so that a job fails instead of copying an outdated database. kvtool's data is
+//! moved aside when a runbook has replaced or removed the member.
+
+use super::neighbor::{RESTORED, store_in, was_taken_over};
+use super::{MEMBER, PROGRESS, TAKEN_OVER};
+use crate::server::member::awaited_id;
+use crate::server::settings::ClusterConfig;
+use crate::store::StoreError;
+use crate::store::local::{ETCD_DATABASE, FORMAT, LOCK, TAKEOVER_DIR, make_directory};
+use crate::store::raft::Raft;
+use anyhow::{Context, Result, bail};
+use std::fs::{self, File, TryLockError};
+use std::io::{self, ErrorKind};
+use std::path::{Path, PathBuf};
+
+/// The new name of etcd's `member` directory.
+const RETIRED: &str = "member.before-kvtool";
+/// The directory that kvtool's replaced data is moved to.
+const REPLACED: &str = "kvtool.replaced";
+/// A regular file where etcd needs a directory. Without it, etcd would start with no keys.
+const PLACEHOLDER: &str = "member/snap";
+const PLACEHOLDER_TEXT: &str = "\
+kvtool has taken over this data directory, and keeps its data in the subdirectory `kvtool`.
+Back it up with `etcdctl snapshot save`.
+
+This file keeps etcd from starting here with an empty keyspace. To return to etcd with the current
+data, restore a snapshot with etcdutl. To return to the data from before the takeover, replace the
+directory `member` with `member.before-kvtool`.
+";
+
+/// The entries of a store that shares the data directory with other files. The store counts as
+/// present until `FORMAT` is moved.
+const STORE_ENTRIES: [&str; 9] = [
+    "data",
+    "log",
+    "ACKNOWLEDGED",
+    "ALREADY_STARTED",
+    "FORKED",
+    "ROLLED_BACK",
+    RESTORED,
+    FORMAT,
+    LOCK,
+];
+
+/// Returns whether `member` in the data directory `given` stands for kvtool's data.
+pub(super) fn has_placeholder(given: &Path) -> bool {
+    given.join(PLACEHOLDER).is_file()
+}
+
+/// Returns the path to which etcd's files in `given` will be moved.
+pub(super) fn retired_path(given: &Path) -> PathBuf {
+    unused_path(given, RETIRED)
+}
+
+/// Returns `name` in `directory`, with a number appended if that exists.
+fn unused_path(directory: &Path, name: &str) -> PathBuf {
+    let (mut path, mut number) = (directory.join(name), 1);
+    while path.symlink_metadata().is_ok() {
+        number += 1;
+        path = directory.join(format!("{name}.{number}"));
+    }
+    path
+}
+
+/// Moves etcd's files in `given` aside, and leaves a placeholder. The subdirectory `kvtool` must
+/// have taken their place. A failure is only logged, because `member` may be a mount point.
+pub(super) fn retire_etcd(given: &Path) {
+    if let Err(error) = try_retire_etcd(given) {
+        let directory = given.join(MEMBER);
+        tracing::warn!(%error, directory = %directory.display(), "cannot move etcd's outdated files aside");
+    }
+}
+
+fn try_retire_etcd(given: &Path) -> io::Result<()> {
+    let (own, member) = (given.join(TAKEOVER_DIR), given.join(MEMBER));
+    if given.join(ETCD_DATABASE).is_file() {
+        let kept = retired_path(given);
+        fs::rename(&member, &kept)?;
+        File::open(given)?.sync_all()?;
+        tracing::warn!(
+            kept = %kept.display(),
+            "moved etcd's files aside, because they get no more writes; backup jobs must use \
+             `etcdctl snapshot save`"
+        );
+    } else if was_taken_over(&own) && member.symlink_metadata().is_err() {
+        tracing::warn!(
+            removed = %member.display(),
+            kept = %own.display(),
+            "etcd's member directory was removed, but the keyspace is not in it and is still \
+             served; to start without the keyspace, empty the whole data directory"
+        );
+    } else {
+        return Ok(());
+    }
+    File::create(own.join(TAKEN_OVER))?;
+    ignore_missing(fs::remove_file(own.join(PROGRESS)))?;
+    File::open(&own)?.sync_all()?;
+    fs::create_dir(&member)?;
+    fs::write(given.join(PLACEHOLDER), PLACEHOLDER_TEXT)?;
+    File::open(&member)?.sync_all()?;
+    File::open(given)?.sync_all()
+}
+
+fn ignore_missing(result: io::Result<()>) -> io::Result<()> {
+    match result {
+        Err(error) if error.kind() == ErrorKind::NotFound => Ok(()),
+        result => result,
+    }
+}
+
+/// A store that is about to be replaced. Its lock keeps servers from opening it.
+pub(super) struct Replaced {
+    store: PathBuf,
+    _lock: File,
+}
+
+impl Replaced {
+    pub(super) fn lock(store: PathBuf) -> Result<Self> {
+        let context = || format!("cannot lock {}", store.display());
+        let lock = File::create(store.join(LOCK)).with_context(context)?;
+        match lock.try_lock() {
+            Err(TryLockError::WouldBlock) => {
+                bail!(
+                    "another kvtool process is using {}: stop it",
+                    store.display()
+                )
+            }
+            locked => locked.with_context(context)?,
+        }
+        Ok(Self { store, _lock: lock })
+    }
+
+    /// Moves the store to a new subdirectory of the data directory `given`, and logs `reason`.
+    pub(super) fn set_aside(self, given: &Path, reason: &str) -> Result<()> {
+        let kept = unused_path(given, REPLACED);
+        let moving = || {
+            if self.store == given {
+                make_directory(&kept).map_err(io::Error::other)?;
+                for name in STORE_ENTRIES {
+                    ignore_missing(fs::rename(given.join(name), kept.join(name)))?;
+                }
+            } else {
+                fs::rename(&self.store, &kept)?;
+            }
+            File::open(&kept)?.sync_all()?;
+            File::open(given)?.sync_all()
+        };
+        moving()
+            .with_context(|| format!("{reason}, but {} cannot be moved", self.store.display()))?;
+        tracing::warn!(
+            kept = %kept.display(),
+            reason,
+            "moved the previous data aside; delete it when it is no longer needed"
+        );
+        Ok(())
+    }
+}
+
+/// Moves the data in `given` aside if the member `name` was removed and added again.
+///
+/// etcd's runbook deletes `member` between these steps, which does not reach kvtool's data. The
+/// data is therefore given up if there is nothing in `member`, and the cluster waits for a new
+/// member at this member's peer URLs.
+pub(crate) async fn make_way_to_rejoin(
+    given: &Path,
+    name: &str,
+    config: &ClusterConfig,
+) -> Result<()> {
+    let is_kept = has_placeholder(given) || given.join(ETCD_DATABASE).exists();
+    let store = store_in(given).filter(|store| config.joins && !is_kept && Raft::is_member(store));
+    let Some(store) = store else {
+        return Ok(());
+    };
+    let Some(awaited) = awaited_id(name, config).await else {
+        return Ok(());
+    };
+    let replaced = Replaced::lock(store)?;
+    match Raft::id_in(&replaced.store) {
+        // This member has joined, but stopped before it could announce itself.
+        Ok(Some(id)) if id == awaited => Ok(()),
+        // A corrupt log is a common reason to add a member again.
+        Ok(_) | Err(StoreError::Unreadable(_)) => {
+            replaced.set_aside(given, "this member was added to its cluster again")
+        }
+        // The server reports the error when it opens the directory.
+        Err(_) => Ok(()),
+    }
+}

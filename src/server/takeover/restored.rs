@@ -1,0 +1,103 @@
+//! Recognizes a directory that `etcdutl snapshot restore` has written and no cluster has used.
+//!
+//! Such a directory is complete even if it is one of several members, so each member can take over
+//! its own and they form the cluster that the restore describes.
+
+use super::wal::Log;
+use super::{APPLIED, KEYS, LOG, META, meta_number};
+use crate::bolt::Database;
+use crate::error::Error;
+use crate::store::local::ETCD_DATABASE;
+use crate::store::raft::{Member, Members, cluster_id};
+use anyhow::{Context, Result};
+use aws_lc_rs::digest;
+use serde::Deserialize;
+use std::fs::File;
+use std::path::Path;
+use std::sync::Arc;
+
+/// The buckets that hold the keyspace. Of [`META`], only the compaction revisions belong to it.
+const BUCKETS: [&str; 7] = [
+    "alarm",
+    "auth",
+    "authRoles",
+    "authUsers",
+    KEYS,
+    "lease",
+    META,
+];
+
+/// A member, as etcd describes it in a membership change.
+#[derive(Deserialize)]
+struct Attributes {
+    name: String,
+    #[serde(rename = "peerURLs")]
+    peer_urls: Vec<String>,
+}
+
+/// Returns whether the data directory `given` holds an unused restore. `log` is its WAL directory,
+/// if that is elsewhere.
+pub(super) fn is_in(given: &Path, log: Option<&Path>) -> bool {
+    let check = || -> Result<bool> {
+        let log = Log::read(log.unwrap_or(&given.join(LOG)))?;
+        let file = File::open(given.join(ETCD_DATABASE))?;
+        let bytes = file.metadata()?.len();
+        let database = Database::open(file, bytes)?;
+        Ok(log.is_restored() && meta_number(&database, APPLIED)? == log.last)
+    };
+    check().unwrap_or(false)
+}
+
+/// Returns this member's ID and the membership of a restored cluster. The cluster ID depends on the
+/// data, so members that were restored from different snapshots reject each other.
+pub(super) async fn cluster(
+    database: &Arc<Database>,
+    log: &Log,
+    instance: &str,
+) -> Result<(u64, Members)> {
+    let mut members = Vec::new();
+    for added in &log.initial_members {
+        let attributes = serde_json::from_slice(&added.context);
+        let Attributes { name, peer_urls } = attributes.context("its WAL has an invalid member")?;
+        members.push(Member {
+            id: added.member,
+            name,
+            peer_urls,
+            ..Member::default()
+        });
+    }
+    let ids = || members.iter().map(|member| member.id);
+    let own = ids().find(|id| Some(*id) == log.member);
+    let own = own.context("its WAL does not list its own member")?;
+    let (database, instance) = (database.clone(), instance.to_owned());
+    let reading = tokio::task::spawn_blocking(move || keyspace_digest(&database, &instance));
+    let cluster = cluster_id(ids().chain([reading.await??]));
+    Ok((own, Members::initial(cluster, &members)))
+}
+
+/// Returns a digest of the records that are taken over. The files themselves differ between
+/// members, because bbolt places pages in no fixed order.
+fn keyspace_digest(database: &Database, instance: &str) -> Result<u64, Error> {
+    let mut hash = digest::Context::new(&digest::SHA256);
+    let mut add = |bytes: &[u8]| {
+        hash.update(&(bytes.len() as u64).to_be_bytes());
+        hash.update(bytes);
+    };
+    add(instance.as_bytes());
+    for name in BUCKETS {
+        add(name.as_bytes());
+        let Some(bucket) = database.bucket(name)? else {
+            continue;
+        };
+        bucket.walk::<Error>(|key, value, _| {
+            if name != META || key.ends_with(b"CompactRev") {
+                add(key);
+                add(value);
+            }
+            Ok(())
+        })?;
+    }
+    let hash = hash.finish();
+    let first = hash.as_ref().first_chunk();
+    Ok(first.map_or(0, |first| u64::from_be_bytes(*first)))
+}

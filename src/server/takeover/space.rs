@@ -1,0 +1,82 @@
+//! Checks that a copy of an etcd database fits on the disk and in the quota.
+
+use super::KEYS;
+use crate::bolt::{BoltError, Database};
+use crate::error::Error;
+use crate::mvcc::keyspace::BLOB_THRESHOLD_BYTES;
+use crate::pb::mvccpb::KeyValue;
+use crate::store::Store;
+use crate::store::disk::check_room;
+use crate::store::local::JOURNALS_BYTES;
+use anyhow::{Context, Result, bail};
+use bytes::Bytes;
+use prost::Message;
+use rustix::fs::{StatVfs, statvfs};
+use std::collections::HashMap;
+use std::path::Path;
+use std::sync::Arc;
+
+/// Fails unless the disk of `directory`, which need not exist yet, has space for a copy of
+/// `database`. `file_bytes` is the size of the database file.
+pub(crate) async fn check_space_in(
+    directory: &Path,
+    database: &Arc<Database>,
+    file_bytes: u64,
+) -> Result<()> {
+    let directory = std::path::absolute(directory)?;
+    let found = directory.ancestors().find(|above| above.exists());
+    let (disk, read) = (statvfs(found.unwrap_or(&directory))?, database.clone());
+    // The check may read the whole database, so it runs on a blocking thread.
+    tokio::task::spawn_blocking(move || check_space_for(&read, file_bytes, &disk)).await?
+}
+
+/// Fails unless `disk` has space for a copy of `database`, whose file size is `file_bytes`.
+pub(super) fn check_space_for(database: &Database, file_bytes: u64, disk: &StatVfs) -> Result<()> {
+    // Until the copy is complete, the latest writes are also in the journals.
+    let check = |bytes: u64| check_room(disk, bytes + bytes.min(JOURNALS_BYTES));
+    // Outside the journals, nothing is stored more than twice.
+    if check(2 * file_bytes).is_ok() {
+        return Ok(());
+    }
+    // Much of the file may be free pages, so measure the actual data.
+    let mut bytes = 0;
+    let mut current = HashMap::new();
+    if let Some(keys) = database.bucket(KEYS).map_err(Error::from)? {
+        keys.walk::<Error>(|at, version, _| {
+            bytes += at.len() + version.len();
+            let KeyValue { key, value, .. } =
+                KeyValue::decode(version).map_err(|_| BoltError::Damaged("a key and its value"))?;
+            // The newest version is stored again as the current one, except that both share a large
+            // value.
+            let is_blob = value.len() > BLOB_THRESHOLD_BYTES;
+            current.insert(key, if is_blob { 0 } else { version.len() });
+            Ok(())
+        })?;
+    }
+    bytes += current.values().sum::<usize>();
+    check(bytes as u64)
+        .context("the keys are copied with their history; `etcdctl compaction` reduces its size")
+}
+
+/// Fails if the data already fills the quota, so that the first write would be rejected.
+pub(super) async fn check_quota(store: &Store, quota: u64) -> Result<()> {
+    let measure = async || {
+        let usage = store.usage(&Bytes::new()).await.map_err(Error::from);
+        usage.map(|usage| usage.live_bytes)
+    };
+    let mut used = measure().await?;
+    if used >= quota {
+        // Some of the data may be garbage. If there is no space to reclaim it, it counts as used.
+        let _ = store.reclaim().await;
+        used = measure().await?;
+    }
+    if used >= quota {
+        bail!(
+            "its keys take {used} bytes in kvtool, which stores values of up to \
+             {BLOB_THRESHOLD_BYTES} bytes twice, and the quota is {quota}: start with \
+             --quota-backend-bytes={}",
+            used + quota
+        );
+    }
+    Ok(())
+}
