@@ -1,6 +1,9 @@
 //! The target of a restore or migration: a store that no server has opened yet.
 
+use crate::bolt::Database;
 use crate::error::{Error, UsageError};
+use crate::mvcc::snapshot::{Bump, Restored, restore_with_progress};
+use crate::output::progress;
 use crate::server;
 use crate::server::settings::{Backend, FdbArgs};
 use crate::server::takeover::{etcd_digest, mark_restored};
@@ -13,6 +16,7 @@ use aws_lc_rs::digest::Digest;
 use clap::Args;
 use rustix::fs::statvfs;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
 /// The flags that select the target.
 #[derive(Debug, Args)]
@@ -88,6 +92,13 @@ impl Target {
             directory,
             etcd,
         })
+    }
+
+    /// Restores a snapshot into the instance, and shows a progress bar.
+    pub async fn restore(&self, database: Arc<Database>, bump: Bump) -> Result<Restored> {
+        let bar = progress::sized("restoring");
+        let show = |done, total| progress::advance(&bar, done, total);
+        Ok(restore_with_progress(&self.store, &self.instance, database, bump, show).await?)
     }
 
     /// Fails if the disk is nearly full, because a server on the same disk would stop.

@@ -6,8 +6,8 @@ use crate::cli::{interrupted, interruptible};
 use crate::client::endpoint::ClientArgs;
 use crate::client::{Client, MESSAGE_LIMIT_BYTES};
 use crate::error::{Error, UsageError};
-use crate::mvcc::snapshot::{Bump, Restored, SpaceCheckedFile, has_copy, restore};
-use crate::output::OutputArgs;
+use crate::mvcc::snapshot::{Bump, Restored, SpaceCheckedFile, has_copy};
+use crate::output::{OutputArgs, progress};
 use crate::pb::etcdserverpb::{SnapshotRequest, SnapshotResponse};
 use crate::pb::mvccpb::KeyValue;
 use crate::server::member;
@@ -206,6 +206,7 @@ async fn receive(
     mut blobs: impl Stream<Item = Result<SnapshotResponse, tonic::Status>> + Unpin,
     mut file: impl Write,
 ) -> Result<()> {
+    let bar = progress::sized("downloading");
     while let Some(message) = blobs
         .try_next()
         .await
@@ -213,6 +214,8 @@ async fn receive(
     {
         file.write_all(&message.blob)
             .context("cannot write the snapshot")?;
+        let done = bar.position() + message.blob.len() as u64;
+        progress::advance(&bar, done, done.saturating_add(message.remaining_bytes));
         // Yield, or a stream that is always ready would keep interrupts from being noticed.
         tokio::task::yield_now().await;
     }
@@ -332,7 +335,7 @@ async fn restore_file(
         if let Some(path) = &target.directory {
             check_room(path).await?;
         }
-        let restored = restore(&target.store, &instance, database.clone(), bump).await?;
+        let restored = target.restore(database.clone(), bump).await?;
         let digest = match cluster.is_some() {
             true => Some(digest_of(file, bump, instance).await?),
             false => None,
@@ -438,7 +441,9 @@ fn verify_hash(file: &mut File) -> Result<Option<bool>> {
     let mut hash = digest::Context::new(&digest::SHA256);
     let mut left = length - HASH_BYTES;
     let mut chunk = vec![0; CHUNK_BYTES];
+    let bar = progress::sized("checking the hash");
     while left > 0 {
+        progress::advance(&bar, length - left, length);
         let length = chunk.len().min(usize::try_from(left).unwrap_or(usize::MAX));
         file.read_exact(&mut chunk[..length])?;
         hash.update(&chunk[..length]);

@@ -64,6 +64,17 @@ pub async fn restore(
     database: Arc<Database>,
     bump: Bump,
 ) -> Result<Restored> {
+    restore_with_progress(store, name, database, bump, |_, _| {}).await
+}
+
+/// Like [`restore`], but calls `progress` with the bytes of changes restored and their total.
+pub(crate) async fn restore_with_progress(
+    store: &Store,
+    name: &str,
+    database: Arc<Database>,
+    bump: Bump,
+    progress: impl Fn(u64, u64),
+) -> Result<Restored> {
     for required in [bucket::KEY, bucket::META] {
         if database.bucket(required)?.is_none() {
             return Err(corrupt_file("the key or meta bucket is missing"));
@@ -85,13 +96,16 @@ pub async fn restore(
         check_roles(&file, limits.value_bytes)?;
         check_keys(&file, &within, limits.key_bytes)
     });
-    checking.await.unwrap_or(Err(Error::Stopped))?;
+    let total_bytes = checking.await.unwrap_or(Err(Error::Stopped))?;
     let mut loader = KeyspaceLoader::new(store, &layout, None);
     loader.commit().await?;
     let records = |bucket| read(&database, bucket);
 
     let mut changes = records(bucket::KEY);
+    let mut done_bytes = 0;
     while let Some((at, value)) = changes.next().await? {
+        done_bytes += value.len() as u64;
+        progress(done_bytes, total_bytes);
         let (at, is_deletion) = revision(&at).ok_or(corrupt_file("invalid revision"))?;
         let stored =
             KeyValue::decode(value).map_err(|_| corrupt_file("invalid key-value record"))?;
@@ -203,16 +217,19 @@ pub fn check_roles(database: &Database, max: usize) -> Result<()> {
 }
 
 /// Rejects a file with a key, even a deleted one, that is too long for the store to write and
-/// delete.
-fn check_keys(database: &Database, layout: &Layout, key_bytes_max: usize) -> Result<()> {
+/// delete. Returns the size of all changes.
+fn check_keys(database: &Database, layout: &Layout, key_bytes_max: usize) -> Result<u64> {
     let Some(changes) = database.bucket(bucket::KEY)? else {
-        return Ok(());
+        return Ok(0);
     };
+    let mut bytes = 0;
     changes.walk::<Error>(|_, value, _| {
+        bytes += value.len() as u64;
         let KeyValue { key, .. } =
             KeyValue::decode(value).map_err(|_| corrupt_file("invalid key-value record"))?;
         check_key(&key, layout, key_bytes_max)
-    })
+    })?;
+    Ok(bytes)
 }
 
 /// Rejects a key that is too long for the store.
