@@ -1,6 +1,10 @@
 //! Tests `kvtool migrate`: the destination matches the source at every revision, including writes
 //! made during the copy.
 
+mod follow;
+mod front;
+mod listing;
+
 use crate::snapshots::{WRITES, assert_same, describe_keyspace, fill, run, text, write};
 use crate::support::client::Client;
 use crate::support::cluster::Cluster;

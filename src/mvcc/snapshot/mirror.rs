@@ -4,6 +4,8 @@
 //! a server opens it. That server then takes it over, even during a write; see
 //! [`initialize_restored`](super::initialize_restored).
 
+mod contents;
+
 use super::corrupt_file;
 use super::loader::KeyspaceLoader;
 use super::restore::{check_key, check_roles, rules};
@@ -27,7 +29,7 @@ use std::time::Duration;
 const KEYS_AT_ONCE: usize = 256;
 
 /// The placeholder TTL of a lease until it is fetched from the source.
-const UNKNOWN_LEASE_SECONDS: i64 = 60;
+pub(crate) const UNKNOWN_LEASE_SECONDS: i64 = 60;
 
 /// A running restore writes at least this often.
 const RESTORE_ACTIVITY_WINDOW: Duration = Duration::from_secs(10);
@@ -101,21 +103,9 @@ impl<'a> Mirror<'a> {
     /// fails.
     pub async fn open(store: &'a Store, layout: &'a Layout, source: u64) -> Result<Self> {
         let (view, state) = lookup::open_view(store, layout, Consistency::Linearizable).await?;
-        if !identity::awaits_first_open(&view, layout).await? {
-            return Err(refused(
-                "a server has opened this keyspace and may have written to it, so it cannot \
-                 be copied into: use a new data directory or another --instance",
-            ));
-        }
+        check_resumable(&view, layout, source).await?;
         let key = layout.meta(identity::META_SOURCE);
-        let known = view.get(&key).await?;
         let source = Bytes::copy_from_slice(&source.to_be_bytes());
-        if known.as_ref().is_some_and(|known| *known != source) {
-            return Err(refused(
-                "this keyspace is a copy of another cluster: use a new data directory or \
-                 another --instance",
-            ));
-        }
         let leases = lease::all(&view, layout).await?;
         let mut mirror = Self {
             store,
@@ -267,6 +257,13 @@ impl<'a> Mirror<'a> {
         self.end(at.main).await
     }
 
+    /// Advances to `revision` without changes. The history up to it counts as compacted, because
+    /// every retained revision must have a change.
+    pub(crate) async fn skip_to(&mut self, revision: i64) -> Result<()> {
+        self.state.compacted = revision;
+        self.end(revision).await
+    }
+
     /// Loads the versions that these events replace.
     async fn load_replaced(&mut self, events: &[Event]) -> Result<()> {
         let keys = events
@@ -363,6 +360,40 @@ impl<'a> Mirror<'a> {
         self.state.batch = self.loader.next_batch();
         self.loader.end(&self.state).await
     }
+}
+
+/// Returns the revision of the copy named `name`, or `None` if there is no complete copy. It writes
+/// nothing, and fails if [`Mirror::open`] would refuse the copy.
+pub(crate) async fn copied_revision(store: &Store, name: &str, source: u64) -> Result<Option<i64>> {
+    let Some(prefix) = store.find_instance(name).await? else {
+        return Ok(None);
+    };
+    let layout = Layout::new(prefix);
+    let view = store.view(Consistency::Linearizable).await?;
+    let state = view.get(&layout.state()).await?;
+    if state.is_none() || identity::is_unfinished(&view, &layout).await? {
+        return Ok(None);
+    }
+    check_resumable(&view, &layout, source).await?;
+    Ok(Some(lookup::decode_state(state)?.revision))
+}
+
+/// Fails unless the keyspace may receive more changes from the cluster `source`.
+async fn check_resumable(view: &View, layout: &Layout, source: u64) -> Result<()> {
+    if !identity::awaits_first_open(view, layout).await? {
+        return Err(refused(
+            "a server has opened this keyspace and may have written to it, so it cannot \
+             be copied into: use a new data directory or another --instance",
+        ));
+    }
+    let known = view.get(&layout.meta(identity::META_SOURCE)).await?;
+    if known.is_some_and(|known| known[..] != source.to_be_bytes()) {
+        return Err(refused(
+            "this keyspace is a copy of another cluster: use a new data directory or \
+             another --instance",
+        ));
+    }
+    Ok(())
 }
 
 fn refused(message: &'static str) -> Error {

@@ -5,6 +5,7 @@
 //! deleted yet is included, and the server that opens the file deletes it.
 
 pub(crate) mod first_open;
+mod listing;
 mod loader;
 mod mirror;
 pub(crate) mod reader;
@@ -12,7 +13,10 @@ mod restore;
 mod save;
 
 pub use first_open::initialize_restored;
+pub(crate) use listing::Listing;
 pub use mirror::{Lease, Mirror, has_copy};
+pub(crate) use mirror::{UNKNOWN_LEASE_SECONDS, copied_revision};
+pub(crate) use restore::restore_with_progress;
 pub use restore::{Bump, Restored, restore};
 pub use save::{SnapshotMeta, SpaceCheckedFile, save};
 

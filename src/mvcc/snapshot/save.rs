@@ -290,7 +290,7 @@ fn write_error(error: &io::Error) -> Error {
 }
 
 /// Encodes a revision as an etcd revision key.
-fn revision_key(main: i64, sub: u32, is_deletion: bool) -> Vec<u8> {
+pub(super) fn revision_key(main: i64, sub: u32, is_deletion: bool) -> Vec<u8> {
     let mut key = main.to_be_bytes().to_vec();
     key.push(b'_');
     key.extend(i64::from(sub).to_be_bytes());

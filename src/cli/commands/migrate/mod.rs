@@ -1,68 +1,91 @@
 //! `kvtool migrate`: copies the keyspace of a running server to another backend.
+//!
+//! - `source` reads the server, and `kine` handles the ways in which kine differs from etcd.
+//! - `feed` applies watch events to the copy, and `follow` does so until the cut-over.
+//! - `unversioned` copies leases, alarms, users and roles.
+//! - `verify` compares both sides, and `plan` is the dry run.
+
+mod feed;
+mod follow;
+mod kine;
+mod plan;
+mod source;
+mod unversioned;
+mod verify;
 
 use super::restore_target::{Target, TargetArgs};
-use super::snapshot::{REMOVAL_GRACE, corrupt, database, download};
-use crate::bolt::Database;
-use crate::cli::interrupted;
+use super::snapshot::REMOVAL_GRACE;
+use crate::cli::{interrupted, interruptible};
+use crate::client::Dialer;
 use crate::client::endpoint::ClientArgs;
-use crate::client::scan::KeyRange;
-use crate::client::watch::{RangeWatch, Step};
-use crate::client::{Client, Dialer, header, is_compacted, is_too_many};
 use crate::error::Error;
 use crate::mvcc::keyspace::Layout;
-use crate::mvcc::snapshot::{Bump, Lease, Mirror, has_copy, restore};
+use crate::mvcc::snapshot::{Bump, Mirror, UNKNOWN_LEASE_SECONDS, has_copy};
 use crate::output::{OutputArgs, progress};
-use crate::pb::etcdserverpb::{
-    AlarmRequest, AuthStatusRequest, HashKvRequest, LeaseLeasesRequest, LeaseStatus,
-    LeaseTimeToLiveRequest, ResponseHeader,
-};
-use crate::pb::mvccpb::Event;
 use crate::server::takeover::check_space_in;
 use anyhow::{Context, Result, bail};
 use clap::Args;
-use futures_util::{StreamExt, TryStreamExt, stream};
+use feed::{HistoryGone, catch_up};
+use follow::{CutOver, follow};
 use serde::Serialize;
+use source::{Snapshot, Source};
 use std::cell::Cell;
-use std::cmp::Ordering;
-use std::collections::HashMap;
-use std::sync::Arc;
-use std::time::{Duration, Instant};
-use tokio::time::sleep;
-use tonic::Code;
+use std::time::Duration;
+use unversioned::{copy_leases, copy_users};
+use verify::Comparison;
 
-/// The number of concurrent lease requests.
-const LEASES_AT_ONCE: usize = 64;
-/// The delay after a "too many requests" error.
-const BUSY_PAUSE: Duration = Duration::from_secs(1);
-/// How long the source may report that it is caught up without sending the missing events. etcd
-/// before 3.5.8 reports progress too early, and may still have a lot to read.
-const SILENCE_MAX: Duration = Duration::from_secs(300);
+/// How often `--anew` starts over in one run.
+const RESTARTS_MAX: usize = 3;
 
-/// Copy a running etcd or kvtool to another backend
+/// Copy a running etcd, kine or kvtool to another backend
 ///
 /// The source keeps serving. The copy includes revisions, history, leases, users and roles, but not
 /// cluster members. Running the command again copies only the new writes.
 ///
-/// To migrate, run it once under normal load, stop all writers, run it again, and start a server on
-/// the target. Once a server has opened the target, nothing more can be copied to it.
+/// To migrate, start it with --follow under normal load. When the lag is small, stop all writers,
+/// press Ctrl-C, and start a server on the target. Once a server has opened the target, nothing
+/// more can be copied to it.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
-  kvtool migrate --endpoints http://10.0.0.5:2379 --data-dir /var/lib/kvtool
+  kvtool migrate --endpoints http://10.0.0.5:2379 --data-dir /var/lib/kvtool --dry-run
+  kvtool migrate --endpoints http://10.0.0.5:2379 --data-dir /var/lib/kvtool --follow
   kvtool migrate --endpoints http://10.0.0.5:2379 --store fdb --instance prod
+  kvtool migrate --endpoints unix:///var/lib/rancher/k3s/server/kine.sock \\
+      --data-dir /var/lib/kvtool --follow --until-quiet 10s
 
 The first run starts from a snapshot, so the target must not already have an instance of that name.
-Later writes are read from the source's history, so keep that history until the last run:
-kube-apiserver compacts it every five minutes (--etcd-compaction-interval). Each run finishes by
-comparing the hashes of both sides. For FoundationDB, the snapshot is stored temporarily in TMPDIR.
+Later writes are read from the source's history. Without --follow, keep that history until the last
+run: kube-apiserver compacts it every five minutes (--etcd-compaction-interval). Each run finishes
+by comparing both sides. For FoundationDB, the snapshot is stored temporarily in TMPDIR.
+
+From a source without snapshots, such as kine, the first run copies the live keys with their
+revisions. Earlier history, users and roles are not copied.
 
 JSON and YAML fields:
   revision (of the copy), source_revision, changes (copied by this run), leases, compared (false
-  if the check was skipped, or if the source has no comparable hash until its next write)")]
+  if the check was skipped, or if the source has compacted the copy's revision), comparison (hashes,
+  keys or null), warnings
+  With --dry-run: dry_run, endpoint, method (snapshot, listing or changes), revision (null without
+  a copy), source_revision, keys, leases (null if unknown), source_bytes, free_bytes")]
 pub struct MigrateArgs {
-    /// Do not compare hashes after copying
+    /// Stay caught up until the cut-over, and show the lag
     ///
-    /// Hashing reads all data on both sides, and etcd accepts no writes during that time.
+    /// The source may go on compacting, and may restart. While the command is following, SIGINT or
+    /// SIGTERM starts the cut-over: it copies the last changes, compares both sides and exits. The
+    /// exit code is 0 only if the source had no further writes. A second signal interrupts it.
+    #[arg(long)]
+    follow: bool,
+    /// Cut over when the source has had no writes for this long
+    #[arg(long, value_name = "DURATION", requires = "follow", value_parser = crate::units::duration::parse)]
+    until_quiet: Option<Duration>,
+    /// Check both sides and show what would be copied
+    #[arg(long)]
+    dry_run: bool,
+    /// Do not compare both sides after copying
+    ///
+    /// Hashing reads all data on both sides, and etcd accepts no writes during that time. If the
+    /// source has no comparable hash, all keys are compared instead.
     #[arg(long)]
     skip_hash_check: bool,
     /// Start over if the needed history was compacted
@@ -79,18 +102,6 @@ pub struct MigrateArgs {
     client: ClientArgs,
 }
 
-/// The source has compacted revisions that the copy lacks.
-#[derive(Debug, thiserror::Error)]
-#[error(
-    "the server has compacted its history up to revision {compacted}, but the copy is at \
-     revision {has}: rerun with --anew, and keep more history until the next run \
-     (--auto-compaction-retention, or kube-apiserver's --etcd-compaction-interval)"
-)]
-struct HistoryGone {
-    compacted: i64,
-    has: i64,
-}
-
 #[derive(Debug, Serialize)]
 struct Report {
     revision: i64,
@@ -98,40 +109,178 @@ struct Report {
     changes: usize,
     leases: usize,
     compared: bool,
+    comparison: Option<Comparison>,
+    warnings: Vec<String>,
+}
+
+/// One run of the command.
+struct Migration<'a> {
+    source: Source<'a>,
+    target: &'a Target,
+    /// The end of `--follow`, if that flag is set.
+    cut_over: Option<&'a CutOver>,
+    compare: bool,
+    anew: bool,
 }
 
 pub(crate) async fn run(args: MigrateArgs) -> Result<()> {
     let dialer = Dialer::new(&args.client)?;
     let (backend, instance) = args.target.backend()?;
-    let mut source = dialer.connect().await?;
-    // Fail early on a learner, which serves snapshots but nothing else.
-    newest(&mut source).await?;
+    let mut source = Source::connect(&dialer).await?;
+    if args.dry_run {
+        return interruptible(async {
+            let plan = plan::make(&mut source, backend, instance, args.anew).await?;
+            args.output.print(&plan, plan::draw)
+        })
+        .await;
+    }
     let target = Target::open(backend, instance).await?;
+    let cut_over = args.follow.then(|| CutOver::new(args.until_quiet));
+    let mut migration = Migration {
+        source,
+        target: &target,
+        cut_over: cut_over.as_ref(),
+        compare: !args.skip_hash_check,
+        anew: args.anew,
+    };
     // A complete copy is kept even if a later step fails.
     let is_complete = Cell::new(false);
     let copying = async {
-        let begun = begin(&source, &target).await;
-        let begun = begun.context("nothing was copied")?;
+        let restored = migration.begin().await.context("nothing was copied")?;
         is_complete.set(true);
-        let compare = !args.skip_hash_check;
-        match sync_changes(&dialer, &source, &target, begun, compare).await {
-            Err(error) if args.anew && error.is::<HistoryGone>() => {
-                let begun = restart_from_snapshot(&dialer, &source, &target).await?;
-                sync_changes(&dialer, &source, &target, Some(begun), compare).await
-            }
-            copied => copied,
-        }
+        migration.complete(restored).await
     };
-    let what = format!("copying {}", source.url());
+    let interruption = async {
+        if let Some(cut_over) = &cut_over {
+            cut_over.listen().await?;
+        }
+        interrupted::<Report>(REMOVAL_GRACE).await
+    };
     let copied = tokio::select! {
         biased;
-        result = interrupted(REMOVAL_GRACE) => result,
-        copied = progress::waiting(what, &source, copying) => copied,
+        result = interruption => result,
+        copied = copying => copied,
     };
     let closed = target.close(is_complete.get()).await;
     let report = copied?;
     closed?;
-    args.output.print(&report, draw)
+    args.output.print(&report, draw)?;
+    if args.follow && report.source_revision > report.revision {
+        bail!("the cut-over is incomplete: stop all writers and run the command again");
+    }
+    Ok(())
+}
+
+impl Migration<'_> {
+    /// Restores a snapshot of the source unless a copy already exists. Returns the number of
+    /// changes restored.
+    async fn begin(&mut self) -> Result<Option<usize>> {
+        if has_copy(&self.target.store, &self.target.instance).await? {
+            return Ok(None);
+        }
+        let snapshot = self.source.snapshot(&self.target.temp_dir).await?;
+        self.restore(snapshot).await.map(Some)
+    }
+
+    /// Copies the changes since the snapshot or the previous run, starting over if `--anew` allows.
+    async fn complete(&mut self, mut restored: Option<usize>) -> Result<Report> {
+        for _ in 0..RESTARTS_MAX {
+            match self.copy_changes(restored).await {
+                Err(error) if self.anew && error.is::<HistoryGone>() => {
+                    if self.cut_over.is_some() {
+                        progress::note("the needed history was compacted; starting over");
+                    }
+                    restored = Some(self.start_over().await?);
+                }
+                copied => return copied,
+            }
+        }
+        self.copy_changes(restored).await
+    }
+
+    /// Replaces a copy that no server has opened with a new snapshot.
+    async fn start_over(&mut self) -> Result<usize> {
+        self.source.reconnect().await?;
+        // Download first, so that the old copy survives if the download fails.
+        let snapshot = self.source.snapshot(&self.target.temp_dir).await?;
+        let (store, layout) = (&self.target.store, layout_of(self.target).await?);
+        let mut former = Mirror::open(store, &layout, self.source.cluster).await?;
+        former.abandon().await?;
+        has_copy(store, &self.target.instance).await?;
+        self.restore(snapshot).await
+    }
+
+    /// Restores a snapshot and returns the number of changes in it.
+    async fn restore(&self, (database, bytes): Snapshot) -> Result<usize> {
+        if let Some(path) = &self.target.directory {
+            check_space_in(path, &database, bytes).await?;
+        }
+        let restored = self.target.restore(database, Bump::default()).await?;
+        self.target.mark_restored()?;
+        Ok(restored.changes)
+    }
+
+    async fn copy_changes(&mut self, restored: Option<usize>) -> Result<Report> {
+        self.source.reconnect().await?;
+        let (target, layout) = (self.target, layout_of(self.target).await?);
+        let mut mirror = Mirror::open(&target.store, &layout, self.source.cluster).await?;
+        let Some(cut_over) = self.cut_over else {
+            return self.finish(&mut mirror, restored).await;
+        };
+        loop {
+            follow(&mut self.source, target, &mut mirror, cut_over).await?;
+            let report = self.finish(&mut mirror, restored).await?;
+            // Without a signal, a write during the last steps means that the source is not quiet.
+            if cut_over.is_signalled() || report.source_revision == report.revision {
+                return Ok(report);
+            }
+        }
+    }
+
+    /// Copies everything that the copy lacks, and compares both sides.
+    async fn finish(&mut self, mirror: &mut Mirror<'_>, restored: Option<usize>) -> Result<Report> {
+        let (source, target) = (&mut self.source, self.target);
+        catch_up(source, target, mirror).await?;
+        source.reconnect().await?;
+        let is_fresh = restored.is_some() && self.cut_over.is_none();
+        let has_users = copy_users(source, target, mirror, is_fresh).await?;
+        let leases = copy_leases(source, mirror).await?;
+        catch_up(source, target, mirror).await?;
+        source.reconnect().await?;
+        let comparison = match self.compare {
+            true => verify::compare(source, mirror).await?,
+            false => None,
+        };
+        source.reconnect().await?;
+        let mut warnings = Vec::new();
+        if !has_users {
+            let text = "users and roles were not copied, because the source offers no snapshots: \
+                        create them again and enable authentication";
+            warnings.push(text.to_owned());
+        }
+        if leases.are_guessed {
+            warnings.push(format!(
+                "the source cannot list its leases, so each has a TTL of {UNKNOWN_LEASE_SECONDS} s"
+            ));
+        }
+        if source.range == kine::slash_keys() {
+            warnings.push("this kine can list only the keys that begin with /".to_owned());
+        }
+        Ok(Report {
+            revision: mirror.revision(),
+            source_revision: source.revision().await?,
+            changes: restored.unwrap_or_default() + mirror.changes(),
+            leases: leases.count,
+            compared: comparison.is_some(),
+            comparison,
+            warnings,
+        })
+    }
+}
+
+async fn layout_of(target: &Target) -> Result<Layout> {
+    let prefix = target.store.instance_prefix(&target.instance).await;
+    Ok(Layout::new(prefix.map_err(Error::from)?))
 }
 
 fn draw(report: &Report) -> String {
@@ -140,235 +289,24 @@ fn draw(report: &Report) -> String {
         source_revision,
         changes,
         leases,
-        compared,
+        ..
     } = report;
-    let compared = match compared {
-        true => ", and the hashes match",
-        false => "; hashes were not compared",
+    let compared = match report.comparison {
+        Some(Comparison::Hashes) => ", and the hashes match",
+        Some(Comparison::Keys) => ", and all keys match",
+        None => "; hashes were not compared",
     };
-    let left = match source_revision - revision {
-        0 => String::new(),
-        left => format!(
-            "\n{left} revisions were written during the copy: run the command again to copy \
-             them"
-        ),
-    };
-    format!(
-        "copied {changes} changes and {leases} leases, up to revision {revision}{compared}{left}"
-    )
-}
-
-/// Restores a snapshot of the source unless a copy already exists. Returns the number of changes
-/// restored.
-async fn begin(source: &Client, target: &Target) -> Result<Option<usize>> {
-    let (store, name) = (&target.store, &target.instance);
-    if has_copy(store, name).await? {
-        return Ok(None);
+    let mut text = format!(
+        "copied {changes} changes and {leases} leases, up to revision {revision}{compared}"
+    );
+    if source_revision > revision {
+        text += &format!(
+            "\n{} revisions were written during the copy: run the command again to copy them",
+            source_revision - revision
+        );
     }
-    let snapshot = snapshot(source, target).await?;
-    restore_snapshot(target, snapshot).await.map(Some)
-}
-
-/// Replaces a copy that no server has opened with a new snapshot.
-async fn restart_from_snapshot(dialer: &Dialer, source: &Client, target: &Target) -> Result<usize> {
-    let mut source = dialer.connect_again(source).await?;
-    // Download first, so that the old copy survives if the download fails.
-    let snapshot = snapshot(&source, target).await?;
-    let (store, name) = (&target.store, &target.instance);
-    let prefix = store.instance_prefix(name).await.map_err(Error::from)?;
-    let cluster = newest(&mut source).await?.cluster_id;
-    let layout = Layout::new(prefix);
-    let mut former = Mirror::open(store, &layout, cluster).await?;
-    former.abandon().await?;
-    has_copy(store, name).await?;
-    restore_snapshot(target, snapshot).await
-}
-
-/// Restores a snapshot and returns the number of changes in it.
-async fn restore_snapshot(
-    target: &Target,
-    (database, bytes): (Arc<Database>, u64),
-) -> Result<usize> {
-    if let Some(path) = &target.directory {
-        check_space_in(path, &database, bytes).await?;
+    for warning in &report.warnings {
+        text += &format!("\nwarning: {warning}");
     }
-    let restored = restore(&target.store, &target.instance, database, Bump::default()).await?;
-    target.mark_restored()?;
-    Ok(restored.changes)
-}
-
-/// Downloads a snapshot to an unnamed temporary file, and returns it with its size.
-async fn snapshot(source: &Client, target: &Target) -> Result<(Arc<Database>, u64)> {
-    let directory = &target.temp_dir;
-    let file = tempfile::tempfile_in(directory)
-        .with_context(|| format!("cannot write in {}", directory.display()))?;
-    let saved = download(source, file.try_clone()?).await;
-    saved.with_context(|| format!("cannot save a snapshot in {}", directory.display()))?;
-    let (database, bytes) = database(&file)?;
-    Ok((Arc::new(database), bytes))
-}
-
-/// Copies everything written since the snapshot or the previous run.
-async fn sync_changes(
-    dialer: &Dialer,
-    source: &Client,
-    target: &Target,
-    begun: Option<usize>,
-    compare: bool,
-) -> Result<Report> {
-    // Reconnect after every slow step, because the login may have expired.
-    let mut source = dialer.connect_again(source).await?;
-    let prefix = target.store.instance_prefix(&target.instance).await;
-    let layout = Layout::new(prefix.map_err(Error::from)?);
-    let cluster = newest(&mut source).await?.cluster_id;
-    let mut mirror = Mirror::open(&target.store, &layout, cluster).await?;
-    catch_up(&mut source, target, &mut mirror).await?;
-    source = dialer.connect_again(&source).await?;
-    if !has_rules(&mut source, &mirror, begun.is_some()).await? {
-        // Password hashes are available only from a snapshot.
-        let (database, _) = snapshot(&source, target).await?;
-        mirror.set_rules(&database).await?;
-        source = dialer.connect_again(&source).await?;
-    }
-    let leases = leases(&mut source).await?;
-    let alarms = source.request(AlarmRequest::default());
-    let alarms = source.maintenance.alarm(alarms).await?.into_inner().alarms;
-    mirror.set_present(&leases, &alarms).await?;
-    // Copy the deletions caused by leases that have expired in the meantime.
-    catch_up(&mut source, target, &mut mirror).await?;
-    source = dialer.connect_again(&source).await?;
-    Ok(Report {
-        revision: mirror.revision(),
-        source_revision: newest(&mut source).await?.revision,
-        changes: begun.unwrap_or_default() + mirror.changes(),
-        leases: leases.len(),
-        compared: compare && compare_hashes(&mut source, &mirror).await?,
-    })
-}
-
-/// Returns a header with the source's current revision and cluster ID.
-async fn newest(source: &mut Client) -> Result<ResponseHeader> {
-    Ok(header(source, KeyRange::prefix(b"").start).await?)
-}
-
-/// Copies all changes up to the source's current revision.
-async fn catch_up(source: &mut Client, target: &Target, mirror: &mut Mirror<'_>) -> Result<()> {
-    let (has, wanted) = (mirror.revision(), newest(source).await?.revision);
-    match has.cmp(&wanted) {
-        Ordering::Less => {}
-        Ordering::Equal => return Ok(()),
-        Ordering::Greater => bail!(
-            "the copy is at revision {has} but the server is at {wanted}: is it a different \
-             server, or was it restored from a backup?"
-        ),
-    }
-    // Watch from the copy's last revision, not the next one: a compaction at the next one may have
-    // dropped its deletions.
-    let mut follow =
-        RangeWatch::open_unfragmented(source, KeyRange::prefix(b""), has, false).await?;
-    let revision = |event: &Event| event.kv.as_ref().map_or(0, |kv| kv.mod_revision);
-    // Events of the last revision are held back, because more may follow.
-    let mut events: Vec<Event> = Vec::new();
-    // The source's events for the copy's last revision, used to verify the copy.
-    let mut known = HashMap::new();
-    let mut last_event_at = Instant::now();
-    while mirror.revision() < wanted {
-        let whole = match follow.next().await? {
-            Step::StartsAt(compacted) => {
-                let has = mirror.revision();
-                return Err(HistoryGone { compacted, has }.into());
-            }
-            Step::Events(more) => {
-                last_event_at = Instant::now();
-                let has = mirror.revision();
-                for event in more {
-                    match revision(&event).cmp(&has) {
-                        Ordering::Less => {}
-                        Ordering::Equal => {
-                            let key = event.kv.as_ref().map(|kv| kv.key.clone());
-                            known.insert(key, event);
-                        }
-                        Ordering::Greater => events.push(event),
-                    }
-                }
-                let last = events.last().map_or(0, revision);
-                events.partition_point(|event| revision(event) < last)
-            }
-            Step::Reached(reached) if last_event_at.elapsed() > SILENCE_MAX => {
-                bail!(
-                    "the server reported progress up to revision {reached} but did not send \
-                     all events"
-                )
-            }
-            Step::Reached(reached) => events.partition_point(|event| revision(event) <= reached),
-        };
-        let whole: Vec<_> = events.drain(..whole).collect();
-        if !whole.is_empty() {
-            let known = Vec::from_iter(known.drain().map(|(_, event)| event));
-            mirror.check_all(known).await?;
-            target.check_space()?;
-            mirror.take(whole).await?;
-        }
-    }
-    Ok(())
-}
-
-/// Returns whether the copy's users and roles are current. etcd before 3.5 cannot report that, so
-/// they are assumed stale unless this run took the snapshot (`begun`).
-async fn has_rules(source: &mut Client, mirror: &Mirror<'_>, begun: bool) -> Result<bool> {
-    let request = source.request(AuthStatusRequest {});
-    match source.auth.auth_status(request).await {
-        Ok(status) => {
-            let status = status.into_inner();
-            Ok(mirror.has_rules(status.enabled, status.auth_revision))
-        }
-        Err(status) if status.code() == Code::Unimplemented => Ok(begun),
-        Err(status) => Err(status.into()),
-    }
-}
-
-/// Returns the source's leases. A lease that expires during the call has no time left.
-async fn leases(source: &mut Client) -> Result<Vec<Lease>> {
-    let request = source.request(LeaseLeasesRequest {});
-    let listed = source.lease.lease_leases(request).await?.into_inner();
-    let asked = stream::iter(listed.leases).map(async |LeaseStatus { id }| {
-        let mut client = source.lease.clone();
-        let lease = loop {
-            let request = source.request(LeaseTimeToLiveRequest { id, keys: false });
-            match client.lease_time_to_live(request).await {
-                // A tenant may have more leases than its rate limit allows requests per second.
-                Err(status) if is_too_many(&status) => sleep(BUSY_PAUSE).await,
-                lease => break lease?.into_inner(),
-            }
-        };
-        anyhow::Ok(Lease {
-            id,
-            ttl_seconds: lease.granted_ttl,
-            left_seconds: lease.ttl.max(0),
-        })
-    });
-    asked.buffer_unordered(LEASES_AT_ONCE).try_collect().await
-}
-
-/// Compares the hashes of the copy and the source, and fails if they differ. Returns `false` if the
-/// source has no comparable hash, because it has compacted that revision and caches at most one
-/// older hash.
-async fn compare_hashes(source: &mut Client, mirror: &Mirror<'_>) -> Result<bool> {
-    let revision = mirror.revision();
-    // Set no timeout, because the server reads all its data.
-    let response = source.maintenance.hash_kv(HashKvRequest { revision });
-    let response = match response.await {
-        Ok(response) => response.into_inner(),
-        Err(status) if is_compacted(&status) => return Ok(false),
-        Err(status) => return Err(status.into()),
-    };
-    if response.compact_revision < mirror.compacted() || !mirror.has_sources_hash().await? {
-        return Ok(false);
-    }
-    match mirror.hash(response.compact_revision).await? == response.hash {
-        true => Ok(true),
-        false => Err(
-            corrupt("the copy differs from its server: start again with an empty target").into(),
-        ),
-    }
+    text
 }

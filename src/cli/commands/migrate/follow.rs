@@ -1,0 +1,182 @@
+//! `migrate --follow`: keeps the copy caught up until the cut-over.
+
+use super::feed::{Feed, WatchFailed, check_not_ahead};
+use super::source::Source;
+use super::unversioned::copy_leases;
+use crate::cli::commands::restore_target::Target;
+use crate::client::errors::{error_message, is_transient};
+use crate::client::scan::needs_reauthentication;
+use crate::client::{ConnectError, is_too_many};
+use crate::error::Interrupted;
+use crate::mvcc::snapshot::Mirror;
+use crate::output::progress;
+use crate::server::signals::{Signals, hangup};
+use anyhow::Result;
+use futures_util::future::OptionFuture;
+use indicatif::ProgressBar;
+use std::cell::Cell;
+use std::time::{Duration, Instant};
+use tokio::signal::unix::Signal;
+use tokio::time::sleep;
+use tonic::Status;
+
+/// The pause between requests for the source's revision.
+const POLL: Duration = Duration::from_millis(200);
+/// The pause before reconnecting.
+const RETRY_PAUSE: Duration = Duration::from_secs(1);
+/// How often the lag is logged if stderr is not a terminal.
+const LOG_INTERVAL: Duration = Duration::from_secs(10);
+/// How often leases are copied. Otherwise the copy would keep every lease that it has ever seen.
+const LEASE_INTERVAL: Duration = Duration::from_secs(300);
+
+/// Decides when to stop following.
+#[derive(Debug, Default)]
+pub struct CutOver {
+    /// How long the source must have had no writes.
+    quiet: Option<Duration>,
+    is_following: Cell<bool>,
+    is_signalled: Cell<bool>,
+}
+
+impl CutOver {
+    /// Cuts over on a signal, or when the source has had no writes for `quiet`.
+    pub fn new(quiet: Option<Duration>) -> Self {
+        Self {
+            quiet,
+            ..Self::default()
+        }
+    }
+
+    /// Waits for a signal. SIGINT and SIGTERM request the cut-over while the copy is following the
+    /// source. Otherwise the signal is an interruption.
+    pub async fn listen(&self) -> Result<()> {
+        let mut hangup = hangup()?;
+        let mut signals = Signals::listen()?;
+        let is_cut_over = tokio::select! {
+            () = signals.next() => self.is_following.get(),
+            Some(_) = OptionFuture::from(hangup.as_mut().map(Signal::recv)) => false,
+        };
+        self.is_signalled.set(is_cut_over);
+        match is_cut_over {
+            true => Ok(()),
+            false => Err(Interrupted.into()),
+        }
+    }
+
+    /// Returns whether a signal has requested the cut-over.
+    pub fn is_signalled(&self) -> bool {
+        self.is_signalled.get()
+    }
+}
+
+/// Copies new changes until the cut-over, reconnecting whenever the source is unavailable.
+pub async fn follow(
+    source: &mut Source<'_>,
+    target: &Target,
+    mirror: &mut Mirror<'_>,
+    cut_over: &CutOver,
+) -> Result<()> {
+    cut_over.is_following.set(true);
+    progress::note(format_args!(
+        "following {}: to cut over, stop its writers and press Ctrl-C or send SIGTERM",
+        source.client.url()
+    ));
+    let mut lag = LagLine::new();
+    let mut result = stay_caught_up(source, target, mirror, cut_over, &mut lag).await;
+    // The previous failure, which is not reported again.
+    let mut reported = String::new();
+    while let Err(error) = &result
+        && may_pass(error)
+        && !cut_over.is_signalled()
+    {
+        let message = error_message(error);
+        lag.line.set_message("reconnecting");
+        if message != reported {
+            lag.line
+                .suspend(|| progress::note(format_args!("{message}; trying again")));
+            reported = message;
+        }
+        sleep(RETRY_PAUSE).await;
+        result = match source.fail_over().await {
+            Ok(()) => stay_caught_up(source, target, mirror, cut_over, &mut lag).await,
+            failed => failed,
+        };
+    }
+    cut_over.is_following.set(false);
+    result
+}
+
+/// Copies new changes over one connection.
+async fn stay_caught_up(
+    source: &mut Source<'_>,
+    target: &Target,
+    mirror: &mut Mirror<'_>,
+    cut_over: &CutOver,
+    lag: &mut LagLine,
+) -> Result<()> {
+    let mut feed = Feed::open(source, mirror).await?;
+    let (mut newest, mut written_at) = (0, Instant::now());
+    let mut leases_at = Instant::now();
+    while !cut_over.is_signalled() {
+        if leases_at.elapsed() > LEASE_INTERVAL {
+            copy_leases(source, mirror).await?;
+            leases_at = Instant::now();
+        }
+        let asked_at = Instant::now();
+        let wanted = source.revision().await?;
+        check_not_ahead(mirror.revision(), wanted)?;
+        if wanted != newest {
+            (newest, written_at) = (wanted, Instant::now());
+        }
+        let quiet = asked_at.saturating_duration_since(written_at);
+        if cut_over.quiet.is_some_and(|enough| quiet >= enough) {
+            break;
+        }
+        lag.show(mirror.revision(), wanted, quiet);
+        // The lag at each poll is the usual measure. Only a long catch-up needs more updates.
+        let show = |has| {
+            if asked_at.elapsed() > RETRY_PAUSE {
+                lag.show(has, wanted, Duration::ZERO);
+            }
+        };
+        feed.advance(source, target, mirror, wanted, show).await?;
+        sleep(POLL).await;
+    }
+    Ok(())
+}
+
+/// Returns whether an error may go away after a reconnect.
+fn may_pass(error: &anyhow::Error) -> bool {
+    let passes = |it: &Status| is_transient(it) || is_too_many(it) || needs_reauthentication(it);
+    error.is::<ConnectError>()
+        || error.is::<WatchFailed>()
+        || error.downcast_ref().is_some_and(passes)
+}
+
+/// Shows the lag on a terminal's status line, or else in periodic log lines.
+struct LagLine {
+    line: ProgressBar,
+    logged_at: Option<Instant>,
+}
+
+impl LagLine {
+    fn new() -> Self {
+        Self {
+            line: progress::status(),
+            logged_at: None,
+        }
+    }
+
+    fn show(&mut self, has: i64, wanted: i64, quiet: Duration) {
+        let mut text = format!("copied revision {has}, lag {} revisions", wanted - has);
+        if quiet.as_secs() > 0 {
+            text += &format!(", no writes for {} s", quiet.as_secs());
+        }
+        if !self.line.is_hidden() {
+            self.line.set_message(text);
+        } else if self.logged_at.is_none_or(|at| at.elapsed() >= LOG_INTERVAL) {
+            self.logged_at = Some(Instant::now());
+            progress::note(text);
+        }
+    }
+}

@@ -1,0 +1,147 @@
+//! `migrate --dry-run`: checks both sides and describes what a run would copy.
+
+use super::feed::{HistoryGone, check_not_ahead};
+use super::source::Source;
+use crate::cli::commands::restore_target::Target;
+use crate::client::is_compacted;
+use crate::mvcc::snapshot::copied_revision;
+use crate::output::{bytes, or_dash, table};
+use crate::pb::etcdserverpb::{RangeRequest, StatusRequest};
+use crate::server::settings::Backend;
+use crate::store::disk::{check_room, spare_bytes};
+use crate::store::local::FORMAT;
+use anyhow::{Context, Result};
+use rustix::fs::statvfs;
+use serde::Serialize;
+
+/// What a run would do.
+#[derive(Debug, Serialize)]
+pub struct Plan {
+    dry_run: bool,
+    endpoint: String,
+    method: Method,
+    revision: Option<i64>,
+    source_revision: i64,
+    keys: u64,
+    leases: Option<usize>,
+    source_bytes: u64,
+    free_bytes: Option<u64>,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "lowercase")]
+enum Method {
+    Snapshot,
+    Listing,
+    Changes,
+}
+
+/// Returns the plan, or the error that a run would start with.
+pub async fn make(
+    source: &mut Source<'_>,
+    backend: Backend,
+    instance: String,
+    anew: bool,
+) -> Result<Plan> {
+    let directory = std::path::absolute(backend.temp_dir())?;
+    let revision = existing_copy(source, backend, instance).await?;
+    let source_revision = source.revision().await?;
+    let first_method = match source.is_kine() {
+        true => Method::Listing,
+        false => Method::Snapshot,
+    };
+    let method = match revision {
+        None => first_method,
+        Some(has) => {
+            check_not_ahead(has, source_revision)?;
+            match has_history(source, has).await? {
+                true => Method::Changes,
+                false if anew => first_method,
+                false => return Err(HistoryGone(has).into()),
+            }
+        }
+    };
+    let request = source.client.request(StatusRequest {});
+    let status = source.client.maintenance.status(request).await?;
+    let source_bytes = status.into_inner().db_size.max(0) as u64;
+    let existing = directory.ancestors().find(|above| above.exists());
+    let disk = statvfs(existing.unwrap_or(&directory))?;
+    if method != Method::Changes {
+        check_room(&disk, source_bytes)
+            .with_context(|| format!("the snapshot would not fit in {}", directory.display()))?;
+    }
+    Ok(Plan {
+        dry_run: true,
+        endpoint: source.client.url().to_owned(),
+        method,
+        revision,
+        source_revision,
+        keys: source.scan(source_revision).await?.count().await?,
+        leases: source.lease_ids().await?.map(|ids| ids.len()),
+        source_bytes,
+        free_bytes: spare_bytes(&disk),
+    })
+}
+
+/// Returns the revision of an earlier run's copy, without creating a store.
+async fn existing_copy(
+    source: &Source<'_>,
+    backend: Backend,
+    instance: String,
+) -> Result<Option<i64>> {
+    if backend
+        .directory()
+        .is_some_and(|path| !path.join(FORMAT).exists())
+    {
+        return Ok(None);
+    }
+    let target = Target::open(backend, instance).await?;
+    let revision = copied_revision(&target.store, &target.instance, source.cluster).await;
+    let closed = target.close(true).await;
+    let revision = revision?;
+    closed.map(|()| revision)
+}
+
+/// Returns whether the source can still read at `revision`.
+async fn has_history(source: &mut Source<'_>, revision: i64) -> Result<bool> {
+    let request = source.client.request(RangeRequest {
+        key: "/".into(),
+        revision,
+        ..RangeRequest::default()
+    });
+    match source.client.kv.range(request).await {
+        Ok(_) => Ok(true),
+        Err(status) if is_compacted(&status) => Ok(false),
+        Err(status) => Err(status.into()),
+    }
+}
+
+/// Formats a plan for people.
+pub fn draw(plan: &Plan) -> String {
+    let what = match plan.method {
+        Method::Snapshot => "a snapshot".to_owned(),
+        Method::Listing => "the live keys, without their history".to_owned(),
+        Method::Changes => {
+            let has = plan.revision.unwrap_or_default();
+            format!("the {} revisions after {has}", plan.source_revision - has)
+        }
+    };
+    let columns = [
+        "SOURCE",
+        "REVISION",
+        "KEYS",
+        "LEASES",
+        "DB SIZE",
+        "FREE SPACE",
+    ];
+    let mut source = table(&columns, &columns[1..]);
+    source.add_row([
+        plan.endpoint.clone(),
+        plan.source_revision.to_string(),
+        plan.keys.to_string(),
+        or_dash(plan.leases.map(|count| count.to_string())),
+        bytes(plan.source_bytes),
+        or_dash(plan.free_bytes.map(bytes)),
+    ]);
+    format!("would copy {what}; nothing was changed\n{}", source.draw())
+}

@@ -1,0 +1,224 @@
+//! The server that a migration reads from.
+
+use super::kine;
+use crate::bolt::Database;
+use crate::cli::commands::snapshot::{database, download};
+use crate::client::scan::{KeyRange, PAGE_KEYS_MAX, Scan, ScanRequest};
+use crate::client::{Client, Dialer, header, is_too_many};
+use crate::mvcc::snapshot::{Lease, Listing, UNKNOWN_LEASE_SECONDS};
+use crate::output::progress;
+use crate::pb::etcdserverpb::{
+    AlarmMember, AlarmRequest, AuthStatusRequest, AuthStatusResponse, LeaseLeasesRequest,
+    LeaseStatus, LeaseTimeToLiveRequest, ResponseHeader,
+};
+use crate::pb::mvccpb::KeyValue;
+use anyhow::{Context, Result, bail};
+use bytes::Bytes;
+use futures_util::{StreamExt, TryStreamExt, stream};
+use indicatif::ProgressBar;
+use std::path::Path;
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::time::sleep;
+use tonic::{Code, Response, Status};
+
+/// The number of concurrent lease requests.
+const LEASES_AT_ONCE: usize = 64;
+/// The delay after a "too many requests" error.
+const BUSY_PAUSE: Duration = Duration::from_secs(1);
+
+/// A snapshot in an unnamed temporary file, and its size.
+pub type Snapshot = (Arc<Database>, u64);
+
+/// A connection to the source.
+pub struct Source<'a> {
+    dialer: &'a Dialer,
+    /// The current connection.
+    pub client: Client,
+    /// The cluster ID.
+    pub cluster: u64,
+    /// The keys to copy.
+    pub range: KeyRange,
+}
+
+impl<'a> Source<'a> {
+    /// Connects to the source. It fails on a learner, which serves snapshots but nothing else.
+    pub async fn connect(dialer: &'a Dialer) -> Result<Self> {
+        let mut client = dialer.connect().await?;
+        let mut source = Self {
+            dialer,
+            cluster: newest(&mut client).await?.cluster_id,
+            client,
+            range: KeyRange::prefix(b""),
+        };
+        if source.is_kine() {
+            source.range = kine::widest_range(&mut source.client).await?;
+        }
+        Ok(source)
+    }
+
+    /// Returns whether the source is kine, which has no cluster ID.
+    pub fn is_kine(&self) -> bool {
+        self.cluster == 0
+    }
+
+    /// Reconnects after a slow step, because the login may have expired.
+    pub async fn reconnect(&mut self) -> Result<()> {
+        self.client = self.dialer.connect_again(&self.client).await?;
+        Ok(())
+    }
+
+    /// Connects to the next endpoint that responds.
+    pub async fn fail_over(&mut self) -> Result<()> {
+        self.client = self.dialer.connect_behind(&self.client).await?;
+        Ok(())
+    }
+
+    /// Returns the current revision.
+    pub async fn revision(&mut self) -> Result<i64> {
+        let header = newest(&mut self.client).await?;
+        if header.cluster_id != self.cluster {
+            let url = self.client.url();
+            bail!("{url} belongs to another cluster than the one being copied: check --endpoints");
+        }
+        Ok(header.revision)
+    }
+
+    /// Starts to read the keys at `revision`.
+    pub async fn scan(&self, revision: i64) -> Result<Scan<'a>> {
+        let request = ScanRequest {
+            range: self.range.clone(),
+            revision,
+            keys_only: false,
+            limit: 0,
+            page_keys: PAGE_KEYS_MAX as usize,
+        };
+        Scan::open(self.dialer, request).await
+    }
+
+    /// Returns the next keys of `scan` that belong in the copy, and advances `bar`.
+    pub async fn read(
+        &self,
+        scan: &mut Scan<'_>,
+        bar: &ProgressBar,
+    ) -> Result<Option<Vec<KeyValue>>> {
+        // Only the progress bar needs the count.
+        if !bar.is_hidden() && bar.length().is_none() {
+            progress::advance(bar, 0, scan.count().await.unwrap_or_default());
+        }
+        let mut batch = scan.next().await?;
+        if let Some(batch) = &mut batch {
+            bar.inc(batch.len() as u64);
+            batch.retain(|kv| !self.is_kine() || kine::is_copied(kv));
+        }
+        Ok(batch)
+    }
+
+    /// Downloads a snapshot to `directory`. Returns `None` if the source does not offer snapshots.
+    pub async fn download(&self, directory: &Path) -> Result<Option<Snapshot>> {
+        let file = tempfile::tempfile_in(directory)
+            .with_context(|| format!("cannot write in {}", directory.display()))?;
+        match download(&self.client, file.try_clone()?).await {
+            Err(error) if error.downcast_ref().is_some_and(is_unsupported) => return Ok(None),
+            saved => saved.with_context(|| cannot_save(directory))?,
+        }
+        let (database, bytes) = database(&file)?;
+        Ok(Some((Arc::new(database), bytes)))
+    }
+
+    /// Downloads a snapshot or, failing that, builds one from the live keys.
+    pub async fn snapshot(&mut self, directory: &Path) -> Result<Snapshot> {
+        if let Some(snapshot) = self.download(directory).await? {
+            return Ok(snapshot);
+        }
+        let revision = self.revision().await?;
+        let mut listing = Listing::new(directory).with_context(|| cannot_save(directory))?;
+        let mut scan = self.scan(revision).await?;
+        let bar = progress::counted("listing", "keys");
+        while let Some(batch) = self.read(&mut scan, &bar).await? {
+            for mut kv in batch {
+                kv.version = kv.version.max(kine::least_version(&kv));
+                listing.add(&kv).with_context(|| cannot_save(directory))?;
+            }
+        }
+        let ttl_of = self.assumed_ttl();
+        let file = tokio::task::spawn_blocking(move || listing.finish(revision, ttl_of)).await?;
+        let (database, bytes) = database(&file.with_context(|| cannot_save(directory))?)?;
+        Ok((Arc::new(database), bytes))
+    }
+
+    /// Returns the function that gives the TTL of a lease without asking the source.
+    pub fn assumed_ttl(&self) -> fn(i64) -> i64 {
+        match self.is_kine() {
+            true => kine::ttl_of,
+            false => |_| UNKNOWN_LEASE_SECONDS,
+        }
+    }
+
+    /// Returns the auth status, or `None` if the source cannot report it, like etcd before 3.5.
+    pub async fn auth_status(&mut self) -> Result<Option<AuthStatusResponse>> {
+        let request = self.client.request(AuthStatusRequest {});
+        if_supported(self.client.auth.auth_status(request).await)
+    }
+
+    /// Returns the active alarms.
+    pub async fn alarms(&mut self) -> Result<Vec<AlarmMember>> {
+        let request = self.client.request(AlarmRequest::default());
+        let listed = if_supported(self.client.maintenance.alarm(request).await)?;
+        Ok(listed.unwrap_or_default().alarms)
+    }
+
+    /// Returns the lease IDs, or `None` if the source cannot list them.
+    pub async fn lease_ids(&mut self) -> Result<Option<Vec<LeaseStatus>>> {
+        let request = self.client.request(LeaseLeasesRequest {});
+        let listed = if_supported(self.client.lease.lease_leases(request).await)?;
+        Ok(listed.map(|listed| listed.leases))
+    }
+
+    /// Returns the TTLs of leases. A lease that expires during the call has no time left.
+    pub async fn leases(&self, ids: Vec<LeaseStatus>) -> Result<Vec<Lease>> {
+        let asked = stream::iter(ids).map(async |LeaseStatus { id }| {
+            let mut client = self.client.lease.clone();
+            let lease = loop {
+                let request = self
+                    .client
+                    .request(LeaseTimeToLiveRequest { id, keys: false });
+                match client.lease_time_to_live(request).await {
+                    // A tenant may have more leases than its rate limit allows requests per second.
+                    Err(status) if is_too_many(&status) => sleep(BUSY_PAUSE).await,
+                    lease => break lease?.into_inner(),
+                }
+            };
+            anyhow::Ok(Lease {
+                id,
+                ttl_seconds: lease.granted_ttl,
+                left_seconds: lease.ttl.max(0),
+            })
+        });
+        asked.buffer_unordered(LEASES_AT_ONCE).try_collect().await
+    }
+}
+
+/// Returns a header with the source's current revision and cluster ID.
+async fn newest(client: &mut Client) -> Result<ResponseHeader> {
+    Ok(header(client, Bytes::from_static(b"/")).await?)
+}
+
+fn cannot_save(directory: &Path) -> String {
+    format!("cannot save a snapshot in {}", directory.display())
+}
+
+/// Returns whether the source lacks a method. kine says so with the code Unknown.
+pub fn is_unsupported(status: &Status) -> bool {
+    status.code() == Code::Unimplemented
+        || (status.code() == Code::Unknown && status.message().ends_with("is not supported"))
+}
+
+/// Returns the message of a response, or `None` if the source lacks the method.
+fn if_supported<T>(response: Result<Response<T>, Status>) -> Result<Option<T>> {
+    match response {
+        Ok(response) => Ok(Some(response.into_inner())),
+        Err(status) if is_unsupported(&status) => Ok(None),
+        Err(status) => Err(status.into()),
+    }
+}

@@ -1,0 +1,89 @@
+//! Compares the copy with its source.
+
+use super::source::{Source, is_unsupported};
+use crate::cli::commands::snapshot::corrupt;
+use crate::client::is_compacted;
+use crate::mvcc::snapshot::Mirror;
+use crate::output::encoding::{NAME_CHARS_MAX, printable};
+use crate::output::progress;
+use crate::pb::etcdserverpb::HashKvRequest;
+use anyhow::Result;
+use serde::Serialize;
+
+/// What was found to be equal on both sides.
+#[derive(Debug, Clone, Copy, Serialize)]
+#[serde(rename_all = "lowercase")]
+pub enum Comparison {
+    /// etcd's hash of the keys and their history.
+    Hashes,
+    /// Every live key.
+    Keys,
+}
+
+/// Compares the hashes or, if the source has no comparable hash, the keys. Fails if they differ.
+/// Returns `None` if the source has compacted the copy's revision.
+pub async fn compare(source: &Source<'_>, mirror: &Mirror<'_>) -> Result<Option<Comparison>> {
+    let what = "comparing hashes".to_owned();
+    let hashes = progress::waiting(what, &source.client, hashes_match(source, mirror));
+    let difference = match hashes.await? {
+        Some(true) => return Ok(Some(Comparison::Hashes)),
+        Some(false) => "the hashes do not match".to_owned(),
+        None => match first_difference(source, mirror, mirror.revision()).await {
+            Ok(None) => return Ok(Some(Comparison::Keys)),
+            Ok(Some(difference)) => difference,
+            Err(error) if error.downcast_ref().is_some_and(is_compacted) => return Ok(None),
+            Err(error) => return Err(error),
+        },
+    };
+    let message = format!(
+        "the copy differs from its server ({difference}): start again with an empty target"
+    );
+    Err(corrupt(&message).into())
+}
+
+/// Returns whether the hashes match, or `None` if the source has no comparable hash. A source that
+/// has compacted the copy's revision caches at most one older hash.
+async fn hashes_match(source: &Source<'_>, mirror: &Mirror<'_>) -> Result<Option<bool>> {
+    if !mirror.has_sources_hash().await? {
+        return Ok(None);
+    }
+    let revision = mirror.revision();
+    let mut maintenance = source.client.maintenance.clone();
+    // Set no timeout, because the server reads all its data.
+    let response = match maintenance.hash_kv(HashKvRequest { revision }).await {
+        Ok(response) => response.into_inner(),
+        Err(status) if is_compacted(&status) || is_unsupported(&status) => return Ok(None),
+        Err(status) => return Err(status.into()),
+    };
+    if response.compact_revision < mirror.compacted() {
+        return Ok(None);
+    }
+    let hash = mirror.hash(response.compact_revision).await?;
+    Ok(Some(hash == response.hash))
+}
+
+/// Describes the first difference between the copy's keys and the source's at `revision`.
+pub async fn first_difference(
+    source: &Source<'_>,
+    mirror: &Mirror<'_>,
+    revision: i64,
+) -> Result<Option<String>> {
+    let mut scan = source.scan(revision).await?;
+    let bar = progress::counted("comparing", "keys");
+    let mut listed = 0;
+    while let Some(batch) = source.read(&mut scan, &bar).await? {
+        listed += batch.len() as u64;
+        let keys: Vec<_> = batch.iter().map(|kv| kv.key.clone()).collect();
+        for (mut theirs, ours) in batch.into_iter().zip(mirror.live_versions(&keys).await?) {
+            if let Some(ours) = ours.as_ref().filter(|_| source.is_kine()) {
+                theirs.version = ours.version;
+            }
+            if ours.as_ref() != Some(&theirs) {
+                let key = printable(&theirs.key, NAME_CHARS_MAX);
+                return Ok(Some(format!("the key {key} is missing or different")));
+            }
+        }
+    }
+    let copied = mirror.count_keys().await?;
+    Ok((copied != listed).then(|| format!("it has {copied} keys instead of {listed}")))
+}

@@ -1,0 +1,94 @@
+//! Builds a snapshot file from the live keys of a server that cannot send a snapshot.
+
+use super::save::{SpaceCheckedFile, revision_key};
+use super::{SCHEDULED_COMPACTION, StoredLease, bucket};
+use crate::bolt::Writer;
+use crate::pb::mvccpb::KeyValue;
+use prost::Message;
+use std::collections::BTreeSet;
+use std::fs::File;
+use std::io::{self, BufWriter, IntoInnerError, Write};
+use std::os::unix::fs::FileExt;
+use std::path::Path;
+
+/// The size of each file's write buffer.
+const BUFFER_BYTES: usize = 1 << 20;
+
+/// The keys of one revision. They arrive in key order, but a snapshot is in revision order, so they
+/// wait in a temporary file. Each key takes 24 bytes of memory.
+pub(crate) struct Listing {
+    spool: BufWriter<SpaceCheckedFile>,
+    spool_bytes: u64,
+    snapshot: File,
+    /// Each key's modification revision, and its offset and length in the spool.
+    places: Vec<(i64, u64, usize)>,
+    leases: BTreeSet<i64>,
+}
+
+impl Listing {
+    /// Creates unnamed temporary files in `directory`.
+    pub(crate) fn new(directory: &Path) -> io::Result<Self> {
+        Ok(Self {
+            spool: buffered(tempfile::tempfile_in(directory)?),
+            spool_bytes: 0,
+            snapshot: tempfile::tempfile_in(directory)?,
+            places: Vec::new(),
+            leases: BTreeSet::new(),
+        })
+    }
+
+    /// Adds a live key.
+    pub(crate) fn add(&mut self, kv: &KeyValue) -> io::Result<()> {
+        let record = kv.encode_to_vec();
+        self.spool.write_all(&record)?;
+        let place = (kv.mod_revision, self.spool_bytes, record.len());
+        self.places.push(place);
+        self.spool_bytes += record.len() as u64;
+        if kv.lease != 0 {
+            self.leases.insert(kv.lease);
+        }
+        Ok(())
+    }
+
+    /// Returns a snapshot without a trailing hash, which is at `revision` and compacted up to it.
+    /// `ttl_of` gives the TTL for a lease ID.
+    pub(crate) fn finish(mut self, revision: i64, ttl_of: impl Fn(i64) -> i64) -> io::Result<File> {
+        let spool = unbuffered(self.spool)?;
+        let mut out = Writer::new(buffered(self.snapshot))?;
+        out.bucket(bucket::KEY)?;
+        self.places.sort_unstable();
+        // The source's order within a transaction is unknown, so its hash is not comparable. An
+        // empty record says so, as it does after a revision bump.
+        self.places.push((revision, 0, 0));
+        for changes in self.places.chunk_by(|a, b| a.0 == b.0) {
+            for (sub, &(main, offset, length)) in (0..).zip(changes) {
+                let mut record = vec![0; length];
+                spool.read_exact_at(&mut record, offset)?;
+                out.put(revision_key(main, sub, false), record)?;
+            }
+        }
+        out.bucket(bucket::LEASE)?;
+        let mut leases: Vec<_> = self.leases.into_iter().collect();
+        leases.sort_unstable_by_key(|id| id.to_be_bytes());
+        for id in leases {
+            let stored = StoredLease {
+                id,
+                ttl: ttl_of(id),
+                remaining_ttl: 0,
+            };
+            out.put(id.to_be_bytes().to_vec(), stored.encode_to_vec())?;
+        }
+        out.bucket(bucket::META)?;
+        let compacted = revision_key(revision, 0, false);
+        out.put(SCHEDULED_COMPACTION.to_vec(), compacted)?;
+        unbuffered(out.finish()?)
+    }
+}
+
+fn buffered(file: File) -> BufWriter<SpaceCheckedFile> {
+    BufWriter::with_capacity(BUFFER_BYTES, SpaceCheckedFile(file))
+}
+
+fn unbuffered(file: BufWriter<SpaceCheckedFile>) -> io::Result<File> {
+    Ok(file.into_inner().map_err(IntoInnerError::into_error)?.0)
+}

@@ -1,0 +1,55 @@
+//! Reads the keys and leases of a copy.
+
+use super::{KEYS_AT_ONCE, Mirror};
+use crate::error::Result;
+use crate::mvcc::keyspace::{Current, lookup, successor};
+use crate::pb::mvccpb::KeyValue;
+use crate::store::{Consistency, Direction, PageLimit};
+use bytes::Bytes;
+
+/// The keys counted per read.
+const PAGE: PageLimit = PageLimit {
+    items: 10_000,
+    bytes: 4 << 20,
+};
+
+impl Mirror<'_> {
+    /// Returns the live version of each key.
+    pub(crate) async fn live_versions(&self, keys: &[Bytes]) -> Result<Vec<Option<KeyValue>>> {
+        let mut found = Vec::with_capacity(keys.len());
+        for keys in keys.chunks(KEYS_AT_ONCE) {
+            let view = self.store.view(Consistency::Linearizable).await?;
+            let records: Vec<_> = keys.iter().map(|key| self.layout.current(key)).collect();
+            for (key, record) in keys.iter().zip(view.get_many(&records).await?) {
+                found.push(match record.map(Current::decode).transpose()? {
+                    Some(current) => {
+                        let value = lookup::value(&view, self.layout, &current.value).await?;
+                        Some(current.to_key_value(key.clone(), value))
+                    }
+                    None => None,
+                });
+            }
+        }
+        Ok(found)
+    }
+
+    /// Returns the number of live keys.
+    pub(crate) async fn count_keys(&self) -> Result<u64> {
+        let (mut from, end) = self.layout.subspace(b'c');
+        let mut count = 0;
+        loop {
+            let view = self.store.view(Consistency::Linearizable).await?;
+            let page = view.scan(&from, &end, PAGE, Direction::Forward).await?;
+            count += page.items.len() as u64;
+            match page.items.last() {
+                Some((key, _)) if page.more => from = successor(key),
+                _ => return Ok(count),
+            }
+        }
+    }
+
+    /// Returns the IDs of the leases in the copy.
+    pub(crate) fn lease_ids(&self) -> impl Iterator<Item = i64> {
+        self.leases.iter().copied()
+    }
+}

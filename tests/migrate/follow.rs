@@ -1,0 +1,129 @@
+//! Tests `kvtool migrate --follow` and `--dry-run`.
+
+use super::{migrate, migrated, serve};
+use crate::snapshots::text;
+use crate::support::client::Client;
+use crate::support::keyspace::{everything, revision};
+use crate::support::server::{Etcd, Program, Server};
+use kvtool::pb::etcdserverpb::{CompactionRequest, PutRequest};
+use std::path::Path;
+use std::process::Command;
+
+/// Starts `migrate --follow` and waits until it has caught up once.
+pub fn follow(endpoint: &str, copy: &Path, flags: &[&str]) -> Server {
+    let mut command = Command::new(env!("CARGO_BIN_EXE_kvtool"));
+    command.args(["migrate", "--follow", "--endpoints", endpoint]);
+    command.args(["--data-dir", text(copy)]).args(flags);
+    let follower = Server::run(command, ([127, 0, 0, 1], 0).into());
+    assert!(follower.wait_for_log("lag 0 revisions"));
+    follower
+}
+
+async fn put(client: &mut Client, key: String) -> i64 {
+    let put = PutRequest {
+        key: key.into(),
+        value: "value".into(),
+        ..PutRequest::default()
+    };
+    let response = client.kv.put(put).await.expect("a put").into_inner();
+    response.header.expect("a header").revision
+}
+
+async fn compact(client: &mut Client, revision: i64) {
+    let request = CompactionRequest {
+        revision,
+        physical: true,
+    };
+    client.kv.compact(request).await.expect("a compaction");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn follow_survives_a_restart_and_compactions_until_a_signal() {
+    let etcd = Etcd::find().filter(|etcd| etcd.version >= (3, 7));
+    for program in [Some(Program::Kvtool), etcd.map(Program::Etcd)]
+        .into_iter()
+        .flatten()
+    {
+        let directory = tempfile::tempdir().expect("a temporary directory");
+        let [data, copy] = ["source", "copy"].map(|name| directory.path().join(name));
+        let mut source = Server::start(&program, &data, &[]);
+        let endpoint = source.endpoint();
+        let mut follower = follow(&endpoint, &copy, &[]);
+        source.terminate();
+        assert!(follower.wait_for_log("trying again"));
+        let _source = Server::start_at(&program, &data, source.port(), &[]);
+        let mut client = Client::connect(&endpoint).await.expect("a server");
+        for number in 0..20 {
+            put(&mut client, format!("key/{}", number % 7)).await;
+        }
+        // The source may compact everything that has been copied.
+        assert!(follower.wait_for_log("copied revision 21, lag 0"));
+        compact(&mut client, 20).await;
+        let last = put(&mut client, "last".to_owned()).await;
+        follower.signal("TERM");
+        assert!(follower.wait_exit().success(), "{}", follower.log());
+        let report = format!("up to revision {last}, and the hashes match");
+        assert!(follower.log().contains(&report), "{}", follower.log());
+        let server = serve(&["--data-dir", text(&copy)]);
+        let copied = Client::connect(&server.endpoint()).await.expect("a server");
+        assert_eq!(revision(&copied).await, last);
+        assert_eq!(everything(&copied, 0).await, everything(&client, 0).await);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn cut_over_fails_while_clients_write_and_succeeds_when_they_stop() {
+    let directory = tempfile::tempdir().expect("a temporary directory");
+    let source = Server::start(&Program::Kvtool, &directory.path().join("source"), &[]);
+    let copy = directory.path().join("copy");
+    let mut follower = follow(&source.endpoint(), &copy, &[]);
+    let client = Client::connect(&source.endpoint()).await.expect("a server");
+    let writing = tokio::spawn({
+        let mut client = client.clone();
+        async move {
+            loop {
+                put(&mut client, "busy".to_owned()).await;
+            }
+        }
+    });
+    while revision(&client).await < 5 {}
+    follower.signal("INT");
+    assert_eq!(follower.wait_exit().code(), Some(1), "{}", follower.log());
+    assert!(follower.log().contains("the cut-over is incomplete"));
+    writing.abort();
+    let flags = ["--data-dir", text(&copy), "--follow", "--until-quiet=1s"];
+    let (done, output) = migrate(&source.endpoint(), &flags);
+    let expected = format!("\"revision\": {},", revision(&client).await);
+    assert!(done && output.contains(&expected), "{output}");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn dry_run_predicts_the_next_run_and_changes_nothing() {
+    let directory = tempfile::tempdir().expect("a temporary directory");
+    let source = Server::start(&Program::Kvtool, &directory.path().join("source"), &[]);
+    let endpoint = source.endpoint();
+    let mut client = Client::connect(&endpoint).await.expect("a server");
+    put(&mut client, "a".to_owned()).await;
+    let copy = directory.path().join("copy");
+    let target = ["--data-dir", text(&copy)];
+    let dry_run = [&target[..], &["--dry-run"]].concat();
+    let plan = migrated(&endpoint, &dry_run);
+    assert!(plan["method"] == "snapshot" && plan["keys"] == 1, "{plan}");
+    assert!(!copy.exists());
+
+    migrated(&endpoint, &target);
+    put(&mut client, "b".to_owned()).await;
+    for _ in 0..2 {
+        let plan = migrated(&endpoint, &dry_run);
+        assert!(
+            plan["method"] == "changes" && plan["revision"] == 2,
+            "{plan}"
+        );
+        assert_eq!(plan["source_revision"], 3);
+    }
+    compact(&mut client, 3).await;
+    let (done, output) = migrate(&endpoint, &dry_run);
+    assert!(!done && output.contains("--anew"), "{output}");
+    let anew = [&dry_run[..], &["--anew"]].concat();
+    assert_eq!(migrated(&endpoint, &anew)["method"], "snapshot");
+}
