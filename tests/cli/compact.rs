@@ -187,3 +187,27 @@ async fn compact_older_than_in_a_full_keyspace_needs_existing_state() {
         assert!(error.contains("database space exceeded"), "{error}");
     }
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn dry_run_estimates_the_share_of_superseded_versions() {
+    for program in programs("compact --dry-run") {
+        let mut keyspace = Keyspace::new(&program).await;
+        // Ten versions of each of ten keys, at revisions 2 to 101.
+        for n in 0..100 {
+            keyspace.put(&format!("key{}", n % 10), vec![n; 4000]).await;
+        }
+        let percent = |keyspace: &Keyspace, revision: &str| {
+            let report = keyspace.json(&["compact", "--dry-run", "-ojson", "--revision", revision]);
+            let bytes = |field: &str| report["estimate"][field].as_u64().unwrap();
+            let before = bytes("freed_bytes") + bytes("db_size_in_use_bytes");
+            assert_eq!(report["before"]["db_size_in_use_bytes"], before);
+            report["estimate"]["freed_percent"].as_f64().unwrap()
+        };
+        let all = ["11", "61", "101"];
+        assert_eq!(all.map(|at| percent(&keyspace, at)), [0.0, 50.0, 90.0]);
+        keyspace.compact(61).await;
+        assert_eq!(all.map(|at| percent(&keyspace, at)), [0.0, 0.0, 80.0]);
+        let text = keyspace.run(&["compact", "--dry-run", "--keep-last=0"]);
+        assert!(text.contains("80.0%"), "{text}");
+    }
+}

@@ -1,8 +1,10 @@
 //! `kvtool compact`: discards old revisions and reports the space freed.
 
+mod estimate;
 mod samples;
 
 use crate::client::endpoint::{ClientArgs, Endpoint};
+use crate::client::errors::error_message;
 use crate::client::{Client, Dialer, is_compacted, is_learner};
 use crate::error::Error;
 use crate::output::{OutputArgs, bytes, or_dash, progress, round, table};
@@ -12,6 +14,7 @@ use crate::pb::etcdserverpb::{
 };
 use anyhow::{Context, Result};
 use clap::Args;
+use estimate::{Estimate, estimate};
 use futures_util::future::join_all;
 use samples::{Samples, default_file};
 use serde::Serialize;
@@ -48,7 +51,8 @@ JSON and YAML fields:
   endpoint, outcome (compacted, already-compacted, nothing-to-do or dry-run), revision (current),
   compact_revision (null if none), waited, seconds, before and after (each with db_size_bytes and
   db_size_in_use_bytes; after is null if the server did not report it),
-  defragmented (a list of endpoint, seconds, before, after)
+  defragmented (a list of endpoint, seconds, before, after),
+  estimate (with --dry-run, otherwise null: freed_bytes, freed_percent, db_size_in_use_bytes)
 
 The exit code is 0 if there was nothing to do or the revision was already compacted, and 4 if the
 revision does not exist yet. See kvtool --help for the other exit codes."
@@ -78,7 +82,9 @@ pub struct CompactArgs {
     /// the process. An etcd server serves no requests while it defragments.
     #[arg(long, conflicts_with = "no_wait")]
     defrag: bool,
-    /// Show the target revision without compacting
+    /// Estimate the space freed, without compacting
+    ///
+    /// The estimate reads the live keys at two revisions, and samples of the history.
     #[arg(long)]
     dry_run: bool,
     #[command(flatten)]
@@ -98,6 +104,7 @@ struct Report {
     before: Size,
     after: Option<Size>,
     defragmented: Vec<Defragmented>,
+    estimate: Option<Estimate>,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
@@ -146,6 +153,24 @@ pub(crate) async fn run(args: CompactArgs) -> Result<()> {
         Some(revision) => compact(&mut client, revision, !args.no_wait).await?,
     };
     let seconds = round(started.elapsed().as_secs_f64(), 3);
+    let mut estimated = None;
+    if let Some(revision) = target.filter(|_| args.dry_run) {
+        match estimate(
+            &dialer,
+            revision,
+            now.revision,
+            now.size.db_size_in_use_bytes,
+        )
+        .await
+        {
+            Ok(estimate) => estimated = Some(estimate),
+            // The user may be allowed to compact but not to read every key.
+            Err(error) => progress::note(format_args!(
+                "cannot estimate the space freed: {}",
+                error_message(&error)
+            )),
+        }
+    }
     let mut defragmented = Vec::new();
     let mut failure = None;
     let mut size_result = Ok(());
@@ -174,6 +199,7 @@ pub(crate) async fn run(args: CompactArgs) -> Result<()> {
         before: now.size,
         after: size_after(&dialer, &client, &mut size_result).await,
         defragmented,
+        estimate: estimated,
     };
     args.output.print(&report, draw)?;
     match failure {
@@ -388,6 +414,9 @@ fn draw(report: &Report) -> String {
             format!("would compact to revision {target} of {revision}; nothing was changed")
         }
     };
+    if let Some(estimate) = &report.estimate {
+        return format!("{headline}\n{}", draw_estimate(report, estimate));
+    }
     let mut sizes = table(
         &["STEP", "ENDPOINT", "DB SIZE", "AFTER", "IN USE", "AFTER"],
         &["DB SIZE", "AFTER", "IN USE"],
@@ -407,6 +436,27 @@ fn draw(report: &Report) -> String {
     }
     row("all", &report.endpoint, report.before, report.after);
     format!("{headline}\n{}", sizes.draw())
+}
+
+fn draw_estimate(report: &Report, estimate: &Estimate) -> String {
+    let columns = [
+        "ENDPOINT",
+        "DB SIZE",
+        "IN USE",
+        "ESTIMATED AFTER",
+        "FREED",
+        "SHARE",
+    ];
+    let mut sizes = table(&columns, &columns[1..]);
+    sizes.add_row([
+        report.endpoint.clone(),
+        bytes(report.before.db_size_bytes),
+        bytes(report.before.db_size_in_use_bytes),
+        bytes(estimate.db_size_in_use_bytes),
+        bytes(estimate.freed_bytes),
+        format!("{:.1}%", estimate.freed_percent),
+    ]);
+    sizes.draw()
 }
 
 #[cfg(test)]

@@ -1,0 +1,149 @@
+//! `compact --dry-run`: estimates the space that a compaction would free.
+//!
+//! A server stores the keys that were live at its compacted revision, and every later change. A
+//! compaction replaces that first part, and the changes up to its target, with the keys that were
+//! live at the target. The resulting share is applied to the size that the server reports.
+
+use crate::client::scan::{KeyRange, PAGE_KEYS_MAX, Scan, ScanRequest};
+use crate::client::watch::{RangeWatch, Step};
+use crate::client::{Client, Dialer, is_compacted};
+use crate::output::{progress, round};
+use crate::pb::etcdserverpb::RangeRequest;
+use crate::pb::mvccpb::KeyValue;
+use anyhow::{Context, Result, bail};
+use futures_util::future::try_join_all;
+use serde::Serialize;
+use std::ops::RangeInclusive;
+use std::time::Duration;
+use tokio::time::timeout;
+
+/// The approximate cost of a version beyond its key and value: its revisions and its index entry.
+const VERSION_BYTES: usize = 48;
+/// The number of evenly spaced samples of a span of history.
+const SAMPLES: i64 = 16;
+/// The limits of one sample. etcd sends an unsynced watcher 1,000 revisions at a time.
+const SAMPLE_REVISIONS: i64 = 1000;
+const SAMPLE_BYTES: f64 = 16e6;
+/// How long one sample may take.
+const SAMPLE_TIMEOUT: Duration = Duration::from_secs(120);
+
+/// The expected effect of a compaction on the size in use.
+#[derive(Debug, Serialize)]
+pub struct Estimate {
+    /// The space freed.
+    pub freed_bytes: u64,
+    /// Its share of the size in use.
+    pub freed_percent: f64,
+    /// The size in use afterwards.
+    pub db_size_in_use_bytes: u64,
+}
+
+/// Estimates a compaction to `target`, on a server that is at `revision` and has `in_use` bytes.
+pub async fn estimate(
+    dialer: &Dialer,
+    target: i64,
+    revision: i64,
+    in_use: u64,
+) -> Result<Estimate> {
+    let mut client = dialer.connect().await?;
+    let oldest = oldest_revision(&mut client, target).await?;
+    let mut share = 0.0;
+    if oldest < target {
+        let until_target = written_bytes(&client, oldest + 1..=target).await?;
+        let since_target = written_bytes(&client, target + 1..=revision).await?;
+        let replaced = live_bytes(dialer, oldest).await? + until_target;
+        let freed = replaced - live_bytes(dialer, target).await?;
+        share = (freed / (replaced + since_target).max(1.0)).max(0.0);
+    }
+    let freed_bytes = (in_use as f64 * share) as u64;
+    Ok(Estimate {
+        freed_bytes,
+        freed_percent: round(100.0 * share, 1),
+        db_size_in_use_bytes: in_use.saturating_sub(freed_bytes),
+    })
+}
+
+/// Finds the oldest readable revision by bisection. Returns `target` if none below it is readable.
+async fn oldest_revision(client: &mut Client, target: i64) -> Result<i64> {
+    let (mut low, mut high) = (1, target);
+    while low < high {
+        let middle = low + (high - low) / 2;
+        let request = client.request(RangeRequest {
+            key: "/".into(),
+            revision: middle,
+            count_only: true,
+            ..RangeRequest::default()
+        });
+        match client.kv.range(request).await {
+            Ok(_) => high = middle,
+            Err(status) if is_compacted(&status) => low = middle + 1,
+            Err(status) => return Err(status.into()),
+        }
+    }
+    Ok(low)
+}
+
+fn size(kv: &KeyValue) -> f64 {
+    (kv.key.len() + kv.value.len() + VERSION_BYTES) as f64
+}
+
+/// Returns the size of the keys that were live at `revision`.
+async fn live_bytes(dialer: &Dialer, revision: i64) -> Result<f64> {
+    let request = ScanRequest {
+        range: KeyRange::prefix(b""),
+        revision,
+        keys_only: false,
+        limit: 0,
+        page_keys: PAGE_KEYS_MAX as usize,
+    };
+    let mut scan = Scan::open(dialer, request).await?;
+    let bar = progress::counted("measuring", "keys");
+    // Only the progress bar needs the count.
+    if !bar.is_hidden() {
+        progress::advance(&bar, 0, scan.count().await?);
+    }
+    let mut bytes = 0.0;
+    while let Some(batch) = scan.next().await? {
+        bytes += batch.iter().map(size).sum::<f64>();
+        bar.inc(batch.len() as u64);
+    }
+    Ok(bytes)
+}
+
+/// Estimates the size of the changes in `revisions`. A short history is read completely.
+async fn written_bytes(client: &Client, revisions: RangeInclusive<i64>) -> Result<f64> {
+    let (first, last) = revisions.into_inner();
+    let length = ((last - first) / SAMPLES + 1).max(SAMPLE_REVISIONS);
+    let starts = (first..=last).step_by(length as usize);
+    // The samples run concurrently, because etcd then reads its history once for all of them.
+    let samples = starts.map(|start| sample(client, start, length.min(last - start + 1)));
+    let all = timeout(SAMPLE_TIMEOUT, try_join_all(samples));
+    let sampled = progress::waiting("sampling the history".to_owned(), client, all).await;
+    Ok(sampled
+        .context("the server did not send its history")??
+        .iter()
+        .sum())
+}
+
+/// Estimates the size of `length` revisions from the first few of them.
+async fn sample(client: &Client, start: i64, length: i64) -> Result<f64> {
+    let end = start + length.min(SAMPLE_REVISIONS);
+    let mut watch = RangeWatch::open(client, KeyRange::prefix(b""), start, false).await?;
+    // The first revision that has not been seen.
+    let (mut next, mut bytes) = (start, 0.0);
+    while next < end && bytes < SAMPLE_BYTES {
+        match watch.next().await? {
+            Step::StartsAt(_) => bail!("the history was compacted while it was read"),
+            Step::Reached(_) => {}
+            Step::Events(events) => {
+                for kv in events.iter().filter_map(|event| event.kv.as_ref()) {
+                    next = end.min(kv.mod_revision + 1);
+                    if kv.mod_revision < end {
+                        bytes += size(kv);
+                    }
+                }
+            }
+        }
+    }
+    Ok(bytes * length as f64 / (next - start) as f64)
+}
