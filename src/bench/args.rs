@@ -5,6 +5,7 @@ use crate::output::OutputArgs;
 use crate::server::settings::FdbArgs;
 use crate::units::{duration, size};
 use clap::{Args, ValueEnum};
+use std::path::PathBuf;
 use std::time::Duration;
 
 /// The intensity and duration of the load.
@@ -157,6 +158,9 @@ fn percentage(text: &str) -> Result<f64, &'static str> {
 /// All flags shared by the workloads.
 #[derive(Debug, Clone, Args)]
 pub struct CommonArgs {
+    /// Also plot rates and latency percentiles in this HTML file
+    #[arg(long, value_name = "FILE")]
+    pub html: Option<PathBuf>,
     #[command(flatten)]
     pub output: OutputArgs,
     #[command(flatten)]

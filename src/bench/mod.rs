@@ -5,6 +5,7 @@
 //! - `runner` prepares a server and starts one `worker` per generator thread. Each worker drives
 //!   `workload` clients or `watch` streams, limited by `pacing` and an optional `schedule`.
 //! - Workers fill a `record`, which `report` and `compare` summarize using `stats`.
+//!   `plots` draws the reports on an HTML page.
 //! - `h2_client` is the generator's connection, and `unary` its fast path for unary calls.
 //! - `suite` runs the standard benchmarks, and `memory` measures memory use per object.
 //! - `noop` is the no-op server, which with a `log` becomes the bare server. `fdb_baseline` writes
@@ -25,6 +26,7 @@ mod memory;
 mod noop;
 mod pacing;
 mod plan;
+mod plots;
 mod prefill;
 mod process;
 mod record;
@@ -50,6 +52,7 @@ use args::CommonArgs;
 use clap::{Args, Subcommand};
 use futures_util::future::OptionFuture;
 use plan::{Plan, Workload};
+use plots::Plots;
 use report::Report;
 use runner::Prepared;
 use std::sync::Arc;
@@ -69,6 +72,7 @@ Examples:
   kvtool bench get --prefill --endpoints http://10.0.0.1:2379 -o json
   kvtool bench put --value-size 4KiB --cleanup
   kvtool bench put --target noop
+  kvtool bench put --name kvtool --compare 127.0.0.1:12379,etcd --html put.html
   kvtool bench txn-put --name kvtool --compare 127.0.0.1:12379,etcd --compare noop
   kvtool bench put --endpoints a:2379,b:2379 --name kvtool --compare c:2379+d:2379,etcd --rounds 20
   kvtool bench put --clients 1000 --name kvtool --compare fdb-per-put \\
@@ -336,6 +340,7 @@ async fn measure(
     sides: &BenchServers,
     stop: &Arc<Stop>,
 ) -> Result<()> {
+    let mut plots = Plots::new(common.html.as_deref())?;
     if let [side] = sides.all.as_slice() {
         let prepared = Prepared::new(plan, sides, side, stop).await?;
         let measured = prepared.run(plan, &side.name, stop).await;
@@ -343,6 +348,8 @@ async fn measure(
         let measured = measured?;
         let report = Report::new(&side.name, plan, &measured, stop.is_set());
         common.output.print(&report, Report::text)?;
+        plots.add(plan.workload.name(), std::slice::from_ref(&report));
+        plots.write()?;
         return measured
             .usage_result
             .and(closed)
@@ -352,6 +359,8 @@ async fn measure(
     common
         .output
         .print(&comparison, compare::Comparison::text)?;
+    plots.add(plan.workload.name(), &comparison.runs);
+    plots.write()?;
     outcome?;
     comparison.check(sides.max_error_rate)?;
     let below = sides.fail_below.and_then(|least| comparison.below(least));

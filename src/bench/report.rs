@@ -3,6 +3,7 @@
 use super::plan::{Limit, Plan, Workload};
 use super::process::Usage;
 use super::runner::Measured;
+pub(super) use crate::output::time;
 use crate::output::{bytes, round, table};
 use anyhow::{Result, bail};
 use hdrhistogram::Histogram;
@@ -118,15 +119,15 @@ pub struct Bucket {
 /// A latency and the share of operations that took at most that long.
 #[derive(Debug, Serialize)]
 pub struct Percentile {
-    percentile: f64,
-    latency_us: f64,
+    pub(super) percentile: f64,
+    pub(super) latency_us: f64,
 }
 
 /// One second of the run.
 #[derive(Debug, Serialize)]
 pub struct Second {
     second: usize,
-    operations: u64,
+    pub(super) operations: u64,
     errors: u64,
     mean_us: f64,
     max_us: f64,
@@ -325,6 +326,21 @@ impl Report {
 }
 
 impl Settings {
+    /// Describes the load and the data in a phrase.
+    pub fn text(&self) -> String {
+        let rate = self
+            .rate
+            .map(|rate| format!(" at {rate} requests per second"));
+        format!(
+            "{} clients on {} connections{}, {} keys, values of {}",
+            self.clients,
+            self.connections,
+            rate.unwrap_or_default(),
+            self.keys,
+            bytes(self.value_bytes as u64)
+        )
+    }
+
     fn of(plan: &Plan) -> Self {
         let (load, data) = (&plan.load, &plan.data);
         let (total, duration_seconds) = match load.limit {
@@ -396,21 +412,6 @@ impl Process {
             cpu_seconds: round(after.cpu_seconds - before.cpu_seconds, 2),
         }
     }
-}
-
-/// Formats a latency with three significant digits.
-pub fn time(us: f64) -> String {
-    let (value, unit) = match us {
-        us if us < 1e3 => (us, "us"),
-        us if us < 1e6 => (us / 1e3, "ms"),
-        us => (us / 1e6, "s"),
-    };
-    let digits = match value {
-        value if value >= 100.0 => 0,
-        value if value >= 10.0 => 1,
-        _ => 2,
-    };
-    format!("{value:.digits$} {unit}")
 }
 
 fn latency_row(kind: &Kind) -> Vec<String> {

@@ -1,6 +1,7 @@
 //! Command output: tables for people, and JSON or YAML for scripts.
 
 pub mod encoding;
+pub(crate) mod html;
 mod manifest;
 pub(crate) mod objects;
 pub mod progress;
@@ -201,6 +202,21 @@ pub fn bytes(count: u64) -> String {
         unit += 1;
     }
     format!("{scaled:.1} {}", UNITS[unit])
+}
+
+/// Formats a latency in microseconds with three significant digits.
+pub(crate) fn time(us: f64) -> String {
+    let (value, unit) = match us {
+        us if us < 1e3 => (us, "us"),
+        us if us < 1e6 => (us / 1e3, "ms"),
+        us => (us / 1e6, "s"),
+    };
+    let digits = match value {
+        value if value >= 100.0 => 0,
+        value if value >= 10.0 => 1,
+        _ => 2,
+    };
+    format!("{value:.digits$} {unit}")
 }
 
 /// Rounds to `digits` decimal places, to avoid false precision. With up to five places, JSON and

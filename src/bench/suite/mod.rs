@@ -6,6 +6,7 @@ use super::args::{DataArgs, LoadArgs, ServerArgs, Target};
 use super::compare::{Comparison, Ratio, ServerSummary};
 use super::machine::Machine;
 use super::plan::Plan;
+use super::plots::Plots;
 use super::report::time;
 use super::target::{BenchServers, ask_password};
 use super::{check_interrupted, compare, stop_on_signals};
@@ -18,6 +19,7 @@ use clap::Args;
 use comfy_table::{Table, presets};
 use rows::{Metric, Row, Setup, Verdict, rows};
 use serde::Serialize;
+use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -43,6 +45,9 @@ pub struct AllArgs {
     /// Prefix of all keys; each row adds its own sub-prefix
     #[arg(long, value_name = "TEXT", default_value = "bench/")]
     prefix: String,
+    /// Also plot rates and latency percentiles in this HTML file
+    #[arg(long, value_name = "FILE")]
+    html: Option<PathBuf>,
     #[command(flatten)]
     output: OutputArgs,
     #[command(flatten)]
@@ -88,6 +93,7 @@ pub async fn run(args: &AllArgs) -> Result<()> {
         .iter()
         .map(|row| row.plan(args))
         .collect::<Result<_, _>>()?;
+    let mut plots = Plots::new(args.html.as_deref())?;
     ask_password(&mut sides.all)?;
     let stop = stop_on_signals()?;
     let mut report = SuiteReport {
@@ -120,6 +126,7 @@ pub async fn run(args: &AllArgs) -> Result<()> {
         // A run with too many errors fails the command, but the remaining rows still run.
         let checked = comparison.check(sides.max_error_rate);
         outcome = finished.and(outcome).and(checked);
+        plots.add(&format!("{}: {}", row.name, row.title), &comparison.runs);
         report.rows.push(row.report(comparison, &sides));
         if is_last {
             break;
@@ -129,6 +136,7 @@ pub async fn run(args: &AllArgs) -> Result<()> {
     // Print the completed rows even after a failure, because they are slow to obtain.
     if !report.rows.is_empty() {
         args.output.print(&report, SuiteReport::text)?;
+        plots.write()?;
     }
     outcome?;
     match slow {

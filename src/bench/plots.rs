@@ -1,0 +1,128 @@
+//! The page of `bench --html`: rates and latency percentiles for each server.
+
+use super::report::Report;
+use super::stats::Summary;
+use crate::output::html::chart::{Axis, Series, lines};
+use crate::output::html::{Page, bar_table};
+use crate::output::{round, time};
+use anyhow::Result;
+use std::path::Path;
+
+/// A run's last second is left out if it is shorter than this, because its rate would be noise.
+const PARTIAL_SECONDS_MIN: f64 = 0.25;
+
+const SECONDS: Axis = Axis {
+    title: "Seconds",
+    is_logarithmic: false,
+    label: |seconds| seconds.to_string(),
+};
+const RATE: Axis = Axis {
+    title: "Operations per second",
+    is_logarithmic: false,
+    label: |rate| rate.to_string(),
+};
+/// The value n stands for the latency that one in n operations exceeds.
+const PERCENTILE: Axis = Axis {
+    title: "Percentile",
+    is_logarithmic: true,
+    label: |one_in| format!("{}%", round(100.0 - 100.0 / one_in, 8)),
+};
+const LATENCY: Axis = Axis {
+    title: "Latency",
+    is_logarithmic: true,
+    label: time,
+};
+
+/// The page, if `--html` is set.
+pub struct Plots(Option<Page>);
+
+impl Plots {
+    /// Fails if `path` cannot be written.
+    pub fn new(path: Option<&Path>) -> Result<Self> {
+        let page = path.map(|path| Page::new(path, "kvtool bench"));
+        Ok(Self(page.transpose()?))
+    }
+
+    /// Adds the runs of one workload.
+    pub fn add(&mut self, title: &str, runs: &[Report]) {
+        let (Some(page), Some(first)) = (&mut self.0, runs.first()) else {
+            return;
+        };
+        let mut servers: Vec<(&str, Vec<&Report>)> = Vec::new();
+        for run in runs.iter().filter(|run| run.counts_for(&run.server)) {
+            match servers.iter_mut().find(|(name, _)| *name == run.server) {
+                Some((_, runs)) => runs.push(run),
+                None => servers.push((&run.server, vec![run])),
+            }
+        }
+        let plot = |x: &Axis, y: &Axis, points: fn(&Report) -> Vec<(f64, f64)>| {
+            let series = servers.iter().map(|(name, runs)| Series {
+                name,
+                lines: runs.iter().map(|run| points(run)).collect(),
+            });
+            lines(x, y, &Vec::from_iter(series))
+        };
+        let columns = [
+            "Server", "Runs", "Ops/s", "p50", "p90", "p99", "p99.9", "Errors",
+        ];
+        let figures = [
+            plot(&SECONDS, &RATE, rates),
+            plot(&PERCENTILE, &LATENCY, latencies),
+            bar_table(&columns, servers.iter().map(|(name, runs)| row(name, runs))),
+        ];
+        let interrupted = match runs.iter().any(|run| run.interrupted) {
+            true => " The benchmark was interrupted.",
+            false => "",
+        };
+        let text = format!(
+            "{}. Each line is one run, and the table has the medians of the runs.{interrupted}",
+            first.settings.text()
+        );
+        page.section(title, &text, figures);
+    }
+
+    /// Writes the page.
+    pub fn write(self) -> Result<()> {
+        self.0.map_or(Ok(()), Page::write)
+    }
+}
+
+/// Returns the rate in the middle of each second. Seconds without a response have a rate of 0.
+fn rates(run: &Report) -> Vec<(f64, f64)> {
+    let points = (0..run.seconds.ceil() as usize).filter_map(|second| {
+        let length = (run.seconds - second as f64).min(1.0);
+        let operations = run.series.get(second).map_or(0, |it| it.operations);
+        let point = (second as f64 + length / 2.0, operations as f64 / length);
+        (second == 0 || length >= PARTIAL_SECONDS_MIN).then_some(point)
+    });
+    points.collect()
+}
+
+fn latencies(run: &Report) -> Vec<(f64, f64)> {
+    let points = run.percentiles.iter().map(|step| {
+        let one_in = 100.0 / (100.0 - step.percentile);
+        (one_in.min(run.operations as f64), step.latency_us)
+    });
+    points.collect()
+}
+
+fn row(server: &str, runs: &[&Report]) -> (Vec<String>, f64) {
+    let median = |of: fn(&Report) -> f64| {
+        Summary::of(runs.iter().map(|run| of(run))).map_or(0.0, |summary| summary.median)
+    };
+    let rate = median(|run| run.operations_per_second);
+    let cells = vec![
+        server.to_owned(),
+        runs.len().to_string(),
+        format!("{rate:.0}"),
+        time(median(|run| run.latency.p50_us)),
+        time(median(|run| run.latency.p90_us)),
+        time(median(|run| run.latency.p99_us)),
+        time(median(|run| run.latency.p999_us)),
+        runs.iter()
+            .map(|run| run.error_count)
+            .sum::<u64>()
+            .to_string(),
+    ];
+    (cells, rate)
+}

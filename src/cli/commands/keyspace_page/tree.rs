@@ -1,0 +1,144 @@
+//! The sizes of all prefixes, in bounded memory.
+
+use std::collections::HashMap;
+
+/// The number of prefixes and keys kept. Above it, the smaller half is merged into its parents.
+const NODES_MAX: usize = if cfg!(test) { 64 } else { 100_000 };
+/// The number of path segments. Deeper keys count towards their prefix at this depth.
+const DEPTH_MAX: usize = 12;
+/// The longest segment. Segments that begin with the same bytes up to here are merged.
+const SEGMENT_BYTES_MAX: usize = 128;
+
+/// The totals of some keys.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub struct Sums {
+    pub keys: u64,
+    pub bytes: u64,
+    /// The number of writes since the keys were created.
+    pub writes: u64,
+}
+
+/// A prefix or a key.
+#[derive(Debug, Default)]
+pub struct Node {
+    pub sums: Sums,
+    /// The next path segments. They may account for only part of `sums`.
+    pub children: HashMap<Box<[u8]>, Node>,
+}
+
+/// A tree of path segments.
+///
+/// A node's sums are exact unless it was merged into its parent and then created again. That cannot
+/// happen if keys arrive in order.
+#[derive(Debug)]
+pub struct Tree {
+    pub root: Node,
+    separator: u8,
+    nodes: usize,
+}
+
+impl Tree {
+    /// Creates an empty tree of paths whose segments end with `separator`.
+    pub fn new(separator: u8) -> Self {
+        Self {
+            root: Node::default(),
+            separator,
+            nodes: 0,
+        }
+    }
+
+    /// Adds the sums of one key.
+    pub fn add(&mut self, key: &[u8], sums: Sums) {
+        let separator = self.separator;
+        let path = || {
+            let segments = key
+                .split_inclusive(move |byte| *byte == separator)
+                .take(DEPTH_MAX);
+            segments.map(|segment| &segment[..segment.len().min(SEGMENT_BYTES_MAX)])
+        };
+        let mut node = &mut self.root;
+        node.sums.add(sums);
+        for segment in path() {
+            node = node.children.entry(segment.into()).or_insert_with(|| {
+                self.nodes += 1;
+                Node::default()
+            });
+            node.sums.add(sums);
+        }
+        if self.nodes > NODES_MAX {
+            let mut sizes = Vec::with_capacity(self.nodes);
+            self.root.collect_sizes(&mut sizes);
+            let median = *sizes.select_nth_unstable(self.nodes / 2).1;
+            self.nodes = self.root.prune(median, &Vec::from_iter(path()));
+        }
+    }
+}
+
+impl Sums {
+    /// Adds `other` to the totals.
+    pub fn add(&mut self, other: Self) {
+        self.keys += other.keys;
+        self.bytes += other.bytes;
+        self.writes = self.writes.saturating_add(other.writes);
+    }
+}
+
+impl Node {
+    fn collect_sizes(&self, sizes: &mut Vec<u64>) {
+        for child in self.children.values() {
+            sizes.push(child.sums.bytes);
+            child.collect_sizes(sizes);
+        }
+    }
+
+    /// Removes the descendants of at most `bytes`, except those on `path`, which may still grow.
+    /// Returns the number of descendants left.
+    fn prune(&mut self, bytes: u64, path: &[&[u8]]) -> usize {
+        let mut left = 0;
+        self.children.retain(|segment, child| {
+            let rest = path
+                .split_first()
+                .filter(|(first, _)| **first == &segment[..]);
+            let is_kept = rest.is_some() || child.sums.bytes > bytes;
+            if is_kept {
+                left += 1 + child.prune(bytes, rest.map_or(&[][..], |(_, rest)| rest));
+            }
+            is_kept
+        });
+        self.children.shrink_to_fit();
+        left
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn large_prefixes_stay_exact_while_small_keys_are_merged() {
+        let mut tree = Tree::new(b'/');
+        let prefixes = [("a/", 1000, 10), ("b/", 1, 5000), ("c/", 3000, 1)];
+        for (prefix, keys, bytes) in prefixes {
+            for key in 0..keys {
+                let one = Sums {
+                    keys: 1,
+                    bytes,
+                    writes: 2,
+                };
+                tree.add(format!("{prefix}{key:04}").as_bytes(), one);
+                let mut sizes = Vec::new();
+                tree.root.collect_sizes(&mut sizes);
+                assert!(sizes.len() <= NODES_MAX);
+            }
+        }
+        for (prefix, keys, bytes) in prefixes {
+            let sums = Sums {
+                keys,
+                bytes: keys * bytes,
+                writes: 2 * keys,
+            };
+            assert_eq!(tree.root.children[prefix.as_bytes()].sums, sums);
+        }
+        assert_eq!(tree.root.sums.keys, 4001);
+    }
+}
