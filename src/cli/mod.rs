@@ -18,7 +18,7 @@ use anyhow::{Context, Result};
 use clap::{Arg, Command, CommandFactory, FromArgMatches, Parser, Subcommand};
 use commands::{
     check, compact, completions, diff, dump, force_new_cluster, inspect, instance, load, member,
-    migrate, serve, shard, snapshot, status,
+    migrate, serve, shard, snapshot, status, top,
 };
 use futures_util::future::OptionFuture;
 use std::ffi::{OsStr, OsString};
@@ -55,6 +55,7 @@ pub struct Cli {
 enum CliCommand {
     Serve(Box<serve::ServeArgs>),
     Status(status::StatusArgs),
+    Top(Box<top::TopArgs>),
     Dump(Box<dump::DumpArgs>),
     Load(Box<load::LoadArgs>),
     Diff(Box<diff::DiffArgs>),
@@ -156,6 +157,7 @@ fn run(Cli { subcommand }: Cli) -> Result<()> {
         match subcommand {
             CliCommand::Serve(args) => serve::run(*args).await,
             CliCommand::Status(args) => interruptible(status::run(args)).await,
+            CliCommand::Top(args) => interruptible(top::run(*args)).await,
             CliCommand::Dump(args) => interruptible(dump::run(*args)).await,
             CliCommand::Load(args) => interruptible(load::run(*args)).await,
             CliCommand::Diff(args) => interruptible(diff::run(*args)).await,

@@ -332,6 +332,11 @@ impl Endpoint {
 
     /// Opens a byte stream that is ready for HTTP/2.
     pub(crate) async fn stream(&self) -> io::Result<Box<dyn Stream>> {
+        self.stream_for(HTTP2).await
+    }
+
+    /// Opens a byte stream, and offers `protocol` if it uses TLS.
+    pub(crate) async fn stream_for(&self, protocol: &[u8]) -> io::Result<Box<dyn Stream>> {
         let (name, stream): (_, Box<dyn Stream>) = match &self.place {
             ListenAddress::Tcp { host, port } => {
                 let stream = dialer::connect(host, *port, None).await?;
@@ -346,7 +351,7 @@ impl Endpoint {
             }
         };
         Ok(match &self.encryption {
-            Some(encryption) => Box::new(encryption.wrap(name, HTTP2, stream).await?),
+            Some(encryption) => Box::new(encryption.wrap(name, protocol, stream).await?),
             None => stream,
         })
     }

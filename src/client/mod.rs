@@ -3,6 +3,7 @@
 //! - `endpoint`: the connection flags and the transport built from them.
 //! - `host_url`: a URL that names a TCP address or a Unix socket.
 //! - `errors`: classifies and describes request errors.
+//! - `metrics`: fetches and parses a server's Prometheus metrics.
 //! - `scan`: scans a key range at one revision.
 //! - `watch`: watches a key range from a given revision.
 //! - `shard`: a shard keyspace accessed over gRPC.
@@ -12,6 +13,7 @@
 pub mod endpoint;
 pub(crate) mod errors;
 pub mod host_url;
+pub(crate) mod metrics;
 pub mod scan;
 pub(crate) mod shard;
 pub mod sharded;

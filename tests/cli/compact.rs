@@ -193,7 +193,7 @@ async fn dry_run_estimates_the_share_of_superseded_versions() {
     for program in programs("compact --dry-run") {
         let mut keyspace = Keyspace::new(&program).await;
         // Ten versions of each of ten keys, at revisions 2 to 101.
-        for n in 0..100 {
+        for n in 0..100u8 {
             keyspace.put(&format!("key{}", n % 10), vec![n; 4000]).await;
         }
         let percent = |keyspace: &Keyspace, revision: &str| {

@@ -11,8 +11,11 @@ mod habits;
 mod inspect;
 mod kubernetes;
 mod load;
+mod pages;
 mod process;
 mod sources;
+mod terminal;
+mod top;
 
 use crate::support;
 use crate::support::{

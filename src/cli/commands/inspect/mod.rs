@@ -1,7 +1,7 @@
 //! `kvtool inspect-keyspace`: reports the size and growth of key prefixes.
 
 mod kubernetes;
-mod prefixes;
+pub(super) mod prefixes;
 mod raw;
 
 use crate::client::Client;

@@ -91,6 +91,7 @@ pub async fn follow(
     {
         let message = error_message(error);
         lag.line.set_message("reconnecting");
+        lag.logged_at = None;
         if message != reported {
             lag.line
                 .suspend(|| progress::note(format_args!("{message}; trying again")));

@@ -1,0 +1,197 @@
+//! Polls the status and metrics of one endpoint.
+
+use crate::client::endpoint::Endpoint;
+use crate::client::errors::error_message;
+use crate::client::metrics::Metrics;
+use crate::client::{Client, Dialer, header};
+use crate::output::round;
+use crate::pb::etcdserverpb::{StatusRequest, StatusResponse};
+use anyhow::{Result, anyhow};
+use serde::Serialize;
+use std::time::{Duration, Instant};
+use tokio::time::timeout;
+
+/// How long each step of a poll may take. An endpoint that hangs delays the whole view.
+const STEP_TIMEOUT: Duration = Duration::from_secs(2);
+
+/// The state of one endpoint. The command's help describes the fields.
+#[derive(Debug, Default, Serialize)]
+pub struct Member {
+    pub endpoint: String,
+    pub role: &'static str,
+    pub version: Option<String>,
+    pub revision: Option<i64>,
+    pub lag: Option<i64>,
+    pub db_size_bytes: Option<u64>,
+    pub db_size_in_use_bytes: Option<u64>,
+    pub quota_bytes: Option<u64>,
+    pub read_ms: Option<f64>,
+    pub fsync_p99_ms: Option<f64>,
+    pub watchers: Option<u64>,
+    pub slow_watchers: Option<u64>,
+    pub resident_bytes: Option<u64>,
+    pub cpu_percent: Option<f64>,
+    #[serde(skip)]
+    cluster: u64,
+}
+
+/// The result of one poll.
+#[derive(Default)]
+pub struct Poll {
+    pub member: Member,
+    /// The growth of the metrics since the previous poll, if both have fetched them.
+    pub growth: Option<Metrics>,
+    /// Whether the poll's own read has completed, and so is part of the metrics.
+    pub has_read: bool,
+    pub problems: Vec<String>,
+}
+
+/// Polls one endpoint, reconnecting after a failure.
+pub struct Poller<'a> {
+    dialer: &'a Dialer,
+    endpoint: &'a Endpoint,
+    metrics_url: Endpoint,
+    client: Option<Client>,
+    previous: Option<(Metrics, Instant)>,
+}
+
+impl<'a> Poller<'a> {
+    /// Creates a poller, which connects on first use.
+    pub fn new(dialer: &'a Dialer, endpoint: &'a Endpoint, metrics_url: Endpoint) -> Self {
+        Self {
+            dialer,
+            endpoint,
+            metrics_url,
+            client: None,
+            previous: None,
+        }
+    }
+
+    /// Requests the status, times a read and fetches the metrics.
+    pub async fn poll(&mut self) -> Poll {
+        let url = self.endpoint.url();
+        let mut poll = Poll::default();
+        poll.member.endpoint = url.to_owned();
+        poll.member.role = "unreachable";
+        let previous = self.previous.take();
+        let (mut client, status) = match in_time(self.status()).await {
+            Ok(found) => found,
+            Err(error) => {
+                let message = error_message(&error);
+                poll.problems.push(match message.contains(url) {
+                    true => message,
+                    false => format!("{url}: {message}"),
+                });
+                return poll;
+            }
+        };
+        poll.member.set_status(&status);
+        let errors = status.errors.iter();
+        poll.problems
+            .extend(errors.map(|error| format!("{url}: {error}")));
+        // A learner rejects the read, and without a leader it would only time out.
+        if status.leader != 0 && !status.is_learner {
+            let started = Instant::now();
+            let read = timeout(STEP_TIMEOUT, header(&mut client, "/".into())).await;
+            poll.has_read = read.is_ok();
+            match read {
+                Ok(Ok(_)) => {
+                    poll.member.read_ms = Some(milliseconds(started.elapsed().as_secs_f64()))
+                }
+                // The user need not be allowed to read that key.
+                Ok(Err(_)) => {}
+                Err(_) => poll.problems.push(format!("{url}: a read timed out")),
+            }
+        }
+        self.client = Some(client);
+        match in_time(Metrics::fetch(&self.metrics_url)).await {
+            Ok(metrics) => {
+                poll.member.set_gauges(&metrics);
+                if let Some((before, at)) = previous {
+                    let growth = metrics.since(&before);
+                    poll.member.set_rates(&growth, at.elapsed());
+                    poll.growth = Some(growth);
+                }
+                self.previous = Some((metrics, Instant::now()));
+            }
+            Err(error) => poll.problems.push(format!(
+                "cannot fetch {}/metrics ({error}): see --metrics-urls",
+                self.metrics_url.url()
+            )),
+        }
+        poll
+    }
+
+    /// Takes the connection, so that it is dropped if the request fails or the token has expired.
+    async fn status(&mut self) -> Result<(Client, StatusResponse)> {
+        if let Some(mut client) = self.client.take()
+            && let Ok(status) = client.maintenance.status(StatusRequest {}).await
+        {
+            return Ok((client, status.into_inner()));
+        }
+        let mut client = self.dialer.connect_to(self.endpoint).await?;
+        let status = client.maintenance.status(StatusRequest {}).await?;
+        Ok((client, status.into_inner()))
+    }
+}
+
+async fn in_time<T>(step: impl Future<Output = Result<T>>) -> Result<T> {
+    let late = |_| Err(anyhow!("no response within {} s", STEP_TIMEOUT.as_secs()));
+    timeout(STEP_TIMEOUT, step).await.unwrap_or_else(late)
+}
+
+/// Converts seconds to milliseconds.
+pub fn milliseconds(seconds: f64) -> f64 {
+    round(seconds * 1e3, 3)
+}
+
+impl Member {
+    fn set_status(&mut self, status: &StatusResponse) {
+        let header = status.header.unwrap_or_default();
+        self.role = match status.leader {
+            0 => "no leader",
+            leader if leader == header.member_id => "leader",
+            _ if status.is_learner => "learner",
+            _ => "follower",
+        };
+        self.cluster = header.cluster_id;
+        self.version = Some(status.version.clone());
+        self.revision = Some(header.revision);
+        self.db_size_bytes = u64::try_from(status.db_size).ok();
+        self.db_size_in_use_bytes = u64::try_from(status.db_size_in_use).ok();
+        self.quota_bytes = u64::try_from(status.db_size_quota)
+            .ok()
+            .filter(|it| *it > 0);
+    }
+
+    fn set_gauges(&mut self, metrics: &Metrics) {
+        let gauge = |name| metrics.sum(name).map(|value| value as u64);
+        // etcd before 3.6 does not have the quota in its status.
+        let quota = gauge("etcd_server_quota_backend_bytes").filter(|it| *it > 0);
+        self.quota_bytes = self.quota_bytes.or(quota);
+        self.watchers = gauge("etcd_debugging_mvcc_watcher_total");
+        self.slow_watchers = gauge("etcd_debugging_mvcc_slow_watcher_total");
+        self.resident_bytes = gauge("process_resident_memory_bytes");
+    }
+
+    fn set_rates(&mut self, growth: &Metrics, elapsed: Duration) {
+        let fsync = growth.quantile("etcd_disk_wal_fsync_duration_seconds", 0.99, |_| true);
+        self.fsync_p99_ms = fsync.map(milliseconds);
+        let cpu = growth.sum("process_cpu_seconds_total");
+        self.cpu_percent = cpu.map(|seconds| round(100.0 * seconds / elapsed.as_secs_f64(), 1));
+    }
+}
+
+/// Sets each member's distance from the highest revision in its cluster.
+pub fn set_lag(members: &mut [Member]) {
+    let revisions: Vec<_> = members.iter().map(|it| (it.cluster, it.revision)).collect();
+    for member in members {
+        let peers = revisions
+            .iter()
+            .filter(|(cluster, _)| *cluster == member.cluster);
+        let highest = peers.filter_map(|(_, revision)| *revision).max();
+        member.lag = highest
+            .zip(member.revision)
+            .map(|(highest, own)| highest - own);
+    }
+}

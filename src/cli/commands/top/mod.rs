@@ -1,0 +1,203 @@
+//! `kvtool top`: a live view of a cluster's load and health.
+//!
+//! - `member` polls one endpoint, `requests` summarizes the endpoints' metrics, and `writes` counts
+//!   watch events by prefix.
+//! - `tables` turns a sample into rows of text, which are printed or shown by `screen`.
+
+mod member;
+mod requests;
+mod screen;
+mod tables;
+mod writes;
+
+use super::inspect::prefixes::Naming;
+use crate::client::endpoint::ClientArgs;
+use crate::client::metrics::Metrics;
+use crate::client::scan::KeyRange;
+use crate::client::{ConnectError, Dialer};
+use crate::error::UsageError;
+use crate::output::{Format, OutputArgs, round};
+use anyhow::Result;
+use clap::Args;
+use futures_util::future::join_all;
+use member::{Member, Poller};
+use requests::Method;
+use serde::Serialize;
+use std::io::IsTerminal;
+use std::ops::RangeInclusive;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+use tokio::time::sleep;
+use writes::{Prefix, Writes};
+
+/// The allowed values of `--interval`.
+const INTERVALS: RangeInclusive<Duration> = Duration::from_millis(100)..=Duration::from_secs(3600);
+
+/// Show a live view of load, latency and health
+///
+/// Shows each endpoint's role, lag, size and watchers, the rate and latency of each kind of request,
+/// and the prefixes with the most writes. It only reads. Press q to quit, and + or - to change the
+/// depth of the prefixes.
+#[derive(Debug, Args)]
+#[command(after_help = "\
+Examples:
+  kvtool top --endpoints http://10.0.0.1:2379,http://10.0.0.2:2379,http://10.0.0.3:2379
+  kvtool top --prefix /registry/ --depth 1
+  kvtool top --once --interval 10s -o json
+
+LAG is the number of revisions behind the most advanced endpoint. READ is the time that one
+linearizable read took. FSYNC is the 99th percentile of log writes. Rates are summed over the
+endpoints, from their /metrics pages. etcd before 3.7 reports request latencies only if it runs
+with --metrics=extensive. Writes by prefix come from a watch, which receives every written value.
+
+JSON and YAML fields:
+  seconds, requests_per_second, members, requests, prefixes, problems
+  members: endpoint, role (leader, follower, learner, no leader or unreachable), version, revision,
+    lag, db_size_bytes, db_size_in_use_bytes, quota_bytes, read_ms, fsync_p99_ms, watchers,
+    slow_watchers, resident_bytes, cpu_percent (each null if unknown)
+  requests: method, per_second, errors_per_second, p50_ms, p99_ms
+  prefixes: prefix (or prefix_base64), puts_per_second, deletes_per_second, bytes_per_second
+
+With one sample, the exit code is 3 if an endpoint is unreachable.")]
+pub struct TopArgs {
+    /// Time between samples
+    #[arg(long, value_name = "DURATION", default_value = "1s", value_parser = interval)]
+    interval: Duration,
+    /// Print one sample and exit
+    ///
+    /// This is implied by -o json, by -o yaml, and if stdout is not a terminal.
+    #[arg(long)]
+    once: bool,
+    /// Count only writes under this prefix [default: all keys]
+    #[arg(
+        long,
+        value_name = "TEXT",
+        default_value = "",
+        hide_default_value = true
+    )]
+    prefix: String,
+    /// Number of path segments after the prefix to group by
+    #[arg(long, value_name = "SEGMENTS", default_value_t = 2, value_parser = clap::value_parser!(u8).range(1..))]
+    depth: u8,
+    /// Do not watch for writes
+    #[arg(long, conflicts_with_all = ["prefix", "depth"])]
+    no_watch: bool,
+    /// Where to fetch /metrics, one URL per endpoint [default: the endpoints]
+    #[arg(long, value_name = "URL,...", value_delimiter = ',')]
+    metrics_urls: Vec<String>,
+    #[command(flatten)]
+    output: OutputArgs,
+    #[command(flatten)]
+    client: ClientArgs,
+}
+
+fn interval(text: &str) -> Result<Duration, String> {
+    let interval = crate::units::duration::parse(text)?;
+    match INTERVALS.contains(&interval) {
+        true => Ok(interval),
+        false => Err("the interval must be between 100ms and 1h".to_owned()),
+    }
+}
+
+/// What happened during one interval.
+#[derive(Debug, Default, Serialize)]
+struct Sample {
+    seconds: f64,
+    requests_per_second: f64,
+    members: Vec<Member>,
+    requests: Vec<Method>,
+    prefixes: Vec<Prefix>,
+    /// Alarms, and the reasons for missing values.
+    problems: Vec<String>,
+}
+
+/// Takes consecutive samples.
+struct Sampler<'a> {
+    pollers: Vec<Poller<'a>>,
+    writes: &'a Writes,
+    sampled_at: Instant,
+}
+
+impl Sampler<'_> {
+    /// Returns what happened since the previous call. The first sample has no request rates.
+    async fn sample(&mut self) -> Sample {
+        let now = Instant::now();
+        let seconds = (now - std::mem::replace(&mut self.sampled_at, now)).as_secs_f64();
+        let (prefixes, watch_problem) = self.writes.take(seconds);
+        let mut sample = Sample {
+            seconds: round(seconds, 3),
+            prefixes,
+            ..Sample::default()
+        };
+        let mut rates = Metrics::default();
+        let mut own = requests::Own::default();
+        for poll in join_all(self.pollers.iter_mut().map(Poller::poll)).await {
+            sample.members.push(poll.member);
+            sample.problems.extend(poll.problems);
+            if let Some(growth) = poll.growth {
+                rates.add(growth);
+                own.statuses += 1.0;
+                own.ranges += f64::from(u8::from(poll.has_read));
+            }
+        }
+        member::set_lag(&mut sample.members);
+        sample.problems.extend(watch_problem);
+        sample.requests = requests::summarize(&rates, &own, seconds);
+        let total = sample
+            .requests
+            .iter()
+            .fold(0.0, |sum, it| sum + it.per_second);
+        sample.requests_per_second = round(total, 1);
+        sample
+    }
+}
+
+pub(crate) async fn run(args: TopArgs) -> Result<()> {
+    let dialer = Arc::new(Dialer::new(&args.client)?);
+    let mut metrics_args = args.client.clone();
+    if !args.metrics_urls.is_empty() {
+        metrics_args.endpoints = args.metrics_urls;
+    }
+    let metrics_urls = metrics_args.endpoints()?;
+    if metrics_urls.len() != dialer.endpoints().len() {
+        let problem = "--metrics-urls needs one URL for each of --endpoints, in the same order";
+        return Err(UsageError::new(problem).into());
+    }
+    // Wrong flags should end the command, whereas later failures are only shown.
+    let client = dialer.connect().await?;
+    let writes = Writes::new(Naming {
+        prefix_len: args.prefix.len(),
+        depth: args.depth.into(),
+        separator: b'/',
+    });
+    if !args.no_watch {
+        let range = KeyRange::prefix(args.prefix.as_bytes());
+        tokio::spawn(writes.clone().watch(dialer.clone(), client, range));
+    }
+    let endpoints = dialer.endpoints().iter().zip(metrics_urls);
+    let pollers = endpoints.map(|(endpoint, metrics)| Poller::new(&dialer, endpoint, metrics));
+    let mut sampler = Sampler {
+        pollers: pollers.collect(),
+        writes: &writes,
+        sampled_at: Instant::now(),
+    };
+    let first = sampler.sample().await;
+    if !args.once && args.output.format == Format::Table && std::io::stdout().is_terminal() {
+        return screen::show(sampler, first, args.interval).await;
+    }
+    sleep(args.interval).await;
+    let sample = sampler.sample().await;
+    args.output.print(&sample, tables::text)?;
+    let all = sample.members.len();
+    match sample
+        .members
+        .iter()
+        .filter(|it| it.revision.is_none())
+        .count()
+    {
+        0 => Ok(()),
+        down => {
+            Err(ConnectError::new(format!("{down} of {all} endpoints returned no status")).into())
+        }
+    }
+}

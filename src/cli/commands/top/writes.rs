@@ -1,0 +1,137 @@
+//! Counts writes by prefix, from a watch.
+
+use crate::cli::commands::inspect::prefixes::Naming;
+use crate::client::errors::error_message;
+use crate::client::scan::KeyRange;
+use crate::client::watch::stream;
+use crate::client::{Client, Dialer};
+use crate::output::encoding::Name;
+use crate::output::round;
+use crate::pb::mvccpb::Event;
+use crate::pb::mvccpb::event::EventType;
+use anyhow::{Result, bail};
+use parking_lot::Mutex;
+use serde::Serialize;
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
+use std::convert::Infallible;
+use std::sync::Arc;
+use std::time::Duration;
+
+/// The number of prefixes counted in one interval. Further ones are counted under `--prefix`.
+const COUNTED_MAX: usize = 100_000;
+/// The longest prefix. Longer ones are cut.
+const PREFIX_BYTES_MAX: usize = 256;
+/// The number of prefixes in a sample.
+const REPORTED_MAX: usize = 100;
+/// The pause before watching again after a failure.
+const RETRY_PAUSE: Duration = Duration::from_secs(1);
+
+/// The write rates of one prefix.
+#[derive(Debug, Serialize)]
+pub struct Prefix {
+    #[serde(flatten)]
+    pub prefix: Name,
+    pub puts_per_second: f64,
+    pub deletes_per_second: f64,
+    pub bytes_per_second: u64,
+}
+
+/// The counts of the current interval. Clones share them.
+#[derive(Clone)]
+pub struct Writes(Arc<Mutex<Tally>>);
+
+struct Tally {
+    naming: Naming,
+    counts: BTreeMap<Vec<u8>, Counts>,
+    /// Why there is no watch.
+    problem: Option<String>,
+}
+
+#[derive(Default)]
+struct Counts {
+    puts: u64,
+    deletes: u64,
+    bytes: usize,
+}
+
+impl Writes {
+    /// Creates empty counts.
+    pub fn new(naming: Naming) -> Self {
+        Self(Arc::new(Mutex::new(Tally {
+            naming,
+            counts: BTreeMap::new(),
+            problem: None,
+        })))
+    }
+
+    /// Returns the number of path segments in a prefix.
+    pub fn depth(&self) -> usize {
+        self.0.lock().naming.depth
+    }
+
+    /// Changes the number of path segments for later writes.
+    pub fn change_depth(&self, by: isize) {
+        let naming = &mut self.0.lock().naming;
+        naming.depth = naming.depth.saturating_add_signed(by).max(1);
+    }
+
+    /// Ends an interval of `seconds`. Returns its busiest prefixes, and any problem with the watch.
+    pub fn take(&self, seconds: f64) -> (Vec<Prefix>, Option<String>) {
+        let (counts, problem) = {
+            let mut tally = self.0.lock();
+            (std::mem::take(&mut tally.counts), tally.problem.clone())
+        };
+        let mut counts = Vec::from_iter(counts);
+        counts.sort_by_key(|(_, counts)| Reverse(counts.puts + counts.deletes));
+        let busiest = counts.into_iter().take(REPORTED_MAX);
+        let rates = busiest.map(|(prefix, counts)| Prefix {
+            prefix: Name::new("prefix", prefix),
+            puts_per_second: round(counts.puts as f64 / seconds, 2),
+            deletes_per_second: round(counts.deletes as f64 / seconds, 2),
+            bytes_per_second: (counts.bytes as f64 / seconds) as u64,
+        });
+        (rates.collect(), problem)
+    }
+
+    /// Counts the writes to `range` forever, moving to another endpoint after a failure.
+    pub async fn watch(self, dialer: Arc<Dialer>, mut client: Client, range: KeyRange) {
+        loop {
+            let Err(error) = self.count(&mut client, &range).await;
+            let problem = format!("cannot watch for writes: {}", error_message(&error));
+            self.0.lock().problem = Some(problem);
+            tokio::time::sleep(RETRY_PAUSE).await;
+            client = dialer.connect_behind(&client).await.unwrap_or(client);
+        }
+    }
+
+    async fn count(&self, client: &mut Client, range: &KeyRange) -> Result<Infallible> {
+        let (_requests, mut responses) = stream(&mut client.watch, range, 0, false).await?;
+        while let Some(response) = responses.message().await? {
+            if response.canceled {
+                bail!("the server canceled the watch: {}", response.cancel_reason);
+            }
+            let mut tally = self.0.lock();
+            tally.problem = None;
+            response.events.iter().for_each(|event| tally.add(event));
+        }
+        bail!("the server closed the watch stream")
+    }
+}
+
+impl Tally {
+    fn add(&mut self, event: &Event) {
+        let Some(kv) = &event.kv else { return };
+        let mut name = self.naming.group(&kv.key);
+        name = &name[..name.len().min(PREFIX_BYTES_MAX)];
+        if self.counts.len() >= COUNTED_MAX && !self.counts.contains_key(name) {
+            name = &name[..name.len().min(self.naming.prefix_len)];
+        }
+        let counts = self.counts.entry(name.to_vec()).or_default();
+        counts.bytes += kv.key.len() + kv.value.len();
+        match event.r#type() {
+            EventType::Put => counts.puts += 1,
+            EventType::Delete => counts.deletes += 1,
+        }
+    }
+}

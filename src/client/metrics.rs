@@ -1,0 +1,174 @@
+//! Fetches and parses a server's Prometheus metrics.
+
+use super::endpoint::Endpoint;
+use crate::api::tls::HTTP1;
+use anyhow::{Context, Result, bail};
+use axum::body::{Body, to_bytes};
+use hyper::client::conn::http1;
+use hyper::header::HOST;
+use hyper_util::rt::TokioIo;
+use std::collections::{BTreeMap, HashMap};
+
+/// The maximum size of a metrics page. etcd's has about 1 MiB with `--metrics=extensive`.
+const PAGE_BYTES_MAX: usize = 32 << 20;
+
+/// The labels of one series, with their values still escaped.
+type Labels = BTreeMap<String, String>;
+
+/// The value of every series, by metric name.
+#[derive(Debug, Default)]
+pub(crate) struct Metrics(HashMap<String, HashMap<Labels, f64>>);
+
+impl Metrics {
+    /// Fetches `/metrics` from an endpoint.
+    pub(crate) async fn fetch(endpoint: &Endpoint) -> Result<Self> {
+        let stream = endpoint.stream_for(HTTP1).await?;
+        let (mut sender, connection) = http1::handshake(TokioIo::new(stream)).await?;
+        tokio::spawn(connection);
+        let host = endpoint.uri().authority().context("the URL has no host")?;
+        let request = hyper::Request::get("/metrics").header(HOST, host.as_str());
+        let response = sender.send_request(request.body(String::new())?).await?;
+        if !response.status().is_success() {
+            bail!("the server returned {}", response.status());
+        }
+        let page = to_bytes(Body::new(response.into_body()), PAGE_BYTES_MAX).await?;
+        Ok(Self::parse(&String::from_utf8_lossy(&page)))
+    }
+
+    /// Parses the text format. Lines that are not samples are ignored.
+    pub(crate) fn parse(page: &str) -> Self {
+        let mut metrics = Self::default();
+        let lines = page.lines().filter(|line| !line.starts_with('#'));
+        for (name, labels, value) in lines.filter_map(sample) {
+            let series = metrics.0.entry(name.to_owned()).or_default();
+            series.insert(labels, value);
+        }
+        metrics
+    }
+
+    /// Returns the growth of each series since `before`. A series that has shrunk was reset by a
+    /// restart, so its whole value counts.
+    pub(crate) fn since(&self, before: &Self) -> Self {
+        let mut growth = Self(self.0.clone());
+        for (name, series) in &mut growth.0 {
+            for (labels, value) in series {
+                let earlier = before.0.get(name).and_then(|series| series.get(labels));
+                let earlier = earlier.copied().filter(|earlier| *earlier <= *value);
+                *value -= earlier.unwrap_or(0.0);
+            }
+        }
+        growth
+    }
+
+    /// Adds the values of `other` to the same series.
+    pub(crate) fn add(&mut self, other: Self) {
+        for (name, theirs) in other.0 {
+            let ours = self.0.entry(name).or_default();
+            for (labels, value) in theirs {
+                *ours.entry(labels).or_default() += value;
+            }
+        }
+    }
+
+    /// Returns the labels and value of each series of a metric.
+    pub(crate) fn series(&self, name: &str) -> impl Iterator<Item = (&Labels, f64)> {
+        let series = self.0.get(name).into_iter().flatten();
+        series.map(|(labels, value)| (labels, *value))
+    }
+
+    /// Returns the sum of a metric's series, or `None` if it has none.
+    pub(crate) fn sum(&self, name: &str) -> Option<f64> {
+        self.0.get(name).map(|series| series.values().sum())
+    }
+
+    /// Estimates a quantile of the series of a histogram that `selects` accepts, by interpolating
+    /// within a bucket as Prometheus does. Returns `None` without observations.
+    pub(crate) fn quantile(
+        &self,
+        name: &str,
+        quantile: f64,
+        selects: impl Fn(&Labels) -> bool,
+    ) -> Option<f64> {
+        let name = format!("{name}_bucket");
+        let selected = self.series(&name).filter(|(labels, _)| selects(labels));
+        let mut counts: Vec<(f64, f64)> = selected
+            .filter_map(|(labels, count)| Some((labels.get("le")?.parse().ok()?, count)))
+            .collect();
+        counts.sort_by(|a, b| a.0.total_cmp(&b.0));
+        let buckets = counts.chunk_by(|a, b| a.0 == b.0);
+        let buckets: Vec<(f64, f64)> = buckets
+            .map(|same| (same[0].0, same.iter().map(|(_, count)| count).sum()))
+            .collect();
+        let rank = quantile * buckets.last().filter(|(_, all)| *all > 0.0)?.1;
+        let (mut low, mut below) = (0.0, 0.0);
+        for (high, up_to) in buckets.into_iter().filter(|(high, _)| high.is_finite()) {
+            if up_to >= rank {
+                return Some(low + (high - low) * (rank - below) / (up_to - below));
+            }
+            (low, below) = (high, up_to);
+        }
+        Some(low)
+    }
+}
+
+/// Parses a line such as `name{label="text"} 1.5`.
+fn sample(line: &str) -> Option<(&str, Labels, f64)> {
+    let (name, mut rest) = line.split_at(line.find(['{', ' '])?);
+    let mut labels = Labels::new();
+    while let Some(pairs) = rest.strip_prefix(['{', ',']) {
+        let Some((label, text)) = pairs.split_once("=\"") else {
+            rest = pairs;
+            break;
+        };
+        let mut is_escaped = false;
+        let end = text.find(|c: char| {
+            let is_end = c == '"' && !is_escaped;
+            is_escaped = c == '\\' && !is_escaped;
+            is_end
+        })?;
+        labels.insert(label.to_owned(), text[..end].to_owned());
+        rest = &text[end + 1..];
+    }
+    let value = rest.trim_start_matches('}').split_whitespace().next()?;
+    Some((
+        name,
+        labels,
+        value.parse().ok().filter(|it: &f64| it.is_finite())?,
+    ))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn labels_may_contain_quotes_braces_and_spaces() {
+        let page = "# HELP a 7\na{x=\"b\\\"} 9\",y=\"\\\\\",} 1e3 17\na{} 2\nb NaN\nc{x=\"\nd 4";
+        let metrics = Metrics::parse(page);
+        let sums = ["a", "b", "c", "d"].map(|name| metrics.sum(name));
+        assert_eq!(sums, [Some(1002.0), None, None, Some(4.0)]);
+    }
+
+    #[test]
+    fn growth_survives_a_restart() {
+        let before = Metrics::parse("a 5\nb 100");
+        let growth = Metrics::parse("a 8\nb 2\nc 1").since(&before);
+        let sums = ["a", "b", "c"].map(|name| growth.sum(name));
+        assert_eq!(sums, [3.0, 2.0, 1.0].map(Some));
+    }
+
+    #[test]
+    fn quantiles_interpolate_over_the_selected_series() {
+        let series = |method: &str, counts: [u32; 3]| {
+            let buckets = ["1", "3", "+Inf"].into_iter().zip(counts);
+            let line = |(le, count)| format!("t_bucket{{m=\"{method}\",le=\"{le}\"}} {count}\n");
+            buckets.map(line).collect::<String>()
+        };
+        let page = series("a", [0, 4, 4]) + &series("b", [2, 2, 4]) + &series("c", [0; 3]);
+        let metrics = Metrics::parse(&page);
+        let of = |method: &str, quantile| metrics.quantile("t", quantile, |it| it["m"] == method);
+        assert_eq!([of("a", 0.5), of("b", 0.99)], [Some(2.0), Some(3.0)]);
+        assert_eq!(of("c", 0.5), None);
+        assert_eq!(metrics.quantile("t", 0.25, |_| true), Some(1.0));
+    }
+}

@@ -1,0 +1,75 @@
+//! Tests of the samples that `kvtool top` prints.
+
+use super::{Keyspace, command, failed, programs};
+use crate::support::server::{Program, free_port};
+use kvtool::pb::etcdserverpb::PutRequest;
+use serde_json::Value;
+use std::time::Duration;
+use tokio::task::JoinHandle;
+
+/// Writes `key` until the task is aborted.
+pub(super) fn keep_writing(keyspace: &Keyspace, key: &'static str) -> JoinHandle<()> {
+    let mut kv = keyspace.client.kv.clone();
+    tokio::spawn(async move {
+        loop {
+            let put = PutRequest {
+                key: key.into(),
+                ..PutRequest::default()
+            };
+            kv.put(put).await.unwrap();
+            tokio::time::sleep(Duration::from_millis(10)).await;
+        }
+    })
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn top_reports_requests_and_prefixes_but_not_its_own_polling() {
+    for program in programs("top") {
+        let keyspace = Keyspace::new(&program).await;
+        let writing = keep_writing(&keyspace, "/a/\x1b[2J/c/d");
+        let sample = keyspace.json(&["top", "-o", "json"]);
+        let text = keyspace.run(&["top", "--prefix=/a/", "--depth=2"]);
+        writing.abort();
+        let member = &sample["members"][0];
+        assert!(member["role"] == "leader" && member["lag"] == 0, "{sample}");
+        assert_eq!(member["watchers"], 1, "{sample}");
+        assert!(member["quota_bytes"].as_u64() > member["db_size_bytes"].as_u64());
+        let [puts] = &sample["requests"].as_array().unwrap()[..] else {
+            panic!("{sample}");
+        };
+        assert_eq!(puts["method"], "Put");
+        assert!(puts["per_second"].as_f64() > Some(0.0), "{sample}");
+        assert_eq!(puts["errors_per_second"], 0.0);
+        if !matches!(&program, Program::Etcd(etcd) if etcd.version < (3, 7)) {
+            assert!(puts["p50_ms"].as_f64() > Some(0.0), "{sample}");
+        }
+        assert_eq!(sample["prefixes"][0]["prefix"], "/a/\x1b[2J/");
+        assert!(
+            text.contains(r"/a/\u{1b}[2J/c/") && !text.contains('\x1b'),
+            "{text}"
+        );
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn top_shows_what_it_cannot_reach() {
+    let keyspace = Keyspace::new(&Program::Kvtool).await;
+    let down = format!("http://127.0.0.1:{}", free_port());
+    let top = ["top", "--interval=100ms", "--no-watch", "--output=json"];
+    let both = format!("--endpoints={},{down}", keyspace.server.endpoint());
+    let (code, out, _) = failed(command("kvtool", &[&top[..], &[both.as_str()]].concat()));
+    let sample: Value = serde_json::from_str(&out).unwrap();
+    assert_eq!(code, 3);
+    assert_eq!(sample["members"][0]["watchers"], 0, "{sample}");
+    assert_eq!(sample["members"][1]["role"], "unreachable");
+
+    let sample = keyspace.json(&[&top[..], &["--metrics-urls", &down]].concat());
+    assert_eq!(sample["members"][0]["role"], "leader");
+    assert!(
+        sample["problems"][0]
+            .as_str()
+            .unwrap()
+            .contains("--metrics-urls")
+    );
+    assert_eq!(keyspace.fail(&["top", "--interval=0"]).0, 2);
+}
