@@ -14,7 +14,7 @@ type Reply<T> = Result<Response<T>, Status>;
 #[derive(Clone)]
 struct Front {
     client: Client,
-    /// Whether to omit the cluster ID and versions, as kine does.
+    /// Whether to behave like an old kine: no cluster ID, no versions, and only keys under `/`.
     is_kine: bool,
 }
 
@@ -36,7 +36,11 @@ impl Kv for Front {
 
     async fn range(&self, request: Request<RangeRequest>) -> Reply<RangeResponse> {
         let mut kv = self.client.kv.clone();
-        let mut response = kv.range(request.into_inner()).await?.into_inner();
+        let request = request.into_inner();
+        if self.is_kine && !request.key.starts_with(b"/") {
+            return Ok(Response::new(RangeResponse::default()));
+        }
+        let mut response = kv.range(request).await?.into_inner();
         if self.is_kine {
             response.header.get_or_insert_default().cluster_id = 0;
             response.kvs.iter_mut().for_each(|kv| kv.version = 0);
