@@ -82,7 +82,7 @@ impl Feed {
     /// Watches from the copy's last revision, not the next one: a compaction at the next one may
     /// have dropped its deletions.
     pub async fn open(source: &Source<'_>, mirror: &Mirror<'_>) -> Result<Self> {
-        let watch = RangeWatch::open(
+        let watch = RangeWatch::open_unfragmented(
             &source.client,
             source.range.clone(),
             mirror.revision(),
@@ -179,11 +179,10 @@ impl Feed {
         if count == 0 {
             return Ok(false);
         }
-        for (_, event) in self.known.drain() {
-            match source.is_kine() {
-                true => kine::check(mirror, event).await?,
-                false => mirror.check(event).await?,
-            }
+        let known = Vec::from_iter(self.known.drain().map(|(_, event)| event));
+        match source.is_kine() {
+            true => kine::check(mirror, known).await?,
+            false => mirror.check_all(known).await?,
         }
         target.check_space()?;
         let events = self.events.drain(..count).collect();

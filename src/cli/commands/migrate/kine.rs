@@ -57,14 +57,16 @@ pub fn least_version(kv: &KeyValue) -> i64 {
     1 + i64::from(kv.create_revision != kv.mod_revision)
 }
 
-/// Checks that an event at the copy's latest revision matches the copy, whatever its version.
-pub async fn check(mirror: &Mirror<'_>, mut event: Event) -> Result<()> {
-    let Some(kv) = event.kv.as_mut().filter(|kv| is_copied(kv)) else {
-        return Ok(());
-    };
-    let live = mirror.live_versions(std::slice::from_ref(&kv.key)).await?;
-    kv.version = live.iter().flatten().next().map_or(0, |live| live.version);
-    Ok(mirror.check(event).await?)
+/// Checks that events at the copy's latest revision match the copy, whatever their versions.
+pub async fn check(mirror: &Mirror<'_>, events: Vec<Event>) -> Result<()> {
+    for mut event in events {
+        if let Some(kv) = event.kv.as_mut().filter(|kv| is_copied(kv)) {
+            let live = mirror.live_versions(std::slice::from_ref(&kv.key)).await?;
+            kv.version = live.iter().flatten().next().map_or(0, |live| live.version);
+            mirror.check(event).await?;
+        }
+    }
+    Ok(())
 }
 
 /// Applies events to the copy, numbering each key's versions and skipping the gaps.
