@@ -25,6 +25,31 @@ fn page_of(keyspace: &Keyspace, args: &[&str]) -> String {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn keyspace_page_has_sizes_churn_and_escaped_keys() {
+    let mut keyspace = Keyspace::new(&Program::Kvtool).await;
+    assert!(page_of(&keyspace, &["inspect-keyspace"]).contains("There are no keys"));
+    for n in 0..3 {
+        keyspace
+            .put(&format!("/r/pods/{n}"), vec![b'x'; 1024 - 9])
+            .await;
+    }
+    let key = format!("/r/{MARKUP}\x1b");
+    for _ in 0..12 {
+        keyspace.put(&key, vec![b'x'; 1024 - key.len()]).await;
+    }
+    let page = page_of(&keyspace, &["inspect-keyspace"]);
+    for expected in [
+        r##"<a href="#zoom1" class="heat0" title="pods/: 3.0 KiB (75.0%), 3 keys, 3 writes""##,
+        "left:0.00%;top:0.00%;width:75.00%;height:100.00%",
+        &format!(r#"class="heat2" title="{ESCAPED}\u{{1b}}: 1.0 KiB (25.0%), 1 key, 12 writes""#),
+        "<td>up to 1.0 KiB</td><td>4</td>",
+        &format!(r"<td>/r/{ESCAPED}\u{{1b}}</td><td>1.0 KiB</td><td>12</td>"),
+    ] {
+        assert!(page.contains(expected), "{expected} is not in {page}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn bench_page_has_two_lines_for_each_run() {
     let keyspace = Keyspace::new(&Program::Kvtool).await;
     let alone = [

@@ -4,6 +4,7 @@ mod kubernetes;
 pub(super) mod prefixes;
 mod raw;
 
+use super::keyspace_page::KeyspacePage;
 use crate::client::Client;
 use crate::client::scan::KeyRange;
 use crate::client::watch::{RangeWatch, Step};
@@ -17,6 +18,7 @@ use clap::{Args, ValueEnum};
 use prefixes::{Group, Groups, Largest, Naming};
 use serde::Serialize;
 use std::cmp::Reverse;
+use std::path::PathBuf;
 use std::time::Duration;
 
 const PREFIX_CHARS_MAX: usize = 60;
@@ -33,6 +35,7 @@ Examples:
   kvtool inspect-keyspace --versions --sort versions
   kvtool inspect-keyspace --growth 1m --sort writes -o json
   kvtool inspect-keyspace --snapshot backup.db.gz --kubernetes
+  kvtool inspect-keyspace --html keyspace.html
   kvtool inspect-keyspace --raw --store fdb --fdb-cluster-file fdb.cluster
   kvtool inspect-keyspace --raw --data-dir /var/lib/kvtool --instance default
 
@@ -104,6 +107,11 @@ pub struct InspectArgs {
     /// Watch for this long and report write rates
     #[arg(long, value_name = "DURATION", value_parser = positive_duration, conflicts_with_all = ["rev", "snapshot", "data_dir", "store"])]
     growth: Option<Duration>,
+    /// Also write a page with a zoomable treemap to this HTML file
+    ///
+    /// The page is self-contained. It shows the names and sizes of keys, but no values.
+    #[arg(long, value_name = "FILE", conflicts_with = "raw")]
+    html: Option<PathBuf>,
     #[command(flatten)]
     output: OutputArgs,
     #[command(flatten)]
@@ -256,7 +264,12 @@ impl InspectArgs {
     }
 
     /// Calls `visit` with every live key in order. Only the length of its value is meaningful.
+    /// With `--html`, it also writes the page.
     async fn read_keys(&self, source: &Source, mut visit: impl FnMut(&KeyValue)) -> Result<Head> {
+        let mut page = match &self.html {
+            Some(path) => Some(KeyspacePage::new(path, self.separator)?),
+            None => None,
+        };
         let bar = progress::keys();
         let query = Query {
             wants_count: !bar.is_hidden(),
@@ -268,9 +281,15 @@ impl InspectArgs {
         }
         while let Some(batch) = records.next().await? {
             batch.iter().for_each(&mut visit);
+            if let Some(page) = &mut page {
+                batch.iter().for_each(|kv| page.add(kv));
+            }
             bar.inc(batch.len() as u64);
         }
         bar.finish_and_clear();
+        if let Some(page) = page {
+            page.write(&records.head.source, records.head.revision)?;
+        }
         Ok(records.head)
     }
 

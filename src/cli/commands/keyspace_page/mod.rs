@@ -7,6 +7,7 @@ use crate::output::bytes;
 use crate::output::encoding::printable;
 use crate::output::html::treemap::{self, Item};
 use crate::output::html::{Markup, Page, bar_table};
+use crate::pb::mvccpb::KeyValue;
 use anyhow::Result;
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
@@ -54,11 +55,12 @@ impl KeyspacePage {
     }
 
     /// Counts a live key.
-    pub fn add(&mut self, key: &[u8], value_bytes: u64, version: i64) {
+    pub fn add(&mut self, kv: &KeyValue) {
+        let (key, value_bytes) = (&kv.key[..], kv.value.len() as u64);
         let sums = Sums {
             keys: 1,
             bytes: key.len() as u64 + value_bytes,
-            writes: version.max(1) as u64,
+            writes: kv.version.max(1) as u64,
         };
         self.tree.add(key, sums);
         let bits = value_bytes.max(16).next_power_of_two().ilog2();
