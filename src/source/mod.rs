@@ -113,7 +113,7 @@ impl Source {
     }
 
     /// Returns the granted TTL of each lease, or 0 if it no longer exists. Returns `None` if a
-    /// server refuses to tell.
+    /// server rejects the request.
     pub(crate) async fn lease_ttls(&self, ids: &[i64]) -> Result<Option<Vec<i64>>> {
         match self {
             Self::Server(server) => server.lease_ttls(ids).await,

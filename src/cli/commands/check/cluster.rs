@@ -44,7 +44,7 @@ impl Member {
         })
     }
 
-    /// Connects to the first of a member's URLs that leads to it.
+    /// Connects to the first of a member's URLs at which it responds.
     async fn at(server: &Server, id: u64, urls: &[String]) -> Result<Self> {
         let mut failure = anyhow!("it has no client URL, so it has not started yet");
         for url in urls {
@@ -117,10 +117,10 @@ async fn members(
             }
         }
     }
-    for stranger in reached.values() {
+    for other in reached.values() {
         findings.add(
             Kind::Member,
-            format!("{} is not a member of this cluster", stranger.name()),
+            format!("{} is not a member of this cluster", other.name()),
         );
     }
     Ok(members)
