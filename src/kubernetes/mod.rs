@@ -3,12 +3,14 @@
 //! - `protobuf`: built-in kinds, which are stored as protobuf in an envelope.
 //! - `schema`: the field numbers and JSON names of those kinds.
 //! - `cbor`: custom resources that are stored as CBOR instead of JSON.
+//! - `served`: what kube-apiserver changes when it reads an object.
 //! - `key`: the resource and namespace in a key.
 
 mod cbor;
 pub(crate) mod key;
 mod protobuf;
 mod schema;
+mod served;
 
 use serde::Serialize;
 use serde_json::Value;
@@ -55,6 +57,14 @@ pub(crate) struct Envelope {
 
 /// Decodes a value, or returns `None` if it does not look like one of Kubernetes'.
 pub(crate) fn decode(value: &[u8]) -> Option<Decoded> {
+    let mut decoded = decode_stored(value)?;
+    if let Decoded::Object { object, .. } = &mut decoded {
+        served::convert(object);
+    }
+    Some(decoded)
+}
+
+fn decode_stored(value: &[u8]) -> Option<Decoded> {
     if let Some(envelope) = value.strip_prefix(protobuf::MAGIC) {
         return Some(protobuf::decode(envelope));
     }

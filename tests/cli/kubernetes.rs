@@ -47,7 +47,12 @@ fn objects_equal_those_of_kubectl() {
         }
         let mut found = objects.iter().copied();
         let found = found.find(|it| it["metadata"]["uid"] == metadata["uid"]);
-        assert_eq!(found, Some(expected));
+        let mut expected = expected.clone();
+        if kind == "DeviceClass" {
+            // A new API is stored in its previous version for one release.
+            expected["apiVersion"] = "resource.k8s.io/v1beta2".into();
+        }
+        assert_eq!(found, Some(&expected));
         kinds.insert(kind);
     }
     assert!(kinds.len() > 30, "{kinds:?}");

@@ -35,7 +35,8 @@ recipe() {
 
 # The backup has the namespace shop, which the server has lost.
 cp "$root/tests/cli/samples/kubernetes.db.gz" backup.db.gz
-kvtool snapshot restore backup.db.gz --data-dir stopped.data >/dev/null
+gzip -dk backup.db.gz
+kvtool snapshot restore backup.db --data-dir stopped.data >/dev/null
 kvtool serve --store memory --listen-client-urls "$KVTOOL_ENDPOINTS" 2>server.log &
 server=$!
 until kvtool status >/dev/null 2>&1; do

@@ -15,7 +15,7 @@ use tempfile::TempDir;
 const READS: [&[&str]; 7] = [
     &["dump"],
     &["dump", "--rev", "5", "-o", "json"],
-    &["dump", "--from", "/a/2", "--limit", "2", "--keys-only"],
+    &["dump", "--from", "/a/10", "--limit", "1", "--keys-only"],
     &["dump", "--history"],
     &["dump", "--history", "--rev", "7", "/a/1"],
     &["inspect-keyspace", "--versions"],

@@ -76,8 +76,13 @@ spec:
   group: example.com
   scope: Namespaced
   names: {kind: Cart, plural: carts}
+  conversion:
+    strategy: Webhook
+    webhook: {conversionReviewVersions: [v1], clientConfig: {service: {namespace: shop, name: web}}}
   versions:
     - name: v1
+      subresources: {status: {}}
+      additionalPrinterColumns: [{name: Total, type: number, jsonPath: .spec.total}]
       served: true
       storage: true
       schema: {openAPIV3Schema: {type: object, x-kubernetes-preserve-unknown-fields: true}}

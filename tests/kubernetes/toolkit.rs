@@ -46,17 +46,19 @@ async fn a_deleted_namespace_comes_back_under_a_running_apiserver() {
         eventually(collection, async || api.get(collection).await.status == 200).await;
         api.create(collection, object).await.expect(201);
     }
-    paths.retain(|path| path.contains("/namespaces/shop"));
 
-    let dump = "$0 dump --namespace shop --decode kubernetes --show-secrets --show-managed-fields";
+    let dump = "$0 dump --decode kubernetes --show-secrets --show-managed-fields";
     let object = |line: &str| serde_json::from_str::<Value>(line).unwrap()["object"].take();
     let decoded = Vec::from_iter(shell(&etcd, dump).lines().map(object));
     let mut served = Vec::new();
     for path in &paths {
         let object = api.get(path).await.expect(200);
         assert!(decoded.contains(&object), "{object}");
-        served.push(object);
+        if path.contains("/namespaces/shop") {
+            served.push(object);
+        }
     }
+    paths.retain(|path| path.contains("/namespaces/shop"));
 
     let backup = directory.path().join("backup.db").display().to_string();
     shell(&etcd, &format!("$0 snapshot save '{backup}'"));
