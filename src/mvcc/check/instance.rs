@@ -59,6 +59,12 @@ pub(crate) async fn check(
     Ok(state.revision)
 }
 
+/// Returns the highest revision that has records. The steps of an unfinished transaction follow the
+/// same rules as committed changes.
+fn last_written(state: &State) -> i64 {
+    state.revision + i64::from(state.is_partial())
+}
+
 struct Checker<'a> {
     reader: &'a KeyspaceReader,
     findings: &'a mut Findings,
@@ -80,7 +86,7 @@ impl Checker<'_> {
         if letter == b'h' {
             // Servers may append to the history faster than it is checked.
             let (_, state) = self.reader.view().await?;
-            end = changes::after(&self.reader.layout, state.revision);
+            end = changes::after(&self.reader.layout, last_written(&state));
         }
         let mut expired = 0;
         loop {
@@ -202,7 +208,7 @@ impl Rules<'_> {
         let mut problem = |kind: Kind, text: String| {
             found.push(Found::Problem(kind, format!("key {} {text}", quoted(&key))));
         };
-        if main > self.state.revision {
+        if main > last_written(&self.state) {
             problem(Kind::History, format!("has the future revision {main}"));
         }
         match self.change_of(&key, current.revision()).await? {
