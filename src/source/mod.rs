@@ -64,6 +64,15 @@ impl Source {
         })
     }
 
+    /// Returns the name of an offline source, or the URL of the endpoint that responded last.
+    pub(crate) fn name(&self) -> String {
+        match self {
+            Self::Server(server) => server.url.lock().clone(),
+            Self::Snapshot(snapshot) => snapshot.name.clone(),
+            Self::Store { stored, .. } => stored.name.clone(),
+        }
+    }
+
     /// Reads the keys that are live at the query's revision, in key order.
     pub(crate) async fn keys(&self, query: Query) -> Result<Records> {
         self.read(query, false).await

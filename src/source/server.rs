@@ -27,6 +27,8 @@ pub(crate) struct Server {
     pub(crate) args: ClientArgs,
     /// The connection for looking up leases.
     client: Mutex<Option<Client>>,
+    /// The URL of the endpoint that responded last.
+    pub(super) url: parking_lot::Mutex<String>,
 }
 
 fn scan_request(query: &Query) -> ScanRequest {
@@ -45,11 +47,20 @@ impl Server {
             dialer: Dialer::new(args)?,
             args: args.clone(),
             client: Mutex::default(),
+            url: parking_lot::Mutex::default(),
         })
+    }
+
+    /// Opens a new connection, because an earlier one may have outlasted its login or its endpoint.
+    pub(crate) async fn connect(&self) -> Result<Client> {
+        let client = self.dialer.connect().await?;
+        *self.url.lock() = client.url().to_owned();
+        Ok(client)
     }
 
     pub(super) async fn keys(&self, query: &Query, sink: &mut Sink) -> Result<()> {
         let mut scan = Scan::open(&self.dialer, scan_request(query)).await?;
+        *self.url.lock() = scan.url().to_owned();
         let count = match query.wants_count {
             true => scan.count().await.ok(),
             false => None,
@@ -63,12 +74,13 @@ impl Server {
         while let Some(batch) = scan.next().await? {
             sink.send(batch).await?;
         }
+        *self.url.lock() = scan.url().to_owned();
         Ok(())
     }
 
     pub(super) async fn history(&self, query: &Query, sink: &mut Sink) -> Result<()> {
         let (revision, newest) = self.newest_change(query).await?;
-        let client = self.dialer.connect().await?;
+        let client = self.connect().await?;
         let mut head = Head {
             source: client.url().to_owned(),
             revision,

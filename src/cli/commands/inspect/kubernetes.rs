@@ -107,7 +107,7 @@ pub(super) async fn run(args: &InspectArgs, source: &Source) -> Result<()> {
             writes,
         });
     let report = Report {
-        endpoint: head.source,
+        endpoint: source.name(),
         revision: head.revision,
         history_from,
         total,

@@ -216,13 +216,7 @@ pub(crate) async fn run(args: InspectArgs) -> Result<()> {
         false => None,
     };
     if let (Some(length), Source::Server(server)) = (args.growth, &source) {
-        watch(
-            &server.dialer.connect().await?,
-            args.range(),
-            length,
-            &mut groups,
-        )
-        .await?;
+        watch(&server.connect().await?, args.range(), length, &mut groups).await?;
     }
     // Always include the requested fields, even when they are zero, so that scripts can rely on
     // them.
@@ -238,7 +232,7 @@ pub(crate) async fn run(args: InspectArgs) -> Result<()> {
     let total = whole(groups.total());
     let (list, other_groups, other) = groups.finish();
     let mut report = Report {
-        endpoint: head.source,
+        endpoint: source.name(),
         revision: head.revision,
         seconds_watched: args.growth.map(|length| length.as_secs_f64()),
         history_from,
