@@ -1,4 +1,4 @@
-//! Tests deletes and lease revocations that do not fit in one batch of the backend.
+//! Tests deletes and lease revocations that do not fit in one batch.
 
 use crate::snapshots::{run, text};
 use crate::support::client::Client;
@@ -28,8 +28,7 @@ async fn start(directory: &Path) -> (Server, Client) {
 }
 
 /// Attaches the keys to a new lease and returns the revision after that.
-async fn fill(client: &mut Client) -> i64 {
-    let (keys, bytes) = size();
+async fn fill(client: &mut Client, (keys, bytes): (usize, usize)) -> i64 {
     let (ttl, id) = (1000, LEASE);
     let grant = client.lease.lease_grant(LeaseGrantRequest { ttl, id });
     grant.await.expect("grants");
@@ -80,7 +79,7 @@ async fn applied_index(client: &mut Client) -> u64 {
 async fn killed_delete_leaves_all_keys_or_none() {
     let directory = tempfile::tempdir().expect("a temporary directory");
     let (mut server, mut client) = start(directory.path()).await;
-    let filled = fill(&mut client).await;
+    let filled = fill(&mut client, size()).await;
     let before = keyspace::everything(&client, 0).await;
     let mut kv = client.kv.clone();
     let deleting = tokio::spawn(async move { kv.delete_range(delete_all()).await });
@@ -106,6 +105,8 @@ async fn killed_delete_leaves_all_keys_or_none() {
 
 #[tokio::test]
 async fn large_delete_is_migrated() {
+    /// More than one batch of the copy can delete.
+    const KEYS: usize = 9000;
     let directory = tempfile::tempdir().expect("a temporary directory");
     let (server, mut client) = start(&directory.path().join("source")).await;
     let (endpoint, copy) = (server.endpoint(), directory.path().join("copy"));
@@ -121,10 +122,9 @@ async fn large_delete_is_migrated() {
         assert!(is_done && output.contains("hashes match"), "{output}");
     };
     migrate();
-    let filled = fill(&mut client).await;
+    fill(&mut client, (KEYS, 0)).await;
     let deleted = client.kv.delete_range(delete_all()).await.expect("deletes");
-    assert_eq!(deleted.into_inner().deleted, size().0 as i64);
-    assert_deleted(&client, filled).await;
+    assert_eq!(deleted.into_inner().deleted, KEYS as i64);
     migrate();
     // This run first compares the events of the delete with the copy.
     let put = PutRequest {

@@ -70,21 +70,12 @@ pub async fn last(view: &View, layout: &Layout, writer: u64) -> Result<Option<St
 }
 
 /// Like [`last`], but falls back to the stamp saved on a clean shutdown.
-pub async fn last_stamp(view: &View, layout: &Layout, writer: u64) -> Result<Option<Stamp>> {
+pub async fn last_known(view: &View, layout: &Layout, writer: u64) -> Result<Option<Stamp>> {
     if let Some(last) = last(view, layout, writer).await? {
         return Ok(Some(last));
     }
     let saved = view.get(&layout.meta(META_CLOCK)).await?;
     saved.map(Stamp::decode).transpose()
-}
-
-/// Returns [`last_stamp`] as older versions read it.
-#[allow(dead_code)]
-pub async fn last_known(view: &View, layout: &Layout, writer: u64) -> Result<Option<WriterRecord>> {
-    let stamp = last_stamp(view, layout, writer).await?;
-    stamp
-        .map(|it| WriterRecord::decode(it.encode()))
-        .transpose()
 }
 
 /// Removes the record of a writer that is shutting down and has no batch with an unknown outcome.

@@ -138,7 +138,7 @@ impl Instance {
         let hub = Arc::new(Hub::new(state));
         let cache = Arc::new(Cache::new(options.cache_bytes, state.revision));
         let publisher = Arc::new(Publisher::new(cache, hub.clone(), size));
-        if let Some(last) = writer_record::last_stamp(&view, &layout, state.batch.writer).await? {
+        if let Some(last) = writer_record::last_known(&view, &layout, state.batch.writer).await? {
             publisher.clock.resume(&last.record);
             // A stamp that was saved before the last batch can be arbitrarily old.
             if last.record.sequence == state.batch.sequence {

@@ -352,11 +352,16 @@ fn revision_at(mut body: Bytes, subspace: char) -> Result<Revision> {
 /// Appends `key` with each `0` escaped as `0 255`, followed by a terminating `0`. The revision that
 /// follows never starts with 255, so keys keep their order and a key's versions stay adjacent.
 fn put_escaped(out: &mut BytesMut, key: &[u8]) {
-    for part in key.split_inclusive(|byte| *byte == 0) {
-        out.put_slice(part);
-        if part.ends_with(&[0]) {
-            out.put_u8(0xff);
+    // Most keys have no zero byte, and `contains` is much faster than splitting.
+    if key.contains(&0) {
+        for part in key.split_inclusive(|byte| *byte == 0) {
+            out.put_slice(part);
+            if part.ends_with(&[0]) {
+                out.put_u8(0xff);
+            }
         }
+    } else {
+        out.put_slice(key);
     }
     out.put_u8(0);
 }

@@ -67,6 +67,11 @@ impl Base {
         &self.feed.lease_clock
     }
 
+    /// Restarts the timeout of waiting writes, because a large transaction is making progress.
+    pub fn record_progress(&self) {
+        self.feed.last_step.record();
+    }
+
     /// Returns a view at this state, opening it on first use.
     pub async fn view(&self) -> Result<&View> {
         let open = || async {

@@ -55,6 +55,10 @@ const RESPONSES_BYTES_MAX: usize = 256 << 20;
 /// a small transaction can read the whole keyspace thousands of times.
 pub const MAX_READ_TIME: Duration = Duration::from_secs(5);
 
+/// A transaction with this many changes counts as large. If one with fewer is slow, the cause is the
+/// store or its reads.
+pub const MANY_CHANGES: u32 = 256;
+
 /// A large value whose chunks were written to the store before its request was queued.
 #[derive(Debug, Clone)]
 pub struct Staged {
@@ -659,6 +663,9 @@ impl Overlay {
         before: Option<&Current>,
     ) {
         self.written += 1;
+        if self.written.is_multiple_of(MANY_CHANGES) {
+            self.base.record_progress();
+        }
         self.added_bytes += change_bytes(&key, put.as_ref());
         let change = Change {
             key,

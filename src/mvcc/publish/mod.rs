@@ -21,11 +21,16 @@ use std::time::Duration;
 use tokio::sync::watch;
 use tokio::time::Instant;
 
-/// When a step of a large transaction was last published. Clones share the same time.
+/// When a large transaction last made progress. Clones share the same time.
 #[derive(Clone, Default)]
 pub struct LastStep(Arc<Mutex<Option<Instant>>>);
 
 impl LastStep {
+    /// Records progress.
+    pub fn record(&self) {
+        *self.0.lock() = Some(Instant::now());
+    }
+
     /// Returns the time at which `timeout` has passed since the last step, if that is in the future.
     pub fn later_deadline(&self, timeout: Duration) -> Option<Instant> {
         let deadline = (*self.0.lock())? + timeout;
@@ -91,7 +96,7 @@ impl Publisher {
         self.size.note(&batch);
         match batch.state.is_partial() {
             // Keep-alives get no response until the transaction ends.
-            true => *self.last_step.0.lock() = Some(Instant::now()),
+            true => self.last_step.record(),
             false => self.lease_clock.confirm(),
         }
         // Update the cache first, so that a task woken by the new state finds it in the cache.

@@ -7,7 +7,7 @@
 use crate::error::{Error, Result};
 use crate::mvcc::cluster::{registry, writer_record};
 use crate::mvcc::keyspace::background::Job;
-use crate::mvcc::keyspace::{State, WriterRecord, identity, lookup};
+use crate::mvcc::keyspace::{State, identity, lookup};
 use crate::mvcc::publish::tailer::Tailer;
 use crate::store::{ApplyError, Batch, Consistency, Guard, Op, View};
 
@@ -71,14 +71,11 @@ async fn raise(job: &Job, view: &View, before: &State, format: u32) -> Result<Ba
     // No other server can have an unshared store open, and no tailer would publish the new state.
     if job.store.is_shared() {
         ops.push(Op::Set(layout.state(), after.encode()));
-        // A server resumes the keyspace clock from the record of the last writer.
-        if let Some(last) = writer_record::last_known(view, layout, before.batch.writer).await? {
-            let record = WriterRecord {
-                sequence: after.batch.sequence,
-                leads: false,
-                ..last
-            };
-            ops.push(Op::Set(layout.writer(after.batch.writer), record.encode()));
+        // A server resumes the clocks from the record of the last writer.
+        if let Some(mut last) = writer_record::last_known(view, layout, before.batch.writer).await?
+        {
+            (last.record.sequence, last.record.leads) = (after.batch.sequence, false);
+            ops.push(writer_record::mark(layout, after.batch.writer, &last));
         }
     }
     Ok(Batch {

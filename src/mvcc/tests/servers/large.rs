@@ -2,7 +2,7 @@
 //! keys need many steps.
 
 use super::*;
-use crate::mvcc::keyspace::{BLOB_THRESHOLD_BYTES, lookup};
+use crate::mvcc::keyspace::{BLOB_THRESHOLD_BYTES, PeerRecord, lookup};
 use tokio::time::Instant;
 
 /// A step holds 13 deleted keys.
@@ -78,9 +78,10 @@ async fn filled(memory: &Memory, ttl: i64) -> Server {
     for _ in 0..7 {
         server.put("c", "v", LEASE).await;
     }
-    for number in 0..KEYS {
-        let request = write(key(number), number, LEASE);
-        server.instance.put(request).await.unwrap();
+    for first in (0..KEYS).step_by(30) {
+        let put = |number| Request::RequestPut(write(key(number), number, LEASE));
+        let puts = txn((first..first + 30).map(put));
+        server.instance.txn(puts).await.unwrap();
     }
     server
 }
@@ -170,7 +171,8 @@ async fn kill_at_any_step_leaves_all_or_nothing() {
             let stored = records(&memory).await;
             first.store.script(vec![None; batches]);
             first.store.set_rates(KILLED);
-            let is_applied = first.instance.txn(mixed()).await.is_ok();
+            let response = timeout(Duration::from_millis(10), first.instance.txn(mixed())).await;
+            let is_applied = response.is_ok_and(|response| response.is_ok());
             let expected = if is_applied { &after } else { &before };
             assert!(visible(&first).await == *expected, "{batches}");
             first.instance.close().await;
@@ -180,8 +182,11 @@ async fn kill_at_any_step_leaves_all_or_nothing() {
             assert!(visible(&second).await == *expected, "{batches}");
             second.store.script(vec![None; batches / 2]);
             second.store.set_rates(KILLED);
-            let renewal = LeaseKeepAliveRequest { id: LEASE };
-            let _ = second.instance.lease_keep_alive(renewal).await;
+            if is_partial(&memory).await {
+                let renewal = LeaseKeepAliveRequest { id: LEASE };
+                let waiting = Duration::from_millis(if memory.is_shared() { 5010 } else { 10 });
+                let _ = timeout(waiting, second.instance.lease_keep_alive(renewal)).await;
+            }
             assert!(visible(&second).await == *expected, "{batches}");
             second.instance.close().await;
 
@@ -244,6 +249,32 @@ async fn large_lease_ends_in_one_revision() {
             assert_eq!(keys(&memory, subspace).await, Vec::<Bytes>::new());
         }
     }
+}
+
+/// The older server would show the steps to its clients.
+#[tokio::test(start_paused = true)]
+async fn older_server_rules_out_steps() {
+    let memory = Memory::shared_with_limits(LIMITS);
+    let server = filled(&memory, 10).await;
+    let old = PeerRecord {
+        token: 1,
+        written_ms: clock::now_ms(),
+        name: "old".to_owned(),
+        client_urls: Vec::new(),
+        peer_urls: Vec::new(),
+    };
+    let at = layout(&memory).await.peer(7);
+    apply(&memory, vec![Op::Set(at, old.encode())]);
+    let (stored, revision) = (records(&memory).await, server.instance.state().revision);
+    let refused = server.instance.txn(mixed()).await.unwrap_err();
+    assert!(matches!(refused, Error::OlderServer { .. }), "{refused}");
+    assert!(records(&memory).await == stored);
+    // The lease still expires, over several revisions.
+    sleep(Duration::from_secs(12)).await;
+    for subspace in *b"acdl" {
+        assert_eq!(keys(&memory, subspace).await, Vec::<Bytes>::new());
+    }
+    assert!(server.instance.state().revision > revision + 1);
 }
 
 /// The delete takes longer than the request timeout and the TTL of the lease.

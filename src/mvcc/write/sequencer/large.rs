@@ -2,10 +2,11 @@
 
 use super::{Sequencer, Step, respond, undo};
 use crate::error::{Error, Result};
-use crate::mvcc::keyspace::State;
+use crate::mvcc::keyspace::{FENCED_FORMAT, State};
 use crate::mvcc::overlay::base::Base;
 use crate::mvcc::overlay::steps::Steps;
 use crate::mvcc::write::batch::{BatchLimits, Evaluation};
+use crate::mvcc::write::format;
 use crate::mvcc::write::queue::{Mode, Pending};
 use crate::mvcc::write::request::Request;
 use crate::store::{BatchId, StoreError};
@@ -13,9 +14,6 @@ use std::collections::VecDeque;
 use std::time::Duration;
 use tokio::time::timeout;
 
-/// A request that outlasts its view after this many changes is written in steps. With fewer, the
-/// cause is a slow store or the request's reads, and steps would not help.
-pub const MANY_CHANGES: u32 = 256;
 /// How long another server's steps may make no progress before they are undone.
 const ABANDONED_AFTER: Duration = Duration::from_secs(5);
 
@@ -44,18 +42,19 @@ impl Sequencer {
         index: usize,
         waiting: &mut VecDeque<Pending>,
     ) -> Result<Step> {
-        // The check that every server supports steps goes here.
-        let required: Result<()> = Ok(());
+        let (job, tailer) = (&self.context.job, self.context.tailer.as_deref());
+        self.context.publisher.last_step.record();
+        let required = format::require(job, tailer, FENCED_FORMAT).await;
         let Some(pending) = waiting.get_mut(index) else {
             return Ok(Step::Retry);
         };
         match required {
             Ok(()) => pending.mode = Mode::InSteps,
-            Err(Error::NewerFormat { .. }) if is_expiry(&pending.call.request) => {
+            Err(Error::OlderServer { .. }) if is_expiry(&pending.call.request) => {
                 pending.mode = Mode::InParts;
             }
             // Unresolved attempts match responses to requests by position.
-            Err(error @ Error::NewerFormat { .. }) if self.unresolved.is_empty() => {
+            Err(error @ Error::OlderServer { .. }) if self.unresolved.is_empty() => {
                 if let Some(pending) = waiting.remove(index) {
                     pending.respond(Err(error));
                 }

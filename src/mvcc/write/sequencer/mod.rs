@@ -36,6 +36,7 @@ use crate::mvcc::commit::Committed;
 use crate::mvcc::keyspace::background::Job;
 use crate::mvcc::keyspace::lookup;
 use crate::mvcc::lease::LOST_LEADER_GRACE;
+use crate::mvcc::overlay::MANY_CHANGES;
 use crate::store::{ApplyError, BatchId, Consistency, Packing, StoreError};
 use attempt::Attempt;
 use contention::Contention;
@@ -334,7 +335,7 @@ impl Sequencer {
                     // must not be reordered.
                     if self.unresolved.is_empty() {
                         let index = evaluation.responses.len();
-                        if evaluation.overlay.written() >= large::MANY_CHANGES
+                        if evaluation.overlay.written() >= MANY_CHANGES
                             && waiting.get(index).is_some_and(large::may_be_split)
                         {
                             return self.split(index, waiting).await;

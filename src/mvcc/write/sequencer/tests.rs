@@ -10,7 +10,7 @@ use crate::mvcc::tests::servers::{
 use crate::pb::etcdserverpb::range_request::SortOrder;
 use crate::pb::etcdserverpb::request_op::Request;
 use crate::pb::etcdserverpb::{
-    DeleteRangeRequest, LeaseKeepAliveRequest, LeaseRevokeRequest, PutRequest, RangeRequest,
+    DeleteRangeRequest, LeaseKeepAliveRequest, PutRequest, RangeRequest,
 };
 use crate::store::memory::Memory;
 use crate::store::testing::faulty::Rates;
