@@ -6,6 +6,8 @@ use bytes::Bytes;
 
 /// Number of keys that are read at a time, including their values.
 const READ_KEYS: usize = 256;
+/// Number of keys from which a range read is tried first.
+const SCANNED_KEYS_MIN: usize = 64;
 
 /// Deletes the keys attached to a lease, skipping corrupt ones. Returns whether none is left. Fails
 /// if corruption prevents every deletion, so a retry either makes progress or reports the error.
@@ -54,6 +56,13 @@ impl Deletion {
             if overlay.is_step_over() {
                 self.next = keys.first().cloned();
                 return Ok(());
+            }
+            if keys.len() >= SCANNED_KEYS_MIN && self.corruption.is_none() {
+                match overlay.prefetch_neighbors(keys).await {
+                    // Reading the keys one by one shows which are corrupt.
+                    Err(error) if error.is_permanent() => {}
+                    read => read?,
+                }
             }
             overlay.prefetch_revoked_keys(keys.to_vec()).await?;
             for key in keys {

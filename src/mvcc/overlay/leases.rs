@@ -2,7 +2,7 @@
 
 use super::{MAX_PREFETCH_KEYS, Overlay};
 use crate::error::Result;
-use crate::mvcc::keyspace::{Due, Layout, LeaseRecord, successor};
+use crate::mvcc::keyspace::{Current, Due, Layout, LeaseRecord, successor};
 use crate::mvcc::tenant::usage::LEASE_BYTES;
 use crate::store::{Direction, Op, PageLimit, View};
 use bytes::Bytes;
@@ -193,6 +193,29 @@ impl Overlay {
             }
             read => read,
         }
+    }
+
+    /// Loads as many of the ascending `keys` as one range read finds. The keys of a large lease are
+    /// usually neighbors, and reading each by itself costs far more.
+    pub async fn prefetch_neighbors(&mut self, keys: &[Bytes]) -> Result<()> {
+        let [first, .., last] = keys else {
+            return Ok(());
+        };
+        let start = self.layout.current(first);
+        let end = self.layout.current(&successor(last));
+        let limit = PageLimit {
+            items: keys.len(),
+            bytes: PAGE.bytes,
+        };
+        let view = self.base.view().await?;
+        let page = view.scan_once(&start, &end, limit).await?;
+        for (store_key, record) in page.items {
+            let key = self.layout.user_key(&store_key);
+            if keys.binary_search(&key).is_ok() && !self.knows(&key) {
+                self.learn(key, Some(Current::decode(record)?));
+            }
+        }
+        Ok(())
     }
 
     pub(super) fn move_lease(&mut self, key: &Bytes, from: i64, to: i64) {

@@ -235,6 +235,8 @@ async fn large_lease_ends_in_one_revision() {
     for is_revoked in [true, false] {
         let memory = Memory::shared_with_limits(LIMITS);
         let server = filled(&memory, 10).await;
+        // This key sorts between those of the lease.
+        server.put("k050x", "v", 0).await;
         let revision = server.instance.state().revision + 1;
         let mut watch = server.watch().await;
         // The expiry is too slow for its time to count on the lease clock.
@@ -245,7 +247,8 @@ async fn large_lease_ends_in_one_revision() {
         }
         let events = watch.until(revision).await;
         assert_eq!(Vec::from_iter(events.iter().map(at)), [revision; KEYS + 1]);
-        for subspace in *b"acdl" {
+        assert_eq!(keys(&memory, b'c').await.len(), 1);
+        for subspace in *b"adl" {
             assert_eq!(keys(&memory, subspace).await, Vec::<Bytes>::new());
         }
     }
