@@ -456,9 +456,11 @@ fn etcd_client_tls_settings_are_accepted() {
     for name in ["allowed", "other"] {
         let status = format!(
             "status --endpoints https://localhost:{port} --cacert ca.crt --cert {name}.crt --key \
-             {name}.key"
+             {name}.key --dial-timeout 30s --command-timeout 30s"
         );
         let output = files.run(env!("CARGO_BIN_EXE_kvtool"), &status);
         assert_eq!(output.status.success(), name == "allowed", "{output:?}");
     }
+    assert!(server.wait_for_log("client certificate authentication failed"));
+    assert_eq!(server.logged("unknown etcd setting"), 0);
 }

@@ -84,7 +84,7 @@ pub(super) fn hpack_seeds() -> Vec<Vec<u8>> {
         // `/run/etcd.sock`, Huffman-encoded, after a table size update.
         (
             0x04,
-            b"\x3f\xe1\x1f\x41\x8b\x62\xcb\x6a\x60\xa9\x24\x8b\xa0\xe4\xeb",
+            b"\x3f\xe1\x1f\x41\x8a\x62\xcb\x6a\x60\xa9\x24\x8b\xa0\xe4\xeb",
         ),
         (0x04, b"\x83\x40\x0a:authority\x03a,b"),
         // An empty authority.

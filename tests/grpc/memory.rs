@@ -3,7 +3,7 @@
 
 use super::*;
 use crate::support::server::{Server, free_port};
-use crate::support::{long, note};
+use crate::support::{long, note, skip};
 use kvtool::pb::etcdserverpb::{RangeRequest, WatchResponse};
 use rustix::process::{Pid, Resource, Rlimit, prlimit};
 use std::process::Command;
@@ -94,41 +94,41 @@ async fn streams_are_limited_well_above_real_use() {
     timeout(TIMEOUT, retrying).await.unwrap();
 }
 
-#[tokio::test]
-async fn headers_count_against_the_limit() {
-    let server = start();
-    let connection = Connection::open(server.port()).await;
-    // HPACK sends each repetition as one byte.
-    let padding = "p".repeat(3000);
-    let padded = || (0..80).fold(head(WATCH), |head, _| head.header("padding", &padding));
-    let streams = watch(&connection, 2200, padded).await;
-    assert!((1000..2200).contains(&streams.len()), "{}", streams.len());
-    assert_healthy(&server, "large headers").await;
+/// Starts `count` calls with the same unfinished request.
+async fn leave_unfinished(
+    connection: &Connection,
+    count: usize,
+    path: &str,
+    body: &Bytes,
+) -> Vec<Call> {
+    let mut calls = Vec::new();
+    for _ in 0..count {
+        let head = match path.starts_with("/v3") {
+            true => Request::post(format!("http://localhost{path}")),
+            false => head(path),
+        };
+        calls.push(connection.start(head, body.clone()).await);
+    }
+    calls
 }
 
+/// A gRPC request counts with the size that its prefix declares, so the quick test sends only that.
 #[tokio::test]
 async fn unfinished_requests_are_limited() {
-    let request = put("key", MIB);
-    let json = Bytes::from(format!(r#"{{"key":"{}"#, "A".repeat(MIB)));
-    let mut cases = vec![(PUT, request.clone()), (WATCH, request.slice(..MIB))];
+    let request = put("key", MIB).slice(..if long() { MIB } else { 10 });
+    let mut cases = vec![(PUT, request.clone()), (WATCH, request.clone())];
     if long() {
-        cases.push(("/v3/kv/put", json));
+        let json = format!(r#"{{"key":"{}"#, "A".repeat(MIB));
+        cases.push(("/v3/kv/put", json.into()));
     }
     for (path, body) in cases {
         let server = start();
         let connection = Connection::open(server.port()).await;
-        let mut calls = Vec::new();
-        for _ in 0..1200 {
-            let head = match path.starts_with("/v3") {
-                true => Request::post(format!("http://localhost{path}")),
-                false => head(path),
-            };
-            calls.push(connection.start(head, body.clone()).await);
-        }
+        let _calls = leave_unfinished(&connection, 1200, path, &body).await;
         assert!(wait_for_rejection(&server).await);
-        // The client sends the data of all streams in turn, so this call is the last to end. The
-        // server may reject it, too.
-        let last = connection.call(head(PUT), request.clone()).await;
+        // The client sends the data of all streams in turn, so a last call makes progress only
+        // together with the others. The server may reject it, too.
+        let last = connection.call(head(PUT), put("key", MIB)).await;
         let code = last.status().await;
         assert!(
             matches!(code, Code::Ok | Code::ResourceExhausted),
@@ -177,16 +177,18 @@ async fn unread_responses_are_limited() {
 async fn watchers_of_one_stream_are_limited() {
     let server = start();
     let connection = Connection::open(server.port()).await;
+    // Use up most of the connection's budget without sending much.
+    let _calls = leave_unfinished(&connection, 480, PUT, &put("key", MIB).slice(..10)).await;
     let create = create_watcher(vec![7; MIB]);
     let mut call = connection.start(head(WATCH), create.clone()).await;
     let (_, mut body) = call.first_data().await.unwrap();
     for watchers in 1.. {
-        assert!(watchers < 1000);
+        assert!(watchers < 100);
         call.send(create.clone(), false);
         let data = body.data().await.unwrap().unwrap();
         let response = WatchResponse::decode(&data[5..]).unwrap();
         if response.canceled {
-            assert!(response.cancel_reason.contains("ResourceExhausted"));
+            assert!(response.cancel_reason.contains("too many requests"));
             break;
         }
     }
@@ -196,6 +198,9 @@ async fn watchers_of_one_stream_are_limited() {
 /// Each stream encodes its own copy of an event, so the server must not do that for all at once.
 #[tokio::test]
 async fn large_event_reaches_many_streams() {
+    if !long() {
+        return skip("grpc::memory::large_event", "set KVTOOL_TEST_LONG=1");
+    }
     let server = start();
     let connection = Connection::open(server.port()).await;
     let streams = watch(&connection, 1200, || head(WATCH)).await;

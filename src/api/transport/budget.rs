@@ -30,7 +30,7 @@ const RESPONSES_BYTES: usize = 256 << 20;
 /// The budget for the later chunks of responses.
 const STREAMS_BYTES: usize = 128 << 20;
 
-/// The memory use of an open call. A watch stream, which uses the most, was measured at 16 KiB.
+/// The memory use of an open call. A watch stream with one watcher takes about 11 KiB.
 const CALL_BYTES: usize = 16 << 10;
 /// Requests and responses up to this size are included in [`CALL_BYTES`].
 const INCLUDED_BYTES: usize = 4 << 10;
@@ -261,5 +261,34 @@ impl Drop for Chunk {
             Charge::Streams(bytes) => connection.stream_bytes.fetch_sub(bytes, Relaxed),
             Charge::Included | Charge::Calls { .. } => 0,
         };
+    }
+}
+
+#[cfg(test)]
+#[allow(clippy::unwrap_used)]
+mod tests {
+    use super::*;
+
+    /// Returns how many calls with a header of this size fit on one connection.
+    fn calls(max_concurrent_streams: u32, header_bytes: usize) -> usize {
+        let limits = Limits {
+            max_request_bytes: 1 << 20,
+            max_concurrent_streams,
+            max_connections: 1,
+            keepalive_interval: None,
+            keepalive_timeout: Duration::MAX,
+        };
+        let budget = ConnectionBudget::new(&limits, None);
+        let request = Request::post("/").header("token", "t".repeat(header_bytes));
+        let request = request.body(()).unwrap();
+        let admitted = std::iter::from_fn(|| budget.admit(&request).ok());
+        admitted.take(1 << 20).collect::<Vec<_>>().len()
+    }
+
+    #[test]
+    fn headers_count_and_the_stream_limit_raises_the_budget() {
+        assert!((28_000..33_000).contains(&calls(u32::MAX, 1000)));
+        assert!((2000..2100).contains(&calls(u32::MAX, 240 << 10)));
+        assert!(calls(50_000, 1000) >= 50_000);
     }
 }

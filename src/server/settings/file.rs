@@ -147,7 +147,8 @@ fn flatten(root: Node, warnings: &mut Vec<String>) -> Result<Vec<(String, Node)>
                 continue;
             };
             // On both ports, these flags have the side as a prefix.
-            let prefix = match prefix.is_empty() && *end != key {
+            let has_side = *end != key || key == "skip-client-san-verification";
+            let prefix = match prefix.is_empty() && has_side {
                 true => "client-",
                 false => *prefix,
             };

@@ -517,7 +517,8 @@ async fn client_that_leaves_its_streams_unread_is_disconnected() {
     let _within_budget = open(31);
     assert!(timeout(100 * SECOND, &mut serving).await.is_err());
     let _beyond_budget = open(9);
+    assert!(timeout(5 * SECOND, &mut serving).await.is_err());
+    assert_eq!(taken.load(Ordering::Relaxed), 40 + 32);
     // Sending the final frames may fail.
     let _ = timeout(100 * SECOND, serving).await.unwrap().unwrap();
-    assert_eq!(taken.load(Ordering::Relaxed), 40 + 32);
 }
