@@ -28,6 +28,7 @@ mod kubernetes;
 mod large_delete;
 mod locks;
 mod members;
+mod memory_group;
 mod metrics;
 mod migrate;
 mod million;

@@ -27,6 +27,7 @@ pub(crate) fn raise_connection_limit(settings: &Settings) -> usize {
     let current = raise_file_limit();
     let tables = match settings.home {
         Backend::Raft(_) | Backend::Local(_) => OPEN_FILES_MAX,
+        Backend::Memory if settings.group.is_some() => OPEN_FILES_MAX,
         Backend::Fdb(_) | Backend::Memory => 0,
     };
     let members = match &settings.group {

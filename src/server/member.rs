@@ -41,6 +41,37 @@ pub(super) async fn open(
         true => Vec::new(),
         false => peer_view.members.values().cloned().collect(),
     };
+    let identity = Identity {
+        own,
+        peer_view,
+        initial_members,
+    };
+    start(path, identity, config, dialer, listeners, blocks).await
+}
+
+/// What a member with an empty data directory starts with.
+pub(super) struct Identity {
+    /// The member ID.
+    pub(super) own: u64,
+    /// The membership, as the flags or a peer describe it.
+    pub(super) peer_view: Members,
+    /// Empty for a member that joins an existing cluster.
+    pub(super) initial_members: Vec<Member>,
+}
+
+/// Like [`open`], for a member whose identity has been determined.
+pub(super) async fn start(
+    path: PathBuf,
+    Identity {
+        own,
+        peer_view,
+        initial_members,
+    }: Identity,
+    config: &ClusterConfig,
+    dialer: Dialer,
+    listeners: Vec<Listener>,
+    blocks: BlockCache,
+) -> Result<(Raft, PeerPort)> {
     let options = Options {
         id: own,
         cluster_id: peer_view.cluster_id,

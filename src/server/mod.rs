@@ -2,6 +2,7 @@
 //!
 //! - `settings`: merges and validates flags, environment variables and the config file.
 //! - `member`: starts a Raft member by bootstrapping, joining or restarting.
+//! - `memory_group`: starts a member of a Raft group in memory.
 //! - `out_of_service`: refuses all requests on a member whose history has forked.
 //! - `discovery`: finds the initial members through etcd's v3 discovery protocol.
 //! - `takeover`: takes over an etcd data directory.
@@ -17,6 +18,7 @@ pub(crate) mod file_limit;
 mod library_log;
 pub(crate) mod logging;
 pub(super) mod member;
+mod memory_group;
 mod out_of_service;
 pub mod settings;
 pub(crate) mod shard;
@@ -91,10 +93,17 @@ async fn open_and_serve(
     let mut stop = signal.as_mut();
     let name = &settings.options.name;
     let mut others = None;
-    let (store, peer_port, links) = match (settings.home.clone(), &settings.group) {
+    let memory = memory_group::Directory::of(settings)?;
+    let home = memory.as_ref().map(memory_group::Directory::backend);
+    let home = home.unwrap_or_else(|| settings.home.clone());
+    let (store, peer_port, links) = match (home, &settings.group) {
         (Backend::Raft(path), Some(cluster)) => {
             let dialer = member::dialer(cluster);
             let opening = async {
+                if memory.is_some() {
+                    let (dialer, peers, blocks) = (dialer.clone(), ports.peers, settings.blocks);
+                    return memory_group::open(path, name, cluster, dialer, peers, blocks).await;
+                }
                 let cluster = match (restore_id(&path)?, registry) {
                     (Some(id), _) => &member::restored(&path, name, cluster, id, &dialer).await?,
                     (None, Some(registry)) => &registry.complete(&path, name, cluster).await?,

@@ -22,6 +22,14 @@ pub const PEER_CONNECTIONS_MAX: usize = 1024;
 /// Interval between pings on an idle connection, which detect a dead peer.
 const PING_INTERVAL: Duration = Duration::from_secs(10);
 const PING_TIMEOUT: Duration = Duration::from_secs(10);
+/// The limits of the peer ports.
+pub(super) const LIMITS: Limits = Limits {
+    max_request_bytes: 0,
+    max_concurrent_streams: u32::MAX,
+    max_connections: PEER_CONNECTIONS_MAX,
+    keepalive_interval: Some(PING_INTERVAL),
+    keepalive_timeout: PING_TIMEOUT,
+};
 
 /// Serves the other cluster members. It starts before the keyspace opens and stops after it closes.
 pub struct PeerPort {
@@ -41,18 +49,11 @@ impl PeerPort {
     ) -> Self {
         let taking = ForwardReceiver::default();
         let (stop_taking, stopping) = Stopping::new();
-        let limits = Limits {
-            max_request_bytes: 0,
-            max_concurrent_streams: u32::MAX,
-            max_connections: PEER_CONNECTIONS_MAX,
-            keepalive_interval: Some(PING_INTERVAL),
-            keepalive_timeout: PING_TIMEOUT,
-        };
         let routes = Routes::new(service(raft, &taking, network, &traffic)).into_axum_router();
         let routes = routes.merge(forward::routes(&taking, &stopping));
         let routes = Routes::from(routes.reset_fallback().fallback(probes::not_found));
-        let connections = connections(listeners, limits.max_connections);
-        let serving = Transport::new(&limits).serve(routes.prepare(), connections, pending());
+        let connections = connections(listeners, LIMITS.max_connections);
+        let serving = Transport::new(&LIMITS).serve(routes.prepare(), connections, pending());
         let serving = tokio::spawn(serving);
         Self {
             taking,

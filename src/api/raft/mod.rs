@@ -8,6 +8,7 @@
 //! - `corruption_check`: fetches keyspace hashes from peers.
 //! - `fork_report`: has the CORRUPT alarm raised for a member whose history has forked.
 //! - `listener`: serves all of the above, and forwarded writes, on the peer ports.
+//! - `waiting`: the peer ports of a server that waits to become a member.
 //!
 //! Each stream names the cluster, the sender and the recipient, and any other recipient rejects it
 //! with the reason. It also carries the sender's URLs, which a member that was offline may not
@@ -24,6 +25,7 @@ mod stream;
 #[cfg(test)]
 #[allow(clippy::unwrap_used)]
 mod tests;
+mod waiting;
 mod wire;
 
 pub use super::metrics::peer_stats::{PeerStats, Traffic};
@@ -31,6 +33,7 @@ pub use corruption_check::PeerHashClient;
 pub(crate) use fork_report::report_fork;
 pub use listener::{PEER_CONNECTIONS_MAX, PeerPort};
 pub use network::{Network, describe};
+pub(crate) use waiting::{serve_waiting, waiting_member};
 
 use super::peer_version;
 use crate::store::version::VERSION;

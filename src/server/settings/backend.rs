@@ -67,6 +67,15 @@ pub const CLUSTER_FLAGS: [&str; 11] = [
     "peer-",
 ];
 
+/// Returns whether the server is a member of a Raft cluster.
+pub(super) fn uses_raft(layers: &Layers) -> bool {
+    match layers.get("store").text.as_str() {
+        "raft" => true,
+        "memory" => !layers.get("initial-cluster").text.is_empty(),
+        _ => false,
+    }
+}
+
 pub(super) fn backend(layers: &Layers) -> Result<Backend, UsageError> {
     let directory = layers.get("data-dir");
     let store = layers.get("store");
@@ -88,12 +97,15 @@ pub(super) fn backend(layers: &Layers) -> Result<Backend, UsageError> {
     {
         return Err(setting.refuse("requires --store fdb: add that flag or remove this setting"));
     }
-    if store.text != "raft"
+    if !uses_raft(layers)
         && let Some(setting) = CLUSTER_FLAGS
             .iter()
             .find_map(|prefix| layers.find_explicit(prefix))
     {
-        return Err(setting.refuse("requires --store raft: add that flag or remove this setting"));
+        return Err(setting.refuse(
+            "requires --store raft, or --store memory with --initial-cluster: add that or remove \
+             this setting",
+        ));
     }
     match store.text.as_str() {
         "raft" => parse(directory, non_empty).map(|path| Backend::Raft(path.into())),

@@ -65,7 +65,7 @@ pub struct Settings {
     pub home: Backend,
     /// The block cache of a disk backend.
     pub blocks: BlockCache,
-    /// The cluster configuration, for the Raft backend.
+    /// The cluster configuration, for the Raft backend or a Raft group in memory.
     pub group: Option<ClusterConfig>,
     /// The instance to serve.
     pub instance: String,
@@ -148,9 +148,9 @@ impl Settings {
         }
         let backend = backend(layers)?;
         let name = parse(layers.get("name"), non_empty)?;
-        let cluster = match backend {
-            Backend::Raft(_) => Some(ClusterConfig::validate(layers, &name, &mut seen)?),
-            _ => None,
+        let cluster = match backend::uses_raft(layers) {
+            true => Some(ClusterConfig::validate(layers, &name, &mut seen)?),
+            false => None,
         };
         let min_ttl_seconds = cluster.as_ref().map_or(0, ClusterConfig::min_ttl_seconds);
         let tls = tls_files(layers, Side::Client, encrypted)?;
