@@ -509,6 +509,8 @@ fn every_metric_is_documented_with_its_type() {
         })
         // This server has no tenants. `tests/tenants.rs` checks their metrics.
         .filter(|(name, _)| !name.starts_with("kvtool_instance"))
+        // It is not a shard node. `tests/shard/rest.rs` checks those metrics.
+        .filter(|(name, _)| !name.starts_with("kvtool_shard"))
         .collect();
     let (of_peers, documented): (BTreeMap<_, _>, BTreeMap<_, _>) = documented
         .into_iter()

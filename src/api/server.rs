@@ -78,7 +78,7 @@ pub(crate) async fn run_with(
     let (stop, stopping) = Stopping::new();
     let version = metrics.version();
     let tenancy: Arc<dyn Tenancy> = Arc::new(tenancy);
-    let metrics = Arc::new(metrics);
+    let metrics = Arc::new(metrics.with_shard(shard.map(ShardApi::calls)));
     let operators = tenancy.of_operators();
     let is_shared = operators.is_some();
     let of_operators: Arc<dyn Tenancy> = match operators {

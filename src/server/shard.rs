@@ -55,7 +55,7 @@ impl Service {
         let operator = Operator::new(router.clone());
         let plane = DataPlane::new(router, settings.pipeline);
         let mut service = Self {
-            api: ShardApi::data(plane, access.clone(), stopping.clone()),
+            api: ShardApi::data(plane, access.clone(), settings.hosts, stopping.clone()),
             stop,
             stopping,
             tasks: JoinSet::new(),

@@ -130,7 +130,7 @@ impl<K: Keyspace> Operator<K> {
     }
 
     /// Fails quickly if a group is down.
-    pub(super) async fn probe(&self, known: &Configuration, group: &str) -> Result<()> {
+    pub(crate) async fn probe(&self, known: &Configuration, group: &str) -> Result<()> {
         self.0.group(known, group)?.probe().await
     }
 

@@ -8,6 +8,7 @@ mod keyspace;
 pub(crate) mod peer_stats;
 mod peers;
 mod process;
+pub(crate) mod shard;
 mod tenants;
 mod text;
 
@@ -20,6 +21,7 @@ use crate::mvcc::Instance;
 use crate::pb::etcdserverpb::DowngradeInfo;
 use crate::stats::Counter;
 use peer_stats::Traffic;
+use shard::ShardCalls;
 use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 use text::Page;
@@ -36,6 +38,7 @@ pub struct Metrics {
     version: EtcdVersion,
     started: SystemTime,
     traffic: Arc<Traffic>,
+    shard: Option<Arc<ShardCalls>>,
 }
 
 /// Returns the metrics page served before the keyspace is open.
@@ -61,7 +64,13 @@ impl Metrics {
             version,
             started: SystemTime::now(),
             traffic,
+            shard: None,
         }
+    }
+
+    /// Adds the requests of a shard node to the page.
+    pub(crate) fn with_shard(self, shard: Option<Arc<ShardCalls>>) -> Self {
+        Self { shard, ..self }
     }
 
     /// Returns the etcd version reported to clients.
@@ -77,6 +86,9 @@ impl Metrics {
         peers::write(&mut page, instance.member_id(), &self.traffic);
         tenants::write(&mut page, tenants);
         self.write_calls(&mut page);
+        if let Some(shard) = &self.shard {
+            shard.write(&mut page);
+        }
         process::write(&mut page, self.started);
         page.into_text()
     }

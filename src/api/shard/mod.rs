@@ -16,7 +16,9 @@ mod jobs;
 mod rest;
 pub(crate) mod wire;
 
+use super::gateway::Allowed;
 use super::grpc::health::Health;
+use super::metrics::shard::{ShardCall, ShardCalls};
 use super::origin::Origin;
 use super::shutdown::Stopping;
 use super::transport::ConnectionService;
@@ -31,7 +33,8 @@ use crate::shard::{DataPlane, Keyspace, Operator};
 use access::{Access, Role};
 use axum::response::IntoResponse;
 use data::{Data, Inline, InlineMethod};
-use futures_util::future::{BoxFuture, Either, Ready, ready};
+use futures_util::future::{BoxFuture, Either, ready};
+use futures_util::{FutureExt, TryFutureExt};
 use std::convert::Infallible;
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -57,6 +60,7 @@ const DESCRIPTORS: &[u8] = include_bytes!(concat!(env!("OUT_DIR"), "/descriptors
 pub(crate) struct ShardApi {
     routes: Routes,
     shared: Arc<Shared>,
+    calls: Arc<ShardCalls>,
 }
 
 struct Shared {
@@ -70,10 +74,12 @@ enum Plane {
 }
 
 impl ShardApi {
-    /// Returns the data plane. Its streams end when `stopping` is signaled.
+    /// Returns the data plane. REST requests may name `hosts`. Streams end when `stopping` is
+    /// signaled.
     pub(crate) fn data<K: Keyspace>(
         plane: DataPlane<K>,
         access: Access,
+        hosts: Allowed,
         stopping: Stopping,
     ) -> Self {
         let data = Arc::new(Data::new(plane.clone(), stopping.clone()));
@@ -84,8 +90,9 @@ impl ShardApi {
             .add_service(server)
             .add_service(HealthServer::new(Health::new(stopping)));
         let routes = grpc.into_axum_router().reset_fallback();
-        let routes = routes.merge(rest::routes(plane));
-        Self::new(routes, access, Plane::Data(data.inline()))
+        let calls = Arc::new(ShardCalls::new());
+        let routes = routes.merge(rest::routes(plane, hosts, calls.clone()));
+        Self::new(routes, access, Plane::Data(data.inline()), calls)
     }
 
     /// Returns the control plane. Without a `snapshot_dir`, it rejects snapshots and restores.
@@ -97,14 +104,21 @@ impl ShardApi {
         let server = MasterServer::new(control::Control::new(operator, snapshot_dir));
         let routes = reflection(master_server::SERVICE_NAME).add_service(server);
         let routes = routes.into_axum_router().reset_fallback();
-        Self::new(routes, access, Plane::Control(Rates::default()))
+        let calls = Arc::new(ShardCalls::new());
+        Self::new(routes, access, Plane::Control(Rates::default()), calls)
     }
 
-    fn new(routes: axum::Router, access: Access, plane: Plane) -> Self {
+    fn new(routes: axum::Router, access: Access, plane: Plane, calls: Arc<ShardCalls>) -> Self {
         Self {
             routes: Routes::from(routes.fallback(not_found)).prepare(),
             shared: Arc::new(Shared { access, plane }),
+            calls,
         }
+    }
+
+    /// Returns the metrics of the requests.
+    pub(crate) fn calls(&self) -> Arc<ShardCalls> {
+        self.calls.clone()
     }
 
     /// Starts a `Get` or `Put` that can bypass tonic and run on the connection's task.
@@ -117,7 +131,9 @@ impl ShardApi {
             (Plane::Data(inline), Some(method))
                 if self.shared.admit(&request, Some(origin)).is_none() =>
             {
-                Either::Left(inline(method, request.into_body()))
+                let (call, calls) = (ShardCall::start(&request), self.calls());
+                let responding = inline(method, request.into_body());
+                Either::Left(responding.inspect(move |it| calls.finish(call, it)).boxed())
             }
             _ => Either::Right(request),
         }
@@ -213,10 +229,7 @@ async fn not_found(headers: HeaderMap) -> axum::response::Response {
 impl Service<Request<Body>> for ShardApi {
     type Response = Response<Body>;
     type Error = Infallible;
-    type Future = Either<
-        Ready<Result<Response<Body>, Infallible>>,
-        <Routes as Service<Request<Body>>>::Future,
-    >;
+    type Future = BoxFuture<'static, Result<Response<Body>, Infallible>>;
 
     fn poll_ready(&mut self, _: &mut Context<'_>) -> Poll<Result<(), Infallible>> {
         Poll::Ready(Ok(()))
@@ -224,10 +237,14 @@ impl Service<Request<Body>> for ShardApi {
 
     fn call(&mut self, request: Request<Body>) -> Self::Future {
         let origin = request.extensions().get::<Arc<Origin>>();
-        match self.shared.admit(&request, origin.map(|origin| &**origin)) {
-            Some(refusal) => Either::Left(ready(Ok(refusal))),
+        let (call, calls) = (ShardCall::start(&request), self.calls());
+        let responding = match self.shared.admit(&request, origin.map(|origin| &**origin)) {
+            Some(refusal) => Either::Left(ready(Ok::<_, Infallible>(refusal))),
             None => Either::Right(self.routes.call(request)),
-        }
+        };
+        responding
+            .inspect_ok(move |it| calls.finish(call, it))
+            .boxed()
     }
 }
 

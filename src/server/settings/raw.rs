@@ -24,7 +24,8 @@ pub struct RawSettings {
     ///
     /// raft replicates the data directory across a cluster, which has one member until more are
     /// added. local uses the data directory without replication. fdb uses a FoundationDB cluster.
-    /// memory keeps the data only until the process exits.
+    /// memory keeps the data only until the process exits; with --initial-cluster, it is replicated
+    /// with Raft.
     #[arg(long, value_parser = ["raft", "local", "fdb", "memory"])]
     store: Option<String>,
     /// Instance (isolated keyspace) to serve [default: default]
@@ -592,6 +593,7 @@ pub(crate) const DEFAULTS: &[(&str, &str)] = &[
     ("shard-user", ""),
     ("shard-password-file", ""),
     ("shard-auth-file", ""),
+    ("shard-allowed-hosts", ""),
     ("shard-pipeline", ""),
     ("shard-control-url", ""),
     ("shard-snapshot-dir", ""),

@@ -1,6 +1,7 @@
 //! The settings of a shard node, and those that it shares with a gateway.
 
-use super::{HostUrl, Layers, Settings, Source, parse};
+use super::{HostUrl, Layers, Settings, Source, parse, values};
+use crate::api::gateway::Allowed;
 use crate::api::shard::access::Clients;
 use crate::api::tls;
 use crate::client::endpoint::ClientArgs;
@@ -12,6 +13,7 @@ use crate::yaml;
 use clap::{Args, ValueHint};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
+use std::collections::BTreeSet;
 use std::fmt::Display;
 use std::marker::PhantomData;
 use std::path::{Path, PathBuf};
@@ -56,6 +58,11 @@ pub(super) struct ShardArgs {
     /// the same ports: enable etcd's authentication for that.
     #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath, help_heading = "Shard node")]
     shard_auth_file: Option<String>,
+    /// Host names that REST requests may use, comma-separated, or *
+    ///
+    /// IP addresses and localhost are always allowed.
+    #[arg(long, value_name = "HOSTS", help_heading = "Shard node")]
+    shard_allowed_hosts: Option<String>,
     /// YAML file with the stages that writes pass through
     #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath, help_heading = "Shard node")]
     shard_pipeline: Option<String>,
@@ -74,6 +81,7 @@ pub(crate) struct ServiceFlags<'a> {
     /// What precedes the name of each flag, after its two dashes.
     pub(crate) prefix: &'static str,
     pub(crate) auth_file: Option<&'a Path>,
+    pub(crate) allowed_hosts: Option<&'a str>,
     pub(crate) pipeline: Option<&'a Path>,
     pub(crate) control_url: Option<HostUrl>,
     pub(crate) snapshot_dir: Option<&'a Path>,
@@ -84,6 +92,8 @@ pub(crate) struct ServiceFlags<'a> {
 /// The validated settings of the APIs.
 pub(crate) struct ServiceSettings {
     pub(crate) clients: Option<Arc<Clients>>,
+    /// The lowercase host names that REST requests may use, apart from `localhost`.
+    pub(crate) hosts: Allowed,
     pub(crate) pipeline: Pipeline,
     pub(crate) control_url: Option<HostUrl>,
     /// A canonical path.
@@ -107,6 +117,13 @@ impl ServiceFlags<'_> {
             }
             clients = Some(Arc::new(read));
         }
+        let hosts = match self.allowed_hosts.filter(|text| !text.is_empty()) {
+            Some(text) if text.contains(':') => Err("not a host: omit the scheme and the port"),
+            Some(text) => values::hosts(&text.to_ascii_lowercase()),
+            None => Ok(Allowed::Only(BTreeSet::new())),
+        };
+        let hosts =
+            hosts.map_err(|it| UsageError::new(format!("--{prefix}allowed-hosts: {it}")))?;
         let pipeline = match self.pipeline {
             Some(path) => read_yaml(path).map_err(|it| invalid("pipeline", path, &it))?,
             None => Pipeline::default(),
@@ -137,6 +154,7 @@ impl ServiceFlags<'_> {
         }
         Ok(ServiceSettings {
             clients,
+            hosts,
             pipeline,
             control_url: self.control_url,
             snapshot_dir,
@@ -204,6 +222,7 @@ impl NodeSettings {
         let flags = ServiceFlags {
             prefix: "shard-",
             auth_file: path("shard-auth-file"),
+            allowed_hosts: given("shard-allowed-hosts").map(|it| it.text.as_str()),
             pipeline: path("shard-pipeline"),
             control_url: control_url.transpose()?,
             snapshot_dir: path("shard-snapshot-dir"),

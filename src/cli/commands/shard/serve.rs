@@ -20,8 +20,8 @@ use tracing::Level;
 ///
 /// The gRPC service is kvtool.data.v1.Data, with reflection. Over HTTP, /v1/kv/KEY supports GET,
 /// PUT, POST (append) and DELETE. PUT /v1/kv writes a JSON object of keys and values (Content-Type:
-/// application/json), which must all be in one partition. GET /v1/shards returns the configuration,
-/// and GET /health checks the master.
+/// application/json), which must all be in one partition. GET /v1/kv?prefix=PREFIX lists keys.
+/// GET /openapi.json describes all routes and headers.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
@@ -71,6 +71,17 @@ pub(super) struct ServeArgs {
         value_name = "FILE"
     )]
     auth_file: Option<PathBuf>,
+    /// Host names that REST requests may use, comma-separated, or *
+    ///
+    /// IP addresses and localhost are always allowed. Other names are rejected by default, so that a
+    /// web page cannot reach the gateway through DNS rebinding.
+    #[arg(
+        long,
+        env = "KVTOOL_SHARD_ALLOWED_HOSTS",
+        hide_env_values = true,
+        value_name = "HOSTS"
+    )]
+    allowed_hosts: Option<String>,
     /// YAML file with the stages that writes pass through
     ///
     /// The file has a list named `stages`, of timestamp, filter, enrich, sanitize and rate-limit.
@@ -139,6 +150,7 @@ pub(super) async fn run(args: ServeArgs) -> Result<()> {
     let flags = ServiceFlags {
         prefix: "",
         auth_file: args.auth_file.as_deref(),
+        allowed_hosts: args.allowed_hosts.as_deref(),
         pipeline: args.pipeline.as_deref(),
         control_url: args.control_url,
         snapshot_dir: args.snapshot_dir.as_deref(),

@@ -1,0 +1,243 @@
+//! The REST API of the sharded service, which `openapi.json` describes.
+
+mod headers;
+mod list;
+
+use super::REQUEST_BYTES_MAX;
+use crate::api::gateway::{Allowed, host};
+use crate::api::metrics::CONTENT_TYPE;
+use crate::api::metrics::shard::ShardCalls;
+use crate::error::Error;
+use crate::shard::{
+    Condition, DataError, DataPlane, Identity, Keyspace, Operator, Write, WriteRequest,
+};
+use axum::extract::{DefaultBodyLimit, Json, Path, Request, State};
+use axum::http::{StatusCode, header};
+use axum::middleware::{Next, from_fn_with_state};
+use axum::response::{IntoResponse, Response};
+use axum::routing::get;
+use bytes::Bytes;
+use futures_util::future::join_all;
+use headers::{Options, entity_tag};
+use serde_json::json;
+use std::collections::BTreeMap;
+use std::future::ready;
+use std::net::IpAddr;
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::time::timeout;
+
+/// The timeout for receiving and handling a request. The router itself gives up after 30 seconds.
+const REQUEST_TIME: Duration = Duration::from_secs(120);
+
+/// The health check path, which accepts any `Host` so that monitoring can reach it.
+pub(super) const HEALTH: &str = "/health";
+
+const OPENAPI: &str = include_str!("openapi.json");
+
+type Plane<K> = State<DataPlane<K>>;
+
+pub(super) fn routes<K: Keyspace>(
+    plane: DataPlane<K>,
+    hosts: Allowed,
+    calls: Arc<ShardCalls>,
+) -> axum::Router {
+    let metrics = move || ready(([(header::CONTENT_TYPE, CONTENT_TYPE)], calls.gateway_page()));
+    let openapi = || ready(([(header::CONTENT_TYPE, "application/json")], OPENAPI));
+    let one = get(read::<K>)
+        .put(write::<K>)
+        .post(append::<K>)
+        .delete(remove::<K>);
+    axum::Router::new()
+        .route("/v1/kv", get(list::list::<K>).put(write_all::<K>))
+        .route("/v1/kv/{*key}", one.clone())
+        .route("/v1/kv/", one)
+        .route("/v1/shards", get(configuration::<K>))
+        .route("/v1/cluster", get(cluster::<K>))
+        .route("/metrics", get(metrics))
+        .route("/openapi.json", get(openapi))
+        .route(HEALTH, get(health::<K>))
+        .layer(DefaultBodyLimit::max(REQUEST_BYTES_MAX))
+        .layer(from_fn_with_state(Arc::new(hosts), reject_browsers))
+        .with_state(plane)
+}
+
+/// Rejects requests from web pages, which either send `Origin` or use DNS rebinding to point a host
+/// name at this server. Also applies the request timeout.
+async fn reject_browsers(
+    State(hosts): State<Arc<Allowed>>,
+    request: Request,
+    next: Next,
+) -> Response {
+    let host = host(&request).to_ascii_lowercase();
+    let is_listed = match &*hosts {
+        Allowed::Any => true,
+        Allowed::Only(names) => names.contains(&host),
+    };
+    let is_allowed = is_listed || host == "localhost" || host.parse::<IpAddr>().is_ok();
+    let has_origin = request.headers().contains_key(header::ORIGIN);
+    if request.uri().path() != HEALTH && (has_origin || !is_allowed) {
+        let refused = match has_origin {
+            true => "browser requests are not allowed\n",
+            false => {
+                "the Host header must be an IP address, localhost, or a name in --allowed-hosts \
+                 (--shard-allowed-hosts on a node)\n"
+            }
+        };
+        return (StatusCode::FORBIDDEN, refused).into_response();
+    }
+    let response = timeout(REQUEST_TIME, next.run(request)).await;
+    response.unwrap_or_else(|_| StatusCode::REQUEST_TIMEOUT.into_response())
+}
+
+fn error_response(error: impl Into<DataError>) -> Response {
+    let error = match error.into() {
+        DataError::Shard(error) => error,
+        error => {
+            let status = match error {
+                DataError::BadNode(_) => StatusCode::MISDIRECTED_REQUEST,
+                DataError::ConditionFailed => StatusCode::PRECONDITION_FAILED,
+                DataError::Overloaded(_) => StatusCode::TOO_MANY_REQUESTS,
+                _ => StatusCode::UNPROCESSABLE_ENTITY,
+            };
+            return (status, format!("{error}\n")).into_response();
+        }
+    };
+    let is_full = error.is_full();
+    let error = Error::from(error);
+    let status = StatusCode::from_u16(error.http_status());
+    let status = match status {
+        _ if is_full => StatusCode::INSUFFICIENT_STORAGE,
+        // The message exceeds the group's size limit.
+        Ok(StatusCode::TOO_MANY_REQUESTS) => StatusCode::PAYLOAD_TOO_LARGE,
+        // 404 is reserved for missing keys.
+        Ok(StatusCode::NOT_FOUND) => StatusCode::SERVICE_UNAVAILABLE,
+        status => status.unwrap_or(StatusCode::INTERNAL_SERVER_ERROR),
+    };
+    (status, format!("{error}\n")).into_response()
+}
+
+async fn apply<K: Keyspace>(plane: &DataPlane<K>, write: Write, options: Options) -> Response {
+    let has_key = options.identity != Identity::Automatic;
+    let mut request = WriteRequest::new(write, options.identity);
+    request.condition = Some(options.condition).filter(|it| *it != Condition::default());
+    match plane.write(request).await {
+        Ok(outcome) => {
+            let tag = outcome.value.map(|it| [(header::ETAG, entity_tag(&it))]);
+            let is_replay = has_key && outcome.is_duplicate;
+            let replayed = is_replay.then_some([("idempotent-replayed", "true")]);
+            (StatusCode::NO_CONTENT, tag, replayed, ()).into_response()
+        }
+        Err(error) => error_response(error),
+    }
+}
+
+/// The key in the request path, which may be empty.
+type Key = Option<Path<String>>;
+
+fn bytes(key: Key) -> Bytes {
+    key.map_or_else(Bytes::new, |Path(key)| key.into())
+}
+
+async fn read<K: Keyspace>(State(plane): Plane<K>, key: Key, options: Options) -> Response {
+    let value = match plane.router.read(&bytes(key), false).await {
+        Ok(Some(value)) => value,
+        Ok(None) => return StatusCode::NOT_FOUND.into_response(),
+        Err(error) => return error_response(error),
+    };
+    let Condition {
+        if_match,
+        if_none_match,
+    } = options.condition;
+    let tag = [(header::ETAG, entity_tag(&value))];
+    if if_match.is_some_and(|it| !it.contains(Some(&value[..]))) {
+        error_response(DataError::ConditionFailed)
+    } else if if_none_match.is_some_and(|it| it.contains(Some(&value[..]))) {
+        (StatusCode::NOT_MODIFIED, tag).into_response()
+    } else {
+        (tag, value).into_response()
+    }
+}
+
+async fn write<K: Keyspace>(
+    State(plane): Plane<K>,
+    key: Key,
+    options: Options,
+    value: Bytes,
+) -> Response {
+    apply(&plane, Write::Put([(bytes(key), value)].into()), options).await
+}
+
+async fn write_all<K: Keyspace>(
+    State(plane): Plane<K>,
+    options: Options,
+    Json(pairs): Json<BTreeMap<String, String>>,
+) -> Response {
+    let pairs = pairs.into_iter();
+    let pairs = pairs.map(|(key, value)| (key.into(), value.into()));
+    let write = Write::Put(pairs.collect());
+    apply(&plane, write, options).await
+}
+
+async fn append<K: Keyspace>(
+    State(plane): Plane<K>,
+    key: Key,
+    options: Options,
+    value: Bytes,
+) -> Response {
+    apply(&plane, Write::Append(bytes(key), value), options).await
+}
+
+async fn remove<K: Keyspace>(State(plane): Plane<K>, key: Key, options: Options) -> Response {
+    apply(&plane, Write::Remove(bytes(key)), options).await
+}
+
+/// Describes the groups, and checks that each one serves linearizable reads.
+async fn cluster<K: Keyspace>(State(plane): Plane<K>) -> Response {
+    let known = match plane.router.newest_known().await {
+        Ok(known) => known,
+        Err(error) => return error_response(error),
+    };
+    let operator = Operator::new(plane.router.clone());
+    let mut probes = Vec::new();
+    for name in known.groups.keys() {
+        probes.push(operator.probe(&known, name));
+    }
+    let probed = join_all(probes).await;
+    let mut groups = Vec::new();
+    for ((name, urls), probed) in known.groups.iter().zip(probed) {
+        let owned = known.partitions.iter().filter(|it| it.group == *name);
+        let partitions: Vec<u64> = owned.map(|it| it.id).collect();
+        let error = probed.err().map(|error| error.to_string());
+        groups.push(json!({
+            "name": name,
+            "urls": urls,
+            "partitions": partitions,
+            "healthy": error.is_none(),
+            "error": error,
+        }));
+    }
+    let change = known.change.as_ref().map(|it| it.task.to_string());
+    let cluster = json!({
+        "configuration": known.number,
+        "group": plane.router.home(),
+        "groups": groups,
+        "change": change,
+    });
+    Json(cluster).into_response()
+}
+
+async fn configuration<K: Keyspace>(State(plane): Plane<K>) -> Response {
+    match Operator::new(plane.router).configuration(None).await {
+        Ok(configuration) => Json(configuration).into_response(),
+        Err(error) => error_response(error),
+    }
+}
+
+/// Reports whether the master responds. Each group's servers report their own health.
+async fn health<K: Keyspace>(State(plane): Plane<K>) -> Response {
+    match plane.router.check().await {
+        Ok(()) => "ok\n".into_response(),
+        Err(error) => error_response(error),
+    }
+}
