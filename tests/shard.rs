@@ -3,8 +3,10 @@
 
 mod access;
 mod control;
+mod demo;
 mod nodes;
 mod pipeline;
+mod rest;
 
 use crate::snapshots::run;
 use crate::support::json::Http;

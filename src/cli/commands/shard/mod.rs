@@ -1,5 +1,6 @@
 //! `kvtool shard`: one key-value space, sharded across several groups.
 
+mod demo;
 mod keys;
 mod list;
 mod serve;
@@ -29,6 +30,7 @@ use keys::{Pair, write};
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
+  kvtool shard demo
   export KVTOOL_ENDPOINTS=10.0.0.1:2379,10.0.0.2:2379,10.0.0.3:2379
   kvtool shard join a 10.0.0.1:2379,10.0.0.2:2379,10.0.0.3:2379
   kvtool shard join b 10.0.1.1:2379,10.0.1.2:2379,10.0.1.3:2379
@@ -54,6 +56,7 @@ enum Action {
     #[command(flatten)]
     Short(Box<OneShot>),
     Serve(Box<serve::ServeArgs>),
+    Demo(demo::DemoArgs),
 }
 
 /// The subcommands that run to completion.
@@ -248,6 +251,7 @@ Examples:
 pub(crate) async fn run(args: ShardArgs) -> Result<()> {
     match args.action {
         Action::Serve(args) => serve::run(*args).await,
+        Action::Demo(args) => interruptible(demo::run(args)).await,
         Action::Short(action) => interruptible(act(*action)).await,
     }
 }

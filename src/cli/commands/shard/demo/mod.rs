@@ -1,0 +1,277 @@
+//! `kvtool shard demo`: runs a sharded service on this machine under moves and kills.
+
+mod load;
+mod servers;
+
+use crate::client::shard::Remote;
+use crate::client::sharded::{ShardClient, default_args};
+use crate::output::{OutputArgs, or_dash, progress, table};
+use crate::shard::{Configuration, Operator, Router};
+use anyhow::{Context, Result, ensure};
+use clap::{Args, value_parser};
+use futures_util::future::{join_all, try_join_all};
+use indicatif::{ProgressBar, ProgressStyle};
+use load::{Load, PREFIXES, Verdict};
+use parking_lot::Mutex;
+use serde::Serialize;
+use servers::{GROUPS, MEMBERS, Row, Server, Servers};
+use std::convert::Infallible;
+use std::time::Duration;
+use tokio::time::{Instant, sleep};
+
+/// The number of concurrent writers.
+const WRITERS: usize = 4;
+/// The number of appends that the demo waits for between two steps.
+const APPENDS_PER_STEP: usize = 100;
+/// The interval at which the table is updated and a failed step is retried.
+const INTERVAL: Duration = Duration::from_millis(400);
+/// How long after the start of a move its leader is killed, at most.
+const KILL_DELAY_MS: u64 = 100;
+/// How long a step is retried.
+const STEP_TIMEOUT: Duration = Duration::from_secs(120);
+
+/// Run a local service under moves and kills, and verify its data
+///
+/// Starts a master and three groups of three servers on 127.0.0.1, in a temporary directory, and
+/// loads keys into six partitions. While clients append to every partition, each round moves a
+/// partition, kills the leader of the source or destination group with SIGKILL, and restarts it. The
+/// demo then checks that every acknowledged append is stored exactly once, and exits with 1 if not.
+///
+/// The servers and their files are removed at the end, and after Ctrl-C.
+#[derive(Debug, Args)]
+#[command(after_help = "\
+Examples:
+  kvtool shard demo
+  kvtool shard demo --rounds 20 --keys 100000 -o json
+
+JSON and YAML fields:
+  servers (each with name, group, url, state, revision, kills), configuration, moves, keys,
+  keys_intact, appends_acknowledged, appends_lost, appends_duplicated")]
+pub(super) struct DemoArgs {
+    /// Number of moves, each with a kill
+    #[arg(long, value_name = "COUNT", default_value_t = 6, value_parser = value_parser!(u32).range(1..=100))]
+    rounds: u32,
+    /// Number of keys to load
+    #[arg(long, value_name = "COUNT", default_value_t = 6000, value_parser = value_parser!(u32).range(..=1_000_000))]
+    keys: u32,
+    #[command(flatten)]
+    output: OutputArgs,
+}
+
+#[derive(Serialize)]
+struct Report {
+    servers: Vec<Row>,
+    configuration: Configuration,
+    moves: u32,
+    keys: usize,
+    #[serde(flatten)]
+    verdict: Verdict,
+}
+
+struct Demo {
+    servers: Servers,
+    operator: Operator<Remote>,
+    client: ShardClient,
+    load: Load,
+    /// The live table, which is hidden unless stderr is a terminal.
+    view: ProgressBar,
+    step: Mutex<String>,
+}
+
+pub(super) async fn run(args: DemoArgs) -> Result<()> {
+    let servers = Servers::start()?;
+    let mut nodes: Vec<String> = servers.rows().into_iter().map(|row| row.url).collect();
+    let master = Remote::new(default_args(vec![nodes.remove(0)]))?;
+    let demo = Demo {
+        servers,
+        operator: Operator::new(Router::new(master)),
+        client: ShardClient::new(nodes)?,
+        load: Load::default(),
+        view: ProgressBar::no_length().with_style(ProgressStyle::with_template("{msg}")?),
+        step: Mutex::default(),
+    };
+    let report = tokio::select! {
+        report = Box::pin(demo.play(args.rounds, args.keys as usize)) => report?,
+        failed = Box::pin(demo.show()) => match failed? {},
+    };
+    demo.view.finish_and_clear();
+    drop(demo);
+    args.output.print(&report, Report::draw)?;
+    let verdict = &report.verdict;
+    ensure!(
+        verdict.keys_intact == report.keys
+            && verdict.appends_lost + verdict.appends_duplicated == 0,
+        "the stored data differs from the acknowledged writes"
+    );
+    Ok(())
+}
+
+impl Demo {
+    fn announce(&self, step: String) {
+        if self.view.is_hidden() {
+            progress::note(&step);
+        }
+        *self.step.lock() = step;
+    }
+
+    /// Updates the live table until a server exits by itself.
+    async fn show(&self) -> Result<Infallible> {
+        let mut known = Configuration::default();
+        loop {
+            try_join_all(self.servers.all.iter().map(Server::refresh)).await?;
+            let newest = tokio::time::timeout(INTERVAL, self.operator.configuration(None)).await;
+            if let Ok(Ok(newest)) = newest {
+                known = newest;
+            }
+            let step = self.step.lock().clone();
+            self.view.set_message(format!(
+                "{}\n\nconfiguration {}, {} appends acknowledged\n{step}",
+                draw(&self.servers.rows(), &known),
+                known.number,
+                self.load.acknowledged(),
+            ));
+            sleep(INTERVAL).await;
+        }
+    }
+
+    async fn play(&self, rounds: u32, keys: usize) -> Result<Report> {
+        self.announce("starting a master and three groups of three servers".to_owned());
+        persist(async || {
+            let known = self.operator.configuration(None).await?;
+            let nodes: usize = known.groups.values().map(Vec::len).sum();
+            let is_complete = nodes == GROUPS.len() * MEMBERS && known.change.is_none();
+            ensure!(is_complete, "only {nodes} servers have registered");
+            Ok(())
+        })
+        .await?;
+        self.announce(format!("loading {keys} keys"));
+        load::fill(&self.client, keys).await?;
+        self.announce("splitting the keys into partitions and spreading them".to_owned());
+        persist(async || {
+            self.operator.resume().await?;
+            let known = self.operator.configuration(None).await?;
+            for prefix in PREFIXES.iter().skip(known.partitions.len()) {
+                self.operator.split(prefix.as_bytes()).await?;
+            }
+            self.operator.balance().await?;
+            Ok(())
+        })
+        .await?;
+        let writing = join_all((0..WRITERS).map(|writer| self.load.write(&self.client, writer)));
+        let faults = async {
+            for round in 1..=rounds {
+                self.round(round, rounds).await?;
+            }
+            self.load.stop();
+            anyhow::Ok(())
+        };
+        tokio::try_join!(faults, async { anyhow::Ok(writing.await) })?;
+        self.announce("verifying every key and append".to_owned());
+        let verdict = self.load.verify(&self.client, keys).await?;
+        Ok(Report {
+            configuration: self.operator.configuration(None).await?,
+            servers: self.servers.rows(),
+            moves: rounds,
+            keys,
+            verdict,
+        })
+    }
+
+    /// Moves a partition to the next group, and kills and restarts the leader of one of the two.
+    async fn round(&self, round: u32, rounds: u32) -> Result<()> {
+        let known = self.operator.configuration(None).await?;
+        let index = (round as usize - 1) % known.partitions.len();
+        let (id, from) = (known.partitions[index].id, &known.partitions[index].group);
+        let position = GROUPS.iter().position(|group| *group == from.as_str());
+        let to = GROUPS[(position.unwrap_or_default() + 1) % GROUPS.len()];
+        let group = if round % 2 == 1 { from.as_str() } else { to };
+        self.wait_for_appends().await?;
+        let victim = persist(async || self.servers.leader(group).context("no leader")).await?;
+        let name = victim.row.lock().name.clone();
+        let title = format!("round {round} of {rounds}");
+        self.announce(format!(
+            "{title}: moving partition {id} from {from} to {to}, and killing leader {name}"
+        ));
+        let moving = persist(async || {
+            self.operator.resume().await?;
+            let known = self.operator.configuration(None).await?;
+            if known.find(id)?.0.group != to {
+                self.operator.relocate(id, to).await?;
+            }
+            Ok(())
+        });
+        let killing = async {
+            sleep(Duration::from_millis(rand::random_range(0..KILL_DELAY_MS))).await;
+            victim.kill();
+        };
+        tokio::join!(moving, killing).0?;
+        self.wait_for_appends().await?;
+        self.announce(format!("{title}: restarting {name}"));
+        victim.start()?;
+        persist(async || {
+            let state = victim.row.lock().state;
+            ensure!(state != "starting", "server {name} has not started");
+            Ok(())
+        })
+        .await
+    }
+
+    async fn wait_for_appends(&self) -> Result<()> {
+        let wanted = self.load.acknowledged() + APPENDS_PER_STEP;
+        persist(async || {
+            ensure!(
+                self.load.acknowledged() >= wanted,
+                "the appends are failing"
+            );
+            Ok(())
+        })
+        .await
+    }
+}
+
+/// Repeats a step until it succeeds, because elections make steps fail.
+async fn persist<T>(step: impl AsyncFn() -> Result<T>) -> Result<T> {
+    let deadline = Instant::now() + STEP_TIMEOUT;
+    loop {
+        match step().await {
+            Err(_) if Instant::now() < deadline => sleep(INTERVAL).await,
+            result => return result,
+        }
+    }
+}
+
+fn draw(rows: &[Row], known: &Configuration) -> String {
+    let columns = ["SERVER", "URL", "STATE", "REVISION", "KILLS", "PARTITIONS"];
+    let mut servers = table(&columns, &["REVISION", "KILLS"]);
+    for row in rows {
+        let owned = known.partitions.iter();
+        let owned = owned.filter(|it| row.group == Some(it.group.as_str()));
+        let ids: Vec<String> = owned.map(|it| it.id.to_string()).collect();
+        servers.add_row([
+            row.name.clone(),
+            row.url.clone(),
+            row.state.to_owned(),
+            row.revision.to_string(),
+            row.kills.to_string(),
+            or_dash((!ids.is_empty()).then(|| ids.join(","))),
+        ]);
+    }
+    servers.draw().trim_end().to_owned()
+}
+
+impl Report {
+    fn draw(&self) -> String {
+        let verdict = &self.verdict;
+        format!(
+            "{}\n\nmoves    {}, each with a killed leader\nkeys     {} of {} intact\n\
+             appends  {} acknowledged, {} lost, {} duplicated\n",
+            draw(&self.servers, &self.configuration),
+            self.moves,
+            verdict.keys_intact,
+            self.keys,
+            verdict.appends_acknowledged,
+            verdict.appends_lost,
+            verdict.appends_duplicated,
+        )
+    }
+}
