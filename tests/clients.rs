@@ -203,6 +203,62 @@ fn python_clients() {
 }
 
 #[test]
+fn a_python_client_generated_for_the_sharded_service() {
+    let name = "clients python shard";
+    let Some((major, minor)) = version_of(Path::new("python3"), "--version") else {
+        return support::skip(name, "no python3");
+    };
+    let install_dir = target().join(format!("shard-python{major}.{minor}"));
+    let root = Path::new(env!("CARGO_MANIFEST_DIR"));
+    let list = root.join("examples/python/requirements.txt");
+    let python = install_dir.join("bin/python");
+    let install = || {
+        run(Command::new("python3")
+            .args(["-m", "venv"])
+            .arg(&install_dir))?;
+        let mut pip = Command::new(&python);
+        pip.args(["-m", "pip", "install", "-qq", "--requirement"]);
+        run(pip.arg(&list))
+    };
+    if !installed(name, &install_dir, &list, install) {
+        return;
+    }
+    let directory = tempfile::tempdir().expect("a temporary directory");
+    let mut protoc = Command::new(&python);
+    protoc.args(["-m", "grpc_tools.protoc", "--proto_path"]);
+    protoc.arg(root.join("proto")).current_dir(directory.path());
+    protoc.args(["--python_out=.", "--grpc_python_out=."]);
+    protoc.args(["kvtool/data/v1/data.proto", "kvtool/master/v1/master.proto"]);
+    build(&mut protoc);
+
+    let start = |name: &str, flags: &[&str]| {
+        Server::start(&Program::Kvtool, &directory.path().join(name), flags)
+    };
+    let master = start("master", &[]);
+    let url = master.endpoint();
+    let [_owner, other] = ["a", "b"].map(|group| {
+        let node = start(
+            group,
+            &["--shard-group", group, "--shard-master", url.as_str()],
+        );
+        assert!(node.wait_for_log("is registered"), "{}", node.log());
+        node
+    });
+    // The example must follow BadNode, because the first group owns all keys.
+    let mut example = Command::new(&python);
+    example.arg(root.join("examples/python/shard_client.py"));
+    example.arg(format!("127.0.0.1:{}", other.port()));
+    let output = example.env("PYTHONPATH", directory.path()).output();
+    let output = output.expect("Python runs");
+    assert_eq!(
+        String::from_utf8_lossy(&output.stdout),
+        "duplicate: False\nduplicate: True\nb'hello, world'\nscanned: b'greeting'\nfound: False\n",
+        "{}",
+        String::from_utf8_lossy(&output.stderr)
+    );
+}
+
+#[test]
 fn the_javascript_client() {
     let name = "clients javascript";
     if !runs("node", "--version") || !runs("npm", "--version") {
