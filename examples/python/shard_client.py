@@ -7,10 +7,10 @@ HOST:PORT of a gateway or of any shard node.
 import sys
 import time
 from collections.abc import Callable
-from typing import TypeVar
+from typing import TypeVar, cast
 
 import grpc
-from google.rpc import status_pb2
+from grpc_status import rpc_status
 from kvtool.data.v1 import data_pb2 as pb
 from kvtool.data.v1.data_pb2_grpc import DataStub
 
@@ -23,12 +23,13 @@ TRANSIENT = (grpc.StatusCode.UNAVAILABLE, grpc.StatusCode.DEADLINE_EXCEEDED)
 
 def owner_urls(error: grpc.RpcError) -> list[str]:
     """Return the URLs of the key's owner if the error is a BadNode."""
-    for name, value in error.trailing_metadata() or ():
-        if name == "grpc-status-details-bin" and isinstance(value, bytes):
-            for detail in status_pb2.Status.FromString(value).details:
-                bad_node = pb.BadNode()
-                if detail.Unpack(bad_node):
-                    return list(bad_node.owner.urls)
+    status = rpc_status.from_call(cast(grpc.Call, error))
+    if status is None:
+        return []
+    for detail in status.details:
+        bad_node = pb.BadNode()
+        if detail.Unpack(bad_node):
+            return list(bad_node.owner.urls)
     return []
 
 
