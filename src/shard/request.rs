@@ -193,6 +193,8 @@ pub struct WriteRequest {
     pub identity: Identity,
     /// The precondition. A write that has one must have exactly one key.
     pub condition: Option<Condition>,
+    /// Whether the value must fit into a group with default limits, whichever group owns it now.
+    pub(crate) is_limited: bool,
 }
 
 impl WriteRequest {
@@ -202,6 +204,7 @@ impl WriteRequest {
             batch: write.into(),
             identity,
             condition: None,
+            is_limited: false,
         }
     }
 }

@@ -26,14 +26,15 @@ use std::sync::atomic::Ordering;
 use tokio::time::Instant;
 use tonic::Code;
 
-/// The largest key and value that a shard node stores. A node accepts larger requests than other
-/// groups do, but every value must be able to move to any of them.
+/// The largest key and value that the gRPC API or a shard node stores. A node accepts larger requests
+/// than other groups do, but every value must be able to move to any of them.
 const PAIR_BYTES_MAX: usize = (1536 - 4) << 10;
 
 /// A write in progress.
 pub(super) struct Pending {
     pub(super) batch: Batch,
     condition: Option<Condition>,
+    is_limited: bool,
     marker: Marker,
     pub(super) retry: Retry,
     /// Set once an attempt may have been applied, or may still be: the group and the reason.
@@ -216,6 +217,7 @@ impl<K: Keyspace> Router<K> {
         Ok(Pending {
             batch: request.batch,
             condition: request.condition,
+            is_limited: request.is_limited,
             marker,
             retry: self.retry(),
             unknown: None,
@@ -302,12 +304,16 @@ impl<K: Keyspace> Router<K> {
                 stamped.get_or_insert((timestamp, timestamp)).1 = timestamp;
             }
             let outcome = pending.plan(&mut txn, timestamp, lease);
-            if route.group.local.is_some()
+            if (pending.is_limited || route.group.local.is_some())
                 && let Some(value) = &outcome.value
                 && pending.batch.bounds().0.len() + value.len() > PAIR_BYTES_MAX
             {
                 let problem = format!("the key and its value would exceed {PAIR_BYTES_MAX} bytes");
-                return Err(Error::rejected("the write", Code::InvalidArgument, problem));
+                return Err(Error::rejected(
+                    "the write",
+                    Code::ResourceExhausted,
+                    problem,
+                ));
             }
             outcomes.push(outcome);
         }

@@ -106,7 +106,9 @@ impl<K: Keyspace> Data<K> {
             None if self.plane.router.home().is_some() => Identity::Unrecorded,
             None => Identity::Automatic,
         };
-        let outcome = self.plane.write(WriteRequest::new(batch, identity)).await?;
+        let mut request = WriteRequest::new(batch, identity);
+        request.is_limited = true;
+        let outcome = self.plane.write(request).await?;
         Ok(pb::WriteResponse {
             duplicate: has_id && outcome.is_duplicate,
             timestamp: outcome.timestamp,
