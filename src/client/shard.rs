@@ -7,8 +7,8 @@ use super::{Client, ConnectError, Dialer};
 use crate::error::Error;
 use crate::pb::etcdserverpb::watch_request::RequestUnion;
 use crate::pb::etcdserverpb::{
-    LeaseGrantRequest, LeaseRevokeRequest, TxnRequest, TxnResponse, WatchCreateRequest,
-    WatchRequest,
+    LeaseGrantRequest, LeaseRevokeRequest, RangeRequest, RangeResponse, TxnRequest, TxnResponse,
+    WatchCreateRequest, WatchRequest,
 };
 use crate::shard::{Fault, Keyspace, WatchStream};
 use anyhow::Result;
@@ -114,6 +114,12 @@ impl Keyspace for Remote {
     async fn txn(&self, request: TxnRequest) -> Result<TxnResponse, Fault> {
         let mut client = self.connected().await?;
         let response = client.kv.txn(client.request(request)).await;
+        self.classify(client, response).await
+    }
+
+    async fn range(&self, request: RangeRequest) -> Result<RangeResponse, Fault> {
+        let mut client = self.connected().await?;
+        let response = client.kv.range(client.request(request)).await;
         self.classify(client, response).await
     }
 

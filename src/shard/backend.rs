@@ -67,6 +67,20 @@ pub trait Keyspace: Clone + Send + Sync + 'static {
     /// Revokes a lease.
     fn revoke(&self, lease: i64) -> impl Future<Output = Result<(), Fault>> + Send;
 
+    /// Reads a range. By default this takes a transaction, in which kvtool has to walk the rest of
+    /// the range to count it, for every page.
+    fn range(
+        &self,
+        request: RangeRequest,
+    ) -> impl Future<Output = Result<RangeResponse, Fault>> + Send {
+        async move {
+            let response = self.txn(when(Vec::new(), vec![range(request)])).await?;
+            let header = response.header;
+            let found = range_responses(response).next().unwrap_or_default();
+            Ok(RangeResponse { header, ..found })
+        }
+    }
+
     /// Opens a watch. Without this method, a partition has no change log, and it is unavailable for
     /// longer while it moves.
     fn watch(

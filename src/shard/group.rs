@@ -2,7 +2,7 @@
 
 use super::backend::{
     Fault, Keyspace, PAGE_KEYS, RETRY_DELAY, RETRY_TIMEOUT, WatchStream, delete, get, get_results,
-    keys_only, range, range_responses, successor, when,
+    keys_only, successor, when,
 };
 use super::layout::{Range, name_key};
 use super::{Result, local};
@@ -41,6 +41,45 @@ impl<K: Keyspace> Group<K> {
         }
     }
 
+    /// Sends a range request once.
+    async fn attempt_range(&self, request: RangeRequest) -> Result<RangeResponse, Fault> {
+        match &self.local {
+            Some(instance) => instance.range(request).await.map_err(local::fault),
+            None => self.keyspace.range(request).boxed().await,
+        }
+    }
+
+    /// Reads a range and then a fence, once. Returns `None` unless the fence provably had the value
+    /// `expected` when the range was read.
+    ///
+    /// On a shard node, and for a page of a long range, this is much cheaper than one transaction.
+    pub async fn attempt_fenced(
+        &self,
+        request: RangeRequest,
+        fence: &Bytes,
+        expected: &[u8],
+    ) -> Result<Option<RangeResponse>, Fault> {
+        let is_stale = request.serializable;
+        let found = self.attempt_range(request).await?;
+        let read_at = found.header.map_or(0, |header| header.revision);
+        // The cheap serializable read nearly always sees that revision too.
+        for serializable in [true, is_stale] {
+            let check = RangeRequest {
+                key: fence.clone(),
+                serializable,
+                ..RangeRequest::default()
+            };
+            let checked = self.attempt_range(check).await?;
+            if checked.header.is_some_and(|it| it.revision >= read_at) {
+                let fence = checked.kvs.first();
+                let held =
+                    fence.is_some_and(|it| it.value == expected && it.mod_revision <= read_at);
+                return Ok(held.then_some(found));
+            }
+        }
+        Ok(None)
+    }
+
     /// Opens a watch.
     pub async fn watch(&self, request: WatchCreateRequest) -> Result<WatchStream, Fault> {
         match &self.local {
@@ -72,8 +111,13 @@ impl<K: Keyspace> Group<K> {
 
     /// Reads a range.
     pub async fn read(&self, request: RangeRequest) -> Result<RangeResponse> {
-        let response = self.txn(when(Vec::new(), vec![range(request)])).await?;
-        Ok(range_responses(response).next().unwrap_or_default())
+        let deadline = Instant::now() + RETRY_TIMEOUT;
+        loop {
+            match self.attempt_range(request.clone()).boxed().await {
+                Ok(response) => return Ok(response),
+                Err(fault) => self.back_off(fault, deadline).await?,
+            }
+        }
     }
 
     /// Reads one key.

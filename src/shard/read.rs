@@ -1,11 +1,11 @@
 //! Reads single keys and ranges from the groups that own them.
 
+use super::Result;
 use super::backend::{Keyspace, PAGE_KEYS, range, range_responses, successor, when, with_values};
 use super::layout::{data_key, data_range, user_key};
 use super::request::DataError;
 use super::retry::Retry;
 use super::router::{Route, Router};
-use super::{Result, local};
 use crate::pb::etcdserverpb::{RangeRequest, RangeResponse};
 use crate::pb::mvccpb::KeyValue;
 use bytes::Bytes;
@@ -102,11 +102,24 @@ async fn read_fenced<K: Keyspace>(
     request: RangeRequest,
     retry: &mut Retry,
 ) -> Result<Option<RangeResponse>> {
-    let request = when(vec![route.fence_compare()], vec![range(request)]);
-    match route.group.attempt(request).await {
-        Ok(response) if response.succeeded => return Ok(range_responses(response).next()),
-        Ok(_) => retry.fenced(route.revision).await?,
-        Err(fault) => retry.failed(&route.group.name, fault).await?,
+    let Route { group, fence, .. } = route;
+    let read = match group.local.is_none() && request.range_end.is_empty() {
+        // A transaction saves a round trip.
+        true => {
+            let request = when(vec![route.fence_compare()], vec![range(request)]);
+            let response = group.attempt(request).boxed().await;
+            response.map(|response| range_responses(response).next())
+        }
+        false => {
+            group
+                .attempt_fenced(request, fence, &route.fence_value)
+                .await
+        }
+    };
+    match read {
+        Ok(Some(found)) => return Ok(Some(found)),
+        Ok(None) => retry.fenced(route.revision).boxed().await?,
+        Err(fault) => retry.failed(&group.name, fault).boxed().await?,
     }
     Ok(None)
 }
@@ -132,18 +145,12 @@ impl<K: Keyspace> Router<K> {
         let at = data_key(key);
         loop {
             let route = self.route(&retry, (key, key)).await?;
-            let fence = (&route.fence, &route.fence_value);
-            if let Some(instance) = &route.group.local
-                && let Ok(Some(value)) = local::get_fenced(instance, fence, &at, is_stale).await
-            {
-                return Ok(value);
-            }
             let request = RangeRequest {
                 key: at.clone(),
                 serializable: is_stale,
                 ..RangeRequest::default()
             };
-            if let Some(mut found) = read_fenced(&route, request, &mut retry).boxed().await? {
+            if let Some(mut found) = read_fenced(&route, request, &mut retry).await? {
                 return Ok(found.kvs.pop().map(|found| found.value));
             }
         }

@@ -1,8 +1,6 @@
 //! Reads a whole partition at one revision, and measures it.
 
-use super::backend::{
-    Keyspace, range, range_responses, successor, value_equals, when, with_values,
-};
+use super::backend::{Keyspace, successor, with_values};
 use super::config::{Configuration, Partition};
 use super::group::Group;
 use super::layout::{data_range, fence_key, user_key};
@@ -83,14 +81,22 @@ impl<K: Keyspace> Operator<K> {
                 count_only: true,
                 ..with_values(&start, &end, 0)
             };
-            let fence = value_equals(&fence_key(id), known.fence_value(partition.since));
-            let response = group.txn(when(vec![fence], vec![range(count)])).await?;
-            let revision = response.header.unwrap_or_default().revision;
-            if let Some(counted) = range_responses(response).next() {
+            let (fence, expected) = (fence_key(id), known.fence_value(partition.since));
+            let counted = match group
+                .attempt_fenced(count, &fence, expected.as_bytes())
+                .await
+            {
+                Ok(counted) => counted,
+                Err(fault) => {
+                    retry.failed(&group.name, fault).await?;
+                    continue;
+                }
+            };
+            if let Some(counted) = counted {
                 return Ok(PartitionReader {
                     group,
                     known: known.clone(),
-                    revision,
+                    revision: counted.header.unwrap_or_default().revision,
                     keys: counted.count as u64,
                     next: Some(start),
                     end,

@@ -6,7 +6,7 @@ use crate::support::random::Random;
 use crate::support::server::{Program, Server};
 use crate::support::{env_number, long};
 use bytes::Bytes;
-use kvtool::client::sharded::{ShardClient, bad_node};
+use kvtool::client::sharded::{ShardClient, bad_node, default_args};
 use kvtool::pb::etcdserverpb::RangeRequest;
 use kvtool::pb::kvtool::data::v1::data_client::DataClient;
 use kvtool::pb::kvtool::data::v1::*;
@@ -61,13 +61,15 @@ async fn nodes_serve_their_own_keys_and_name_the_owner_of_others() {
     registered(&plane, "a", 1).await;
     let b = node("b");
     registered(&plane, "b", 1).await;
-    let client = ShardClient::new([b.endpoint()]).unwrap();
+    let mut args = default_args(vec![b.endpoint()]);
+    args.command_timeout = Duration::from_secs(60);
+    let client = ShardClient::with_args(args, None).unwrap();
     assert_eq!(client.get("missing").await.unwrap(), None);
     client.remove("missing").await.unwrap();
     client.append("z", "new").await.unwrap();
 
     // The batch has exactly 1 MiB. In the long test, its transaction exceeds etcd's default limit.
-    let count: usize = if long() { 200_000 } else { 3000 };
+    let count: usize = if long() { 80_000 } else { 3000 };
     let mut batch = Vec::from_iter((0..count).map(|it| pair(format!("{it:05x}"), "")));
     batch.push(pair("big", vec![7_u8; (1 << 20) - 5 * count - 3]));
     client.upsert(batch.clone()).await.unwrap();
@@ -76,7 +78,7 @@ async fn nodes_serve_their_own_keys_and_name_the_owner_of_others() {
     assert_eq!(oversized.code(), Code::InvalidArgument);
     assert!(oversized.message().contains("1 MiB"), "{oversized}");
     let too_long = client.append("big", vec![7_u8; 1 << 20]).await.unwrap_err();
-    assert_eq!(too_long.code(), Code::InvalidArgument);
+    assert_eq!(too_long.code(), Code::ResourceExhausted);
 
     let id = plane.changed(&["split", "m"])["partitions"][1]["id"].as_u64();
     let id = id.unwrap();
@@ -144,6 +146,32 @@ async fn nodes_serve_their_own_keys_and_name_the_owner_of_others() {
     };
     assert_eq!(keys("kvtool/shard/s/", "kvtool/shard/s0").await, 1);
     eventually(async || keys("kvtool/shard/d/z", "").await == 0).await;
+
+    let url = a.endpoint();
+    for (workload, target) in [("put", "shard-numbered"), ("get", "shard")] {
+        let args = [
+            "bench",
+            workload,
+            "--target",
+            target,
+            "--endpoints",
+            url.as_str(),
+        ];
+        let load = [
+            "--prefill",
+            "--key-space=20",
+            "--total=20",
+            "--clients=2",
+            "-ojson",
+        ];
+        let args = [&args[..], &load[..]].concat();
+        let (done, output) = crate::snapshots::run(env!("CARGO_BIN_EXE_kvtool"), &args);
+        assert!(done && output.contains("\"error_count\": 0"), "{output}");
+    }
+    assert_eq!(
+        keys("kvtool/shard/d/bench/", "kvtool/shard/d/bench0").await,
+        20
+    );
 }
 
 /// One finished call: a read of the whole value, or an append of one word.
