@@ -3,8 +3,8 @@
 //! On a shared store, servers may write meanwhile. Reads are pinned to a revision, and fail if a
 //! compaction passes it.
 
-use super::keyspace::identity::{META_FORMAT, RESTORED, UNFINISHED, newest_format, number};
-use super::keyspace::{KeyRange, Layout, LeaseRecord, State, changes, lookup};
+use super::keyspace::identity::{META_FORMAT, RESTORED, UNFINISHED, number};
+use super::keyspace::{KeyRange, Layout, LeaseRecord, State, changes, check_format, lookup};
 use super::read::Cursor;
 use crate::error::{Error, Result};
 use crate::pb::mvccpb::KeyValue;
@@ -28,7 +28,6 @@ impl KeyspaceReader {
         let layout = Layout::new(prefix);
         let view = store.view(Consistency::Linearizable).await?;
         let format = view.get(&layout.meta(META_FORMAT)).await?;
-        let supported = newest_format(&store);
         match format.map(number).transpose()? {
             None => {
                 let message = "the instance holds no data, because no server has opened it";
@@ -38,10 +37,8 @@ impl KeyspaceReader {
                 let message = "a restore into this keyspace is in progress or was interrupted";
                 Err(StoreError::Unreadable(message.into()).into())
             }
-            Some(found) if found > supported && found != RESTORED => {
-                Err(Error::NewerFormat { found, supported })
-            }
-            Some(_) => Ok(Self { store, layout }),
+            Some(RESTORED) => Ok(Self { store, layout }),
+            Some(found) => check_format(found).map(|()| Self { store, layout }),
         }
     }
 

@@ -5,7 +5,7 @@ use super::{Keyspace, failed, kvtool, lines, path_in, succeeded};
 use crate::support::server::{Program, Server, free_port};
 use crate::support::skip;
 use bytes::Bytes;
-use kvtool::mvcc::keyspace::{Current, Layout, Revision, Value as StoredValue};
+use kvtool::mvcc::keyspace::{Current, Layout, Revision, State, Value as StoredValue};
 use kvtool::pb::mvccpb::KeyValue;
 use kvtool::store::local::{BlockCache, Local};
 use kvtool::store::{Batch, BatchId, Consistency, Direction, Op, PageLimit, Store};
@@ -29,10 +29,12 @@ fn problems(source: &[&str]) -> String {
         .collect()
 }
 
-/// Saves the keyspace of [`fill`] and returns the path of the snapshot.
+/// Saves the keyspace of [`fill`], with a large value at revision 11, and returns the path of the
+/// snapshot.
 async fn snapshot(files: &TempDir) -> String {
     let mut keyspace = Keyspace::new(&Program::Kvtool).await;
     fill(&mut keyspace).await;
+    keyspace.put("/z", vec![b'z'; 70_000]).await;
     let path = path_in(files, "backup.db");
     keyspace.run(&["snapshot", "save", &path]);
     path
@@ -87,6 +89,8 @@ async fn damaged_records_of_a_store_are_found() {
         value: StoredValue::Inline("other".into()),
         ..Current::decode(record).unwrap()
     };
+    let state = view.get(&layout.state()).await.unwrap().unwrap();
+    let mut state = State::decode(state).unwrap();
     drop(view);
     store.close().await.unwrap();
 
@@ -151,6 +155,19 @@ async fn damaged_records_of_a_store_are_found() {
     apply(&directory, set(layout.blob(0xabc, 0), b"x")).await;
     apply(&directory, set(layout.staged(0xabc), &[0; 8])).await;
     succeeded(kvtool(&["check", "--data-dir", &directory]));
+
+    // Records beyond the current revision are damage, unless a transaction is written in steps.
+    state.revision = 10;
+    apply(&directory, Op::Set(layout.state(), state.encode())).await;
+    assert!(problems(&source).contains("has the future revision 11"));
+    state.batch.writer = u64::MAX;
+    apply(&directory, Op::Set(layout.state(), state.encode())).await;
+    apply(&directory, set(layout.meta("format"), &[0, 0, 0, 4])).await;
+    succeeded(kvtool(&["check", "--data-dir", &directory]));
+    assert_eq!(
+        succeeded(kvtool(&["dump", "/z", "--data-dir", &directory])),
+        ""
+    );
 }
 
 /// Changes the last occurrence of `old` in the contents of a file.
