@@ -15,8 +15,8 @@ use prost::Message;
 use std::collections::HashMap;
 
 /// Replaced versions stay in an index until it has this many entries, and after that until it has
-/// grown by half.
-const UNSORTED_ENTRIES: usize = 1 << 18;
+/// grown by half. Unit tests use a low number.
+const UNSORTED_ENTRIES: usize = if cfg!(test) { 8 } else { 1 << 18 };
 
 /// A database in etcd's format.
 pub(crate) struct SnapshotReader {
@@ -204,4 +204,53 @@ fn keep_live(entries: &mut Vec<Entry>) {
         is_same
     });
     entries.retain(|entry| entry.version != 0);
+}
+
+#[cfg(test)]
+#[allow(clippy::unwrap_used)]
+mod tests {
+    use super::*;
+    use crate::bolt::Writer;
+    use std::collections::BTreeMap;
+
+    /// The index drops replaced versions several times while it is built.
+    #[test]
+    fn index_has_the_live_version_of_each_key_at_every_revision() {
+        let mut writer = Writer::new(tempfile::tempfile().unwrap()).unwrap();
+        writer.bucket(bucket::KEY).unwrap();
+        let mut live: BTreeMap<Bytes, KeyValue> = BTreeMap::new();
+        let mut states = Vec::new();
+        for main in 2..200_i64 {
+            let kv = KeyValue {
+                key: (main * main % 37).to_string().into(),
+                value: main.to_string().into(),
+                mod_revision: main,
+                version: 1,
+                ..KeyValue::default()
+            };
+            let mut name = [&main.to_be_bytes()[..], &b"_"[..], &[0; 8][..]].concat();
+            if main % 3 == 0 {
+                name.push(b't');
+                live.remove(&kv.key);
+            } else {
+                live.insert(kv.key.clone(), kv.clone());
+            }
+            writer.put(name, kv.encode_to_vec()).unwrap();
+            states.push((main, Vec::from_iter(live.values().cloned())));
+        }
+        writer.bucket(bucket::META).unwrap();
+        let file = writer.finish().unwrap();
+        let bytes = file.metadata().unwrap().len();
+        let reader = SnapshotReader::new(Database::open(file, bytes).unwrap()).unwrap();
+        for (main, expected) in states {
+            let index = reader
+                .index(&KeyRange::Span(Bytes::new(), None), main)
+                .unwrap();
+            let found = index
+                .entries
+                .iter()
+                .map(|it| reader.read(&index, it).unwrap());
+            assert_eq!(Vec::from_iter(found), expected, "revision {main}");
+        }
+    }
 }
