@@ -58,8 +58,6 @@ impl Query {
 /// What is known before the first record.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Head {
-    /// The URL of the server that responded, or the name of an offline source.
-    pub(crate) source: String,
     pub(crate) revision: i64,
     /// For a history, the compacted revision, or 0 if there is none.
     pub(crate) compacted: i64,

@@ -66,7 +66,6 @@ impl Server {
             false => None,
         };
         sink.start(&Head {
-            source: scan.url().to_owned(),
             revision: scan.revision(),
             compacted: 0,
             count,
@@ -82,7 +81,6 @@ impl Server {
         let (revision, newest) = self.newest_change(query).await?;
         let client = self.connect().await?;
         let mut head = Head {
-            source: client.url().to_owned(),
             revision,
             ..Head::default()
         };

@@ -112,7 +112,6 @@ impl Snapshot {
     pub(super) fn keys(&self, query: &Query, sink: &mut Sink) -> Result<()> {
         let index = self.reader.index(&query.span(), query.revision)?;
         sink.start(&Head {
-            source: self.name.clone(),
             revision: index.revision,
             compacted: 0,
             count: Some(index.entries.len() as u64),
@@ -150,7 +149,6 @@ impl Snapshot {
         let (range, compacted) = (query.span(), self.reader.compacted);
         let revision = self.reader.resolve(query.revision)?;
         sink.start(&Head {
-            source: self.name.clone(),
             revision,
             compacted,
             count: None,

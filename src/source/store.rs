@@ -5,8 +5,11 @@ use crate::error::{Error, UsageError};
 use crate::mvcc::keyspace::lookup::check_revision;
 use crate::mvcc::reader::KeyspaceReader;
 use crate::output::encoding::{NAME_CHARS_MAX, printable};
+use crate::output::progress;
 use crate::server::settings::Backend;
+use crate::server::takeover::check_beside;
 use crate::store::fdb::Fdb;
+use crate::store::local::ETCD_DATABASE;
 use crate::store::local::scratch::Scratch;
 use crate::store::raft::offline::open_copy;
 use crate::store::{Store, StoreError};
@@ -51,6 +54,13 @@ impl OpenStore {
 
     async fn open_directory(path: &Path) -> Result<Self> {
         let scratch = Scratch::new(path).map_err(Error::from)?;
+        if check_beside(path).is_err() {
+            progress::note(format!(
+                "reading kvtool's data in {}; the etcd files next to it may hold other data, which \
+                 --snapshot reads from {ETCD_DATABASE}",
+                path.display()
+            ));
+        }
         let (original, copy) = (path.to_owned(), scratch.path());
         let opened = tokio::task::spawn_blocking(move || open_copy(&original, &copy)).await?;
         let names = (
@@ -126,7 +136,6 @@ impl Stored {
     pub(super) async fn keys(&self, query: &Query, sink: &mut Sink) -> Result<()> {
         let mut cursor = self.reader.keys(query.span(), query.revision).await?;
         sink.start(&Head {
-            source: self.name.clone(),
             revision: cursor.revision(),
             ..Head::default()
         });
@@ -153,7 +162,6 @@ impl Stored {
             revision => revision,
         };
         sink.start(&Head {
-            source: self.name.clone(),
             revision,
             compacted,
             count: None,

@@ -16,7 +16,7 @@ use crate::pb::mvccpb::KeyValue;
 use crate::source::{HashCheck, Query, Records, Source, SourceArgs, Values};
 use anyhow::{Result, bail};
 use clap::Args;
-use report::Report;
+use report::{Origin, Report};
 use std::cmp::Ordering;
 use std::collections::VecDeque;
 use std::path::Path;
@@ -113,6 +113,7 @@ async fn compare(args: &DiffArgs, is_different: &mut bool) -> Result<()> {
         true => None,
         false => Some(Source::open(&location_b, hash).await?),
     };
+    let source_b = source_b.as_ref().unwrap_or(&source_a);
     let bar = progress::keys();
     let query = |revision: Option<i64>| {
         let range = KeyRange::prefix(args.prefix.as_bytes());
@@ -123,16 +124,17 @@ async fn compare(args: &DiffArgs, is_different: &mut bool) -> Result<()> {
     };
     let (a, b) = tokio::try_join!(
         source_a.keys(query(revision_a)),
-        source_b
-            .as_ref()
-            .unwrap_or(&source_a)
-            .keys(query(revision_b)),
+        source_b.keys(query(revision_b))
     )?;
     if let Some(count) = b.head.count {
         bar.set_length(count);
     }
     let objects = (!args.keys_only).then_some(args.objects);
-    let mut report = Report::begin(args.output.format, objects, &a.head, &b.head)?;
+    let origins = [(&source_a, &a), (source_b, &b)].map(|(source, records)| Origin {
+        source: source.name(),
+        revision: records.head.revision,
+    });
+    let mut report = Report::begin(args.output.format, objects, &origins)?;
     let (mut a, mut b) = (Side::new(a), Side::new(b));
     loop {
         let order = match (a.peek().await?, b.peek().await?) {

@@ -6,7 +6,6 @@ use crate::output::encoding::{Name, printable};
 use crate::output::objects::ObjectArgs;
 use crate::output::{Format, one_line, yaml};
 use crate::pb::mvccpb::KeyValue;
-use crate::source::Head;
 use anyhow::Result;
 use serde::Serialize;
 use serde_json::{Value, json};
@@ -15,6 +14,13 @@ use std::io::{self, BufWriter, StdoutLock, Write};
 /// How much of a key, and of a value or a field, is shown to people.
 const KEY_CHARS_MAX: usize = 1000;
 const VALUE_CHARS_MAX: usize = 120;
+
+/// What one side was read from.
+#[derive(Serialize)]
+pub(super) struct Origin {
+    pub(super) source: String,
+    pub(super) revision: i64,
+}
 
 /// A key that differs.
 #[derive(Serialize)]
@@ -64,29 +70,22 @@ impl Report {
     pub(super) fn begin(
         format: Format,
         objects: Option<ObjectArgs>,
-        a: &Head,
-        b: &Head,
+        [a, b]: &[Origin; 2],
     ) -> Result<Self> {
         let mut out = BufWriter::new(io::stdout().lock());
-        let side = |head: &Head| json!({"source": head.source, "revision": head.revision});
+        let header = json!({"a": a, "b": b});
         match format {
             Format::Table => {
-                for (sign, head) in [("---", a), ("+++", b)] {
-                    let source = printable(head.source.as_bytes(), KEY_CHARS_MAX);
-                    writeln!(out, "{sign} {source}@{}", head.revision)?;
+                for (sign, origin) in [("---", a), ("+++", b)] {
+                    let source = printable(origin.source.as_bytes(), KEY_CHARS_MAX);
+                    writeln!(out, "{sign} {source}@{}", origin.revision)?;
                 }
             }
-            Format::Json => write!(
-                out,
-                "{{\"a\":{},\"b\":{},\"differences\":[",
-                side(a),
-                side(b)
-            )?,
-            Format::Yaml => write!(
-                out,
-                "{}differences:",
-                yaml(&json!({"a": side(a), "b": side(b)}))?
-            )?,
+            Format::Json => {
+                let (a, b) = (one_line(a), one_line(b));
+                write!(out, "{{\"a\":{a},\"b\":{b},\"differences\":[")?;
+            }
+            Format::Yaml => write!(out, "{}differences:", yaml(&header)?)?,
         }
         Ok(Self {
             out,

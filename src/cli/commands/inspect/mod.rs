@@ -282,7 +282,7 @@ impl InspectArgs {
         }
         bar.finish_and_clear();
         if let Some(page) = page {
-            page.write(&records.head.source, records.head.revision)?;
+            page.write(&source.name(), records.head.revision)?;
         }
         Ok(records.head)
     }
