@@ -108,7 +108,8 @@ async fn torn_tail_is_cut_with_a_warning_and_libraries_are_heard() {
         let log = fill(store, directory.path(), "KILL").await;
         let mut bytes = fs::read(&log).expect("reads");
         // One sector of an unfinished write reached the disk, and those before it did not.
-        bytes[1 << 20..][..512].fill(0xab);
+        bytes.resize(1 << 20, 0);
+        bytes.extend([0xab; 512]);
         fs::write(&log, bytes).expect("writes");
         let flags = ["--log-level=debug", "--log-format=json"];
         let (server, mut client) = start(store, directory.path(), &flags).await;
