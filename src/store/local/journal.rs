@@ -1,5 +1,5 @@
 //! Checks the journal of the `local` backend before the engine replays it, and cuts off a torn
-//! tail. [`log_file`](super::log_file) explains how that is told from corruption.
+//! tail. [`log_file`](super::log_file) explains how that is distinguished from corruption.
 //!
 //! ```text
 //! header   tag 1, item count u32, sequence number u64

@@ -1,4 +1,4 @@
-//! Tells a torn write from corruption in a file of the Raft log or of the journal.
+//! Distinguishes a torn write from corruption in a file of the Raft log or of the journal.
 //!
 //! Both engines truncate a file at the first batch that they cannot read, which would erase the
 //! acknowledged writes behind it. So the files are checked before an engine opens them.

@@ -1,5 +1,5 @@
 //! Checks the files of the Raft log before the engine opens them, and cuts off a torn tail.
-//! [`log_file`] explains how that is told from corruption.
+//! [`log_file`] explains how that is distinguished from corruption.
 //!
 //! ```text
 //! file     magic, version u64, alignment u64 (since version 2), then the batches
