@@ -330,9 +330,9 @@ impl Settings {
     pub fn text(&self) -> String {
         let rate = self
             .rate
-            .map(|rate| format!(" at {rate} requests per second"));
+            .map(|rate| format!(", requests per second: {rate}"));
         format!(
-            "{} clients on {} connections{}, {} keys, values of {}",
+            "Clients: {}, connections: {}{}, keys: {}, value size: {}",
             self.clients,
             self.connections,
             rate.unwrap_or_default(),

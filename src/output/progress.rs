@@ -46,7 +46,7 @@ pub(crate) fn advance(bar: &ProgressBar, done: u64, total: u64) {
 
 /// Returns a status line with a spinner, which shows its current message.
 pub(crate) fn status() -> ProgressBar {
-    bar("{spinner} {wide_msg}")
+    bar("{spinner} {msg}")
 }
 
 /// Prints a line to stderr, whether or not it is a terminal.
