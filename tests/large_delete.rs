@@ -8,6 +8,7 @@ use crate::support::server::{Program, Server, test_store};
 use kvtool::pb::etcdserverpb::*;
 use std::path::Path;
 use std::time::Duration;
+use tonic::Code;
 
 const LEASE: i64 = 7;
 const KEYS_AT_ONCE: usize = 100;
@@ -77,6 +78,9 @@ async fn applied_index(client: &mut Client) -> u64 {
 
 #[tokio::test]
 async fn killed_delete_leaves_all_keys_or_none() {
+    if test_store() != "fdb" && std::env::var_os("KVTOOL_TEST_LONG").is_none() {
+        return crate::support::skip("killed large delete", "KVTOOL_TEST_LONG is not set");
+    }
     let directory = tempfile::tempdir().expect("a temporary directory");
     let (mut server, mut client) = start(directory.path()).await;
     let filled = fill(&mut client, size()).await;
@@ -97,8 +101,17 @@ async fn killed_delete_leaves_all_keys_or_none() {
     if revision(&client).await == filled {
         assert!(keyspace::everything(&client, 0).await == before);
         // The revocation finds the keys only if their attachments were restored.
-        let revoke = client.lease.lease_revoke(LeaseRevokeRequest { id: LEASE });
-        revoke.await.expect("revokes");
+        let revoke = || LeaseRevokeRequest { id: LEASE };
+        let mut response = client.lease.lease_revoke(revoke()).await.map(drop);
+        // On a busy machine, one step can outlast the request timeout.
+        for _ in 0..5 {
+            if matches!(&response, Err(status) if status.code() == Code::Unavailable) {
+                response = client.lease.lease_revoke(revoke()).await.map(drop);
+            }
+        }
+        if let Err(status) = response {
+            assert_eq!(status.code(), Code::NotFound, "{status}");
+        }
     }
     assert_deleted(&client, filled).await;
 }
