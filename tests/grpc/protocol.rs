@@ -1,5 +1,6 @@
-//! Calls that the gRPC specification forbids to execute, and deadlines. etcd passes these tests too,
-//! except for the one about the log.
+//! Calls that the gRPC specification forbids to execute, and deadlines. etcd passes the tests of
+//! headers and streams too. It executes a message as soon as it has read it, so it applies some
+//! cancelled and late calls that kvtool does not.
 
 use super::*;
 use crate::support::client::Client;
