@@ -104,14 +104,14 @@ pub(super) async fn open(
         never = serve_waiting(&listeners, own.clone()) => match never {},
     };
     // The cluster ID is a hash of the initial members' IDs.
-    let founders = match cluster.cluster_id == cluster_id(cluster.members.keys().copied()) {
+    let initial_members = match cluster.cluster_id == cluster_id(cluster.members.keys().copied()) {
         true => cluster.members.values().map(unstarted).collect(),
         false => Vec::new(),
     };
     let identity = Identity {
         own: own.id,
         peer_view: cluster,
-        initial_members: founders,
+        initial_members,
     };
     let config = ClusterConfig {
         joins: true,
@@ -181,12 +181,12 @@ fn choose(own: &Member, described: &[Option<Members>], may_bootstrap: bool) -> O
         return waiting_member(cluster).is_none().then(|| cluster.clone());
     }
     // A server that does not respond may hold the group's data.
-    let mut founders = vec![own.clone()];
+    let mut initial_members = vec![own.clone()];
     for other in described {
-        founders.push(waiting_member(other.as_ref()?)?.clone());
+        initial_members.push(waiting_member(other.as_ref()?)?.clone());
     }
-    let id = cluster_id(founders.iter().map(|member| member.id));
-    may_bootstrap.then(|| Members::initial(id, &founders))
+    let id = cluster_id(initial_members.iter().map(|member| member.id));
+    may_bootstrap.then(|| Members::initial(id, &initial_members))
 }
 
 /// While this member leads, replaces each member at whose URLs a new process is waiting.

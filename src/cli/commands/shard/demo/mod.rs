@@ -157,6 +157,7 @@ impl Demo {
             Ok(())
         })
         .await?;
+        self.announce("appending to every partition".to_owned());
         let writing = join_all((0..WRITERS).map(|writer| self.load.write(&self.client, writer)));
         let faults = async {
             for round in 1..=rounds {
