@@ -162,8 +162,8 @@ async fn damaged_records_of_a_store_are_found() {
     assert!(problems(&source).contains("has the future revision 11"));
     state.batch.writer = u64::MAX;
     apply(&directory, Op::Set(layout.state(), state.encode())).await;
-    apply(&directory, set(layout.meta("format"), &[0, 0, 0, 4])).await;
     succeeded(kvtool(&["check", "--data-dir", &directory]));
+    apply(&directory, set(layout.meta("format"), &[0, 0, 0, 4])).await;
     assert_eq!(
         succeeded(kvtool(&["dump", "/z", "--data-dir", &directory])),
         ""
