@@ -251,7 +251,7 @@ Examples:
 pub(crate) async fn run(args: ShardArgs) -> Result<()> {
     match args.action {
         Action::Serve(args) => serve::run(*args).await,
-        Action::Demo(args) => interruptible(demo::run(args)).await,
+        Action::Demo(args) => demo::run(args).await,
         Action::Short(action) => interruptible(act(*action)).await,
     }
 }

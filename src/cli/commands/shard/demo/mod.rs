@@ -3,6 +3,7 @@
 mod load;
 mod servers;
 
+use crate::cli::interrupted;
 use crate::client::shard::Remote;
 use crate::client::sharded::{ShardClient, default_args};
 use crate::output::{OutputArgs, or_dash, progress, table};
@@ -29,6 +30,8 @@ const INTERVAL: Duration = Duration::from_millis(400);
 const KILL_DELAY_MS: u64 = 100;
 /// How long a step is retried.
 const STEP_TIMEOUT: Duration = Duration::from_secs(120);
+/// How long the demo may take after a signal to kill its servers and delete their files.
+const CLEANUP_GRACE: Duration = Duration::from_secs(60);
 
 /// Run a local service under moves and kills, and verify its data
 ///
@@ -79,6 +82,15 @@ struct Demo {
 }
 
 pub(super) async fn run(args: DemoArgs) -> Result<()> {
+    tokio::select! {
+        // The signal handlers must be installed before the first server starts.
+        biased;
+        result = interrupted(CLEANUP_GRACE) => result,
+        result = run_to_end(args) => result,
+    }
+}
+
+async fn run_to_end(args: DemoArgs) -> Result<()> {
     let servers = Servers::start()?;
     let mut nodes: Vec<String> = servers.rows().into_iter().map(|row| row.url).collect();
     let master = Remote::new(default_args(vec![nodes.remove(0)]))?;
