@@ -12,7 +12,7 @@ use crate::pb::etcdserverpb::{Compare, DeleteRangeRequest, PutRequest, RequestOp
 use crate::store::memory::Memory;
 use crate::store::{Batch, BatchId, View};
 use futures_util::FutureExt;
-use std::time::{Duration, Instant};
+use rustix::time::{ClockId, clock_gettime};
 
 /// Returns a live key version with the given value.
 fn live(value: Value) -> Current {
@@ -171,9 +171,11 @@ async fn prev_kv_lookup_is_fast_in_large_txn() {
     for number in 0..KEYS {
         overlay.put(key(number), Bytes::new(), 0).await.unwrap();
     }
-    let begin = Instant::now();
+    // CPU time, unlike elapsed time, does not depend on the load of the machine.
+    let cpu_seconds = || clock_gettime(ClockId::ThreadCPUTime).tv_sec;
+    let begin = cpu_seconds();
     txn::delete(&mut overlay, &delete_all()).await.unwrap();
-    assert!(begin.elapsed() < Duration::from_secs(5));
+    assert!(cpu_seconds() - begin < 5);
     let commits = overlay.finish().commits;
     let deletions = commits[0].events.iter().skip(1 + KEYS as usize);
     let is_shown = deletions.map(|event| event.prev_kv.is_some());
