@@ -1,4 +1,5 @@
 //! Tests of clusters in which a member is started from an older copy of its data directory.
+#![allow(clippy::unwrap_used)]
 
 use crate::support::client::get;
 use crate::support::raft_cluster::RaftCluster;

@@ -1,4 +1,5 @@
 //! Tests Raft groups whose members have `--store memory`.
+#![allow(clippy::unwrap_used)]
 
 use crate::support::raft_cluster::RaftCluster;
 use crate::support::skip;

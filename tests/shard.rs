@@ -1,5 +1,6 @@
 //! Tests `kvtool shard` through its subcommands and over HTTP: one keyspace across several groups,
 //! one of which is a real etcd if one is installed.
+#![allow(clippy::unwrap_used)]
 
 mod access;
 mod control;

@@ -111,12 +111,12 @@ impl Evaluation {
             started.get_or_insert(now);
             self.overlay.deadline = Some(now + MAX_READ_TIME);
             self.overlay.add_staged(pending.staged.iter().cloned());
-            self.overlay.expires_in_parts = pending.mode == Mode::InParts;
+            self.overlay.expires_in_parts = pending.mode == Mode::Parts;
             let request = &pending.call.request;
             // Skip a cancelled request that reads more than single keys. It could be slow and would
             // delay requests that still have a client.
             let is_skipped = pending.is_cancelled()
-                && pending.mode == Mode::InOneBatch
+                && pending.mode == Mode::OneBatch
                 && matches!(request, Request::Txn(_) | Request::Delete(_))
                 && !request.collect_reads(&mut Vec::new(), &mut Vec::new());
             let response = match is_skipped {
@@ -134,7 +134,7 @@ impl Evaluation {
     fn is_full_for(&self, pending: &Pending, limits: BatchLimits) -> bool {
         self.responses.len() >= limits.requests
             || self.overlay.bytes() > limits.bytes
-            || (pending.mode == Mode::InSteps && self.overlay.last_step().is_none())
+            || (pending.mode == Mode::Steps && self.overlay.last_step().is_none())
             || pending
                 .call
                 .request

@@ -55,12 +55,12 @@ pub struct Pending {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Mode {
     /// In one batch. Every request is tried this way first.
-    InOneBatch,
+    OneBatch,
     /// In several batches that become visible as one revision.
-    InSteps,
+    Steps,
     /// As far as they fit in one batch. Only for lease expiry, while an older server rules out
     /// steps.
-    InParts,
+    Parts,
 }
 
 /// Queue slots for the requests of one server's clients: either local requests or those forwarded
@@ -528,7 +528,7 @@ impl Handle {
         let queued = self.queue.try_send(Pending {
             call,
             staged,
-            mode: Mode::InOneBatch,
+            mode: Mode::OneBatch,
             reply,
             bytes,
             slot: Some(slot),

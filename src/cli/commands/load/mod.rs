@@ -120,8 +120,10 @@ pub(crate) async fn run(args: LoadArgs) -> Result<()> {
     writer.first_conflict().map_or(Ok(()), Err)
 }
 
+type Input = Box<dyn Read + Send>;
+
 /// Returns the name of the input, its contents and its length.
-fn open(path: Option<&Path>) -> Result<(String, Box<dyn Read + Send>, Option<u64>), UsageError> {
+fn open(path: Option<&Path>) -> Result<(String, Input, Option<u64>), UsageError> {
     match path {
         Some(path) if path != Path::new("-") => {
             let name = path.display().to_string();

@@ -24,7 +24,7 @@ pub fn may_be_split(pending: &Pending) -> bool {
         request,
         Request::Delete(_) | Request::Txn(_) | Request::LeaseRevoke(_)
     );
-    pending.mode == Mode::InOneBatch && (has_many || is_expiry(request))
+    pending.mode == Mode::OneBatch && (has_many || is_expiry(request))
 }
 
 /// Returns whether the request deletes keys only if their lease has expired.
@@ -49,9 +49,9 @@ impl Sequencer {
             return Ok(Step::Retry);
         };
         match required {
-            Ok(()) => pending.mode = Mode::InSteps,
+            Ok(()) => pending.mode = Mode::Steps,
             Err(Error::OlderServer { .. }) if is_expiry(&pending.call.request) => {
-                pending.mode = Mode::InParts;
+                pending.mode = Mode::Parts;
             }
             // Unresolved attempts match responses to requests by position.
             Err(error @ Error::OlderServer { .. }) if self.unresolved.is_empty() => {

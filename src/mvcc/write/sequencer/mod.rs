@@ -314,7 +314,7 @@ impl Sequencer {
             return self.wait_or_undo(evaluation.before).await;
         }
         let unpublished = self.unpublished.take();
-        let is_large = waiting.front().is_some_and(|it| it.mode == Mode::InSteps);
+        let is_large = waiting.front().is_some_and(|it| it.mode == Mode::Steps);
         // While a batch is unpublished, the cache does not have it, so no further requests can be
         // evaluated.
         if unpublished.is_none() && is_large {
