@@ -232,8 +232,19 @@ impl Local {
     /// Opens the state of a cluster member, which the owner of the Raft log writes. Creates it if
     /// the directory is empty or missing.
     pub(super) fn open_replica(path: &Path, blocks: BlockCache) -> Result<Self, StoreError> {
+        Self::open_replica_after(path, blocks, || Ok(()))
+    }
+
+    /// Like [`open_replica`](Self::open_replica), but calls `check` once the directory is locked.
+    /// If that fails, the trees are not opened, which could rewrite their files.
+    pub(super) fn open_replica_after(
+        path: &Path,
+        blocks: BlockCache,
+        check: impl FnOnce() -> Result<(), StoreError>,
+    ) -> Result<Self, StoreError> {
         let dir = DataDir::claim(path)?;
         dir.upgrade_format(MEMBER_FORMAT)?;
+        check()?;
         if !dir.holds_data()? {
             dir.create(Engine::create_unjournaled)?;
         }

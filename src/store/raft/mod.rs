@@ -250,8 +250,14 @@ impl Raft {
         options: &Options,
         transport: Arc<dyn RaftTransport>,
     ) -> Result<Self, StoreError> {
-        let local = Local::open_replica(path, options.blocks)?;
-        marker::check(path)?;
+        let mut wal = None;
+        let local = Local::open_replica_after(path, options.blocks, || {
+            marker::check(path)?;
+            if path.join(LOG).exists() {
+                wal = Some(Wal::open(&path.join(LOG))?);
+            }
+            Ok(())
+        })?;
         let shared = local.shared().clone();
         let engine = shared.engine().map_err(StoreError::Fatal)?;
         let fault = |error| engine.store_error("reading the applied index", &error);
@@ -262,11 +268,14 @@ impl Raft {
                 format!("cannot initialize the data directory {directory}: {error}").into(),
             )
         };
-        if !path.join(LOG).exists() {
-            let marked = File::create(&beginning).and_then(|_| sync_directory(path));
-            marked.map_err(failed)?;
-        }
-        let wal = Wal::open(&path.join(LOG))?;
+        let wal = match wal {
+            Some(wal) => wal,
+            None => {
+                let marked = File::create(&beginning).and_then(|_| sync_directory(path));
+                marked.map_err(failed)?;
+                Wal::open(&path.join(LOG))?
+            }
+        };
         let data_dir = match engine.record(POINT_KEY).map_err(fault)? {
             Some(point) => DataDir::load(&engine, &wal, &point)?,
             None => DataDir::bootstrap(&engine, &wal, options)?,
