@@ -1,7 +1,8 @@
 //! Opens the data that each release stored, and compares `kvtool dump` with that release's output.
 //!
-//! Each subdirectory is named after the commit of a release. Its keyspaces were compacted at
-//! revision 6 and hold a lease, the user `alice` and the role `reader`.
+//! A subdirectory is named after the commit of a release. Its keyspaces were compacted at
+//! revision 6 and hold a lease, the user `alice` and the role `reader`. `formats` instead has a sample
+//! of each format that is written only on demand.
 
 use crate::support::client::Client;
 use crate::support::cluster::Cluster;
@@ -94,6 +95,23 @@ async fn released_data_directories_open_whole() {
         let alice = client.auth.user_get(AuthUserGetRequest { name }).await;
         assert_eq!(alice.unwrap().into_inner().roles, ["reader"]);
     }
+}
+
+/// A large delete between the two puts raised the format of this Raft member's keyspace.
+#[test]
+fn keyspace_format_4_opens() {
+    let directory = tempfile::tempdir().unwrap();
+    let archive = sample("../formats/keyspace-4.tar.gz");
+    let mut tar = Command::new("tar");
+    output(tar.arg("-xzf").arg(archive).current_dir(&directory));
+    let server = serve(&["--data-dir"], directory.path().join("raft.data"));
+    let expected = concat!(
+        r#"{"key":"kept/after","value":"2","create_revision":34,"mod_revision":34,"version":1}"#,
+        "\n",
+        r#"{"key":"kept/before","value":"1","create_revision":2,"mod_revision":2,"version":1}"#,
+        "\n",
+    );
+    assert_dump(&server, "34", expected);
 }
 
 #[test]
