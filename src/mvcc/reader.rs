@@ -87,7 +87,7 @@ impl KeyspaceReader {
         if *start < self.changes_after(state.compacted.max(0)) {
             return Err(Error::Compacted);
         }
-        let (page, next) = changes::page(&view, &self.layout, start, until).await?;
+        let (page, next) = changes::page_with_values(&view, &self.layout, start, until).await?;
         let (mut records, mut bytes) = (Vec::new(), 0);
         for (at, change) in page {
             if !range.contains(&change.key) {

@@ -140,7 +140,14 @@ impl Stored {
             ..Head::default()
         });
         while let Some(page) = cursor.next_page().await? {
-            for (key, current) in page {
+            let mut page = page.into_iter();
+            loop {
+                if !matches!(query.values, Values::Omitted) {
+                    cursor.load_ahead(page.as_mut_slice()).await?;
+                }
+                let Some((key, current)) = page.next() else {
+                    break;
+                };
                 let value = match query.values {
                     Values::Omitted => Bytes::new(),
                     Values::Whole | Values::Sizes => cursor.value(&current).await?,

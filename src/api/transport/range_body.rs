@@ -3,7 +3,7 @@
 //! A tonic service returns a message that is encoded in one step. To avoid that, the service
 //! returns an empty message with the real response in an extension, and [`unfold`] substitutes it.
 
-use super::unary_body::{PREFIX_BYTES, ok_trailers};
+use super::unary_body::{PREFIX_BYTES, ok_trailers, trailers};
 use crate::mvcc::{CHUNK_BYTES, EncodedRange, RangeOutput};
 use crate::pb::etcdserverpb::RangeResponse;
 use bytes::{BufMut, Bytes, BytesMut};
@@ -15,7 +15,7 @@ use tonic::body::Body;
 use tonic::codegen::http::Response;
 
 /// Buffer size for one chunk, with slack because the last key-value pair overshoots the chunk size.
-const BUFFER_BYTES: usize = CHUNK_BYTES + 4 * 1024;
+const BUFFER_BYTES: usize = CHUNK_BYTES + 16 * 1024;
 
 /// Converts a range result to the response that the service returns.
 pub fn response(ranged: RangeOutput) -> tonic::Response<RangeResponse> {
@@ -87,7 +87,11 @@ impl http_body::Body for RangeBody {
             *self = Self::Rest(range);
             return Poll::Ready(Some(Ok(Frame::data(chunk.freeze()))));
         }
-        Poll::Ready(Some(Ok(Frame::trailers(ok_trailers()))))
+        let trailers = match range.error() {
+            Some(error) => trailers(&error.clone().into()),
+            None => ok_trailers(),
+        };
+        Poll::Ready(Some(Ok(Frame::trailers(trailers))))
     }
 
     fn is_end_stream(&self) -> bool {

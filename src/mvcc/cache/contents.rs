@@ -1,6 +1,6 @@
 //! The cache's data, accessed under its lock.
 
-use super::segment::{SEGMENT_ITEMS_MAX, Segment, is_blob, size_bytes, stored};
+use super::segment::{SEGMENT_ITEMS_MAX, Segment, is_long_blob, size_bytes, stored};
 use super::snapshot::{Part, Snapshot};
 use super::{FILL_BYTES_MAX, FILL_CHANGES_MAX};
 use crate::error::Result;
@@ -18,12 +18,17 @@ use std::sync::atomic::Ordering;
 /// likely to read.
 const SCATTERED_MAX: usize = 256;
 
+/// Blobs are evicted before segments until they use at most 1/N of the capacity.
+const BLOB_SHARE_DIVISOR: usize = 8;
+
 /// The cached segments and key counts. See the parent module.
 pub(super) struct Contents {
     pub revision: i64,
     /// Segments by start key.
     pub segments: BTreeMap<Bytes, Segment>,
     pub bytes: usize,
+    /// The part of `bytes` that cached blobs use.
+    pub blob_bytes: usize,
     pub fills: HashMap<u64, FillBuffer>,
     pub next_fill: u64,
     /// The CLOCK hand: the key at which eviction resumes.
@@ -67,7 +72,7 @@ impl Contents {
     pub fn clear_items(&mut self) {
         self.segments.clear();
         self.fills.clear();
-        self.bytes = 0;
+        (self.bytes, self.blob_bytes) = (0, 0);
     }
 
     pub fn reset(&mut self, revision: i64) {
@@ -207,8 +212,9 @@ impl Contents {
             }
             return;
         };
-        let before = segment.bytes;
+        let (before, blobs_before) = (segment.bytes, segment.blob_bytes);
         segment.set(key, current);
+        self.blob_bytes = self.blob_bytes + segment.blob_bytes - blobs_before;
         self.bytes = self.bytes + segment.bytes - before;
         if segment.is_idle() {
             let start = start.clone();
@@ -222,16 +228,29 @@ impl Contents {
         }
     }
 
+    /// Caches the loaded blob of an item, if its key is cached with that blob.
+    pub fn add_blob(&mut self, (key, current): &Item) {
+        let up_to = (Bound::Unbounded, Bound::Included(key.as_ref()));
+        if let Some((_, segment)) = self.segments.range_mut::<[u8], _>(up_to).next_back() {
+            let added = segment.add_blob(key, &current.value);
+            self.bytes += added;
+            self.blob_bytes += added;
+        }
+    }
+
     pub fn insert(&mut self, start: Bytes, segment: Segment) {
         self.bytes += segment.bytes;
+        self.blob_bytes += segment.blob_bytes;
         if let Some(replaced) = self.segments.insert(start, segment) {
             self.bytes -= replaced.bytes;
+            self.blob_bytes -= replaced.blob_bytes;
         }
     }
 
     pub fn remove(&mut self, start: &[u8]) -> Option<Segment> {
         let segment = self.segments.remove(start)?;
         self.bytes -= segment.bytes;
+        self.blob_bytes -= segment.blob_bytes;
         Some(segment)
     }
 
@@ -329,7 +348,11 @@ impl Contents {
                 Err(index) => (index, index),
             };
             let items = segment.items.clone();
-            if limit > 0 && items[from..to].iter().any(|(_, current)| is_blob(current)) {
+            if limit > 0
+                && items[from..to]
+                    .iter()
+                    .any(|(_, current)| is_long_blob(current))
+            {
                 return None;
             }
             snapshot.count = to - from;
@@ -381,7 +404,7 @@ impl Contents {
                 is_counted = false;
             }
             if !is_enough {
-                if segment.has_blobs {
+                if segment.has_long_blobs {
                     return None;
                 }
                 let segment = segment.items.clone();
@@ -407,22 +430,33 @@ impl Contents {
         None
     }
 
-    /// Evicts segments with the CLOCK algorithm until the cache fits its capacity.
+    /// Evicts with the CLOCK algorithm until the cache fits its capacity. Blobs go first, because a
+    /// key's header is far smaller and is all that most writes need.
     pub fn shrink(&mut self, capacity_bytes: usize) {
-        // The first pass may only clear the `used` flags.
-        let mut left = 2 * self.segments.len() + 1;
+        // The first pass may only clear the `used` flags, and the second may only drop blobs.
+        let mut left = 3 * self.segments.len() + 1;
         while self.bytes > capacity_bytes && left > 0 {
             left -= 1;
             let after = (Bound::Excluded(&self.hand), Bound::Unbounded);
-            let next = self.segments.range::<Bytes, _>(after).next();
-            let Some((start, segment)) = next.or_else(|| self.segments.iter().next()) else {
+            let next = match self.segments.range_mut::<Bytes, _>(after).next() {
+                None => self.segments.iter_mut().next(),
+                next => next,
+            };
+            let Some((start, segment)) = next else {
                 return;
             };
-            let was_used = segment.used.swap(false, Ordering::Relaxed);
             self.hand = start.clone();
-            if !was_used {
-                let start = start.clone();
-                self.remove(&start);
+            if std::mem::take(segment.used.get_mut()) {
+                continue;
+            }
+            let has_spare_blobs = self.blob_bytes > capacity_bytes / BLOB_SHARE_DIVISOR;
+            if has_spare_blobs && segment.blob_bytes > 0 {
+                let freed = segment.drop_blobs();
+                self.bytes -= freed;
+                self.blob_bytes -= freed;
+            // Keeping single keys would make the search for the next blob long.
+            } else if !has_spare_blobs || segment.count <= 1 {
+                self.remove(&self.hand.clone());
                 self.evictions += 1;
             }
         }

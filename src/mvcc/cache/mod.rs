@@ -6,9 +6,10 @@
 //! does not touch the store. Eviction never loses data.
 //!
 //! Store reads fill the cache (see [`Fill`]), and writes add the keys they touch. Over capacity,
-//! the CLOCK algorithm evicts segments that were not read recently. Segments that keep changing
-//! without being read are evicted earlier, so a server that only tails changes pays nothing for the
-//! cache. Key counts survive eviction; see [`Counts`].
+//! the CLOCK algorithm drops the blobs of segments that were not read recently, and then such
+//! segments. A key whose blob was dropped keeps its *header*: its revisions, version, lease and blob
+//! ID. Segments that keep changing without being read are evicted earlier, so a server that only
+//! tails changes pays nothing for the cache. Key counts survive eviction; see [`Counts`].
 
 mod contents;
 mod prefix_index;
@@ -26,7 +27,7 @@ use crate::stats::Counter;
 use bytes::Bytes;
 use contents::{Contents, FillBuffer};
 use parking_lot::RwLock;
-use segment::{is_blob, size_bytes};
+use segment::{blob_bytes, size_bytes};
 use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -104,6 +105,7 @@ impl Cache {
                 revision,
                 segments: BTreeMap::new(),
                 bytes: 0,
+                blob_bytes: 0,
                 fills: HashMap::new(),
                 next_fill: 0,
                 hand: Bytes::new(),
@@ -121,9 +123,15 @@ impl Cache {
         self.capacity_bytes > 0
     }
 
-    /// Returns whether the cache is so full that read-ahead would evict other items.
+    /// Returns whether the cache is so full that reading ahead would evict other keys.
     pub fn is_nearly_full(&self) -> bool {
-        self.is_nearly_filled(self.inner.read().bytes)
+        let inner = self.inner.read();
+        self.is_nearly_filled(inner.bytes - inner.blob_bytes)
+    }
+
+    /// Returns whether blobs can be read ahead without evicting anything.
+    pub fn has_room_for_blobs(&self) -> bool {
+        !self.is_nearly_filled(self.inner.read().bytes)
     }
 
     fn is_nearly_filled(&self, bytes: usize) -> bool {
@@ -229,12 +237,12 @@ impl Cache {
         Ok(known)
     }
 
-    /// Returns the cache's revision and the version of `key`, unless the key is not cached or its
-    /// value is a blob.
+    /// Returns the cache's revision and the version of `key`, unless the key or its value is not
+    /// cached.
     pub fn newest(&self, key: &[u8]) -> Option<(i64, Option<Current>)> {
         let inner = self.inner.read();
         let found = inner.get(key)?;
-        if found.as_ref().is_some_and(is_blob) {
+        if found.as_ref().is_some_and(|it| it.value.bytes().is_none()) {
             return None;
         }
         self.record_lookups(1, 0);
@@ -252,7 +260,7 @@ impl Cache {
     }
 
     /// Returns a snapshot with at least the first `limit` items of a range, if the range is cached
-    /// and has no blob values.
+    /// and has no long blobs. The bytes of short blobs may be missing.
     pub fn snapshot(&self, range: &KeyRange, limit: usize) -> Option<Snapshot> {
         let snapshot = self.inner.read().snapshot(range, limit);
         self.record_lookups(snapshot.is_some().into(), snapshot.is_none().into());
@@ -311,7 +319,7 @@ impl Cache {
         }
         let mut inner = self.inner.write();
         if let KeyRange::Point(key) = range
-            && !self.is_nearly_filled(inner.bytes)
+            && !self.is_nearly_filled(inner.bytes - inner.blob_bytes)
             && let Some(gap) = inner.gap(key)
         {
             inner.missed = Some(gap);
@@ -332,7 +340,7 @@ impl Cache {
         self.fill_as(Some(id))
     }
 
-    /// Starts a fill that updates only the counts.
+    /// Starts a fill that adds no keys. It updates the counts and adds the blobs of cached keys.
     pub fn fill_counts(self: &Arc<Self>) -> Fill {
         self.fill_as(None)
     }
@@ -388,6 +396,19 @@ impl Fill {
         for (key, current) in later {
             inner.set(key, current);
         }
+        inner.shrink(capacity_bytes);
+    }
+
+    /// Adds the loaded blobs of `items` to the keys that are cached with those blobs. A blob never
+    /// changes, so the revision of `items` does not matter.
+    pub fn add_blobs(&self, items: &[Item]) {
+        let capacity_bytes = self.cache.capacity_bytes;
+        let bytes = items.iter().map(|(_, current)| blob_bytes(current)).sum();
+        if self.added_bytes.fetch_add(bytes, Ordering::Relaxed) >= capacity_bytes / 2 {
+            return;
+        }
+        let inner = &mut *self.cache.inner.write();
+        items.iter().for_each(|item| inner.add_blob(item));
         inner.shrink(capacity_bytes);
     }
 }

@@ -15,6 +15,8 @@ pub(super) const UNREAD_CHANGES_MAX: u32 = 8 * SEGMENT_ITEMS_MAX as u32;
 /// Memory per item besides its key and value: handles, numbers, its prefix index entry and
 /// allocator overhead.
 const ITEM_OVERHEAD_BYTES: usize = 200;
+/// Memory per cached blob besides its bytes.
+const BLOB_OVERHEAD_BYTES: usize = 96;
 /// Memory per segment besides its items and its start and end keys.
 const SEGMENT_OVERHEAD_BYTES: usize = 320;
 
@@ -27,8 +29,10 @@ pub(super) struct Segment {
     /// A copy of `items.len()` that avoids a pointer dereference.
     pub(super) count: usize,
     pub(super) bytes: usize,
-    /// Whether any value is not inline.
-    pub(super) has_blobs: bool,
+    /// The part of `bytes` that is freed by dropping the cached blobs.
+    pub(super) blob_bytes: usize,
+    /// Whether any value may be a blob that is too long to be cached.
+    pub(super) has_long_blobs: bool,
     /// Whether the segment was read since the CLOCK hand last passed it.
     pub(super) used: AtomicBool,
     /// Whether the segment was read since its last change.
@@ -47,7 +51,8 @@ impl Segment {
             count: items.len(),
             bytes: overhead_bytes(end.as_ref()) + item_bytes,
             end,
-            has_blobs: items.iter().any(|(_, current)| is_blob(current)),
+            blob_bytes: items.iter().map(|(_, current)| blob_bytes(current)).sum(),
+            has_long_blobs: items.iter().any(|(_, current)| is_long_blob(current)),
             prefix_index: PrefixIndex::of(&items),
             items: Arc::new(items),
             used: AtomicBool::new(false),
@@ -100,10 +105,12 @@ impl Segment {
         let items = Arc::make_mut(&mut self.items);
         if let Ok(index) = index {
             self.bytes -= size_bytes(&key, &items[index].1);
+            self.blob_bytes -= blob_bytes(&items[index].1);
         }
         if let Some(current) = &current {
             self.bytes += size_bytes(&key, current);
-            self.has_blobs |= is_blob(current);
+            self.blob_bytes += blob_bytes(current);
+            self.has_long_blobs |= is_long_blob(current);
         }
         match (index, current) {
             (Ok(index), Some(current)) => items[index] = (key, current),
@@ -119,6 +126,35 @@ impl Segment {
         }
         self.count = items.len();
     }
+
+    /// Caches the loaded blob of `loaded`, if that blob is the key's value and is not cached.
+    /// Returns the bytes added.
+    pub(super) fn add_blob(&mut self, key: &[u8], loaded: &Value) -> usize {
+        let is_wanted = |index: &usize| {
+            let unloaded = self.items[*index].1.value.unloaded();
+            unloaded.is_some() && unloaded == loaded.blob()
+        };
+        let Some(index) = self.find(key).ok().filter(is_wanted) else {
+            return 0;
+        };
+        let (_, current) = &mut Arc::make_mut(&mut self.items)[index];
+        current.value = loaded.detached();
+        let added = blob_bytes(current);
+        self.bytes += added;
+        self.blob_bytes += added;
+        added
+    }
+
+    /// Drops the bytes of all blobs, and returns the bytes freed.
+    pub(super) fn drop_blobs(&mut self) -> usize {
+        for (_, current) in Arc::make_mut(&mut self.items) {
+            if let Value::Fresh(fresh) = &current.value {
+                current.value = Value::Blob(fresh.0);
+            }
+        }
+        self.bytes -= self.blob_bytes;
+        std::mem::take(&mut self.blob_bytes)
+    }
 }
 
 /// Returns a segment's memory use besides its items, assuming that its start key is about as long
@@ -127,21 +163,32 @@ pub(super) fn overhead_bytes(end: Option<&Bytes>) -> usize {
     SEGMENT_OVERHEAD_BYTES + 2 * end.map_or(0, Bytes::len)
 }
 
-pub(super) fn is_blob(current: &Current) -> bool {
-    current.value.inline().is_none()
+pub(super) fn is_long_blob(current: &Current) -> bool {
+    current.value.blob().is_some_and(|blob| !blob.is_short())
+}
+
+/// Returns the memory used by the bytes of a cached blob.
+pub(super) fn blob_bytes(current: &Current) -> usize {
+    match &current.value {
+        Value::Fresh(fresh) if fresh.0.is_short() => fresh.1.len() + BLOB_OVERHEAD_BYTES,
+        _ => 0,
+    }
 }
 
 pub(super) fn size_bytes(key: &[u8], current: &Current) -> usize {
-    let value = current.value.inline().map_or(0, Bytes::len);
-    key.len() + value + ITEM_OVERHEAD_BYTES
+    let inline = current.value.inline().map_or(0, Bytes::len);
+    key.len() + inline + blob_bytes(current) + ITEM_OVERHEAD_BYTES
 }
 
-/// Copies a key and its value into one new allocation. The copy avoids pinning the larger buffer of
-/// a request or store page, and keeps the two adjacent because they are usually read together.
+/// Copies a key and its value, to avoid pinning the larger buffer of a request or store page. An
+/// inline value shares the key's allocation, because the two are usually read together.
 pub(super) fn stored(key: &[u8], current: Current) -> Item {
-    let inline = current.value.inline().map_or(&[][..], AsRef::as_ref);
-    let own = Bytes::from([key, inline].concat());
-    let inline = || Value::Inline(own.slice(key.len()..));
-    let value = current.value.blob().map_or_else(inline, Value::Blob);
-    (own.slice(..key.len()), Current { value, ..current })
+    let (key, value) = match &current.value {
+        Value::Inline(inline) => {
+            let mut own = Bytes::from([key, inline].concat());
+            (own.split_to(key.len()), Value::Inline(own))
+        }
+        blob => (Bytes::copy_from_slice(key), blob.detached()),
+    };
+    (key, Current { value, ..current })
 }

@@ -53,6 +53,12 @@ impl Snapshot {
         }
     }
 
+    /// Returns whether the values of all items are in memory.
+    pub fn has_values(&self) -> bool {
+        let mut items = self.parts.iter().flat_map(Part::items);
+        items.all(|(_, current)| current.value.bytes().is_some())
+    }
+
     /// Returns the next items in key order and whether there are more.
     pub fn next_page(&mut self) -> (Vec<Item>, bool) {
         while let Some(part) = self.parts.pop_front() {

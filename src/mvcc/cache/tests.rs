@@ -3,7 +3,7 @@
 use super::contents::bounds;
 use super::segment::{UNREAD_CHANGES_MAX, overhead_bytes};
 use super::*;
-use crate::mvcc::keyspace::Value;
+use crate::mvcc::keyspace::{BlobRef, Value};
 use proptest::prelude::*;
 
 type Truth = BTreeMap<Bytes, Current>;
@@ -246,6 +246,30 @@ proptest! {
     fn contents_match_model_under_eviction(steps in prop::collection::vec(step(), 1..80)) {
         run(40_000, steps);
     }
+}
+
+/// A slow reader may offer the blob of a version that has been replaced since.
+#[test]
+fn blob_is_cached_only_for_its_own_version() {
+    let version = |id: u8, is_loaded: bool| {
+        let mut value = Value::Blob(BlobRef {
+            id: id.into(),
+            len_bytes: 2_000,
+        });
+        if is_loaded {
+            value.load(vec![id; 2_000].into());
+        }
+        Current { value, ..put(1) }
+    };
+    let cache = Arc::new(Cache::new(1 << 20, 1));
+    let changes = vec![(key(1), Some(version(2, false)))];
+    cache.apply(1, 2, changes, Vec::new(), Admission::All);
+    let header_bytes = cache.coverage().bytes;
+    cache.fill_counts().add_blobs(&[(key(1), version(1, true))]);
+    assert_eq!(cache.newest(&key(1)), None);
+    cache.fill_counts().add_blobs(&[(key(1), version(2, true))]);
+    assert_eq!(cache.newest(&key(1)), Some((2, Some(version(2, true)))));
+    assert!(cache.coverage().bytes >= header_bytes + 2_000);
 }
 
 #[test]

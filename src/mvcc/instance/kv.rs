@@ -3,12 +3,14 @@
 use super::{Inner, Instance, unexpected_response};
 use crate::error::{Error, Result};
 use crate::mvcc::auth::Need;
+use crate::mvcc::cache::Snapshot;
 use crate::mvcc::keyspace::{AuthState, KeyRange, State, lookup};
 use crate::mvcc::maintenance::compaction;
 use crate::mvcc::offload::offload;
 use crate::mvcc::overlay::Overlay;
 use crate::mvcc::overlay::base::Base;
 use crate::mvcc::read::Cursor;
+use crate::mvcc::read::deferred::{self, DeferredBlobs};
 use crate::mvcc::read::encoded_range::{EncodedRange, RangeOutput};
 use crate::mvcc::read::range_stream::RangeChunks;
 use crate::mvcc::write::authorize;
@@ -54,7 +56,8 @@ impl Instance {
             None => Either::Right(Box::pin(async move {
                 let rules = self.authorize_cached_read(admitted?, &request).await?;
                 let (cursor, newest) = self.cursor(&request, rules).await?;
-                if cursor.cached_snapshot().is_some() || !self.inner.store.is_on_disk() {
+                let is_cached = cursor.cached_snapshot().is_some_and(Snapshot::has_values);
+                if is_cached || !self.inner.store.is_on_disk() {
                     return self.read_range(cursor, &request, newest).await;
                 }
                 // Disk reads block, and would stall the other requests of this task.
@@ -64,8 +67,8 @@ impl Instance {
         }
     }
 
-    /// Reads a range that may be large. A cached range is returned in a form that can be encoded
-    /// incrementally.
+    /// Reads a range that may be large. A cached range, or a large one on a local disk, is returned
+    /// in a form that can be encoded incrementally.
     ///
     /// # Errors
     ///
@@ -74,16 +77,44 @@ impl Instance {
         let rules = self
             .authorize_cached_read(self.admit_read(&request)?, &request)
             .await?;
-        let (cursor, newest) = self.cursor(&request, rules).await?;
+        let (mut cursor, newest) = self.cursor(&request, rules).await?;
         let header = self.header_at(newest);
         let known = cursor.cached_snapshot();
-        match known.and_then(|known| EncodedRange::new(&request, header, known)) {
-            Some(encoded) => Ok(RangeOutput::Listing(encoded)),
-            None => self
-                .read_range(cursor, &request, newest)
-                .await
-                .map(RangeOutput::Whole),
+        if let Some(encoded) = known.and_then(|known| EncodedRange::new(&request, header, known)) {
+            return Ok(RangeOutput::Listing(encoded));
         }
+        match self.list_from(&mut cursor, &request, newest).await {
+            Err(Error::Compacted) if request.revision <= 0 => {
+                let (cursor, newest) = self.cursor(&request, None).await?;
+                let response = self.read_range(cursor, &request, newest).await?;
+                Ok(RangeOutput::Whole(response))
+            }
+            listed => listed,
+        }
+    }
+
+    /// Builds a range response from a cursor, and defers the reading of its blobs if they are large.
+    async fn list_from(
+        &self,
+        cursor: &mut Cursor<'_>,
+        request: &RangeRequest,
+        newest: i64,
+    ) -> Result<RangeOutput> {
+        let Inner { store, layout, .. } = &*self.inner;
+        let mut selection = read::select(cursor, request, newest).await?;
+        self.complete(&mut selection.response.header);
+        if !request.keys_only
+            && deferred::is_worthwhile(&selection.items)
+            && let Some(view) = cursor.local_view().await?
+        {
+            let blobs = DeferredBlobs::new(store.clone(), layout.clone(), view);
+            match EncodedRange::deferred(selection, blobs) {
+                Ok(encoded) => return Ok(RangeOutput::Listing(encoded)),
+                Err(too_large) => selection = *too_large,
+            }
+        }
+        let response = read::respond(cursor, request, selection).await?;
+        Ok(RangeOutput::Whole(response))
     }
 
     /// Builds a range response from a cursor. A read of the current revision restarts if it is
@@ -184,7 +215,7 @@ impl Instance {
         }
         let mut kvs = Vec::new();
         if let Some(current) = found {
-            let value = current.value.inline()?.clone();
+            let value = current.value.bytes()?.clone();
             kvs.push(current.to_key_value(request.key.clone(), value));
         }
         Some(Ok(RangeResponse {
@@ -218,10 +249,9 @@ impl Instance {
             // Use the cache only if the caller was authorized under the rules of the same state.
             if let Some(snapshot) = snapshot.filter(|it| self.rules_apply_at(rules, it.revision)) {
                 let revision = snapshot.revision;
-                return Ok((
-                    Cursor::cached(layout.clone(), snapshot, None, range),
-                    revision,
-                ));
+                let (store, fill) = (self.inner.store.clone(), publisher.cache.fill_counts());
+                let cursor = Cursor::cached(layout.clone(), snapshot, None, range);
+                return Ok((cursor.loading_from(store, fill), revision));
             }
         }
         // Box the slow path, or its state would enlarge the future of every read.

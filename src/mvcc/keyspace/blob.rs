@@ -1,5 +1,5 @@
-//! Blobs: values too large for one record. A blob is written once, in chunks, and records refer to
-//! it by ID.
+//! Blobs: values that are stored apart from their records. A blob is written once, in chunks, and
+//! the records in `c` and `h` refer to it by ID. Most blobs are *short*: they have a single chunk.
 //!
 //! A value that does not fit in a batch is *staged*: its chunks are written first, with a marker in
 //! subspace `s`, and the batch that makes it visible clears the marker. A leftover marker belongs
@@ -8,21 +8,26 @@
 use super::background::Job;
 use super::clock;
 use crate::error::{Error, Result};
-use crate::mvcc::keyspace::{BLOB_CHUNK_BYTES, BlobRef, Layout, Revision, StagedBlob, successor};
-
+use crate::mvcc::keyspace::{
+    BLOB_CHUNK_BYTES, BlobRef, Layout, Revision, StagedBlob, Value, successor,
+};
 use crate::store::{
     ApplyError, Batch, BatchId, Consistency, Direction, Op, PageLimit, Store, View,
 };
 use bytes::{Bytes, BytesMut};
+use futures_util::future::BoxFuture;
 use std::collections::HashMap;
 use std::time::Duration;
 use tokio::time::Instant;
 
-/// Page size for reading chunks.
+/// Page size for reading markers.
 const PAGE: PageLimit = PageLimit {
     items: 64,
     bytes: 4 << 20,
 };
+
+/// Size of the chunks that a reader loads at a time. It is small in unit tests so that they reach it.
+const LOAD_BYTES: usize = if cfg!(test) { 128 << 10 } else { 4 << 20 };
 
 /// How long a server must have known a marker before it treats the blob as an orphan. Far above any
 /// request timeout, and below the garbage collection interval.
@@ -71,34 +76,72 @@ pub fn chunks(layout: &Layout, blob: &BlobRef, value: &Bytes) -> impl Iterator<I
 
 /// Returns the op that removes a blob.
 pub fn clear(layout: &Layout, blob: &BlobRef) -> Op {
+    // A local store must scan a range to clear it.
+    if blob.is_short() {
+        return Op::Clear(layout.blob(blob.id, 0));
+    }
     let (start, end) = layout.blob_range(blob.id);
     Op::ClearRange(start, end)
 }
 
 /// Reads a whole blob.
 pub async fn read(view: &View, layout: &Layout, blob: &BlobRef) -> Result<Bytes> {
-    let corrupt = |detail| Error::CorruptRecord {
+    let incomplete = || Error::CorruptRecord {
         subspace: 'b',
-        detail,
+        detail: "blob chunk is missing",
     };
-    let len = usize::try_from(blob.len_bytes)
-        .map_err(|_| corrupt("blob length exceeds the address space"))?;
-    let (mut from, end) = layout.blob_range(blob.id);
-    let mut value = BytesMut::new();
-    loop {
-        let page = view.scan(&from, &end, PAGE, Direction::Forward).await?;
-        for (_, chunk) in &page.items {
-            value.extend_from_slice(chunk);
+    let value = if blob.is_short() {
+        let chunk = view.get(&layout.blob(blob.id, 0)).await?;
+        chunk.ok_or_else(incomplete)?
+    } else {
+        let count = blob.len_bytes.div_ceil(BLOB_CHUNK_BYTES as u64);
+        let count = u32::try_from(count).map_err(|_| incomplete())?;
+        let at_once = LOAD_BYTES / BLOB_CHUNK_BYTES;
+        let mut value = BytesMut::new();
+        for first in (0..count).step_by(at_once) {
+            let numbers = (first..count).take(at_once);
+            let keys = Vec::from_iter(numbers.map(|number| layout.blob(blob.id, number)));
+            for chunk in view.get_many(&keys).await? {
+                value.extend_from_slice(&chunk.ok_or_else(incomplete)?);
+            }
         }
-        match page.items.last() {
-            Some((key, _)) if page.more => from = successor(key),
-            _ => break,
+        value.freeze()
+    };
+    match value.len() as u64 == blob.len_bytes {
+        true => Ok(value),
+        false => Err(incomplete()),
+    }
+}
+
+/// Loads the short blobs among `values` with concurrent reads. A blob that the view lacks stays
+/// unloaded, so that only a [`read`] of that blob fails.
+pub fn load<'a>(
+    view: &'a View,
+    layout: &Layout,
+    values: impl IntoIterator<Item = &'a mut Value>,
+) -> BoxFuture<'a, Result<()>> {
+    let with_key = |value: &'a mut Value| Some((layout.blob(value.unloaded()?.id, 0), value));
+    let (keys, values): (Vec<_>, Vec<_>) = values.into_iter().filter_map(with_key).unzip();
+    Box::pin(async move {
+        if keys.is_empty() {
+            return Ok(());
         }
-    }
-    if value.len() != len {
-        return Err(corrupt("blob chunk is missing"));
-    }
-    Ok(value.freeze())
+        for (value, chunk) in values.into_iter().zip(view.get_many(&keys).await?) {
+            chunk.into_iter().for_each(|chunk| value.load(chunk));
+        }
+        Ok(())
+    })
+}
+
+/// Returns how many of the leading `values` a reader should [`load`] at a time.
+pub fn loaded_at_once<'a>(values: impl IntoIterator<Item = Option<&'a Value>>) -> usize {
+    let mut bytes = 0;
+    let fits = |value: &Option<&Value>| {
+        let blob = value.and_then(Value::unloaded);
+        bytes += blob.map_or(0, |blob| blob.len_bytes as usize);
+        bytes <= LOAD_BYTES
+    };
+    values.into_iter().take_while(fits).count()
 }
 
 /// Writes a value's chunks and its marker, in as many batches as needed.

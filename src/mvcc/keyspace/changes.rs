@@ -1,7 +1,7 @@
 //! Reads the changes between two revisions from the history.
 
 use crate::error::Result;
-use crate::mvcc::keyspace::{Change, Layout, Revision, successor};
+use crate::mvcc::keyspace::{Change, Layout, Revision, blob, successor};
 use crate::store::{Direction, PageLimit, View};
 use bytes::Bytes;
 
@@ -16,19 +16,53 @@ pub fn after(layout: &Layout, revision: i64) -> Bytes {
     layout.history(Revision::first_of(revision + 1))
 }
 
-/// Returns a page of changes from `start` through revision `until`, and the start of the next page,
-/// if any.
-pub async fn page(
+/// The size of one store read if the values are read as well. It is small in unit tests so that
+/// views expire between pages.
+const VALUES_PAGE: PageLimit = PageLimit {
+    items: if cfg!(test) { 10 } else { 1000 },
+    ..PAGE
+};
+
+/// Changes in revision order, and the start of the next page, if any.
+pub type Page = (Vec<(Revision, Change)>, Option<Bytes>);
+
+/// Returns a page of changes from `start` through revision `until`. Blobs are not read.
+pub async fn page(view: &View, layout: &Layout, start: &Bytes, until: i64) -> Result<Page> {
+    scan(view, layout, start, until, PAGE).await
+}
+
+/// Like [`page`], and loads the short blobs of the changes.
+pub async fn page_with_values(
     view: &View,
     layout: &Layout,
     start: &Bytes,
     until: i64,
-) -> Result<(Vec<(Revision, Change)>, Option<Bytes>)> {
+) -> Result<Page> {
+    let (mut changes, mut next) = scan(view, layout, start, until, VALUES_PAGE).await?;
+    let puts = changes.iter().map(|(_, change)| change.put.as_ref());
+    let count = blob::loaded_at_once(puts.map(|put| put.map(|put| &put.value)));
+    if let Some((at, _)) = changes.get(count) {
+        next = Some(layout.history(*at));
+        changes.truncate(count);
+    }
+    let values = changes.iter_mut().filter_map(|(_, it)| it.value_mut());
+    let loading = blob::load(view, layout, values);
+    loading.await?;
+    Ok((changes, next))
+}
+
+async fn scan(
+    view: &View,
+    layout: &Layout,
+    start: &Bytes,
+    until: i64,
+    limit: PageLimit,
+) -> Result<Page> {
     let end = after(layout, until);
     if *start >= end {
         return Ok((Vec::new(), None));
     }
-    let page = view.scan(start, &end, PAGE, Direction::Forward).await?;
+    let page = view.scan(start, &end, limit, Direction::Forward).await?;
     let next = page.items.last().filter(|_| page.more);
     let next = next.map(|(key, _)| successor(key));
     let change = |(key, record): (Bytes, Bytes)| decode(layout, &key, record);

@@ -40,6 +40,23 @@ pub async fn current(view: &View, layout: &Layout, key: &[u8]) -> Result<Option<
     record.map(Current::decode).transpose()
 }
 
+/// Returns the live versions of keys, with their short blobs loaded.
+pub async fn currents(
+    view: &View,
+    layout: &Layout,
+    keys: &[Bytes],
+) -> Result<Vec<Option<Current>>> {
+    let keys = Vec::from_iter(keys.iter().map(|key| layout.current(key)));
+    let mut found = Vec::with_capacity(keys.len());
+    for record in view.get_many(&keys).await? {
+        found.push(record.map(Current::decode).transpose()?);
+    }
+    let values = found.iter_mut().flatten().map(|it| &mut it.value);
+    let loading = blob::load(view, layout, values);
+    loading.await?;
+    Ok(found)
+}
+
 /// Returns the bytes of a value, reading its blob if it is not inline.
 pub async fn value(view: &View, layout: &Layout, value: &Value) -> Result<Bytes> {
     match value {

@@ -1,6 +1,6 @@
 //! Encoding of the values of an instance's records.
 
-use super::{Revision, fence, truncated};
+use super::{BLOB_CHUNK_BYTES, Revision, fence, truncated};
 use crate::error::{Error, Result};
 use crate::pb::mvccpb::KeyValue;
 use crate::store::BatchId;
@@ -45,15 +45,14 @@ pub struct AuthState {
     pub revision: u64,
 }
 
-/// A value, or a reference to it. Many of these are held in memory, so the rare large variant is
-/// boxed.
+/// A value, or a reference to it. Many of these are held in memory, so the largest variant is boxed.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Value {
     /// A value stored in the record itself.
     Inline(Bytes),
     /// A blob stored in subspace `b`.
     Blob(BlobRef),
-    /// A blob whose batch is not committed yet, together with its bytes.
+    /// A blob together with its bytes, which were just written, were read, or are cached.
     Fresh(Box<(BlobRef, Bytes)>),
 }
 
@@ -260,6 +259,13 @@ impl Current {
     }
 }
 
+impl BlobRef {
+    /// Returns whether the blob has a single chunk. Only such blobs are cached and read ahead.
+    pub(crate) fn is_short(&self) -> bool {
+        self.len_bytes <= BLOB_CHUNK_BYTES as u64
+    }
+}
+
 impl Value {
     /// Returns the bytes if they are stored in the record itself.
     pub fn inline(&self) -> Option<&Bytes> {
@@ -284,6 +290,41 @@ impl Value {
             Value::Inline(_) => None,
             Value::Blob(blob) => Some(*blob),
             Value::Fresh(fresh) => Some(fresh.0),
+        }
+    }
+
+    /// Returns the length of the value, whether or not it is in memory.
+    pub(crate) fn len_bytes(&self) -> u64 {
+        self.blob()
+            .map_or(self.inline_bytes() as u64, |blob| blob.len_bytes)
+    }
+
+    /// Returns the blob if it is [short](BlobRef::is_short) and its bytes are not in memory.
+    pub(crate) fn unloaded(&self) -> Option<BlobRef> {
+        match self {
+            Value::Blob(blob) if blob.is_short() => Some(*blob),
+            _ => None,
+        }
+    }
+
+    /// Adds the bytes of an [unloaded](Self::unloaded) blob, unless they have the wrong length.
+    pub(crate) fn load(&mut self, bytes: Bytes) {
+        if let Some(blob) = self.unloaded()
+            && blob.len_bytes == bytes.len() as u64
+        {
+            *self = Value::Fresh(Box::new((blob, bytes)));
+        }
+    }
+
+    /// Returns a deep copy for long-term storage, without the bytes of a long blob.
+    pub(crate) fn detached(&self) -> Self {
+        match self {
+            Value::Inline(bytes) => Value::Inline(Bytes::copy_from_slice(bytes)),
+            Value::Blob(blob) => Value::Blob(*blob),
+            Value::Fresh(fresh) if !fresh.0.is_short() => Value::Blob(fresh.0),
+            Value::Fresh(fresh) => {
+                Value::Fresh(Box::new((fresh.0, Bytes::copy_from_slice(&fresh.1))))
+            }
         }
     }
 
@@ -314,6 +355,11 @@ impl Change {
         self.put.as_ref().map_or(0, |put| put.value.inline_bytes())
     }
 
+    /// Returns the value that the change writes, unless it is a delete.
+    pub(crate) fn value_mut(&mut self) -> Option<&mut Value> {
+        self.put.as_mut().map(|put| &mut put.value)
+    }
+
     /// Returns the creation or deletion of the key, if this change at `revision` is one.
     pub fn turn(&self, revision: Revision) -> Option<KeyTransition> {
         (self.put.is_some() != self.replaced.is_some()).then(|| KeyTransition {
@@ -331,7 +377,10 @@ impl Change {
         let mut own = Bytes::from([&self.key[..], inline].concat());
         let key = own.split_to(self.key.len());
         let put = self.put.as_ref().map(|put| Current {
-            value: put.value.blob().map_or(Value::Inline(own), Value::Blob),
+            value: match &put.value {
+                Value::Inline(_) => Value::Inline(own),
+                blob => blob.detached(),
+            },
             ..*put
         });
         Self { key, put, ..*self }

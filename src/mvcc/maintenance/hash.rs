@@ -108,7 +108,7 @@ impl KvHasher {
             tokio::task::yield_now().await;
         }
         while let Some(start) = &self.rest {
-            let (page, next) = changes::page(view, layout, start, until).await?;
+            let (page, next) = changes::page_with_values(view, layout, start, until).await?;
             for (at, change) in page {
                 self.add(view, layout, at, change).await?;
                 self.rest = Some(layout.history(at.next()));
@@ -144,7 +144,7 @@ impl KvHasher {
         let is_live = change.put.is_some() && counts[0];
         let stored = match change.put {
             Some(put) => {
-                if put.value.blob().is_some() {
+                if put.value.bytes().is_none() {
                     // Yield here too, because one page can refer to gigabytes of blobs.
                     tokio::task::yield_now().await;
                 }

@@ -6,18 +6,19 @@
 pub(crate) mod base;
 mod leases;
 pub(crate) mod steps;
+mod values;
 
 pub use leases::attached_keys;
 
-use super::keyspace::lookup::{self, Item};
+use super::keyspace::lookup::Item;
 use crate::error::{Error, Result};
 use crate::mvcc::auth::Rules;
 use crate::mvcc::cache::Snapshot;
 use crate::mvcc::keyspace::arena::Arena;
 use crate::mvcc::keyspace::lease_clock::LeaseClock;
 use crate::mvcc::keyspace::{
-    BLOB_THRESHOLD_BYTES, BlobRef, Change, Current, KeyRange, KeyTransition, Layout, LeaseRecord,
-    Revision, State, Value, blob,
+    BlobRef, Change, Current, KeyRange, KeyTransition, Layout, LeaseRecord, Revision, State, Value,
+    blob,
 };
 use crate::mvcc::read::{self, Cursor, KeyOverlay};
 use crate::mvcc::stats::Tally;
@@ -91,6 +92,8 @@ pub struct Overlay {
     pub has_replicas: bool,
     /// What to add to each lease deadline. See [`LeaseClock::margin_ms`].
     pub lease_margin_ms: i64,
+    /// Whether a request among those being prefetched reads the values of its keys.
+    pub wants_values: bool,
     /// Whether an expired lease may lose only some of its keys, so that the batch stays small.
     pub expires_in_parts: bool,
     /// Commits the changes of a transaction that does not fit in one batch.
@@ -172,6 +175,7 @@ impl Overlay {
             kept_bytes_max: u64::MAX,
             has_replicas: false,
             lease_margin_ms: 0,
+            wants_values: false,
             expires_in_parts: false,
             steps: None,
             keys: KeyOverlay::new(),
@@ -213,12 +217,20 @@ impl Overlay {
         self.base.is_readable()
     }
 
-    /// Loads keys and leases that upcoming requests will need, in a single read.
-    pub async fn prefetch(&mut self, keys: Vec<Bytes>, mut leases: Vec<i64>) -> Result<()> {
+    /// Loads keys and leases that upcoming requests will need, with concurrent reads.
+    pub async fn prefetch(&mut self, keys: Vec<Bytes>, leases: Vec<i64>) -> Result<()> {
+        self.prefetch_headers(&keys, leases).await?;
+        match self.wants_values || self.is_watched {
+            true => self.prefetch_values(&keys).await,
+            false => Ok(()),
+        }
+    }
+
+    async fn prefetch_headers(&mut self, keys: &[Bytes], mut leases: Vec<i64>) -> Result<()> {
         // Do not reload known leases: the batch may have changed them.
         leases.retain(|id| !self.leases.contains_key(id));
         let mut missing = BTreeSet::new();
-        for (key, known) in keys.iter().zip(self.base.known(&keys)?) {
+        for (key, known) in keys.iter().zip(self.base.known(keys)?) {
             match known {
                 _ if self.knows(key) => {}
                 Some(found) => self.learn(key.clone(), found),
@@ -246,6 +258,11 @@ impl Overlay {
             self.leases.insert(id, found);
         }
         Ok(())
+    }
+
+    /// Returns whether events are being collected, which hold the previous value of each key.
+    pub fn is_watched(&self) -> bool {
+        self.is_watched
     }
 
     /// Returns whether `key` is available without a read.
@@ -319,17 +336,6 @@ impl Overlay {
         Ok(found)
     }
 
-    /// Returns the bytes of a value, reading its chunks if necessary.
-    pub async fn value(&self, value: &Value) -> Result<Bytes> {
-        match value.bytes() {
-            Some(bytes) => Ok(bytes.clone()),
-            None => {
-                self.check_deadline()?;
-                lookup::value(self.base.view().await?, &self.layout, value).await
-            }
-        }
-    }
-
     /// Fails with `ViewExpired` if the current request has been reading for too long, as it would
     /// on FoundationDB.
     pub fn check_deadline(&self) -> Result<()> {
@@ -378,7 +384,7 @@ impl Overlay {
         Ok(response)
     }
 
-    /// Returns a snapshot of a single-key range, if the key is loaded and its value is not a blob.
+    /// Returns a snapshot of a single-key range, if the key and its value are loaded.
     fn point(&self, range: &KeyRange) -> Option<Snapshot> {
         let KeyRange::Point(key) = range else {
             return None;
@@ -415,6 +421,7 @@ impl Overlay {
         let limit = if is_changed { usize::MAX } else { wanted };
         if revision <= 0
             && let Some(snapshot) = self.base.snapshot(&range, limit)?
+            && (wanted == 0 || snapshot.has_values())
         {
             let overlay = is_changed.then_some(overlay);
             let cursor = Cursor::cached(layout, snapshot, overlay, range);
@@ -427,16 +434,6 @@ impl Overlay {
         }
         let cursor = Cursor::over(layout, view, overlay, &self.state, range, revision);
         Ok(cursor.until(self.deadline))
-    }
-
-    /// Copies a key and value for use in an event. Events are retained, and slices of a request
-    /// would keep its whole buffer alive. Large values are not copied.
-    fn detached(&self, key: Bytes, value: Bytes) -> (Bytes, Bytes) {
-        if !self.is_watched || value.len() > BLOB_THRESHOLD_BYTES {
-            return (key, value);
-        }
-        let mut own = Bytes::from([&key[..], &value[..]].concat());
-        (own.split_to(key.len()), own)
     }
 
     /// Writes a key and returns its previous version.
@@ -682,30 +679,10 @@ impl Overlay {
         if let Some(record) = change.index_record() {
             self.push(Op::Set(self.layout.index(&change.key, revision), record));
         }
-        // The live record, written at the end of the batch, holds a second copy of the value.
+        // The live record, written at the end of the batch, holds a second copy of an inline value.
         self.live_bytes += change.key.len() + change.value_bytes();
         self.known.insert(change.key.clone(), change.put.clone());
         self.keys.insert(change.key, change.put);
-    }
-
-    fn store_value(&mut self, value: &Bytes) -> Value {
-        if value.len() <= BLOB_THRESHOLD_BYTES {
-            return Value::Inline(value.clone());
-        }
-        // A staged value shares its buffer with the request, so its address identifies it.
-        let staged = self.staged.iter_mut().find(|(staged, used)| {
-            !used && staged.value.as_ptr() == value.as_ptr() && staged.value.len() == value.len()
-        });
-        if let Some((staged, used)) = staged {
-            *used = true;
-            return Value::Fresh(Box::new((staged.blob, value.clone())));
-        }
-        let blob = blob::new_ref(value);
-        let layout = self.layout.clone();
-        for chunk in blob::chunks(&layout, &blob, value) {
-            self.push(chunk);
-        }
-        Value::Fresh(Box::new((blob, value.clone())))
     }
 
     fn push(&mut self, op: Op) {

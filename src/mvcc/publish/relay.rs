@@ -6,11 +6,14 @@
 
 use crate::error::{Error, Result};
 use crate::mvcc::commit::{Committed, NO_REVISION};
-use crate::mvcc::keyspace::{Change, KeyTransition, Layout, Revision, State, changes};
+use crate::mvcc::keyspace::{
+    BLOB_CHUNK_BYTES, Change, KeyTransition, Layout, Revision, State, changes,
+};
 use crate::pb::kvtool::peer::v1;
 use crate::store::{APPENDED_SUBSPACE, Op};
 use bytes::Bytes;
 use prost::Message;
+use std::collections::HashMap;
 use std::sync::{Arc, OnceLock};
 use tokio::sync::broadcast;
 
@@ -92,7 +95,9 @@ impl Relay {
         };
         let records: Vec<_> = ops.iter().filter_map(record).collect();
         let size = |record: &v1::Record| record.key.len() + record.change.len();
-        let bytes: usize = records.iter().map(size).sum();
+        let chunks = short_blobs(layout, ops);
+        let chunk_bytes = chunks.iter().map(|chunk| chunk.value.len());
+        let bytes: usize = records.iter().map(size).chain(chunk_bytes).sum();
         if bytes > BATCH_BYTES_MAX || batch.from == NO_REVISION {
             return Some(Report::state_only(&batch.state));
         }
@@ -106,7 +111,11 @@ impl Relay {
             ..message.clone()
         });
         Some(Report {
-            full: LazyMessage::new(v1::Batch { records, ..message }),
+            full: LazyMessage::new(v1::Batch {
+                records,
+                chunks,
+                ..message
+            }),
             summary: summary.map(LazyMessage::new),
         })
     }
@@ -161,6 +170,20 @@ impl LazyMessage {
     }
 }
 
+/// Returns the chunks that `ops` write for blobs of less than one full chunk.
+fn short_blobs(layout: &Layout, ops: &[Op]) -> Vec<v1::Chunk> {
+    let (blobs, _) = layout.subspace(b'b');
+    let is_first = |key: &Bytes| key.starts_with(&blobs) && key.ends_with(&0_u32.to_be_bytes());
+    let chunk = |op: &Op| match op {
+        Op::Set(key, value) if is_first(key) && value.len() < BLOB_CHUNK_BYTES => Some(v1::Chunk {
+            key: key.clone(),
+            value: value.clone(),
+        }),
+        _ => None,
+    };
+    ops.iter().filter_map(chunk).collect()
+}
+
 fn summary(batch: &Committed) -> v1::Summary {
     let turn = |turn: &KeyTransition| v1::Turn {
         revision: turn.revision,
@@ -182,11 +205,20 @@ impl Relayed {
         };
         let batch = v1::Batch::decode(batch).map_err(|_| corrupt("malformed relayed batch"))?;
         let (history, _) = layout.subspace(APPENDED_SUBSPACE);
+        let chunks = batch.chunks.into_iter();
+        let mut chunks: HashMap<_, _> = chunks.map(|chunk| (chunk.key, chunk.value)).collect();
         let change = |v1::Record { key, change }| {
             if !key.starts_with(&history) {
                 return Err(corrupt("relayed change is outside this instance's history"));
             }
-            changes::decode(layout, &key, change)
+            let (at, mut change) = changes::decode(layout, &key, change)?;
+            if let Some(value) = change.value_mut()
+                && let Some(blob) = value.unloaded()
+                && let Some(chunk) = chunks.remove(&layout.blob(blob.id, 0))
+            {
+                value.load(chunk);
+            }
+            Ok((at, change))
         };
         // Copy the key, so that it does not keep the whole message alive.
         let turn = |turn: v1::Turn| KeyTransition {
@@ -218,6 +250,7 @@ impl Relayed {
 mod tests {
     use super::*;
     use crate::mvcc::cache::Admission;
+    use crate::mvcc::keyspace::{Current, Value, blob};
     use crate::store::BatchId;
     use proptest::prelude::*;
 
@@ -286,6 +319,29 @@ mod tests {
         let batch = Relayed::decode(&layout, batch).unwrap();
         assert_eq!((batch.from, batch.version), (8, Some(5)));
         assert_eq!(batch.state, state());
+        assert_eq!(batch.payload, Payload::Changes(vec![(revision, change)]));
+    }
+
+    #[test]
+    fn short_blob_is_relayed_with_its_change() {
+        let layout = layout(1);
+        let (revision, value) = (Revision::first_of(9), Bytes::from(vec![7; 2_000]));
+        let blob = blob::new_ref(&value);
+        let put = Current {
+            create_revision: 9,
+            mod_revision: 9,
+            sub: 0,
+            version: 1,
+            lease: 0,
+            value: Value::Fresh(Box::new((blob, value.clone()))),
+        };
+        let change = Change {
+            put: Some(put),
+            ..deletion("k")
+        };
+        let mut ops = Vec::from_iter(blob::chunks(&layout, &blob, &value));
+        ops.push(op(&layout, revision, &change));
+        let batch = Relayed::decode(&layout, relayed(&layout, &ops)).unwrap();
         assert_eq!(batch.payload, Payload::Changes(vec![(revision, change)]));
     }
 

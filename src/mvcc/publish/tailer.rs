@@ -381,9 +381,15 @@ impl Tailer {
         let mut next = Some(changes::after(layout, from));
         let (mut pulled, mut bytes) = (Vec::new(), 0);
         while let Some(start) = next {
-            let page = changes::page(view, layout, &start, state.revision).await?;
-            let sizes = page.0.iter().map(|(_, it)| it.key.len() + it.value_bytes());
-            bytes += sizes.sum::<usize>();
+            // Only watchers need the values now. Readers load the ones that they ask for.
+            let page = match self.publisher.is_watched() {
+                true => changes::page_with_values(view, layout, &start, state.revision).await?,
+                false => changes::page(view, layout, &start, state.revision).await?,
+            };
+            for (_, change) in &page.0 {
+                let value = change.put.as_ref().and_then(|put| put.value.bytes());
+                bytes += change.key.len() + value.map_or(0, Bytes::len);
+            }
             pulled.extend(page.0);
             next = page.1;
             if pulled.len() > PULL_CHANGES_MAX || bytes > PULL_BYTES_MAX {
@@ -394,7 +400,7 @@ impl Tailer {
     }
 
     /// Builds the watch events for the changes after revision `from`. Returns `None` if a previous
-    /// version is not cached or a value is a blob.
+    /// version is not cached or a value is not in memory.
     fn commits(&self, from: i64, changes: &[(Revision, Change)]) -> Option<Vec<Commit>> {
         let mut before = HashMap::new();
         let mut commits = Vec::new();
@@ -430,7 +436,7 @@ impl Tailer {
 
 fn event(revision: Revision, change: &Change, before: Option<&Current>) -> Option<Event> {
     let visible = |current: &Current| {
-        let value = current.value.inline()?;
+        let value = current.value.bytes()?;
         Some(current.to_key_value(change.key.clone(), value.clone()))
     };
     let (kind, kv) = match &change.put {

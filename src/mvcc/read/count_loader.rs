@@ -305,14 +305,24 @@ impl CountLoader {
         if state.is_partial() || !self.reach(state.revision).await {
             return Err(StoreError::ViewExpired.into());
         }
-        let mut left = Some(range.clone());
+        let (mut left, adds_items) = (Some(range.clone()), fill.adds_items());
         let mut cursor = Cursor::open(store, layout, view, &state, range, 0).filling(Some(fill));
         for _ in 0..pages {
-            if cursor.next_page().await?.is_none() {
+            let Some(mut page) = cursor.next_page().await? else {
                 return Ok(None);
-            }
+            };
             if !cursor.is_filling() {
                 break;
+            }
+            for index in 0..page.len() {
+                let is_wanted = adds_items && page[index].1.value.unloaded().is_some();
+                // An unreadable blob must not stop the counting. Its reader gets the error.
+                if is_wanted
+                    && !(self.cache().has_room_for_blobs()
+                        && cursor.load_ahead(&mut page[index..]).await.is_ok())
+                {
+                    break;
+                }
             }
             left = cursor.rest().cloned();
             // Give priority to other tasks on this thread.

@@ -1,10 +1,12 @@
 //! Iterates over the keys of a range at the latest or an older revision.
 
+mod values;
+
 use super::count_loader::CountLoader;
 use crate::error::{Error, Result};
 use crate::mvcc::cache::{Fill, Snapshot};
-use crate::mvcc::keyspace::lookup::{Item, current, missing_change, open_view, value};
-use crate::mvcc::keyspace::{Change, Current, KeyRange, Layout, Revision, State, Value, successor};
+use crate::mvcc::keyspace::lookup::{Item, current, missing_change, open_view};
+use crate::mvcc::keyspace::{Change, Current, KeyRange, Layout, Revision, State, successor};
 use crate::store::{Consistency, Direction, PageLimit, Store, StoreError, View};
 use bytes::Bytes;
 use std::collections::BTreeMap;
@@ -331,25 +333,6 @@ impl<'a> Cursor<'a> {
         self.walked += page.len();
     }
 
-    /// Returns the value bytes of an item from this cursor.
-    pub async fn value(&self, item: &Current) -> Result<Bytes> {
-        if let Some(bytes) = item.value.bytes() {
-            return Ok(bytes.clone());
-        }
-        Box::pin(self.stored_value(&item.value)).await
-    }
-
-    async fn stored_value(&self, of: &Value) -> Result<Bytes> {
-        let read = async { value(self.view()?, &self.layout, of).await };
-        match (read.await, &self.store) {
-            (Err(Error::Store(StoreError::ViewExpired)), Some(store)) => {
-                let view = view_of(store, &self.layout, self.revision()).await?;
-                value(&view, &self.layout, of).await
-            }
-            (result, _) => result,
-        }
-    }
-
     async fn latest_page(&mut self, rest: KeyRange) -> Result<Vec<Item>> {
         if let KeyRange::Point(key) = &rest {
             let found = match self.overlay.and_then(|overlay| overlay.get(key)) {
@@ -407,7 +390,7 @@ impl<'a> Cursor<'a> {
     }
 
     fn fill_cache(&self, range: &KeyRange, items: &[Item]) {
-        if let Some(fill) = &self.fill {
+        if let (Some(fill), Source::View(_)) = (&self.fill, &self.source) {
             fill.cover(self.pinned, range, items);
         }
     }
@@ -577,6 +560,7 @@ fn at_or_after(range: &KeyRange, key: Bytes) -> Option<KeyRange> {
 mod tests {
     use super::*;
     use crate::mvcc::cache::Part;
+    use crate::mvcc::keyspace::Value;
     use futures_util::FutureExt;
 
     #[test]

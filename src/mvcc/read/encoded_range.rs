@@ -1,5 +1,8 @@
-//! Encodes a cached range into a `RangeResponse` chunk by chunk, as it is sent.
+//! Encodes a range into a `RangeResponse` chunk by chunk, as it is sent.
 
+use super::Selection;
+use super::deferred::DeferredBlobs;
+use crate::error::{Error, Result};
 use crate::mvcc::cache::{Part, Snapshot};
 use crate::mvcc::keyspace::Current;
 use crate::mvcc::keyspace::lookup::Item;
@@ -7,10 +10,11 @@ use crate::mvcc::read;
 use crate::pb::etcdserverpb::range_request::SortTarget;
 use crate::pb::etcdserverpb::{RangeRequest, RangeResponse, ResponseHeader};
 use bytes::{BufMut, Bytes, BytesMut};
+use prost::Message;
 use prost::encoding::{WireType, encode_key, encode_varint, encoded_len_varint, int64, key_len};
-use prost::{Message, encoding};
 use std::collections::VecDeque;
 use std::hint::black_box;
+use std::sync::Arc;
 
 /// The target chunk size. A chunk can exceed it by one key-value pair.
 pub const CHUNK_BYTES: usize = 64 * 1024;
@@ -30,8 +34,6 @@ const PREFETCH_ITEMS: usize = 16;
 const PREFETCH_BYTES: usize = 512;
 const LINE_BYTES: usize = 64;
 
-static EMPTY: Bytes = Bytes::new();
-
 /// A `RangeResponse` that is encoded incrementally.
 #[derive(Clone)]
 pub struct EncodedRange {
@@ -41,6 +43,10 @@ pub struct EncodedRange {
     parts: VecDeque<Part>,
     /// The fields that follow the keys.
     end: Option<RangeResponse>,
+    /// The source of the values that are not in memory.
+    deferred: Option<Box<DeferredBlobs>>,
+    /// The failure of a read from `deferred`.
+    error: Option<Box<Error>>,
 }
 
 /// The result of a range request.
@@ -53,7 +59,7 @@ pub enum RangeOutput {
 
 impl EncodedRange {
     /// Builds the response from a cache snapshot. Returns `None` unless the request asks for plain
-    /// keys and values in key order, all values are inline and the response fits the size limit.
+    /// keys and values in key order, all values are in memory and the response fits the size limit.
     pub fn new(
         request: &RangeRequest,
         header: ResponseHeader,
@@ -87,16 +93,52 @@ impl EncodedRange {
             ..Default::default()
         };
         let mut left_bytes = begin.encoded_len() + end.encoded_len();
-        for (key, current) in parts.iter().flat_map(Part::items) {
-            let length = key_value_len(key, current, current.value.inline()?);
-            left_bytes += key_len(KVS) + encoded_len_varint(length as u64) + length;
+        for item in parts.iter().flat_map(Part::items) {
+            item.1.value.bytes()?;
+            left_bytes += item_len(item);
         }
         (left_bytes <= RESPONSE_BYTES_MAX).then_some(Self {
             left_bytes,
             begin: Some(begin),
             parts,
             end: Some(end),
+            deferred: None,
+            error: None,
         })
+    }
+
+    /// Builds a response whose blobs are read as it is encoded. Returns the selection if the
+    /// response would exceed the size limit.
+    pub(crate) fn deferred(
+        selection: Selection,
+        blobs: DeferredBlobs,
+    ) -> Result<Self, Box<Selection>> {
+        let items_bytes: usize = selection.items.iter().map(item_len).sum();
+        let left_bytes = selection.response.encoded_len() + items_bytes;
+        if left_bytes > RESPONSE_BYTES_MAX {
+            return Err(Box::new(selection));
+        }
+        let Selection {
+            items,
+            response: mut end,
+        } = selection;
+        let begin = RangeResponse {
+            header: end.header.take(),
+            ..Default::default()
+        };
+        Ok(Self {
+            left_bytes,
+            begin: Some(begin),
+            parts: VecDeque::from([Part::of(Arc::new(items))]),
+            end: Some(end),
+            deferred: Some(Box::new(blobs)),
+            error: None,
+        })
+    }
+
+    /// Returns the error that ended the encoding early, if a value could not be read from disk.
+    pub fn error(&self) -> Option<&Error> {
+        self.error.as_deref()
     }
 
     /// Returns the number of bytes not yet encoded.
@@ -104,17 +146,21 @@ impl EncodedRange {
         self.left_bytes
     }
 
-    /// Encodes the next chunk. Returns `false` if nothing is left.
+    /// Encodes the next chunk. Returns `false` if nothing is left, or after an
+    /// [`error`](Self::error).
     pub fn encode_chunk(&mut self, chunk: &mut BytesMut) -> bool {
         let before = chunk.len();
-        let has_chunk = self.encode_next(chunk);
+        let has_chunk = self.encode_next(chunk).unwrap_or_else(|error| {
+            (self.end, self.error) = (None, Some(Box::new(error)));
+            false
+        });
         self.left_bytes -= chunk.len() - before;
         has_chunk
     }
 
-    fn encode_next(&mut self, chunk: &mut BytesMut) -> bool {
+    fn encode_next(&mut self, chunk: &mut BytesMut) -> Result<bool> {
         let Some(end) = &self.end else {
-            return false;
+            return Ok(false);
         };
         if let Some(begin) = self.begin.take() {
             begin.encode_raw(chunk);
@@ -122,15 +168,22 @@ impl EncodedRange {
         while let Some(part) = self.parts.front_mut() {
             while let Some((key, current)) = part.items().first() {
                 if chunk.len() >= CHUNK_BYTES {
-                    return true;
+                    return Ok(true);
                 }
                 if part.from.is_multiple_of(PREFETCH_ITEMS) {
                     prefetch(part.items());
                 }
-                // `new` checked that all values are inline.
-                let value = current.value.inline().unwrap_or(&EMPTY);
+                let read;
+                let value = match (current.value.bytes(), &self.deferred) {
+                    (Some(value), _) => value,
+                    (None, Some(blobs)) => {
+                        read = blobs.read(&current.value)?;
+                        &read
+                    }
+                    (None, None) => unreachable!("`new` accepts only values that are in memory"),
+                };
                 encode_key(KVS, WireType::LengthDelimited, chunk);
-                encode_varint(key_value_len(key, current, value) as u64, chunk);
+                encode_varint(key_value_len(key, current) as u64, chunk);
                 encode_key_value(key, current, value, chunk);
                 part.from += 1;
             }
@@ -138,7 +191,7 @@ impl EncodedRange {
         }
         end.encode_raw(chunk);
         self.end = None;
-        true
+        Ok(true)
     }
 }
 
@@ -146,27 +199,36 @@ impl EncodedRange {
 /// memory, and overlapping their cache misses costs little more than a single miss.
 fn prefetch(items: &[Item]) {
     let values = items.iter().take(PREFETCH_ITEMS);
-    let values = values.filter_map(|(_, current)| current.value.inline());
+    let values = values.filter_map(|(_, current)| current.value.bytes());
     let lines =
         values.flat_map(|value| value[..value.len().min(PREFETCH_BYTES)].chunks(LINE_BYTES));
     black_box(lines.fold(0, |sum, line| sum ^ line[0]));
 }
 
+/// Returns the encoded length of an item as a field of the response.
+fn item_len((key, current): &Item) -> usize {
+    field_len(KVS, key_value_len(key, current))
+}
+
+fn field_len(tag: u32, length: usize) -> usize {
+    key_len(tag) + encoded_len_varint(length as u64) + length
+}
+
 /// Returns the encoded length of a `KeyValue`. Empty and zero fields are omitted.
-fn key_value_len(key: &Bytes, current: &Current, value: &Bytes) -> usize {
-    let of_bytes = |tag, field: &Bytes| match field.is_empty() {
-        true => 0,
-        false => encoding::bytes::encoded_len(tag, field),
+fn key_value_len(key: &Bytes, current: &Current) -> usize {
+    let of_bytes = |tag, length| match length {
+        0 => 0,
+        length => field_len(tag, length),
     };
     let of_number = |tag, field: i64| match field {
         0 => 0,
         field => int64::encoded_len(tag, &field),
     };
-    of_bytes(KEY, key)
+    of_bytes(KEY, key.len())
         + of_number(CREATE_REVISION, current.create_revision)
         + of_number(MOD_REVISION, current.mod_revision)
         + of_number(VERSION, current.version)
-        + of_bytes(VALUE, value)
+        + of_bytes(VALUE, current.value.len_bytes() as usize)
         + of_number(LEASE, current.lease)
 }
 
@@ -199,7 +261,6 @@ mod tests {
     use super::*;
     use crate::mvcc::keyspace::{BlobRef, Value};
     use crate::pb::etcdserverpb::range_request::SortOrder;
-    use std::sync::Arc;
 
     impl RangeOutput {
         /// Returns the message as a client would decode it.

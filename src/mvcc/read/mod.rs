@@ -3,6 +3,7 @@
 
 pub(crate) mod count_loader;
 mod cursor;
+pub(crate) mod deferred;
 pub(crate) mod encoded_range;
 pub(crate) mod pinned;
 pub(crate) mod range_stream;
@@ -18,6 +19,7 @@ use crate::pb::etcdserverpb::{RangeRequest, RangeResponse, ResponseHeader};
 use crate::pb::mvccpb::KeyValue;
 use bytes::Bytes;
 use std::cmp::Ordering;
+use std::vec;
 
 /// Returns whether the request filters by revision.
 pub fn has_filter(request: &RangeRequest) -> bool {
@@ -71,12 +73,30 @@ pub fn items_wanted(request: &RangeRequest) -> usize {
     }
 }
 
+/// The items of a range response, whose blobs may not have been read yet.
+pub struct Selection {
+    /// The items, in the order of the response.
+    pub items: Vec<Item>,
+    /// The response without its items. Only `revision` is set in the header.
+    pub response: RangeResponse,
+}
+
 /// Serves a range request whose revision has been checked. Only `revision` is set in the header.
 pub async fn range(
     mut cursor: Cursor<'_>,
     request: &RangeRequest,
     revision: i64,
 ) -> Result<RangeResponse> {
+    let selection = select(&mut cursor, request, revision).await?;
+    respond(&cursor, request, selection).await
+}
+
+/// Finds, filters, sorts and limits the items of a range request.
+pub async fn select(
+    cursor: &mut Cursor<'_>,
+    request: &RangeRequest,
+    revision: i64,
+) -> Result<Selection> {
     let mut response = RangeResponse {
         header: Some(ResponseHeader {
             revision,
@@ -114,7 +134,9 @@ pub async fn range(
     }
     let by_value = target == SortTarget::Value;
     if by_value {
-        for (_, item) in &mut kept {
+        for index in 0..kept.len() {
+            cursor.load_ahead(&mut kept[index..]).await?;
+            let (_, item) = &mut kept[index];
             item.value = Value::Inline(cursor.value(item).await?);
         }
     }
@@ -129,33 +151,54 @@ pub async fn range(
         kept.truncate(limit);
         response.more = true;
     }
-    response.kvs.reserve(kept.len());
-    for item in kept {
-        let kv = key_value(&cursor, request, item).await?;
+    Ok(Selection {
+        items: kept,
+        response,
+    })
+}
+
+/// Reads the values of the selected items and completes the response.
+pub async fn respond(
+    cursor: &Cursor<'_>,
+    request: &RangeRequest,
+    Selection {
+        items,
+        mut response,
+    }: Selection,
+) -> Result<RangeResponse> {
+    response.kvs.reserve(items.len());
+    let mut items = items.into_iter();
+    while let Some(kv) = next_key_value(cursor, request, &mut items).await? {
         response.kvs.push(kv);
     }
     Ok(response)
 }
 
-/// Builds one `KeyValue` of a response. etcd serves `keys_only` from its index, which has no
-/// leases.
-pub async fn key_value(
+/// Takes the next item and builds its `KeyValue`. etcd serves `keys_only` from its index, which has
+/// no leases.
+pub async fn next_key_value(
     cursor: &Cursor<'_>,
     request: &RangeRequest,
-    (key, mut item): Item,
-) -> Result<KeyValue> {
+    items: &mut vec::IntoIter<Item>,
+) -> Result<Option<KeyValue>> {
+    if !request.keys_only {
+        cursor.load_ahead(items.as_mut_slice()).await?;
+    }
+    let Some((key, mut item)) = items.next() else {
+        return Ok(None);
+    };
     if !request.keys_only {
         let value = match &mut item.value {
             Value::Inline(value) => std::mem::take(value),
             _ => cursor.value(&item).await?,
         };
-        return Ok(item.to_key_value(key, value));
+        return Ok(Some(item.to_key_value(key, value)));
     }
     let mut kv = item.to_key_value(key, Bytes::new());
     if request.sort_target() != SortTarget::Value {
         kv.lease = 0;
     }
-    Ok(kv)
+    Ok(Some(kv))
 }
 
 fn compare(target: SortTarget, a: &Item, b: &Item) -> Ordering {

@@ -8,8 +8,8 @@ use crate::pb::etcdserverpb::{RangeRequest, RangeResponse, ResponseHeader};
 use crate::pb::mvccpb::KeyValue;
 use futures_util::Stream;
 use std::cmp::Ordering;
-use std::collections::VecDeque;
 use std::time::Duration;
+use std::vec;
 use tokio::sync::mpsc;
 use tokio::time::Instant;
 use tokio_stream::wrappers::ReceiverStream;
@@ -34,7 +34,7 @@ pub struct RangeChunks {
     /// Whether values are read only for sorting and must be removed from the response.
     drops_values: bool,
     header: ResponseHeader,
-    read: VecDeque<Item>,
+    read: vec::IntoIter<Item>,
     sent: i64,
 }
 
@@ -48,7 +48,7 @@ impl RangeChunks {
             request,
             drops_values,
             header,
-            read: VecDeque::new(),
+            read: vec::IntoIter::default(),
             sent: 0,
         }
     }
@@ -111,8 +111,8 @@ impl RangeChunks {
         // The chunk that reaches the limit must be the last one, whatever its size, because a
         // client may stop reading once it has the number of keys it requested.
         while bytes < CHUNK_BYTES || self.remaining() == 0 {
-            if let Some(item) = self.read.pop_front() {
-                let kv = read::key_value(&self.cursor, &self.request, item).await?;
+            let next = read::next_key_value(&self.cursor, &self.request, &mut self.read);
+            if let Some(kv) = next.await? {
                 bytes += kv.key.len() + kv.value.len();
                 chunk.kvs.push(kv);
                 self.sent += 1;
@@ -126,13 +126,14 @@ impl RangeChunks {
                 Some(_) => None,
                 None => self.cursor.next_page().await?,
             };
-            let Some(page) = page else {
+            let Some(mut page) = page else {
                 chunk.header = Some(self.header);
                 chunk.count = count.unwrap_or(self.cursor.walked()) as i64;
                 chunk.more = !self.request.count_only && self.sent < chunk.count;
                 return Ok((chunk, true));
             };
-            self.read.extend(page.into_iter().take(self.remaining()));
+            page.truncate(self.remaining());
+            self.read = page.into_iter();
         }
         Ok((chunk, false))
     }

@@ -179,23 +179,23 @@ impl<'a> Mirror<'a> {
         for events in events.chunks(KEYS_AT_ONCE) {
             let (view, _) =
                 lookup::open_view(self.store, self.layout, Consistency::Linearizable).await?;
-            let key = |event: &Event| Some(self.layout.current(&event.kv.as_ref()?.key));
+            let key = |event: &Event| Some(event.kv.as_ref()?.key.clone());
             let keys: Option<Vec<_>> = events.iter().map(key).collect();
             let keys = keys.ok_or(corrupt_file("event without a key"))?;
-            for (event, record) in events.iter().zip(view.get_many(&keys).await?) {
-                self.compare(&view, event.clone(), record).await?;
+            let currents = lookup::currents(&view, self.layout, &keys).await?;
+            for (event, current) in events.iter().zip(currents) {
+                self.compare(&view, event.clone(), current).await?;
             }
         }
         Ok(())
     }
 
-    /// Compares an event with the record of its key's live version.
-    async fn compare(&self, view: &View, event: Event, record: Option<Bytes>) -> Result<()> {
+    /// Compares an event with its key's live version.
+    async fn compare(&self, view: &View, event: Event, current: Option<Current>) -> Result<()> {
         let Event { r#type, kv, .. } = event;
         let kv = kv.ok_or(corrupt_file("event without a key"))?;
-        let found = match record {
-            Some(record) => {
-                let current = Current::decode(record)?;
+        let found = match current {
+            Some(current) => {
                 let value = lookup::value(view, self.layout, &current.value).await?;
                 Some(current.to_key_value(kv.key.clone(), value))
             }

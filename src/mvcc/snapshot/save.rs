@@ -3,7 +3,7 @@
 use super::*;
 use crate::bolt::Writer;
 use crate::error::Result;
-use crate::mvcc::keyspace::{Change, Layout, Revision, State, lookup, successor};
+use crate::mvcc::keyspace::{Layout, Revision, State, changes, lookup, successor};
 use crate::mvcc::lease;
 use crate::mvcc::read::pinned::Views;
 use crate::mvcc::write::apply::alarm;
@@ -133,8 +133,7 @@ async fn copy(
     layout: &Layout,
     about: &SnapshotMeta,
 ) -> Result<OtherBuckets> {
-    let end = layout.history(Revision::first_of(state.revision + 1));
-    changes.copy(view, layout, &end).await?;
+    changes.copy(view, layout, state.revision).await?;
     other_buckets(view, layout, state, about).await
 }
 
@@ -148,18 +147,17 @@ impl Changes {
         Ok(Self { out, from })
     }
 
-    /// Copies the changes before the store key `end`. If the view expires, a later call resumes the
+    /// Copies the changes through revision `until`. If the view expires, a later call resumes the
     /// copy.
-    async fn copy(&mut self, view: &View, layout: &Layout, end: &Bytes) -> Result<()> {
-        while self.from < *end {
-            let page = view.scan(&self.from, end, PAGE, Direction::Forward).await?;
-            for (store_key, record) in &page.items {
-                let at = layout.history_revision(store_key)?;
-                let change = Change::decode(at, record.clone())?;
+    async fn copy(&mut self, view: &View, layout: &Layout, until: i64) -> Result<()> {
+        let end = changes::after(layout, until);
+        while self.from < end {
+            let (page, next) = changes::page_with_values(view, layout, &self.from, until).await?;
+            for (at, change) in page {
                 let is_put = change.put.is_some();
                 let stored = match change.put {
                     Some(put) => {
-                        if put.value.blob().is_some() {
+                        if put.value.bytes().is_none() {
                             // Yield to other tasks, because one page can refer to a gigabyte of
                             // blobs.
                             tokio::task::yield_now().await;
@@ -175,11 +173,9 @@ impl Changes {
                 let key = revision_key(at.main, at.sub, !is_put);
                 let put = self.out.put(key, stored.encode_to_vec());
                 put.map_err(|error| write_error(&error))?;
-                self.from = successor(store_key);
+                self.from = layout.history(at.next());
             }
-            if !page.more {
-                self.from = end.clone();
-            }
+            self.from = next.unwrap_or_else(|| end.clone());
             tokio::task::yield_now().await;
         }
         Ok(())

@@ -541,6 +541,9 @@ fn range() -> impl Strategy<Value = RangeRequest> {
 fn put() -> impl Strategy<Value = PutRequest> {
     let value = prop_oneof![
         8 => (0..4u8, 0..20usize).prop_map(|(byte, len)| vec![byte; len]),
+        // The longest inline values and the shortest blobs.
+        1 => (0..4u8, 1_023..1_027usize).prop_map(|(byte, len)| vec![byte; len]),
+        3 => (0..4u8, 2_000..6_000usize).prop_map(|(byte, len)| vec![byte; len]),
         // A blob with several chunks.
         1 => (0..4u8, 65_537..140_000usize).prop_map(|(byte, len)| vec![byte; len]),
     ];
@@ -647,9 +650,10 @@ fn steps() -> impl Strategy<Value = Vec<Step>> {
     prop::collection::vec(step, 1..60)
 }
 
-/// Generates a cache size: disabled, constantly evicting, or large enough for everything.
+/// Generates a cache size: disabled, constantly evicting keys, constantly evicting blobs, or large
+/// enough for everything.
 fn cache_bytes() -> impl Strategy<Value = usize> {
-    prop_oneof![Just(0), Just(2_000), Just(1 << 30)]
+    prop_oneof![Just(0), Just(2_000), Just(12_000), Just(1 << 30)]
 }
 
 /// Opens one server on each of `stores`, which hold the same data, and sends the steps to them in

@@ -22,10 +22,13 @@ pub async fn holds(overlay: &mut Overlay, compare: &Compare) -> Result<bool> {
         range => {
             let changed = overlay.changed(&range);
             let mut items = overlay.items(range, &changed).await?;
-            while let Some(page) = items.next_page().await? {
-                for (_, found) in &page {
+            while let Some(mut page) = items.next_page().await? {
+                for index in 0..page.len() {
                     is_missing = false;
-                    if !holds_for(overlay, compare, found).await? {
+                    if targets_value(compare) {
+                        items.load_ahead(&mut page[index..]).await?;
+                    }
+                    if !holds_for(overlay, compare, &page[index].1).await? {
                         return Ok(false);
                     }
                 }
@@ -36,7 +39,7 @@ pub async fn holds(overlay: &mut Overlay, compare: &Compare) -> Result<bool> {
     Ok(!is_missing || (!targets_value(compare) && compare_one(compare, &KeyValue::default())))
 }
 
-fn targets_value(compare: &Compare) -> bool {
+pub(super) fn targets_value(compare: &Compare) -> bool {
     compare.target == CompareTarget::Value as i32
 }
 

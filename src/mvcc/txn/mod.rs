@@ -198,6 +198,18 @@ pub fn collect_reads(request: &TxnRequest, keys: &mut Vec<Bytes>, leases: &mut V
     only_keys
 }
 
+/// Returns whether a transaction reads values if its compares hold, as they usually do.
+pub fn reads_values(request: &TxnRequest) -> bool {
+    let reads = |op: &RequestOp| match &op.request {
+        Some(Request::RequestPut(put)) => put.prev_kv || put.ignore_value,
+        Some(Request::RequestDeleteRange(delete)) => delete.prev_kv,
+        Some(Request::RequestRange(range)) => !range.keys_only && !range.count_only,
+        Some(Request::RequestTxn(txn)) => reads_values(txn),
+        None => false,
+    };
+    request.compare.iter().any(compare::targets_value) || request.success.iter().any(reads)
+}
+
 /// Appends the values that a transaction may write.
 pub fn collect_values<'a>(request: &'a TxnRequest, values: &mut Vec<&'a Bytes>) {
     for op in request.success.iter().chain(&request.failure) {
@@ -431,10 +443,17 @@ async fn delete_some(
     let changed = overlay.changed(&range);
     let mut items = overlay.items(range, &changed).await?;
     while let Some(page) = items.next_page().await? {
-        for (key, before) in page {
+        let mut page = page.into_iter();
+        while !page.as_slice().is_empty() {
             if overlay.is_too_large() || overlay.is_step_full() {
                 return Ok(());
             }
+            if request.prev_kv || overlay.is_watched() {
+                items.load_ahead(page.as_mut_slice()).await?;
+            }
+            let Some((key, before)) = page.next() else {
+                break;
+            };
             delete_key(overlay, request, key.clone(), &before, response).await?;
             *last = Some(key);
         }

@@ -89,10 +89,7 @@ pub(super) enum Page {
 
 /// Returns the length of a version's value, whether inline or a blob.
 fn value_bytes(version: &Current) -> u64 {
-    match version.value.blob() {
-        Some(blob) => blob.len_bytes,
-        None => version.value.inline().map_or(0, Bytes::len) as u64,
-    }
+    version.value.len_bytes()
 }
 
 /// Appends an event to the commit for `revision`.

@@ -84,12 +84,14 @@ impl Evaluation {
                     true => Some(self.overlay.rules().await?),
                     false => None,
                 };
+                self.overlay.wants_values = false;
                 while keys.len() < MAX_PREFETCH_KEYS
                     && prefetched < limits.requests
                     && let Some(next) = waiting.get(prefetched)
                 {
                     let (call, known) = (&next.call, leases.len());
                     call.request.collect_reads(&mut keys, &mut leases);
+                    self.overlay.wants_values |= call.request.reads_values();
                     // A caller without the root role needs permission for every key attached to the
                     // leases in its request.
                     if let Some(rules) = &rules
@@ -205,6 +207,7 @@ impl<'a> Speculation<'a> {
             if !needs_only_keys
                 || self.evaluation.is_full_for(pending, limits)
                 || !self.load_keys(&keys)
+                || self.lacks_values(&pending.call.request, &keys)
             {
                 self.is_blocked = true;
                 break;
@@ -240,6 +243,13 @@ impl<'a> Speculation<'a> {
             self.evaluation.overlay.learn(key.clone(), found);
         }
         true
+    }
+
+    /// Returns whether evaluating `request` would have to read the value of one of its `keys`.
+    fn lacks_values(&self, request: &Request, keys: &[Bytes]) -> bool {
+        let overlay = &self.evaluation.overlay;
+        (overlay.is_watched() || request.reads_values())
+            && keys.iter().any(|key| overlay.lacks_value(key))
     }
 
     /// Returns the evaluation, unless it is empty or invalid. It may be used only if the commit

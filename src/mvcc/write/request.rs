@@ -172,6 +172,17 @@ impl Request {
         }
     }
 
+    /// Returns whether the request is likely to read the values of its keys, and not only their
+    /// headers.
+    pub(crate) fn reads_values(&self) -> bool {
+        match self {
+            Request::Put(put) => put.prev_kv || put.ignore_value,
+            Request::Delete(delete) => delete.prev_kv,
+            Request::Txn(txn) => txn::reads_values(txn),
+            _ => false,
+        }
+    }
+
     /// Returns whether the request can be forwarded to the leader. Requests of background tasks
     /// stay local.
     pub fn is_forwardable(&self) -> bool {

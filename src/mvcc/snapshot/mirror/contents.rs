@@ -2,7 +2,7 @@
 
 use super::{KEYS_AT_ONCE, Mirror};
 use crate::error::Result;
-use crate::mvcc::keyspace::{Current, lookup, successor};
+use crate::mvcc::keyspace::{lookup, successor};
 use crate::pb::mvccpb::KeyValue;
 use crate::store::{Consistency, Direction, PageLimit};
 use bytes::Bytes;
@@ -19,9 +19,9 @@ impl Mirror<'_> {
         let mut found = Vec::with_capacity(keys.len());
         for keys in keys.chunks(KEYS_AT_ONCE) {
             let view = self.store.view(Consistency::Linearizable).await?;
-            let records: Vec<_> = keys.iter().map(|key| self.layout.current(key)).collect();
-            for (key, record) in keys.iter().zip(view.get_many(&records).await?) {
-                found.push(match record.map(Current::decode).transpose()? {
+            let currents = lookup::currents(&view, self.layout, keys).await?;
+            for (key, current) in keys.iter().zip(currents) {
+                found.push(match current {
                     Some(current) => {
                         let value = lookup::value(&view, self.layout, &current.value).await?;
                         Some(current.to_key_value(key.clone(), value))

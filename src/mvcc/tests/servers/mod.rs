@@ -1,12 +1,14 @@
 //! Tests of several servers on one store. Each test opens the same instance under different server
 //! names and checks that together they keep the guarantees of one etcd.
 //!
+//! - `blobs`: values that are stored apart from their records, also on a single server.
 //! - `clusters`: concurrent writes, also on FoundationDB and Raft.
 //! - `compaction`: what compaction deletes and which server deletes it.
 //! - `large`: transactions that are written in steps.
 //! - `leases`: leases that are granted, renewed and revoked on different servers.
 //! - `versions`: raising the format while servers of different versions have the keyspace open.
 
+mod blobs;
 mod clusters;
 mod compaction;
 mod large;

@@ -39,6 +39,8 @@ fn values(tree: &Tree) -> Vec<Bytes> {
 
 /// The size of a value that is stored in a blob file.
 const LARGE: usize = 64 << 10;
+/// The size of a value that is stored in a table.
+const SMALL: usize = 1 << 10;
 
 /// Returns the blob files of a tree.
 fn blob_files(data: &Path) -> Vec<PathBuf> {
@@ -545,6 +547,38 @@ fn late_deletions_free_disk_space() {
     }
 }
 
+/// As in a keyspace, each live blob has a second entry, and a third of the blobs in each file stay
+/// alive, so that no file can be dropped as a whole.
+#[test]
+fn partly_dead_blob_files_are_reclaimed_in_the_background() {
+    const ROUNDS: u32 = 60;
+    const KEYS: u32 = 90;
+    const VALUE_BYTES: usize = 4 << 10;
+    let root = tempfile::tempdir().unwrap();
+    let tree = Tree::open(root.path(), BlockCache::default()).unwrap();
+    for round in 0..ROUNDS {
+        let mut written = ChangeSet::new();
+        for number in round * KEYS..(round + 1) * KEYS {
+            written.insert(key(b'b', number), Some(noise(number, VALUE_BYTES)));
+            written.insert(key(b'c', number), Some("header".into()));
+        }
+        tree.write(written, true).unwrap();
+    }
+    tree.major_compact(0).unwrap();
+    let before = tree.bytes();
+    let dead = (0..ROUNDS * KEYS).filter(|number| number % 3 > 0);
+    let dead = dead.map(|number| (key(b'b', number), None));
+    tree.write(dead.collect(), true).unwrap();
+    // Only a flush starts the next compaction.
+    let deadline = Instant::now() + COMPACTION_TIMEOUT;
+    while tree.bytes() >= before / 2 && Instant::now() < deadline {
+        let elsewhere = [(key(b'z', 0), Some("more".into()))];
+        tree.write(elsewhere.into(), true).unwrap();
+    }
+    assert!(tree.bytes() < before / 2, "{} of {before}", tree.bytes());
+    assert!(tree.get(&key(b'b', 3)).unwrap() == Some(noise(3, VALUE_BYTES)));
+}
+
 /// Returns the table files of the main tree.
 fn tables(data: &Path) -> Vec<PathBuf> {
     corruption::files(&data.join("tables"))
@@ -560,8 +594,8 @@ fn defragmentation_needs_few_compactions() {
     for file in 0..FILES {
         // One of the two values in each blob file will be deleted.
         let large = [0, 1].map(|offset| (key(b'a', 2 * file + offset), noise(file, LARGE)));
-        let small =
-            [0, 1, 2, 3].map(|offset| (key(b'b', 4 * file + offset), noise(offset, LARGE / 2)));
+        let count = (2 * LARGE / SMALL) as u32;
+        let small = (0..count).map(|at| (key(b'b', count * file + at), noise(at, SMALL)));
         let written = large.into_iter().chain(small);
         let written = written.map(|(key, value)| (key, Some(value)));
         tree.write(written.collect(), true).unwrap();
@@ -586,11 +620,10 @@ fn defragmentation_needs_few_compactions() {
 /// The table count stays low enough that comparing all pairs is fast.
 #[test]
 fn a_large_tree_has_larger_tables() {
-    const KEYS: u32 = 256;
+    const KEYS: u32 = 8 << 10;
     let root = tempfile::tempdir().unwrap();
     let tree = Tree::open(root.path(), BlockCache::default()).unwrap();
-    let value = noise(0, LARGE / 2);
-    let written = (0..KEYS).map(|number| (key(b'a', number), Some(value.clone())));
+    let written = (0..KEYS).map(|number| (key(b'a', number), Some(noise(number, SMALL))));
     tree.write(written.collect(), true).unwrap();
     tree.major_compact(0).unwrap();
     // The default table size would give 64 tables.

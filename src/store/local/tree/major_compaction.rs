@@ -14,6 +14,14 @@ use std::path::Path;
 /// A major compaction is due when more than 1/N of the entries are tombstones. Until then there are
 /// at most half as many deleted entries as live ones.
 const TOMBSTONE_DIVISOR: u64 = 4;
+/// The same for a tree that is mostly blobs. A live key then has two entries, so the dead blobs that
+/// the engine does not know of yet stay below a third of the live ones.
+const BLOB_TOMBSTONE_DIVISOR: u64 = 8;
+/// A major compaction is also due when more than 1/N of the tree is known to be dead blobs.
+const STALE_DIVISOR: u64 = 4;
+/// In a tree that is mostly blobs, N times the size of the tables is written between two major
+/// compactions, so they add 1/N to the bytes written.
+const TABLE_REWRITE_DIVISOR: u64 = 4;
 
 /// Limits of the disk reserve for concurrent memtable flushes and log writes, whose failure is
 /// fatal. The reserve equals the size of the compaction, within these limits. The maximum covers
@@ -27,13 +35,19 @@ pub(super) struct MajorCompactionSchedule(u64);
 
 impl MajorCompactionSchedule {
     /// Returns whether a major compaction should start at this memtable count. If so, defers the
-    /// next one until as much has been written as the tree holds, which amortizes the cost.
+    /// next one until enough has been written to amortize the cost.
     pub(super) fn start_if_due(&mut self, tree: &AnyTree, memtables: u64) -> bool {
+        let (tables, total) = (tables_bytes(tree), tree.disk_space());
+        let divisor = match total > 2 * tables {
+            true => BLOB_TOMBSTONE_DIVISOR,
+            false => TOMBSTONE_DIVISOR,
+        };
         let is_due = memtables >= self.0
-            && tree.tombstone_count() * TOMBSTONE_DIVISOR > tree.approximate_len() as u64;
+            && (tree.tombstone_count() * divisor > tree.approximate_len() as u64
+                || tree.stale_blob_bytes() * STALE_DIVISOR > total);
         if is_due {
-            self.0 =
-                memtables + u64::from(L0_COMPACTION_TABLES) + tree.disk_space() / MEMTABLE_BYTES;
+            let pause_bytes = total.min(TABLE_REWRITE_DIVISOR * tables);
+            self.0 = memtables + u64::from(L0_COMPACTION_TABLES) + pause_bytes / MEMTABLE_BYTES;
         }
         is_due
     }

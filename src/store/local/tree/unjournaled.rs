@@ -61,13 +61,14 @@ const L0_HEALTHY_TABLES: usize = 120;
 /// lose all of them at 256.
 const L0_HARD_LIMIT_TABLES: usize = 200;
 
-/// Values of at least this size, which are the chunks of large values, go to blob files. Smaller
-/// values would benefit too, but a blob file is rewritten only when all tables that reference it
-/// are compacted together. Chunks are adjacent, but other values are scattered, so their garbage
-/// would remain.
-const BLOB_THRESHOLD_BYTES: u32 = 64 << 10;
+/// Values of at least this size go to blob files. A blob file is rewritten only when all tables that
+/// reference it are compacted together, so the size is meant to select the keyspace's blobs, whose
+/// keys are adjacent. It is a little above the size of the largest record with an inline value.
+const BLOB_THRESHOLD_BYTES: u32 = 1024 + 64;
+/// The same size for appended keys, whose tables are rarely rewritten.
+const APPENDED_BLOB_THRESHOLD_BYTES: u32 = 64 << 10;
 /// Target size of a blob file. Smaller files let garbage be freed sooner.
-const BLOB_FILE_BYTES: u64 = 8 << 20;
+const BLOB_FILE_BYTES: u64 = 16 << 20;
 /// Approximate number of blob files that one compaction rewrites. It opens all of them, and needs
 /// space for the new files before it frees any.
 const REWRITTEN_FILES: usize = 200;
@@ -180,6 +181,7 @@ fn is_empty(directory: &Path) -> fjall::Result<bool> {
 fn open(
     data: &Path,
     is_ordered: bool,
+    blob_threshold_bytes: u32,
     seqno: &SequenceNumberCounter,
     cache: &Arc<Cache>,
     files: &Arc<DescriptorTable>,
@@ -203,7 +205,7 @@ fn open(
         false => (REWRITTEN_FILES as f32 / blob_files as f32).min(REWRITTEN_PART_MAX),
     };
     let separation = KvSeparationOptions::default()
-        .separation_threshold(BLOB_THRESHOLD_BYTES)
+        .separation_threshold(blob_threshold_bytes)
         .file_target_size(BLOB_FILE_BYTES)
         // A compaction rewrites the oldest fraction of the eligible blob files.
         .age_cutoff(rewritten_part);
@@ -288,11 +290,16 @@ impl Tree {
                 require(&watermark)?;
             }
         }
+        let open = |data, is_ordered, blob_bytes| {
+            open(
+                data, is_ordered, blob_bytes, &seqno, &cache, &files, &shutdown,
+            )
+        };
         let appended = has_two
-            .then(|| open(&appended, true, &seqno, &cache, &files, &shutdown))
+            .then(|| open(&appended, true, APPENDED_BLOB_THRESHOLD_BYTES))
             .transpose()?;
         let watermark = has_two.then(|| Watermark::open(&watermark)).transpose()?;
-        let rest = open(data, is_ordered, &seqno, &cache, &files, &shutdown)?;
+        let rest = open(data, is_ordered, BLOB_THRESHOLD_BYTES)?;
         let trees = Trees { rest, appended };
         let highest = trees.each().filter_map(AbstractTree::get_highest_seqno);
         let visible = highest.max().map_or(0, |highest| highest + 1);

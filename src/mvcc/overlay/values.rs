@@ -1,0 +1,81 @@
+//! Stores and reads the values of an overlay's keys.
+
+use super::Overlay;
+use crate::error::Result;
+use crate::mvcc::keyspace::{BLOB_CHUNK_BYTES, BLOB_THRESHOLD_BYTES, Value, blob, lookup};
+use bytes::Bytes;
+
+impl Overlay {
+    /// Returns the bytes of a value, reading its chunks if necessary.
+    pub async fn value(&self, value: &Value) -> Result<Bytes> {
+        match value.bytes() {
+            Some(bytes) => Ok(bytes.clone()),
+            None => {
+                self.check_deadline()?;
+                lookup::value(self.base.view().await?, &self.layout, value).await
+            }
+        }
+    }
+
+    /// Returns whether the value of a loaded key is missing from memory.
+    pub fn lacks_value(&self, key: &Bytes) -> bool {
+        let found = self.known.get(key).and_then(Option::as_ref);
+        found.is_some_and(|found| found.value.bytes().is_none())
+    }
+
+    /// Loads the short blobs of those `keys` that are loaded without them.
+    pub(super) async fn prefetch_values(&mut self, keys: &[Bytes]) -> Result<()> {
+        let mut items = Vec::new();
+        for key in keys {
+            if let Some(Some(found)) = self.known.get(key)
+                && found.value.unloaded().is_some()
+            {
+                items.push((key.clone(), found.clone()));
+            }
+        }
+        if items.is_empty() {
+            return Ok(());
+        }
+        // A transaction usually names its key several times.
+        items.dedup_by(|(one, _), (other, _)| one == other);
+        let view = self.base.view().await?;
+        let values = items.iter_mut().map(|(_, found)| &mut found.value);
+        let loading = blob::load(view, &self.layout, values);
+        loading.await?;
+        for (key, found) in items {
+            self.learn(key, Some(found));
+        }
+        Ok(())
+    }
+
+    /// Copies a key and value for use in an event. Events are retained, and slices of a request
+    /// would keep its whole buffer alive. Large values are not copied.
+    pub(super) fn detached(&self, key: Bytes, value: Bytes) -> (Bytes, Bytes) {
+        if !self.is_watched || value.len() > BLOB_CHUNK_BYTES {
+            return (key, value);
+        }
+        let mut own = Bytes::from([&key[..], &value[..]].concat());
+        (own.split_to(key.len()), own)
+    }
+
+    /// Returns the form in which a new value is stored, and writes its blob if it needs one.
+    pub(super) fn store_value(&mut self, value: &Bytes) -> Value {
+        if value.len() <= BLOB_THRESHOLD_BYTES {
+            return Value::Inline(value.clone());
+        }
+        // A staged value shares its buffer with the request, so its address identifies it.
+        let staged = self.staged.iter_mut().find(|(staged, used)| {
+            !used && staged.value.as_ptr() == value.as_ptr() && staged.value.len() == value.len()
+        });
+        if let Some((staged, used)) = staged {
+            *used = true;
+            return Value::Fresh(Box::new((staged.blob, value.clone())));
+        }
+        let blob = blob::new_ref(value);
+        let layout = self.layout.clone();
+        for chunk in blob::chunks(&layout, &blob, value) {
+            self.push(chunk);
+        }
+        Value::Fresh(Box::new((blob, value.clone())))
+    }
+}
