@@ -6,6 +6,7 @@ use crate::cli::{interrupted, interruptible};
 use crate::client::endpoint::ClientArgs;
 use crate::client::{Client, MESSAGE_LIMIT_BYTES};
 use crate::error::{Error, UsageError};
+use crate::mvcc::keyspace::BLOB_THRESHOLD_BYTES;
 use crate::mvcc::snapshot::{Bump, Restored, SpaceCheckedFile, has_copy};
 use crate::output::{OutputArgs, progress};
 use crate::pb::etcdserverpb::{SnapshotRequest, SnapshotResponse};
@@ -388,6 +389,8 @@ async fn digest_of(mut file: File, bump: Bump, instance: String) -> Result<u64> 
         hash.update(&bump.by.to_be_bytes());
         hash.update(&[u8::from(bump.mark_compacted)]);
         hash.update(instance.as_bytes());
+        // Releases that store values differently restore different records from the same file.
+        hash.update(&(BLOB_THRESHOLD_BYTES as u64).to_be_bytes());
         let hash = hash.finish();
         let first = hash.as_ref().iter().take(8);
         Ok(first.fold(0, |number, byte| number << 8 | u64::from(*byte)))
