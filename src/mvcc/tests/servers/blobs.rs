@@ -85,7 +85,7 @@ async fn cache_keeps_headers_when_values_do_not_fit() {
     let instance = &server.instance;
     write(instance, KEYS, 0).await;
     write(instance, KEYS, KEYS).await;
-    let cache = instance.observe().cache;
+    let cache = instance.observe().await.coverage;
     assert_eq!((cache.items, cache.forgotten), (KEYS, 0));
     assert!(cache.bytes <= cache.capacity_bytes);
     let expected = Vec::from_iter((KEYS..2 * KEYS).map(value));
