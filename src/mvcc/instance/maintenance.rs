@@ -397,7 +397,7 @@ mod tests {
     use super::*;
     use crate::bolt::Database;
     use crate::mvcc::Options;
-    use crate::mvcc::keyspace::BLOB_THRESHOLD_BYTES;
+    use crate::mvcc::keyspace::BLOB_CHUNK_BYTES;
     use crate::mvcc::tests::servers::{LEADS, Server};
     use crate::store::raft::tests::alone;
     use crate::store::testing::faulty::{Faulty, Rates};
@@ -493,7 +493,7 @@ mod tests {
         for number in 0..64u8 {
             let put = PutRequest {
                 key: vec![number].into(),
-                value: vec![number; BLOB_THRESHOLD_BYTES + 1].into(),
+                value: vec![number; BLOB_CHUNK_BYTES + 1].into(),
                 ..PutRequest::default()
             };
             instance.put(put).await.unwrap();

@@ -1,7 +1,7 @@
 use super::*;
 use crate::mvcc::Options;
 use crate::mvcc::cache::Admission;
-use crate::mvcc::keyspace::{BLOB_THRESHOLD_BYTES, Value};
+use crate::mvcc::keyspace::{BLOB_CHUNK_BYTES, Value};
 use crate::mvcc::tests::servers::{FOLLOWS, LEADS, Server, without_cache};
 use crate::store::raft::tests::Trio;
 use crate::store::testing::faulty::{Faulty, Rates};
@@ -195,7 +195,7 @@ async fn a_member_without_a_quorum_serves_what_it_has() {
     let put = PutRequest {
         key: "key".into(),
         // Values of this size are not cached.
-        value: vec![b'v'; BLOB_THRESHOLD_BYTES + 1].into(),
+        value: vec![b'v'; BLOB_CHUNK_BYTES + 1].into(),
         ..PutRequest::default()
     };
     instance.put(put.clone()).await.unwrap();

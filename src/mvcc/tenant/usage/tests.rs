@@ -1,6 +1,6 @@
 use super::*;
 use crate::mvcc::auth::Change;
-use crate::mvcc::keyspace::{BLOB_THRESHOLD_BYTES, lookup};
+use crate::mvcc::keyspace::{BLOB_CHUNK_BYTES, lookup};
 use crate::mvcc::tests::servers::FOREVER;
 use crate::mvcc::{Instance, Options, TenantLimits};
 use crate::pb::etcdserverpb::alarm_request::AlarmAction;
@@ -43,7 +43,7 @@ async fn estimate_is_an_upper_bound_and_survives_reopen() {
     for number in 0..100 {
         put(number % 60, number * 10).await;
     }
-    put(0, BLOB_THRESHOLD_BYTES * 2).await;
+    put(0, BLOB_CHUNK_BYTES * 2).await;
     let delete = DeleteRangeRequest {
         key: "key/1".into(),
         range_end: "key/3".into(),
@@ -249,7 +249,7 @@ async fn leases_use_and_free_space() {
     let instance = open_bounded().await;
     let put = PutRequest {
         key: "key".into(),
-        value: vec![7; 30 << 10].into(),
+        value: vec![7; 60 << 10].into(),
         ..PutRequest::default()
     };
     instance.put(put).await.expect("the put should fit");

@@ -2,7 +2,7 @@
 //! keys need many steps.
 
 use super::*;
-use crate::mvcc::keyspace::{BLOB_THRESHOLD_BYTES, PeerRecord, lookup};
+use crate::mvcc::keyspace::{BLOB_CHUNK_BYTES, PeerRecord, lookup};
 use tokio::time::Instant;
 
 /// A step holds 13 deleted keys.
@@ -57,7 +57,7 @@ fn list(revision: i64) -> RangeRequest {
 /// Returns a transaction whose steps have every kind of change, and which reads them back.
 fn mixed() -> TxnRequest {
     txn([
-        Request::RequestPut(write("a".into(), BLOB_THRESHOLD_BYTES + 1, LEASE)),
+        Request::RequestPut(write("a".into(), BLOB_CHUNK_BYTES + 1, LEASE)),
         // This value is staged before the request is queued.
         Request::RequestPut(write("b".into(), LIMITS.batch_bytes / 3, 0)),
         Request::RequestPut(write("c".into(), 2, 0)),

@@ -3,7 +3,7 @@
 use super::LONG_EVALUATION;
 use crate::error::Error;
 use crate::mvcc::Options;
-use crate::mvcc::keyspace::BLOB_THRESHOLD_BYTES;
+use crate::mvcc::keyspace::BLOB_CHUNK_BYTES;
 use crate::mvcc::tests::servers::{
     FOLLOWS, FOREVER, LEADS, Server, apply, layout, put, txn, without_cache,
 };
@@ -287,7 +287,7 @@ async fn txn_with_oversized_response_changes_nothing() {
     };
     let store = Store::Memory(Memory::new());
     let server = Server::open_with(store, Some(LEADS), options).await;
-    let value = vec![b'v'; BLOB_THRESHOLD_BYTES];
+    let value = vec![b'v'; BLOB_CHUNK_BYTES];
     server.instance.put(put("k", value.into())).await.unwrap();
     let get = Request::RequestRange(RangeRequest {
         key: "k".into(),
