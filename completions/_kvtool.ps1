@@ -1437,6 +1437,7 @@ Register-ArgumentCompleter -Native -CommandName 'kvtool' -ScriptBlock {
             [CompletionResult]::new('mixed', 'mixed', [CompletionResultType]::ParameterValue, 'Measure a mix of single-key reads and writes')
             [CompletionResult]::new('lease', 'lease', [CompletionResultType]::ParameterValue, 'Measure lease grant, keep-alive and revoke')
             [CompletionResult]::new('all', 'all', [CompletionResultType]::ParameterValue, 'Run the standard suite and check its performance goals')
+            [CompletionResult]::new('kubernetes', 'kubernetes', [CompletionResultType]::ParameterValue, 'Simulate the API servers of a Kubernetes cluster')
             [CompletionResult]::new('memory', 'memory', [CompletionResultType]::ParameterValue, 'Measure memory per key, watcher, connection and lease')
             [CompletionResult]::new('noop-server', 'noop-server', [CompletionResultType]::ParameterValue, 'Run the no-op server (started by the benchmark itself)')
             [CompletionResult]::new('help', 'help', [CompletionResultType]::ParameterValue, 'Print this message or the help of the given subcommand(s)')
@@ -1991,10 +1992,15 @@ Register-ArgumentCompleter -Native -CommandName 'kvtool' -ScriptBlock {
             break
         }
         'kvtool;bench;all' {
-            [CompletionResult]::new('--only', '--only', [CompletionResultType]::ParameterName, 'Run only these rows')
+            [CompletionResult]::new('--only', '--only', [CompletionResultType]::ParameterName, 'Run only these rows ("large" selects all large rows)')
             [CompletionResult]::new('--duration', '--duration', [CompletionResultType]::ParameterName, 'Duration of each run')
             [CompletionResult]::new('--keys', '--keys', [CompletionResultType]::ParameterName, 'Number of keys for the page-many row')
             [CompletionResult]::new('--overwrites', '--overwrites', [CompletionResultType]::ParameterName, 'Number of overwrites before the list-overwritten row')
+            [CompletionResult]::new('--large-keys', '--large-keys', [CompletionResultType]::ParameterName, 'Number of keys for large-fill and large-get')
+            [CompletionResult]::new('--list-keys', '--list-keys', [CompletionResultType]::ParameterName, 'Number of keys for large-fill-start and large-list')
+            [CompletionResult]::new('--steady-keys', '--steady-keys', [CompletionResultType]::ParameterName, 'Number of keys for large-steady')
+            [CompletionResult]::new('--steady-duration', '--steady-duration', [CompletionResultType]::ParameterName, 'Duration of large-steady')
+            [CompletionResult]::new('--compact-interval', '--compact-interval', [CompletionResultType]::ParameterName, 'Compact the history of ALL keys this often in large-steady')
             [CompletionResult]::new('--prefix', '--prefix', [CompletionResultType]::ParameterName, 'Prefix of all keys; each row adds its own sub-prefix')
             [CompletionResult]::new('--html', '--html', [CompletionResultType]::ParameterName, 'Also plot rates and latency percentiles in this HTML file')
             [CompletionResult]::new('-o', '-o', [CompletionResultType]::ParameterName, 'Output format')
@@ -2020,6 +2026,8 @@ Register-ArgumentCompleter -Native -CommandName 'kvtool' -ScriptBlock {
             [CompletionResult]::new('--fdb-trace-dir', '--fdb-trace-dir', [CompletionResultType]::ParameterName, 'Write client trace logs to this directory')
             [CompletionResult]::new('--fdb-transaction-tag', '--fdb-transaction-tag', [CompletionResultType]::ParameterName, 'Transaction tag for throttling and quotas')
             [CompletionResult]::new('--fdb-priority', '--fdb-priority', [CompletionResultType]::ParameterName, 'Transaction priority [default: default]')
+            [CompletionResult]::new('--data-dir', '--data-dir', [CompletionResultType]::ParameterName, 'Report the disk space of a server''s local directory')
+            [CompletionResult]::new('--settle', '--settle', [CompletionResultType]::ParameterName, 'Idle time that shows that background writes have ended')
             [CompletionResult]::new('--endpoints', '--endpoints', [CompletionResultType]::ParameterName, 'Server endpoints, tried in order')
             [CompletionResult]::new('--cacert', '--cacert', [CompletionResultType]::ParameterName, 'CA bundle for verifying the server certificate')
             [CompletionResult]::new('--cert', '--cert', [CompletionResultType]::ParameterName, 'Client certificate file')
@@ -2032,6 +2040,47 @@ Register-ArgumentCompleter -Native -CommandName 'kvtool' -ScriptBlock {
             [CompletionResult]::new('--keepalive-timeout', '--keepalive-timeout', [CompletionResultType]::ParameterName, 'Timeout for the response to a keepalive ping')
             [CompletionResult]::new('--password-file', '--password-file', [CompletionResultType]::ParameterName, 'File whose first line is the password for --user')
             [CompletionResult]::new('--cleanup', '--cleanup', [CompletionResultType]::ParameterName, 'Delete the keys that the benchmark wrote')
+            [CompletionResult]::new('--insecure-skip-tls-verify', '--insecure-skip-tls-verify', [CompletionResultType]::ParameterName, 'Skip verification of the server certificate')
+            [CompletionResult]::new('--etcdctl-env', '--etcdctl-env', [CompletionResultType]::ParameterName, 'Also read etcdctl''s ETCDCTL_* connection variables')
+            [CompletionResult]::new('-h', '-h', [CompletionResultType]::ParameterName, 'Print help (see more with ''--help'')')
+            [CompletionResult]::new('--help', '--help', [CompletionResultType]::ParameterName, 'Print help (see more with ''--help'')')
+            [CompletionResult]::new('-V', '-V ', [CompletionResultType]::ParameterName, 'Print version')
+            [CompletionResult]::new('--version', '--version', [CompletionResultType]::ParameterName, 'Print version')
+            break
+        }
+        'kvtool;bench;kubernetes' {
+            [CompletionResult]::new('--nodes', '--nodes', [CompletionResultType]::ParameterName, 'Number of nodes; with --max-p99, the size of the first step')
+            [CompletionResult]::new('--pods-per-node', '--pods-per-node', [CompletionResultType]::ParameterName, 'Number of pods per node')
+            [CompletionResult]::new('--api-servers', '--api-servers', [CompletionResultType]::ParameterName, 'Number of API servers, which each receive all watch events')
+            [CompletionResult]::new('--duration', '--duration', [CompletionResultType]::ParameterName, 'Duration of the run, or of each step of a search')
+            [CompletionResult]::new('--compact-interval', '--compact-interval', [CompletionResultType]::ParameterName, 'Compact the history of ALL keys this often (0 to disable)')
+            [CompletionResult]::new('--event-ttl', '--event-ttl', [CompletionResultType]::ParameterName, 'TTL of events in seconds, or a duration such as 10m')
+            [CompletionResult]::new('--max-p99', '--max-p99', [CompletionResultType]::ParameterName, 'Search for the largest number of nodes that holds this p99')
+            [CompletionResult]::new('--precision', '--precision', [CompletionResultType]::ParameterName, 'End the search when its bounds are this close')
+            [CompletionResult]::new('--max-nodes', '--max-nodes', [CompletionResultType]::ParameterName, 'Largest number of nodes that the search tries')
+            [CompletionResult]::new('--prefix', '--prefix', [CompletionResultType]::ParameterName, 'Prefix of all keys, to which kubernetes/ is added')
+            [CompletionResult]::new('--max-error-rate', '--max-error-rate', [CompletionResultType]::ParameterName, 'Fail if more than this percentage of operations fails')
+            [CompletionResult]::new('-o', '-o', [CompletionResultType]::ParameterName, 'Output format')
+            [CompletionResult]::new('-w', '-w', [CompletionResultType]::ParameterName, 'Output format')
+            [CompletionResult]::new('--output', '--output', [CompletionResultType]::ParameterName, 'Output format')
+            [CompletionResult]::new('--name', '--name', [CompletionResultType]::ParameterName, 'Server name in the report [default: its address]')
+            [CompletionResult]::new('--compare', '--compare', [CompletionResultType]::ParameterName, 'Also measure this server, afterwards; may be repeated')
+            [CompletionResult]::new('--pid', '--pid', [CompletionResultType]::ParameterName, 'Report writes, memory and CPU time of a local server process')
+            [CompletionResult]::new('--watch-pid', '--watch-pid', [CompletionResultType]::ParameterName, 'Report resource use of another local process')
+            [CompletionResult]::new('--data-dir', '--data-dir', [CompletionResultType]::ParameterName, 'Report the disk space of a server''s local directory')
+            [CompletionResult]::new('--settle', '--settle', [CompletionResultType]::ParameterName, 'Idle time that shows that background writes have ended')
+            [CompletionResult]::new('--endpoints', '--endpoints', [CompletionResultType]::ParameterName, 'Server endpoints, tried in order')
+            [CompletionResult]::new('--cacert', '--cacert', [CompletionResultType]::ParameterName, 'CA bundle for verifying the server certificate')
+            [CompletionResult]::new('--cert', '--cert', [CompletionResultType]::ParameterName, 'Client certificate file')
+            [CompletionResult]::new('--key', '--key', [CompletionResultType]::ParameterName, 'Private key file for --cert')
+            [CompletionResult]::new('--user', '--user', [CompletionResultType]::ParameterName, 'User to authenticate as')
+            [CompletionResult]::new('--password', '--password', [CompletionResultType]::ParameterName, 'Password for --user [default: KVTOOL_PASSWORD]')
+            [CompletionResult]::new('--dial-timeout', '--dial-timeout', [CompletionResultType]::ParameterName, 'Timeout for establishing a connection')
+            [CompletionResult]::new('--command-timeout', '--command-timeout', [CompletionResultType]::ParameterName, 'Timeout for short requests')
+            [CompletionResult]::new('--keepalive-time', '--keepalive-time', [CompletionResultType]::ParameterName, 'Interval between keepalive pings')
+            [CompletionResult]::new('--keepalive-timeout', '--keepalive-timeout', [CompletionResultType]::ParameterName, 'Timeout for the response to a keepalive ping')
+            [CompletionResult]::new('--password-file', '--password-file', [CompletionResultType]::ParameterName, 'File whose first line is the password for --user')
+            [CompletionResult]::new('--cleanup', '--cleanup', [CompletionResultType]::ParameterName, 'Delete all keys under PREFIXkubernetes/ afterwards')
             [CompletionResult]::new('--insecure-skip-tls-verify', '--insecure-skip-tls-verify', [CompletionResultType]::ParameterName, 'Skip verification of the server certificate')
             [CompletionResult]::new('--etcdctl-env', '--etcdctl-env', [CompletionResultType]::ParameterName, 'Also read etcdctl''s ETCDCTL_* connection variables')
             [CompletionResult]::new('-h', '-h', [CompletionResultType]::ParameterName, 'Print help (see more with ''--help'')')
@@ -2098,6 +2147,7 @@ Register-ArgumentCompleter -Native -CommandName 'kvtool' -ScriptBlock {
             [CompletionResult]::new('mixed', 'mixed', [CompletionResultType]::ParameterValue, 'Measure a mix of single-key reads and writes')
             [CompletionResult]::new('lease', 'lease', [CompletionResultType]::ParameterValue, 'Measure lease grant, keep-alive and revoke')
             [CompletionResult]::new('all', 'all', [CompletionResultType]::ParameterValue, 'Run the standard suite and check its performance goals')
+            [CompletionResult]::new('kubernetes', 'kubernetes', [CompletionResultType]::ParameterValue, 'Simulate the API servers of a Kubernetes cluster')
             [CompletionResult]::new('memory', 'memory', [CompletionResultType]::ParameterValue, 'Measure memory per key, watcher, connection and lease')
             [CompletionResult]::new('noop-server', 'noop-server', [CompletionResultType]::ParameterValue, 'Run the no-op server (started by the benchmark itself)')
             [CompletionResult]::new('help', 'help', [CompletionResultType]::ParameterValue, 'Print this message or the help of the given subcommand(s)')
@@ -2131,6 +2181,9 @@ Register-ArgumentCompleter -Native -CommandName 'kvtool' -ScriptBlock {
             break
         }
         'kvtool;bench;help;all' {
+            break
+        }
+        'kvtool;bench;help;kubernetes' {
             break
         }
         'kvtool;bench;help;memory' {
@@ -2354,6 +2407,7 @@ Register-ArgumentCompleter -Native -CommandName 'kvtool' -ScriptBlock {
             [CompletionResult]::new('mixed', 'mixed', [CompletionResultType]::ParameterValue, 'Measure a mix of single-key reads and writes')
             [CompletionResult]::new('lease', 'lease', [CompletionResultType]::ParameterValue, 'Measure lease grant, keep-alive and revoke')
             [CompletionResult]::new('all', 'all', [CompletionResultType]::ParameterValue, 'Run the standard suite and check its performance goals')
+            [CompletionResult]::new('kubernetes', 'kubernetes', [CompletionResultType]::ParameterValue, 'Simulate the API servers of a Kubernetes cluster')
             [CompletionResult]::new('memory', 'memory', [CompletionResultType]::ParameterValue, 'Measure memory per key, watcher, connection and lease')
             [CompletionResult]::new('noop-server', 'noop-server', [CompletionResultType]::ParameterValue, 'Run the no-op server (started by the benchmark itself)')
             break
@@ -2386,6 +2440,9 @@ Register-ArgumentCompleter -Native -CommandName 'kvtool' -ScriptBlock {
             break
         }
         'kvtool;help;bench;all' {
+            break
+        }
+        'kvtool;help;bench;kubernetes' {
             break
         }
         'kvtool;help;bench;memory' {

@@ -1347,6 +1347,7 @@ set edit:completion:arg-completer[kvtool] = {|@words|
             cand mixed 'Measure a mix of single-key reads and writes'
             cand lease 'Measure lease grant, keep-alive and revoke'
             cand all 'Run the standard suite and check its performance goals'
+            cand kubernetes 'Simulate the API servers of a Kubernetes cluster'
             cand memory 'Measure memory per key, watcher, connection and lease'
             cand noop-server 'Run the no-op server (started by the benchmark itself)'
             cand help 'Print this message or the help of the given subcommand(s)'
@@ -1891,10 +1892,15 @@ set edit:completion:arg-completer[kvtool] = {|@words|
             cand --version 'Print version'
         }
         &'kvtool;bench;all'= {
-            cand --only 'Run only these rows'
+            cand --only 'Run only these rows ("large" selects all large rows)'
             cand --duration 'Duration of each run'
             cand --keys 'Number of keys for the page-many row'
             cand --overwrites 'Number of overwrites before the list-overwritten row'
+            cand --large-keys 'Number of keys for large-fill and large-get'
+            cand --list-keys 'Number of keys for large-fill-start and large-list'
+            cand --steady-keys 'Number of keys for large-steady'
+            cand --steady-duration 'Duration of large-steady'
+            cand --compact-interval 'Compact the history of ALL keys this often in large-steady'
             cand --prefix 'Prefix of all keys; each row adds its own sub-prefix'
             cand --html 'Also plot rates and latency percentiles in this HTML file'
             cand -o 'Output format'
@@ -1920,6 +1926,8 @@ set edit:completion:arg-completer[kvtool] = {|@words|
             cand --fdb-trace-dir 'Write client trace logs to this directory'
             cand --fdb-transaction-tag 'Transaction tag for throttling and quotas'
             cand --fdb-priority 'Transaction priority [default: default]'
+            cand --data-dir 'Report the disk space of a server''s local directory'
+            cand --settle 'Idle time that shows that background writes have ended'
             cand --endpoints 'Server endpoints, tried in order'
             cand --cacert 'CA bundle for verifying the server certificate'
             cand --cert 'Client certificate file'
@@ -1932,6 +1940,46 @@ set edit:completion:arg-completer[kvtool] = {|@words|
             cand --keepalive-timeout 'Timeout for the response to a keepalive ping'
             cand --password-file 'File whose first line is the password for --user'
             cand --cleanup 'Delete the keys that the benchmark wrote'
+            cand --insecure-skip-tls-verify 'Skip verification of the server certificate'
+            cand --etcdctl-env 'Also read etcdctl''s ETCDCTL_* connection variables'
+            cand -h 'Print help (see more with ''--help'')'
+            cand --help 'Print help (see more with ''--help'')'
+            cand -V 'Print version'
+            cand --version 'Print version'
+        }
+        &'kvtool;bench;kubernetes'= {
+            cand --nodes 'Number of nodes; with --max-p99, the size of the first step'
+            cand --pods-per-node 'Number of pods per node'
+            cand --api-servers 'Number of API servers, which each receive all watch events'
+            cand --duration 'Duration of the run, or of each step of a search'
+            cand --compact-interval 'Compact the history of ALL keys this often (0 to disable)'
+            cand --event-ttl 'TTL of events in seconds, or a duration such as 10m'
+            cand --max-p99 'Search for the largest number of nodes that holds this p99'
+            cand --precision 'End the search when its bounds are this close'
+            cand --max-nodes 'Largest number of nodes that the search tries'
+            cand --prefix 'Prefix of all keys, to which kubernetes/ is added'
+            cand --max-error-rate 'Fail if more than this percentage of operations fails'
+            cand -o 'Output format'
+            cand -w 'Output format'
+            cand --output 'Output format'
+            cand --name 'Server name in the report [default: its address]'
+            cand --compare 'Also measure this server, afterwards; may be repeated'
+            cand --pid 'Report writes, memory and CPU time of a local server process'
+            cand --watch-pid 'Report resource use of another local process'
+            cand --data-dir 'Report the disk space of a server''s local directory'
+            cand --settle 'Idle time that shows that background writes have ended'
+            cand --endpoints 'Server endpoints, tried in order'
+            cand --cacert 'CA bundle for verifying the server certificate'
+            cand --cert 'Client certificate file'
+            cand --key 'Private key file for --cert'
+            cand --user 'User to authenticate as'
+            cand --password 'Password for --user [default: KVTOOL_PASSWORD]'
+            cand --dial-timeout 'Timeout for establishing a connection'
+            cand --command-timeout 'Timeout for short requests'
+            cand --keepalive-time 'Interval between keepalive pings'
+            cand --keepalive-timeout 'Timeout for the response to a keepalive ping'
+            cand --password-file 'File whose first line is the password for --user'
+            cand --cleanup 'Delete all keys under PREFIXkubernetes/ afterwards'
             cand --insecure-skip-tls-verify 'Skip verification of the server certificate'
             cand --etcdctl-env 'Also read etcdctl''s ETCDCTL_* connection variables'
             cand -h 'Print help (see more with ''--help'')'
@@ -1995,6 +2043,7 @@ set edit:completion:arg-completer[kvtool] = {|@words|
             cand mixed 'Measure a mix of single-key reads and writes'
             cand lease 'Measure lease grant, keep-alive and revoke'
             cand all 'Run the standard suite and check its performance goals'
+            cand kubernetes 'Simulate the API servers of a Kubernetes cluster'
             cand memory 'Measure memory per key, watcher, connection and lease'
             cand noop-server 'Run the no-op server (started by the benchmark itself)'
             cand help 'Print this message or the help of the given subcommand(s)'
@@ -2018,6 +2067,8 @@ set edit:completion:arg-completer[kvtool] = {|@words|
         &'kvtool;bench;help;lease'= {
         }
         &'kvtool;bench;help;all'= {
+        }
+        &'kvtool;bench;help;kubernetes'= {
         }
         &'kvtool;bench;help;memory'= {
         }
@@ -2188,6 +2239,7 @@ set edit:completion:arg-completer[kvtool] = {|@words|
             cand mixed 'Measure a mix of single-key reads and writes'
             cand lease 'Measure lease grant, keep-alive and revoke'
             cand all 'Run the standard suite and check its performance goals'
+            cand kubernetes 'Simulate the API servers of a Kubernetes cluster'
             cand memory 'Measure memory per key, watcher, connection and lease'
             cand noop-server 'Run the no-op server (started by the benchmark itself)'
         }
@@ -2210,6 +2262,8 @@ set edit:completion:arg-completer[kvtool] = {|@words|
         &'kvtool;help;bench;lease'= {
         }
         &'kvtool;help;bench;all'= {
+        }
+        &'kvtool;help;bench;kubernetes'= {
         }
         &'kvtool;help;bench;memory'= {
         }

@@ -1110,21 +1110,22 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_sub
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from help" -f -a "serve" -d 'Serve the sharded keys over gRPC and HTTP'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from help" -f -a "demo" -d 'Run a local service under moves and kills, and verify its data'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from help" -f -a "help" -d 'Print this message or the help of the given subcommand(s)'
-complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and not __fish_seen_subcommand_from put txn-put get range page watch catch-up mixed lease all memory noop-server help" -s h -l help -d 'Print help (see more with \'--help\')'
-complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and not __fish_seen_subcommand_from put txn-put get range page watch catch-up mixed lease all memory noop-server help" -s V -l version -d 'Print version'
-complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and not __fish_seen_subcommand_from put txn-put get range page watch catch-up mixed lease all memory noop-server help" -f -a "put" -d 'Measure puts'
-complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and not __fish_seen_subcommand_from put txn-put get range page watch catch-up mixed lease all memory noop-server help" -f -a "txn-put" -d 'Measure compare-and-put transactions, as in Kubernetes'
-complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and not __fish_seen_subcommand_from put txn-put get range page watch catch-up mixed lease all memory noop-server help" -f -a "get" -d 'Measure single-key reads'
-complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and not __fish_seen_subcommand_from put txn-put get range page watch catch-up mixed lease all memory noop-server help" -f -a "range" -d 'Measure listing the whole key space in one request'
-complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and not __fish_seen_subcommand_from put txn-put get range page watch catch-up mixed lease all memory noop-server help" -f -a "page" -d 'Measure paged reads of a large key space'
-complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and not __fish_seen_subcommand_from put txn-put get range page watch catch-up mixed lease all memory noop-server help" -f -a "watch" -d 'Measure the delay from a put to its watch events'
-complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and not __fish_seen_subcommand_from put txn-put get range page watch catch-up mixed lease all memory noop-server help" -f -a "catch-up" -d 'Measure watches that start at a past revision'
-complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and not __fish_seen_subcommand_from put txn-put get range page watch catch-up mixed lease all memory noop-server help" -f -a "mixed" -d 'Measure a mix of single-key reads and writes'
-complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and not __fish_seen_subcommand_from put txn-put get range page watch catch-up mixed lease all memory noop-server help" -f -a "lease" -d 'Measure lease grant, keep-alive and revoke'
-complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and not __fish_seen_subcommand_from put txn-put get range page watch catch-up mixed lease all memory noop-server help" -f -a "all" -d 'Run the standard suite and check its performance goals'
-complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and not __fish_seen_subcommand_from put txn-put get range page watch catch-up mixed lease all memory noop-server help" -f -a "memory" -d 'Measure memory per key, watcher, connection and lease'
-complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and not __fish_seen_subcommand_from put txn-put get range page watch catch-up mixed lease all memory noop-server help" -f -a "noop-server" -d 'Run the no-op server (started by the benchmark itself)'
-complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and not __fish_seen_subcommand_from put txn-put get range page watch catch-up mixed lease all memory noop-server help" -f -a "help" -d 'Print this message or the help of the given subcommand(s)'
+complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and not __fish_seen_subcommand_from put txn-put get range page watch catch-up mixed lease all kubernetes memory noop-server help" -s h -l help -d 'Print help (see more with \'--help\')'
+complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and not __fish_seen_subcommand_from put txn-put get range page watch catch-up mixed lease all kubernetes memory noop-server help" -s V -l version -d 'Print version'
+complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and not __fish_seen_subcommand_from put txn-put get range page watch catch-up mixed lease all kubernetes memory noop-server help" -f -a "put" -d 'Measure puts'
+complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and not __fish_seen_subcommand_from put txn-put get range page watch catch-up mixed lease all kubernetes memory noop-server help" -f -a "txn-put" -d 'Measure compare-and-put transactions, as in Kubernetes'
+complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and not __fish_seen_subcommand_from put txn-put get range page watch catch-up mixed lease all kubernetes memory noop-server help" -f -a "get" -d 'Measure single-key reads'
+complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and not __fish_seen_subcommand_from put txn-put get range page watch catch-up mixed lease all kubernetes memory noop-server help" -f -a "range" -d 'Measure listing the whole key space in one request'
+complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and not __fish_seen_subcommand_from put txn-put get range page watch catch-up mixed lease all kubernetes memory noop-server help" -f -a "page" -d 'Measure paged reads of a large key space'
+complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and not __fish_seen_subcommand_from put txn-put get range page watch catch-up mixed lease all kubernetes memory noop-server help" -f -a "watch" -d 'Measure the delay from a put to its watch events'
+complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and not __fish_seen_subcommand_from put txn-put get range page watch catch-up mixed lease all kubernetes memory noop-server help" -f -a "catch-up" -d 'Measure watches that start at a past revision'
+complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and not __fish_seen_subcommand_from put txn-put get range page watch catch-up mixed lease all kubernetes memory noop-server help" -f -a "mixed" -d 'Measure a mix of single-key reads and writes'
+complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and not __fish_seen_subcommand_from put txn-put get range page watch catch-up mixed lease all kubernetes memory noop-server help" -f -a "lease" -d 'Measure lease grant, keep-alive and revoke'
+complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and not __fish_seen_subcommand_from put txn-put get range page watch catch-up mixed lease all kubernetes memory noop-server help" -f -a "all" -d 'Run the standard suite and check its performance goals'
+complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and not __fish_seen_subcommand_from put txn-put get range page watch catch-up mixed lease all kubernetes memory noop-server help" -f -a "kubernetes" -d 'Simulate the API servers of a Kubernetes cluster'
+complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and not __fish_seen_subcommand_from put txn-put get range page watch catch-up mixed lease all kubernetes memory noop-server help" -f -a "memory" -d 'Measure memory per key, watcher, connection and lease'
+complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and not __fish_seen_subcommand_from put txn-put get range page watch catch-up mixed lease all kubernetes memory noop-server help" -f -a "noop-server" -d 'Run the no-op server (started by the benchmark itself)'
+complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and not __fish_seen_subcommand_from put txn-put get range page watch catch-up mixed lease all kubernetes memory noop-server help" -f -a "help" -d 'Print this message or the help of the given subcommand(s)'
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from put" -l html -d 'Also plot rates and latency percentiles in this HTML file' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from put" -s o -s w -l output -d 'Output format' -r -f -a "table\t'Aligned columns'
 json\t'One JSON document'
@@ -1682,10 +1683,15 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_sub
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from lease" -l etcdctl-env -d 'Also read etcdctl\'s ETCDCTL_* connection variables'
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from lease" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from lease" -s V -l version -d 'Print version'
-complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from all" -l only -d 'Run only these rows' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from all" -l only -d 'Run only these rows ("large" selects all large rows)' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from all" -l duration -d 'Duration of each run' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from all" -l keys -d 'Number of keys for the page-many row' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from all" -l overwrites -d 'Number of overwrites before the list-overwritten row' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from all" -l large-keys -d 'Number of keys for large-fill and large-get' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from all" -l list-keys -d 'Number of keys for large-fill-start and large-list' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from all" -l steady-keys -d 'Number of keys for large-steady' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from all" -l steady-duration -d 'Duration of large-steady' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from all" -l compact-interval -d 'Compact the history of ALL keys this often in large-steady' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from all" -l prefix -d 'Prefix of all keys; each row adds its own sub-prefix' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from all" -l html -d 'Also plot rates and latency percentiles in this HTML file' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from all" -s o -s w -l output -d 'Output format' -r -f -a "table\t'Aligned columns'
@@ -1717,6 +1723,8 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_sub
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from all" -l fdb-transaction-tag -d 'Transaction tag for throttling and quotas' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from all" -l fdb-priority -d 'Transaction priority [default: default]' -r -f -a "default\t''
 batch\t''"
+complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from all" -l data-dir -d 'Report the disk space of a server\'s local directory' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from all" -l settle -d 'Idle time that shows that background writes have ended' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from all" -l endpoints -d 'Server endpoints, tried in order' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from all" -l cacert -d 'CA bundle for verifying the server certificate' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from all" -l cert -d 'Client certificate file' -r -F
@@ -1733,6 +1741,42 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_sub
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from all" -l etcdctl-env -d 'Also read etcdctl\'s ETCDCTL_* connection variables'
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from all" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from all" -s V -l version -d 'Print version'
+complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from kubernetes" -l nodes -d 'Number of nodes; with --max-p99, the size of the first step' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from kubernetes" -l pods-per-node -d 'Number of pods per node' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from kubernetes" -l api-servers -d 'Number of API servers, which each receive all watch events' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from kubernetes" -l duration -d 'Duration of the run, or of each step of a search' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from kubernetes" -l compact-interval -d 'Compact the history of ALL keys this often (0 to disable)' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from kubernetes" -l event-ttl -d 'TTL of events in seconds, or a duration such as 10m' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from kubernetes" -l max-p99 -d 'Search for the largest number of nodes that holds this p99' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from kubernetes" -l precision -d 'End the search when its bounds are this close' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from kubernetes" -l max-nodes -d 'Largest number of nodes that the search tries' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from kubernetes" -l prefix -d 'Prefix of all keys, to which kubernetes/ is added' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from kubernetes" -l max-error-rate -d 'Fail if more than this percentage of operations fails' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from kubernetes" -s o -s w -l output -d 'Output format' -r -f -a "table\t'Aligned columns'
+json\t'One JSON document'
+yaml\t'One YAML document'"
+complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from kubernetes" -l name -d 'Server name in the report [default: its address]' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from kubernetes" -l compare -d 'Also measure this server, afterwards; may be repeated' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from kubernetes" -l pid -d 'Report writes, memory and CPU time of a local server process' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from kubernetes" -l watch-pid -d 'Report resource use of another local process' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from kubernetes" -l data-dir -d 'Report the disk space of a server\'s local directory' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from kubernetes" -l settle -d 'Idle time that shows that background writes have ended' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from kubernetes" -l endpoints -d 'Server endpoints, tried in order' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from kubernetes" -l cacert -d 'CA bundle for verifying the server certificate' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from kubernetes" -l cert -d 'Client certificate file' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from kubernetes" -l key -d 'Private key file for --cert' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from kubernetes" -l user -d 'User to authenticate as' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from kubernetes" -l password -d 'Password for --user [default: KVTOOL_PASSWORD]' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from kubernetes" -l dial-timeout -d 'Timeout for establishing a connection' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from kubernetes" -l command-timeout -d 'Timeout for short requests' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from kubernetes" -l keepalive-time -d 'Interval between keepalive pings' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from kubernetes" -l keepalive-timeout -d 'Timeout for the response to a keepalive ping' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from kubernetes" -l password-file -d 'File whose first line is the password for --user' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from kubernetes" -l cleanup -d 'Delete all keys under PREFIXkubernetes/ afterwards'
+complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from kubernetes" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
+complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from kubernetes" -l etcdctl-env -d 'Also read etcdctl\'s ETCDCTL_* connection variables'
+complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from kubernetes" -s h -l help -d 'Print help (see more with \'--help\')'
+complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from kubernetes" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from memory" -l keys -d 'Number of keys to write and then list (0 to skip)' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from memory" -l watchers -d 'Number of watchers of each kind (0 to skip)' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from memory" -l streams -d 'Number of watch streams with one watcher each (0 to skip)' -r
@@ -1780,6 +1824,7 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_sub
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from help" -f -a "mixed" -d 'Measure a mix of single-key reads and writes'
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from help" -f -a "lease" -d 'Measure lease grant, keep-alive and revoke'
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from help" -f -a "all" -d 'Run the standard suite and check its performance goals'
+complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from help" -f -a "kubernetes" -d 'Simulate the API servers of a Kubernetes cluster'
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from help" -f -a "memory" -d 'Measure memory per key, watcher, connection and lease'
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from help" -f -a "noop-server" -d 'Run the no-op server (started by the benchmark itself)'
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from help" -f -a "help" -d 'Print this message or the help of the given subcommand(s)'
@@ -1845,5 +1890,6 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand help; and __fish_seen_subc
 complete -c kvtool -n "__fish_kvtool_using_subcommand help; and __fish_seen_subcommand_from bench" -f -a "mixed" -d 'Measure a mix of single-key reads and writes'
 complete -c kvtool -n "__fish_kvtool_using_subcommand help; and __fish_seen_subcommand_from bench" -f -a "lease" -d 'Measure lease grant, keep-alive and revoke'
 complete -c kvtool -n "__fish_kvtool_using_subcommand help; and __fish_seen_subcommand_from bench" -f -a "all" -d 'Run the standard suite and check its performance goals'
+complete -c kvtool -n "__fish_kvtool_using_subcommand help; and __fish_seen_subcommand_from bench" -f -a "kubernetes" -d 'Simulate the API servers of a Kubernetes cluster'
 complete -c kvtool -n "__fish_kvtool_using_subcommand help; and __fish_seen_subcommand_from bench" -f -a "memory" -d 'Measure memory per key, watcher, connection and lease'
 complete -c kvtool -n "__fish_kvtool_using_subcommand help; and __fish_seen_subcommand_from bench" -f -a "noop-server" -d 'Run the no-op server (started by the benchmark itself)'

@@ -525,6 +525,164 @@ fn the_suite_shows_the_rows_before_one_that_fails() {
     assert_eq!(rows[0]["row"], "watch-1000");
 }
 
+/// Starts a server and returns it with the flags that name its address, process and directory.
+fn metered(program: &Program, data: &std::path::Path) -> (Server, String) {
+    let server = Server::start(program, data, &[]);
+    let flags = format!(
+        "--endpoints={} --name=a --pid=a={} --data-dir=a={} --settle=0",
+        server.endpoint(),
+        server.pid(),
+        data.display()
+    );
+    (server, flags)
+}
+
+fn number(value: &Value) -> f64 {
+    value.as_f64().unwrap()
+}
+
+/// Returns the number of keys under `prefix` at `revision`, or `None` if that is compacted.
+async fn count(server: &Server, prefix: &str, revision: i64) -> Option<i64> {
+    let range = kvtool::client::scan::KeyRange::prefix(prefix.as_bytes());
+    let request = kvtool::pb::etcdserverpb::RangeRequest {
+        key: range.start,
+        range_end: range.end,
+        revision,
+        count_only: true,
+        ..Default::default()
+    };
+    let mut client = Client::connect(&server.endpoint()).await.unwrap();
+    match client.kv.range(request).await {
+        Ok(response) => Some(response.into_inner().count),
+        Err(status) if kvtool::client::is_compacted(&status) => None,
+        Err(status) => panic!("{status}"),
+    }
+}
+
+#[tokio::test]
+async fn large_rows_share_one_fill_and_report_storage() {
+    let data = tempfile::tempdir().unwrap();
+    let (server, flags) = metered(&Program::Kvtool, data.path());
+    let report = json(&format!(
+        "all --only large --large-keys 301 --list-keys 50 --steady-keys 100 --duration 500ms \
+         --steady-duration 1s --compact-interval 100ms --compare noop --rounds 1 {flags} \
+         --watch-pid same={}",
+        server.pid()
+    ));
+    let [start, fill, get, list, steady] = &report["rows"].as_array().unwrap()[..] else {
+        panic!("{report}");
+    };
+    for (row, keys) in [
+        (start, 50),
+        (fill, 301),
+        (get, 301),
+        (list, 50),
+        (steady, 100),
+    ] {
+        assert_eq!(row["keys"], keys, "{row}");
+        assert_eq!(row["sides"].as_array().unwrap().len(), 1, "{row}");
+        assert_eq!(row["sides"][0]["error_count"], 0, "{row}");
+        assert!(number(&row["storage"][0]["anonymous_bytes"]) > 0.0, "{row}");
+    }
+    assert_eq!(start["storage"][0]["value_bytes"], 50 * 4096);
+    let storage = &fill["storage"][0];
+    assert_eq!(storage["value_bytes"], 301 * 4096);
+    assert!(
+        number(&storage["disk_bytes"]) >= 301.0 * 4096.0,
+        "{storage}"
+    );
+    // A temporary directory in memory has no written bytes.
+    for field in ["written_per_value_byte", "watched_written_per_value_byte"] {
+        assert!(
+            storage[field] == 0.0 || number(&storage[field]) >= 1.0,
+            "{storage}"
+        );
+    }
+    assert_eq!(count(&server, "bench/large/", 0).await, Some(301));
+    assert_eq!(count(&server, "bench/large/", 2).await, None);
+}
+
+#[tokio::test]
+async fn large_read_row_writes_its_keys_and_cleans_up() {
+    let data = tempfile::tempdir().unwrap();
+    let (server, flags) = metered(&Program::Kvtool, data.path());
+    let output = bench(&format!(
+        "all --only large-list --list-keys 60 --cleanup {flags}"
+    ));
+    assert!(output.status.success(), "{}", text(&output.stderr));
+    assert!(text(&output.stdout).contains("anonymous memory"));
+    assert_eq!(count(&server, "bench/large/", 2).await, Some(60));
+    assert_eq!(count(&server, "bench/large/", 0).await, Some(0));
+}
+
+async fn check_kubernetes(program: &Program) {
+    let data = tempfile::tempdir().unwrap();
+    let (server, flags) = metered(program, data.path());
+    let report = json(&format!(
+        "kubernetes --nodes 300 --pods-per-node 2 --api-servers 2 --duration 2s \
+         --compact-interval 500ms {flags}"
+    ));
+    let step = &report["servers"][0]["steps"][0];
+    let operations = |name: &str| {
+        let mut kinds = step["kinds"].as_array().unwrap().iter();
+        number(&kinds.find(|kind| kind["name"] == name).unwrap()["operations"])
+    };
+    // In two seconds, 300 nodes renew 60 leases and create 30 events.
+    assert!(
+        (58.0..=62.0).contains(&operations("lease-renewal")),
+        "{step}"
+    );
+    assert!((28.0..=32.0).contains(&operations("event")), "{step}");
+    let updates = ["lease-renewal", "node-status", "pod-update"].map(operations);
+    assert_eq!(operations("watch"), 2.0 * updates.iter().sum::<f64>());
+    assert!(
+        operations("pod-get") > 0.0 && number(&step["compactions"]) > 0.0,
+        "{step}"
+    );
+    assert!(number(&step["storage"]["disk_bytes"]) > 0.0, "{step}");
+    let keys = Some(300 * 4 + operations("event") as i64);
+    assert_eq!(count(&server, "bench/kubernetes/", 0).await, keys);
+    assert_eq!(count(&server, "", 0).await, keys);
+    assert_eq!(count(&server, "", 2).await, None);
+}
+
+#[tokio::test]
+async fn kubernetes_mix_runs_against_kvtool() {
+    check_kubernetes(&Program::Kvtool).await;
+}
+
+#[tokio::test]
+async fn kubernetes_mix_runs_against_etcd() {
+    match Etcd::find() {
+        Some(etcd) => check_kubernetes(&Program::Etcd(etcd)).await,
+        None => skip("kubernetes_mix_runs_against_etcd", "no etcd here"),
+    }
+}
+
+#[tokio::test]
+async fn kubernetes_search_grows_or_shrinks_and_cleans_up() {
+    let data = tempfile::tempdir().unwrap();
+    let (server, flags) = metered(&Program::Kvtool, data.path());
+    json(&format!(
+        "put {SMALL} --prefill --endpoints={}",
+        server.endpoint()
+    ));
+    let search = |limit: &str| {
+        let report = json(&format!(
+            "kubernetes --nodes 4 --max-nodes 8 --pods-per-node 1 --duration 100ms --cleanup \
+             --compact-interval 0 --max-p99 {limit} {flags}"
+        ));
+        let server = &report["servers"][0];
+        let steps = server["steps"].as_array().unwrap().iter();
+        let sizes: Vec<_> = steps.map(|step| number(&step["nodes"]) as u64).collect();
+        (sizes, server["largest_held"].as_u64())
+    };
+    assert_eq!(search("1m"), (vec![4, 6, 8], Some(8)));
+    assert_eq!(search("1ns"), (vec![4, 2, 1], None));
+    assert_eq!(count(&server, "", 0).await, Some(50));
+    assert_eq!(count(&server, "", 2).await, Some(50));
+}
+
 const RESOURCES: [&str; 8] = [
     "connection",
     "stream",
@@ -704,6 +862,19 @@ fn invalid_flags_print_an_error_and_exit_with_2() {
         ("mixed --reads-per-write -1", "unexpected argument"),
         ("lease --ttl 0", "--ttl must be at least 1"),
         ("all --only fly", "unknown row fly"),
+        (
+            "all --only large --target noop",
+            "need the address of a server",
+        ),
+        (
+            "all --only large --large-keys 9",
+            "--list-keys must be less",
+        ),
+        ("all --only put-1 --data-dir b=.", "no server in this run"),
+        ("kubernetes --nodes 0", "--nodes must be from 1"),
+        ("kubernetes --nodes 1 --max-p99 0", "--max-p99 must be more"),
+        ("kubernetes --nodes 1 --compare noop", "built-in baseline"),
+        ("kubernetes --nodes 1 --data-dir data", "expected NAME=PATH"),
         ("memory", "give exactly one --pid 127.0.0.1:2379=PID"),
         (
             "memory --name a --pid a=1 --compare noop --pid noop=1",

@@ -147,8 +147,27 @@ pub struct ServerArgs {
     pub fdb: FdbArgs,
 }
 
+impl ServerArgs {
+    /// Returns the flags of a command that measures each server once and has no baselines.
+    pub fn single_round(name: &Option<String>, compare: &[String], pid: &[String]) -> Self {
+        Self {
+            target: None,
+            name: name.clone(),
+            compare: compare.to_vec(),
+            rounds: 1,
+            rest: Duration::ZERO,
+            fail_below: None,
+            max_error_rate: 0.0,
+            cleanup: false,
+            pid: pid.to_vec(),
+            watch_pid: Vec::new(),
+            fdb: FdbArgs::default(),
+        }
+    }
+}
+
 /// Parses a percentage, with or without the percent sign.
-fn percentage(text: &str) -> Result<f64, &'static str> {
+pub fn percentage(text: &str) -> Result<f64, &'static str> {
     let number = text.trim_end_matches('%').trim().parse::<f64>().ok();
     number
         .filter(|number| (0.0..=100.0).contains(number))

@@ -117,7 +117,7 @@ async fn prepare_and_run(
 
 /// Runs the rounds on prepared servers. The order is shuffled after the first round. Otherwise
 /// periodic or leftover database work would always hit the same server.
-async fn alternate(
+pub async fn alternate(
     plan: &Arc<Plan>,
     mut servers: Vec<(&BenchServer, &Prepared)>,
     sides: &BenchServers,
@@ -151,7 +151,8 @@ impl Comparison {
             .try_for_each(|run| run.check(max_error_rate))
     }
 
-    fn of<'a>(names: impl Iterator<Item = &'a str>, runs: Vec<Report>) -> Self {
+    /// Summarizes the `runs` of the servers with these `names`.
+    pub fn of<'a>(names: impl Iterator<Item = &'a str>, runs: Vec<Report>) -> Self {
         let sides: Vec<_> = names
             .filter_map(|name| ServerSummary::of(name, &runs))
             .collect();
@@ -260,7 +261,7 @@ impl ServerSummary {
     }
 
     /// Formats the CPU cost per operation of the other processes.
-    fn others_text(&self) -> String {
+    pub fn others_text(&self) -> String {
         let cost = |other: &OtherCost| {
             let cost = or_dash(other.cpu_ms_per_operation.map(|ms| time(ms * 1000.0)));
             format!("{} {cost}", other.name)

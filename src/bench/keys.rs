@@ -3,11 +3,15 @@
 use crate::client::scan::KeyRange;
 use crate::mvcc::keyspace::successor;
 use bytes::Bytes;
-use rand::{RngExt, SeedableRng, rngs::SmallRng};
+use rand::{RngExt, SeedableRng, rngs::SmallRng, seq::SliceRandom};
+use std::ops::Range;
 
-/// The size of the random pool that values are sliced from: large enough for values to differ,
-/// small enough for the CPU cache.
-const VALUE_POOL_BYTES: usize = 1 << 20;
+/// The limits on the random pool that values are sliced from. It is small enough for the CPU cache
+/// where possible, and grows with the values so that neighbors rarely overlap and cannot be
+/// compressed together.
+const POOL_BYTES_MIN: usize = 1 << 20;
+const POOL_BYTES_MAX: usize = 16 << 20;
+const POOL_VALUES: usize = 4096;
 
 /// Fixed-length keys, each a prefix followed by a zero-padded index.
 ///
@@ -35,6 +39,30 @@ impl Keys {
             block: block.into(),
             key_bytes,
             count,
+        }
+    }
+
+    /// Returns the same keys in random order, for which [`Keys::range`] is meaningless.
+    pub fn shuffled(&self, seed: u64) -> Self {
+        let mut keys: Vec<_> = self.block.chunks(self.key_bytes).collect();
+        keys.shuffle(&mut SmallRng::seed_from_u64(seed));
+        Self {
+            prefix: self.prefix(),
+            block: keys.concat().into(),
+            ..*self
+        }
+    }
+
+    /// Returns the keys at these positions.
+    pub fn slice(&self, positions: Range<u64>) -> Self {
+        let offset = |position| position as usize * self.key_bytes;
+        Self {
+            prefix: self.prefix(),
+            block: self
+                .block
+                .slice(offset(positions.start)..offset(positions.end)),
+            key_bytes: self.key_bytes,
+            count: positions.end - positions.start,
         }
     }
 
@@ -106,7 +134,8 @@ pub struct Values {
 impl Values {
     /// Creates values of `value_bytes` each. The same seed produces the same values.
     pub fn new(value_bytes: usize, seed: u64) -> Self {
-        let mut pool = vec![0; VALUE_POOL_BYTES + value_bytes];
+        let pool_bytes = (value_bytes * POOL_VALUES).clamp(POOL_BYTES_MIN, POOL_BYTES_MAX);
+        let mut pool = vec![0; pool_bytes + value_bytes];
         SmallRng::seed_from_u64(seed).fill(&mut pool[..]);
         Self {
             pool: pool.into(),
@@ -121,7 +150,7 @@ impl Values {
 
     /// Returns a random value.
     pub fn pick(&self, rng: &mut SmallRng) -> Bytes {
-        let start = rng.random_range(0..VALUE_POOL_BYTES);
+        let start = rng.random_range(0..self.pool.len() - self.value_bytes);
         self.pool.slice(start..start + self.value_bytes)
     }
 }

@@ -8,6 +8,8 @@
 //!   `plots` draws the reports on an HTML page.
 //! - `h2_client` is the generator's connection, and `unary` its fast path for unary calls.
 //! - `suite` runs the standard benchmarks, and `memory` measures memory use per object.
+//! - `kubernetes` simulates a cluster's API servers. Like the large rows of `suite`, it compacts
+//!   with `compactor` and reads written bytes and disk use with `storage`.
 //! - `noop` is the no-op server, which with a `log` becomes the bare server. `fdb_baseline` writes
 //!   to FoundationDB directly.
 //! - `prefill` writes the keys before a run, and `cleanup` deletes them afterwards.
@@ -16,10 +18,12 @@
 
 mod args;
 mod cleanup;
+mod compactor;
 mod compare;
 mod fdb_baseline;
 mod h2_client;
 mod keys;
+mod kubernetes;
 mod log;
 mod machine;
 mod memory;
@@ -36,6 +40,7 @@ mod schedule;
 mod shard;
 mod stats;
 mod stop;
+mod storage;
 mod suite;
 mod target;
 mod unary;
@@ -72,6 +77,7 @@ Examples:
   kvtool bench get --prefill --endpoints http://10.0.0.1:2379 -o json
   kvtool bench put --value-size 4KiB --cleanup
   kvtool bench put --target noop
+  kvtool bench kubernetes --nodes 5000
   kvtool bench put --name kvtool --compare 127.0.0.1:12379,etcd --html put.html
   kvtool bench txn-put --name kvtool --compare 127.0.0.1:12379,etcd --compare noop
   kvtool bench put --endpoints a:2379,b:2379 --name kvtool --compare c:2379+d:2379,etcd --rounds 20
@@ -99,18 +105,43 @@ enum BenchCommand {
     Workload(WorkloadArgs),
     /// Run the standard suite and check its performance goals
     ///
-    /// Use disposable servers: the suite writes a million keys and makes as many overwrites. Start
-    /// etcd with --quota-backend-bytes=17179869184.
+    /// Use disposable servers: the suite writes gigabytes, and large-steady COMPACTS the history of
+    /// all keys, including those outside --prefix. Start etcd with
+    /// --quota-backend-bytes=17179869184.
+    ///
+    /// The large rows put incompressible 4 KiB values, and skip the built-in baselines. They share
+    /// one key space, which is filled in random order: large-fill-start measures the first keys of
+    /// that fill, and large-fill all of them. The fills and large-steady run once per server, and
+    /// large-list sends one request per round. Without a fill row, the keys of an earlier run are
+    /// used.
     #[command(after_help = "\
 Examples:
   kvtool bench all --name kvtool --compare 127.0.0.1:12379,etcd --compare noop
   kvtool bench all --only put-64,get-64 --compare noop --duration 10s --rounds 5
   kvtool bench all --name kvtool --pid kvtool=4242 --compare noop -o json
+  kvtool bench all --only large --name kvtool --pid kvtool=4242 --data-dir kvtool=data
 
 Fields of -o json and yaml:
   machine (processors, model, kernel), interrupted, rows (row, title, metric, sides and
-  ratios as in a comparison, goals with against, goal, ratio and met)")]
+  ratios as in a comparison, goals with against, goal, ratio and met, keys, storage)
+
+Fields of storage, for each server of a large row:
+  server, value_bytes, written_bytes, written_per_value_byte, watched_written_bytes,
+  watched_written_per_value_byte, disk_bytes, disk_growth_per_value_byte, anonymous_bytes,
+  is_settled")]
     All(Box<suite::AllArgs>),
+    /// Simulate the API servers of a Kubernetes cluster
+    ///
+    /// Writes the objects of a cluster, sends its requests at a fixed rate, and reports the latency
+    /// of each kind, the bytes written and the disk used. Watch latency is the time from a scheduled
+    /// write until its event arrives. With --max-p99, it searches for the largest cluster that the
+    /// server can hold.
+    ///
+    /// Use disposable servers: unless --compact-interval is 0, the benchmark COMPACTS the history of
+    /// all keys, including those outside --prefix. Start etcd with
+    /// --quota-backend-bytes=17179869184.
+    #[command(after_help = kubernetes::after_help())]
+    Kubernetes(Box<kubernetes::KubernetesArgs>),
     /// Measure memory per key, watcher, connection and lease
     ///
     /// Creates many objects of each kind, waits until the server's memory use is steady, and
@@ -299,6 +330,7 @@ pub async fn run(args: BenchArgs) -> Result<()> {
     let (workload, common) = match args.choice {
         BenchCommand::Workload(args) => args.split(),
         BenchCommand::All(args) => return suite::run(&args).await,
+        BenchCommand::Kubernetes(args) => return kubernetes::run(*args).await,
         BenchCommand::Memory(args) => return memory::run(&args).await,
         BenchCommand::NoopServer(args) => return noop::serve(args).await,
     };

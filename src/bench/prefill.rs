@@ -13,9 +13,10 @@ use rand::SeedableRng;
 use rand::rngs::SmallRng;
 
 /// Transactions stay below etcd's default limits of 128 operations and 1.5 MiB.
-const TXN_PUTS: u64 = 64;
+pub const TXN_PUTS: u64 = 64;
 const TXN_BYTES: u64 = 512 << 10;
-const TXNS_IN_FLIGHT: usize = 16;
+/// The number of concurrent transactions.
+pub const TXNS_IN_FLIGHT: usize = 16;
 
 /// Writes `puts` values, cycling through the keys in order.
 pub async fn write(client: &Client, data: &Data, puts: u64, stop: &Stop) -> Result<()> {
@@ -75,7 +76,8 @@ pub async fn check(client: &Client, data: &Data) -> Result<()> {
     .into())
 }
 
-fn put(key: Bytes, value: Bytes) -> RequestOp {
+/// Returns a put for a transaction.
+pub fn put(key: Bytes, value: Bytes) -> RequestOp {
     RequestOp {
         request: Some(Request::RequestPut(PutRequest {
             key,

@@ -9,7 +9,7 @@ const TICKS_PER_SECOND: f64 = 100.0;
 /// The index of the user time in `/proc/PID/stat`, counting from the field after the name.
 const USER_TIME_FIELD: usize = 11;
 
-/// The memory and CPU time of a process.
+/// The memory, CPU time and disk writes of a process.
 #[derive(Debug, Clone, Copy, PartialEq, Serialize)]
 pub struct Usage {
     /// Current resident memory.
@@ -18,6 +18,10 @@ pub struct Usage {
     pub peak_resident_bytes: u64,
     /// CPU seconds used since the process started.
     pub cpu_seconds: f64,
+    /// Resident memory without mapped files, if the kernel reports it.
+    pub anonymous_bytes: Option<u64>,
+    /// Bytes written to disk since the process started. Only its owner and root can read them.
+    pub written_bytes: Option<u64>,
 }
 
 impl Usage {
@@ -27,7 +31,8 @@ impl Usage {
             fs::read_to_string(format!("/proc/{pid}/{file}"))
                 .with_context(|| format!("cannot inspect process {pid}: is it still running?"))
         };
-        parse(&read("status")?, &read("stat")?)
+        let io = read("io").unwrap_or_default();
+        parse(&read("status")?, &read("stat")?, &io)
             .with_context(|| format!("process {pid} reports no memory use: is it a kernel thread?"))
     }
 
@@ -35,17 +40,20 @@ impl Usage {
     /// individual peaks.
     pub fn of_all(pids: &[u32]) -> Result<Option<Self>> {
         let each: Vec<_> = pids.iter().copied().map(Self::of).collect::<Result<_>>()?;
+        let add = |a: Option<u64>, b: Option<u64>| Some(a? + b?);
         Ok(each.into_iter().reduce(|sum, one| Self {
             resident_bytes: sum.resident_bytes + one.resident_bytes,
             peak_resident_bytes: sum.peak_resident_bytes + one.peak_resident_bytes,
             cpu_seconds: sum.cpu_seconds + one.cpu_seconds,
+            anonymous_bytes: add(sum.anonymous_bytes, one.anonymous_bytes),
+            written_bytes: add(sum.written_bytes, one.written_bytes),
         }))
     }
 }
 
-fn parse(status: &str, stat: &str) -> Option<Usage> {
-    let kib = |name: &str| -> Option<u64> {
-        let line = status.lines().find_map(|line| line.strip_prefix(name))?;
+fn parse(status: &str, stat: &str, io: &str) -> Option<Usage> {
+    let number = |text: &str, name: &str| -> Option<u64> {
+        let line = text.lines().find_map(|line| line.strip_prefix(name))?;
         line.trim_start_matches(':')
             .split_whitespace()
             .next()?
@@ -61,9 +69,11 @@ fn parse(status: &str, stat: &str) -> Option<Usage> {
         .filter_map(|field| field.parse::<f64>().ok())
         .sum();
     Some(Usage {
-        resident_bytes: kib("VmRSS")? << 10,
-        peak_resident_bytes: kib("VmHWM")? << 10,
+        resident_bytes: number(status, "VmRSS")? << 10,
+        peak_resident_bytes: number(status, "VmHWM")? << 10,
         cpu_seconds: ticks / TICKS_PER_SECOND,
+        anonymous_bytes: number(status, "RssAnon").map(|kib| kib << 10),
+        written_bytes: number(io, "write_bytes"),
     })
 }
 
@@ -74,15 +84,19 @@ mod tests {
 
     #[test]
     fn parses_proc_status_and_stat() {
-        let status = "Name:\ta b\nVmHWM:\t    2048 kB\nVmRSS:\t    1024 kB\n";
+        let status = "Name:\ta b\nVmHWM:\t    2048 kB\nVmRSS:\t    1024 kB\nRssAnon:\t 3 kB\n";
         let stat = "7 (a) b) S 1 7 7 0 -1 4194560 1 0 0 0 250 50 0 0 20 0 1 0 9 1 1";
-        let usage = parse(status, stat).unwrap();
+        let usage = parse(status, stat, "cancelled_write_bytes: 1\nwrite_bytes: 9\n").unwrap();
+        assert_eq!(
+            (usage.anonymous_bytes, usage.written_bytes),
+            (Some(3072), Some(9))
+        );
         assert_eq!(
             (usage.resident_bytes, usage.peak_resident_bytes),
             (1 << 20, 2 << 20)
         );
         assert_eq!(usage.cpu_seconds, 3.0);
-        assert_eq!(parse("Name:\tkthread\n", stat), None);
+        assert_eq!(parse("Name:\tkthread\n", stat, ""), None);
     }
 
     #[test]

@@ -119,6 +119,13 @@ impl Record {
         }
     }
 
+    /// Merges in an earlier run, as if this run had followed it without a pause.
+    pub fn prepend(&mut self, mut earlier: Self) {
+        self.start -= earlier.elapsed();
+        earlier.series.append(&mut self.series);
+        self.merge(earlier);
+    }
+
     /// Returns the latencies of one kind, in nanoseconds.
     pub fn kind(&self, kind: usize) -> &Histogram<u64> {
         &self.kinds[kind]

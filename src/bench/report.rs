@@ -2,6 +2,7 @@
 
 use super::plan::{Limit, Plan, Workload};
 use super::process::Usage;
+use super::record::Record;
 use super::runner::Measured;
 pub(super) use crate::output::time;
 use crate::output::{bytes, round, table};
@@ -104,9 +105,11 @@ pub struct Latency {
 #[derive(Debug, Serialize)]
 pub struct Kind {
     name: &'static str,
-    operations: u64,
+    /// Successful operations.
+    pub operations: u64,
     operations_per_second: f64,
-    latency: Latency,
+    /// Their latency.
+    pub latency: Latency,
 }
 
 /// A histogram bucket: operations slower than the previous bucket, up to `to_us`.
@@ -174,19 +177,8 @@ impl Report {
         };
         let seconds = record.elapsed().max(planned).as_secs_f64();
         let all = record.headline();
-        let kind = |(index, &name): (usize, &&'static str)| {
-            let latencies = record.kind(index);
-            Kind {
-                name,
-                operations: latencies.len(),
-                operations_per_second: per_second(latencies.len(), seconds),
-                latency: Latency::of(latencies),
-            }
-        };
-        let error = |(text, &count): (&String, &u64)| ErrorCount {
-            text: text.clone(),
-            count,
-        };
+        let kind =
+            |(index, &name): (usize, &&'static str)| Kind::of(name, record.kind(index), seconds);
         Self {
             server: server.to_owned(),
             workload: plan.workload.clone(),
@@ -203,7 +195,7 @@ impl Report {
             histogram: buckets(&all),
             percentiles: percentiles(&all),
             series: record.series().iter().enumerate().map(Second::of).collect(),
-            errors: record.errors().iter().map(error).collect(),
+            errors: ErrorCount::all(record),
             process: measured
                 .usage
                 .map(|(before, after)| Process::of(before, after)),
@@ -264,15 +256,8 @@ impl Report {
     }
 
     fn write_details(&self, text: &mut String) -> std::fmt::Result {
-        let columns = [
-            "LATENCY", "OPS", "OPS/S", "MEAN", "P50", "P90", "P95", "P99", "P99.9", "MAX",
-        ];
-        let mut latencies = table(&columns, &columns[1..]);
         let shown = |kind: &&Kind| kind.operations > 0 || self.operations == 0;
-        for kind in self.kinds.iter().filter(shown) {
-            latencies.add_row(latency_row(kind));
-        }
-        writeln!(text, "{}", latencies.draw())?;
+        writeln!(text, "{}", latency_table(self.kinds.iter().filter(shown)))?;
         if self.unfinished > 0 {
             writeln!(
                 text,
@@ -292,19 +277,13 @@ impl Report {
         let server = self.process.iter().map(|process| ("server", process));
         let others = self.others.iter();
         for (name, process) in server.chain(others.map(|it| (it.name.as_str(), &it.process))) {
-            writeln!(
-                text,
-                "{name} process: {} resident, {} peak, {:.2} CPU seconds in this run",
-                bytes(process.resident_bytes),
-                bytes(process.peak_resident_bytes),
-                process.cpu_seconds,
-            )?;
+            writeln!(text, "{}", process.text(name))?;
         }
         if !self.histogram.is_empty() {
             writeln!(text, "\n{}", self.histogram_text())?;
         }
         for error in &self.errors {
-            writeln!(text, "error {:>9}x  {}", error.count, error.text)?;
+            writeln!(text, "{}", error.text())?;
         }
         Ok(())
     }
@@ -395,8 +374,37 @@ impl Second {
     }
 }
 
+impl Kind {
+    /// Summarizes the `latencies` of a run of `seconds`.
+    pub fn of(name: &'static str, latencies: &Histogram<u64>, seconds: f64) -> Self {
+        Self {
+            name,
+            operations: latencies.len(),
+            operations_per_second: per_second(latencies.len(), seconds),
+            latency: Latency::of(latencies),
+        }
+    }
+}
+
+impl ErrorCount {
+    /// Returns the errors of a record.
+    pub fn all(record: &Record) -> Vec<Self> {
+        let error = |(text, &count): (&String, &u64)| Self {
+            text: text.clone(),
+            count,
+        };
+        record.errors().iter().map(error).collect()
+    }
+
+    /// Formats the error as a line of text.
+    pub fn text(&self) -> String {
+        format!("error {:>9}x  {}", self.count, self.text)
+    }
+}
+
 impl Other {
-    fn of((name, before, after): &(String, Usage, Usage)) -> Self {
+    /// Returns the resource use of a named process between two readings.
+    pub fn of((name, before, after): &(String, Usage, Usage)) -> Self {
         Self {
             name: name.clone(),
             process: Process::of(*before, *after),
@@ -405,13 +413,36 @@ impl Other {
 }
 
 impl Process {
-    fn of(before: Usage, after: Usage) -> Self {
+    /// Formats the resource use of process `name` as a line of text.
+    pub fn text(&self, name: &str) -> String {
+        format!(
+            "{name} process: {} resident, {} peak, {:.2} CPU seconds in this run",
+            bytes(self.resident_bytes),
+            bytes(self.peak_resident_bytes),
+            self.cpu_seconds,
+        )
+    }
+
+    /// Returns the resource use between two readings.
+    pub fn of(before: Usage, after: Usage) -> Self {
         Self {
             resident_bytes: after.resident_bytes,
             peak_resident_bytes: after.peak_resident_bytes,
             cpu_seconds: round(after.cpu_seconds - before.cpu_seconds, 2),
         }
     }
+}
+
+/// Formats the latencies of `kinds` as a table.
+pub fn latency_table<'a>(kinds: impl Iterator<Item = &'a Kind>) -> String {
+    let columns = [
+        "LATENCY", "OPS", "OPS/S", "MEAN", "P50", "P90", "P95", "P99", "P99.9", "MAX",
+    ];
+    let mut latencies = table(&columns, &columns[1..]);
+    for kind in kinds {
+        latencies.add_row(latency_row(kind));
+    }
+    latencies.draw()
 }
 
 fn latency_row(kind: &Kind) -> Vec<String> {

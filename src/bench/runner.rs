@@ -30,8 +30,6 @@ use tokio::sync::{mpsc, watch};
 
 /// The start is announced this far in advance, so that all workers begin together.
 const START_DELAY: Duration = Duration::from_millis(2);
-/// The name of the load generator among the monitored processes.
-const GENERATOR: &str = "bench";
 const PROGRESS_INTERVAL: Duration = Duration::from_millis(200);
 
 /// The record of a run and the resource use of its processes.
@@ -112,12 +110,10 @@ impl Prepared {
                 cleanup,
             }
         };
-        let this = (GENERATOR.to_owned(), std::process::id());
-        let others = [this].into_iter().chain(sides.watched.iter().cloned());
         let prepared = Self {
             kind,
             pids,
-            others: others.collect(),
+            others: sides.other_processes(),
         };
         if let Err(error) = prepared.fill(plan, stop).await {
             prepared.close().await?;

@@ -18,6 +18,8 @@ const NOOP_START_TIMEOUT: Duration = Duration::from_secs(60);
 /// The maximum number of servers in a comparison.
 const SERVERS_MAX: usize = 8;
 const ROUNDS_MAX: usize = 1000;
+/// The name of the load generator among the monitored processes.
+const GENERATOR: &str = "bench";
 
 /// One server to measure.
 #[derive(Debug)]
@@ -109,6 +111,12 @@ impl BenchServers {
             watched: processes("--watch-pid", &args.watch_pid)?,
             fdb: args.fdb.options()?,
         })
+    }
+
+    /// Returns the name and ID of the load generator, followed by the `--watch-pid` processes.
+    pub fn other_processes(&self) -> Vec<(String, u32)> {
+        let this = (GENERATOR.to_owned(), std::process::id());
+        [this].into_iter().chain(self.watched.clone()).collect()
     }
 
     /// Rejects a workload that one of the servers does not support.

@@ -302,24 +302,31 @@ where
     }
 }
 
-async fn watch(mut stream: WatchStream, run: Rc<Run>, fanout: Arc<Fanout>) {
-    loop {
-        let broken = match stream.responses.message().await {
-            Ok(Some(response)) if !response.canceled => {
-                arrived(&response, &run, &fanout);
-                continue;
-            }
-            Ok(Some(response)) => {
-                format!("the server canceled a watch: {}", response.cancel_reason)
-            }
-            Ok(None) => "the server closed a watch stream".to_owned(),
-            Err(status) => format!("a watch stream failed: {}", status.message()),
-        };
-        // This stream's watchers will miss all later puts, so end the run.
-        run.failed(broken);
-        fanout.window.close();
-        return;
+impl WatchStream {
+    /// Returns the next response, or a message that says why the stream has ended.
+    pub async fn next(&mut self) -> Result<WatchResponse, String> {
+        match self.responses.message().await {
+            Ok(Some(response)) if !response.canceled => Ok(response),
+            Ok(Some(response)) => Err(format!(
+                "the server canceled a watch: {}",
+                response.cancel_reason
+            )),
+            Ok(None) => Err("the server closed a watch stream".to_owned()),
+            Err(status) => Err(format!("a watch stream failed: {}", status.message())),
+        }
     }
+}
+
+async fn watch(mut stream: WatchStream, run: Rc<Run>, fanout: Arc<Fanout>) {
+    let broken = loop {
+        match stream.next().await {
+            Ok(response) => arrived(&response, &run, &fanout),
+            Err(broken) => break broken,
+        }
+    };
+    // This stream's watchers will miss all later puts, so end the run.
+    run.failed(broken);
+    fanout.window.close();
 }
 
 fn arrived(response: &WatchResponse, run: &Run, fanout: &Fanout) {

@@ -28,7 +28,7 @@ use tokio::task::{LocalSet, spawn_local};
 use tonic::Status;
 
 /// How long to wait for outstanding responses after the run ends.
-const RESPONSE_GRACE: Duration = Duration::from_secs(5);
+pub const RESPONSE_GRACE: Duration = Duration::from_secs(5);
 /// The delay after an error, which keeps clients from busy-looping while a server is down.
 const ERROR_PAUSE: Duration = Duration::from_millis(10);
 

@@ -20,7 +20,6 @@ use crate::client::Dialer;
 use crate::client::endpoint::ClientArgs;
 use crate::error::{Interrupted, UsageError};
 use crate::output::OutputArgs;
-use crate::server::settings::FdbArgs;
 use crate::units::{duration, size};
 use anyhow::Result;
 use clap::Args;
@@ -225,19 +224,8 @@ fn data(args: &MemoryArgs, part: &str, count: u64) -> Result<Option<Data>, Usage
 }
 
 fn servers(args: &MemoryArgs) -> Result<Vec<(BenchServer, u32)>, UsageError> {
-    let sides = ServerArgs {
-        target: None,
-        name: args.servers.name.clone(),
-        compare: args.servers.compare.clone(),
-        rounds: 1,
-        rest: Duration::ZERO,
-        fail_below: None,
-        max_error_rate: 0.0,
-        cleanup: false,
-        pid: args.servers.pid.clone(),
-        watch_pid: Vec::new(),
-        fdb: FdbArgs::default(),
-    };
+    let servers = &args.servers;
+    let sides = ServerArgs::single_round(&servers.name, &servers.compare, &servers.pid);
     let sides = BenchServers::new(&sides, &args.client)?.all.into_iter();
     let with_process = sides.map(|side| {
         let name = &side.name;

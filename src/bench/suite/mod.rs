@@ -1,13 +1,16 @@
 //! `kvtool bench all`: runs each row of the standard suite and checks its performance goals.
 
+mod large;
 mod rows;
 
 use super::args::{DataArgs, LoadArgs, ServerArgs, Target};
 use super::compare::{Comparison, Ratio, ServerSummary};
 use super::machine::Machine;
-use super::plan::Plan;
+use super::plan::{Plan, bounded};
 use super::plots::Plots;
 use super::report::time;
+use super::stop::Stop;
+use super::storage::{Storage, StorageArgs};
 use super::target::{BenchServers, ask_password};
 use super::{check_interrupted, compare, stop_on_signals};
 use crate::client::endpoint::ClientArgs;
@@ -17,20 +20,24 @@ use crate::units::duration;
 use anyhow::{Result, bail};
 use clap::Args;
 use comfy_table::{Table, presets};
-use rows::{Metric, Row, Setup, Verdict, rows};
+use large::LargeRows;
+use rows::{LARGE, LARGE_CLIENTS, Metric, Row, Setup, Verdict, large_rows, rows};
 use serde::Serialize;
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
 const VALUE_BYTES: usize = 256;
+const LARGE_VALUE_BYTES: usize = 4096;
+/// The generator holds the keys of the large rows in several copies.
+const LARGE_KEYS_MAX: u64 = 20_000_000;
 const KEY_BYTES: usize = 32;
 const WARM_UP: Duration = Duration::from_secs(1);
 
 /// Flags of `bench all`.
 #[derive(Debug, Args)]
 pub struct AllArgs {
-    /// Run only these rows
+    /// Run only these rows ("large" selects all large rows)
     #[arg(long, value_name = "ROW,...", value_delimiter = ',')]
     only: Vec<String>,
     /// Duration of each run
@@ -42,6 +49,23 @@ pub struct AllArgs {
     /// Number of overwrites before the list-overwritten row
     #[arg(long, value_name = "N", default_value_t = 1_000_000)]
     overwrites: u64,
+    /// Number of keys for large-fill and large-get
+    #[arg(long, value_name = "N", default_value_t = 1_000_000)]
+    large_keys: u64,
+    /// Number of keys for large-fill-start and large-list
+    #[arg(long, value_name = "N", default_value_t = 100_000)]
+    list_keys: u64,
+    /// Number of keys for large-steady
+    #[arg(long, value_name = "N", default_value_t = 200_000)]
+    steady_keys: u64,
+    /// Duration of large-steady
+    #[arg(long, value_name = "DURATION", default_value = "80s", value_parser = duration::parse)]
+    steady_duration: Duration,
+    /// Compact the history of ALL keys this often in large-steady
+    ///
+    /// Each compaction keeps the history of one interval. 0 disables compaction.
+    #[arg(long, value_name = "DURATION", default_value = "15s", value_parser = duration::parse)]
+    compact_interval: Duration,
     /// Prefix of all keys; each row adds its own sub-prefix
     #[arg(long, value_name = "TEXT", default_value = "bench/")]
     prefix: String,
@@ -52,6 +76,8 @@ pub struct AllArgs {
     output: OutputArgs,
     #[command(flatten)]
     sides: ServerArgs,
+    #[command(flatten)]
+    storage: StorageArgs,
     #[command(flatten)]
     client: ClientArgs,
 }
@@ -72,7 +98,13 @@ struct RowReport {
     sides: Vec<ServerSummary>,
     ratios: Vec<Ratio>,
     goals: Vec<Verdict>,
+    keys: u64,
+    /// One entry per server in the large rows, and none in the others.
+    storage: Vec<Storage>,
 }
+
+/// The measurements of one row.
+type RowResult<'a> = (&'a Row, Comparison, Vec<Storage>);
 
 /// Runs the selected rows.
 pub async fn run(args: &AllArgs) -> Result<()> {
@@ -88,49 +120,43 @@ pub async fn run(args: &AllArgs) -> Result<()> {
         ))
         .into());
     }
-    let rows = chosen(rows(args.keys), &args.only)?;
-    let plans: Vec<_> = rows
-        .iter()
-        .map(|row| row.plan(args))
-        .collect::<Result<_, _>>()?;
+    let (large, small): (Vec<_>, Vec<_>) = plans(args, &sides)?
+        .into_iter()
+        .partition(|(row, _)| row.is_large());
     let mut plots = Plots::new(args.html.as_deref())?;
     ask_password(&mut sides.all)?;
+    let mut meters = args.storage.meters(&sides)?;
+    meters.retain(|meter| meter.side.target.is_none());
     let stop = stop_on_signals()?;
+    let mut results = Vec::new();
+    let mut outcome = run_small(args, &sides, &small, &stop, &mut results).await;
+    if outcome.is_ok() && !stop.is_set() {
+        let rows = LargeRows {
+            args,
+            sides: &sides,
+            meters: &meters,
+            rows: &large,
+            stop: &stop,
+        };
+        outcome = rows.run(&mut results).await;
+    }
     let mut report = SuiteReport {
         machine: Machine::current(),
         interrupted: false,
         rows: Vec::new(),
     };
     let mut slow = None;
-    let mut outcome = Ok(());
-    for (row, plan) in rows.iter().zip(plans) {
-        let overwrites = match row.setup {
-            Setup::Overwrite => args.overwrites,
-            _ => 0,
-        };
-        let compared = compare::run(&Arc::new(plan), &sides, overwrites, &stop).await;
-        let (comparison, finished) = match compared {
-            Ok(compared) => compared,
-            Err(error) => {
-                outcome = Err(error);
-                break;
-            }
-        };
-        let is_last = finished.is_err() || stop.is_set();
+    for (row, comparison, storage) in results {
         if let Some(ratio) = sides.fail_below.and_then(|least| comparison.below(least)) {
             slow.get_or_insert(format!(
                 "{}: {} against {}",
                 row.name, ratio.server, ratio.against
             ));
         }
-        // A run with too many errors fails the command, but the remaining rows still run.
-        let checked = comparison.check(sides.max_error_rate);
-        outcome = finished.and(outcome).and(checked);
+        // A run with too many errors fails the command, but only after the remaining rows have run.
+        outcome = outcome.and(comparison.check(sides.max_error_rate));
         plots.add(&format!("{}: {}", row.name, row.title), &comparison.runs);
-        report.rows.push(row.report(comparison, &sides));
-        if is_last {
-            break;
-        }
+        report.rows.push(row.report(comparison, storage, &sides));
     }
     report.interrupted = stop.is_set();
     // Print the completed rows even after a failure, because they are slow to obtain.
@@ -145,8 +171,62 @@ pub async fn run(args: &AllArgs) -> Result<()> {
     }
 }
 
+/// Runs the rows with small values and adds them to `results`, until one fails.
+async fn run_small<'a>(
+    args: &AllArgs,
+    sides: &BenchServers,
+    rows: &'a [(Row, Arc<Plan>)],
+    stop: &Arc<Stop>,
+    results: &mut Vec<RowResult<'a>>,
+) -> Result<()> {
+    for (row, plan) in rows {
+        let overwrites = match row.setup {
+            Setup::Overwrite => args.overwrites,
+            _ => 0,
+        };
+        let (comparison, finished) = compare::run(plan, sides, overwrites, stop).await?;
+        results.push((row, comparison, Vec::new()));
+        if finished.is_err() || stop.is_set() {
+            return finished;
+        }
+    }
+    Ok(())
+}
+
+/// Returns the selected rows with their plans.
+fn plans(args: &AllArgs, sides: &BenchServers) -> Result<Vec<(Row, Arc<Plan>)>, UsageError> {
+    bounded("--large-keys", args.large_keys, LARGE_KEYS_MAX)?;
+    bounded("--list-keys", args.list_keys, LARGE_KEYS_MAX)?;
+    bounded("--steady-keys", args.steady_keys, LARGE_KEYS_MAX)?;
+    let mut all = rows(args.keys);
+    all.extend(large_rows(
+        args.large_keys,
+        args.list_keys,
+        args.steady_keys,
+    ));
+    let mut rows = chosen(all, &args.only)?;
+    // The built-in baselines have no storage to measure.
+    let is_baseline = sides.all[0].target.is_some();
+    rows.retain(|row| !(row.is_large() && is_baseline && args.only.is_empty()));
+    let fills = rows.iter().filter(|row| row.setup == Setup::Fill);
+    let problem = if is_baseline && rows.iter().any(Row::is_large) {
+        "the large rows need the address of a server instead of --target"
+    } else if !fills.is_sorted_by(|start, whole| start.keys < whole.keys) {
+        "--list-keys must be less than --large-keys, because large-fill continues large-fill-start"
+    } else if args.steady_duration.is_zero() {
+        "--steady-duration must be more than 0"
+    } else if args.steady_keys < LARGE_CLIENTS {
+        "--steady-keys must be at least 64, because each client has its own keys"
+    } else {
+        let with_plan = |row: Row| row.plan(args).map(|plan| (row, Arc::new(plan)));
+        return rows.into_iter().map(with_plan).collect();
+    };
+    Err(UsageError::new(problem))
+}
+
 fn chosen(mut rows: Vec<Row>, only: &[String]) -> Result<Vec<Row>, UsageError> {
-    let known = |name: &String| rows.iter().any(|row| row.name == name);
+    let selects = |name: &str, row: &Row| row.name == name || (name == LARGE && row.is_large());
+    let known = |name: &String| rows.iter().any(|row| selects(name, row));
     if let Some(name) = only.iter().find(|name| !known(name)) {
         let names: Vec<_> = rows.iter().map(|row| row.name).collect();
         return Err(UsageError::new(format!(
@@ -154,34 +234,51 @@ fn chosen(mut rows: Vec<Row>, only: &[String]) -> Result<Vec<Row>, UsageError> {
             names.join(", ")
         )));
     }
-    rows.retain(|row| only.is_empty() || only.iter().any(|name| name == row.name));
+    rows.retain(|row| only.is_empty() || only.iter().any(|name| selects(name, row)));
     Ok(rows)
 }
 
 impl Row {
     fn plan(&self, args: &AllArgs) -> Result<Plan, UsageError> {
+        // Every request of a large row that writes counts toward its bytes, so it has no warm-up.
+        let (total, duration, warmup) = match (self.setup, self.metric) {
+            (Setup::Fill, _) => (Some(self.keys), args.duration, Duration::ZERO),
+            (Setup::Compact, _) => (None, args.steady_duration, Duration::ZERO),
+            // One large list can take longer than a run.
+            (Setup::Filled, Metric::P50) => (Some(1), args.duration, Duration::ZERO),
+            _ => (None, args.duration, WARM_UP),
+        };
         let load = LoadArgs {
             clients: self.clients,
             conns: None,
             threads: None,
             rate: None,
-            total: None,
-            duration: args.duration,
-            warmup: WARM_UP,
+            total,
+            duration,
+            warmup,
         };
         let data = DataArgs {
             prefix: format!("{}{}/", args.prefix, self.data),
             key_size: KEY_BYTES.max(args.prefix.len() + KEY_BYTES / 2),
-            value_size: VALUE_BYTES,
+            value_size: if self.is_large() {
+                LARGE_VALUE_BYTES
+            } else {
+                VALUE_BYTES
+            },
             key_space: self.keys,
             sequential: false,
             seed: 1,
-            prefill: self.setup != Setup::Nothing,
+            prefill: matches!(self.setup, Setup::Prefill | Setup::Overwrite),
         };
         Plan::new(self.workload.clone(), &load, &data)
     }
 
-    fn report(&self, comparison: Comparison, sides: &BenchServers) -> RowReport {
+    fn report(
+        &self,
+        comparison: Comparison,
+        storage: Vec<Storage>,
+        sides: &BenchServers,
+    ) -> RowReport {
         let target = |name: &str| {
             let side = sides.all.iter().find(|side| side.name == name);
             side.and_then(|side| side.target)
@@ -204,6 +301,8 @@ impl Row {
             goals: verdicts.collect(),
             sides: comparison.sides,
             ratios: comparison.ratios,
+            keys: self.keys,
+            storage,
         }
     }
 }
@@ -230,7 +329,40 @@ impl SuiteReport {
         for row in &self.rows {
             table.add_row(row.cells(&servers));
         }
-        format!("{table}\n\n{}", self.cost_table())
+        let mut text = format!("{table}\n\n{}", self.cost_table());
+        if self.rows.iter().any(|row| !row.storage.is_empty()) {
+            text += &format!("\n\n{}", self.storage_table());
+        }
+        text
+    }
+
+    /// Returns a table of what each server wrote and stored in the large rows.
+    fn storage_table(&self) -> Table {
+        let mut table = Table::new();
+        table.load_style(presets::ASCII_MARKDOWN);
+        table.set_header(
+            [
+                &["row", "keys", "server"][..],
+                &Storage::COLUMNS[..],
+                &["other CPU/op"],
+            ]
+            .concat(),
+        );
+        for row in &self.rows {
+            for storage in &row.storage {
+                let mut cells = vec![
+                    row.row.to_owned(),
+                    row.keys.to_string(),
+                    storage.server.clone(),
+                ];
+                cells.extend(storage.cells());
+                cells.push(or_dash(
+                    row.side(&storage.server).map(ServerSummary::others_text),
+                ));
+                table.add_row(cells);
+            }
+        }
+        table
     }
 
     /// Returns a table of each row's spread, CPU time per operation and memory use.
@@ -317,6 +449,8 @@ mod tests {
             sides: vec![ours],
             ratios: Vec::new(),
             goals: Vec::new(),
+            keys: 1,
+            storage: Vec::new(),
         };
         let cells = row.cells(&["ours", "etcd"]);
         assert_eq!(cells, ["put-1", "put", "7/s", "-", "-", ""]);

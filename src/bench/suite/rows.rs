@@ -9,6 +9,10 @@ const KEYS: u64 = 10_000;
 const FEW_KEYS: u64 = 1_000;
 const PAGE_KEYS: u64 = 500;
 const WATCHERS_PER_STREAM: u64 = 100;
+/// The data set of the rows with large values. With `--only`, it selects them all.
+pub const LARGE: &str = "large";
+/// The number of clients in the large rows, except for the list.
+pub const LARGE_CLIENTS: u64 = 64;
 
 /// One benchmark of the suite: a workload, its load and its goals.
 pub struct Row {
@@ -41,6 +45,12 @@ pub enum Setup {
     Prefill,
     /// Every key is written, and then overwritten.
     Overwrite,
+    /// The run itself writes the keys of the large rows.
+    Fill,
+    /// The keys of the large rows exist.
+    Filled,
+    /// The keys of the large rows exist, and the server is compacted during the run.
+    Compact,
 }
 
 /// The metric that a row's goals apply to.
@@ -83,6 +93,8 @@ const GET: &[Goal] = &[at_least(4.0), at_least_of_noop(0.9)];
 const LIST: &[Goal] = &[at_most(0.35)];
 const WATCH: &[Goal] = &[at_most(0.4)];
 const PAGE: &[Goal] = &[at_most(0.01)];
+const LARGE_RATE: &[Goal] = &[at_least(3.0)];
+const LARGE_LIST: &[Goal] = &[at_most(0.5)];
 
 const fn at_least(ratio: f64) -> Goal {
     Goal {
@@ -105,33 +117,34 @@ const fn at_most(ratio: f64) -> Goal {
     }
 }
 
-/// Returns all rows in execution order. The last one pages through `keys` keys.
+const LIST_ALL: Workload = Workload::Range {
+    serializable: false,
+    keys_only: false,
+    count_only: false,
+    stream: false,
+};
+const UPDATE: Workload = Workload::TxnPut { create_percent: 0 };
+const GET_ONE: Workload = Workload::Get {
+    serializable: false,
+};
+
+/// Returns the rows with small values in execution order. The last one pages through `keys` keys.
 ///
 /// The list rows run first, before other rows have grown the server, and the large key space comes
 /// last.
 pub fn rows(keys: u64) -> Vec<Row> {
-    let list = Workload::Range {
-        serializable: false,
-        keys_only: false,
-        count_only: false,
-        stream: false,
-    };
     let page = Workload::Page {
         limit: PAGE_KEYS,
         walk: false,
     };
-    let txn_put = Workload::TxnPut { create_percent: 0 };
-    let get = Workload::Get {
-        serializable: false,
-    };
     vec![
-        row("list-fresh", "list 10,000 keys, fresh", &list, 1, LIST)
+        row("list-fresh", "list 10,000 keys, fresh", &LIST_ALL, 1, LIST)
             .latency()
             .data("list", KEYS),
         row(
             "list-overwritten",
             "the same after overwrites",
-            &list,
+            &LIST_ALL,
             1,
             LIST,
         )
@@ -144,19 +157,19 @@ pub fn rows(keys: u64) -> Vec<Row> {
         row(
             "txn-put-64",
             "compare and put, 64 clients",
-            &txn_put,
+            &UPDATE,
             64,
             TXN_PUT,
         ),
         row(
             "txn-put-1000",
             "compare and put, 1000 clients",
-            &txn_put,
+            &UPDATE,
             1000,
             TXN_PUT,
         ),
-        row("get-64", "get, 64 clients", &get, 64, GET),
-        row("get-1000", "get, 1000 clients", &get, 1000, GET),
+        row("get-64", "get, 64 clients", &GET_ONE, 64, GET),
+        row("get-1000", "get, 1000 clients", &GET_ONE, 1000, GET),
         watch("watch-1000", "put seen by 1,000 watchers", 1_000),
         watch("watch-10000", "put seen by 10,000 watchers", 10_000),
         row("page-few", "page of 500 out of 1,000", &page, 1, &[])
@@ -165,6 +178,60 @@ pub fn rows(keys: u64) -> Vec<Row> {
         row("page-many", "page of 500 out of many", &page, 1, PAGE)
             .latency()
             .data("many", keys),
+    ]
+}
+
+/// Returns the rows with large values in execution order. They fill `all` keys, of which they list
+/// `listed` and update `updated`.
+pub fn large_rows(all: u64, listed: u64, updated: u64) -> Vec<Row> {
+    let put = &Workload::Put;
+    vec![
+        row(
+            "large-fill-start",
+            "4 KiB: start of the fill",
+            put,
+            LARGE_CLIENTS,
+            &[],
+        )
+        .data(LARGE, listed)
+        .setup(Setup::Fill),
+        row(
+            "large-fill",
+            "4 KiB: whole fill",
+            put,
+            LARGE_CLIENTS,
+            LARGE_RATE,
+        )
+        .data(LARGE, all)
+        .setup(Setup::Fill),
+        row(
+            "large-get",
+            "4 KiB: get",
+            &GET_ONE,
+            LARGE_CLIENTS,
+            LARGE_RATE,
+        )
+        .data(LARGE, all)
+        .setup(Setup::Filled),
+        row(
+            "large-list",
+            "4 KiB: unpaged list",
+            &LIST_ALL,
+            1,
+            LARGE_LIST,
+        )
+        .latency()
+        .data(LARGE, listed)
+        .setup(Setup::Filled),
+        row(
+            "large-steady",
+            "4 KiB: compare and put, compacted",
+            &UPDATE,
+            LARGE_CLIENTS,
+            LARGE_RATE,
+        )
+        .data(LARGE, updated)
+        .setup(Setup::Compact),
     ]
 }
 
@@ -203,6 +270,11 @@ fn watch(name: &'static str, title: &'static str, watchers: u64) -> Row {
 }
 
 impl Row {
+    /// Returns whether this is one of the rows with large values.
+    pub fn is_large(&self) -> bool {
+        self.data == LARGE
+    }
+
     fn latency(self) -> Self {
         Self {
             metric: Metric::P50,

@@ -11,7 +11,7 @@ pub use catch_up::CatchUpSession;
 pub use lease::LeaseSession;
 pub use mixed::MixedSession;
 pub use read::{GetSession, PageSession, RangeSession};
-pub use txn_put::{TxnPutSession, Versions};
+pub use txn_put::{TxnPutSession, Versions, put_if_with_lease, revision_after};
 pub use write::PutSession;
 
 use super::h2_client::Connection;

@@ -161,6 +161,11 @@ pub fn revision_after(response: &TxnResponse) -> i64 {
 
 /// Returns a transaction that puts the key if it is at `revision`, and otherwise reads it.
 pub fn put_if(key: Bytes, value: Bytes, revision: i64) -> TxnRequest {
+    put_if_with_lease(key, value, revision, 0)
+}
+
+/// Like [`put_if`], but attaches the key to `lease` unless that is 0.
+pub fn put_if_with_lease(key: Bytes, value: Bytes, revision: i64, lease: i64) -> TxnRequest {
     let op = |request| RequestOp {
         request: Some(request),
     };
@@ -175,6 +180,7 @@ pub fn put_if(key: Bytes, value: Bytes, revision: i64) -> TxnRequest {
         success: vec![op(Request::RequestPut(PutRequest {
             key: key.clone(),
             value,
+            lease,
             ..PutRequest::default()
         }))],
         failure: vec![op(Request::RequestRange(RangeRequest {

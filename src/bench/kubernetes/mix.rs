@@ -1,0 +1,173 @@
+//! The objects and request rates that one Kubernetes node causes.
+
+use crate::output::bytes;
+
+/// The default number of pods per node, as in the Kubernetes scalability tests.
+pub const PODS_PER_NODE: u64 = 30;
+/// The number of pods in a namespace, which one list reads.
+pub const NAMESPACE_PODS: u64 = 1000;
+/// The page size of client-go and kubectl.
+pub const PAGE_KEYS: i64 = 500;
+
+/// A type of Kubernetes object.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Resource {
+    /// The Lease object by which a kubelet shows that it is alive.
+    Lease,
+    /// A Node object.
+    Node,
+    /// A Pod object.
+    Pod,
+    /// An Event object, which expires.
+    Event,
+}
+
+/// What a request does.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Verb {
+    /// Puts an object if its mod revision is unchanged.
+    Update,
+    /// Puts a new object with a shared lease.
+    Create,
+    /// Reads one object.
+    Get,
+    /// Reads one namespace in pages.
+    List,
+}
+
+/// One kind of request.
+#[derive(Debug)]
+pub struct Kind {
+    /// The name in reports.
+    pub name: &'static str,
+    /// What the request does.
+    pub verb: Verb,
+    /// The type of its objects.
+    pub resource: Resource,
+    /// The seconds between two requests for the same object. For events, the object is the node.
+    period: u32,
+}
+
+/// All kinds of request. The help text shows this table.
+pub const MIX: [Kind; 6] = [
+    kind("lease-renewal", Verb::Update, Resource::Lease, 10),
+    kind("node-status", Verb::Update, Resource::Node, 300),
+    kind("pod-update", Verb::Update, Resource::Pod, 300),
+    kind("pod-get", Verb::Get, Resource::Pod, 300),
+    kind("pod-list", Verb::List, Resource::Pod, 300),
+    kind("event", Verb::Create, Resource::Event, 20),
+];
+
+const fn kind(name: &'static str, verb: Verb, resource: Resource, period: u32) -> Kind {
+    Kind {
+        name,
+        verb,
+        resource,
+        period,
+    }
+}
+
+/// The size of a cluster.
+#[derive(Debug, Clone, Copy)]
+pub struct Size {
+    /// The number of nodes.
+    pub nodes: u64,
+    /// The number of pods on each node.
+    pub pods_per_node: u64,
+}
+
+impl Resource {
+    /// The resources that are written before a run and watched during it. kube-apiserver has no
+    /// watch cache for events.
+    pub const WATCHED: [Self; 3] = [Self::Lease, Self::Node, Self::Pod];
+    /// The number of resources.
+    pub const COUNT: usize = 4;
+
+    /// Returns the size of a value in bytes.
+    pub fn value_bytes(self) -> usize {
+        match self {
+            Self::Lease => 512,
+            Self::Node => 8192,
+            Self::Pod => 4096,
+            Self::Event => 768,
+        }
+    }
+
+    /// Returns the directory of the keys, as under `/registry/`.
+    pub fn directory(self) -> &'static str {
+        match self {
+            Self::Lease => "leases/",
+            Self::Node => "minions/",
+            Self::Pod => "pods/",
+            Self::Event => "events/",
+        }
+    }
+}
+
+impl Size {
+    /// Returns the number of pods or, for the other resources, of nodes.
+    pub fn objects(self, resource: Resource) -> u64 {
+        match resource {
+            Resource::Pod => self.nodes * self.pods_per_node,
+            _ => self.nodes,
+        }
+    }
+
+    /// Returns the requests per second of one kind.
+    pub fn rate(self, kind: &Kind) -> f64 {
+        self.objects(kind.resource) as f64 / (kind.objects_each() * u64::from(kind.period)) as f64
+    }
+
+    /// Returns the requests per second of all kinds.
+    pub fn total_rate(self) -> f64 {
+        MIX.iter().map(|kind| self.rate(kind)).sum()
+    }
+
+    /// Returns the total size of the live values, without events.
+    pub fn live_bytes(self) -> u64 {
+        let size = |resource| self.objects(resource) * Resource::value_bytes(resource) as u64;
+        Resource::WATCHED.into_iter().map(size).sum()
+    }
+}
+
+impl Kind {
+    /// Returns the number of objects that one request covers.
+    pub fn objects_each(&self) -> u64 {
+        match self.verb {
+            Verb::List => NAMESPACE_PODS,
+            _ => 1,
+        }
+    }
+}
+
+/// Formats the mix for the help text.
+pub fn help() -> String {
+    let size = Size {
+        nodes: 1000,
+        pods_per_node: PODS_PER_NODE,
+    };
+    let columns = ["KIND", "OBJECTS", "VALUE", "EACH EVERY", "REQUESTS/S"];
+    let rows = MIX.iter().map(|kind| {
+        [
+            kind.name.to_owned(),
+            size.objects(kind.resource).to_string(),
+            format!("{} B", kind.resource.value_bytes()),
+            format!("{} s", kind.period),
+            format!("{:.1}", size.rate(kind)),
+        ]
+    });
+    let lines = [columns.map(str::to_owned)].into_iter().chain(rows);
+    let lines = lines.map(|[kind, objects, value, period, rate]| {
+        format!("  {kind:13}{objects:>9}{value:>9}{period:>12}{rate:>12}\n")
+    });
+    format!(
+        "Load per 1000 nodes with {PODS_PER_NODE} pods each:\n{}\n\
+         These are {:.0} requests per second on {} of values, not counting events. Updates are \
+         compare-and-put transactions. Each node creates events, which share leases. A list reads \
+         a namespace of {NAMESPACE_PODS} pods in pages of {PAGE_KEYS}. Each API server watches \
+         leases, nodes and pods with prev_kv. Values are field names mixed with random identifiers.",
+        lines.collect::<String>(),
+        size.total_rate(),
+        bytes(size.live_bytes()),
+    )
+}

@@ -1,0 +1,288 @@
+//! `kvtool bench kubernetes`: sends the requests of a Kubernetes cluster of a given size.
+//!
+//! - `mix` defines the objects and rates per node, and `objects` writes the objects.
+//! - `load` runs one step at a fixed size, and `search` chooses the size of the next.
+//! - `report` summarizes the steps.
+
+mod load;
+mod mix;
+mod objects;
+mod report;
+mod search;
+
+use super::args::{ServerArgs, percentage};
+use super::plan::bounded;
+use super::stop::Stop;
+use super::storage::{Meter, StorageArgs};
+use super::target::{BenchServers, ask_password};
+use super::{check_interrupted, seconds, stop_on_signals};
+use crate::client::endpoint::ClientArgs;
+use crate::client::scan::KeyRange;
+use crate::error::UsageError;
+use crate::output::{OutputArgs, progress};
+use crate::pb::etcdserverpb::DeleteRangeRequest;
+use crate::units::duration;
+use anyhow::{Context, Result};
+use clap::Args;
+use mix::Size;
+use objects::Objects;
+use report::{KubernetesReport, ServerReport, StepReport};
+use std::rc::Rc;
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::task::{LocalSet, spawn_blocking};
+
+/// At these limits, the generator's table of revisions takes 2 GB.
+const NODES_MAX: u64 = 1_000_000;
+const PODS_PER_NODE_MAX: u64 = 250;
+const API_SERVERS_MAX: u64 = 16;
+
+/// Flags of `bench kubernetes`.
+#[derive(Debug, Args)]
+pub struct KubernetesArgs {
+    /// Number of nodes; with --max-p99, the size of the first step
+    #[arg(long, value_name = "N")]
+    nodes: u64,
+    /// Number of pods per node
+    #[arg(long, value_name = "N", default_value_t = mix::PODS_PER_NODE)]
+    pods_per_node: u64,
+    /// Number of API servers, which each receive all watch events
+    #[arg(long, value_name = "N", default_value_t = 1)]
+    api_servers: u64,
+    /// Duration of the run, or of each step of a search
+    #[arg(long, value_name = "DURATION", default_value = "30s", value_parser = duration::parse)]
+    duration: Duration,
+    /// Compact the history of ALL keys this often (0 to disable)
+    ///
+    /// Each compaction keeps the history of one interval, and the interval restarts with each step.
+    /// kube-apiserver compacts every 5 minutes.
+    #[arg(long, value_name = "DURATION", default_value = "20s", value_parser = duration::parse)]
+    compact_interval: Duration,
+    /// TTL of events in seconds, or a duration such as 10m
+    #[arg(long, value_name = "SECONDS", default_value = "1h", value_parser = seconds)]
+    event_ttl: i64,
+    /// Search for the largest number of nodes that holds this p99
+    ///
+    /// A step holds if every request and watch event arrives without an error and the 99th
+    /// percentile of each kind is within this limit. Lists may take five times as long. The cluster
+    /// grows by half until a step misses, and then the search bisects. Objects are written once and
+    /// stay on the server during smaller steps.
+    #[arg(long, value_name = "DURATION", value_parser = duration::parse)]
+    max_p99: Option<Duration>,
+    /// End the search when its bounds are this close
+    #[arg(
+        long,
+        value_name = "PERCENT",
+        default_value_t = 10,
+        requires = "max_p99"
+    )]
+    precision: u64,
+    /// Largest number of nodes that the search tries
+    #[arg(long, value_name = "N", default_value_t = NODES_MAX, requires = "max_p99")]
+    max_nodes: u64,
+    /// Prefix of all keys, to which kubernetes/ is added
+    #[arg(long, value_name = "TEXT", default_value = "bench/")]
+    prefix: String,
+    /// Delete all keys under PREFIXkubernetes/ afterwards
+    #[arg(long)]
+    cleanup: bool,
+    /// Fail if more than this percentage of operations fails
+    ///
+    /// Operations that are unfinished five seconds after the end count as failed.
+    #[arg(long, value_name = "PERCENT", default_value_t = 1.0, value_parser = percentage, conflicts_with = "max_p99")]
+    max_error_rate: f64,
+    #[command(flatten)]
+    output: OutputArgs,
+    #[command(flatten)]
+    servers: KubernetesServerArgs,
+    #[command(flatten)]
+    storage: StorageArgs,
+    #[command(flatten)]
+    client: ClientArgs,
+}
+
+/// Which servers to measure.
+#[derive(Debug, Args)]
+#[command(next_help_heading = "Servers")]
+struct KubernetesServerArgs {
+    /// Server name in the report [default: its address]
+    #[arg(long, value_name = "NAME")]
+    name: Option<String>,
+    /// Also measure this server, afterwards; may be repeated
+    #[arg(long, value_name = "ENDPOINT[+ENDPOINT...][,NAME]")]
+    compare: Vec<String>,
+    /// Report writes, memory and CPU time of a local server process
+    ///
+    /// NAME is the server's name. May be repeated; processes with the same name are summed.
+    #[arg(long, value_name = "NAME=PID")]
+    pid: Vec<String>,
+    /// Report resource use of another local process
+    ///
+    /// For example, a database behind the servers. May be repeated.
+    #[arg(long, value_name = "NAME=PID")]
+    watch_pid: Vec<String>,
+}
+
+/// Returns the end of the help text.
+pub fn after_help() -> String {
+    let examples = "\
+Examples:
+  kvtool bench kubernetes --nodes 5000 --name kvtool --pid kvtool=4242 --data-dir kvtool=data
+  kvtool bench kubernetes --nodes 5000 --max-p99 100ms --duration 10s --compact-interval 6s \\
+      --name kvtool --compare 127.0.0.1:12379,etcd
+  kvtool bench kubernetes --nodes 100 --compact-interval 0 --cleanup
+
+Fields of -o json and yaml:
+  machine, interrupted, pods_per_node, api_servers, duration_seconds, max_p99_us, servers (server,
+  largest_held, smallest_missed, steps with nodes, stored_nodes, live_bytes, requests_per_second,
+  held, unfinished, compactions, kinds, errors, process, others, and storage as in bench all)";
+    format!("{}\n\n{examples}", mix::help())
+}
+
+/// Measures each server in turn.
+pub async fn run(args: KubernetesArgs) -> Result<()> {
+    let mut sides = args.check()?;
+    ask_password(&mut sides.all)?;
+    let stop = stop_on_signals()?;
+    // The generator and its connections share one thread, which leaves the most CPU time to a
+    // local server.
+    let generator = spawn_blocking(move || {
+        let mut runtime = tokio::runtime::Builder::new_current_thread();
+        let runtime = runtime.enable_all().build()?;
+        LocalSet::new().block_on(&runtime, measure_all(&args, &sides, &stop))
+    });
+    generator.await?
+}
+
+async fn measure_all(args: &KubernetesArgs, sides: &BenchServers, stop: &Arc<Stop>) -> Result<()> {
+    let meters = args.storage.meters(sides)?;
+    // A wrong address should not show only after the earlier servers have been measured.
+    for meter in &meters {
+        meter.connect().await?;
+    }
+    let mut report = KubernetesReport::new(args);
+    let mut outcome = Ok(());
+    for meter in meters.iter().take_while(|_| !stop.is_set()) {
+        let mut server = ServerReport {
+            server: meter.side.name.clone(),
+            search: Default::default(),
+            steps: Vec::new(),
+        };
+        outcome = outcome.and(measure(args, meter, &mut server, stop).await);
+        if args.cleanup {
+            let deleted = clean_up(args, meter).await;
+            outcome = outcome.and(deleted.context("cannot delete the benchmark's keys"));
+        }
+        if !server.steps.is_empty() {
+            report.servers.push(server);
+        }
+    }
+    report.interrupted = stop.is_set();
+    if !report.servers.is_empty() {
+        args.output.print(&report, KubernetesReport::text)?;
+    }
+    outcome.and(check_interrupted(stop))
+}
+
+/// Runs one step or a search on one server.
+async fn measure(
+    args: &KubernetesArgs,
+    meter: &Meter<'_>,
+    report: &mut ServerReport,
+    stop: &Arc<Stop>,
+) -> Result<()> {
+    let objects = Rc::new(Objects::new(args.prefix()));
+    let (mut next, mut idle) = (Some(args.nodes), None);
+    while let Some(nodes) = next.take() {
+        let size = Size {
+            nodes,
+            pods_per_node: args.pods_per_node,
+        };
+        let before = match idle.filter(|_| nodes <= objects.nodes()) {
+            Some(reading) => reading,
+            None => {
+                objects.grow(&meter.connect().await?, size, stop).await?;
+                meter.read(stop).await?
+            }
+        };
+        check_interrupted(stop)?;
+        let outcome = load::run(args, &meter.side.client, &objects, size, stop).await?;
+        let is_complete = !stop.is_set();
+        let after = meter.read(stop).await?;
+        let readings = (&before, &after);
+        let mut step = StepReport::new(&report.server, size, objects.nodes(), &outcome, readings);
+        let mut checked = Ok(());
+        match args.max_p99 {
+            _ if !is_complete => {}
+            None => checked = step.check(args.max_error_rate),
+            Some(limit) => {
+                let held = step.holds(limit);
+                let verdict = if held { "held" } else { "missed" };
+                progress::note(format!(
+                    "{} {verdict} the limit with {nodes} nodes",
+                    report.server
+                ));
+                step.held = Some(held);
+                next = report
+                    .search
+                    .next(nodes, held, args.precision, args.max_nodes);
+            }
+        }
+        report.steps.push(step);
+        checked?;
+        idle = Some(after);
+    }
+    Ok(())
+}
+
+async fn clean_up(args: &KubernetesArgs, meter: &Meter<'_>) -> Result<()> {
+    let (client, range) = (
+        meter.connect().await?,
+        KeyRange::prefix(args.prefix().as_bytes()),
+    );
+    let mut kv = client.kv.clone();
+    let deleting = kv.delete_range(DeleteRangeRequest {
+        key: range.start,
+        range_end: range.end,
+        prev_kv: false,
+    });
+    progress::waiting("deleting the keys".to_owned(), &client, deleting).await?;
+    Ok(())
+}
+
+impl KubernetesArgs {
+    fn prefix(&self) -> String {
+        format!("{}kubernetes/", self.prefix)
+    }
+
+    /// Validates the flags and returns the servers.
+    fn check(&self) -> Result<BenchServers, UsageError> {
+        bounded("--max-nodes", self.max_nodes, NODES_MAX)?;
+        bounded("--nodes", self.nodes, self.max_nodes)?;
+        bounded("--pods-per-node", self.pods_per_node, PODS_PER_NODE_MAX)?;
+        bounded("--api-servers", self.api_servers, API_SERVERS_MAX)?;
+        bounded("--precision", self.precision, 100)?;
+        for (flag, is_zero) in [
+            ("--duration", self.duration.is_zero()),
+            ("--event-ttl", self.event_ttl == 0),
+            ("--max-p99", self.max_p99 == Some(Duration::ZERO)),
+        ] {
+            if is_zero {
+                return Err(UsageError::new(format!("{flag} must be more than 0")));
+            }
+        }
+        let servers = &self.servers;
+        let sides = ServerArgs {
+            watch_pid: servers.watch_pid.clone(),
+            ..ServerArgs::single_round(&servers.name, &servers.compare, &servers.pid)
+        };
+        let sides = BenchServers::new(&sides, &self.client)?;
+        match sides.all.iter().find(|side| side.target.is_some()) {
+            None => Ok(sides),
+            Some(side) => Err(UsageError::new(format!(
+                "{} is a built-in baseline: bench kubernetes needs the address of a server",
+                side.name
+            ))),
+        }
+    }
+}

@@ -1,0 +1,211 @@
+//! The results of `bench kubernetes`, as structured data and as text.
+
+use super::KubernetesArgs;
+use super::load::{Outcome, WATCH};
+use super::mix::{MIX, Size, Verb};
+use super::search::Search;
+use crate::bench::machine::Machine;
+use crate::bench::report::{ErrorCount, Kind, Other, Process, latency_table, time};
+use crate::bench::storage::{Reading, Storage};
+use crate::output::{bytes, or_dash, round, table};
+use anyhow::{Result, ensure};
+use serde::Serialize;
+use std::time::Duration;
+
+/// A list may take this many times the limit, as in the Kubernetes API latency objectives.
+const LIST_FACTOR: f64 = 5.0;
+
+/// The results of all servers.
+#[derive(Debug, Serialize)]
+pub struct KubernetesReport {
+    machine: Machine,
+    /// Whether a signal ended the run early.
+    pub interrupted: bool,
+    pods_per_node: u64,
+    api_servers: u64,
+    duration_seconds: f64,
+    max_p99_us: Option<f64>,
+    /// The servers that completed at least one step.
+    pub servers: Vec<ServerReport>,
+}
+
+/// The results of one server.
+#[derive(Debug, Serialize)]
+pub struct ServerReport {
+    /// Name of the server.
+    pub server: String,
+    /// The result of the search, if there was one.
+    #[serde(flatten)]
+    pub search: Search,
+    /// The steps in execution order.
+    pub steps: Vec<StepReport>,
+}
+
+/// The results for one cluster size.
+#[derive(Debug, Serialize)]
+pub struct StepReport {
+    nodes: u64,
+    /// The nodes on the server, which exceed `nodes` after a larger step.
+    stored_nodes: u64,
+    live_bytes: u64,
+    requests_per_second: f64,
+    /// Whether the step held `--max-p99`, if that was given.
+    pub held: Option<bool>,
+    unfinished: u64,
+    compactions: u64,
+    kinds: Vec<Kind>,
+    errors: Vec<ErrorCount>,
+    storage: Storage,
+    process: Option<Process>,
+    others: Vec<Other>,
+}
+
+impl KubernetesReport {
+    /// Creates a report without servers.
+    pub fn new(args: &KubernetesArgs) -> Self {
+        Self {
+            machine: Machine::current(),
+            interrupted: false,
+            pods_per_node: args.pods_per_node,
+            api_servers: args.api_servers,
+            duration_seconds: args.duration.as_secs_f64(),
+            max_p99_us: args.max_p99.map(microseconds),
+            servers: Vec::new(),
+        }
+    }
+
+    /// Formats the report as human-readable text.
+    pub fn text(&self) -> String {
+        let texts = self.servers.iter().map(|server| match self.max_p99_us {
+            Some(limit) => server.search_text(limit),
+            None => server.steps.iter().map(StepReport::text).collect(),
+        });
+        texts.collect::<Vec<_>>().join("\n")
+    }
+}
+
+impl ServerReport {
+    /// Formats the 99th percentiles of every step, and the details of the largest that held.
+    fn search_text(&self, limit_us: f64) -> String {
+        let names: Vec<_> = kind_names().map(str::to_uppercase).collect();
+        let mut columns = vec!["NODES", "HELD", "ERRORS", "UNFINISHED"];
+        columns.extend(names.iter().map(String::as_str));
+        let mut steps = table(&columns, &columns);
+        for step in &self.steps {
+            let held = step.held.map(|held| if held { "yes" } else { "no" });
+            let cells = [
+                step.nodes.to_string(),
+                or_dash(held.map(str::to_owned)),
+                step.error_count().to_string(),
+                step.unfinished.to_string(),
+            ];
+            let p99s = step.kinds.iter();
+            let p99s = p99s.map(|kind| (kind.operations > 0).then(|| time(kind.latency.p99_us)));
+            steps.add_row(cells.into_iter().chain(p99s.map(or_dash)));
+        }
+        let nodes =
+            |nodes: Option<u64>| nodes.map_or("none".to_owned(), |it| format!("{it} nodes"));
+        let best = self.steps.iter().rfind(|step| step.held == Some(true));
+        format!(
+            "p99 on {}, with a limit of {}: largest size held: {}, smallest missed: {}\n\n{}\n\n{}",
+            self.server,
+            time(limit_us),
+            nodes(self.search.largest_held),
+            nodes(self.search.smallest_missed),
+            steps.draw(),
+            best.or(self.steps.last())
+                .map(StepReport::text)
+                .unwrap_or_default(),
+        )
+    }
+}
+
+impl StepReport {
+    /// Summarizes a step that ran between two readings.
+    pub fn new(
+        server: &str,
+        size: Size,
+        stored_nodes: u64,
+        outcome: &Outcome,
+        (before, after): (&Reading, &Reading),
+    ) -> Self {
+        let record = &outcome.record;
+        let kind = |(index, name)| Kind::of(name, record.kind(index), outcome.seconds);
+        let usage = before.server.zip(after.server);
+        Self {
+            nodes: size.nodes,
+            stored_nodes,
+            live_bytes: size.live_bytes(),
+            requests_per_second: round(size.total_rate(), 1),
+            held: None,
+            unfinished: record.unfinished(),
+            compactions: outcome.compactions,
+            kinds: kind_names().enumerate().map(kind).collect(),
+            errors: ErrorCount::all(record),
+            storage: after.since(before, server, outcome.value_bytes),
+            process: usage.map(|(before, after)| Process::of(before, after)),
+            others: after.others_since(before).iter().map(Other::of).collect(),
+        }
+    }
+
+    /// Returns whether everything succeeded and the 99th percentile of each kind is within `limit`.
+    pub fn holds(&self, limit: Duration) -> bool {
+        let is_fast = |(index, kind): (usize, &Kind)| {
+            let is_list = index != WATCH && MIX[index].verb == Verb::List;
+            kind.latency.p99_us <= microseconds(limit) * if is_list { LIST_FACTOR } else { 1.0 }
+        };
+        self.errors.is_empty() && self.unfinished == 0 && self.kinds.iter().enumerate().all(is_fast)
+    }
+
+    /// Fails if more than `max_error_rate` percent of the operations failed or never finished.
+    pub fn check(&self, max_error_rate: f64) -> Result<()> {
+        let failed = self.error_count() + self.unfinished;
+        let all = failed + self.kinds.iter().map(|kind| kind.operations).sum::<u64>();
+        let error = self.errors.iter().max_by_key(|error| error.count);
+        ensure!(
+            100.0 * failed as f64 <= max_error_rate * all as f64,
+            "{failed} of {all} operations failed or did not finish on {}, which exceeds \
+             --max-error-rate {max_error_rate}: {}",
+            self.storage.server,
+            error.map_or("--nodes is too high for the server", |error| &error.text)
+        );
+        Ok(())
+    }
+
+    fn error_count(&self) -> u64 {
+        self.errors.iter().map(|error| error.count).sum()
+    }
+
+    fn text(&self) -> String {
+        let mut text = format!(
+            "{} nodes on {}: {:.0} requests per second on {} of values, {} compactions, {} errors, \
+             {} unfinished\n\n{}\n\n",
+            self.nodes,
+            self.storage.server,
+            self.requests_per_second,
+            bytes(self.live_bytes),
+            self.compactions,
+            self.error_count(),
+            self.unfinished,
+            latency_table(self.kinds.iter().filter(|kind| kind.operations > 0)),
+        );
+        let storage = Storage::COLUMNS.iter().zip(self.storage.cells());
+        text.extend(storage.map(|(title, cell)| format!("{title}: {cell}\n")));
+        text.extend(self.process.map(|process| process.text("server") + "\n"));
+        text.extend(
+            self.others
+                .iter()
+                .map(|it| it.process.text(&it.name) + "\n"),
+        );
+        text.extend(self.errors.iter().map(|error| error.text() + "\n"));
+        text
+    }
+}
+
+fn kind_names() -> impl Iterator<Item = &'static str> {
+    MIX.iter().map(|kind| kind.name).chain(["watch"])
+}
+
+fn microseconds(time: Duration) -> f64 {
+    time.as_nanos() as f64 / 1000.0
+}

@@ -1,0 +1,180 @@
+//! The rows with many large values. They share one key space, which is filled once in random order.
+
+use super::super::prefill;
+use super::rows::{Row, Setup};
+use super::{AllArgs, RowResult};
+use crate::bench::compactor::compact_during;
+use crate::bench::compare::{Comparison, alternate};
+use crate::bench::keys::Keys;
+use crate::bench::plan::{Limit, Plan, Workload};
+use crate::bench::record::Record;
+use crate::bench::report::Report;
+use crate::bench::runner::{Measured, Prepared};
+use crate::bench::stop::Stop;
+use crate::bench::storage::{Meter, Reading, Storage};
+use crate::bench::target::BenchServers;
+use anyhow::{Context, Result};
+use std::sync::Arc;
+use std::time::Duration;
+
+/// The inputs of the large rows.
+pub struct LargeRows<'a> {
+    /// The flags of the suite.
+    pub args: &'a AllArgs,
+    /// The settings of the comparison.
+    pub sides: &'a BenchServers,
+    /// The meters of the servers, without the built-in baselines.
+    pub meters: &'a [Meter<'a>],
+    /// The selected rows. The fills come first, by ascending size.
+    pub rows: &'a [(Row, Arc<Plan>)],
+    /// Ends the run early.
+    pub stop: &'a Arc<Stop>,
+}
+
+/// The runs of one row.
+#[derive(Default)]
+struct Runs {
+    reports: Vec<Report>,
+    storage: Vec<Storage>,
+}
+
+impl<'a> LargeRows<'a> {
+    /// Runs the rows and adds them to `results`, even if a later one fails.
+    pub async fn run(&self, results: &mut Vec<RowResult<'a>>) -> Result<()> {
+        let mut runs: Vec<_> = self.rows.iter().map(|_| Runs::default()).collect();
+        let mut servers = Vec::new();
+        let mut outcome = self.measure(&mut servers, &mut runs).await;
+        for server in servers {
+            outcome = outcome.and(server.close().await);
+        }
+        for ((row, _), runs) in self.rows.iter().zip(runs) {
+            if !runs.reports.is_empty() {
+                let names = self.meters.iter().map(|meter| meter.side.name.as_str());
+                results.push((row, Comparison::of(names, runs.reports), runs.storage));
+            }
+        }
+        outcome
+    }
+
+    async fn measure(&self, servers: &mut Vec<Prepared>, runs: &mut [Runs]) -> Result<()> {
+        let Some((_, largest)) = self.rows.iter().max_by_key(|(row, _)| row.keys) else {
+            return Ok(());
+        };
+        let all = largest.filling(largest.data.keys.clone());
+        for meter in self.meters {
+            servers.push(Prepared::new(&all, self.sides, meter.side, self.stop).await?);
+        }
+        for (meter, server) in self.meters.iter().zip(&*servers) {
+            self.fill(meter, server, &all, runs).await?;
+        }
+        for ((row, plan), runs) in self.rows.iter().zip(runs) {
+            match row.setup {
+                _ if self.stop.is_set() => break,
+                Setup::Fill => {}
+                Setup::Compact => self.update(plan, servers, runs).await?,
+                _ => self.read(plan, servers, runs).await?,
+            }
+        }
+        Ok(())
+    }
+
+    /// Writes all keys. Each fill row continues the one before it and includes its time and costs.
+    async fn fill(
+        &self,
+        meter: &Meter<'_>,
+        server: &Prepared,
+        all: &Plan,
+        runs: &mut [Runs],
+    ) -> Result<()> {
+        let keys = &all.data.keys;
+        let order = keys.shuffled(all.data.seed);
+        let before = meter.read(self.stop).await?;
+        let (mut filled, mut earlier) = (0, None::<Record>);
+        for ((row, plan), runs) in self.rows.iter().zip(runs) {
+            if row.setup != Setup::Fill || self.stop.is_set() {
+                break;
+            }
+            let part = Arc::new(plan.filling(Arc::new(order.slice(filled..row.keys))));
+            let mut measured = server.run(&part, &meter.side.name, self.stop).await?;
+            if let Some(earlier) = earlier {
+                measured.record.prepend(earlier);
+            }
+            (filled, earlier) = (row.keys, Some(measured.record.clone()));
+            self.add(meter, plan, measured, &before, runs).await?;
+        }
+        if filled == keys.count() || self.stop.is_set() {
+            return Ok(());
+        }
+        // The remaining keys are not measured, so those of an earlier run can be used.
+        let client = meter.connect().await?;
+        if prefill::check(&client, &all.data).await.is_err() {
+            let rest = all.filling(Arc::new(order.slice(filled..keys.count())));
+            prefill::write(&client, &rest.data, keys.count() - filled, self.stop).await?;
+        }
+        Ok(())
+    }
+
+    /// Runs a read workload on the servers in alternation.
+    async fn read(&self, plan: &Arc<Plan>, servers: &[Prepared], runs: &mut Runs) -> Result<()> {
+        let mut readings = Vec::new();
+        for meter in self.meters {
+            readings.push(meter.read(self.stop).await?);
+        }
+        let servers = self.meters.iter().map(|meter| meter.side).zip(servers);
+        let reports = &mut runs.reports;
+        alternate(plan, servers.collect(), self.sides, self.stop, reports).await?;
+        for (meter, before) in self.meters.iter().zip(&readings) {
+            let after = meter.read(self.stop).await?;
+            runs.storage.push(after.since(before, &meter.side.name, 0));
+        }
+        Ok(())
+    }
+
+    /// Runs a write workload once on each server, while that server is compacted.
+    async fn update(&self, plan: &Arc<Plan>, servers: &[Prepared], runs: &mut Runs) -> Result<()> {
+        for (meter, server) in self.meters.iter().zip(servers) {
+            if self.stop.is_set() {
+                break;
+            }
+            let (name, interval) = (&meter.side.name, self.args.compact_interval);
+            let before = meter.read(self.stop).await?;
+            let (client, key) = (meter.connect().await?, plan.data.keys.prefix());
+            let running = server.run(plan, name, self.stop);
+            let (measured, compacted) = compact_during(client, key, interval, running).await;
+            self.add(meter, plan, measured?, &before, runs).await?;
+            compacted.with_context(|| format!("cannot compact {name}"))?;
+        }
+        Ok(())
+    }
+
+    /// Adds a run of puts, whose costs include the background work that follows it.
+    async fn add(
+        &self,
+        meter: &Meter<'_>,
+        plan: &Plan,
+        mut measured: Measured,
+        before: &Reading,
+        runs: &mut Runs,
+    ) -> Result<()> {
+        let (name, interrupted) = (&meter.side.name, self.stop.is_set());
+        let after = meter.read(self.stop).await?;
+        measured.usage = before.server.zip(after.server);
+        measured.others = after.others_since(before);
+        let report = Report::new(name, plan, &measured, interrupted);
+        let value_bytes = report.operations * plan.data.values.value_bytes() as u64;
+        runs.storage.push(after.since(before, name, value_bytes));
+        runs.reports.push(report);
+        Ok(())
+    }
+}
+
+impl Plan {
+    /// Returns a plan that puts each of `keys` once, in their order.
+    fn filling(&self, keys: Arc<Keys>) -> Self {
+        let mut plan = self.clone();
+        plan.workload = Workload::Put;
+        (plan.load.limit, plan.load.warmup) = (Limit::Total(keys.count()), Duration::ZERO);
+        (plan.data.keys, plan.data.sequential) = (keys, true);
+        plan
+    }
+}
