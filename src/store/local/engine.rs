@@ -363,11 +363,14 @@ impl Engine {
         self.dir.remove_replaced()
     }
 
-    /// Returns the directory's size plus unflushed data as allocated, and the tables and memtables
-    /// as live.
+    /// Returns the directory's size plus unflushed data as allocated, and as live the tree without
+    /// the blobs that are known to be dead. A defragmentation may leave a few files of those.
     pub(super) fn usage(&self) -> Result<Usage, StoreError> {
         let allocated_bytes = self.dir.allocated_bytes()? + self.tree.unwritten_bytes();
-        let live_bytes = self.tree.bytes();
+        let live_bytes = self
+            .tree
+            .bytes()
+            .saturating_sub(self.tree.dead_blob_bytes());
         Ok(Usage {
             allocated_bytes,
             live_bytes: live_bytes.min(allocated_bytes),

@@ -284,6 +284,11 @@ impl Tree {
         self.trees().sum(AbstractTree::disk_space) + self.memtable_bytes()
     }
 
+    /// Returns the size of the blobs that compactions have found to be dead.
+    pub(super) fn dead_blob_bytes(&self) -> u64 {
+        self.trees().sum(AbstractTree::stale_blob_bytes)
+    }
+
     /// Returns the bytes that a major compaction would write, including the current memtables.
     pub(super) fn major_compaction_bytes(&self) -> u64 {
         self.trees().sum(major_compaction_bytes) + self.memtable_bytes()
