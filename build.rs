@@ -1,5 +1,6 @@
 //! Compiles the protobuf definitions in `proto/` without `protoc`, lists their methods, and saves
-//! their descriptors for the JSON gateway.
+//! their descriptors for the JSON gateway. It also detects how FoundationDB's client library is
+//! loaded.
 
 use protox::prost::Message;
 use std::path::PathBuf;
@@ -16,6 +17,11 @@ const SECRET: [&str; 5] = [
 
 fn main() -> Result<(), Box<dyn std::error::Error>> {
     println!("cargo:rerun-if-changed=proto");
+    // The `foundationdb-sys` in this repository sets this variable, and the published one does not.
+    println!("cargo::rustc-check-cfg=cfg(fdb_loaded_at_run_time)");
+    if env::var_os("DEP_FDB_C_LOADED_AT_RUN_TIME").is_some() {
+        println!("cargo::rustc-cfg=fdb_loaded_at_run_time");
+    }
     let contracts = [
         "proto/kv.proto",
         "proto/rpc.proto",

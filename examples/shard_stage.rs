@@ -15,6 +15,10 @@ use std::process::ExitCode;
 use tokio::fs::OpenOptions;
 use tokio::io::AsyncWriteExt;
 
+/// The allocator of the `kvtool` binary. The library leaves this choice to the program.
+#[global_allocator]
+static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
+
 /// The stage, which is deserialized from its settings in the pipeline file.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]

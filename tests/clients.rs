@@ -174,8 +174,12 @@ fn the_etcd_client_crate() {
         return;
     }
     let target = target();
-    build(cargo("build").arg("--target-dir").arg(&target));
-    let program = target.join("debug/kvtool-client-session");
+    build(
+        cargo("build")
+            .args(["--examples", "--target-dir"])
+            .arg(&target),
+    );
+    let program = target.join("debug/examples/kvtool-client-session");
     run_session(&mut Command::new(program), name);
 }
 

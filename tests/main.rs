@@ -15,6 +15,7 @@ mod denied;
 mod differential;
 mod downgrade;
 mod dropin;
+mod embedded;
 mod etcdctl;
 mod faults;
 mod fdb_tls;

@@ -3,7 +3,7 @@
 //! Runs only on request, preferably in a release build:
 //!
 //! ```text
-//! KVTOOL_TEST_LONG=1 cargo test --release million:: -- --nocapture
+//! KVTOOL_TEST_LONG=1 cargo test --profile dist million:: -- --nocapture
 //! ```
 //!
 //! `KVTOOL_TEST_KEYS` sets the number of keys. The test prints times and memory use, next to those

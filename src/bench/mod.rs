@@ -20,6 +20,7 @@ mod args;
 mod cleanup;
 mod compactor;
 mod compare;
+#[cfg_attr(not(feature = "foundationdb"), path = "fdb_baseline_disabled.rs")]
 mod fdb_baseline;
 mod h2_client;
 mod keys;

@@ -1,5 +1,7 @@
-//! `kvtool bench` as a standalone binary.
+//! Runs `kvtool bench`.
+
+mod launcher;
 
 fn main() -> std::process::ExitCode {
-    kvtool::cli::main_for("kvtool-bench")
+    launcher::main()
 }

@@ -1,5 +1,7 @@
-//! `kvtool compact` as a standalone binary.
+//! Runs `kvtool compact`.
+
+mod launcher;
 
 fn main() -> std::process::ExitCode {
-    kvtool::cli::main_for("kvtool-compact")
+    launcher::main()
 }

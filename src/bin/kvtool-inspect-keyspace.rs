@@ -1,5 +1,7 @@
-//! `kvtool inspect-keyspace` as a standalone binary.
+//! Runs `kvtool inspect-keyspace`.
+
+mod launcher;
 
 fn main() -> std::process::ExitCode {
-    kvtool::cli::main_for("kvtool-inspect-keyspace")
+    launcher::main()
 }

@@ -1,5 +1,7 @@
-//! `kvtool migrate` as a standalone binary.
+//! Runs `kvtool migrate`.
+
+mod launcher;
 
 fn main() -> std::process::ExitCode {
-    kvtool::cli::main_for("kvtool-migrate")
+    launcher::main()
 }

@@ -1,5 +1,7 @@
-//! `kvtool serve` as a standalone binary.
+//! Runs `kvtool serve`.
+
+mod launcher;
 
 fn main() -> std::process::ExitCode {
-    kvtool::cli::main_for("kvtool-serve")
+    launcher::main()
 }

@@ -33,10 +33,14 @@ use tokio::signal::unix::Signal;
 #[doc(hidden)]
 pub use compat::in_cli::*;
 
-/// The allocator of all binaries. With the system allocator, writes from many clients take a
-/// quarter more CPU time (ADR 8).
-#[global_allocator]
-static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
+/// The program names that select a subcommand.
+const STANDALONE: [&str; 5] = [
+    "kvtool-bench",
+    "kvtool-compact",
+    "kvtool-inspect-keyspace",
+    "kvtool-migrate",
+    "kvtool-serve",
+];
 
 /// How long an interrupted subcommand may take to exit before the process is terminated.
 const INTERRUPTED_GRACE: Duration = Duration::from_secs(1);
@@ -74,14 +78,18 @@ enum CliCommand {
 }
 
 /// Runs the command line and returns the exit code. When the program is named `etcd`, it accepts
-/// etcd's command line instead.
+/// etcd's command line instead, and under a name such as `kvtool-serve` it runs [`main_for`].
 pub fn main() -> ExitCode {
     let mut args = std::env::args_os();
     let program = args.next().unwrap_or_default();
-    if Path::new(&program).file_name() == Some(OsStr::new(etcd_compat::NAME)) {
+    let name = Path::new(&program).file_name().and_then(OsStr::to_str);
+    if name == Some(etcd_compat::NAME) {
         return etcd_compat::main(args.map(|arg| arg.to_string_lossy().into_owned()));
     }
-    execute(std::env::args_os())
+    match STANDALONE.into_iter().find(|known| name == Some(known)) {
+        Some(program) => main_for(program),
+        None => execute(std::env::args_os()),
+    }
 }
 
 /// Returns the complete command tree.
@@ -144,7 +152,7 @@ pub fn main_for(program: &'static str) -> ExitCode {
 
 /// Creates the tokio runtime.
 fn runtime() -> Result<Runtime> {
-    // The allocator requests huge pages, which took 19 of an idle server's 34 MiB and made no
+    // mimalloc requests huge pages, which took 19 of an idle server's 34 MiB and made no
     // benchmark measurably faster (ADR 8). The error from a kernel without huge pages is harmless.
     let _ = rustix::thread::disable_transparent_huge_pages(true);
     Runtime::new().context("cannot start the runtime")

@@ -1,6 +1,7 @@
 //! Server startup and shutdown: opens the store, binds the listeners and serves clients.
 //!
 //! - `settings`: merges and validates flags, environment variables and the config file.
+//! - `embedded`: runs a server inside another program.
 //! - `member`: starts a Raft member by bootstrapping, joining or restarting.
 //! - `memory_group`: starts a member of a Raft group in memory.
 //! - `out_of_service`: refuses all requests on a member whose history has forked.
@@ -14,6 +15,7 @@
 //! - `file_limit`: raises the limit on open files and derives the connection limit from it.
 
 pub(crate) mod discovery;
+mod embedded;
 pub(crate) mod file_limit;
 mod library_log;
 pub(crate) mod logging;
@@ -27,6 +29,7 @@ pub(crate) mod systemd;
 pub(crate) mod takeover;
 
 use crate::error::UsageError;
+pub use embedded::{EmbeddedError, EmbeddedServer};
 use file_limit::raise_connection_limit;
 use signals::Signals;
 use systemd::{extend_start, notify_init};
@@ -49,6 +52,8 @@ use crate::store::memory::Memory;
 use crate::store::{Store, StoreError, fdb};
 use anyhow::{Context, Result, anyhow};
 use discovery::Registry;
+use futures_util::FutureExt;
+use futures_util::future::BoxFuture;
 use settings::shard::NodeSettings;
 use settings::{Backend, HostUrl, Settings, Tenants};
 use std::pin::{Pin, pin};
@@ -73,23 +78,29 @@ pub(crate) async fn serve_with(
 ) -> Result<()> {
     abort_on_panic();
     let signals = Signals::listen()?;
+    let ready = |_: &[Listener]| notify_init("READY=1");
+    let outcome = serve_until(settings, registry, node, &ready, signals.first().boxed()).await;
+    fdb::shut_down();
+    outcome
+}
+
+/// A function that is called with the client listeners when the server is ready.
+type OnReady<'a> = &'a (dyn Fn(&[Listener]) + Sync);
+
+/// Serves until `signal` completes or the store fails.
+async fn serve_until(
+    settings: &Settings,
+    registry: Option<&Registry>,
+    node: Option<NodeSettings>,
+    ready: OnReady<'_>,
+    signal: BoxFuture<'_, ()>,
+) -> Result<()> {
     if let Some(path) = settings.home.directory() {
         takeover::check_beside(path)?;
     }
     // Bind first, so that configuration errors surface before the data is touched.
     let ports = bind(settings, node).await?;
-    let outcome = open_and_serve(settings, registry, ports, signals).await;
-    fdb::shut_down();
-    outcome
-}
-
-async fn open_and_serve(
-    settings: &Settings,
-    registry: Option<&Registry>,
-    ports: Listeners,
-    signals: Signals,
-) -> Result<()> {
-    let mut signal = pin!(futures_util::FutureExt::fuse(signals.first()));
+    let mut signal = pin!(signal.fuse());
     let mut stop = signal.as_mut();
     let name = &settings.options.name;
     let mut others = None;
@@ -152,6 +163,7 @@ async fn open_and_serve(
         store: store.clone(),
         peer_port,
         others,
+        ready,
     };
     let outcome = serving.run(options, ports.served, ports.node, stop).await;
     let closed = store.close().await.map_err(Error::from);
@@ -175,6 +187,7 @@ struct Serving<'a> {
     store: Store,
     peer_port: Option<PeerPort>,
     others: Option<Arc<PeerHashClient>>,
+    ready: OnReady<'a>,
 }
 
 impl Serving<'_> {
@@ -225,7 +238,7 @@ impl Serving<'_> {
             }
         }
         let node = node.map(|it| it.start(&instance, &options.advertised.client_urls, &limits));
-        notify_init("READY=1");
+        (self.ready)(&ports.clients);
         let mut failure = None;
         let shutdown = async {
             tokio::select! {

@@ -19,6 +19,7 @@ mod batch;
 mod compat;
 mod directory;
 pub mod disk;
+#[cfg_attr(not(feature = "foundationdb"), path = "fdb/disabled.rs")]
 pub mod fdb;
 pub mod local;
 pub mod memory;

@@ -99,6 +99,25 @@ async fn subcommands_have_standalone_binaries() {
     );
 }
 
+#[test]
+fn a_standalone_binary_finds_kvtool_on_the_path_or_says_that_it_is_missing() {
+    let built = Path::new(env!("CARGO_BIN_EXE_kvtool")).parent().unwrap();
+    let directory = TempDir::new_in(env!("CARGO_TARGET_TMPDIR")).unwrap();
+    let alone = directory.path().join("renamed");
+    fs::hard_link(env!("CARGO_BIN_EXE_kvtool-serve"), &alone).unwrap();
+    // The binary must not mistake itself for kvtool.
+    std::os::unix::fs::symlink(&alone, directory.path().join("kvtool")).unwrap();
+    let with_path = |path: &Path| {
+        let mut command = Command::new(&alone);
+        command.arg("--version").env("PATH", path);
+        command
+    };
+    assert!(succeeded(with_path(built)).starts_with("kvtool-serve "));
+    let (code, _, error) = failed(with_path(directory.path()));
+    assert_eq!(code, 1);
+    assert!(error.contains("kvtool is neither next to"), "{error}");
+}
+
 #[tokio::test(flavor = "multi_thread")]
 async fn empty_environment_variable_counts_as_unset() {
     let keyspace = Keyspace::new(&Program::Kvtool).await;

@@ -1,5 +1,6 @@
 //! The FoundationDB store, which lets any number of servers share one cluster.
 //!
+//! - `options`: connection options and size limits.
 //! - `network`: loads the client library at run time and runs its network thread.
 //! - `errors`: maps FoundationDB errors to store errors.
 //! - `view`: snapshots, which are read-only transactions and expire after five seconds.
@@ -10,6 +11,7 @@
 //! - `watches`: change notifications based on FoundationDB watches.
 //! - `election`: leader election through a heartbeat record.
 //! - `instances`: maps each instance to the directory `("kvtool", NAME)` in the directory layer.
+//! - `disabled`: replaces this module in a build without the feature `foundationdb`.
 
 #[cfg(test)]
 pub(crate) mod call_counter;
@@ -22,6 +24,7 @@ mod errors;
 mod guard_cache;
 mod instances;
 mod network;
+mod options;
 mod packs;
 #[cfg(test)]
 #[path = "../../../tests/support/port.rs"]
@@ -43,9 +46,10 @@ use foundationdb::options::{ConflictRangeType, DatabaseOption, TransactionOption
 use foundationdb::{Database, FdbError, Transaction};
 use futures_util::future::BoxFuture;
 use guard_cache::{GuardCache, Prefixes};
+pub(super) use options::LIMITS;
+pub use options::{Options, Tls};
 use parking_lot::Mutex;
 use std::io::Write;
-use std::path::PathBuf;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
@@ -58,14 +62,6 @@ use watches::Watches;
 #[doc(hidden)]
 pub use crate::store::compat::in_fdb::*;
 
-/// FoundationDB limits keys to 10,000 bytes, values to 100,000 and transactions to 10,000,000. The
-/// transaction limit counts keys several times, because it includes conflict ranges.
-pub(super) const LIMITS: Limits = Limits {
-    batch_bytes: 8_000_000,
-    key_bytes: 9_999,
-    value_bytes: 100_000,
-};
-
 /// Timeout for the cluster's first response.
 const OPEN_TIMEOUT: Duration = Duration::from_secs(5);
 /// Timeout for a read or a commit. It is longer than a view's lifetime and shorter than the timeout
@@ -77,41 +73,6 @@ const LAG_MAX: Duration = Duration::from_secs(1);
 const COMMIT_ATTEMPTS_MAX: u32 = 20;
 /// Minimum reported usage. An instance always has metadata records, so it is never empty.
 const USAGE_MIN_BYTES: u64 = 4096;
-
-/// Connection options. They have the same meaning as in FoundationDB's own tools.
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct Options {
-    /// The path of the client library. By default the system's dynamic loader searches for it.
-    pub library: Option<PathBuf>,
-    /// The cluster file. By default FoundationDB's default cluster file is used.
-    pub cluster_file: Option<PathBuf>,
-    /// A connection string, `DESCRIPTION:ID@HOST:PORT,...`, in place of a cluster file.
-    pub connection_string: Option<String>,
-    /// TLS settings for the connection to the cluster.
-    pub tls: Tls,
-    /// The directory for the client library's trace files. Tracing is off by default.
-    pub trace_dir: Option<PathBuf>,
-    /// A directory with client libraries of other versions, for cluster upgrades.
-    pub external_client_dir: Option<PathBuf>,
-    /// The transaction tag, for the cluster's quotas.
-    pub tag: Option<String>,
-    /// Whether to run transactions at batch priority. Leader heartbeats are exempt.
-    pub batch_priority: bool,
-}
-
-/// TLS settings for the connection to a cluster. The client library reads the key's password from
-/// `FDB_TLS_PASSWORD`.
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct Tls {
-    /// The certificate of this server.
-    pub certificate_file: Option<PathBuf>,
-    /// The private key of the certificate.
-    pub key_file: Option<PathBuf>,
-    /// The CA certificates that sign the cluster's certificates.
-    pub ca_file: Option<PathBuf>,
-    /// FoundationDB's peer verification rule.
-    pub verify_peers: Option<String>,
-}
 
 /// A store in FoundationDB. Clones are cheap and share the same store.
 #[derive(Clone)]

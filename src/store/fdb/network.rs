@@ -5,8 +5,8 @@ use super::Options;
 use crate::store::StoreError;
 use foundationdb::api::{FdbApiBuilder, NetworkStop};
 use foundationdb::options::NetworkOption;
-use foundationdb_sys::LIBRARY_NAME;
 use parking_lot::Mutex;
+use std::path::Path;
 use std::thread::JoinHandle;
 
 /// The API version of the oldest client library that has every call used here. Newer libraries
@@ -59,16 +59,7 @@ pub(super) fn start(options: &Options) -> Result<(), StoreError> {
         return Ok(());
     }
     check_paths(options)?;
-    let library = options.library.as_deref();
-    // SAFETY: the operator specified this file as the FoundationDB client library.
-    unsafe { foundationdb_sys::load(library) }.map_err(|error| {
-        let name = library.map_or(LIBRARY_NAME.into(), |path| path.display().to_string());
-        fatal(format!(
-            "FoundationDB's client library {name} cannot be loaded ({error}): install \
-             FoundationDB's client package, 7.1 or later, or specify the library with \
-             --fdb-client-library"
-        ))
-    })?;
+    load(options.library.as_deref())?;
     let newest = foundationdb::api::get_max_api_version();
     if newest < API_VERSION {
         return Err(fatal(format!(
@@ -106,6 +97,33 @@ pub(super) fn start(options: &Options) -> Result<(), StoreError> {
     });
     stop_at_exit();
     Ok(())
+}
+
+/// Loads the client library, from `library` or from where the system finds it.
+#[cfg(fdb_loaded_at_run_time)]
+fn load(library: Option<&Path>) -> Result<(), StoreError> {
+    use foundationdb_sys::LIBRARY_NAME;
+    // SAFETY: the operator specified this file as the FoundationDB client library.
+    unsafe { foundationdb_sys::load(library) }.map_err(|error| {
+        let name = library.map_or(LIBRARY_NAME.into(), |path| path.display().to_string());
+        fatal(format!(
+            "FoundationDB's client library {name} cannot be loaded ({error}): install \
+             FoundationDB's client package, 7.1 or later, or specify the library with \
+             --fdb-client-library"
+        ))
+    })
+}
+
+/// Rejects a choice of library, because the published `foundationdb-sys` links it at build time.
+#[cfg(not(fdb_loaded_at_run_time))]
+fn load(library: Option<&Path>) -> Result<(), StoreError> {
+    library.map_or(Ok(()), |path| {
+        Err(fatal(format!(
+            "--fdb-client-library {} cannot be used, because this build of kvtool is linked to \
+             libfdb_c.so: remove the flag and put the library's directory in LD_LIBRARY_PATH",
+            path.display()
+        )))
+    })
 }
 
 /// Keeps this thread from preempting the thread that wakes it. That thread usually has more
