@@ -63,16 +63,27 @@ pub async fn run(
     limits: Limits,
     shutdown: impl Future<Output = ()>,
 ) {
-    run_with(ports, tenancy, metrics, limits, None, shutdown).await;
+    run_with(
+        ports,
+        tenancy,
+        metrics,
+        limits,
+        None,
+        SHUTDOWN_GRACE,
+        shutdown,
+    )
+    .await;
 }
 
-/// Like [`run`], but the client and HTTP ports also serve the data plane of a shard node.
+/// Like [`run`], but the client and HTTP ports also serve the data plane of a shard node, and
+/// in-flight requests get `grace` to finish.
 pub(crate) async fn run_with(
     ports: Ports,
     tenancy: impl Tenancy,
     metrics: Metrics,
     limits: Limits,
     shard: Option<&ShardApi>,
+    grace: Duration,
     shutdown: impl Future<Output = ()>,
 ) {
     let (stop, stopping) = Stopping::new();
@@ -163,8 +174,11 @@ pub(crate) async fn run_with(
         () = shutdown => {}
     }
     stop.send_replace(true);
-    if tokio::time::timeout(SHUTDOWN_GRACE, serving).await.is_err() {
-        tracing::warn!(grace = ?SHUTDOWN_GRACE, "shutdown grace period expired; aborting in-flight requests");
+    if tokio::time::timeout(grace, serving).await.is_err() {
+        tracing::warn!(
+            ?grace,
+            "shutdown grace period expired; aborting in-flight requests"
+        );
     }
 }
 

@@ -1,8 +1,8 @@
 //! A server inside another program, such as a test.
 
-use super::serve_until;
 use super::settings::shard::NodeSettings;
 use super::settings::{Layers, RawSettings, Settings};
+use super::{Host, serve_until};
 use crate::api::transport::listener::Listener;
 use crate::client::Client;
 use crate::client::sharded::default_args;
@@ -12,11 +12,15 @@ use futures_util::FutureExt;
 use std::ffi::{OsStr, OsString};
 use std::sync::mpsc;
 use std::thread::{self, JoinHandle};
+use std::time::Duration;
 use tokio::runtime::Runtime;
 use tokio::sync::oneshot;
 
 /// The flags that apply unless the caller gives others.
 const DEFAULT_FLAGS: [&str; 2] = ["--store=memory", "--listen-client-urls=http://127.0.0.1:0"];
+/// How long a stopping server waits for its clients. This is short because a client that runs on
+/// the thread that stops the server cannot close its connection.
+const GRACE: Duration = Duration::from_millis(50);
 /// The usual stack size of a main thread, on which `kvtool serve` runs the same code.
 const STACK_BYTES: usize = 8 << 20;
 
@@ -75,8 +79,12 @@ impl EmbeddedServer {
                 // The receiver waits for this message, so sending cannot fail.
                 let _ = announce.send(listeners.first().map(Listener::url));
             };
+            let host = Host {
+                ready: &ready,
+                grace: GRACE,
+            };
             let signal = stopped.map(drop).boxed();
-            Runtime::new()?.block_on(serve_until(&settings, None, node, &ready, signal))
+            Runtime::new()?.block_on(serve_until(&settings, None, node, host, signal))
         };
         let thread = thread::Builder::new().name("kvtool".into());
         let thread = thread.stack_size(STACK_BYTES).spawn(serve);
@@ -104,7 +112,7 @@ impl EmbeddedServer {
     }
 
     /// Stops the server, and blocks until it has released its ports and its data directory.
-    /// Dropping the server does the same, but discards the error.
+    /// Requests in flight may fail. Dropping the server does the same, but discards the error.
     ///
     /// # Errors
     ///

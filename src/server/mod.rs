@@ -78,21 +78,29 @@ pub(crate) async fn serve_with(
 ) -> Result<()> {
     abort_on_panic();
     let signals = Signals::listen()?;
-    let ready = |_: &[Listener]| notify_init("READY=1");
-    let outcome = serve_until(settings, registry, node, &ready, signals.first().boxed()).await;
+    let host = Host {
+        ready: &|_| notify_init("READY=1"),
+        grace: server::SHUTDOWN_GRACE,
+    };
+    let outcome = serve_until(settings, registry, node, host, signals.first().boxed()).await;
     fdb::shut_down();
     outcome
 }
 
-/// A function that is called with the client listeners when the server is ready.
-type OnReady<'a> = &'a (dyn Fn(&[Listener]) + Sync);
+/// What differs between a server process and an embedded server.
+struct Host<'a> {
+    /// A function that is called with the client listeners when the server is ready.
+    ready: &'a (dyn Fn(&[Listener]) + Sync),
+    /// How long in-flight requests may run after shutdown begins.
+    grace: Duration,
+}
 
 /// Serves until `signal` completes or the store fails.
 async fn serve_until(
     settings: &Settings,
     registry: Option<&Registry>,
     node: Option<NodeSettings>,
-    ready: OnReady<'_>,
+    host: Host<'_>,
     signal: BoxFuture<'_, ()>,
 ) -> Result<()> {
     if let Some(path) = settings.home.directory() {
@@ -163,7 +171,7 @@ async fn serve_until(
         store: store.clone(),
         peer_port,
         others,
-        ready,
+        host,
     };
     let outcome = serving.run(options, ports.served, ports.node, stop).await;
     let closed = store.close().await.map_err(Error::from);
@@ -187,7 +195,7 @@ struct Serving<'a> {
     store: Store,
     peer_port: Option<PeerPort>,
     others: Option<Arc<PeerHashClient>>,
-    ready: OnReady<'a>,
+    host: Host<'a>,
 }
 
 impl Serving<'_> {
@@ -238,7 +246,7 @@ impl Serving<'_> {
             }
         }
         let node = node.map(|it| it.start(&instance, &options.advertised.client_urls, &limits));
-        (self.ready)(&ports.clients);
+        (self.host.ready)(&ports.clients);
         let mut failure = None;
         let shutdown = async {
             tokio::select! {
@@ -256,10 +264,20 @@ impl Serving<'_> {
         let version = settings.version;
         let traffic = self.peer_port.as_ref().map(PeerPort::traffic);
         let metrics = Metrics::new(version, settings.slow_after, traffic.unwrap_or_default());
+        let grace = self.host.grace;
         match settings.tenants {
             None => {
                 let shard = node.as_ref().map(|node| &node.api);
-                server::run_with(ports, instance.clone(), metrics, limits, shard, shutdown).await;
+                server::run_with(
+                    ports,
+                    instance.clone(),
+                    metrics,
+                    limits,
+                    shard,
+                    grace,
+                    shutdown,
+                )
+                .await;
             }
             Some(Tenants {
                 rule,
@@ -281,7 +299,7 @@ impl Serving<'_> {
                     CertificateTenancy::new(rule, store, options, open_max, operators, taking);
                 let (stop, stopped) = oneshot::channel();
                 let closing = tokio::spawn(tenants.clone().close_idle(stopped));
-                server::run(ports, tenants, metrics, limits, shutdown).await;
+                server::run_with(ports, tenants, metrics, limits, None, grace, shutdown).await;
                 drop(stop);
                 closing.await.context("cannot close the tenant instances")?;
             }
