@@ -1,0 +1,41 @@
+# Build from the root of the repository:
+#
+#   docker build -f deploy/Dockerfile -t kvtool .
+#
+# `--target foundationdb` adds FoundationDB's client library, and `--target kubeadm` runs as root.
+
+# The client library must have the same major and minor version as the FoundationDB cluster.
+ARG FDB_VERSION=7.3.63
+
+FROM rust:1.95-bookworm AS build
+WORKDIR /source
+COPY . .
+RUN --mount=type=cache,target=/usr/local/cargo/registry \
+    --mount=type=cache,target=/source/target,sharing=locked \
+    cargo build --locked --profile dist --bin kvtool \
+    && install -D --strip target/dist/kvtool /out/kvtool \
+    && ln -s kvtool /out/etcd
+
+FROM debian:bookworm-slim AS base
+RUN useradd --uid 10001 --user-group --home-dir /var/lib/kvtool --shell /usr/sbin/nologin kvtool \
+    && install -d -o kvtool -g kvtool -m 0700 /var/lib/kvtool
+COPY --from=build /etc/ssl/certs/ca-certificates.crt /etc/ssl/certs/
+COPY --from=build /out/ /usr/local/bin/
+# Kubernetes can verify `runAsNonRoot` only for a numeric user.
+USER 10001:10001
+WORKDIR /var/lib/kvtool
+EXPOSE 2379 2380
+ENTRYPOINT ["kvtool"]
+CMD ["serve", "--data-dir=/var/lib/kvtool", "--listen-client-urls=http://0.0.0.0:2379"]
+
+FROM foundationdb/foundationdb:${FDB_VERSION} AS foundationdb-release
+
+FROM base AS foundationdb
+COPY --from=foundationdb-release /usr/lib/libfdb_c.so /usr/lib/
+
+# kubeadm's manifest names no user, and only root can read its keys and its data directory.
+FROM base AS kubeadm
+USER 0:0
+
+# The last stage is the default target.
+FROM base

@@ -1,0 +1,38 @@
+# Prometheus alerting rules for conditions that etcd's own rules miss or detect later. As with
+# those, the name of the scrape job must contain "etcd". docs/METRICS.md explains each metric.
+groups:
+  - name: kvtool
+    rules:
+      - alert: KvtoolDown
+        expr: up{job=~".*etcd.*"} == 0
+        for: 2m
+        annotations:
+          summary: "Prometheus cannot scrape {{ $labels.instance }}."
+      - alert: KvtoolNoLeader
+        expr: etcd_server_has_leader == 0
+        for: 1m
+        annotations:
+          summary: "{{ $labels.instance }} cannot reach a quorum or FoundationDB."
+      - alert: KvtoolAlarm
+        expr: kvtool_alarm == 1
+        annotations:
+          summary: "{{ $labels.instance }} reports the {{ $labels.alarm }} alarm."
+      - alert: KvtoolDiskFills
+        expr: etcd_server_quota_backend_bytes - etcd_mvcc_db_total_size_in_bytes < 1e9
+        for: 5m
+        annotations:
+          summary: "{{ $labels.instance }} has less than 1 GB of disk space or quota left."
+      - alert: KvtoolDisksFull
+        expr: kvtool_disks_full == 1
+        annotations:
+          summary: "{{ $labels.instance }} rejects writes that add data, because disks are full."
+      - alert: KvtoolSlowCommits
+        expr: histogram_quantile(0.99, rate(kvtool_commit_duration_seconds_bucket[5m])) > 0.5
+        for: 10m
+        annotations:
+          summary: "Over 1% of the commits of {{ $labels.instance }} take more than 500 ms."
+      - alert: KvtoolUnknownOutcomes
+        expr: rate(etcd_server_proposals_failed_total[5m]) > 0
+        for: 10m
+        annotations:
+          summary: "Writes on {{ $labels.instance }} keep ending with an unknown outcome."
