@@ -106,9 +106,9 @@ enum BenchCommand {
     Workload(WorkloadArgs),
     /// Run the standard suite and check its performance goals
     ///
-    /// Use disposable servers: the suite writes gigabytes, and large-steady COMPACTS the history of
-    /// all keys, including those outside --prefix. Start etcd with
-    /// --quota-backend-bytes=17179869184.
+    /// The large rows run only if --only names them. Use disposable servers for them: they write
+    /// gigabytes, and large-steady COMPACTS the history of all keys, including those outside
+    /// --prefix. Start etcd with --quota-backend-bytes=17179869184.
     ///
     /// The large rows put incompressible 4 KiB values, and skip the built-in baselines. They share
     /// one key space, which is filled in random order: large-fill-start measures the first keys of

@@ -37,7 +37,7 @@ const WARM_UP: Duration = Duration::from_secs(1);
 /// Flags of `bench all`.
 #[derive(Debug, Args)]
 pub struct AllArgs {
-    /// Run only these rows ("large" selects all large rows)
+    /// Run only these rows ("large" selects all large rows, which are skipped otherwise)
     #[arg(long, value_name = "ROW,...", value_delimiter = ',')]
     only: Vec<String>,
     /// Duration of each run
@@ -205,9 +205,10 @@ fn plans(args: &AllArgs, sides: &BenchServers) -> Result<Vec<(Row, Arc<Plan>)>, 
         args.steady_keys,
     ));
     let mut rows = chosen(all, &args.only)?;
+    // The large rows exceed etcd's default quota and discard history, so they must be asked for.
+    rows.retain(|row| !(row.is_large() && args.only.is_empty()));
     // The built-in baselines have no storage to measure.
     let is_baseline = sides.all[0].target.is_some();
-    rows.retain(|row| !(row.is_large() && is_baseline && args.only.is_empty()));
     let fills = rows.iter().filter(|row| row.setup == Setup::Fill);
     let problem = if is_baseline && rows.iter().any(Row::is_large) {
         "the large rows need the address of a server instead of --target"
