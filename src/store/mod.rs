@@ -361,6 +361,16 @@ impl Store {
         }
     }
 
+    /// Returns the size to which a writer that has a choice should fill a batch.
+    pub(crate) fn target_batch_bytes(&self) -> usize {
+        match self {
+            // FoundationDB recommends transactions of at most 1 MB, because a larger one delays the
+            // commits of all other clients of the cluster.
+            Store::Fdb(_) => 1_000_000,
+            _ => self.limits().batch_bytes / 2,
+        }
+    }
+
     /// Returns whether no data should be added because the local disk, or the disks of too many
     /// members, are nearly full.
     pub fn is_full(&self) -> bool {

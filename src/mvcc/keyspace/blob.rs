@@ -177,7 +177,7 @@ async fn stage_as(
     let mark = StagedBlob { begun_ms: now_ms }.encode();
     let mut ops = vec![Op::Set(layout.staged(blob.id), mark)];
     let mut bytes = 0;
-    let max_bytes = store.limits().batch_bytes / 2;
+    let max_bytes = store.target_batch_bytes();
     for chunk in chunks(layout, blob, value) {
         if bytes + chunk.size_bytes() > max_bytes {
             let full = std::mem::take(&mut ops);

@@ -193,6 +193,50 @@ async fn put_writes_at_most_two_records_and_its_value_twice() {
     server.instance.close().await;
 }
 
+/// A single request may exceed the recommended size, and is then committed whole.
+#[tokio::test]
+async fn transactions_stay_near_one_megabyte() {
+    const NEAR_BYTES: usize = 1_100_000;
+    let Some(cluster) = Cluster::get("sizes of transactions") else {
+        return;
+    };
+    let options = Options {
+        max_request_bytes: 4 << 20,
+        request_timeout: FOREVER,
+        ..Options::default()
+    };
+    let server = Server::open_with(cluster, "costs-sizes", options).await;
+    let largest = || {
+        let calls = server.fdb.costs().take().into_iter();
+        let sizes = calls.map(|call| match call {
+            Call::Commit(ops) => ops.iter().map(Op::size_bytes).sum(),
+            _ => 0,
+        });
+        sizes.max().unwrap_or(0)
+    };
+    largest();
+    // The second value is staged.
+    for (puts, length) in [(1000, 4096), (1, 3 << 20)] {
+        server.put_all(puts, &value(length)).await;
+        let bytes = largest();
+        assert!((NEAR_BYTES / 2..NEAR_BYTES).contains(&bytes), "{bytes} B");
+    }
+    let put = |number| RequestOp {
+        request: Some(request_op::Request::RequestPut(PutRequest {
+            key: key(number),
+            value: value(30_000),
+            ..PutRequest::default()
+        })),
+    };
+    let request = TxnRequest {
+        success: (0..100).map(put).collect(),
+        ..TxnRequest::default()
+    };
+    server.instance.txn(request).await.unwrap();
+    assert!(largest() > 6_000_000);
+    server.instance.close().await;
+}
+
 /// Two servers take turns writing a value. The other server reads it and receives its event.
 #[tokio::test]
 async fn value_larger_than_a_batch_is_written_once() {

@@ -510,11 +510,11 @@ impl Sequencer {
 
     /// Returns the limits for the next batch.
     fn batch_limits(&self) -> BatchLimits {
-        let batch_bytes = self.context.job.store.limits().batch_bytes;
+        let store = &self.context.job.store;
         BatchLimits {
             requests: self.max_requests,
-            bytes: MAX_BATCH_BYTES.min(batch_bytes / 2),
-            batch_bytes,
+            bytes: MAX_BATCH_BYTES.min(store.target_batch_bytes()),
+            batch_bytes: store.limits().batch_bytes,
             has_replicas: self.context.job.has_replicas(),
         }
     }
