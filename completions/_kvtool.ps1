@@ -134,6 +134,8 @@ Register-ArgumentCompleter -Native -CommandName 'kvtool' -ScriptBlock {
             [CompletionResult]::new('--max-txn-ops', '--max-txn-ops', [CompletionResultType]::ParameterName, 'Maximum operations in a transaction [default: 128]')
             [CompletionResult]::new('--quota-backend-bytes', '--quota-backend-bytes', [CompletionResultType]::ParameterName, 'Storage quota, such as 8GiB [default: 0]')
             [CompletionResult]::new('--cache-bytes', '--cache-bytes', [CompletionResultType]::ParameterName, 'Read cache size, such as 64MiB [default: 268435456]')
+            [CompletionResult]::new('--cache-dir', '--cache-dir', [CompletionResultType]::ParameterName, 'Directory for a disk cache of values from FoundationDB')
+            [CompletionResult]::new('--cache-dir-bytes', '--cache-dir-bytes', [CompletionResultType]::ParameterName, 'Size of the cache in --cache-dir [default: 4GiB]')
             [CompletionResult]::new('--max-concurrent-streams', '--max-concurrent-streams', [CompletionResultType]::ParameterName, 'Maximum streams per connection [default: 4294967295]')
             [CompletionResult]::new('--auto-compaction-mode', '--auto-compaction-mode', [CompletionResultType]::ParameterName, 'How history retention is measured [default: periodic]')
             [CompletionResult]::new('--auto-compaction-retention', '--auto-compaction-retention', [CompletionResultType]::ParameterName, 'History to keep; 0 disables auto-compaction [default: 0]')

@@ -130,6 +130,8 @@ set edit:completion:arg-completer[kvtool] = {|@words|
             cand --max-txn-ops 'Maximum operations in a transaction [default: 128]'
             cand --quota-backend-bytes 'Storage quota, such as 8GiB [default: 0]'
             cand --cache-bytes 'Read cache size, such as 64MiB [default: 268435456]'
+            cand --cache-dir 'Directory for a disk cache of values from FoundationDB'
+            cand --cache-dir-bytes 'Size of the cache in --cache-dir [default: 4GiB]'
             cand --max-concurrent-streams 'Maximum streams per connection [default: 4294967295]'
             cand --auto-compaction-mode 'How history retention is measured [default: periodic]'
             cand --auto-compaction-retention 'History to keep; 0 disables auto-compaction [default: 0]'

@@ -148,6 +148,8 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand serve" -l max-request-byte
 complete -c kvtool -n "__fish_kvtool_using_subcommand serve" -l max-txn-ops -d 'Maximum operations in a transaction [default: 128]' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand serve" -l quota-backend-bytes -d 'Storage quota, such as 8GiB [default: 0]' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand serve" -l cache-bytes -d 'Read cache size, such as 64MiB [default: 268435456]' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand serve" -l cache-dir -d 'Directory for a disk cache of values from FoundationDB' -r -f -a "(__fish_complete_directories)"
+complete -c kvtool -n "__fish_kvtool_using_subcommand serve" -l cache-dir-bytes -d 'Size of the cache in --cache-dir [default: 4GiB]' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand serve" -l max-concurrent-streams -d 'Maximum streams per connection [default: 4294967295]' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand serve" -l auto-compaction-mode -d 'How history retention is measured [default: periodic]' -r -f -a "periodic\t''
 revision\t''"

@@ -13,6 +13,7 @@ mod corrupt;
 mod crash;
 mod denied;
 mod differential;
+mod disk_cache;
 mod downgrade;
 mod dropin;
 mod embedded;

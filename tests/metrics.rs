@@ -100,8 +100,8 @@ fn http_get(address: SocketAddr, path: &str) -> (String, String) {
 
 /// A page of metrics.
 #[derive(Debug)]
-struct Page {
-    types: BTreeMap<String, String>,
+pub struct Page {
+    pub types: BTreeMap<String, String>,
     /// Values by metric name, including labels.
     samples: BTreeMap<String, f64>,
 }
@@ -120,7 +120,7 @@ impl Page {
         }
     }
 
-    fn of(address: SocketAddr) -> Self {
+    pub fn of(address: SocketAddr) -> Self {
         let mut page = Self {
             types: BTreeMap::new(),
             samples: BTreeMap::new(),
@@ -140,7 +140,7 @@ impl Page {
     }
 
     /// Returns a sample, or 0 for a label combination that has not occurred yet.
-    fn sample(&self, name: &str) -> f64 {
+    pub fn sample(&self, name: &str) -> f64 {
         let is_labeled = name.contains('{');
         match self.samples.get(name) {
             Some(value) => *value,
@@ -509,6 +509,8 @@ fn every_metric_is_documented_with_its_type() {
         })
         // This server has no tenants. `tests/tenants.rs` checks their metrics.
         .filter(|(name, _)| !name.starts_with("kvtool_instance"))
+        // It has no disk cache. `tests/disk_cache.rs` checks those metrics.
+        .filter(|(name, _)| !name.starts_with("kvtool_disk_cache"))
         // It is not a shard node. `tests/shard/rest.rs` checks those metrics.
         .filter(|(name, _)| !name.starts_with("kvtool_shard"))
         .collect();

@@ -1,5 +1,6 @@
 //! A server inside another program, such as a test.
 
+use super::settings::disk_cache::disk_cache;
 use super::settings::shard::NodeSettings;
 use super::settings::{Layers, RawSettings, Settings};
 use super::{Host, serve_until};
@@ -71,7 +72,10 @@ impl EmbeddedServer {
     }
 
     fn launch(flags: Vec<OsString>) -> Result<Self, EmbeddedError> {
-        let (settings, node) = validate(flags)?;
+        let layers = layers(flags)?;
+        let mut settings = Settings::validate(&layers)?;
+        let node = NodeSettings::validate(&layers, &mut settings)?;
+        let cache = disk_cache(&layers)?;
         let (stop, stopped) = oneshot::channel();
         let (announce, announced) = mpsc::sync_channel(1);
         let serve = move || {
@@ -84,7 +88,7 @@ impl EmbeddedServer {
                 grace: GRACE,
             };
             let signal = stopped.map(drop).boxed();
-            Runtime::new()?.block_on(serve_until(&settings, None, node, host, signal))
+            Runtime::new()?.block_on(serve_until(&settings, None, node, cache, host, signal))
         };
         let thread = thread::Builder::new().name("kvtool".into());
         let thread = thread.stack_size(STACK_BYTES).spawn(serve);
@@ -136,7 +140,7 @@ impl Drop for EmbeddedServer {
 }
 
 /// Returns the settings that `flags` and the default flags describe.
-fn validate(flags: Vec<OsString>) -> Result<(Settings, Option<NodeSettings>), UsageError> {
+fn layers(flags: Vec<OsString>) -> Result<Layers, UsageError> {
     let command = RawSettings::augment_args(Command::new("kvtool serve"));
     let raw = command
         .no_binary_name(true)
@@ -144,10 +148,7 @@ fn validate(flags: Vec<OsString>) -> Result<(Settings, Option<NodeSettings>), Us
         .try_get_matches_from(DEFAULT_FLAGS.map(OsString::from).into_iter().chain(flags))
         .and_then(|matches| RawSettings::from_arg_matches(&matches))
         .map_err(|error| UsageError::new(error.to_string()))?;
-    let layers = Layers::merge(&raw, |_| None, None)?;
-    let mut settings = Settings::validate(&layers)?;
-    let node = NodeSettings::validate(&layers, &mut settings)?;
-    Ok((settings, node))
+    Layers::merge(&raw, |_| None, None)
 }
 
 /// Waits for the server's thread and returns its result.

@@ -25,8 +25,9 @@ pub const FATAL: &str = "fatal";
 
 /// Installs the global log subscriber.
 pub fn start(log: &Log) -> Result<()> {
-    // Below the warning level, dependencies log only their own internals.
-    let filter = EnvFilter::new(format!("warn,kvtool={}", log.level));
+    // Below the warning level, dependencies log only their own internals. foyer would log every
+    // corrupt entry, and the disk cache reports its own failures.
+    let filter = EnvFilter::new(format!("warn,foyer=off,kvtool={}", log.level));
     let opened = log.outputs.iter().map(Sink::open);
     let sinks = Sinks(opened.collect::<Result<_>>()?);
     let lines = tracing_subscriber::fmt()

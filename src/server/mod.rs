@@ -46,6 +46,7 @@ use crate::api::{server, tls};
 use crate::error::Error;
 use crate::mvcc::instance::corruption_check::CorruptionCheck;
 use crate::mvcc::{Advertised, Instance, Options};
+use crate::store::disk_cache::{self, DiskCache};
 use crate::store::fdb::Fdb;
 use crate::store::local::{BlockCache, Local, make_directory};
 use crate::store::memory::Memory;
@@ -65,16 +66,13 @@ use tokio::sync::oneshot;
 const OPEN_PAUSE: Duration = Duration::from_millis(500);
 
 /// Serves until SIGTERM or SIGINT arrives or the store fails. With a `registry`, a new member first
-/// discovers the other initial members.
-pub(crate) async fn serve(settings: &Settings, registry: Option<&Registry>) -> Result<()> {
-    serve_with(settings, registry, None).await
-}
-
-/// Like [`serve`], but with `node` the server is also a node of the sharded service.
-pub(crate) async fn serve_with(
+/// discovers the other initial members. With `node`, the server is also a node of the sharded
+/// service. With `cache`, it keeps values in a disk cache.
+pub(crate) async fn serve(
     settings: &Settings,
     registry: Option<&Registry>,
     node: Option<NodeSettings>,
+    cache: Option<disk_cache::Options>,
 ) -> Result<()> {
     abort_on_panic();
     let signals = Signals::listen()?;
@@ -82,7 +80,15 @@ pub(crate) async fn serve_with(
         ready: &|_| notify_init("READY=1"),
         grace: server::SHUTDOWN_GRACE,
     };
-    let outcome = serve_until(settings, registry, node, host, signals.first().boxed()).await;
+    let outcome = serve_until(
+        settings,
+        registry,
+        node,
+        cache,
+        host,
+        signals.first().boxed(),
+    )
+    .await;
     fdb::shut_down();
     outcome
 }
@@ -100,6 +106,7 @@ async fn serve_until(
     settings: &Settings,
     registry: Option<&Registry>,
     node: Option<NodeSettings>,
+    cache: Option<disk_cache::Options>,
     host: Host<'_>,
     signal: BoxFuture<'_, ()>,
 ) -> Result<()> {
@@ -108,6 +115,10 @@ async fn serve_until(
     }
     // Bind first, so that configuration errors surface before the data is touched.
     let ports = bind(settings, node).await?;
+    let cache = match cache {
+        Some(options) => Some(open_disk_cache(options).await?),
+        None => None,
+    };
     let mut signal = pin!(signal.fuse());
     let mut stop = signal.as_mut();
     let name = &settings.options.name;
@@ -151,6 +162,9 @@ async fn serve_until(
             (open_store(backend, settings.blocks).await?, None, links)
         }
     };
+    if let Some(cache) = &cache {
+        store.use_disk_cache(cache);
+    }
     let options = Options {
         advertised: advertised(settings, &ports.served.clients),
         peers: settings.forward_writes.then(|| Arc::new(links) as _),
@@ -169,6 +183,7 @@ async fn serve_until(
     let serving = Serving {
         settings,
         store: store.clone(),
+        cache,
         peer_port,
         others,
         host,
@@ -193,6 +208,7 @@ async fn serve_until(
 struct Serving<'a> {
     settings: &'a Settings,
     store: Store,
+    cache: Option<Arc<DiskCache>>,
     peer_port: Option<PeerPort>,
     others: Option<Arc<PeerHashClient>>,
     host: Host<'a>,
@@ -471,6 +487,11 @@ pub(crate) async fn open_store(backend: Backend, blocks: BlockCache) -> Result<S
             .await
             .context("the task opening the data directory failed")??,
     ))
+}
+
+async fn open_disk_cache(options: disk_cache::Options) -> Result<Arc<DiskCache>> {
+    let context = format!("cannot use --cache-dir {}", options.directory.display());
+    Ok(Arc::new(DiskCache::open(options).await.context(context)?))
 }
 
 /// Aborts the process on any panic. Otherwise tokio would keep serving with part of the server in

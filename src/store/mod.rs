@@ -19,6 +19,9 @@ mod batch;
 mod compat;
 mod directory;
 pub mod disk;
+// Only the FoundationDB backend reads and fills the disk cache.
+#[cfg_attr(not(feature = "foundationdb"), allow(dead_code))]
+pub(crate) mod disk_cache;
 #[cfg_attr(not(feature = "foundationdb"), path = "fdb/disabled.rs")]
 pub mod fdb;
 pub mod local;
@@ -239,6 +242,14 @@ impl Store {
     pub fn note_version(&self, version: i64) {
         if let Store::Fdb(store) = self {
             store.note_version(version);
+        }
+    }
+
+    /// Serves the values of instances that are opened from now on through `cache`, if the store is
+    /// remote.
+    pub(crate) fn use_disk_cache(&self, cache: &Arc<disk_cache::DiskCache>) {
+        if let Store::Fdb(store) = self {
+            store.use_disk_cache(cache);
         }
     }
 

@@ -4,6 +4,7 @@
 //! `docs/METRICS.md` lists them. Each component owns its counters and does not depend on this
 //! module, which renders the page on request.
 
+mod disk_cache;
 mod keyspace;
 pub(crate) mod peer_stats;
 mod peers;
@@ -20,6 +21,7 @@ use super::version::EtcdVersion;
 use crate::mvcc::Instance;
 use crate::pb::etcdserverpb::DowngradeInfo;
 use crate::stats::Counter;
+use crate::store::disk_cache::DiskCache;
 use peer_stats::Traffic;
 use shard::ShardCalls;
 use std::sync::Arc;
@@ -39,6 +41,7 @@ pub struct Metrics {
     started: SystemTime,
     traffic: Arc<Traffic>,
     shard: Option<Arc<ShardCalls>>,
+    disk_cache: Option<Arc<DiskCache>>,
 }
 
 /// Returns the metrics page served before the keyspace is open.
@@ -65,12 +68,18 @@ impl Metrics {
             started: SystemTime::now(),
             traffic,
             shard: None,
+            disk_cache: None,
         }
     }
 
     /// Adds the requests of a shard node to the page.
     pub(crate) fn with_shard(self, shard: Option<Arc<ShardCalls>>) -> Self {
         Self { shard, ..self }
+    }
+
+    /// Adds the metrics of a disk cache to the page.
+    pub(crate) fn with_disk_cache(self, disk_cache: Option<Arc<DiskCache>>) -> Self {
+        Self { disk_cache, ..self }
     }
 
     /// Returns the etcd version reported to clients.
@@ -83,6 +92,9 @@ impl Metrics {
         let mut page = Page::default();
         self.write_server(&mut page, &instance.downgrade_or_default().await);
         keyspace::write(&mut page, instance).await;
+        if let Some(cache) = &self.disk_cache {
+            disk_cache::write(&mut page, cache);
+        }
         peers::write(&mut page, instance.member_id(), &self.traffic);
         tenants::write(&mut page, tenants);
         self.write_calls(&mut page);

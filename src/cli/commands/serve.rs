@@ -1,9 +1,10 @@
 //! `kvtool serve`: runs a server.
 
 use crate::output::{Format, OutputArgs, table};
+use crate::server::settings::disk_cache::disk_cache;
 use crate::server::settings::shard::NodeSettings;
 use crate::server::settings::{Layers, Log, RawSettings, Settings};
-use crate::server::{logging, serve_with};
+use crate::server::{logging, serve};
 use anyhow::{Context, Result};
 use clap::Args;
 use serde_json::{Map, Value, json};
@@ -85,6 +86,7 @@ pub async fn run(mut args: ServeArgs) -> Result<()> {
             let _ = writeln!(io::stderr(), "kvtool: warning: {warning}");
         }
         NodeSettings::validate(&layers, &mut Settings::validate(&layers)?)?;
+        disk_cache(&layers)?;
         return print_config(&layers, args.output.unwrap_or(Format::Yaml));
     }
     logging::start(&log)?;
@@ -93,7 +95,7 @@ pub async fn run(mut args: ServeArgs) -> Result<()> {
     }
     let mut settings = Settings::validate(&layers)?;
     let node = NodeSettings::validate(&layers, &mut settings)?;
-    serve_with(&settings, None, node).await
+    serve(&settings, None, node, disk_cache(&layers)?).await
 }
 
 fn print_config(layers: &Layers, format: Format) -> Result<()> {

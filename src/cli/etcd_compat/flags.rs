@@ -15,7 +15,7 @@ const KVTOOL_ONLY: [&str; 11] = [
     "forward-writes",
     "listen-control-urls",
     "fdb-",
-    "cache-bytes",
+    "cache-",
     "etcd-version",
 ];
 

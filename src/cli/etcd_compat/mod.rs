@@ -10,6 +10,7 @@ mod flags;
 
 use crate::error::{EXIT_FAILURE, EXIT_USAGE, Error};
 use crate::mvcc::auth::COSTS;
+use crate::server::settings::disk_cache::disk_cache;
 use crate::server::settings::layers::{from_environment, variable, variables};
 use crate::server::settings::{
     Backend, CLUSTER_FLAGS, Layers, Log, Settings, Source, WATCH_PROGRESS_INTERVAL_MIN, file,
@@ -511,6 +512,7 @@ impl EtcdConfig {
             tracing::warn!(problem = warning, "check the configuration");
         }
         let mut settings = Settings::validate(layers)?;
+        let cache = disk_cache(layers)?;
         let registry = self
             .discovery
             .registry(&layers.get("initial-cluster").text)?;
@@ -548,7 +550,7 @@ impl EtcdConfig {
                  removed members"
             );
         }
-        runtime.block_on(server::serve(&settings, registry.as_ref()))
+        runtime.block_on(server::serve(&settings, registry.as_ref(), None, cache))
     }
 }
 

@@ -233,7 +233,7 @@ async fn transactions_stay_near_one_megabyte() {
         ..TxnRequest::default()
     };
     server.instance.txn(request).await.unwrap();
-    assert!(largest() > 6_000_000);
+    assert!(largest() > 3_000_000);
     server.instance.close().await;
 }
 

@@ -2,6 +2,7 @@
 
 mod backend;
 mod cluster;
+pub(crate) mod disk_cache;
 mod fdb;
 pub(crate) mod file;
 pub(crate) mod layers;

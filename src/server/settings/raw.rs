@@ -419,6 +419,19 @@ pub struct RawSettings {
     /// a quarter of the size (at most 64MiB) caches disk blocks. 0 disables the key cache.
     #[arg(long, value_name = "BYTES", help_heading = "Limits")]
     cache_bytes: Option<String>,
+    /// Directory for a disk cache of values from FoundationDB
+    ///
+    /// Values above 1KiB that do not fit in --cache-bytes are read from this directory instead of
+    /// the cluster. Each server needs its own directory, which must hold nothing else. The cache
+    /// starts empty every time, and losing it loses no data. Requires --store fdb.
+    #[arg(long, value_name = "DIR", value_hint = clap::ValueHint::DirPath, help_heading = "Limits")]
+    cache_dir: Option<String>,
+    /// Size of the cache in --cache-dir [default: 4GiB]
+    ///
+    /// The server reserves this disk space when it starts. Each value takes a multiple of 4KiB. All
+    /// instances share the cache. The minimum is 128MiB.
+    #[arg(long, value_name = "BYTES", help_heading = "Limits")]
+    cache_dir_bytes: Option<String>,
     /// Maximum streams per connection [default: 4294967295]
     ///
     /// 0 is unlimited. The calls of one connection may also use at most 512MiB of memory, which
@@ -601,6 +614,8 @@ pub(crate) const DEFAULTS: &[(&str, &str)] = &[
     ("max-txn-ops", "128"),
     ("quota-backend-bytes", "0"),
     ("cache-bytes", "268435456"),
+    ("cache-dir", ""),
+    ("cache-dir-bytes", "4GiB"),
     ("max-concurrent-streams", "4294967295"),
     ("auto-compaction-mode", "periodic"),
     ("auto-compaction-retention", "0"),

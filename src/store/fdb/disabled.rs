@@ -5,6 +5,7 @@
 
 mod options;
 
+use super::disk_cache::DiskCache;
 use super::{
     ApplyError, Batch, Consistency, Direction, Leadership, Limits, Op, Packing, Page, PageLimit,
     StoreError, Usage,
@@ -14,6 +15,7 @@ use futures_util::future::BoxFuture;
 pub(super) use options::LIMITS;
 pub use options::{Options, Tls};
 use std::convert::Infallible;
+use std::sync::Arc;
 use tokio::sync::watch;
 
 #[doc(hidden)]
@@ -47,6 +49,10 @@ impl Fdb {
     /// Always fails, with an error that names the missing feature.
     pub async fn open(_: &Options) -> Result<Self, StoreError> {
         Err(unsupported())
+    }
+
+    pub(super) fn use_disk_cache(&self, _: &Arc<DiskCache>) {
+        match self.0 {}
     }
 
     pub(crate) async fn view(&self, _: Consistency) -> Result<FdbView, StoreError> {

@@ -76,6 +76,9 @@ impl Fdb {
             match self.0.finish(transaction, made.and_then(prefix)).await? {
                 ControlFlow::Break(prefix) => {
                     self.0.prefixes.add(&prefix);
+                    if let Some(cache) = self.0.disk_cache.get() {
+                        cache.open_instance(&prefix);
+                    }
                     return Ok(prefix);
                 }
                 ControlFlow::Continue(retry) => transaction = retry,

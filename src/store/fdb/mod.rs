@@ -36,6 +36,7 @@ mod unguarded;
 mod view;
 mod watches;
 
+use super::disk_cache::DiskCache;
 use super::{
     ApplyError, Batch, Consistency, Guard, Leadership, Limits, Op, Packing, StoreError, Usage,
     closed,
@@ -50,8 +51,8 @@ pub(super) use options::LIMITS;
 pub use options::{Options, Tls};
 use parking_lot::Mutex;
 use std::io::Write;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
 use tempfile::NamedTempFile;
 use throttle::Throttle;
@@ -85,6 +86,7 @@ struct Shared {
     admission: Throttle,
     guards: GuardCache,
     prefixes: Prefixes,
+    disk_cache: OnceLock<Arc<DiskCache>>,
     notices: Watches,
     elections: election::Elections,
     newest: Mutex<Option<Newest>>,
@@ -444,6 +446,7 @@ impl Fdb {
             admission: Throttle::default(),
             guards: GuardCache::default(),
             prefixes: Prefixes::default(),
+            disk_cache: OnceLock::new(),
             notices: Watches::default(),
             elections: election::Elections::default(),
             newest: Mutex::new(None),
@@ -451,6 +454,11 @@ impl Fdb {
             #[cfg(test)]
             costs: call_counter::CallLog::default(),
         })))
+    }
+
+    /// Sets the disk cache. Only the first call has an effect.
+    pub(super) fn use_disk_cache(&self, cache: &Arc<DiskCache>) {
+        self.0.disk_cache.get_or_init(|| cache.clone());
     }
 
     /// Returns a snapshot at a fresh read version. A serializable snapshot reuses the newest known
@@ -554,6 +562,9 @@ impl Fdb {
             }
         }
         self.0.note_version(version);
+        if let Some(cache) = self.0.disk_cache.get() {
+            cache.write_through(&batch.ops);
+        }
         Ok(())
     }
 

@@ -61,6 +61,16 @@ impl FdbView {
     /// Fails if the view has expired, the cluster is unavailable or a record is corrupt.
     pub async fn get(&self, key: &[u8]) -> Result<Option<Bytes>, StoreError> {
         self.shared.check_open()?;
+        if let Some(cache) = self.shared.disk_cache.get()
+            && let Some(entry) = cache.key_of(key)
+        {
+            // Boxing keeps the futures of all other reads small.
+            return Box::pin(cache.get_or_read(entry, self.get_from_cluster(key))).await;
+        }
+        self.get_from_cluster(key).await
+    }
+
+    async fn get_from_cluster(&self, key: &[u8]) -> Result<Option<Bytes>, StoreError> {
         #[cfg(test)]
         self.shared
             .costs
