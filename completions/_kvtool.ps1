@@ -1994,7 +1994,7 @@ Register-ArgumentCompleter -Native -CommandName 'kvtool' -ScriptBlock {
             break
         }
         'kvtool;bench;all' {
-            [CompletionResult]::new('--only', '--only', [CompletionResultType]::ParameterName, 'Run only these rows ("large" selects all large rows)')
+            [CompletionResult]::new('--only', '--only', [CompletionResultType]::ParameterName, 'Run only these rows ("large" selects all large rows, which are skipped otherwise)')
             [CompletionResult]::new('--duration', '--duration', [CompletionResultType]::ParameterName, 'Duration of each run')
             [CompletionResult]::new('--keys', '--keys', [CompletionResultType]::ParameterName, 'Number of keys for the page-many row')
             [CompletionResult]::new('--overwrites', '--overwrites', [CompletionResultType]::ParameterName, 'Number of overwrites before the list-overwritten row')

@@ -1894,7 +1894,7 @@ set edit:completion:arg-completer[kvtool] = {|@words|
             cand --version 'Print version'
         }
         &'kvtool;bench;all'= {
-            cand --only 'Run only these rows ("large" selects all large rows)'
+            cand --only 'Run only these rows ("large" selects all large rows, which are skipped otherwise)'
             cand --duration 'Duration of each run'
             cand --keys 'Number of keys for the page-many row'
             cand --overwrites 'Number of overwrites before the list-overwritten row'
