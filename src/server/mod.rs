@@ -279,7 +279,8 @@ impl Serving<'_> {
         };
         let version = settings.version;
         let traffic = self.peer_port.as_ref().map(PeerPort::traffic);
-        let metrics = Metrics::new(version, settings.slow_after, traffic.unwrap_or_default());
+        let metrics = Metrics::new(version, settings.slow_after, traffic.unwrap_or_default())
+            .with_disk_cache(self.cache.clone());
         let grace = self.host.grace;
         match settings.tenants {
             None => {
