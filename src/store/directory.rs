@@ -33,8 +33,9 @@ pub const APPENDED_KEY_BYTES: usize = 12;
 /// writes.
 pub const STATE_KEY: &[u8] = b"mrevision";
 
-/// The bytes after the instance prefix that mark the records of user keys and their revisions.
-const BULK_SUBSPACES: [u8; 3] = [b'c', APPENDED_SUBSPACE, b'k'];
+/// The bytes after the instance prefix that mark the records of user keys, their revisions and
+/// their values.
+const BULK_SUBSPACES: [u8; 4] = [b'b', b'c', APPENDED_SUBSPACE, b'k'];
 
 /// Returns whether a key (without its instance prefix) is a bulk key. Bulk keys are never used as
 /// guards, so a store need not detect write conflicts on them.

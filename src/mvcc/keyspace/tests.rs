@@ -20,7 +20,7 @@ fn key_data_is_bulk_and_guarded_metadata_is_not() {
     }
     let revision = Revision { main: 3, sub: 0 };
     let (current, index) = (layout.current(b"a"), layout.index(b"a", revision));
-    for key in [current, index, layout.history(revision)] {
+    for key in [current, index, layout.history(revision), layout.blob(1, 0)] {
         assert!(is_bulk(key.clone()), "{key:?}");
     }
 }

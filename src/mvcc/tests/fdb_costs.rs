@@ -2,7 +2,7 @@
 //! reads of a range request.
 
 use super::servers::FOREVER;
-use crate::mvcc::keyspace::{INDEX_STRIDE, Layout};
+use crate::mvcc::keyspace::{BLOB_THRESHOLD_BYTES, INDEX_STRIDE, Layout};
 use crate::mvcc::{Instance, Options};
 use crate::pb::etcdserverpb::watch_request::RequestUnion;
 use crate::pb::etcdserverpb::*;
@@ -144,7 +144,7 @@ fn count(op: &Op, value: &Bytes) -> usize {
 }
 
 #[tokio::test]
-async fn put_writes_at_most_two_records_and_its_value_twice() {
+async fn put_writes_a_small_value_twice_and_a_blob_once() {
     let Some(cluster) = Cluster::get("costs of a put") else {
         return;
     };
@@ -169,13 +169,14 @@ async fn put_writes_at_most_two_records_and_its_value_twice() {
                 puts == 1 || batches < puts / 2,
                 "concurrent puts share batches"
             );
-            let of_history = match length {
-                0..1000 => puts.div_ceil(CHANGES_PER_PACK) + batches - 1,
-                _ => puts,
+            let of_history = puts.div_ceil(CHANGES_PER_PACK) + batches - 1;
+            let (blobs, copies) = match length > BLOB_THRESHOLD_BYTES {
+                true => (puts, 1),
+                false => (0, 2),
             };
-            assert!(ops.len() <= puts + of_history + RECORDS_PER_BATCH * batches);
-            assert_eq!(values, 2 * puts);
-            let overhead = bytes - 2 * length * puts;
+            assert!(ops.len() <= puts + of_history + blobs + RECORDS_PER_BATCH * batches);
+            assert_eq!(values, copies * puts);
+            let overhead = bytes - copies * length * puts;
             assert!(
                 overhead <= OVERHEAD_BYTES_PER_PUT * puts + OVERHEAD_BYTES_PER_BATCH * batches,
                 "{overhead} B of overhead"
