@@ -216,7 +216,7 @@ async fn deletion_is_suggested_only_for_an_etcd_that_never_started() {
 fn space_check_counts_current_values_twice_and_skips_free_pages() {
     let mut writer = Writer::new(tempfile::tempfile().unwrap()).unwrap();
     writer.bucket(KEYS).unwrap();
-    let versions = [("a", 10_000), ("a", 10_000), ("large", 100_000)];
+    let versions = [("a", 1_000), ("a", 1_000), ("large", 10_000)];
     for (at, (key, value_bytes)) in (0..).zip(versions) {
         let version = KeyValue {
             key: key.into(),
@@ -231,8 +231,8 @@ fn space_check_counts_current_values_twice_and_skips_free_pages() {
     let mut disk = statvfs("/").unwrap();
     // Use one-byte blocks, and a disk so small that its reserve is negligible.
     (disk.f_frsize, disk.f_blocks) = (1, 1);
-    // The copy needs 130,000 bytes, and as much again for the journals.
-    for (free, has_space) in [(255_000, false), (265_000, true), (5 * bytes, true)] {
+    // The copy needs 13,000 bytes, and as much again for the journals.
+    for (free, has_space) in [(25_500, false), (26_500, true), (5 * bytes, true)] {
         disk.f_bavail = free;
         let checked = check_space_for(&database, bytes, &disk);
         assert_eq!(checked.is_ok(), has_space, "{checked:?}");
@@ -243,8 +243,7 @@ fn space_check_counts_current_values_twice_and_skips_free_pages() {
 async fn takeover_fails_if_the_data_exceeds_the_quota() {
     let incompressible = |part: u32| digest(&SHA256, &part.to_be_bytes()).as_ref().to_vec();
     let value: Vec<u8> = (0..1000).flat_map(incompressible).collect();
-    // The quota is 1.5 times the size of the value.
-    let quota = value.len() as u64 / 2 * 3;
+    let quota = value.len() as u64 / 2;
     let version = KeyValue {
         key: "a".into(),
         create_revision: 2,
