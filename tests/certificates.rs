@@ -233,7 +233,6 @@ async fn each_form_is_accepted_only_if_it_is_valid() {
     }
 }
 
-/// The leaf has `CA:TRUE`, so that rustls leaves each decision to kvtool.
 #[tokio::test]
 async fn every_issuer_in_a_chain_is_checked() {
     let Some(files) = Files::new("certificates") else {
@@ -248,7 +247,10 @@ async fn every_issuer_in_a_chain_is_checked() {
         (HOST.to_owned(), "may not sign"),
         ("basicConstraints=CA:FALSE".to_owned(), "may not sign"),
         (ca("keyUsage=digitalSignature"), "may not sign"),
-        (ca("extendedKeyUsage=codeSigning"), "invalidpurpose"),
+        (
+            ca("extendedKeyUsage=codeSigning"),
+            "its extended key usage lacks",
+        ),
         (
             ca("nameConstraints=permitted;DNS:example.com"),
             "name constraints",
@@ -284,6 +286,52 @@ async fn every_issuer_in_a_chain_is_checked() {
             .await
             .contains("not valid for name")
     );
+}
+
+#[tokio::test]
+async fn limits_of_a_trusted_certificate_hold() {
+    let Some(files) = Files::new("certificates") else {
+        return;
+    };
+    let ca = |extension: &str| format!("{CA}{extension}");
+    let constraints = "nameConstraints=critical,permitted;URI:a.test,permitted;email:a.test";
+    let trusted = files.read("ca", "crt");
+    for (extensions, names, reason) in [
+        ("basicConstraints=CA:FALSE".to_owned(), "", "may not sign"),
+        (ca("keyUsage=digitalSignature"), "", "may not sign"),
+        (ca("extendedKeyUsage=codeSigning"), "", "key usage lacks"),
+        (ca(constraints), ",URI:spiffe://a.test/x,email:x@a.test", ""),
+        (ca(constraints), ",URI:spiffe://b.test/x", "do not allow"),
+        (ca(constraints), ",email:x@b.test", "do not allow"),
+    ] {
+        files.issue("pinned", "twin", &extensions);
+        let pinned = CertificateDer::from_pem_file(files.path("pinned", "crt")).unwrap();
+        let pinned = crate::chains::pem([&pinned.to_vec()]);
+        fs::write(
+            files.path("ca", "crt"),
+            [&trusted, pinned.as_bytes()].concat(),
+        )
+        .unwrap();
+        files.issue("root", "pinned", &format!("{}{names}", HOST.trim()));
+        match reason {
+            "" => assert_eq!(files.errors("root", "root").await, ""),
+            _ => files.assert_rejected("root", reason).await,
+        }
+    }
+}
+
+#[tokio::test]
+async fn every_list_in_a_pem_file_revokes_whichever_ca_has_signed_it() {
+    let Some(files) = Files::new("certificates") else {
+        return;
+    };
+    files.key("client", "prime256v1");
+    files.sign("client", "ca", HOST, "-set_serial 200");
+    assert_eq!(files.errors("plain", "client").await, "");
+    let second = CertificateAuthority::new().revoke(&[200]);
+    let both = [files.read("ca", "crl"), second.into()].concat();
+    fs::write(files.path("ca", "crl"), both).unwrap();
+    assert!(files.errors("plain", "client").await.contains("Revoked"));
 }
 
 #[tokio::test]

@@ -6,6 +6,7 @@ mod api;
 mod auth;
 mod bench;
 mod certificates;
+mod chains;
 mod cli;
 mod clients;
 mod compressed;

@@ -107,13 +107,15 @@ async fn client_certificates_are_verified_and_files_reloaded() {
     assert!(!is_accepted(&server, &trusted, None).await);
     // A revocation affects new connections but not open ones.
     let mut open = connect(&server, &trusted, Some(&good)).await.unwrap();
+    open.kv.range(range("a")).await.unwrap();
     fs::write(&crl, authority.revoke(&[7, 8])).unwrap();
     assert!(!is_accepted(&server, &trusted, Some(&good)).await);
     open.kv.range(range("a")).await.unwrap();
-    // An invalid CRL file is logged and the previous one stays in use.
+    // As in etcd, no client is accepted while the CRL file is invalid.
     fs::write(&crl, "nonsense").unwrap();
-    assert!(!is_accepted(&server, &trusted, Some(&good)).await);
-    assert!(server.wait_for_log("keeping the previous certificates"));
+    let unlisted = authority.issue_to("client", &["two.example"], 99);
+    assert!(!is_accepted(&server, &trusted, Some(&unlisted)).await);
+    assert!(server.wait_for_log("no certificate is accepted until"));
     fs::write(&crl, authority.revoke(&[])).unwrap();
     assert!(is_accepted(&server, &trusted, Some(&good)).await);
     // Replace the server certificate, key first. The old pair stays in use while the files do not

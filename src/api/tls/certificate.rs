@@ -1,8 +1,7 @@
-//! Certificate parsing, key pairs, revocation lists and self-signed certificates.
+//! The names in a certificate, key pairs and self-signed certificates.
 
+use super::x509::Certificate;
 use super::{TlsError, chain};
-use crate::pem;
-use std::collections::HashSet;
 use std::io::Write;
 use std::net::IpAddr;
 use std::os::unix::fs::OpenOptionsExt;
@@ -10,19 +9,13 @@ use std::path::Path;
 use std::sync::Arc;
 use tokio_rustls::rustls::Error;
 use tokio_rustls::rustls::crypto::aws_lc_rs::sign::any_supported_type;
-use tokio_rustls::rustls::pki_types::pem::PemObject;
-use tokio_rustls::rustls::pki_types::{
-    CertificateDer, CertificateRevocationListDer, PrivateKeyDer,
-};
+use tokio_rustls::rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use tokio_rustls::rustls::sign::{CertifiedKey, SingleCertAndKey};
-use x509_parser::prelude::{
-    CertificateRevocationList, FromDer, GeneralName, X509Certificate, X509Name,
-};
 
 /// The subject names of a verified certificate.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct CertificateNames {
-    /// The common names of the subject. Empty if any of them cannot be decoded.
+    /// The common names of the subject.
     pub common_names: Vec<String>,
     /// The IP addresses of its subject.
     pub addresses: Vec<IpAddr>,
@@ -35,21 +28,18 @@ pub struct CertificateNames {
 impl CertificateNames {
     /// Parses a certificate, or returns `None` if it is malformed.
     pub fn read(certificate: &CertificateDer<'_>) -> Option<Self> {
-        let (_, certificate) = X509Certificate::from_der(certificate).ok()?;
-        let mut shown = Self {
-            common_names: common_names(certificate.subject()),
-            ..Self::default()
-        };
-        let names = certificate.subject_alternative_name().ok()?;
-        for name in names.iter().flat_map(|names| &names.value.general_names) {
-            match name {
-                GeneralName::IPAddress(bytes) => shown.addresses.extend(address(bytes)),
-                GeneralName::DNSName(name) => shown.dns_names.push((*name).to_owned()),
-                GeneralName::URI(uri) => shown.uris.push((*uri).to_owned()),
-                _ => {}
-            }
+        Certificate::parse(certificate).ok().as_ref().map(Self::of)
+    }
+
+    pub(super) fn of(certificate: &Certificate<'_>) -> Self {
+        let names = &certificate.extensions.names;
+        let owned = |texts: &[&str]| texts.iter().map(|&text| text.to_owned()).collect();
+        Self {
+            common_names: (certificate.subject.common_names().map(str::to_owned)).collect(),
+            addresses: names.addresses.iter().map(IpAddr::to_canonical).collect(),
+            dns_names: owned(&names.dns_names),
+            uris: owned(&names.uris),
         }
-        Some(shown)
     }
 
     /// Returns the common name. If there are several, the last one is used, as in Go and etcd.
@@ -59,35 +49,34 @@ impl CertificateNames {
 
     /// Returns whether the certificate is valid for `host`. A wildcard stands for one label.
     pub(super) fn covers(&self, host: &str) -> bool {
-        if let Ok(address) = host.parse::<IpAddr>() {
-            return self.addresses.contains(&address);
+        if let Ok(address) = host.trim_matches(['[', ']']).parse::<IpAddr>() {
+            return self.addresses.contains(&address.to_canonical());
         }
-        let host = host.strip_suffix('.').unwrap_or(host);
-        let parent = host.split_once('.').map(|(_, parent)| parent);
+        let relative = host.strip_suffix('.').unwrap_or(host);
+        if !is_host_name(relative) {
+            // As in Go, any other text must be in the certificate literally.
+            let is_same = |name: &String| name.eq_ignore_ascii_case(host);
+            return !relative.is_empty() && self.dns_names.iter().any(is_same);
+        }
+        let parent = relative.split_once('.').map(|(_, parent)| parent);
         self.dns_names
             .iter()
             .any(|name| match name.strip_prefix("*.") {
                 Some(domain) => parent.is_some_and(|parent| parent.eq_ignore_ascii_case(domain)),
-                None => name.eq_ignore_ascii_case(host),
+                None => name.eq_ignore_ascii_case(relative) || name.eq_ignore_ascii_case(host),
             })
     }
 }
 
-fn address(bytes: &[u8]) -> Option<IpAddr> {
-    match bytes.len() {
-        4 => <[u8; 4]>::try_from(bytes).ok().map(IpAddr::from),
-        _ => <[u8; 16]>::try_from(bytes).ok().map(IpAddr::from),
-    }
-}
-
-fn common_names(subject: &X509Name<'_>) -> Vec<String> {
-    let names = subject.iter_common_name();
-    let names: Result<Vec<_>, _> = names.map(|name| name.as_str().map(str::to_owned)).collect();
-    names.unwrap_or_default()
+fn is_host_name(host: &str) -> bool {
+    host.split('.').all(|label| {
+        let is_allowed = |it: char| it.is_ascii_alphanumeric() || "-_".contains(it);
+        !label.is_empty() && !label.starts_with('-') && label.chars().all(is_allowed)
+    })
 }
 
 /// Combines a certificate chain with its private key. rustls's own function would reject the
-/// certificates that only `chain` can verify.
+/// certificates that only `chain` accepts.
 pub(super) fn certified_key(
     certificates: Vec<CertificateDer<'static>>,
     key: PrivateKeyDer<'static>,
@@ -101,64 +90,10 @@ pub(super) fn certified_key(
     })?;
     let own = certificates.first().ok_or(Error::NoCertificatesPresented)?;
     let public = key.public_key();
-    if public.as_deref() != Some(chain::parse(own)?.public_key().raw) {
+    if public.as_deref() != Some(chain::parse(own)?.key.encoded) {
         return Err(invalid("the key does not belong to the certificate"));
     }
     Ok(Arc::new(CertifiedKey::new(certificates, key).into()))
-}
-
-/// The side of the connection that presents a certificate.
-#[derive(Debug, Clone, Copy)]
-pub enum Role {
-    /// The TLS client.
-    Client,
-    /// The TLS server.
-    Server,
-}
-
-/// Returns whether the extended key usage of a certificate permits `role`.
-pub(super) fn allows_role(certificate: &X509Certificate<'_>, role: Role) -> bool {
-    match certificate.extended_key_usage() {
-        Ok(Some(usage)) if usage.value.any => true,
-        Ok(Some(usage)) => match role {
-            Role::Client => usage.value.client_auth,
-            Role::Server => usage.value.server_auth,
-        },
-        Ok(None) => true,
-        Err(_) => false,
-    }
-}
-
-/// The issuer and serial number of each revoked certificate.
-#[derive(Debug, Default)]
-pub struct Revoked(HashSet<(Vec<u8>, Vec<u8>)>);
-
-impl Revoked {
-    /// Parses a CRL in PEM or DER format.
-    pub fn read(text: &[u8]) -> Option<Self> {
-        let der = match CertificateRevocationListDer::from_pem_slice(&pem::ascii(text)) {
-            Ok(der) => der.to_vec(),
-            Err(_) => text.to_vec(),
-        };
-        let (_, list) = CertificateRevocationList::from_der(&der).ok()?;
-        let issuer = list.issuer().as_raw().to_vec();
-        let revoked = list.iter_revoked_certificates();
-        let revoked = revoked.map(|it| (issuer.clone(), it.raw_serial().to_vec()));
-        Some(Self(revoked.collect()))
-    }
-
-    /// Returns whether a certificate is revoked.
-    pub fn has(&self, certificate: &CertificateDer<'_>) -> bool {
-        if self.0.is_empty() {
-            return false;
-        }
-        // A certificate that cannot be parsed has already failed verification.
-        X509Certificate::from_der(certificate).is_ok_and(|(_, certificate)| {
-            let issuer = certificate.issuer().as_raw().to_vec();
-            self.0
-                .contains(&(issuer, certificate.raw_serial().to_vec()))
-        })
-    }
 }
 
 /// The files of a self-signed certificate, which encrypts a connection without authenticating it.
@@ -213,6 +148,7 @@ fn write(path: &Path, text: &str) -> Result<(), TlsError> {
 #[cfg(test)]
 #[allow(clippy::unwrap_used)]
 mod tests {
+    use super::super::x509::Role;
     use super::*;
     use rcgen::ExtendedKeyUsagePurpose::{ClientAuth, ServerAuth};
 
@@ -242,8 +178,8 @@ mod tests {
             let made = params.self_signed(&rcgen::KeyPair::generate().unwrap());
             let made = made.unwrap();
             let certificate = chain::parse(made.der()).unwrap();
-            assert_eq!(allows_role(&certificate, Role::Client), for_client);
-            assert_eq!(allows_role(&certificate, Role::Server), for_server);
+            assert_eq!(certificate.extensions.allows_role(Role::Client), for_client);
+            assert_eq!(certificate.extensions.allows_role(Role::Server), for_server);
         }
     }
 

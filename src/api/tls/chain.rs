@@ -1,65 +1,55 @@
-//! Verifies the certificate chains that Go accepts and rustls does not.
+//! Verifies certificate chains by Go's rules, so that kvtool accepts no chain that etcd rejects.
 //!
-//! rustls follows the rules of the public web. It rejects X.509 version 1, a CA certificate that
-//! identifies a client or server, `anyExtendedKeyUsage` and critical certificate policies, all of
-//! which private CAs issue. This module applies Go's rules to a chain that rustls has rejected. It
-//! does not evaluate name constraints, so it rejects every chain that has them. See ADR 44.
+//! rustls's verifier is not used. It follows the rules of the public web, which reject forms that
+//! private CAs issue, and it does not check the trusted certificate itself. See ADR 44.
 
-use super::certificate::{Role, allows_role};
-use std::sync::Arc;
+use super::errors::refusal;
+use super::policies;
+use super::x509::{Certificate, Role};
+use std::time::{Duration, UNIX_EPOCH};
 use tokio_rustls::rustls::crypto::WebPkiSupportedAlgorithms;
 use tokio_rustls::rustls::pki_types::{
     CertificateDer, SignatureVerificationAlgorithm, SubjectPublicKeyInfoDer, UnixTime,
 };
-use tokio_rustls::rustls::{CertificateError, Error, OtherError};
+use tokio_rustls::rustls::{CertificateError, Error};
 use webpki::RawPublicKeyEntity;
-use x509_parser::asn1_rs::Any;
-use x509_parser::oid_registry::OID_X509_EXT_NAME_CONSTRAINTS;
-use x509_parser::prelude::{FromDer, ParsedExtension, X509Certificate, X509Version};
-use x509_parser::public_key::PublicKey;
 
-/// Maximum number of issuers tried for one chain, which bounds the work that a client can cause.
-const ISSUERS_MAX: usize = 32;
-/// The supported sizes of RSA keys.
-const RSA_BITS: std::ops::RangeInclusive<usize> = 2048..=8192;
+/// Maximum number of issuers tried for one certificate, as in Go. It limits the work that a client
+/// can cause.
+const ISSUERS_MAX: usize = 100;
 /// Maximum number of characters of a subject in an error message.
 const SUBJECT_CHARS_MAX: usize = 200;
 
-/// A certificate of a form that cannot be accepted safely.
-#[derive(Debug, thiserror::Error)]
-#[error(
-    "the certificate of {subject:?} is not accepted because {cause}. Issue a new certificate (from \
-     another CA, if this one belongs to a CA), for example with `openssl req -new -newkey rsa:3072 \
-     -nodes -keyout new.key -subj /CN=NAME -addext subjectAltName=DNS:HOST | openssl x509 -req \
-     -copy_extensions copy -sha256 -days 365 -CA ca.crt -CAkey ca.key -out new.crt`"
-)]
-pub(super) struct Unsupported {
-    subject: String,
-    cause: String,
+const REISSUE: &str = "Issue a new certificate (from another CA, if this one belongs to a CA), for \
+    example with `openssl req -new -newkey rsa:3072 -nodes -keyout new.key -subj /CN=NAME -addext \
+    subjectAltName=DNS:HOST | openssl x509 -req -copy_extensions copy -sha256 -days 365 -CA ca.crt \
+    -CAkey ca.key -out new.crt`";
+
+fn rejected(certificate: &Certificate<'_>, cause: &str) -> Error {
+    let subject = certificate.subject.label();
+    let subject: String = subject.chars().take(SUBJECT_CHARS_MAX).collect();
+    refusal(format!(
+        "the certificate of {subject:?} is not accepted because {cause}. {REISSUE}"
+    ))
 }
 
-fn unsupported(certificate: &X509Certificate<'_>, cause: String) -> Error {
-    let subject = certificate.subject().to_string();
-    let subject = subject.chars().take(SUBJECT_CHARS_MAX).collect();
-    CertificateError::Other(OtherError(Arc::new(Unsupported { subject, cause }))).into()
-}
-
-/// Parses a certificate of any version.
-pub(super) fn parse<'a>(der: &'a CertificateDer<'_>) -> Result<X509Certificate<'a>, Error> {
-    match X509Certificate::from_der(der) {
-        Ok(([], certificate)) => Ok(certificate),
-        _ => Err(CertificateError::BadEncoding.into()),
-    }
+/// Parses a certificate. The error names the part that is malformed.
+pub(super) fn parse(der: &[u8]) -> Result<Certificate<'_>, Error> {
+    Certificate::parse(der).map_err(|cause| {
+        refusal(format!(
+            "a certificate is not accepted because {cause}. {REISSUE}"
+        ))
+    })
 }
 
 /// Verifies a signature by the key of `signer`, with whichever of `algorithms` fits that key.
 pub(super) fn verify_signature<'a>(
-    signer: &X509Certificate<'_>,
+    signer: &Certificate<'_>,
     algorithms: impl IntoIterator<Item = &'a &'static dyn SignatureVerificationAlgorithm>,
     message: &[u8],
     signature: &[u8],
 ) -> Result<(), Error> {
-    let key = SubjectPublicKeyInfoDer::from(signer.public_key().raw);
+    let key = SubjectPublicKeyInfoDer::from(signer.key.encoded);
     let key = RawPublicKeyEntity::try_from(&key).map_err(|_| CertificateError::BadEncoding)?;
     let mut algorithms = algorithms.into_iter();
     match algorithms.any(|algorithm| key.verify_signature(*algorithm, message, signature).is_ok()) {
@@ -68,164 +58,240 @@ pub(super) fn verify_signature<'a>(
     }
 }
 
-/// Rejects an RSA key of an unsupported size, which would otherwise look like a wrong signature.
-pub(super) fn check_key(certificate: &X509Certificate<'_>) -> Result<(), Error> {
-    let Ok(PublicKey::RSA(key)) = certificate.public_key().parsed() else {
-        return Ok(());
-    };
-    let bits = 8 * key.modulus.iter().skip_while(|byte| **byte == 0).count();
-    if RSA_BITS.contains(&bits) {
-        return Ok(());
-    }
-    let cause = format!("its RSA key has {bits} bits instead of 2048 to 8192");
-    Err(unsupported(certificate, cause))
+/// The trusted certificates.
+#[derive(Debug)]
+pub(super) struct Roots(Vec<Root>);
+
+#[derive(Debug)]
+struct Root {
+    subject: Vec<u8>,
+    der: CertificateDer<'static>,
 }
 
-/// The search for a chain from one certificate to a trusted CA.
-pub(super) struct ChainSearch<'a> {
-    pub(super) role: Role,
-    pub(super) now: UnixTime,
-    pub(super) authorities: &'a [CertificateDer<'static>],
-    pub(super) intermediates: &'a [CertificateDer<'a>],
-    pub(super) algorithms: &'a WebPkiSupportedAlgorithms,
-}
-
-impl ChainSearch<'_> {
-    /// Succeeds if `certificate` is one of the trusted CAs or has a valid chain to one.
-    pub(super) fn verify(&self, certificate: &CertificateDer<'_>) -> Result<(), Error> {
-        let parsed = parse(certificate)?;
-        self.check(&parsed)?;
-        if self.authorities.iter().any(|known| known == certificate) {
-            return Ok(());
+impl Roots {
+    /// Returns the certificates that can be parsed, and the error of the first that cannot.
+    pub(super) fn new(certificates: Vec<CertificateDer<'static>>) -> (Self, Option<String>) {
+        let (mut roots, mut problem) = (Vec::new(), None);
+        for (number, der) in (1..).zip(certificates) {
+            match Certificate::parse(&der).map(|it| it.subject.encoded.to_vec()) {
+                Ok(subject) => roots.push(Root { subject, der }),
+                Err(cause) => {
+                    problem.get_or_insert(format!("certificate {number} is invalid: {cause}"));
+                }
+            }
         }
-        let authorities = self.authorities.iter().map(|der| (parse(der), true));
-        let intermediates = self.intermediates.iter().map(|der| (parse(der), false));
-        let issuers = authorities.chain(intermediates);
-        let issuers = issuers.filter_map(|(issuer, is_trusted)| Some((issuer.ok()?, is_trusted)));
-        self.find_issuer(&parsed, 0, &issuers.collect::<Vec<_>>(), &mut 0)
+        (Self(roots), problem)
     }
 
-    /// Continues the chain above `child`. The chain has `depth` intermediate certificates so far,
-    /// and `tried` counts the issuers tried on all branches.
-    fn find_issuer(
+    /// Returns the encoded subjects.
+    pub(super) fn subjects(&self) -> impl Iterator<Item = &[u8]> {
+        self.0.iter().map(|root| &root.subject[..])
+    }
+
+    /// Succeeds if the first certificate of `presented` is trusted itself, or has a valid chain to a
+    /// trusted one through any of the others.
+    pub(super) fn verify(
         &self,
-        child: &X509Certificate<'_>,
-        depth: u32,
-        issuers: &[(X509Certificate<'_>, bool)],
-        tried: &mut usize,
+        presented: &[Certificate<'_>],
+        role: Role,
+        now: UnixTime,
+        algorithms: &WebPkiSupportedAlgorithms,
     ) -> Result<(), Error> {
-        let mut first_error = None;
-        for (issuer, is_trusted) in issuers {
-            let is_named = issuer.subject().as_raw() == child.issuer().as_raw();
-            if !is_named || issuer.as_raw() == child.as_raw() || *tried == ISSUERS_MAX {
+        let [leaf, intermediates @ ..] = presented else {
+            return Err(Error::NoCertificatesPresented);
+        };
+        if let Some(large) = intermediates.iter().find(|it| it.key.is_oversized()) {
+            return Err(rejected(large, &large.key.problem().unwrap_or_default()));
+        }
+        let now = i64::try_from(now.as_secs()).unwrap_or(i64::MAX);
+        check_leaf_validity(leaf, now)?;
+        check_form(leaf)?;
+        if self.0.iter().any(|root| *root.der == *leaf.encoded) {
+            return check_chain(&[leaf], role);
+        }
+        let is_named = |root: &&Root| presented.iter().any(|it| it.issuer.encoded == root.subject);
+        let roots = self.0.iter().filter(is_named).map(|root| parse(&root.der));
+        let mut search = Search {
+            role,
+            now,
+            algorithms,
+            roots: &roots.collect::<Result<Vec<_>, _>>()?,
+            intermediates,
+            tried: 0,
+        };
+        let found = search.extend(&mut vec![leaf]);
+        // Go tries issuers in another order, so it may give up before it finds the valid chain.
+        if search.tried > ISSUERS_MAX {
+            let cause = format!("it has more than {ISSUERS_MAX} possible issuers");
+            return Err(rejected(leaf, &cause));
+        }
+        found
+    }
+}
+
+/// The search for the chains from one certificate to the trusted ones.
+struct Search<'a> {
+    role: Role,
+    now: i64,
+    algorithms: &'a WebPkiSupportedAlgorithms,
+    roots: &'a [Certificate<'a>],
+    intermediates: &'a [Certificate<'a>],
+    /// The number of issuers tried on all branches.
+    tried: usize,
+}
+
+impl<'a> Search<'a> {
+    /// Tries every issuer of the last certificate of `chain`, and succeeds if one leads to a valid
+    /// chain. Otherwise it returns the most specific error.
+    fn extend(&mut self, chain: &mut Vec<&'a Certificate<'a>>) -> Result<(), Error> {
+        let child = chain[chain.len() - 1];
+        let roots = self.roots.iter().map(|root| (root, true));
+        let issuers = roots.chain(self.intermediates.iter().map(|it| (it, false)));
+        let mut result = Err(CertificateError::UnknownIssuer.into());
+        for (issuer, is_root) in issuers {
+            if issuer.subject.encoded != child.issuer.encoded {
                 continue;
             }
-            *tried += 1;
-            let result = self
-                .check_issuer(issuer, *is_trusted, depth)
-                .and_then(|()| self.check_signature(child, issuer))
-                .and_then(|()| match is_trusted {
-                    true => Ok(()),
-                    false => self.find_issuer(issuer, depth + 1, issuers, tried),
-                });
-            match result {
-                Ok(()) => return Ok(()),
-                Err(error) => first_error = first_error.or(Some(error)),
+            self.tried += 1;
+            if self.tried > ISSUERS_MAX || chain.iter().any(|it| is_same_subject(it, issuer)) {
+                continue;
+            }
+            let mut branch = self.check_issuer(chain, issuer, is_root);
+            if branch.is_ok() {
+                chain.push(issuer);
+                branch = match is_root {
+                    true => check_chain(chain, self.role),
+                    false => self.extend(chain),
+                };
+                chain.pop();
+            }
+            if rank(&branch) > rank(&result) {
+                result = branch;
             }
         }
-        Err(first_error.unwrap_or(CertificateError::UnknownIssuer.into()))
+        result
     }
 
-    /// Applies the rules for every certificate of a chain.
-    fn check(&self, certificate: &X509Certificate<'_>) -> Result<(), Error> {
-        let (now, validity) = (self.now.as_secs() as i64, certificate.validity());
-        if now < validity.not_before.timestamp() {
-            return Err(CertificateError::NotValidYet.into());
-        }
-        if now > validity.not_after.timestamp() {
-            return Err(CertificateError::Expired.into());
-        }
-        if !allows_role(certificate, self.role) {
-            return Err(CertificateError::InvalidPurpose.into());
-        }
-        for extension in certificate.extensions() {
-            // As in Go, no particular policy is required.
-            let is_understood = matches!(
-                extension.parsed_extension(),
-                ParsedExtension::BasicConstraints(_)
-                    | ParsedExtension::CertificatePolicies(_)
-                    | ParsedExtension::CRLDistributionPoints(_)
-                    | ParsedExtension::ExtendedKeyUsage(_)
-                    | ParsedExtension::KeyUsage(_)
-                    | ParsedExtension::NameConstraints(_)
-                    | ParsedExtension::SubjectAlternativeName(_)
-            );
-            if extension.critical && !is_understood {
-                let cause = format!("it has the unknown critical extension {}", extension.oid);
-                return Err(unsupported(certificate, cause));
-            }
-        }
-        check_key(certificate)
-    }
-
-    /// Checks that `issuer` may sign a chain that has `depth` intermediate certificates below it.
+    /// Checks that `issuer` has signed the last certificate of `chain`, and was allowed to.
     fn check_issuer(
         &self,
-        issuer: &X509Certificate<'_>,
-        is_trusted: bool,
-        depth: u32,
+        chain: &[&Certificate<'_>],
+        issuer: &Certificate<'_>,
+        is_root: bool,
     ) -> Result<(), Error> {
-        self.check(issuer)?;
-        let malformed = |_| CertificateError::BadEncoding;
-        let constraints = issuer.basic_constraints().map_err(malformed)?;
-        let usage = issuer.key_usage().map_err(malformed)?;
-        let is_ca = match (issuer.version() == X509Version::V3, &constraints) {
-            (true, Some(constraints)) => constraints.value.ca,
-            (true, None) => false,
-            // Older versions cannot mark a CA, so only the operator can.
-            (false, _) => is_trusted,
-        };
-        let depth_max = constraints.and_then(|it| it.value.path_len_constraint);
-        let mut extensions = issuer.extensions().iter();
-        let cause = if !is_ca || usage.is_some_and(|usage| !usage.value.key_cert_sign()) {
-            "it is named as an issuer but may not sign certificates"
-        } else if depth_max.is_some_and(|depth_max| depth > depth_max) {
-            "the chain below it is longer than its path length constraint allows"
-        } else if extensions.any(|extension| extension.oid == OID_X509_EXT_NAME_CONSTRAINTS) {
-            "its name constraints are violated, or cannot be checked in a chain that uses X.509 \
-             version 1, CA:TRUE on a client or server, anyExtendedKeyUsage or critical policies"
+        check_key(issuer)?;
+        self.check_signature(chain[chain.len() - 1], issuer)?;
+        check_form(issuer)?;
+        let extensions = &issuer.extensions;
+        // Versions before 3 cannot mark a CA, so only the operator can.
+        let is_ca = extensions.is_ca.unwrap_or(is_root && !issuer.is_version_3);
+        let cause = if self.now < issuer.not_before {
+            format!("it is not valid before {}", date(issuer.not_before))
+        } else if self.now > issuer.not_after {
+            format!("it expired at {}", date(issuer.not_after))
+        } else if !is_ca || !extensions.allows_signing() {
+            "it is named as an issuer but may not sign certificates".to_owned()
+        } else if (extensions.path_length).is_some_and(|length| chain.len() - 1 > length) {
+            "the chain below it is longer than its path length constraint allows".to_owned()
         } else {
             return Ok(());
         };
-        Err(unsupported(issuer, cause.to_owned()))
+        Err(rejected(issuer, &cause))
     }
 
     fn check_signature(
         &self,
-        child: &X509Certificate<'_>,
-        issuer: &X509Certificate<'_>,
+        child: &Certificate<'_>,
+        issuer: &Certificate<'_>,
     ) -> Result<(), Error> {
-        let id = signature_algorithm_id(child).ok_or(CertificateError::BadEncoding)?;
         let algorithms = self.algorithms.all.iter();
-        let algorithms = algorithms.filter(|algorithm| *algorithm.signature_alg_id() == *id);
-        let algorithms: Vec<_> = algorithms.collect();
-        if algorithms.is_empty() {
-            let cause = format!(
-                "its signature algorithm {} is weak, like SHA-1, or unsupported",
-                child.signature_algorithm.algorithm
-            );
-            return Err(unsupported(child, cause));
+        let named = algorithms.filter(|it| *it.signature_alg_id() == *child.signature_algorithm);
+        if named.clone().next().is_none() {
+            let cause = "its signature algorithm is weak, like SHA-1, or unsupported";
+            return Err(rejected(child, cause));
         }
-        let (signed, signature) = (child.tbs_certificate.as_ref(), &child.signature_value.data);
-        verify_signature(issuer, algorithms, signed, signature)
+        verify_signature(issuer, named, child.signed, child.signature)
     }
 }
 
-/// Returns the encoded identifier of a certificate's signature algorithm, which is its second field
-/// and must equal the identifier in the signed part.
-fn signature_algorithm_id<'a>(certificate: &X509Certificate<'a>) -> Option<&'a [u8]> {
-    let (_, fields) = Any::from_der(certificate.as_raw()).ok()?;
-    let (rest, _signed) = Any::from_der(fields.data).ok()?;
-    let (_, id) = Any::from_der(rest).ok()?;
-    (certificate.signature_algorithm == certificate.signature).then_some(id.data)
+/// Orders results by how much they say. Several CAs may have one name, so a wrong signature often
+/// only means that another one is the issuer.
+fn rank(result: &Result<(), Error>) -> u8 {
+    match result {
+        Err(Error::InvalidCertificate(CertificateError::UnknownIssuer)) => 0,
+        Err(Error::InvalidCertificate(CertificateError::BadSignature)) => 1,
+        Err(_) => 2,
+        Ok(()) => 3,
+    }
+}
+
+/// Returns whether a chain with both certificates would have a loop.
+fn is_same_subject(one: &Certificate<'_>, other: &Certificate<'_>) -> bool {
+    one.subject.encoded == other.subject.encoded
+        && one.key.encoded == other.key.encoded
+        && one.extensions.names.encoded == other.extensions.names.encoded
+}
+
+/// Returns rustls's own errors, for which it sends the alert `certificate_expired`.
+fn check_leaf_validity(leaf: &Certificate<'_>, now: i64) -> Result<(), Error> {
+    let unix = |seconds| UnixTime::since_unix_epoch(since_1970(seconds));
+    let (time, not_before, not_after) = (unix(now), unix(leaf.not_before), unix(leaf.not_after));
+    if now < leaf.not_before {
+        return Err(CertificateError::NotValidYetContext { time, not_before }.into());
+    }
+    if now > leaf.not_after {
+        return Err(CertificateError::ExpiredContext { time, not_after }.into());
+    }
+    Ok(())
+}
+
+fn since_1970(seconds: i64) -> Duration {
+    Duration::from_secs(u64::try_from(seconds).unwrap_or(0))
+}
+
+fn date(seconds: i64) -> humantime::Rfc3339Timestamp {
+    humantime::format_rfc3339_seconds(UNIX_EPOCH + since_1970(seconds))
+}
+
+/// Rejects an unsupported key, which would otherwise look like a wrong signature.
+fn check_key(certificate: &Certificate<'_>) -> Result<(), Error> {
+    let problem = certificate.key.problem();
+    problem.map_or(Ok(()), |cause| Err(rejected(certificate, &cause)))
+}
+
+/// Applies the rules for every certificate that do not depend on the others.
+fn check_form(certificate: &Certificate<'_>) -> Result<(), Error> {
+    if let Some(oid) = &certificate.extensions.unknown_critical {
+        let cause = format!("it has the unknown critical extension {oid}");
+        return Err(rejected(certificate, &cause));
+    }
+    check_key(certificate)
+}
+
+/// Applies the rules for a complete chain, which ends with a trusted certificate.
+pub(super) fn check_chain(chain: &[&Certificate<'_>], role: Role) -> Result<(), Error> {
+    for (position, certificate) in chain.iter().enumerate() {
+        if !certificate.extensions.allows_role(role) {
+            let cause = match role {
+                Role::Client => "its extended key usage lacks clientAuth",
+                Role::Server => "its extended key usage lacks serverAuth",
+            };
+            return Err(rejected(certificate, cause));
+        }
+        for issuer in &chain[position + 1..] {
+            let constraints = &issuer.extensions.name_constraints;
+            if let Some(name) = constraints.violation(&certificate.extensions.names) {
+                let issuer = issuer.subject.label();
+                let cause = format!("the name constraints of {issuer:?} do not allow {name}");
+                return Err(rejected(certificate, &cause));
+            }
+        }
+    }
+    match policies::are_valid(chain) {
+        true => Ok(()),
+        false => Err(rejected(
+            chain[0],
+            "its chain does not meet its own policy constraints",
+        )),
+    }
 }

@@ -1,8 +1,9 @@
 //! The TLS client.
 
 use super::certificate::certified_key;
-use super::trust::{AnyCertificate, SignedOrCa};
-use super::{Ciphers, TlsError, errors};
+use super::chain::Roots;
+use super::trust::{Allowlist, AnyCertificate, Verifier};
+use super::{Ciphers, TlsError, errors, invalid_authority};
 use crate::pem::{certificates, private_key};
 use std::io;
 use std::path::PathBuf;
@@ -10,9 +11,8 @@ use std::sync::Arc;
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio_rustls::TlsConnector;
 use tokio_rustls::client::TlsStream;
-use tokio_rustls::rustls::client::WebPkiServerVerifier;
+use tokio_rustls::rustls::ClientConfig;
 use tokio_rustls::rustls::pki_types::ServerName;
-use tokio_rustls::rustls::{ClientConfig, RootCertStore};
 
 /// The usual locations of the system CA bundle. The first that exists is used.
 const SYSTEM_BUNDLES: [&str; 4] = [
@@ -56,6 +56,15 @@ impl Encryption {
     ///
     /// Fails if a certificate or key is not valid PEM or is not supported.
     pub fn new(trust: Trust, identity: Option<Identity>) -> Result<Self, TlsError> {
+        Self::with_allowlist(trust, identity, Allowlist::default())
+    }
+
+    /// Like [`new`](Self::new), but a server that a CA has signed must also be on `allowlist`.
+    pub(crate) fn with_allowlist(
+        trust: Trust,
+        identity: Option<Identity>,
+        allowlist: Allowlist,
+    ) -> Result<Self, TlsError> {
         let provider = Arc::new(Ciphers::default().provider());
         let config = ClientConfig::builder_with_provider(provider.clone())
             .with_safe_default_protocol_versions()?
@@ -66,16 +75,13 @@ impl Encryption {
             }
             Trust::Authorities(pem) => {
                 let authorities = certificates(&pem).map_err(TlsError::Authority)?;
-                let mut roots = RootCertStore::empty();
-                // A system bundle may contain certificates that rustls cannot parse.
-                roots.add_parsable_certificates(authorities.iter().cloned());
-                let signed =
-                    WebPkiServerVerifier::builder_with_provider(roots.into(), provider.clone());
-                config.with_custom_certificate_verifier(Arc::new(SignedOrCa {
-                    signed: signed.build()?,
-                    authorities,
-                    provider,
-                }))
+                // A system bundle may contain certificates that cannot be parsed.
+                let (roots, problem) = Roots::new(authorities);
+                if let Some(problem) = problem.filter(|_| roots.subjects().next().is_none()) {
+                    return Err(invalid_authority(problem));
+                }
+                let verifier = Verifier::new(roots, allowlist, None, provider);
+                config.with_custom_certificate_verifier(verifier)
             }
         };
         let config = match identity {
@@ -100,6 +106,8 @@ impl Encryption {
         protocol: &[u8],
         stream: S,
     ) -> io::Result<TlsStream<S>> {
+        // The zone of an IPv6 address is not part of its name.
+        let host = host.split_once('%').map_or(host, |(address, _)| address);
         let name = ServerName::try_from(host.to_owned()).map_err(io::Error::other)?;
         let connector = self.0.with_alpn(vec![protocol.to_vec()]);
         connector

@@ -1,9 +1,19 @@
 //! Actionable messages for TLS errors.
 
-use super::chain::Unsupported;
 use std::io;
+use std::sync::Arc;
 use tokio_rustls::rustls::pki_types::pem;
-use tokio_rustls::rustls::{CertificateError, Error};
+use tokio_rustls::rustls::{CertificateError, Error, OtherError};
+
+/// The reason why a certificate is not accepted, and what to do about it.
+#[derive(Debug, thiserror::Error)]
+#[error("{0}")]
+struct Refusal(String);
+
+/// Returns a handshake error that has this message.
+pub(super) fn refusal(message: String) -> Error {
+    CertificateError::Other(OtherError(Arc::new(Refusal(message)))).into()
+}
 
 /// Returns the message for a rustls error.
 pub(super) fn of(error: &Error) -> String {
@@ -35,7 +45,7 @@ fn replacement(error: &Error) -> Option<String> {
             Some("client certificate authentication failed".to_owned())
         }
         Error::InvalidCertificate(CertificateError::Other(other)) => {
-            other.0.downcast_ref().map(Unsupported::to_string)
+            other.0.downcast_ref().map(Refusal::to_string)
         }
         _ => None,
     }

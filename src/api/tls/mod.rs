@@ -1,22 +1,29 @@
 //! TLS for listeners, with certificate reloading and client authentication.
 //!
 //! Every handshake checks whether the files have changed and reloads them if so. If the new files
-//! are invalid, the server logs a warning and keeps the previous certificates.
+//! are invalid, the server logs a warning and keeps the previous certificates. The revocation list is
+//! the exception: while it is invalid, no client is accepted.
 
 mod certificate;
 mod chain;
 mod client;
 mod errors;
+pub(crate) mod fuzzing;
 mod peer_san;
+mod policies;
+mod reverse_dns;
+mod revocation;
 mod suites;
 mod trust;
+mod x509;
 
 pub use certificate::CertificateNames;
 pub use client::{Encryption, Identity, Trust, system_authorities};
-use trust::{AllowlistVerifier, SignedOrCa};
+pub(crate) use trust::Allowlist;
 
 use crate::pem::{self as pem_file, Content};
-use certificate::{Revoked, SelfSigned, certified_key};
+use certificate::{SelfSigned, certified_key};
+use chain::Roots;
 use parking_lot::Mutex;
 use std::fmt;
 use std::io;
@@ -27,11 +34,10 @@ use std::sync::Arc;
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio_rustls::LazyConfigAcceptor;
 use tokio_rustls::rustls::pki_types::pem;
-use tokio_rustls::rustls::server::{
-    Acceptor, NoServerSessionStorage, VerifierBuilderError, WebPkiClientVerifier,
-};
-use tokio_rustls::rustls::{self, RootCertStore, ServerConfig};
+use tokio_rustls::rustls::server::{Acceptor, NoServerSessionStorage, VerifierBuilderError};
+use tokio_rustls::rustls::{self, ServerConfig};
 use tokio_rustls::server::TlsStream;
+use trust::Verifier;
 
 /// The ALPN name of HTTP/2, which gRPC uses.
 pub const HTTP2: &[u8] = b"h2";
@@ -88,6 +94,16 @@ pub struct Options {
     pub ciphers: Ciphers,
 }
 
+impl Options {
+    /// Returns the names that the other side's certificate must have.
+    pub(crate) fn allowlist(&self) -> Allowlist {
+        Allowlist {
+            names: self.allowed_names.clone(),
+            hosts: self.allowed_hosts.clone(),
+        }
+    }
+}
+
 pub use suites::Ciphers;
 
 #[doc(hidden)]
@@ -136,6 +152,10 @@ impl TlsError {
     }
 }
 
+fn invalid_authority(problem: String) -> TlsError {
+    TlsError::Authority(pem::Error::Io(io::Error::other(problem)))
+}
+
 /// A rejected TLS connection.
 #[derive(Debug)]
 pub struct Rejected {
@@ -182,6 +202,9 @@ impl Tls {
     ///
     /// Fails if a file cannot be read or used, or if generation fails.
     pub fn open(options: Options) -> Result<Self, TlsError> {
+        if let Some(path) = &options.revoked {
+            revocation::read(path)?;
+        }
         let current = match (read_all(&options), &options.self_signed) {
             (Err(why), Some((hosts, years))) if why.is_key_pair_error(&options) => {
                 tracing::info!(%why, "generating a self-signed certificate");
@@ -276,7 +299,7 @@ impl Tls {
 
 fn files(options: &Options) -> impl Iterator<Item = &PathBuf> {
     let needed = [&options.certificate, &options.key].into_iter();
-    needed.chain(&options.authorities).chain(&options.revoked)
+    needed.chain(&options.authorities)
 }
 
 fn file_versions(options: &Options) -> Vec<Option<FileVersion>> {
@@ -311,10 +334,6 @@ fn read_pem<T>(
 fn read_all(options: &Options) -> Result<Current, TlsError> {
     // Record the versions first, so that a change during the read triggers another reload.
     let files = file_versions(options);
-    let revoked = match &options.revoked {
-        None => Revoked::default(),
-        Some(path) => Revoked::read(&read(path)?).ok_or(TlsError::Revoked)?,
-    };
     let certificates =
         |path, variant| read_pem(path, Content::Certificates, pem_file::certificates, variant);
     let provider = Arc::new(options.ciphers.provider());
@@ -323,25 +342,12 @@ fn read_all(options: &Options) -> Result<Current, TlsError> {
     let builder = match &options.authorities {
         None => builder.with_no_client_auth(),
         Some(path) => {
-            let authorities = certificates(path, TlsError::Authority)?;
-            let mut roots = RootCertStore::empty();
-            for certificate in &authorities {
-                roots.add(certificate.clone())?;
+            let (roots, problem) = Roots::new(certificates(path, TlsError::Authority)?);
+            if let Some(problem) = problem {
+                return Err(invalid_authority(format!("{}: {problem}", path.display())));
             }
-            let signed =
-                WebPkiClientVerifier::builder_with_provider(Arc::new(roots), provider.clone());
-            let trusted = SignedOrCa {
-                signed: signed.build()?,
-                authorities,
-                provider: provider.clone(),
-            };
-            builder.with_client_cert_verifier(Arc::new(AllowlistVerifier {
-                trusted,
-                revoked,
-                names: options.allowed_names.clone(),
-                hosts: options.allowed_hosts.clone(),
-                provider,
-            }))
+            let (allowlist, revoked) = (options.allowlist(), options.revoked.clone());
+            builder.with_client_cert_verifier(Verifier::new(roots, allowlist, revoked, provider))
         }
     };
     let chain = certificates(&options.certificate, TlsError::Certificate)?;

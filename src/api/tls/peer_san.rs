@@ -1,9 +1,14 @@
 //! Checks a peer's address against the subject alternative names in its certificate, as etcd does.
 
-use super::CertificateNames;
+use super::{CertificateNames, reverse_dns};
+use futures_util::stream::FuturesUnordered;
+use futures_util::{FutureExt, StreamExt};
+use std::future::ready;
 use std::net::IpAddr;
 use tokio::net::lookup_host;
-use tokio::task::spawn_blocking;
+
+/// Maximum number of names that are resolved at once.
+const LOOKUPS_MAX: usize = 16;
 
 /// Returns whether a certificate may be used from `address`. If it names addresses or hosts, one of
 /// them must match.
@@ -15,10 +20,15 @@ pub(super) async fn matches_address(shown: &CertificateNames, address: IpAddr) -
     } = shown;
     let address = address.to_canonical();
     let names_none = addresses.is_empty() && dns_names.is_empty();
-    names_none
-        || addresses.contains(&address)
-        || reverse_lookup_matches(address, dns_names).await
-        || resolves_to(dns_names, address).await
+    if names_none || addresses.contains(&address) {
+        return true;
+    }
+    // The lookups run together, so that one that gets no response does not fail the handshake.
+    let lookups = FuturesUnordered::from_iter([
+        reverse_lookup_matches(address, dns_names).boxed(),
+        resolves_to(dns_names, address).boxed(),
+    ]);
+    lookups.any(ready).await
 }
 
 /// Returns Go's error message for a certificate that does not match `address`.
@@ -38,29 +48,24 @@ pub(super) fn refusal(shown: &CertificateNames, address: IpAddr) -> String {
     )
 }
 
-/// Returns whether the reverse DNS name of `address` is among `names`.
+/// Returns whether a reverse DNS name of `address` is among `names`.
 async fn reverse_lookup_matches(address: IpAddr, names: &[String]) -> bool {
     if names.is_empty() {
         return false;
     }
-    let found = spawn_blocking(move || dns_lookup::lookup_addr(&address)).await;
-    let Ok(Ok(found)) = found else {
-        return false;
-    };
-    let found = found.trim_end_matches('.');
-    names.iter().any(|name| covers(name, found))
+    let found = reverse_dns::names_of(address).await;
+    (found.iter()).any(|found| names.iter().any(|name| covers(name, found)))
 }
 
 /// Returns whether one of `names` resolves to `address`.
 async fn resolves_to(names: &[String], address: IpAddr) -> bool {
-    for name in names.iter().filter(|name| !name.starts_with("*.")) {
-        if let Ok(mut found) = lookup_host((name.as_str(), 0)).await
-            && found.any(|found| found.ip().to_canonical() == address)
-        {
-            return true;
-        }
-    }
-    false
+    let resolves = move |name: String| async move {
+        let found = lookup_host((name, 0)).await;
+        found.is_ok_and(|mut found| found.any(|found| found.ip().to_canonical() == address))
+    };
+    let hosts = names.iter().filter(|name| !name.starts_with("*."));
+    let lookups = futures_util::stream::iter(Vec::from_iter(hosts.cloned())).map(resolves);
+    lookups.buffer_unordered(LOOKUPS_MAX).any(ready).await
 }
 
 fn covers(name: &str, host: &str) -> bool {

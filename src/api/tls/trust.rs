@@ -1,9 +1,12 @@
-//! Custom certificate verifiers.
+//! The certificate verifiers that rustls calls during a handshake.
 
-use super::certificate::{CertificateNames, Revoked, Role};
-use super::chain::{self, ChainSearch};
+use super::certificate::CertificateNames;
+use super::chain::{self, Roots};
+use super::errors::refusal;
+use super::revocation;
+use super::x509::{Certificate, Role};
+use std::path::PathBuf;
 use std::sync::Arc;
-use tokio_rustls::rustls::client::WebPkiServerVerifier;
 use tokio_rustls::rustls::client::danger::{
     HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier,
 };
@@ -41,7 +44,7 @@ macro_rules! signatures {
         ) -> Result<HandshakeSignatureValid, Error> {
             let algorithms = &self.provider.signature_verification_algorithms;
             let signer = chain::parse(certificate)?;
-            let key = signer.public_key().raw.into();
+            let key = signer.key.encoded.into();
             verify_tls13_signature_with_raw_key(message, &key, signature, algorithms)
         }
 
@@ -74,94 +77,119 @@ impl ServerCertVerifier for AnyCertificate {
     signatures!();
 }
 
-/// Accepts certificates signed by the trusted CAs, and the CA certificates themselves. rustls decides
-/// first, and `chain` gives those that it rejects a second chance under Go's rules.
-#[derive(Debug)]
-pub(super) struct SignedOrCa<V: ?Sized> {
-    pub(super) signed: Arc<V>,
-    pub(super) authorities: Vec<CertificateDer<'static>>,
-    pub(super) provider: Arc<CryptoProvider>,
+/// The names that the other side's certificate must have.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct Allowlist {
+    /// The allowed common names. If empty, all are allowed.
+    pub(super) names: Vec<String>,
+    /// A certificate must be valid for one of these hosts. If empty, all are allowed.
+    pub(super) hosts: Vec<String>,
 }
 
-impl<V: ?Sized> SignedOrCa<V> {
-    /// Returns the final result for a certificate, given the result from rustls.
-    fn decide(
-        &self,
-        strict: Result<(), Error>,
-        role: Role,
-        certificate: &CertificateDer<'_>,
-        intermediates: &[CertificateDer<'_>],
-        now: UnixTime,
-    ) -> Result<(), Error> {
-        let Err(strict) = strict else {
-            return chain::check_key(&chain::parse(certificate)?);
-        };
-        let search = ChainSearch {
-            role,
-            now,
-            authorities: &self.authorities,
-            intermediates,
-            algorithms: &self.provider.signature_verification_algorithms,
-        };
-        search.verify(certificate).map_err(|lenient| match strict {
-            // These errors are independent of the certificate's form, and have more details.
-            Error::InvalidCertificate(
-                CertificateError::ExpiredContext { .. }
-                | CertificateError::NotValidYetContext { .. }
-                | CertificateError::NotValidForNameContext { .. },
-            ) => strict,
-            _ => lenient,
-        })
+impl Allowlist {
+    fn admits(&self, shown: &CertificateNames) -> bool {
+        let name = shown.common_name();
+        let (mut names, mut hosts) = (self.names.iter(), self.hosts.iter());
+        let is_named = self.names.is_empty() || names.any(|it| Some(it.as_str()) == name);
+        is_named && (self.hosts.is_empty() || hosts.any(|host| shown.covers(host)))
     }
 }
 
-impl ClientCertVerifier for SignedOrCa<dyn ClientCertVerifier> {
+/// Accepts the clients or servers that have a valid chain and are on the allowlist. The others
+/// receive a TLS alert.
+#[derive(Debug)]
+pub(super) struct Verifier {
+    roots: Roots,
+    /// The subjects of `roots`, which help a client to choose its certificate.
+    subjects: Vec<DistinguishedName>,
+    allowlist: Allowlist,
+    /// The file of revoked client certificates. As in etcd, it is read for every handshake.
+    revoked: Option<PathBuf>,
+    provider: Arc<CryptoProvider>,
+}
+
+impl Verifier {
+    pub(super) fn new(
+        roots: Roots,
+        allowlist: Allowlist,
+        revoked: Option<PathBuf>,
+        provider: Arc<CryptoProvider>,
+    ) -> Arc<Self> {
+        Arc::new(Self {
+            subjects: roots.subjects().map(|it| it.to_vec().into()).collect(),
+            roots,
+            allowlist,
+            revoked,
+            provider,
+        })
+    }
+
+    /// Returns the names of `leaf` if it is accepted.
+    fn verify(
+        &self,
+        leaf: &CertificateDer<'_>,
+        intermediates: &[CertificateDer<'_>],
+        role: Role,
+        now: UnixTime,
+    ) -> Result<CertificateNames, Error> {
+        let presented = [leaf].into_iter().chain(intermediates);
+        let presented = presented.map(|der| chain::parse(der));
+        let presented = presented.collect::<Result<Vec<_>, _>>()?;
+        let algorithms = &self.provider.signature_verification_algorithms;
+        self.roots.verify(&presented, role, now, algorithms)?;
+        self.check_revocation(&presented)?;
+        let shown = CertificateNames::of(&presented[0]);
+        match self.allowlist.admits(&shown) {
+            true => Ok(shown),
+            false => Err(CertificateError::NotValidForName.into()),
+        }
+    }
+
+    fn check_revocation(&self, presented: &[Certificate<'_>]) -> Result<(), Error> {
+        let Some(path) = &self.revoked else {
+            return Ok(());
+        };
+        let serials = revocation::read(path).map_err(|error| {
+            let path = path.display();
+            refusal(format!(
+                "{error}; no certificate is accepted until {path} is repaired"
+            ))
+        })?;
+        match presented.iter().any(|it| serials.contains(it.serial)) {
+            true => Err(CertificateError::Revoked.into()),
+            false => Ok(()),
+        }
+    }
+}
+
+impl ClientCertVerifier for Verifier {
     fn root_hint_subjects(&self) -> &[DistinguishedName] {
-        self.signed.root_hint_subjects()
+        &self.subjects
     }
 
     fn verify_client_cert(
         &self,
-        certificate: &CertificateDer<'_>,
+        leaf: &CertificateDer<'_>,
         intermediates: &[CertificateDer<'_>],
         now: UnixTime,
     ) -> Result<ClientCertVerified, Error> {
-        let signed = self
-            .signed
-            .verify_client_cert(certificate, intermediates, now);
-        self.decide(
-            signed.map(drop),
-            Role::Client,
-            certificate,
-            intermediates,
-            now,
-        )?;
+        self.verify(leaf, intermediates, Role::Client, now)?;
         Ok(ClientCertVerified::assertion())
     }
 
     signatures!();
 }
 
-impl ServerCertVerifier for SignedOrCa<WebPkiServerVerifier> {
+impl ServerCertVerifier for Verifier {
     fn verify_server_cert(
         &self,
-        certificate: &CertificateDer<'_>,
+        leaf: &CertificateDer<'_>,
         intermediates: &[CertificateDer<'_>],
         name: &ServerName<'_>,
-        ocsp: &[u8],
+        _: &[u8],
         now: UnixTime,
     ) -> Result<ServerCertVerified, Error> {
-        let signed = self
-            .signed
-            .verify_server_cert(certificate, intermediates, name, ocsp, now);
-        self.decide(
-            signed.map(drop),
-            Role::Server,
-            certificate,
-            intermediates,
-            now,
-        )?;
-        let names = CertificateNames::read(certificate).ok_or(CertificateError::BadEncoding)?;
+        let names = self.verify(leaf, intermediates, Role::Server, now)?;
         if names.covers(&name.to_str()) {
             return Ok(ServerCertVerified::assertion());
         }
@@ -173,56 +201,6 @@ impl ServerCertVerifier for SignedOrCa<WebPkiServerVerifier> {
             presented,
         }
         .into())
-    }
-
-    signatures!();
-}
-
-/// Accepts trusted certificates unless they are revoked or not on the allowlists. Rejected clients
-/// receive a TLS alert.
-#[derive(Debug)]
-pub(super) struct AllowlistVerifier {
-    pub(super) trusted: SignedOrCa<dyn ClientCertVerifier>,
-    pub(super) revoked: Revoked,
-    /// The allowed common names. If empty, all are allowed.
-    pub(super) names: Vec<String>,
-    /// A certificate must be valid for one of these hosts. If empty, all are allowed.
-    pub(super) hosts: Vec<String>,
-    pub(super) provider: Arc<CryptoProvider>,
-}
-
-impl AllowlistVerifier {
-    fn admits(&self, certificate: &CertificateDer<'_>) -> bool {
-        let shown = CertificateNames::read(certificate).unwrap_or_default();
-        let name = shown.common_name();
-        let (mut names, mut hosts) = (self.names.iter(), self.hosts.iter());
-        let is_named = self.names.is_empty() || names.any(|it| Some(it.as_str()) == name);
-        is_named && (self.hosts.is_empty() || hosts.any(|host| shown.covers(host)))
-    }
-}
-
-impl ClientCertVerifier for AllowlistVerifier {
-    fn root_hint_subjects(&self) -> &[DistinguishedName] {
-        self.trusted.root_hint_subjects()
-    }
-
-    fn verify_client_cert(
-        &self,
-        certificate: &CertificateDer<'_>,
-        intermediates: &[CertificateDer<'_>],
-        now: UnixTime,
-    ) -> Result<ClientCertVerified, Error> {
-        let verified = self
-            .trusted
-            .verify_client_cert(certificate, intermediates, now)?;
-        let mut chain = [certificate].into_iter().chain(intermediates);
-        if chain.any(|certificate| self.revoked.has(certificate)) {
-            return Err(CertificateError::Revoked.into());
-        }
-        match self.admits(certificate) {
-            true => Ok(verified),
-            false => Err(CertificateError::NotValidForName.into()),
-        }
     }
 
     signatures!();

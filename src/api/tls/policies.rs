@@ -1,0 +1,63 @@
+//! Certificate policies, as in section 6.1 of RFC 5280.
+//!
+//! etcd asks for no particular policy. So the only question is whether any policy is left at the end
+//! of a chain that requires one, and only the last level of the RFC's policy tree is kept.
+
+use super::x509::{ANY_POLICY, Certificate};
+use std::collections::HashSet;
+
+/// Returns whether a chain, which leads from a client or server to a trusted CA, meets its own
+/// policy constraints. The extensions of the trusted CA do not count.
+pub(super) fn are_valid(chain: &[&Certificate<'_>]) -> bool {
+    let [leaf, intermediates @ .., _trusted] = chain else {
+        return true;
+    };
+    // The policies that the next certificate may continue.
+    let mut expected = HashSet::from([ANY_POLICY]);
+    // The number of certificates after which each rule applies.
+    let [mut explicit, mut mapping, mut any] = [chain.len(); 3];
+    for certificate in intermediates.iter().rev() {
+        let extensions = &certificate.extensions;
+        let is_self_issued = certificate.issuer.encoded == certificate.subject.encoded;
+        let valid = continued(&expected, certificate, any > 0 || is_self_issued);
+        expected = valid.clone();
+        for (from, _) in &extensions.policy_mappings {
+            expected.remove(from);
+        }
+        for (from, to) in extensions.policy_mappings.iter().filter(|_| mapping > 0) {
+            if [from, to].contains(&&ANY_POLICY) {
+                return false;
+            }
+            if valid.contains(from) || valid.contains(ANY_POLICY) {
+                expected.insert(*to);
+            }
+        }
+        for (count, limit) in [
+            (&mut explicit, extensions.require_explicit_policy),
+            (&mut mapping, extensions.inhibit_policy_mapping),
+            (&mut any, extensions.inhibit_any_policy),
+        ] {
+            let left = count.saturating_sub(usize::from(!is_self_issued));
+            *count = left.min(limit.unwrap_or(left));
+        }
+    }
+    let is_required = explicit <= 1 || leaf.extensions.require_explicit_policy == Some(0);
+    !is_required || !continued(&expected, leaf, any > 0).is_empty()
+}
+
+/// Returns the policies that are valid for `certificate`.
+fn continued<'a>(
+    expected: &HashSet<&'a [u8]>,
+    certificate: &Certificate<'a>,
+    allows_any: bool,
+) -> HashSet<&'a [u8]> {
+    let mut valid = HashSet::new();
+    for &policy in &certificate.extensions.policies {
+        if policy == ANY_POLICY {
+            valid.extend(expected.iter().filter(|_| allows_any));
+        } else if expected.contains(policy) || expected.contains(ANY_POLICY) {
+            valid.insert(policy);
+        }
+    }
+    valid
+}

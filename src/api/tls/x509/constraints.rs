@@ -1,0 +1,188 @@
+//! Name constraints, with which a CA limits the alternative names of the certificates below it.
+//!
+//! The rules are Go's, which differ from RFC 5280 in two points: a domain always includes its
+//! subdomains, and subjects are not constrained.
+
+use super::der::{Der, SEQUENCE, constructed, require};
+use super::names::{AltNames, DNS, EMAIL, IP, URI, address, ascii, is_domain, mailbox, uri_host};
+use std::net::IpAddr;
+
+/// Maximum number of comparisons of a certificate's names with a CA's constraints.
+const COMPARISONS_MAX: usize = 250_000;
+
+/// The name constraints of a CA.
+#[derive(Debug, Default)]
+pub(in crate::api::tls) struct NameConstraints<'a> {
+    permitted: Subtrees<'a>,
+    excluded: Subtrees<'a>,
+    /// Whether a constraint is on another form of name, such as a directory name.
+    pub(super) has_unknown_form: bool,
+}
+
+#[derive(Debug, Default)]
+struct Subtrees<'a> {
+    dns_names: Vec<&'a str>,
+    uri_hosts: Vec<&'a str>,
+    /// Domains and whole addresses.
+    emails: Vec<&'a str>,
+    networks: Vec<Network>,
+}
+
+impl<'a> NameConstraints<'a> {
+    pub(super) fn read(mut value: Der<'a>) -> Option<Self> {
+        let mut fields = value.read(SEQUENCE)?;
+        let permitted = fields.optional(constructed(0), Der::read)?;
+        let excluded = fields.optional(constructed(1), Der::read)?;
+        let (permitted, excluded) = (permitted.unwrap_or_default(), excluded.unwrap_or_default());
+        require(value.is_empty() && fields.is_empty())?;
+        require(!permitted.is_empty() || !excluded.is_empty())?;
+        let mut has_unknown_form = false;
+        Some(Self {
+            permitted: Subtrees::read(permitted, &mut has_unknown_form)?,
+            excluded: Subtrees::read(excluded, &mut has_unknown_form)?,
+            has_unknown_form,
+        })
+    }
+
+    /// Returns one of `names` that the constraints do not allow, if there is one. A name that
+    /// cannot be compared is not allowed, whichever forms are constrained.
+    pub(in crate::api::tls) fn violation(&self, names: &AltNames<'_>) -> Option<String> {
+        let (permitted, excluded) = (&self.permitted, &self.excluded);
+        let constraints = permitted.len() + excluded.len();
+        if constraints == 0 {
+            return None;
+        }
+        let count = names.dns_names.len() + names.uris.len() + names.emails.len();
+        if constraints.saturating_mul(count + names.addresses.len()) > COMPARISONS_MAX {
+            return Some("so many names".to_owned());
+        }
+        let allows_dns_name =
+            |name: &str| allows_domain(&permitted.dns_names, &excluded.dns_names, name);
+        let allows_uri = |uri: &str| {
+            let host = uri_host(uri).unwrap_or_default();
+            let is_address = host.starts_with('[') || host.parse::<IpAddr>().is_ok();
+            !is_address && allows_domain(&permitted.uri_hosts, &excluded.uri_hosts, host)
+        };
+        let name = (names.dns_names.iter().find(|it| !allows_dns_name(it)))
+            .or_else(|| names.uris.iter().find(|it| !allows_uri(it)))
+            .or_else(|| names.emails.iter().find(|it| !self.allows_email(it)));
+        let address = names.addresses.iter().find(|it| !self.allows_address(**it));
+        (name.map(|name| format!("the name {name:?}")))
+            .or_else(|| address.map(|address| format!("the address {address}")))
+    }
+
+    fn allows_email(&self, email: &str) -> bool {
+        let Some((local, domain)) = mailbox(email) else {
+            return false;
+        };
+        let matches = |constraint: &str, covers: fn(&str, &str) -> bool| match mailbox(constraint) {
+            Some(whole) => whole.0 == local && whole.1.eq_ignore_ascii_case(domain),
+            None => covers(constraint, domain),
+        };
+        let (permitted, excluded) = (&self.permitted.emails, &self.excluded.emails);
+        (permitted.is_empty() || permitted.iter().any(|it| matches(it, contains)))
+            && !excluded.iter().any(|it| matches(it, overlaps))
+    }
+
+    fn allows_address(&self, address: IpAddr) -> bool {
+        let (permitted, excluded) = (&self.permitted.networks, &self.excluded.networks);
+        // An IPv4 address in IPv6 form would escape the constraints on IPv4.
+        if address != address.to_canonical() {
+            return permitted.is_empty() && excluded.is_empty();
+        }
+        // Go searches networks in the order of their written addresses, and so misses one that is
+        // written with host bits above the address, unless it comes first.
+        let is_found = |network: &Network| {
+            let is_earlier = |it: &Network| it.is_for(address) && it.written < network.written;
+            network.written <= address || !permitted.iter().any(is_earlier)
+        };
+        let permits = |it: &Network| it.contains(address) && is_found(it);
+        (permitted.is_empty() || permitted.iter().any(permits))
+            && !excluded.iter().any(|it| it.contains(address))
+    }
+}
+
+impl<'a> Subtrees<'a> {
+    fn read(list: Der<'a>, has_unknown_form: &mut bool) -> Option<Self> {
+        let is_pattern = |it: &&str| it.is_empty() || is_domain(it.strip_prefix('.').unwrap_or(it));
+        let is_email = |it: &&str| match it.contains('@') {
+            true => mailbox(it).is_some(),
+            false => is_pattern(it),
+        };
+        let is_host = |it: &&str| is_pattern(it) && it.parse::<IpAddr>().is_err();
+        let mut subtrees = Self::default();
+        for (tag, base) in list.all(|list| list.read(SEQUENCE)?.any())? {
+            match tag {
+                DNS => subtrees.dns_names.push(ascii(base).filter(is_pattern)?),
+                URI => subtrees.uri_hosts.push(ascii(base).filter(is_host)?),
+                EMAIL => subtrees.emails.push(ascii(base).filter(is_email)?),
+                IP => subtrees.networks.push(Network::parse(base)?),
+                _ => *has_unknown_form = true,
+            }
+        }
+        Some(subtrees)
+    }
+
+    fn len(&self) -> usize {
+        self.dns_names.len() + self.uri_hosts.len() + self.emails.len() + self.networks.len()
+    }
+}
+
+fn allows_domain(permitted: &[&str], excluded: &[&str], name: &str) -> bool {
+    is_domain(name)
+        && (permitted.is_empty() || permitted.iter().any(|it| contains(it, name)))
+        && !excluded.iter().any(|it| overlaps(it, name))
+}
+
+/// Returns whether `name` is in the domain `constraint`. A leading dot leaves out the domain itself,
+/// and an empty constraint contains every name.
+fn contains(constraint: &str, name: &str) -> bool {
+    let start = name.len().checked_sub(constraint.len());
+    let Some((before, end)) = start.and_then(|start| name.split_at_checked(start)) else {
+        return false;
+    };
+    let is_at_label = before.is_empty() || before.ends_with('.') || end.starts_with('.');
+    constraint.is_empty() || is_at_label && end.eq_ignore_ascii_case(constraint)
+}
+
+/// Like [`contains`], but also true for a wildcard that may stand for the domain.
+fn overlaps(constraint: &str, name: &str) -> bool {
+    let parents = name.split_once('.').zip(constraint.split_once('.'));
+    let is_sibling = parents.is_some_and(|((_, one), (_, other))| one.eq_ignore_ascii_case(other));
+    contains(constraint, name) || name.starts_with('*') && is_sibling
+}
+
+/// A range of IP addresses.
+#[derive(Debug)]
+struct Network {
+    written: IpAddr,
+    /// The mask, aligned like the result of [`high_bits`].
+    mask: u128,
+}
+
+impl Network {
+    /// Parses an address that is followed by its mask.
+    fn parse(bytes: &[u8]) -> Option<Self> {
+        require(matches!(bytes.len(), 8 | 32))?;
+        let (written, mask) = bytes.split_at(bytes.len() / 2);
+        let (written, mask) = (address(written)?, high_bits(address(mask)?));
+        require(mask.leading_ones() == mask.count_ones() && written == written.to_canonical())?;
+        Some(Self { written, mask })
+    }
+
+    fn is_for(&self, address: IpAddr) -> bool {
+        self.written.is_ipv4() == address.is_ipv4()
+    }
+
+    fn contains(&self, address: IpAddr) -> bool {
+        self.is_for(address) && (high_bits(self.written) ^ high_bits(address)) & self.mask == 0
+    }
+}
+
+/// Returns a number whose highest bits are the address.
+fn high_bits(address: IpAddr) -> u128 {
+    match address {
+        IpAddr::V4(address) => u128::from(address.to_bits()) << 96,
+        IpAddr::V6(address) => address.to_bits(),
+    }
+}
