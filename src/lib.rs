@@ -37,6 +37,7 @@ pub mod mvcc;
 pub mod output;
 pub mod pb;
 mod pem;
+mod permissions;
 pub mod server;
 pub mod shard;
 mod source;

@@ -8,9 +8,7 @@ use crate::support::random::Random;
 use crate::support::server::{Program, Server, free_port};
 use kvtool::pb::etcdserverpb::*;
 use std::collections::BTreeMap;
-use std::fs::Permissions;
 use std::io::Write;
-use std::os::unix::fs::{PermissionsExt, chown};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 use tonic::{Code, Status};
@@ -23,9 +21,6 @@ const VALUE_BYTES: [usize; 3] = [10, 3_000, 100_000];
 
 /// Free space left on a disk that is about to fill up.
 const SPARE_BYTES: u64 = 4 << 20;
-
-/// A uid other than that of the test process.
-const OTHER_UID: u32 = 12_345;
 
 /// Timeout for a response from a server with a disk fault.
 const TIMEOUT: Duration = Duration::from_secs(30);
@@ -175,28 +170,6 @@ async fn second_process_is_refused_and_the_first_keeps_serving() {
     );
     put(&mut client, 1).await.expect("puts");
     assert_eq!(read_all(&server.endpoint()).await.expect("reads"), 2);
-}
-
-#[tokio::test]
-async fn world_readable_directory_logs_a_warning() {
-    if !has_directory("crash disk open to others") {
-        return;
-    }
-    // No warning if another user owns the directory: `chmod 700` would lock the server out.
-    for (owner, is_named) in [(None, true), (Some(OTHER_UID), false)] {
-        let directory = tempfile::tempdir().expect("a temporary directory");
-        let open = Permissions::from_mode(0o755);
-        std::fs::set_permissions(directory.path(), open).expect("it is ours");
-        if chown(directory.path(), owner, None).is_err() {
-            support::skip(
-                "crash disk open to others",
-                "only root can change the owner",
-            );
-            continue;
-        }
-        let server = Server::start(&Program::Kvtool, directory.path(), &[]);
-        assert_eq!(server.log().contains("chmod 700"), is_named);
-    }
 }
 
 #[tokio::test]

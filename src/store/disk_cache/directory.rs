@@ -1,5 +1,6 @@
 //! The directory of the disk cache. It holds one file, which belongs to one running server.
 
+use crate::permissions::restrict;
 use crate::store::disk::check_room;
 use rustix::fs::{FallocateFlags, fallocate, fstatvfs};
 use rustix::io::Errno;
@@ -49,6 +50,7 @@ pub(super) fn claim(directory: &Path, bytes: u64) -> Result<File, OpenError> {
         TryLockError::WouldBlock => OpenError::InUse,
         TryLockError::Error(error) => OpenError::Io(error),
     })?;
+    restrict(&directory.join(FILE_NAME));
     file.set_len(0)?;
     let disk = fstatvfs(&file).map_err(io::Error::from)?;
     check_room(&disk, bytes).map_err(OpenError::NoRoom)?;

@@ -25,6 +25,7 @@
 
 use super::acknowledged::{ACKNOWLEDGED, Acknowledged};
 use super::errors;
+use crate::permissions::restrict;
 use crate::store::StoreError;
 use rustix::process::geteuid;
 use std::ffi::OsString;
@@ -68,8 +69,8 @@ const FORMAT_BYTES_MAX: u64 = 64;
 /// The mode of a new data directory. It is private because it holds all keys, and the secrets of
 /// users and servers.
 const OWNER_ONLY: u32 = 0o700;
-/// The permission bits for group and others.
-const OTHERS: u32 = 0o077;
+/// The subdirectories that hold keys and values between two starts.
+const PRIVATE: [&str; 3] = [DATA, DATA_SNAPSHOT, "log"];
 
 fn fatal(path: &Path, doing: &str) -> impl Fn(io::Error) -> StoreError {
     move |error| errors::io(path, doing, &error)
@@ -134,7 +135,7 @@ impl DataDir {
             make_staging(path).map_err(fatal(path, "creating the directory"))?;
             write_format(path, FIRST_FORMAT).map_err(fatal(path, "writing its format"))?;
         }
-        warn_if_open(path).map_err(fatal(path, "checking its permissions"))?;
+        make_private(path).map_err(fatal(path, "checking its permissions"))?;
         Self::locked(path, lock)
     }
 
@@ -268,6 +269,7 @@ impl DataDir {
         let stage = self.path.join(DATA_STAGE);
         let made = remove_tree(&stage).and_then(|()| fs::create_dir(&stage));
         made.map_err(fatal(&self.path, "creating the snapshot staging directory"))?;
+        restrict(&stage);
         Ok(stage)
     }
 
@@ -283,6 +285,7 @@ impl DataDir {
     /// Replaces the engine's directory with its subdirectory `part`, which must hold all data.
     pub(super) fn adopt(&self, part: &Path) -> Result<(), StoreError> {
         let fatal = fatal(&self.path, "removing its journal");
+        restrict(part);
         match fs::rename(part, self.path.join(DATA_SNAPSHOT)) {
             // A directory from a container's image layer cannot be renamed.
             Err(error) if error.kind() == ErrorKind::CrossesDevices => {
@@ -352,6 +355,7 @@ impl Drop for DataDir {
 fn make_staging(path: &Path) -> io::Result<()> {
     let staging = path.join(DATA_NEW);
     fs::create_dir_all(&staging)?;
+    restrict(&staging);
     for entry in fs::read_dir(&staging)? {
         let entry = entry?;
         match entry.file_type()?.is_dir() {
@@ -461,16 +465,16 @@ fn write_format(path: &Path, number: u64) -> io::Result<()> {
     sync_directory(path)
 }
 
-/// Warns if other users can access the directory. A directory owned by another user is exempt,
-/// because this process may depend on those permissions.
-fn warn_if_open(path: &Path) -> io::Result<()> {
-    let metadata = fs::metadata(path)?;
-    if metadata.uid() == geteuid().as_raw() && metadata.mode() & OTHERS != 0 {
-        tracing::warn!(
-            "{0} holds all keys and secrets but is accessible to other users: run `chmod 700 \
-             {0}`",
-            path.display()
-        );
+/// Shuts other users out. A directory that belongs to another user, as a Kubernetes volume often
+/// does, keeps its mode because this process may depend on it. Its subdirectories protect the data
+/// then.
+fn make_private(path: &Path) -> io::Result<()> {
+    if fs::metadata(path)?.uid() == geteuid().as_raw() && restrict(path) {
+        let directory = path.display();
+        tracing::info!(%directory, "made the data directory private to its owner");
+    }
+    for name in PRIVATE {
+        restrict(&path.join(name));
     }
     Ok(())
 }

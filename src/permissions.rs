@@ -1,0 +1,45 @@
+//! Keeps the files and directories that hold keys or values private to their owner.
+
+use std::fs::{self, File, Permissions};
+use std::io::{self, ErrorKind};
+use std::os::unix::fs::{OpenOptionsExt, PermissionsExt};
+use std::path::Path;
+
+/// The permission bits of the group and of other users.
+const OTHERS: u32 = 0o077;
+
+/// Takes all permissions on a file or directory away from everyone but its owner. Returns whether
+/// that changed anything. A missing path and a device such as `/dev/stdout` are left alone.
+///
+/// A failure is only logged, because some file systems have no permissions, and a process that is
+/// not the owner may depend on them.
+pub(crate) fn restrict(path: &Path) -> bool {
+    let change = || {
+        let metadata = fs::metadata(path)?;
+        let mode = metadata.permissions().mode();
+        if mode & OTHERS == 0 || !(metadata.is_file() || metadata.is_dir()) {
+            return Ok(false);
+        }
+        fs::set_permissions(path, Permissions::from_mode(mode & !OTHERS)).map(|()| true)
+    };
+    change().unwrap_or_else(|error| {
+        if error.kind() != ErrorKind::NotFound {
+            tracing::warn!(
+                %error,
+                "other users may be able to read the keys and values in {0}: run `chmod go= {0}` \
+                 as its owner",
+                path.display()
+            );
+        }
+        false
+    })
+}
+
+/// Creates or empties a file, which is private before anything is written to it.
+pub(crate) fn create_private(path: &Path) -> io::Result<File> {
+    let mut options = File::options();
+    options.write(true).create(true).truncate(true).mode(0o600);
+    let file = options.open(path)?;
+    restrict(path);
+    Ok(file)
+}
