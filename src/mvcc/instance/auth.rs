@@ -63,9 +63,14 @@ impl Instance {
     /// Returns a handle to this instance for an anonymous caller, who has access only while
     /// authentication is disabled.
     pub fn anonymous(&self) -> Self {
+        self.acting_as(Caller::Nobody)
+    }
+
+    /// Returns a handle to this instance for a caller that has already been authenticated.
+    pub(crate) fn acting_as(&self, caller: Caller) -> Self {
         Self {
             inner: self.inner.clone(),
-            caller: Caller::Nobody,
+            caller,
             is_counted: false,
         }
     }

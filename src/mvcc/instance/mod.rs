@@ -126,6 +126,20 @@ impl Instance {
     /// Fails if the store cannot be read or written, or the instance's records are corrupt or in an
     /// unsupported format.
     pub async fn open(store: Store, name: &str, options: Options) -> Result<Self> {
+        let instance = Self::open_for_replay(store, name, options).await?;
+        let inner = &instance.inner;
+        let job = inner.announcement.job.clone();
+        let expiring = expire_forever(job, inner.publisher.clone(), inner.sequencer.clone());
+        inner.tasks.lock().push(tokio::spawn(expiring));
+        Ok(instance)
+    }
+
+    /// Like [`open`](Self::open), but no lease expires, so that only the caller creates revisions.
+    pub(crate) async fn open_for_replay(
+        store: Store,
+        name: &str,
+        options: Options,
+    ) -> Result<Self> {
         let (layout, identity) = find_or_create(&store, name, &options.name).await?;
         let writer = writer_record::register(&store, &layout, clock::now_ms()).await?;
         let (view, state) = lookup::open_view(&store, &layout, Consistency::Linearizable).await?;
@@ -204,11 +218,6 @@ impl Instance {
         let sequencer = sequencer.waiting_for(publisher.last_step.clone());
         let mut tasks = vec![
             tokio::spawn(sequencer::run(context, queue, closing_receiver)),
-            tokio::spawn(expire_forever(
-                job.clone(),
-                publisher.clone(),
-                sequencer.clone(),
-            )),
             tokio::spawn(compaction::delete_forever(
                 job.clone(),
                 hub.compactions(),

@@ -4,6 +4,8 @@
 //! etcd's files are moved aside unchanged, so that a rollback is possible (ADR 43).
 //!
 //! - `wal`: reads etcd's write-ahead log.
+//! - `replay`: applies the entries of that log that etcd's database lacks.
+//! - `volume`: checks that the copy stays on etcd's volume.
 //! - `space`: checks that the copy fits.
 //! - `restored`: recognizes what `etcdutl snapshot restore` has written.
 //! - `neighbor`: compares etcd's files with kvtool's data next to them.
@@ -11,8 +13,10 @@
 
 mod neighbor;
 mod replace;
+mod replay;
 mod restored;
 mod space;
+mod volume;
 pub(crate) mod wal;
 
 pub(crate) use neighbor::{check_beside, etcd_digest, mark_restored, restore_id};
@@ -23,7 +27,7 @@ use super::settings::Backend;
 use super::systemd;
 use crate::bolt::{BoltError, Database};
 use crate::error::Error;
-use crate::mvcc::snapshot::{Bump, Restored, restore};
+use crate::mvcc::snapshot::{Bump, restore};
 use crate::mvcc::tenant::catalog;
 use crate::server;
 use crate::store::local::{BlockCache, ETCD_DATABASE, FORMAT, LOCK, TAKEOVER_DIR, foreign_entry};
@@ -31,6 +35,7 @@ use crate::store::raft::{Members, bootstrap_with_state, removed};
 use anyhow::{Context, Result, bail};
 use neighbor::{Neighbor, Progress, conflict, neighbor, store_in, was_taken_over};
 use replace::Replaced;
+use replay::{APPLY_WITH_ETCD, Unapplied};
 use rustix::fs::{FlockOperation, flock};
 use rustix::io::Errno;
 use space::check_quota;
@@ -55,8 +60,6 @@ const KEYS: &str = "key";
 const MEMBERS: &str = "members";
 const META: &str = "meta";
 const APPLIED: &[u8] = b"consistent_index";
-/// The key that holds the term of the last applied entry, since etcd 3.5.
-const TERM: &[u8] = b"term";
 
 /// Returns the directory to use for the data directory `given`, after taking over any etcd data in
 /// it.
@@ -82,6 +85,7 @@ pub(crate) async fn resolve_data_dir(
         match neighbor(given, &store)? {
             Neighbor::Absent | Neighbor::Copied => {
                 if store == own {
+                    volume::warn_if_separate(given);
                     replace::retire_etcd(given);
                 }
                 return Ok(store);
@@ -172,6 +176,7 @@ async fn take_over(
             given.join(MEMBER).display()
         );
     }
+    volume::check_same(given)?;
     let replaced = store_in(given).map(Replaced::lock).transpose()?;
     let file = File::open(given.join(ETCD_DATABASE))?;
     lock(&file, FlockOperation::NonBlockingLockExclusive)?;
@@ -187,18 +192,26 @@ async fn take_over(
             given.join(MEMBER).display()
         );
     }
-    let written = Log::read(directory)?;
+    let written = Log::read(directory, meta_number(&database, APPLIED)?)?;
+    if written.torn.is_some() {
+        tracing::warn!(
+            file = %directory.join(&written.file).display(),
+            offset = written.bytes,
+            "ignoring a torn record at the end of etcd's WAL, as etcd would"
+        );
+    }
+    let unapplied = Unapplied::of(&written)?;
     let cluster = match alone {
         alone if is_to_be_alone => alone,
         Some(_) if written.is_restored() && written.initial_members.len() > 1 => {
             Some(restored::cluster(&database, &written, instance).await?)
         }
         alone => {
-            check_alone(&database, &written)?;
+            check_alone(&database, &written, &unapplied)?;
             alone
         }
     };
-    let mut progress = progress(&database, written)?;
+    let mut progress = Progress::of(&written);
     if let Some(log) = log {
         // Record an absolute path, because every start checks this file, whatever --wal-dir is
         // then.
@@ -213,49 +226,53 @@ async fn take_over(
     }
     tracing::info!(bytes, "reading the etcd database");
     check_space_in(given, &database, bytes).await?;
-    let copied = copy(given, instance, &database, cluster, &progress, quota).await;
+    let copied = copy(
+        given, instance, &database, unapplied, cluster, &progress, quota,
+    )
+    .await;
     if copied.is_err() {
         // The partial copy may have filled the disk. If removal fails too, the first error is more
         // useful.
         let _ = fs::remove_dir_all(&new);
     }
-    let restored = copied?;
+    copied?;
     if let Some(replaced) = replaced {
         replaced.set_aside(given, "a restored etcd directory replaces kvtool's data")?;
     }
     fs::rename(&new, own)?;
     File::open(given)?.sync_all()?;
     tracing::info!(
-        keys = restored.keys,
-        revision = restored.revision,
-        leases = restored.leases,
         kept = %replace::retired_path(given).display(),
         "took over the etcd keyspace; etcd's files are unchanged"
     );
     Ok(())
 }
 
-/// Copies etcd's database to a temporary directory.
+/// Copies etcd's database to a temporary directory, and applies the rest of its WAL there.
 async fn copy(
     given: &Path,
     instance: &str,
     database: &Arc<Database>,
+    unapplied: Unapplied,
     cluster: Option<(u64, Members)>,
     progress: &Progress,
     quota: Option<u64>,
-) -> Result<Restored> {
+) -> Result<()> {
     let new = given.join(OWN_NEW);
     let store = server::open_store(Backend::Raft(new.clone()), BlockCache::default()).await?;
     let restoring = async {
         let restored = restore(&store, instance, database.clone(), Bump::default()).await?;
+        let (keys, revision, leases) = (restored.keys, restored.revision, restored.leases);
+        tracing::info!(keys, revision, leases, "copied the etcd database");
+        unapplied.apply(&store, instance).await?;
         if let Some(quota) = quota {
             check_quota(&store, quota).await?;
         }
-        anyhow::Ok(restored)
+        anyhow::Ok(())
     };
     let restored = restoring.await;
     store.close().await.map_err(Error::from)?;
-    let restored = restored?;
+    restored?;
     if let Some((id, group)) = cluster {
         let path = new.clone();
         let found = move || bootstrap_with_state(&path, id, group).map_err(Error::from);
@@ -264,23 +281,19 @@ async fn copy(
     let mut note = File::create_new(new.join(PROGRESS))?;
     note.write_all(&serde_json::to_vec(progress)?)?;
     note.sync_all()?;
-    File::open(&new)?.sync_all()?;
-    Ok(restored)
+    Ok(File::open(&new)?.sync_all()?)
 }
 
 /// Fails if the etcd is one of several members or was removed, because its database may lack the
 /// other members' writes.
-fn check_alone(database: &Database, log: &Log) -> Result<()> {
-    let members = match log.initial_members.is_empty() {
+fn check_alone(database: &Database, log: &Log, unapplied: &Unapplied) -> Result<()> {
+    let mut members = match log.initial_members.is_empty() {
         true => members(database)?,
         // Before 3.5, `etcdctl snapshot restore` leaves the snapshot's old members in the database.
         false => log.initial_members.iter().map(|it| it.member).collect(),
     };
-    // If the WAL is ahead of the database, the member may have been added only there. `progress`
-    // rejects that case.
-    let is_whole = log.last <= meta_number(database, APPLIED)?;
+    unapplied.change_members(&mut members);
     if let Some(id) = log.member
-        && is_whole
         && !members.contains(&id)
     {
         bail!(
@@ -345,7 +358,7 @@ pub(crate) fn hold_stopped(database: &Path) -> Result<Option<File>> {
         lock(&file, FlockOperation::NonBlockingLockShared)?;
         let bytes = file.metadata()?.len();
         let opened = Database::open(file.try_clone()?, bytes).map_err(Error::from)?;
-        progress(&opened, Log::read(&log)?)?;
+        check_applied(&Log::read(&log, meta_number(&opened, APPLIED)?)?)?;
         Ok(Some(file))
     };
     check().with_context(|| format!("cannot restore the etcd of {}", database.display()))
@@ -375,7 +388,7 @@ pub(crate) fn unapplied_entries(path: &Path, database: &Database) -> Result<u64>
         return Ok(0);
     }
     let applied = meta_number(database, APPLIED)?;
-    Ok(Log::read(&log)?.last.saturating_sub(applied))
+    Ok(Log::read(&log, u64::MAX)?.last.saturating_sub(applied))
 }
 
 /// Returns the member IDs in the database.
@@ -408,29 +421,17 @@ fn meta_number(database: &Database, name: &[u8]) -> Result<u64, Error> {
     Ok(found)
 }
 
-/// Returns the position of a stopped etcd. Fails if its WAL is ahead of its database.
-fn progress(database: &Database, log: Log) -> Result<Progress> {
-    let applied = meta_number(database, APPLIED)?;
-    // A single member has committed, or will commit, every entry in its WAL.
-    if log.last > applied {
-        // Before 3.5, etcd saves its applied index when it writes keys, but not when it stops.
-        let last_write = match meta_number(database, TERM)? {
-            0 => " write any key last (`etcdctl put`),",
-            _ => "",
-        };
+/// Fails if the WAL of a stopped etcd is ahead of its database.
+fn check_applied(log: &Log) -> Result<()> {
+    if log.last > log.applied {
         bail!(
-            "its database may lack writes: it has applied entry {applied}, but its WAL \
-             reaches entry {}. Start that etcd again (with the other members, if any, or with \
-             --force-new-cluster if they are lost),{last_write} and stop it with SIGTERM \
-             while no client is writing",
+            "its database may lack writes: it has applied entry {}, but its WAL reaches entry {}. \
+             {APPLY_WITH_ETCD}",
+            log.applied,
             log.last
         );
     }
-    Ok(Progress {
-        applied,
-        log: log.file,
-        log_bytes: log.bytes,
-    })
+    Ok(())
 }
 
 #[cfg(test)]

@@ -1,5 +1,6 @@
 //! Finds out whether etcd's files in a data directory hold anything that kvtool's data lacks.
 
+use super::wal::Log;
 use super::{APPLIED, LOG, MEMBER, PROGRESS, TAKEN_OVER, meta_number, restored};
 use crate::bolt::Database;
 use crate::error::Error;
@@ -189,9 +190,21 @@ pub(super) struct Progress {
     /// length.
     pub(super) log: String,
     pub(super) log_bytes: u64,
+    /// The length field of a torn record after that part, or 0.
+    #[serde(default)]
+    pub(super) torn: u64,
 }
 
 impl Progress {
+    pub(super) fn of(log: &Log) -> Self {
+        Self {
+            applied: log.applied,
+            log: log.file.clone(),
+            log_bytes: log.bytes,
+            torn: log.torn.unwrap_or(0),
+        }
+    }
+
     /// Returns whether the etcd in `given` has written anything since this position. On every
     /// start, etcd appends to its WAL before serving, while the database may be updated later.
     pub(super) fn has_advanced(&self, given: &Path) -> Result<bool> {
@@ -203,7 +216,7 @@ impl Progress {
         let mut next = [0; 8];
         let log = File::open(given.join(LOG).join(&self.log));
         match log.and_then(|log| log.read_exact_at(&mut next, self.log_bytes)) {
-            Ok(()) if next != [0; 8] => return Ok(true),
+            Ok(()) if u64::from_le_bytes(next) != self.torn => return Ok(true),
             Ok(()) => {}
             Err(error) if error.kind() == ErrorKind::UnexpectedEof => {}
             Err(error) if error.kind() == ErrorKind::NotFound => {}

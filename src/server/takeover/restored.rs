@@ -39,11 +39,11 @@ struct Attributes {
 /// if that is elsewhere.
 pub(super) fn is_in(given: &Path, log: Option<&Path>) -> bool {
     let check = || -> Result<bool> {
-        let log = Log::read(log.unwrap_or(&given.join(LOG)))?;
         let file = File::open(given.join(ETCD_DATABASE))?;
         let bytes = file.metadata()?.len();
-        let database = Database::open(file, bytes)?;
-        Ok(log.is_restored() && meta_number(&database, APPLIED)? == log.last)
+        let applied = meta_number(&Database::open(file, bytes)?, APPLIED)?;
+        let log = Log::read(log.unwrap_or(&given.join(LOG)), applied)?;
+        Ok(log.is_restored() && applied == log.last)
     };
     check().unwrap_or(false)
 }

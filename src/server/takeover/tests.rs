@@ -16,6 +16,16 @@ use rustix::fs::statvfs;
 use std::os::unix::fs::symlink;
 use std::time::SystemTime;
 
+/// Returns a WAL file with these records and their checksums.
+fn wal(records: impl IntoIterator<Item = Record>) -> Vec<u8> {
+    let mut checksum = 0;
+    let with_checksum = |record: Record| {
+        checksum = crc32c::crc32c_append(checksum, record.data.as_deref().unwrap());
+        framed(&Record { checksum, ..record })
+    };
+    records.into_iter().flat_map(with_checksum).collect()
+}
+
 fn framed(record: &Record) -> Vec<u8> {
     let record = record.encode_to_vec();
     let padding = record.len().next_multiple_of(8) - record.len();
@@ -34,6 +44,7 @@ fn framed(record: &Record) -> Vec<u8> {
 fn record(kind: i64, data: &impl Message) -> Record {
     Record {
         kind,
+        checksum: 0,
         data: Some(data.encode_to_vec().into()),
     }
 }
@@ -70,12 +81,10 @@ fn read(log: &[u8]) -> Log {
 fn last_index_ignores_a_torn_record() {
     let state = Record {
         kind: 3,
+        checksum: 0,
         data: Some(vec![8, 1].into()),
     };
-    let mut log = Vec::new();
-    for record in [entry(3), entry(4), state, entry(5)] {
-        log.extend(framed(&record));
-    }
+    let mut log = wal([entry(3), entry(4), state, entry(5)]);
     let of = |log: &[u8]| read(log).last;
     assert_eq!(of(&log), 5);
     assert_eq!(of(&log[..log.len() - 1]), 4);
@@ -84,7 +93,46 @@ fn last_index_ignores_a_torn_record() {
     let read = read(&log);
     assert_eq!((read.last, read.bytes), (5, bytes));
     // Entries rewritten in a later term replace the earlier ones.
-    assert_eq!(of(&[framed(&entry(9)), framed(&entry(7))].concat()), 7);
+    assert_eq!(of(&wal([entry(9), entry(7)])), 7);
+}
+
+#[test]
+fn only_a_zeroed_sector_in_the_last_file_is_a_torn_write() {
+    let large = Entry {
+        index: 2,
+        data: vec![7; 2000].into(),
+        ..Entry::default()
+    };
+    let intact = wal([entry(1), record(ENTRY, &large)]);
+    let directory = tempfile::tempdir().unwrap();
+    let last_index = |zeroed: std::ops::Range<usize>| {
+        let mut log = intact.clone();
+        log[zeroed].fill(0);
+        fs::write(directory.path().join("0.wal"), log).unwrap();
+        let log = Log::read(directory.path(), 0);
+        log.map(|log| log.last).map_err(|it| format!("{it:#}"))
+    };
+    assert_eq!(last_index(0..0), Ok(2));
+    assert_eq!(last_index(512..1024), Ok(1));
+    assert_eq!(last_index(wal([entry(1)]).len() + 8..512), Ok(1));
+    assert!(last_index(513..1025).unwrap_err().contains("is corrupt"));
+    fs::write(directory.path().join("1.wal"), "").unwrap();
+    assert!(last_index(512..1024).unwrap_err().contains("0.wal"));
+}
+
+#[test]
+fn unapplied_entries_are_the_newest_of_each_index_and_have_no_gap() {
+    let unapplied = |applied, indexes: &[u64]| {
+        let mut log = Log::default();
+        log.applied = applied;
+        let file = wal(indexes.iter().copied().map(entry));
+        log.read_next(&*file).unwrap();
+        (log.unapplied()).map(|all| Vec::from_iter(all.iter().map(|it| it.index)))
+    };
+    assert_eq!(unapplied(2, &[1, 2, 3, 4, 5, 4]), Some(vec![3, 4]));
+    assert_eq!(unapplied(2, &[1, 2, 3, 2]), Some(vec![]));
+    assert_eq!(unapplied(9, &[1, 2]), Some(vec![]));
+    assert_eq!(unapplied(2, &[4, 5]), None);
 }
 
 #[test]
@@ -96,6 +144,12 @@ fn only_a_single_member_etcd_is_taken_over() {
         (vec![ID], led(), ""),
         (vec![ID, OTHER], led(), "it is one of 2 members"),
         (vec![OTHER], led(), "permanently removed from the cluster"),
+        // The second member was added only in the WAL.
+        (
+            vec![ID],
+            [led(), vec![addition(3, OTHER)]].concat(),
+            "it is one of 2 members",
+        ),
         // The members in the database are left over from the restored snapshot.
         (vec![OTHER, OTHER + 1], vec![addition(1, ID)], ""),
         (
@@ -106,21 +160,24 @@ fn only_a_single_member_etcd_is_taken_over() {
     ];
     for (members, entries, refusal) in cases {
         let mut writer = Writer::new(tempfile::tempfile().unwrap()).unwrap();
-        let applied = entries.len() as u64;
+        let applied_index = entries.len().min(2) as u64;
         writer.bucket(MEMBERS).unwrap();
         for id in members {
             let key = format!("{id:x}").into_bytes();
             writer.put(key, Vec::new()).unwrap();
         }
         writer.bucket(META).unwrap();
-        let applied = applied.to_be_bytes().to_vec();
+        let applied = applied_index.to_be_bytes().to_vec();
         writer.put(APPLIED.to_vec(), applied).unwrap();
         let file = writer.finish().unwrap();
         let bytes = file.metadata().unwrap().len();
         let database = Database::open(file, bytes).unwrap();
-        let mut log = framed(&record(METADATA, &Metadata { member: ID }));
-        log.extend(entries.iter().flat_map(framed));
-        let checked = check_alone(&database, &read(&log));
+        let metadata = record(METADATA, &Metadata { member: ID });
+        let mut log = Log::default();
+        log.applied = applied_index;
+        log.read_next(&*wal([vec![metadata], entries].concat()))
+            .unwrap();
+        let checked = check_alone(&database, &log, &Unapplied::of(&log).unwrap());
         let message = checked.err().map(|error| error.to_string());
         let message = message.unwrap_or_default();
         assert!(message.contains(refusal), "{message}");
@@ -367,38 +424,15 @@ fn restart_is_detected_in_an_external_wal() {
     }
 }
 
-#[test]
-fn etcd_before_3_5_needs_a_final_write() {
-    let log = tempfile::tempdir().unwrap();
-    fs::write(log.path().join("0.wal"), framed(&entry(5))).unwrap();
-    for (names, notes_only_writes) in [(&[APPLIED][..], true), (&[APPLIED, TERM], false)] {
-        let mut writer = Writer::new(tempfile::tempfile().unwrap()).unwrap();
-        writer.bucket(META).unwrap();
-        for name in names {
-            let number = 4u64.to_be_bytes();
-            writer.put(name.to_vec(), number.to_vec()).unwrap();
-        }
-        let file = writer.finish().unwrap();
-        let bytes = file.metadata().unwrap().len();
-        let database = Database::open(file, bytes).unwrap();
-        let log = Log::read(log.path()).unwrap();
-        let refusal = progress(&database, log).unwrap_err().to_string();
-        assert!(refusal.contains("stop it with SIGTERM"), "{refusal}");
-        assert_eq!(refusal.contains("etcdctl put"), notes_only_writes);
-    }
-}
-
 /// An etcd that was started by mistake and never had a quorum must not replace kvtool's data.
 #[test]
 fn bootstrap_is_not_a_restore() {
-    let mut log = [addition(1, 1), addition(2, 2)]
-        .map(|it| framed(&it))
-        .concat();
-    assert!(!read(&log).is_restored());
-    log.extend(framed(&record(SNAPSHOT, &Snapshot { index: 2 })));
-    assert!(read(&log).is_restored());
-    log.extend(framed(&entry(3)));
-    assert!(!read(&log).is_restored());
+    let mut records = vec![addition(1, 1), addition(2, 2)];
+    assert!(!read(&wal(records.clone())).is_restored());
+    records.push(record(SNAPSHOT, &Snapshot { index: 2 }));
+    assert!(read(&wal(records.clone())).is_restored());
+    records.push(entry(3));
+    assert!(!read(&wal(records)).is_restored());
 }
 
 /// Earlier versions left etcd's files in place and recorded only their position.
@@ -413,7 +447,7 @@ async fn earlier_takeover_is_served_unless_a_later_restore_replaced_it() {
     writer.put(APPLIED.to_vec(), applied).unwrap();
     let file = writer.finish().unwrap();
     let log = [addition(1, 1), record(SNAPSHOT, &Snapshot { index: 1 })];
-    let log = log.map(|it| framed(&it)).concat();
+    let log = wal(log);
     fs::create_dir(path.join(LOG)).unwrap();
     fs::write(path.join(LOG).join("0.wal"), &log).unwrap();
     fs::create_dir(&own).unwrap();

@@ -1,4 +1,4 @@
-//! Reads the member ID, the initial members and the last index from an etcd write-ahead log (WAL).
+//! Reads an etcd write-ahead log (WAL): the member ID, the initial members and the newest entries.
 
 use anyhow::{Context, Result};
 use bytes::Bytes;
@@ -10,18 +10,27 @@ use std::path::Path;
 /// The WAL record type of metadata. `ENTRY` is that of Raft entries.
 pub(super) const METADATA: i64 = 1;
 pub(super) const ENTRY: i64 = 2;
+/// The WAL record type that starts a file, and carries the checksum over from the previous one.
+const CHECKSUM: i64 = 4;
 /// The WAL record type that marks a Raft snapshot.
 pub(super) const SNAPSHOT: i64 = 5;
 /// The entry type of membership changes.
 pub(super) const CONF_CHANGE: i32 = 1;
-/// The maximum record size. A larger length indicates corruption.
-const RECORD_BYTES_MAX: u64 = 1 << 30;
+/// Maximum size of the entries that the database lacks. etcd saves its database every 100 ms.
+const UNAPPLIED_BYTES_MAX: usize = 1 << 30;
+/// The unit in which a disk keeps or loses a write.
+const SECTOR_BYTES: u64 = 512;
+/// The size of the length that precedes each record.
+const HEAD_BYTES: u64 = 8;
 
 /// A WAL record.
 #[derive(Clone, PartialEq, Message)]
 pub(super) struct Record {
     #[prost(int64, tag = "1")]
     pub(super) kind: i64,
+    /// The CRC-32C of the data of all records up to this one.
+    #[prost(uint32, tag = "2")]
+    pub(super) checksum: u32,
     #[prost(bytes = "bytes", optional, tag = "3")]
     pub(super) data: Option<Bytes>,
 }
@@ -47,6 +56,8 @@ pub(super) struct Entry {
 /// A membership change, reduced to the affected member.
 #[derive(Clone, PartialEq, Message)]
 pub(super) struct ConfChange {
+    #[prost(int32, tag = "2")]
+    pub(super) kind: i32,
     #[prost(uint64, tag = "3")]
     pub(super) member: u64,
     /// The member's name and URLs, as JSON.
@@ -76,6 +87,14 @@ pub(crate) struct Log {
     /// The name of the newest file. `bytes` is the length of its written part.
     pub(super) file: String,
     pub(crate) bytes: u64,
+    /// The length field of the incomplete record that follows the written part, if there is one.
+    pub(super) torn: Option<u64>,
+    /// The index of the last entry that is applied to the database.
+    pub(super) applied: u64,
+    /// The entries after that one, and their size.
+    unapplied: Vec<Entry>,
+    unapplied_bytes: usize,
+    checksum: u32,
 }
 
 impl Log {
@@ -85,8 +104,15 @@ impl Log {
         !self.initial_members.is_empty() && self.snapshot == self.last
     }
 
-    /// Reads all WAL files in a directory.
-    pub(super) fn read(directory: &Path) -> Result<Self> {
+    /// Returns the entries that the database lacks, or `None` if the WAL lacks some of them too.
+    pub(super) fn unapplied(&self) -> Option<&[Entry]> {
+        let indexes = self.unapplied.iter().map(|entry| entry.index);
+        let expected = self.applied.saturating_add(1)..=self.last.max(self.snapshot);
+        indexes.eq(expected).then_some(&self.unapplied)
+    }
+
+    /// Reads all WAL files in a directory. The database has applied the entries up to `applied`.
+    pub(super) fn read(directory: &Path, applied: u64) -> Result<Self> {
         let listed = fs::read_dir(directory);
         let listed = listed.with_context(|| format!("cannot read {}", directory.display()))?;
         let mut files = Vec::new();
@@ -96,8 +122,16 @@ impl Log {
         files.retain(|path| path.extension().is_some_and(|it| it == "wal"));
         // File names start with their sequence number.
         files.sort_unstable();
-        let mut log = Self::default();
+        let mut log = Self {
+            applied,
+            ..Self::default()
+        };
         for path in files {
+            if log.torn.is_some() {
+                let damaged = directory.join(&log.file);
+                return Err(corrupt(log.bytes))
+                    .context(format!("cannot read {}", damaged.display()));
+            }
             let read = File::open(&path).and_then(|file| log.read_next(BufReader::new(file)));
             read.with_context(|| format!("cannot read {}", path.display()))?;
             let name = path.file_name().unwrap_or_default();
@@ -106,7 +140,8 @@ impl Log {
         Ok(log)
     }
 
-    /// Reads the length-prefixed records of the next file, up to its preallocated zeros.
+    /// Reads the length-prefixed records of the next file, up to its preallocated zeros or a
+    /// torn record. A crash leaves such a record, which was never acknowledged.
     pub(crate) fn read_next(&mut self, mut file: impl Read) -> io::Result<()> {
         self.bytes = 0;
         loop {
@@ -122,17 +157,18 @@ impl Log {
             if bytes == 0 {
                 return Ok(());
             }
-            if bytes > RECORD_BYTES_MAX {
-                return Err(io::Error::new(ErrorKind::InvalidData, "the WAL is corrupt"));
-            }
-            let mut record = Vec::new();
+            let mut padded = Vec::new();
             let wanted = bytes + padding;
-            if file.by_ref().take(wanted).read_to_end(&mut record)? as u64 != wanted {
-                // A torn write. The record was never acknowledged.
+            let is_complete = file.by_ref().take(wanted).read_to_end(&mut padded)? as u64 == wanted;
+            let padded = Bytes::from(padded);
+            let record = is_complete.then(|| self.verify(padded.slice(..bytes as usize)));
+            let Some(record) = record.flatten() else {
+                if is_complete && !has_zeroed_sector(self.bytes + HEAD_BYTES, &padded) {
+                    return Err(corrupt(self.bytes));
+                }
+                self.torn = Some(head);
                 return Ok(());
-            }
-            record.truncate(usize::try_from(bytes).unwrap_or(usize::MAX));
-            let record = Record::decode(Bytes::from(record))?;
+            };
             let data = record.data.unwrap_or_default();
             match record.kind {
                 METADATA => self.member = Some(Metadata::decode(data)?.member),
@@ -140,18 +176,62 @@ impl Log {
                 SNAPSHOT => self.snapshot = Snapshot::decode(data)?.index,
                 _ => {}
             }
-            self.bytes += 8 + wanted;
+            self.bytes += HEAD_BYTES + wanted;
         }
+    }
+
+    /// Decodes a record, unless its checksum is wrong.
+    fn verify(&mut self, encoded: Bytes) -> Option<Record> {
+        let record = Record::decode(encoded).ok()?;
+        let expected = match record.kind {
+            // etcd deletes old files, so the first one may continue any checksum.
+            CHECKSUM if self.checksum == 0 => record.checksum,
+            _ => crc32c::crc32c_append(self.checksum, record.data.as_deref().unwrap_or_default()),
+        };
+        self.checksum = Some(record.checksum).filter(|found| *found == expected)?;
+        Some(record)
     }
 
     fn take(&mut self, entry: Entry) -> io::Result<()> {
         self.last = entry.index;
         if entry.kind == CONF_CHANGE && entry.index == self.initial_members.len() as u64 + 1 {
-            let added = ConfChange::decode(entry.data)?;
+            let added = ConfChange::decode(entry.data.clone())?;
             self.initial_members.push(added);
         } else {
             self.initial_members.clear();
         }
-        Ok(())
+        // An entry replaces those of an earlier term from its index on.
+        while let Some(replaced) = self.unapplied.pop_if(|last| last.index >= entry.index) {
+            self.unapplied_bytes -= size_of::<Entry>() + replaced.data.len();
+        }
+        if entry.index > self.applied {
+            self.unapplied_bytes += size_of::<Entry>() + entry.data.len();
+            self.unapplied.push(entry);
+        }
+        match self.unapplied_bytes <= UNAPPLIED_BYTES_MAX {
+            true => Ok(()),
+            false => Err(io::Error::other(
+                "the WAL is more than 1 GiB ahead of the database: start and stop etcd to apply it",
+            )),
+        }
     }
+}
+
+/// Returns whether a record at `offset` in its file has only zeros within one sector. Files are
+/// filled with zeros in advance, so that sector may never have been written.
+fn has_zeroed_sector(offset: u64, record: &[u8]) -> bool {
+    let in_first = (SECTOR_BYTES - offset % SECTOR_BYTES) as usize;
+    let (first, rest) = record.split_at(in_first.min(record.len()));
+    let mut sectors = [first]
+        .into_iter()
+        .chain(rest.chunks(SECTOR_BYTES as usize));
+    sectors.any(|sector| sector.iter().all(|byte| *byte == 0))
+}
+
+fn corrupt(offset: u64) -> io::Error {
+    let message = format!(
+        "the record at offset {offset} is corrupt, and etcd would not start either: restore a \
+         snapshot, or take the data from another member"
+    );
+    io::Error::new(ErrorKind::InvalidData, message)
 }
