@@ -33,6 +33,7 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
         "proto/kvtool/master/v1/master.proto",
         "proto/kvtool/peer/v1/peer.proto",
         "proto/kvtool/raft/v1/raft.proto",
+        "proto/kvtool/raft/v1/pull.proto",
     ];
     let descriptors = protox::compile(contracts, ["proto"])?;
     let mut methods = String::new();

@@ -4,6 +4,8 @@ use super::host_url::HostUrl;
 use crate::api::tls::{Encryption, HTTP2, Identity, Trust, system_authorities};
 use crate::api::transport::dialer;
 use crate::api::transport::listener::ListenAddress;
+use crate::api::transport::progress::Meter;
+use crate::api::transport::watchdog::{NEVER, Watchdog};
 use crate::error::UsageError;
 use crate::pem::{self, Content};
 use crate::units::duration;
@@ -210,7 +212,7 @@ impl ClientArgs {
         // Our connector adds TLS itself, so tonic must treat the stream as plaintext.
         let mut transport = Transport::from(plain(uri.clone())?)
             .origin(uri.clone())
-            .keep_alive_timeout(self.keepalive_timeout)
+            .keep_alive_timeout(NEVER)
             .initial_stream_window_size(STREAM_WINDOW_BYTES)
             .initial_connection_window_size(CONNECTION_WINDOW_BYTES);
         // As in etcdctl, an interval of 0 disables keepalive pings.
@@ -323,7 +325,14 @@ impl Endpoint {
         let endpoint = self.clone();
         let connector = tower::service_fn(move |_| {
             let endpoint = endpoint.clone();
-            async move { endpoint.stream().await.map(TokioIo::new) }
+            async move {
+                let (stream, meter) = endpoint.open(HTTP2).await?;
+                let timeout = match endpoint.keepalive_time.is_zero() {
+                    true => NEVER,
+                    false => endpoint.keepalive_timeout,
+                };
+                io::Result::Ok(TokioIo::new(Watchdog::new(stream, meter, timeout)))
+            }
         });
         let opened = self.transport.connect_with_connector(connector).await;
         // The outermost error only says that the transport failed.
@@ -337,9 +346,15 @@ impl Endpoint {
 
     /// Opens a byte stream, and offers `protocol` if it uses TLS.
     pub(crate) async fn stream_for(&self, protocol: &[u8]) -> io::Result<Box<dyn Stream>> {
-        let (name, stream): (_, Box<dyn Stream>) = match &self.place {
+        Ok(self.open(protocol).await?.0)
+    }
+
+    async fn open(&self, protocol: &[u8]) -> io::Result<(Box<dyn Stream>, Meter)> {
+        let mut meter = Meter::default();
+        let (name, mut stream): (_, Box<dyn Stream>) = match &self.place {
             ListenAddress::Tcp { host, port } => {
                 let stream = dialer::connect(host, *port, None).await?;
+                meter = Meter::of(&stream);
                 (host.as_str(), Box::new(stream))
             }
             // As in etcdctl, the TLS server name is the socket's file name up to the first colon.
@@ -350,10 +365,10 @@ impl Endpoint {
                 (name.unwrap_or_default(), Box::new(stream))
             }
         };
-        Ok(match &self.encryption {
-            Some(encryption) => Box::new(encryption.wrap(name, protocol, stream).await?),
-            None => stream,
-        })
+        if let Some(encryption) = &self.encryption {
+            stream = Box::new(encryption.wrap(name, protocol, stream).await?);
+        }
+        Ok((stream, meter))
     }
 
     /// Returns the URL, including its scheme.

@@ -76,6 +76,13 @@ pub mod kvtool {
         pub mod v1 {
             tonic::include_proto!("kvtool.raft.v1");
         }
+
+        /// The path for messages to a member that the sender cannot connect to.
+        pub(crate) mod pull {
+            pub(crate) mod v1 {
+                tonic::include_proto!("kvtool.raft.pull.v1");
+            }
+        }
     }
 }
 

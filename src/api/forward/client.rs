@@ -3,7 +3,7 @@
 use super::framing::{FrameReader, FrameWriter};
 use super::{PATH, PROTOCOL, SILENCE_MAX, TOKEN, wire};
 use crate::api::peer_version;
-use crate::api::transport::dialer::{CONNECT_TIMEOUT, Dialer, error_chain};
+use crate::api::transport::dialer::{Dialer, error_chain};
 use crate::api::transport::listener::Io;
 use crate::mvcc::Tailer;
 use crate::mvcc::keyspace::{PeerRecord, State};
@@ -81,7 +81,7 @@ impl Peers for Links {
 
 pub(super) async fn dial(dialer: &Dialer, url: &str, token: u128) -> Result<Upgraded, String> {
     let stream = dialer.stream(url).await?;
-    match timeout(CONNECT_TIMEOUT, upgrade(stream, token)).await {
+    match timeout(dialer.timeout(), upgrade(stream, token)).await {
         Ok(changed_over) => changed_over.map_err(|error| error_chain(&*error)),
         Err(_) => Err("server did not respond in time".to_owned()),
     }

@@ -1,6 +1,6 @@
 //! The peer ports of a server.
 
-use super::service::service;
+use super::service;
 use super::{Network, Traffic};
 use crate::api::forward::ForwardReceiver;
 use crate::api::limits::Limits;
@@ -37,6 +37,8 @@ pub struct PeerPort {
     traffic: Arc<Traffic>,
     stop_taking: watch::Sender<bool>,
     serving: JoinHandle<()>,
+    /// The links deliver pulled messages for as long as this exists.
+    _inbox: Arc<Raft>,
 }
 
 impl PeerPort {
@@ -49,7 +51,9 @@ impl PeerPort {
     ) -> Self {
         let taking = ForwardReceiver::default();
         let (stop_taking, stopping) = Stopping::new();
-        let routes = Routes::new(service(raft, &taking, network, &traffic)).into_axum_router();
+        let inbox = Arc::new(raft.clone());
+        network.inbox.get_or_init(|| Arc::downgrade(&inbox));
+        let routes = service::routes(raft, &taking, network, &traffic).into_axum_router();
         let routes = routes.merge(forward::routes(&taking, &stopping));
         let routes = Routes::from(routes.reset_fallback().fallback(probes::not_found));
         let connections = connections(listeners, LIMITS.max_connections);
@@ -60,6 +64,7 @@ impl PeerPort {
             traffic,
             stop_taking,
             serving,
+            _inbox: inbox,
         }
     }
 

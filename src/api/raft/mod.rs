@@ -1,8 +1,10 @@
 //! The Raft transport between cluster members, on their peer ports.
 //!
 //! - `network`: one outgoing link per peer.
-//! - `stream`: the streams to one peer. Messages that cannot be sent are dropped and reported to
-//!   the store.
+//! - `link`: keeps the link to one peer connected. Messages that cannot be sent are dropped and
+//!   reported to the store.
+//! - `stream`: the streams of a link.
+//! - `pull`: the path to a peer that can only be reached over its own connection.
 //! - `snapshot`: sends Raft snapshots to lagging members.
 //! - `service`: receives messages from peers.
 //! - `corruption_check`: fetches keyspace hashes from peers.
@@ -17,8 +19,10 @@
 
 mod corruption_check;
 mod fork_report;
+mod link;
 mod listener;
 mod network;
+mod pull;
 mod service;
 mod snapshot;
 mod stream;
@@ -36,9 +40,10 @@ pub use network::{Network, describe};
 pub(crate) use waiting::{serve_waiting, waiting_member};
 
 use super::peer_version;
+use crate::store::raft::Members;
 use crate::store::version::VERSION;
 use std::time::Duration;
-use tonic::metadata::MetadataMap;
+use tonic::metadata::{MetadataMap, MetadataValue};
 
 #[doc(hidden)]
 pub use crate::api::compat::in_raft::*;
@@ -65,6 +70,14 @@ const REMOVAL_GRACE: Duration = Duration::from_secs(if cfg!(test) { 1 } else { 5
 /// Returns the error message for a removed member, which matches on this exact text and shuts down.
 fn removal(id: u64) -> String {
     format!("the member {id:x} was removed from the cluster")
+}
+
+/// Sets [`STARTED`] if the member `id` has ever started.
+fn mark_if_started(headers: &mut MetadataMap, members: &Members, id: u64) {
+    let member = members.members.get(&id);
+    if member.is_some_and(|member| !member.client_urls.is_empty()) {
+        headers.insert(STARTED, MetadataValue::from_static("yes"));
+    }
 }
 
 /// The cluster, sender and recipient of a stream.

@@ -1,8 +1,10 @@
 //! Outgoing connections to the other cluster members.
 
-use super::stream::Link;
+use super::link::Link;
+use super::pull::{Inbox, Offer};
+use super::stream::Caller;
 use super::{REMOVAL_GRACE, Route, Traffic, wire};
-use crate::api::transport::dialer::{CONNECT_TIMEOUT, Dialer, failure};
+use crate::api::transport::dialer::{Dialer, failure};
 use crate::pb::kvtool::raft::v1::{DescribeRequest, raft_client::RaftClient};
 use crate::store::raft::eraftpb::Message;
 use crate::store::raft::{Members, Outgoing, RaftTransport};
@@ -29,6 +31,7 @@ pub struct Network {
     has_introduced: Notify,
     traffic: Arc<Traffic>,
     removed: Arc<Notify>,
+    pub(super) inbox: Inbox,
 }
 
 impl Network {
@@ -42,6 +45,7 @@ impl Network {
             has_introduced: Notify::new(),
             traffic,
             removed: Arc::default(),
+            inbox: Inbox::default(),
         }
     }
 
@@ -79,6 +83,14 @@ impl Network {
         if introduced.len() < INTRODUCED_MAX || introduced.contains_key(&member) {
             introduced.insert(member, urls);
             self.has_introduced.notify_one();
+        }
+    }
+
+    /// Passes on a stream that `member` has opened for its messages. Without a link to that member,
+    /// the stream ends.
+    pub(super) fn offer(&self, member: u64, offer: Offer) {
+        if let Some(link) = self.links.lock().get(&member) {
+            link.offer(offer);
         }
     }
 
@@ -121,9 +133,13 @@ impl Network {
             match links.get(&to) {
                 Some(link) => link.moved(urls),
                 None => {
-                    let (dialer, removed) = (self.dialer.clone(), self.removed.clone());
-                    let (members, exchange) = (members.clone(), self.traffic.with(to));
-                    let link = Link::open(dialer, route, urls, members, exchange, removed);
+                    let caller = Caller {
+                        dialer: self.dialer.clone(),
+                        route,
+                        members: members.clone(),
+                        removed: self.removed.clone(),
+                    };
+                    let link = Link::open(caller, urls, self.inbox.clone(), self.traffic.with(to));
                     links.insert(to, link);
                 }
             }
@@ -167,7 +183,7 @@ impl RaftTransport for Network {
 pub async fn describe(dialer: &Dialer, url: &str) -> Result<Members, String> {
     let mut client = RaftClient::new(dialer.open(url).await?);
     let mut request = Request::new(DescribeRequest {});
-    request.set_timeout(CONNECT_TIMEOUT);
+    request.set_timeout(dialer.timeout());
     let response = client.describe(request).await;
     let response = response.map_err(|status| failure(&status))?;
     Ok(wire::membership(response.into_inner()))

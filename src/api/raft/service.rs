@@ -1,47 +1,54 @@
 //! The gRPC service that receives from other members.
 
+use super::pull::Offer;
 use super::stream::OTHER_CLUSTER;
 use super::{
-    FORKED, FRAME_BYTES_MAX, Network, PEER_URLS, REMOVAL_GRACE, Route, STARTED, Traffic, removal,
-    snapshot, wire,
+    FORKED, FRAME_BYTES_MAX, Network, PEER_URLS, REMOVAL_GRACE, Route, STARTED, Traffic,
+    mark_if_started, removal, snapshot, wire,
 };
 use crate::api::forward::ForwardReceiver;
+use crate::api::metrics::peer_stats::PeerStats;
 use crate::api::peer_version;
 use crate::error::Error;
 use crate::mvcc::Instance;
+use crate::pb::kvtool::raft::pull::v1::{PullRequest, pull_server};
 use crate::pb::kvtool::raft::v1::{
     Chunk, DescribeRequest, Description, End, Frame, HashAnswer, HashRequest, Wanted, raft_server,
 };
 use crate::store::raft::eraftpb::Message;
 use crate::store::raft::{Members, Raft};
 use crate::store::version::VERSION;
-use futures_util::stream;
+use futures_util::{StreamExt, stream};
 use protobuf::Message as _;
+use pull_server::PullServer;
 use raft_server::RaftServer;
 use std::sync::{Arc, Weak};
 use tokio::sync::{mpsc, watch};
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::codegen::BoxStream;
+use tonic::service::Routes;
 use tonic::{Request, Response, Status, Streaming, async_trait};
 
-/// Returns the service for the other cluster members.
-pub(super) fn service(
+/// Returns the services for the other cluster members.
+pub(super) fn routes(
     raft: &Raft,
     taking: &ForwardReceiver,
     network: &Arc<Network>,
     traffic: &Arc<Traffic>,
-) -> RaftServer<Service> {
-    let service = Service {
+) -> Routes {
+    let service = Arc::new(Service {
         raft: raft.clone(),
         taking: taking.clone(),
         network: Arc::downgrade(network),
         traffic: traffic.clone(),
-    };
-    RaftServer::new(service).max_decoding_message_size(FRAME_BYTES_MAX)
+    });
+    let pull = PullServer::from_arc(service.clone());
+    let raft = RaftServer::from_arc(service).max_decoding_message_size(FRAME_BYTES_MAX);
+    Routes::new(raft).add_service(pull)
 }
 
-/// `kvtool.raft.v1.Raft`.
-pub(super) struct Service {
+/// `kvtool.raft.v1.Raft` and `kvtool.raft.pull.v1.Pull`.
+struct Service {
     raft: Raft,
     taking: ForwardReceiver,
     /// Weak, so that open peer streams do not keep the network alive after the store closes.
@@ -127,12 +134,14 @@ impl raft_server::Raft for Service {
             let urls = urls.split(',').map(str::to_owned).collect();
             network.introduce(route.from, urls);
         }
-        let (raft, traffic) = (self.raft.clone(), self.traffic.clone());
+        let (raft, exchange) = (self.raft.clone(), self.traffic.with(route.from));
         let gone = gone(raft.members(), route.from);
-        let taking = receive_messages(raft, route, traffic, request.into_inner());
         let end = async move {
+            let deliver = |message| raft.receive(message);
             tokio::select! {
-                ended = taking => ended,
+                ended = receive_messages(route, request.into_inner(), &exchange, deliver) => {
+                    ended.map(|()| End {})
+                }
                 () = gone => Ok(End {}),
             }
         };
@@ -175,6 +184,28 @@ impl raft_server::Raft for Service {
     }
 }
 
+#[async_trait]
+impl pull_server::Pull for Service {
+    type PullStream = BoxStream<Frame>;
+
+    async fn pull(
+        &self,
+        request: Request<PullRequest>,
+    ) -> Result<Response<Self::PullStream>, Status> {
+        let route = self.admit(&request)?;
+        let version = peer_version::check(request.metadata().as_ref());
+        let (offer, frames) = Offer::new(version.map_err(Status::failed_precondition)?);
+        if let Some(network) = self.network.upgrade() {
+            network.offer(route.from, offer);
+        }
+        let frames: Self::PullStream = Box::pin(ReceiverStream::new(frames).map(Ok));
+        let mut response = Response::new(frames);
+        let members = self.raft.members();
+        mark_if_started(response.metadata_mut(), &members.borrow(), route.from);
+        Ok(response)
+    }
+}
+
 /// Returns a response that announces this member's version.
 fn with_version(stream: BoxStream<End>) -> Response<BoxStream<End>> {
     let mut response = Response::new(stream);
@@ -192,25 +223,24 @@ async fn gone(mut members: watch::Receiver<Members>, id: u64) {
 }
 
 /// Receives messages until the sender ends the stream or sends a malformed message.
-async fn receive_messages(
-    raft: Raft,
+pub(super) async fn receive_messages(
     route: Route,
-    traffic: Arc<Traffic>,
     mut frames: Streaming<Frame>,
-) -> Result<End, Status> {
-    let exchange = traffic.with(route.from);
+    exchange: &PeerStats,
+    deliver: impl Fn(Message),
+) -> Result<(), Status> {
     let ended = loop {
         match frames.message().await {
             Ok(Some(frame)) => {
                 for message in frame.messages {
                     exchange.received_bytes.add(message.len() as u64);
                     match message_of(route, &message) {
-                        Some(message) => raft.receive(message),
+                        Some(message) => deliver(message),
                         None => return Err(malformed_message(route)),
                     }
                 }
             }
-            Ok(None) => break Ok(End {}),
+            Ok(None) => break Ok(()),
             Err(status) => break Err(status),
         }
     };

@@ -1,7 +1,7 @@
 //! Sends Raft snapshots to lagging members, and receives them.
 
 use super::{FRAME_BYTES_MAX, Route};
-use crate::api::transport::dialer::{CONNECT_TIMEOUT, Dialer};
+use crate::api::transport::dialer::{Dialer, failure};
 use crate::error::Error;
 use crate::pb::kvtool::raft::v1::raft_client::RaftClient;
 use crate::pb::kvtool::raft::v1::{Chunk, Item, Wanted};
@@ -10,6 +10,7 @@ use crate::store::raft::{Outgoing, Raft, Stage};
 use crate::store::{Leadership, StoreError};
 use bytes::Bytes;
 use protobuf::Message as _;
+use std::pin::pin;
 use std::time::Duration;
 use tokio::sync::{mpsc, watch};
 use tokio_stream::wrappers::ReceiverStream;
@@ -22,8 +23,11 @@ const ATTEMPT_PAUSE: Duration = Duration::from_secs(1);
 /// Backoff after a member ran out of space, since each attempt may fill much of its disk before
 /// failing.
 const NO_SPACE_BACKOFF: Duration = Duration::from_secs(60);
-/// How long a member may take to accept one chunk or to sync the snapshot.
-const CHUNK_TIMEOUT: Duration = Duration::from_secs(60);
+/// How long a transfer may make no progress. Lost packets can stall a slow link for seconds, and
+/// nothing depends on noticing a failure sooner. A transfer that makes progress has no time limit.
+const STALL_TIMEOUT: Duration = Duration::from_secs(10);
+/// Interval between checks of the disk space while the sender waits for the receiver.
+const DISK_CHECK_INTERVAL: Duration = Duration::from_secs(5);
 /// Number of chunks buffered for sending.
 const CHUNKS_WAITING: usize = 2;
 
@@ -35,6 +39,7 @@ pub(super) async fn send(
     state: Outgoing,
 ) {
     let member = format!("{:x}", route.to);
+    let dialer = dialer.waiting(STALL_TIMEOUT);
     tracing::info!(
         member,
         "sending snapshot to a member that is behind the Raft log"
@@ -48,7 +53,7 @@ pub(super) async fn send(
                     return state.arrived();
                 }
                 Err(status) => {
-                    let reason = status.message();
+                    let reason = failure(&status);
                     tracing::warn!(member, url, reason, "failed to send snapshot");
                     match status.code() {
                         Code::ResourceExhausted => {
@@ -84,11 +89,14 @@ async fn send_to(dialer: &Dialer, route: Route, url: &str, state: &Outgoing) -> 
     let _ = chunks.send(first).await;
     let mut request = Request::new(ReceiverStream::new(outgoing));
     route.write(request.metadata_mut());
-    let wanted = tokio::time::timeout(2 * CONNECT_TIMEOUT, client.install(request)).await;
+    let wanted = tokio::time::timeout(dialer.timeout(), client.install(request)).await;
     let mut wanted = wanted.map_err(|_| timed_out())??.into_inner();
-    let mut after = match read_response(&mut wanted).await? {
-        Wanted { is_done: true, .. } => return Ok(()),
-        Wanted { after, .. } => after,
+    let mut after = match while_disk_has_space(state, wanted.message()).await?? {
+        Some(Wanted {
+            after,
+            is_done: false,
+        }) => after,
+        last => return conclude(last),
     };
     loop {
         check_disk_space(state)?;
@@ -100,8 +108,12 @@ async fn send_to(dialer: &Dialer, route: Route, url: &str, state: &Outgoing) -> 
             message: Bytes::new(),
             items: items.into_iter().map(item).collect(),
         };
-        let sent = tokio::time::timeout(CHUNK_TIMEOUT, chunks.send(chunk)).await;
-        if sent.map_err(|_| timed_out())?.is_err() {
+        // The response also reports a broken connection, after which nothing reads the chunks.
+        let sent = tokio::select! {
+            sent = while_disk_has_space(state, chunks.send(chunk)) => sent?,
+            response = wanted.message() => return conclude(response?),
+        };
+        if sent.is_err() {
             // The receiver has stopped reading, and its response gives the reason.
             break;
         }
@@ -110,9 +122,28 @@ async fn send_to(dialer: &Dialer, route: Route, url: &str, state: &Outgoing) -> 
             None => break,
         }
     }
-    match read_response(&mut wanted).await?.is_done {
+    conclude(while_disk_has_space(state, wanted.message()).await??)
+}
+
+/// Returns the result of a transfer, given the receiver's last response.
+fn conclude(response: Option<Wanted>) -> Result<(), Status> {
+    match response.is_some_and(|response| response.is_done) {
         true => Ok(()),
         false => Err(Status::unavailable("peer did not accept the snapshot")),
+    }
+}
+
+/// Waits for the receiver, unless the tables that the snapshot pins fill the disk first.
+async fn while_disk_has_space<T>(
+    state: &Outgoing,
+    waiting: impl Future<Output = T>,
+) -> Result<T, Status> {
+    let mut waiting = pin!(waiting);
+    loop {
+        match tokio::time::timeout(DISK_CHECK_INTERVAL, &mut waiting).await {
+            Ok(done) => return Ok(done),
+            Err(_) => check_disk_space(state)?,
+        }
     }
 }
 
@@ -122,12 +153,6 @@ fn check_disk_space(state: &Outgoing) -> Result<(), Status> {
         true => Ok(()),
         false => Err(Status::resource_exhausted(reason)),
     }
-}
-
-async fn read_response(wanted: &mut Streaming<Wanted>) -> Result<Wanted, Status> {
-    let cut_short = || Status::unavailable("peer closed the stream");
-    let heard = tokio::time::timeout(CHUNK_TIMEOUT, wanted.message()).await;
-    heard.map_err(|_| timed_out())??.ok_or_else(cut_short)
 }
 
 fn timed_out() -> Status {
@@ -232,8 +257,8 @@ fn last_key(stage: &mut Stage) -> Bytes {
 
 async fn next(chunks: &mut Streaming<Chunk>) -> Result<Chunk, Status> {
     let cut_off = || Status::unavailable("the state was cut off");
-    let next = tokio::time::timeout(CHUNK_TIMEOUT, chunks.message()).await;
-    next.map_err(|_| cut_off())??.ok_or_else(cut_off)
+    // The pings of the peer port detect a dead sender.
+    chunks.message().await?.ok_or_else(cut_off)
 }
 
 /// Parses a snapshot message, and returns it only if its sender and recipient match the route.

@@ -485,6 +485,17 @@ async fn member_replies_to_peers_with_changed_urls() {
     cluster.assert_replicates("there").await;
 }
 
+/// Nobody can connect to member 3, but it can connect to the others.
+#[tokio::test(flavor = "multi_thread")]
+async fn unreachable_member_gets_messages_over_its_own_connections() {
+    let known = |_, urls: &[String]| [&urls[..2], &["http://127.0.0.1:1".to_owned()]].concat();
+    let cluster = TestCluster::with_urls(known).await;
+    let mut leadership = cluster.members[2].0.leadership();
+    let follows = tokio::time::timeout(FOREVER, leadership.wait_for(|now| now.is_known()));
+    follows.await.unwrap().map(drop).unwrap();
+    cluster.assert_replicates("there").await;
+}
+
 #[tokio::test]
 async fn member_replies_to_unknown_peers() {
     let (url, _) = denying_peer(1).await;

@@ -1,9 +1,11 @@
 //! Connections from one server to another.
 
 use super::http2::{CONNECTION_WINDOW_BYTES, STREAM_WINDOW_BYTES};
-use super::listener::Io;
+use super::listener::{Io, unescape_zone};
+use super::progress::Meter;
+use super::watchdog::{NEVER, Watchdog};
 use crate::api::tls;
-use crate::api::tls::{Encryption, HTTP1, HTTP2, Identity};
+use crate::api::tls::{Allowlist, Encryption, HTTP1, HTTP2, Identity};
 use crate::pem::{self, Content};
 use futures_util::StreamExt;
 use futures_util::stream::FuturesUnordered;
@@ -18,14 +20,16 @@ use tonic::Status;
 use tonic::codegen::http::uri::{Scheme, Uri};
 use tonic::transport::{Channel, Endpoint};
 
-/// Connection timeout for one URL.
-pub(crate) const CONNECT_TIMEOUT: Duration = Duration::from_secs(1);
+/// The default of [`Dialer::timeout`], which is etcd's dial timeout.
+const TIMEOUT: Duration = Duration::from_secs(2);
 /// How long to wait for one address of a host before also trying the next.
 const ATTEMPT_DELAY: Duration = Duration::from_millis(250);
 /// Interval between pings, which detect a frozen or unreachable server.
 const PING_INTERVAL: Duration = Duration::from_secs(1);
-/// How long to wait for a ping acknowledgement before closing the connection.
-const PING_TIMEOUT: Duration = Duration::from_secs(2);
+/// How much data the kernel holds that it has not sent yet. On a slow link, a heartbeat would wait
+/// behind more than this for longer than the election timeout.
+#[cfg(target_os = "linux")]
+const UNSENT_BYTES_MAX: u32 = 64 << 10;
 
 /// Default ports for URLs without one.
 const HTTP_PORT: u16 = 80;
@@ -40,6 +44,10 @@ pub struct Dialer {
     trust: Trust,
     /// The source address of outgoing connections.
     local: Option<IpAddr>,
+    /// The names that a server's certificate must have.
+    allowlist: Allowlist,
+    /// The timeout, if it is longer than the default.
+    timeout: Duration,
 }
 
 /// Which certificates are accepted for `https` URLs.
@@ -84,7 +92,7 @@ impl Files {
 
 impl Trust {
     /// Builds the TLS client for these settings.
-    fn encryption(&self) -> Result<Encryption, String> {
+    fn encryption(&self, allowlist: Allowlist) -> Result<Encryption, String> {
         let (trust, identity) = match self {
             Self::Unconfigured => {
                 return Err(
@@ -97,7 +105,7 @@ impl Trust {
             }
             Self::Anyone => (tls::Trust::Anyone, None),
         };
-        Encryption::new(trust, identity).map_err(|error| error_chain(&error))
+        Encryption::with_allowlist(trust, identity, allowlist).map_err(|error| error_chain(&error))
     }
 }
 
@@ -112,7 +120,7 @@ impl Dialer {
         };
         Self {
             trust: Trust::Signed(files),
-            local: None,
+            ..Self::default()
         }
     }
 
@@ -121,7 +129,7 @@ impl Dialer {
     pub fn with_any_certificate() -> Self {
         Self {
             trust: Trust::Anyone,
-            local: None,
+            ..Self::default()
         }
     }
 
@@ -130,11 +138,28 @@ impl Dialer {
         Self { local, ..self }
     }
 
+    /// Accepts only the servers on `allowlist`.
+    pub(crate) fn allowing(self, allowlist: Allowlist) -> Self {
+        Self { allowlist, ..self }
+    }
+
+    /// Raises the [timeout](Self::timeout) to at least `timeout`.
+    pub(crate) fn waiting(mut self, timeout: Duration) -> Self {
+        self.timeout = self.timeout.max(timeout);
+        self
+    }
+
+    /// Returns how long a server may take to accept a connection or a call, and how long a
+    /// connection may make no progress while a ping is unanswered.
+    pub(crate) fn timeout(&self) -> Duration {
+        self.timeout.max(TIMEOUT)
+    }
+
     fn connector(&self, url: &str) -> Result<Connector, String> {
         let target = Target::parse(url)?;
         Ok(Connector {
             encryption: match target.is_encrypted() {
-                true => Some(self.trust.encryption()?),
+                true => Some(self.trust.encryption(self.allowlist.clone())?),
                 false => None,
             },
             target,
@@ -145,8 +170,9 @@ impl Dialer {
     /// Opens a connection to `url` for HTTP/1.1. The error describes why that failed.
     pub(crate) async fn stream(&self, url: &str) -> Result<Box<dyn Io>, String> {
         let way = self.connector(url)?;
-        match tokio::time::timeout(2 * CONNECT_TIMEOUT, way.open(HTTP1)).await {
-            Ok(opened) => opened.map_err(|error| error_chain(&error)),
+        match tokio::time::timeout(self.timeout(), way.open(HTTP1)).await {
+            Ok(Ok((stream, _))) => Ok(stream),
+            Ok(Err(error)) => Err(error_chain(&error)),
             Err(_) => Err("connection timed out".to_owned()),
         }
     }
@@ -161,16 +187,17 @@ impl Dialer {
         let way = self.connector(url)?;
         // The connector handles TLS, so tonic treats the stream as plaintext.
         let endpoint = configured(Uri::from_static(LOCAL_URL)).origin(way.target.origin.clone());
+        let timeout = self.timeout();
         let connector = tower::service_fn(move |_| {
             let way = way.clone();
-            async move { way.open(HTTP2).await.map(TokioIo::new) }
+            async move {
+                let (stream, meter) = way.open(HTTP2).await?;
+                io::Result::Ok(TokioIo::new(Watchdog::new(stream, meter, timeout)))
+            }
         });
-        // tonic's connect timeout does not cover the handshakes that follow.
-        let opened = tokio::time::timeout(
-            2 * CONNECT_TIMEOUT,
-            endpoint.connect_with_connector(connector),
-        );
-        match opened.await {
+        // tonic's connect timeout does not cover the HTTP/2 handshake.
+        let endpoint = endpoint.connect_timeout(timeout);
+        match tokio::time::timeout(timeout, endpoint.connect_with_connector(connector)).await {
             Ok(opened) => opened.map_err(|error| error_chain(&error)),
             Err(_) => Err("connection timed out".to_owned()),
         }
@@ -187,23 +214,22 @@ struct Connector {
 
 impl Connector {
     /// Connects, offering `protocol` through ALPN if TLS is used.
-    async fn open(&self, protocol: &[u8]) -> io::Result<Box<dyn Io>> {
+    async fn open(&self, protocol: &[u8]) -> io::Result<(Box<dyn Io>, Meter)> {
         let Self { target, .. } = self;
-        let stream = target.connect(self.local).await?;
-        Ok(match &self.encryption {
-            Some(encryption) => Box::new(encryption.wrap(target.host(), protocol, stream).await?),
-            None => stream,
-        })
+        let (mut stream, meter) = target.connect(self.local).await?;
+        if let Some(encryption) = &self.encryption {
+            stream = Box::new(encryption.wrap(target.host(), protocol, stream).await?);
+        }
+        Ok((stream, meter))
     }
 }
 
 fn configured(uri: Uri) -> Endpoint {
     Endpoint::from(uri)
-        .connect_timeout(CONNECT_TIMEOUT)
         .initial_stream_window_size(STREAM_WINDOW_BYTES)
         .initial_connection_window_size(CONNECTION_WINDOW_BYTES)
         .http2_keep_alive_interval(PING_INTERVAL)
-        .keep_alive_timeout(PING_TIMEOUT)
+        .keep_alive_timeout(NEVER)
         .keep_alive_while_idle(true)
 }
 
@@ -218,14 +244,14 @@ struct Target {
 
 impl Target {
     fn parse(url: &str) -> Result<Self, String> {
-        let sockets = [("unix://", LOCAL_URL), ("unixs://", LOCAL_TLS_URL)];
+        let sockets = [("unix:", LOCAL_URL), ("unixs:", LOCAL_TLS_URL)];
         let socket = sockets
             .iter()
             .find_map(|(scheme, origin)| Some((url.strip_prefix(scheme)?, origin)));
         let origin = socket.map_or(url, |(_, origin)| origin);
         Ok(Self {
             origin: origin.parse().map_err(|error| error_chain(&error))?,
-            socket: socket.map(|(path, _)| path.into()),
+            socket: socket.map(|(path, _)| path.strip_prefix("//").unwrap_or(path).into()),
         })
     }
 
@@ -239,23 +265,28 @@ impl Target {
     }
 
     /// Connects from the source address `local`, or from any address if it is `None`.
-    async fn connect(&self, local: Option<IpAddr>) -> io::Result<Box<dyn Io>> {
+    async fn connect(&self, local: Option<IpAddr>) -> io::Result<(Box<dyn Io>, Meter)> {
         if let Some(path) = &self.socket {
-            return Ok(Box::new(UnixStream::connect(path).await?));
+            return Ok((Box::new(UnixStream::connect(path).await?), Meter::default()));
         }
         let usual = match self.is_encrypted() {
             true => HTTPS_PORT,
             false => HTTP_PORT,
         };
         let port = self.origin.port_u16().unwrap_or(usual);
-        Ok(Box::new(connect(self.host(), port, local).await?))
+        let stream = connect(self.host(), port, local).await?;
+        // Without the option, which some kernels lack, the connection still works.
+        #[cfg(target_os = "linux")]
+        let _ = socket2::SockRef::from(&stream).set_tcp_notsent_lowat(UNSENT_BYTES_MAX);
+        let meter = Meter::of(&stream);
+        Ok((Box::new(stream), meter))
     }
 }
 
 /// Connects to the first address of `host` that responds. If `local` is given, it is the source
 /// address and only addresses of its family are tried.
 pub(crate) async fn connect(host: &str, port: u16, local: Option<IpAddr>) -> io::Result<TcpStream> {
-    let mut addresses: Vec<_> = lookup_host((host, port)).await?.collect();
+    let mut addresses: Vec<_> = lookup_host((unescape_zone(host), port)).await?.collect();
     if let Some(local) = local {
         addresses.retain(|address| address.is_ipv4() == local.is_ipv4());
     }

@@ -1,6 +1,7 @@
 //! Serves HTTP/2 on a connection, using the `h2` crate directly.
 
 use super::budget::{CallBudget, Chunk, ConnectionBudget};
+use super::progress::{Meter, StallTimer};
 use super::protocol::{self, Deadline, Rejection};
 use super::request_body::RequestBody;
 use super::response_writer::{Responder, ResponseWriter};
@@ -60,6 +61,7 @@ const ROUNDS_MAX: usize = 4;
 /// calls are refused and in-flight calls finish.
 pub(crate) async fn serve<S, L, A, B>(
     mut io: impl AsyncRead + AsyncWrite + Unpin,
+    meter: Meter,
     limits: &Limits,
     budget: Arc<ConnectionBudget>,
     mut handler: impl FnMut(Request<RequestBody>) -> Dispatch<S, L>,
@@ -92,7 +94,9 @@ where
         let interval = limits.keepalive_interval;
         let mut keepalive = interval
             .zip(connection.ping_pong())
-            .map(|(interval, pings)| Keepalive::new(pings, interval, limits.keepalive_timeout));
+            .map(|(interval, pings)| {
+                Keepalive::new(pings, meter, interval, limits.keepalive_timeout)
+            });
         let mut goaway_timer = None;
         let mut stopping = pin!(stopping);
         let mut is_stopping = false;
@@ -266,46 +270,46 @@ impl Wake for WakeSuppressor {
 /// Uses pings to detect whether an idle client is still alive.
 struct Keepalive {
     pings: PingPong,
+    meter: Meter,
     interval: Duration,
     timeout: Duration,
     /// The timer for the next check.
     sleep: Pin<Box<Sleep>>,
     /// Whether a request has arrived since the last check.
     has_activity: bool,
-    is_ping_pending: bool,
+    /// The timeout of the ping that has not been acknowledged yet.
+    pending: Option<StallTimer>,
 }
 
 impl Keepalive {
-    fn new(pings: PingPong, interval: Duration, timeout: Duration) -> Self {
+    fn new(pings: PingPong, meter: Meter, interval: Duration, timeout: Duration) -> Self {
         Self {
             pings,
+            meter,
             interval,
             timeout,
             sleep: Box::pin(sleep(interval)),
             has_activity: false,
-            is_ping_pending: false,
+            pending: None,
         }
     }
 
     /// Completes when the client fails to acknowledge a ping.
     fn poll(&mut self, context: &mut Context<'_>) -> Poll<()> {
         loop {
-            if self.is_ping_pending && self.pings.poll_pong(context).is_ready() {
-                self.is_ping_pending = false;
-                self.sleep.as_mut().reset(Instant::now() + self.interval);
-            }
-            ready!(self.sleep.as_mut().poll(context));
-            if self.is_ping_pending {
-                return Poll::Ready(());
-            }
-            let wait = match std::mem::take(&mut self.has_activity) {
-                true => self.interval,
-                false => {
-                    self.is_ping_pending = self.pings.send_ping(Ping::opaque()).is_ok();
-                    self.timeout
+            if let Some(timer) = &mut self.pending {
+                if self.pings.poll_pong(context).is_pending() {
+                    return timer.poll(context);
                 }
-            };
-            self.sleep.as_mut().reset(Instant::now() + wait);
+                self.pending = None;
+            } else {
+                ready!(self.sleep.as_mut().poll(context));
+                let is_idle = !std::mem::take(&mut self.has_activity);
+                if is_idle && self.pings.send_ping(Ping::opaque()).is_ok() {
+                    self.pending = Some(StallTimer::start(self.meter, self.timeout));
+                }
+            }
+            self.sleep.as_mut().reset(Instant::now() + self.interval);
         }
     }
 }

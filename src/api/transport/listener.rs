@@ -1,6 +1,7 @@
 //! Listeners on TCP ports and Unix sockets, with TLS and a connection limit.
 
 use super::authority::AuthorityRewriter;
+use super::progress::Meter;
 use crate::api::origin::Origin;
 use crate::api::tls::{CertificateNames, Rejected, Side, Tls};
 use futures_util::Stream;
@@ -68,6 +69,11 @@ impl ListenAddress {
     }
 }
 
+/// Returns a host as resolvers expect it. In a URL, the `%` before an IPv6 zone is escaped.
+pub(crate) fn unescape_zone(host: &str) -> String {
+    host.replacen("%25", "%", 1)
+}
+
 /// A bound port or Unix socket.
 pub struct Listener {
     socket: Socket,
@@ -91,8 +97,8 @@ impl From<Option<Arc<Tls>>> for TlsMode {
 
 enum Socket {
     Tcp(TcpListener, SocketAddr),
-    /// The listener, its path and the inode of the socket file.
-    Unix(UnixListener, PathBuf, u64),
+    /// The listener, its path, and the inode of the socket file if this listener created it.
+    Unix(UnixListener, PathBuf, Option<u64>),
 }
 
 impl Listener {
@@ -132,21 +138,26 @@ impl Listener {
                 let listener = UnixListener::bind(path)?;
                 let inode = path.symlink_metadata()?.ino();
                 Ok(Self {
-                    socket: Socket::Unix(listener, path.clone(), inode),
+                    socket: Socket::Unix(listener, path.clone(), Some(inode)),
                     tls_mode: tls.into(),
                 })
             }
         }
     }
 
-    /// Duplicates the listener for temporary use. Returns `None` for a Unix socket, whose file is
-    /// deleted when a listener is dropped.
+    /// Duplicates the listener for temporary use. Returns `None` if there is no free file descriptor.
     pub fn again(&self) -> Option<Self> {
-        let Socket::Tcp(listener, address) = &self.socket else {
-            return None;
+        let socket = match &self.socket {
+            Socket::Tcp(listener, address) => {
+                let copy = SockRef::from(listener).try_clone().ok()?;
+                Socket::Tcp(TcpListener::from_std(copy.into()).ok()?, *address)
+            }
+            Socket::Unix(listener, path, _) => {
+                let copy = SockRef::from(listener).try_clone().ok()?;
+                let copy = UnixListener::from_std(copy.into()).ok()?;
+                Socket::Unix(copy, path.clone(), None)
+            }
         };
-        let copy = SockRef::from(listener).try_clone().ok()?;
-        let socket = Socket::Tcp(TcpListener::from_std(copy.into()).ok()?, *address);
         let tls_mode = self.tls_mode.clone();
         Some(Self { socket, tls_mode })
     }
@@ -233,7 +244,7 @@ impl Listener {
 impl Drop for Listener {
     fn drop(&mut self) {
         // Another server may have replaced the socket file.
-        if let Socket::Unix(_, path, inode) = &self.socket
+        if let Socket::Unix(_, path, Some(inode)) = &self.socket
             && path.symlink_metadata().is_ok_and(|it| it.ino() == *inode)
         {
             // Ignore errors, since a stale socket file is harmless.
@@ -245,7 +256,7 @@ impl Drop for Listener {
 /// Binds the same addresses as etcd: IPv4 is preferred, and the unspecified address covers both
 /// IPv4 and IPv6.
 async fn listen(host: &str, port: u16) -> io::Result<(TcpListener, SocketAddr)> {
-    let mut addresses: Vec<_> = lookup_host((host, port)).await?.collect();
+    let mut addresses: Vec<_> = lookup_host((unescape_zone(host), port)).await?.collect();
     addresses.sort_by_key(SocketAddr::is_ipv6);
     let mut failure = io::ErrorKind::AddrNotAvailable.into();
     for mut address in addresses {
@@ -377,6 +388,10 @@ async fn open(
             }
         }
     };
+    let meter = match &stream {
+        Accepted::Tcp(stream) => Meter::of(stream),
+        Accepted::Unix(_) => Meter::default(),
+    };
     let stream = stream.into_io();
     let address = origin.peer.map(|peer| peer.ip());
     let io: Box<dyn Io> = match tls {
@@ -395,6 +410,7 @@ async fn open(
     };
     let connection = Connection {
         io,
+        meter,
         origin,
         rewriter: Some(AuthorityRewriter::default()),
         _permit: place,
@@ -426,6 +442,7 @@ impl<T: AsyncRead + AsyncWrite + Unpin + Send> Io for T {}
 /// An open connection, which holds one permit of the connection limit.
 pub(crate) struct Connection {
     io: Box<dyn Io>,
+    pub(super) meter: Meter,
     origin: Origin,
     rewriter: Option<AuthorityRewriter>,
     _permit: OwnedSemaphorePermit,

@@ -9,11 +9,13 @@ pub mod dialer;
 mod drain;
 pub(crate) mod http2;
 pub mod listener;
+pub(crate) mod progress;
 pub(crate) mod protocol;
 pub mod range_body;
 pub(crate) mod request_body;
 mod response_writer;
 pub(crate) mod unary_body;
+pub(crate) mod watchdog;
 pub(crate) mod write_buffer;
 
 use super::limits::Limits;
@@ -156,7 +158,8 @@ async fn serve_connection(
             }
         };
         let stopping = stopping.wait_for(|stopping| *stopping);
-        return Ok(http2::serve(connection, limits, budget, calls, stopping).await?);
+        let meter = connection.meter;
+        return Ok(http2::serve(connection, meter, limits, budget, calls, stopping).await?);
     }
     let asked = Arc::new(Notify::new());
     let asking = asked.clone();

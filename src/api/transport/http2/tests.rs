@@ -101,7 +101,15 @@ async fn connect(
             "/short" => Dispatch::Short(handler(request)),
             _ => Dispatch::Long(handler(request)),
         };
-        serve(there, &limits, budget(), handler, stopping).await
+        serve(
+            there,
+            Meter::default(),
+            &limits,
+            budget(),
+            handler,
+            stopping,
+        )
+        .await
     });
     let (client, connection) = client::handshake(here).await.unwrap();
     tokio::spawn(connection);
@@ -194,6 +202,7 @@ async fn a_call_that_waits_does_not_wake_its_connection() {
     tokio::spawn(async move {
         let mut serving = pin!(serve(
             there,
+            Meter::default(),
             &LIMITS,
             budget(),
             handler,
@@ -393,6 +402,7 @@ async fn unresponsive_client_is_disconnected() {
         };
         let serving = serve(
             there,
+            Meter::default(),
             &limits,
             budget(),
             handler,
@@ -419,6 +429,7 @@ async fn finished_connection_lingers_for_client() {
         let serving = tokio::spawn(async move {
             serve(
                 there,
+                Meter::default(),
                 &LIMITS,
                 budget(),
                 handler,

@@ -1,0 +1,308 @@
+//! The link to one member, which stays connected and sends that member's messages.
+//!
+//! The queues are limited by message count and size. Messages that do not fit, or are queued when a
+//! stream breaks, are dropped; Raft resends what it needs.
+
+use super::pull::{self, Inbox, Offer};
+use super::stream::{Caller, OTHER_CLUSTER, Queues, Streams};
+use super::{Route, snapshot};
+use crate::api::metrics::peer_stats::PeerStats;
+use crate::api::transport::dialer::Dialer;
+use crate::pb::kvtool::raft::v1::DescribeRequest;
+use crate::pb::kvtool::raft::v1::raft_client::RaftClient;
+use crate::store::raft::eraftpb::{Message, MessageType};
+use crate::store::raft::{MessageSender, Outgoing, message_queue};
+use parking_lot::Mutex;
+use std::pin::pin;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+use tokio::sync::watch;
+use tokio::task::AbortHandle;
+use tokio::time::sleep;
+use tonic::transport::Channel;
+
+/// Maximum number of messages queued for a stream.
+const WAITING_MESSAGES_MAX: usize = 4096;
+/// Minimum and maximum reconnect backoff.
+const PAUSE_MIN: Duration = Duration::from_millis(50);
+const PAUSE_MAX: Duration = Duration::from_secs(1);
+/// Interval between round-trip time probes.
+const ROUND_TRIP_INTERVAL: Duration = Duration::from_secs(5);
+/// How long a peer's disk space report stays valid. This outlasts a restart, so a peer that is
+/// silent for longer may be gone permanently.
+const DISK_REPORT_TTL: Duration = Duration::from_secs(60);
+
+/// The outgoing connection to one member. Dropping it closes the connection.
+pub(super) struct Link {
+    dialer: Dialer,
+    route: Route,
+    /// Queue of the messages that are ordered with entries. `others` holds the rest.
+    entries: MessageSender,
+    others: MessageSender,
+    load: Arc<LinkState>,
+    urls: watch::Sender<Vec<String>>,
+    /// The stream that the member has opened for this link's messages.
+    offer: watch::Sender<Option<Offer>>,
+    task: AbortHandle,
+}
+
+/// State shared between a link and its task.
+struct LinkState {
+    exchange: Arc<PeerStats>,
+    /// When the streams were opened.
+    open_since: Mutex<Option<Instant>>,
+    /// The time of the peer's last disk report, and whether its disk was nearly full.
+    disk: Mutex<(Instant, bool)>,
+    /// The version that the peer announced when a stream was last opened.
+    version: Mutex<Option<u32>>,
+}
+
+impl LinkState {
+    /// Records that the streams opened or closed.
+    fn set_open(&self, is_open: bool) {
+        self.exchange.set_connected(is_open);
+        *self.open_since.lock() = is_open.then(Instant::now);
+    }
+}
+
+impl Link {
+    /// Opens a link to the member at `urls`. `inbox` gets the messages that the member sends back
+    /// over it.
+    pub(super) fn open(
+        caller: Caller,
+        urls: Vec<String>,
+        inbox: Inbox,
+        exchange: Arc<PeerStats>,
+    ) -> Self {
+        let (dialer, route) = (caller.dialer.clone(), caller.route);
+        let offer = watch::Sender::new(None);
+        let (entries, waiting_entries) = message_queue(WAITING_MESSAGES_MAX);
+        let (others, waiting_others) = message_queue(WAITING_MESSAGES_MAX);
+        let (urls, known_urls) = watch::channel(urls);
+        let load = Arc::new(LinkState {
+            exchange,
+            open_since: Mutex::default(),
+            disk: Mutex::new((Instant::now(), false)),
+            version: Mutex::default(),
+        });
+        let calling = LinkTask {
+            caller,
+            urls: known_urls,
+            offer: offer.clone(),
+            inbox,
+            queues: Queues {
+                entries: waiting_entries,
+                others: waiting_others,
+            },
+            load: load.clone(),
+        };
+        Self {
+            dialer,
+            route,
+            entries,
+            others,
+            load,
+            urls,
+            offer,
+            task: tokio::spawn(calling.run()).abort_handle(),
+        }
+    }
+
+    /// Updates the member's URLs for the next connection attempt.
+    pub(super) fn moved(&self, urls: Vec<String>) {
+        self.urls.send_if_modified(|known| {
+            let is_changed = *known != urls;
+            *known = urls;
+            is_changed
+        });
+    }
+
+    /// Records a stream that the member has opened for this link's messages.
+    pub(super) fn offer(&self, offer: Offer) {
+        self.offer.send_replace(Some(offer));
+    }
+
+    /// Queues a message. Returns false if it was dropped.
+    pub(super) fn send(&self, message: Message) -> bool {
+        let exchange = &self.load.exchange;
+        let messages = match follows_entries(&message) {
+            true => &self.entries,
+            false => &self.others,
+        };
+        let is_taken = exchange.is_connected() && messages.send(message);
+        if !is_taken {
+            exchange.lost_messages.add(1);
+        }
+        is_taken
+    }
+
+    /// Returns how long the streams have been open.
+    pub(super) fn open_for(&self) -> Duration {
+        let since = *self.load.open_since.lock();
+        since.map_or(Duration::ZERO, |since| since.elapsed())
+    }
+
+    /// Returns whether the member has free disk space, or `None` if it has not reported recently.
+    pub(super) fn has_room(&self) -> Option<bool> {
+        let (reported_at, is_full) = *self.load.disk.lock();
+        (reported_at.elapsed() < DISK_REPORT_TTL).then_some(!is_full)
+    }
+
+    /// Returns the version that the member last announced, or `None` if it has not been reached.
+    pub(super) fn version(&self) -> Option<u32> {
+        *self.load.version.lock()
+    }
+
+    /// Sends a snapshot to the member on a separate connection.
+    pub(super) fn send_state(&self, state: Outgoing) -> impl Future<Output = ()> + use<> {
+        let urls = self.urls.subscribe();
+        snapshot::send(self.dialer.clone(), self.route, urls, state)
+    }
+}
+
+impl Drop for Link {
+    fn drop(&mut self) {
+        self.task.abort();
+    }
+}
+
+/// Returns whether a message must be ordered with entries. Heartbeats must not overtake entries
+/// (see the heartbeat handling in `store::raft`), and a proposal that is overtaken by a later one
+/// is lost.
+fn follows_entries(message: &Message) -> bool {
+    match message.get_msg_type() {
+        // An append with index 0 is only a liveness signal and should overtake entries.
+        MessageType::MsgAppend => message.index > 0,
+        MessageType::MsgHeartbeat | MessageType::MsgPropose => true,
+        _ => false,
+    }
+}
+
+/// The task that connects a link and sends its messages.
+struct LinkTask {
+    caller: Caller,
+    urls: watch::Receiver<Vec<String>>,
+    offer: watch::Sender<Option<Offer>>,
+    inbox: Inbox,
+    queues: Queues,
+    load: Arc<LinkState>,
+}
+
+impl LinkTask {
+    async fn run(mut self) {
+        let member = format!("{:x}", self.caller.route.to);
+        let mut offers = self.offer.subscribe();
+        let mut pause = PAUSE_MIN;
+        let mut logged = String::new();
+        loop {
+            // An offer is used only if an attempt that began after it fails. At startup, earlier
+            // attempts fail merely because the member is not running yet.
+            let offer = offers.borrow_and_update().clone().filter(Offer::is_open);
+            let urls = self.urls.borrow_and_update().clone();
+            let mut connected = self.caller.connect(&urls).await;
+            if let (Err(reason), Some(offer)) = (&connected, offer) {
+                tracing::warn!(
+                    member,
+                    reason,
+                    "cannot connect to peer; sending over the peer's own connection, which cannot \
+                     carry snapshots"
+                );
+                connected = self.send_back(&offer, &mut offers).await;
+            }
+            let reason = match connected {
+                Ok(streams) => {
+                    // This is etcd's log message, which scripts wait for.
+                    tracing::info!(
+                        member,
+                        "established TCP streaming connection with remote peer"
+                    );
+                    (pause, logged) = (PAUSE_MIN, String::new());
+                    let reason = self.send(streams).await;
+                    // The member's own connection may be dead too. If not, it makes a new offer.
+                    self.offer.send_replace(None);
+                    offers.mark_unchanged();
+                    reason
+                }
+                Err(reason) => reason,
+            };
+            self.load.set_open(false);
+            self.queues.clear(&self.load.exchange);
+            if reason != logged && reason.contains(OTHER_CLUSTER) {
+                // This is also etcd's log message, which container start scripts wait for.
+                tracing::warn!(
+                    member,
+                    error = "cluster ID mismatch",
+                    "request cluster ID mismatch"
+                );
+            }
+            if reason != logged {
+                tracing::warn!(member, reason, "peer is unreachable; retrying");
+                logged = reason;
+            }
+            tokio::select! {
+                () = sleep(pause) => {}
+                _ = offers.changed() => {}
+                moved = self.urls.changed() => if moved.is_err() {
+                    return;
+                },
+            }
+            pause = PAUSE_MAX.min(2 * pause);
+        }
+    }
+
+    /// Sends queued messages until either stream ends, and returns the reason.
+    async fn send(&mut self, streams: Streams) -> String {
+        *self.load.version.lock() = Some(streams.version);
+        self.load.set_open(true);
+        let channel = streams.channel.clone();
+        let mut sending = pin!(streams.send(&mut self.queues, &self.load.exchange));
+        let (route, exchange) = (self.caller.route, &self.load.exchange);
+        let mut pulling = pin!(pull::receive(channel.clone(), route, &self.inbox, exchange));
+        let mut probes = tokio::time::interval(ROUND_TRIP_INTERVAL);
+        loop {
+            tokio::select! {
+                reason = &mut sending => return reason,
+                never = &mut pulling => match never {},
+                _ = probes.tick() => {
+                    tokio::spawn(probe(RaftClient::new(channel.clone()), self.load.clone()));
+                }
+            }
+        }
+    }
+
+    /// Sends queued messages over the member's own connection, until this member can connect or that
+    /// connection ends.
+    async fn send_back(
+        &mut self,
+        offer: &Offer,
+        offers: &mut watch::Receiver<Option<Offer>>,
+    ) -> Result<Streams, String> {
+        *self.load.version.lock() = Some(offer.version);
+        self.load.set_open(true);
+        let connecting = async {
+            loop {
+                sleep(PAUSE_MAX).await;
+                let urls = self.urls.borrow_and_update().clone();
+                if let Ok(streams) = self.caller.connect(&urls).await {
+                    return streams;
+                }
+            }
+        };
+        tokio::select! {
+            streams = connecting => return Ok(streams),
+            () = offer.send(&mut self.queues, &self.load.exchange) => {}
+            _ = offers.changed() => {}
+        }
+        Err("the peer's own connection has ended".to_owned())
+    }
+}
+
+/// Records a member's round-trip time and disk status, if it responds in time.
+async fn probe(mut client: RaftClient<Channel>, load: Arc<LinkState>) {
+    let begin = Instant::now();
+    let request = client.describe(DescribeRequest {});
+    if let Ok(Ok(response)) = tokio::time::timeout(ROUND_TRIP_INTERVAL, request).await {
+        load.exchange.round_trips.note_time(begin.elapsed());
+        *load.disk.lock() = (begin, response.into_inner().is_full);
+    }
+}

@@ -1,0 +1,245 @@
+//! Closes an outgoing HTTP/2 connection whose server has stopped responding.
+//!
+//! hyper sends the pings, but its own timeout would also close a connection on which the ping merely
+//! waits behind data. So that timeout is set to [`NEVER`], and this stream watches the frames.
+
+use super::progress::{Meter, StallTimer};
+use std::io::{self, IoSlice};
+use std::pin::Pin;
+use std::task::{Context, Poll};
+use std::time::Duration;
+use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
+
+/// The ping timeout to give to hyper.
+pub(crate) const NEVER: Duration = Duration::from_secs(365 * 24 * 60 * 60);
+
+/// The length of the preface that a client sends before its first frame.
+const PREFACE_BYTES: usize = 24;
+const HEADER_BYTES: usize = 9;
+/// The frame type of pings, and the flag of an acknowledgement.
+const PING: u8 = 6;
+const ACK: u8 = 1;
+
+/// The client's side of an HTTP/2 connection. It fails if a ping is unanswered or a write is blocked,
+/// and the connection makes no progress for `timeout`.
+pub(crate) struct Watchdog<S> {
+    stream: S,
+    meter: Meter,
+    timeout: Duration,
+    sent: FrameScanner,
+    received: FrameScanner,
+    is_ping_pending: bool,
+    is_write_blocked: bool,
+    timer: Option<StallTimer>,
+}
+
+impl<S> Watchdog<S> {
+    /// Wraps a new connection. `meter` belongs to the socket below `stream`.
+    pub(crate) fn new(stream: S, meter: Meter, timeout: Duration) -> Self {
+        Self {
+            stream,
+            meter,
+            timeout,
+            sent: FrameScanner::after(PREFACE_BYTES),
+            received: FrameScanner::after(0),
+            is_ping_pending: false,
+            is_write_blocked: false,
+            timer: None,
+        }
+    }
+
+    /// Runs the timer while the server is expected to act.
+    fn check(&mut self, context: &mut Context<'_>) -> io::Result<()> {
+        if !self.is_ping_pending && !self.is_write_blocked {
+            self.timer = None;
+            return Ok(());
+        }
+        let start = || StallTimer::start(self.meter, self.timeout);
+        match self.timer.get_or_insert_with(start).poll(context) {
+            Poll::Ready(()) => Err(io::Error::new(
+                io::ErrorKind::TimedOut,
+                "keep-alive timed out",
+            )),
+            Poll::Pending => Ok(()),
+        }
+    }
+
+    fn after_write<T>(
+        &mut self,
+        context: &mut Context<'_>,
+        result: Poll<io::Result<T>>,
+    ) -> Poll<io::Result<T>> {
+        self.is_write_blocked = result.is_pending();
+        self.check(context)?;
+        result
+    }
+}
+
+impl<S: AsyncRead + Unpin> AsyncRead for Watchdog<S> {
+    fn poll_read(
+        mut self: Pin<&mut Self>,
+        context: &mut Context<'_>,
+        buffer: &mut ReadBuf<'_>,
+    ) -> Poll<io::Result<()>> {
+        let before = buffer.filled().len();
+        if Pin::new(&mut self.stream)
+            .poll_read(context, buffer)?
+            .is_pending()
+        {
+            self.check(context)?;
+            return Poll::Pending;
+        }
+        self.is_ping_pending &= !self.received.has_ping(&buffer.filled()[before..], ACK);
+        self.timer = None;
+        Poll::Ready(Ok(()))
+    }
+}
+
+impl<S: AsyncWrite + Unpin> AsyncWrite for Watchdog<S> {
+    fn poll_write(
+        self: Pin<&mut Self>,
+        context: &mut Context<'_>,
+        bytes: &[u8],
+    ) -> Poll<io::Result<usize>> {
+        self.poll_write_vectored(context, &[IoSlice::new(bytes)])
+    }
+
+    fn poll_write_vectored(
+        mut self: Pin<&mut Self>,
+        context: &mut Context<'_>,
+        slices: &[IoSlice<'_>],
+    ) -> Poll<io::Result<usize>> {
+        let result = Pin::new(&mut self.stream).poll_write_vectored(context, slices);
+        if let Poll::Ready(Ok(mut left)) = result {
+            for slice in slices {
+                let written = &slice[..left.min(slice.len())];
+                left -= written.len();
+                self.is_ping_pending |= self.sent.has_ping(written, 0);
+            }
+        }
+        self.after_write(context, result)
+    }
+
+    fn is_write_vectored(&self) -> bool {
+        self.stream.is_write_vectored()
+    }
+
+    fn poll_flush(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {
+        let result = Pin::new(&mut self.stream).poll_flush(context);
+        self.after_write(context, result)
+    }
+
+    fn poll_shutdown(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {
+        let result = Pin::new(&mut self.stream).poll_shutdown(context);
+        self.after_write(context, result)
+    }
+}
+
+/// Follows the frame boundaries in one direction of a connection.
+struct FrameScanner {
+    /// The number of bytes before the next header.
+    skipped: usize,
+    /// The part of the next header that has passed.
+    header: Vec<u8>,
+}
+
+impl FrameScanner {
+    fn after(skipped: usize) -> Self {
+        let header = Vec::with_capacity(HEADER_BYTES);
+        Self { skipped, header }
+    }
+
+    /// Scans the next bytes, and returns whether they complete the header of a ping whose
+    /// acknowledgement flag is `ack`.
+    fn has_ping(&mut self, mut bytes: &[u8], ack: u8) -> bool {
+        let mut is_found = false;
+        while !bytes.is_empty() {
+            let skipped = self.skipped.min(bytes.len());
+            self.skipped -= skipped;
+            let wanted = (HEADER_BYTES - self.header.len()).min(bytes.len() - skipped);
+            self.header.extend(&bytes[skipped..skipped + wanted]);
+            bytes = &bytes[skipped + wanted..];
+            if let [high, middle, low, kind, flags, _, _, _, _] = self.header[..] {
+                is_found |= kind == PING && flags & ACK == ack;
+                self.skipped = u32::from_be_bytes([0, high, middle, low]) as usize;
+                self.header.clear();
+            }
+        }
+        is_found
+    }
+}
+
+#[cfg(test)]
+#[allow(clippy::unwrap_used)]
+mod tests {
+    use super::*;
+    use tokio::io::{AsyncReadExt, AsyncWriteExt, DuplexStream, duplex};
+    use tokio::time::{sleep, timeout};
+
+    const TIMEOUT: Duration = Duration::from_secs(2);
+    const CAPACITY: usize = 1024;
+
+    fn frame(kind: u8, flags: u8, payload: &[u8]) -> Vec<u8> {
+        [
+            &[0, 0, payload.len() as u8, kind, flags, 0, 0, 0, 0],
+            payload,
+        ]
+        .concat()
+    }
+
+    fn ping(flags: u8) -> Vec<u8> {
+        frame(PING, flags, &[0; 8])
+    }
+
+    async fn connect() -> (Watchdog<DuplexStream>, DuplexStream) {
+        let (client, server) = duplex(CAPACITY);
+        let mut client = Watchdog::new(client, Meter::default(), TIMEOUT);
+        client.write_all(&[PING; PREFACE_BYTES]).await.unwrap();
+        (client, server)
+    }
+
+    /// Returns whether the connection fails although the server keeps it open.
+    async fn fails(client: &mut Watchdog<DuplexStream>) -> bool {
+        let read = timeout(3 * TIMEOUT, client.read_to_end(&mut Vec::new())).await;
+        read.is_ok_and(|read| read.unwrap_err().kind() == io::ErrorKind::TimedOut)
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn only_an_unanswered_ping_closes_a_silent_connection() {
+        let (mut client, mut server) = connect().await;
+        // Neither data that looks like a ping nor an acknowledgement expects a response.
+        let sent = [frame(0, 0, &ping(0)), ping(ACK)].concat();
+        client.write_all(&sent).await.unwrap();
+        assert!(!fails(&mut client).await);
+        client.write_all(&ping(0)).await.unwrap();
+        server.write_all(&ping(ACK)).await.unwrap();
+        assert!(!fails(&mut client).await);
+        for byte in ping(0) {
+            client.write_u8(byte).await.unwrap();
+        }
+        server.write_all(&frame(0, 0, &ping(ACK))).await.unwrap();
+        assert!(fails(&mut client).await);
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn acknowledgement_may_wait_behind_data_that_keeps_arriving() {
+        let (mut client, mut server) = connect().await;
+        client.write_all(&ping(0)).await.unwrap();
+        let trickle = async move {
+            for byte in [frame(0, 0, b"slow"), ping(ACK)].concat() {
+                sleep(TIMEOUT / 2).await;
+                server.write_u8(byte).await.unwrap();
+            }
+        };
+        let mut received = Vec::new();
+        let (read, ()) = tokio::join!(client.read_to_end(&mut received), trickle);
+        read.unwrap();
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn write_that_stays_blocked_closes_the_connection() {
+        let (mut client, _server) = connect().await;
+        let error = client.write_all(&[0; CAPACITY]).await.unwrap_err();
+        assert_eq!(error.kind(), io::ErrorKind::TimedOut);
+    }
+}
