@@ -5,11 +5,12 @@ use super::tenant::Tenancy;
 use super::version::EtcdVersion;
 use crate::error::{Error, Result};
 use crate::mvcc::Instance;
+use crate::mvcc::reader::stored_alarms;
 use crate::pb::etcdserverpb::{AlarmType, RangeRequest};
-use crate::store::Leadership;
 use crate::store::raft::HAS_FORKED;
+use crate::store::{Leadership, Store, StoreError};
 use axum::Router;
-use axum::extract::{Query, Request, State};
+use axum::extract::{FromRef, Query, Request, State};
 use axum::http::{Method, StatusCode, header};
 use axum::middleware::{Next, from_fn_with_state};
 use axum::response::{IntoResponse, Response};
@@ -76,34 +77,49 @@ pub fn monitoring_router(
 /// Liveness probes succeed, because restarting a waiting member would keep the cluster from
 /// forming.
 pub fn startup_router(leadership: Option<watch::Receiver<Leadership>>) -> Router {
-    const REASON: &str = "the keyspace is not open yet";
-    let alive = || async { text(StatusCode::OK, "ok\n") };
-    let not_ready = || async {
-        let line = format!("[-]linearizable_read failed: {REASON}\n\n");
-        text(StatusCode::SERVICE_UNAVAILABLE, line)
-    };
-    let health = |Query(query): Pairs| async move {
-        let is_serializable =
-            |(name, value): &(String, String)| name == "serializable" && value == "true";
-        match query.iter().any(is_serializable) {
-            true => ([TEXT], health_body(true, "")).into_response(),
-            false => text(
-                StatusCode::SERVICE_UNAVAILABLE,
-                health_body(false, REASON) + "\n",
-            ),
+    Starting::without_store(leadership).router()
+}
+
+/// A server whose keyspace is not open yet.
+#[derive(Clone)]
+pub(crate) struct Starting {
+    leadership: Option<watch::Receiver<Leadership>>,
+    /// The store of a Raft member, which can be read without a quorum, and the instance's name.
+    member: Option<(Store, Arc<str>)>,
+}
+
+impl Starting {
+    pub(crate) fn of(store: &Store, instance: &str) -> Self {
+        Self {
+            leadership: store.member().map(|raft| raft.leadership()),
+            member: store.member().map(|_| (store.clone(), instance.into())),
         }
-    };
-    let metrics = move || {
-        let has_leader = leadership.as_ref().is_some_and(|it| it.borrow().is_known());
-        let page = metrics::waiting(has_leader);
-        async { ([(header::CONTENT_TYPE, CONTENT_TYPE)], page) }
-    };
-    Router::new()
-        .route("/livez", only_get(get(alive)))
-        .route("/readyz", only_get(get(not_ready)))
-        .route("/health", only_get(get(health)))
-        .route("/metrics", any(metrics))
-        .fallback(not_found)
+    }
+
+    pub(super) fn without_store(leadership: Option<watch::Receiver<Leadership>>) -> Self {
+        let member = None;
+        Self { leadership, member }
+    }
+
+    fn has_leader(&self) -> bool {
+        (self.leadership.as_ref()).is_some_and(|it| it.borrow().is_known())
+    }
+
+    pub(super) fn router(self) -> Router {
+        let starting = self.clone();
+        let metrics = move || {
+            let page = metrics::waiting(starting.has_leader());
+            async { ([(header::CONTENT_TYPE, CONTENT_TYPE)], page) }
+        };
+        let health = async |State(subject): State<Subject>, Query(query): Pairs| {
+            health_response(healthy(&subject, &query).await)
+        };
+        checks_router()
+            .route("/health", only_get(get(health)))
+            .route("/metrics", any(metrics))
+            .fallback(not_found)
+            .with_state(Subject::Starting(self))
+    }
 }
 
 /// Returns the endpoints of a member whose history has forked. Every probe and every request fails.
@@ -138,7 +154,7 @@ fn endpoints(
     tenancy: Option<Arc<dyn Tenancy>>,
     shows_metrics: bool,
 ) -> Router {
-    let mut router = Router::<ProbeState>::new()
+    let mut router = checks_router::<ProbeState>()
         .route("/debug/vars", only_get(get(variables)))
         .route("/health", only_get(get(health)))
         .fallback(not_found);
@@ -146,18 +162,39 @@ fn endpoints(
         // Like etcd, accept any method.
         router = router.route("/metrics", any(metrics_page));
     }
-    for (path, checks) in [("/livez", LIVE), ("/readyz", READY)] {
-        router = router.route(path, checked(checks));
-        for check in checks {
-            let path = format!("{path}/{}", check.name());
-            router = router.route(&path, checked(std::slice::from_ref(check)));
-        }
-    }
     router.with_state(ProbeState {
         instance,
         metrics,
         tenancy,
     })
+}
+
+/// Returns `/livez`, `/readyz` and a path below them for each check.
+fn checks_router<S: Clone + Send + Sync + 'static>() -> Router<S>
+where
+    Subject: FromRef<S>,
+{
+    let mut router = Router::new();
+    for (path, checks) in [("/livez", LIVE), ("/readyz", READY)] {
+        let all = async move |State(subject): State<Subject>, Query(query): Pairs| {
+            let is_kept = |check: &Check| !has_pair(&query, "exclude", check.name());
+            let kept = Vec::from_iter(checks.iter().copied().filter(is_kept));
+            report(&subject, &kept, &query).await
+        };
+        router = router.route(path, only_get(get(all)));
+        for &check in checks {
+            // As in etcd, `exclude` has no effect here.
+            let one = async move |State(subject): State<Subject>, Query(query): Pairs| {
+                report(&subject, &[check], &query).await
+            };
+            router = router.route(&format!("{path}/{}", check.name()), only_get(get(one)));
+        }
+    }
+    router
+}
+
+fn has_pair(query: &[(String, String)], name: &str, value: &str) -> bool {
+    query.iter().any(|pair| pair.0 == name && pair.1 == value)
 }
 
 async fn metrics_page(State(state): State<ProbeState>) -> Response {
@@ -240,13 +277,18 @@ async fn version_body(version: EtcdVersion, instance: Instance) -> Response {
 }
 
 async fn health(State(state): State<ProbeState>, Query(query): Pairs) -> Response {
-    match healthy(&state.instance, &query).await {
-        Ok(()) => {
-            state.metrics.healthy.add(1);
-            ([TEXT], health_body(true, "")).into_response()
-        }
+    let outcome = healthy(&Subject::from_ref(&state), &query).await;
+    match outcome {
+        Ok(()) => state.metrics.healthy.add(1),
+        Err(_) => state.metrics.unhealthy.add(1),
+    }
+    health_response(outcome)
+}
+
+fn health_response(outcome: Result<(), String>) -> Response {
+    match outcome {
+        Ok(()) => ([TEXT], health_body(true, "")).into_response(),
         Err(reason) => {
-            state.metrics.unhealthy.add(1);
             tracing::warn!(reason, "/health is false");
             text(
                 StatusCode::SERVICE_UNAVAILABLE,
@@ -261,35 +303,81 @@ fn health_body(health: bool, reason: &str) -> String {
 }
 
 /// Checks whether this server is usable, and returns the reason if it is not.
-async fn healthy(instance: &Instance, query: &[(String, String)]) -> Result<(), String> {
-    let asked = |name: &str, value: &str| query.iter().any(|(n, v)| n == name && v == value);
+async fn healthy(subject: &Subject, query: &[(String, String)]) -> Result<(), String> {
     let failed = |error: Error| format!("RANGE ERROR:{error}");
-    for alarm in alarms(instance).await.map_err(failed)? {
-        if !asked("exclude", alarm.as_str_name()) {
+    for alarm in subject.alarms().await.map_err(failed)? {
+        if !has_pair(query, "exclude", alarm.as_str_name()) {
             return Err(format!("ALARM {}", alarm.as_str_name()));
         }
     }
-    match read(instance, asked("serializable", "true")).await {
+    match subject.read(has_pair(query, "serializable", "true")).await {
         Err(Error::NoLeader) => Err("RAFT NO LEADER".to_owned()),
         outcome => outcome.map_err(failed),
     }
 }
 
-async fn alarms(instance: &Instance) -> Result<Vec<AlarmType>> {
-    let raised = instance.raised().await?;
-    Ok(raised.iter().map(|member| member.alarm()).collect())
+/// The server that is probed.
+#[derive(Clone)]
+enum Subject {
+    Serving(Instance),
+    Starting(Starting),
 }
 
-/// Reads one key, which need not exist.
-async fn read(instance: &Instance, serializable: bool) -> Result<()> {
-    let request = RangeRequest {
-        key: Bytes::from_static(b"health"),
-        keys_only: true,
-        limit: 1,
-        serializable,
-        ..RangeRequest::default()
-    };
-    instance.range(request).await.map(drop)
+impl FromRef<ProbeState> for Subject {
+    fn from_ref(state: &ProbeState) -> Self {
+        Self::Serving(state.instance.clone())
+    }
+}
+
+impl Subject {
+    async fn alarms(&self) -> Result<Vec<AlarmType>> {
+        let raised = match self {
+            Self::Serving(instance) => instance.raised().await?,
+            Self::Starting(starting) => match &starting.member {
+                Some((store, instance)) => stored_alarms(store, instance).await?,
+                None => Vec::new(),
+            },
+        };
+        Ok(raised.iter().map(|member| member.alarm()).collect())
+    }
+
+    /// Reads one key, which need not exist.
+    async fn read(&self, serializable: bool) -> Result<()> {
+        let request = RangeRequest {
+            key: Bytes::from_static(b"health"),
+            keys_only: true,
+            limit: 1,
+            serializable,
+            ..RangeRequest::default()
+        };
+        match self {
+            Self::Serving(instance) => instance.range(request).await.map(drop),
+            Self::Starting(_) if serializable => self.alarms().await.map(drop),
+            Self::Starting(it) if it.leadership.is_some() && !it.has_leader() => {
+                Err(Error::NoLeader)
+            }
+            Self::Starting(_) => {
+                Err(StoreError::Unavailable("the keyspace is not open yet".into()).into())
+            }
+        }
+    }
+
+    fn is_learner(&self) -> bool {
+        match self {
+            Self::Serving(instance) => instance.is_learner(),
+            Self::Starting(starting) => {
+                let raft = starting
+                    .member
+                    .as_ref()
+                    .and_then(|(store, _)| store.member());
+                raft.is_some_and(|raft| {
+                    let members = raft.members();
+                    let own = members.borrow().members.get(&raft.id()).cloned();
+                    own.is_some_and(|own| own.is_learner)
+                })
+            }
+        }
+    }
 }
 
 /// One line of `/livez` or `/readyz`.
@@ -321,44 +409,32 @@ impl Check {
         }
     }
 
-    async fn run(self, instance: &Instance) -> Result<(), String> {
+    async fn run(self, subject: &Subject) -> Result<(), String> {
         let failed = |error: Error| format!("range error: {error}");
         match self {
-            Self::DataCorruption => match alarms(instance).await {
+            Self::DataCorruption => match subject.alarms().await {
                 Ok(raised) if raised.contains(&AlarmType::Corrupt) => {
                     Err("alarm activated: CORRUPT".to_owned())
                 }
                 outcome => outcome.map(drop).map_err(|error| error.to_string()),
             },
-            Self::SerializableRead => read(instance, true).await.map_err(failed),
-            Self::LinearizableRead => read(instance, false).await.map_err(failed),
-            Self::NonLearner => match instance.is_learner() {
-                true => Err("the member is a learner".to_owned()),
+            Self::SerializableRead => subject.read(true).await.map_err(failed),
+            Self::LinearizableRead => subject.read(false).await.map_err(failed),
+            Self::NonLearner => match subject.is_learner() {
+                true => Err("not supported for learner".to_owned()),
                 false => Ok(()),
             },
         }
     }
 }
 
-fn checked(checks: &'static [Check]) -> MethodRouter<ProbeState> {
-    only_get(get(
-        async move |State(state): State<ProbeState>, Query(query): Pairs| {
-            report(&state.instance, checks, &query).await
-        },
-    ))
-}
-
-/// Runs the checks that are not excluded. Individual results are listed on failure or with
-/// `verbose`.
-async fn report(instance: &Instance, checks: &[Check], query: &[(String, String)]) -> Response {
+/// Runs checks. Individual results are listed on failure or with `verbose`.
+async fn report(subject: &Subject, checks: &[Check], query: &[(String, String)]) -> Response {
     let mut lines = String::new();
     let mut status = StatusCode::OK;
     for check in checks {
         let name = check.name();
-        if query.iter().any(|(n, v)| n == "exclude" && v == name) {
-            continue;
-        }
-        lines += &match check.run(instance).await {
+        lines += &match check.run(subject).await {
             Ok(()) => format!("[+]{name} ok\n"),
             Err(reason) => {
                 tracing::warn!(check = name, reason, "health check failed");

@@ -6,6 +6,7 @@ use super::gateway::{Gateway, Web};
 use super::grpc::health::Health;
 pub use super::limits::Limits;
 use super::metrics::Metrics;
+use super::probes::Starting;
 use super::shard::ShardApi;
 use super::shard::beside::Beside;
 pub use super::shutdown::{SHUTDOWN_GRACE, Stopping};
@@ -189,6 +190,15 @@ pub async fn serve_startup_probes(
     limits: &Limits,
     leadership: Option<watch::Receiver<Leadership>>,
 ) -> Infallible {
+    serve_probes_of(watched, limits, Starting::without_store(leadership)).await
+}
+
+/// Like [`serve_startup_probes`], but the probes also report what the member's store holds.
+pub(crate) async fn serve_probes_of(
+    watched: &[Listener],
+    limits: &Limits,
+    starting: Starting,
+) -> Infallible {
     tokio::time::sleep(STARTUP_PROBE_DELAY).await;
     let listeners = watched.iter().filter_map(Listener::again).collect();
     let (_, connections_max) = divide(limits.max_connections, 1);
@@ -196,11 +206,7 @@ pub async fn serve_startup_probes(
     let transport = Transport::new(limits);
     let never = pending::<()>();
     transport
-        .serve(
-            Routes::from(probes::startup_router(leadership)),
-            connections,
-            never,
-        )
+        .serve(Routes::from(starting.router()), connections, never)
         .await;
     pending().await
 }

@@ -6,15 +6,28 @@
 use super::keyspace::identity::{META_FORMAT, RESTORED, UNFINISHED, number};
 use super::keyspace::{KeyRange, Layout, LeaseRecord, State, changes, check_format, lookup};
 use super::read::Cursor;
+use super::write::apply::alarm;
 use crate::error::{Error, Result};
+use crate::pb::etcdserverpb::AlarmMember;
 use crate::pb::mvccpb::KeyValue;
-use crate::store::{Consistency, Store, StoreError, View};
+use crate::store::{Consistency, Store, StoreError, View, directory};
 use bytes::Bytes;
 
 /// A page of the history ends after this many bytes of values.
 const PAGE_BYTES: usize = 1 << 20;
 /// How many views in a row may expire before a read gives up.
 pub(super) const EXPIRED_MAX: usize = 20;
+
+/// Returns the active alarms of the instance `name` according to this member's copy of the data,
+/// which needs no quorum.
+pub(crate) async fn stored_alarms(store: &Store, name: &str) -> Result<Vec<AlarmMember>> {
+    let view = store.view(Consistency::Serializable).await?;
+    let mut instances = directory::instances(&view).await?.into_iter();
+    match instances.find(|(found, _)| found == name) {
+        Some((_, prefix)) => alarm::decode(view.get(&Layout::new(prefix).meta(alarm::META)).await?),
+        None => Ok(Vec::new()),
+    }
+}
 
 /// Read-only access to one instance.
 pub(crate) struct KeyspaceReader {

@@ -17,7 +17,7 @@
 mod apply;
 mod batch;
 mod compat;
-mod directory;
+pub(crate) mod directory;
 pub mod disk;
 // Only the FoundationDB backend reads and fills the disk cache.
 #[cfg_attr(not(feature = "foundationdb"), allow(dead_code))]
