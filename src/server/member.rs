@@ -1,7 +1,7 @@
 //! Starts a Raft member by bootstrapping, joining or restarting.
 
 use super::settings::{ClusterConfig, HostUrl, InitialMembers};
-use super::texts;
+use super::{peer_urls, texts};
 use crate::api::raft::{Network, PeerPort, Traffic, describe};
 use crate::api::tls;
 use crate::api::transport::dialer::Dialer;
@@ -11,9 +11,10 @@ use crate::store::local::BlockCache;
 use crate::store::raft::{Member, Members, Options, Raft, already_started, cluster_id, member_id};
 use anyhow::{Context, Result, bail};
 use futures_util::future::{join_all, select_ok};
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
+use std::time::Duration;
 
 /// Opens the member's data directory and starts serving its peer ports.
 pub(super) async fn open(
@@ -24,10 +25,8 @@ pub(super) async fn open(
     listeners: Vec<Listener>,
     blocks: BlockCache,
 ) -> Result<(Raft, PeerPort)> {
-    if let Some(unlisted) = &config.unlisted
-        && !Raft::is_member(&path)
-    {
-        return Err(unlisted.clone().into());
+    if !Raft::is_member(&path) {
+        config.check_listed(name).await?;
     }
     let (own, peer_view) = match config.joins {
         true if Raft::is_member(&path) => (0, Members::default()),
@@ -130,12 +129,21 @@ pub(super) fn dialer(config: &ClusterConfig) -> Dialer {
              peer port is accepted as a member"
         );
     }
+    quiet_dialer(config)
+}
+
+/// Like [`dialer`], but without the warning. Operators raise the election timeout on a network with
+/// long round trips, so the dial timeout grows with it, as in etcd.
+fn quiet_dialer(config: &ClusterConfig) -> Dialer {
+    let election_timeout = config.heartbeat * config.election_heartbeats as u32;
     let dialer = tls_dialer(config.tls.as_ref(), config.calls_as.clone());
+    let dialer = dialer.waiting(Duration::from_secs(1) + election_timeout);
     dialer.from_address(config.calls_from)
 }
 
 /// Returns a dialer for servers with the same TLS settings as this one. It presents `calls_as` or
-/// this server's certificate, and trusts the CAs that this server uses to verify clients.
+/// this server's certificate, and applies the CAs and the allowlist with which this server verifies
+/// clients.
 pub(super) fn tls_dialer(
     tls: Option<&tls::Options>,
     calls_as: Option<(PathBuf, PathBuf)>,
@@ -148,7 +156,7 @@ pub(super) fn tls_dialer(
     }
     let own = || (tls.certificate.clone(), tls.key.clone());
     let (certificate, key) = calls_as.unwrap_or_else(own);
-    Dialer::with_tls(certificate, key, tls.authorities.clone())
+    Dialer::with_tls(certificate, key, tls.authorities.clone()).allowing(tls.allowlist())
 }
 
 /// Returns the ID of the member `own` and the initial membership. The result is deterministic, so
@@ -216,8 +224,11 @@ pub(super) async fn restored(
         return Ok(alone);
     }
     let known = join_all(others.iter().map(|url| fetch_members(dialer, url))).await;
-    let is_awaited = |known: &&Members| !has_started(id_at(own_urls, known), known);
-    if let Some(waiting) = known.iter().flatten().find(is_awaited) {
+    for waiting in known.iter().flatten() {
+        let awaited = Vec::from_iter(unstarted(waiting).map(peer_urls_of));
+        if !matches!(peer_urls::find(own_urls, &awaited).await, Ok(Some(_))) {
+            continue;
+        }
         return Err(UsageError::new(format!(
             "cluster {:x} waits for this member, but {} contains a restored snapshot: empty \
              the directory to join that cluster, or remove the other members from \
@@ -251,7 +262,7 @@ async fn join(config: &ClusterConfig, own: &[HostUrl], dialer: &Dialer) -> Resul
             continue;
         }
         match fetch_members(dialer, &url).await {
-            Ok(known) => return check(config, own, known),
+            Ok(known) => return check(config, own, known).await,
             Err(reason) => reasons.push(format!("{url}: {reason}")),
         }
     }
@@ -268,8 +279,7 @@ async fn join(config: &ClusterConfig, own: &[HostUrl], dialer: &Dialer) -> Resul
 /// Returns the ID under which the cluster waits for the joining member `name` to start for the first
 /// time, according to the first other member that responds.
 pub(super) async fn awaited_id(name: &str, config: &ClusterConfig) -> Option<u64> {
-    let dialer = tls_dialer(config.tls.as_ref(), config.calls_as.clone());
-    let dialer = dialer.from_address(config.calls_from);
+    let dialer = quiet_dialer(config);
     let own = own_urls(name, config);
     let urls = config.initial.values().flatten().map(HostUrl::to_string);
     let others: Vec<_> = urls.filter(|url| !texts(own).contains(url)).collect();
@@ -280,7 +290,9 @@ pub(super) async fn awaited_id(name: &str, config: &ClusterConfig) -> Option<u64
         .iter()
         .map(|url| Box::pin(fetch_members(&dialer, url)));
     let (known, _) = select_ok(asking).await.ok()?;
-    check(config, own, known).ok().map(|(id, _)| id)
+    // An ordinary restart must not wait for outdated names in the flags to resolve.
+    unstarted(&known).next()?;
+    check(config, own, known).await.ok().map(|(id, _)| id)
 }
 
 /// Fetches the current membership, which may differ from the flags, from the first member that
@@ -343,49 +355,57 @@ fn has_started(id: u64, cluster: &Members) -> bool {
     member.is_none_or(|member| !member.client_urls.is_empty())
 }
 
-/// Returns the ID of the member with these peer URLs, or 0 if there is none.
-fn id_at(urls: &[HostUrl], cluster: &Members) -> u64 {
-    let urls = set(texts(urls));
-    let mut members = cluster.members.values();
-    let member = members.find(|member| set(member.peer_urls.clone()) == urls);
-    member.map_or(0, |member| member.id)
+/// Returns the members that have been added but have never started.
+fn unstarted(cluster: &Members) -> impl Iterator<Item = &Member> {
+    let members = cluster.members.values();
+    members.filter(|member| !has_started(member.id, cluster))
 }
 
-fn set(urls: Vec<String>) -> BTreeSet<String> {
-    urls.into_iter().collect()
+fn peer_urls_of(member: &Member) -> Vec<HostUrl> {
+    let urls = member.peer_urls.iter();
+    urls.filter_map(|url| url.parse().ok()).collect()
 }
 
 /// Checks that the fetched membership matches `--initial-cluster` and that this member has not
 /// started before.
-fn check(config: &ClusterConfig, own: &[HostUrl], known: Members) -> Result<(u64, Members)> {
-    let configured = config.initial.values().map(|urls| set(texts(urls)));
-    let configured: BTreeSet<_> = configured.collect();
-    let members = known.members.values();
-    let actual = members.map(|member| set(member.peer_urls.clone()));
-    let actual: BTreeSet<_> = actual.collect();
-    if configured != actual {
-        let describe_urls = |all: &BTreeSet<BTreeSet<String>>| {
-            let all = all
-                .iter()
-                .map(|urls| Vec::from_iter(urls.clone()).join("+"));
-            all.collect::<Vec<_>>().join(", ")
-        };
-        return Err(UsageError::new(format!(
+async fn check(config: &ClusterConfig, own: &[HostUrl], known: Members) -> Result<(u64, Members)> {
+    let mismatch = |detail: String| {
+        let actual = known.members.values().map(|it| it.peer_urls.join("+"));
+        let listed = config.initial.values().map(|urls| texts(urls).join("+"));
+        UsageError::new(format!(
             "--initial-cluster does not match cluster {:x}, which has {} members at {}, \
              while the flag lists {}: add this member to the cluster first, and list all \
-             members",
+             members{detail}",
             known.cluster_id,
             known.members.len(),
-            describe_urls(&actual),
-            describe_urls(&configured),
+            Vec::from_iter(actual).join(", "),
+            Vec::from_iter(listed).join(", "),
         ))
-        .into());
+    };
+    if config.initial.len() != known.members.len() {
+        return Err(mismatch(String::new()).into());
     }
-    let id = id_at(own, &known);
-    if has_started(id, &known) {
-        return Err(UsageError::new(already_started(id)).into());
+    let members = known.members.values();
+    let (mut ids, mut actual): (Vec<_>, Vec<_>) =
+        members.map(|it| (it.id, peer_urls_of(it))).unzip();
+    // Pair the equal texts first, so that the names of those members need not resolve.
+    let mut listed: Vec<_> = config.initial.values().collect();
+    listed.sort_by_key(|urls| peer_urls::find_literally(urls, &actual).is_none());
+    let mut own_id = 0;
+    for urls in listed {
+        let found = peer_urls::find(urls, &actual).await;
+        let found = found.map_err(|error| mismatch(format!("; {error}")))?;
+        let index = found.ok_or_else(|| mismatch(String::new()))?;
+        actual.swap_remove(index);
+        let id = ids.swap_remove(index);
+        if urls == own {
+            own_id = id;
+        }
     }
-    Ok((id, known))
+    if has_started(own_id, &known) {
+        return Err(UsageError::new(already_started(own_id)).into());
+    }
+    Ok((own_id, known))
 }
 
 #[cfg(test)]

@@ -87,9 +87,7 @@ pub(super) async fn open(
     listeners: Vec<Listener>,
     blocks: BlockCache,
 ) -> Result<(Raft, PeerPort)> {
-    if let Some(unlisted) = &config.unlisted {
-        return Err(unlisted.clone().into());
-    }
+    config.check_listed(name).await?;
     let own = Member {
         id: rand::random_range(1..=u64::MAX),
         peer_urls: texts(config.initial.get(name).unwrap_or(&config.advertised)),

@@ -3,6 +3,7 @@
 //! - `settings`: merges and validates flags, environment variables and the config file.
 //! - `embedded`: runs a server inside another program.
 //! - `member`: starts a Raft member by bootstrapping, joining or restarting.
+//! - `peer_urls`: compares peer URLs by their addresses.
 //! - `memory_group`: starts a member of a Raft group in memory.
 //! - `out_of_service`: refuses all requests on a member whose history has forked.
 //! - `discovery`: finds the initial members through etcd's v3 discovery protocol.
@@ -22,6 +23,7 @@ pub(crate) mod logging;
 pub(super) mod member;
 mod memory_group;
 mod out_of_service;
+mod peer_urls;
 pub mod settings;
 pub(crate) mod shard;
 pub(crate) mod signals;
@@ -37,6 +39,7 @@ use takeover::restore_id;
 
 use crate::api::forward::Links;
 use crate::api::metrics::Metrics;
+use crate::api::probes::Starting;
 use crate::api::raft::{PeerHashClient, PeerPort};
 use crate::api::server::Ports;
 use crate::api::tenant::CertificateTenancy;
@@ -224,11 +227,11 @@ impl Serving<'_> {
     ) -> Result<()> {
         let settings = self.settings;
         let limits = settings.limits(raise_connection_limit(settings));
-        let leadership = self.store.member().map(|raft| raft.leadership());
+        let starting = Starting::of(&self.store, &settings.instance);
         let instance = tokio::select! {
             // A member may first have to receive a Raft snapshot.
             opened = extend_start(self.open(options.clone())) => opened.context("cannot open the keyspace")?,
-            never = server::serve_startup_probes(&ports.watched, &limits, leadership.clone()) => match never {},
+            never = server::serve_probes_of(&ports.watched, &limits, starting.clone()) => match never {},
             () = &mut stop => return Ok(()),
         };
         if let (Some(cluster), Some(others)) = (&settings.group, &self.others)
@@ -238,7 +241,7 @@ impl Serving<'_> {
             let others = others.within(options.request_timeout);
             tokio::select! {
                 checked = extend_start(check_keyspace(&instance, &others)) => checked?,
-                never = server::serve_startup_probes(&ports.watched, &limits, leadership) => match never {},
+                never = server::serve_probes_of(&ports.watched, &limits, starting) => match never {},
                 () = &mut stop => {
                     instance.close().await;
                     return Ok(());

@@ -51,15 +51,15 @@ fn peer_with_disallowed_common_name_is_rejected_and_logged() {
         server.until(|entry| entry["msg"] == "ready to serve client requests");
     }
     let rejected = "rejected connection on peer endpoint";
+    // As in etcd, the allowlist also applies to the server of a connection, which is checked first.
     for server in &mut servers {
         let entry = server.until(|entry| entry["msg"] == rejected);
-        assert_eq!(entry["error"], "client certificate authentication failed");
         assert_eq!(entry["server-name"], "localhost");
+        server.until(|entry| {
+            let reason = entry["reason"].as_str().unwrap_or_default();
+            reason.contains("client certificate authentication failed")
+        });
     }
-    servers[2].until(|entry| {
-        let reason = entry["reason"].as_str().unwrap_or_default();
-        reason.contains("remote error: tls: bad certificate")
-    });
 }
 
 #[test]

@@ -215,7 +215,7 @@ impl Instance {
 /// path.
 fn check_urls(urls: &[String]) -> Result<()> {
     let is_peer_url = |url: &String| {
-        if url.starts_with("unix://") || url.starts_with("unixs://") {
+        if url.starts_with("unix:") || url.starts_with("unixs:") {
             return true;
         }
         let Some((host, port)) = host_and_port(url) else {
@@ -242,8 +242,7 @@ fn are_local(urls: &[String]) -> bool {
 
 /// Returns the host and port of a peer URL, or `None` if it has no port, as with a Unix socket.
 fn host_and_port(url: &str) -> Option<(&str, &str)> {
-    let address = url
-        .strip_prefix("http://")
-        .or_else(|| url.strip_prefix("https://"));
-    address?.rsplit_once(':')
+    let (scheme, address) = url.split_once("://")?;
+    let is_http = scheme.eq_ignore_ascii_case("http") || scheme.eq_ignore_ascii_case("https");
+    address.rsplit_once(':').filter(|_| is_http)
 }

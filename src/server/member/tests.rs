@@ -138,24 +138,26 @@ async fn bootstrap_fails_if_a_peer_belongs_to_another_cluster() {
     assert!(message.contains("already belongs to cluster"), "{message}");
 }
 
-#[test]
-fn join_requires_the_full_member_list() {
-    let all = [("a", "http://a:1"), ("b", "http://b:1")];
-    let urls_b = group(&all, "http://b:1").advertised;
+#[tokio::test]
+async fn join_requires_the_full_member_list() {
+    let all = [("a", "http://10.0.0.1:1"), ("b", "http://10.0.0.2:1")];
+    let urls_b = group(&all, "http://10.0.0.2:1").advertised;
     let (_, known) = bootstrap("a", &all_at(&all), "t");
-    let (b, _) = check(&group(&all, "http://b:1"), &urls_b, known.clone()).unwrap();
+    let (b, _) = check(&group(&all, "http://10.0.0.2:1"), &urls_b, known.clone())
+        .await
+        .unwrap();
     assert_eq!(known.members[&b].name, "b");
     // A member that has started before and joins again has lost its log.
     let mut started = known.clone();
     let before = started.members.get_mut(&b).unwrap();
     before.client_urls.push("http://b:2".to_owned());
-    let refused = check(&group(&all, "http://b:1"), &urls_b, started);
+    let refused = check(&group(&all, "http://10.0.0.2:1"), &urls_b, started).await;
     let message = refused.unwrap_err().to_string();
     assert!(message.contains("already been bootstrapped"), "{message}");
-    for wrong in [&all[1..], &[all[1], ("c", "http://c:1")]] {
-        let refused = check(&group(wrong, "http://b:1"), &urls_b, known.clone());
+    for wrong in [&all[1..], &[all[1], ("c", "http://10.0.0.3:1")]] {
+        let refused = check(&group(wrong, "http://10.0.0.2:1"), &urls_b, known.clone()).await;
         let message = refused.unwrap_err().to_string();
         assert!(message.contains("does not match cluster"), "{message}");
-        assert!(message.contains("http://a:1"), "{message}");
+        assert!(message.contains("http://10.0.0.1:1"), "{message}");
     }
 }

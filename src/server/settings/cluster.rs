@@ -8,6 +8,7 @@ use super::{
 use crate::api::tls::{self, Side};
 use crate::api::transport::listener::ListenAddress;
 use crate::error::UsageError;
+use crate::server::peer_urls;
 use crate::store::raft::Policy;
 use clap::Args;
 use std::collections::{BTreeMap, BTreeSet, HashSet};
@@ -32,7 +33,8 @@ pub struct ClusterConfig {
     /// The names and peer URLs of the initial members, including this one.
     pub initial: BTreeMap<String, Vec<HostUrl>>,
     /// The error to report if this member does not match `initial`. It is deferred because a member
-    /// with existing data reads the membership from its data directory.
+    /// with existing data reads the membership from its data directory, and because no names have
+    /// been resolved yet.
     pub unlisted: Option<UsageError>,
     /// Distinguishes clusters that have the same initial members.
     pub token: String,
@@ -181,7 +183,12 @@ impl InitialMembers {
             advertised = values::urls(PEER_URL).unwrap_or_default();
         }
         let (members, unlisted) = Self::validate(&layers, &name, &advertised)?;
-        unlisted.map_or(Ok(Some(members)), Err)
+        let listed = Vec::from_iter(members.initial.get(&name).cloned());
+        match (unlisted, peer_urls::find_now(&advertised, &listed)) {
+            (Some(unlisted), Ok(None)) => Err(unlisted),
+            (Some(unlisted), Err(error)) => Err(UsageError::new(format!("{unlisted}; {error}"))),
+            _ => Ok(Some(members)),
+        }
     }
 
     /// Returns the initial members, and a deferred error if the member `name` does not match them.
@@ -263,6 +270,19 @@ impl ClusterConfig {
         })
     }
 
+    /// Fails unless `initial` lists the member `name` at the addresses that it advertises.
+    pub(crate) async fn check_listed(&self, name: &str) -> Result<(), UsageError> {
+        let Some(unlisted) = &self.unlisted else {
+            return Ok(());
+        };
+        let listed = Vec::from_iter(self.initial.get(name).cloned());
+        match peer_urls::find(&self.advertised, &listed).await {
+            Ok(Some(_)) => Ok(()),
+            Ok(None) => Err(unlisted.clone()),
+            Err(error) => Err(UsageError::new(format!("{unlisted}; {error}"))),
+        }
+    }
+
     /// Returns the minimum lease TTL in seconds. As in etcd, it outlasts an election, so that
     /// clients can keep leases alive across a leader change.
     pub fn min_ttl_seconds(&self) -> i64 {
@@ -341,7 +361,7 @@ fn check_member_listed(
     let Some(listed) = initial.get(name) else {
         return Err(format!("this member is not in the list: add {name}=URL"));
     };
-    if texts(listed) != texts(advertised) {
+    if peer_urls::find_literally(advertised, std::slice::from_ref(listed)).is_none() {
         let said = Vec::from_iter(texts(advertised)).join(",");
         return Err(format!(
             "the URLs of {name} differ from --initial-advertise-peer-urls, {said}: they must \

@@ -1,0 +1,144 @@
+//! Compares peer URLs by the addresses that they stand for.
+//!
+//! As in etcd, names are resolved only if the texts differ, and `localhost` is never resolved.
+
+use super::settings::HostUrl;
+use crate::api::transport::listener::{ListenAddress, unescape_zone};
+use std::io;
+use std::net::{IpAddr, ToSocketAddrs};
+use std::time::Duration;
+use tokio::time::{Instant, sleep};
+
+/// How long to wait for a name to resolve, as in etcd. The name of a new pod appears in DNS shortly
+/// after the pod has started.
+const RESOLVE_TIMEOUT: Duration = Duration::from_secs(30);
+const RESOLVE_PAUSE: Duration = Duration::from_secs(1);
+
+/// A comparison that depends on a name that does not resolve.
+#[derive(Debug, thiserror::Error)]
+#[error("cannot resolve {host}: {error}")]
+pub(super) struct Unresolved {
+    host: String,
+    error: io::Error,
+}
+
+/// Returns the index of the candidate that has the same addresses as `urls`. It waits for names that
+/// do not resolve yet.
+pub(super) async fn find(
+    urls: &[HostUrl],
+    candidates: &[Vec<HostUrl>],
+) -> Result<Option<usize>, Unresolved> {
+    let deadline = Instant::now() + RESOLVE_TIMEOUT;
+    let mut has_warned = false;
+    loop {
+        let (urls, candidates) = (urls.to_vec(), candidates.to_vec());
+        let finding = tokio::task::spawn_blocking(move || find_now(&urls, &candidates));
+        match finding.await.expect("comparing URLs does not panic") {
+            Err(error) if Instant::now() < deadline => {
+                if !std::mem::replace(&mut has_warned, true) {
+                    tracing::warn!(%error, "peer URLs differ; waiting up to 30 s for their names");
+                }
+                sleep(RESOLVE_PAUSE).await;
+            }
+            found => return found,
+        }
+    }
+}
+
+/// Like [`find`], but it blocks the thread and looks each name up only once.
+pub(super) fn find_now(
+    urls: &[HostUrl],
+    candidates: &[Vec<HostUrl>],
+) -> Result<Option<usize>, Unresolved> {
+    if let Some(index) = find_literally(urls, candidates) {
+        return Ok(Some(index));
+    }
+    let mut unresolved = None;
+    let mut is_same_host = |one: &str, other: &str| {
+        let compared = share_an_address(one, other);
+        compared.unwrap_or_else(|error| {
+            unresolved = Some(error);
+            false
+        })
+    };
+    match (candidates.iter()).position(|it| are_same(urls, it, &mut is_same_host)) {
+        Some(index) => Ok(Some(index)),
+        None => unresolved.map_or(Ok(None), Err),
+    }
+}
+
+/// Like [`find`], but it resolves no names.
+pub(super) fn find_literally(urls: &[HostUrl], candidates: &[Vec<HostUrl>]) -> Option<usize> {
+    (candidates.iter()).position(|it| are_same(urls, it, &mut is_literally_same))
+}
+
+fn are_same(
+    ones: &[HostUrl],
+    others: &[HostUrl],
+    is_same_host: &mut impl FnMut(&str, &str) -> bool,
+) -> bool {
+    use ListenAddress::Tcp;
+    let mut is_same = |one: &HostUrl, other: &HostUrl| match (&one.place, &other.place) {
+        _ if one.tls != other.tls => false,
+        (Tcp { host, port }, Tcp { host: to, port: at }) => port == at && is_same_host(host, to),
+        (one, other) => one == other,
+    };
+    let mut are_among = |some: &[HostUrl], all: &[HostUrl]| {
+        (some.iter()).all(|url| all.contains(url) || all.iter().any(|it| is_same(url, it)))
+    };
+    ones.len() == others.len() && are_among(ones, others) && are_among(others, ones)
+}
+
+fn is_literally_same(one: &str, other: &str) -> bool {
+    match (one.parse::<IpAddr>(), other.parse::<IpAddr>()) {
+        (Ok(one), Ok(other)) => one.to_canonical() == other.to_canonical(),
+        _ => one.eq_ignore_ascii_case(other),
+    }
+}
+
+/// etcd compares only the first address of each host. Any address counts here, because resolvers
+/// order them differently.
+fn share_an_address(one: &str, other: &str) -> Result<bool, Unresolved> {
+    if is_literally_same(one, other) || [one, other].contains(&"localhost") {
+        return Ok(is_literally_same(one, other));
+    }
+    let (ones, others) = (resolve(one)?, resolve(other)?);
+    Ok(ones.iter().any(|address| others.contains(address)))
+}
+
+fn resolve(host: &str) -> Result<Vec<IpAddr>, Unresolved> {
+    match (unescape_zone(host), 0).to_socket_addrs() {
+        Ok(found) => Ok(found.map(|it| it.ip().to_canonical()).collect()),
+        Err(error) => Err(Unresolved {
+            host: host.to_owned(),
+            error,
+        }),
+    }
+}
+
+#[cfg(test)]
+#[allow(clippy::unwrap_used)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn spellings_of_one_address_are_equal() {
+        let urls = |text: &str| Vec::from_iter(text.split(',').map(|url| url.parse().unwrap()));
+        for (one, other, is_same) in [
+            ("http://[fd00::a:b]:1", "http://[FD00:0::000a:b]:1", true),
+            ("http://[::ffff:10.0.0.1]:1", "HTTP://10.0.0.1:01", true),
+            ("http://node.invalid:1", "http://NODE.invalid:1", true),
+            ("http://[fe80::1%251]:1", "http://[fe80::01%251]:1", true),
+            ("unix://a,http://[::1]:1", "http://[::01]:1,unix:a", true),
+            ("http://10.0.0.1:1", "http://10.0.0.2:1", false),
+            ("http://node.invalid:1", "http://other.invalid:2", false),
+            ("http://node.invalid:1", "https://node.invalid:1", false),
+            ("http://localhost:1", "http://127.0.0.1:1", false),
+            ("unix://a,unix://a", "unix://a,unix://b", false),
+            ("unix://a", "unix://a,unix://b", false),
+        ] {
+            let found = find_now(&urls(one), &[urls(other)]).unwrap();
+            assert_eq!(found.is_some(), is_same, "{one} {other}");
+        }
+    }
+}
