@@ -3,7 +3,10 @@
 
 mod discovery;
 mod kubeadm;
+mod names;
 mod peers;
+mod probes;
+mod recovery;
 mod runbooks;
 mod takeover;
 

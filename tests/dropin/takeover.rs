@@ -13,14 +13,14 @@ use std::process::Command;
 use tempfile::TempDir;
 
 /// The directory and URLs of a node, which etcd and kvtool both use.
-struct Node {
+pub(super) struct Node {
     directory: TempDir,
     clients: String,
     peers: String,
 }
 
 impl Node {
-    fn new() -> Self {
+    pub(super) fn new() -> Self {
         let url = || format!("http://localhost:{}", free_port());
         Self {
             directory: TempDir::new().unwrap(),
@@ -29,7 +29,7 @@ impl Node {
         }
     }
 
-    fn path(&self) -> &Path {
+    pub(super) fn path(&self) -> &Path {
         self.directory.path()
     }
 
@@ -46,18 +46,22 @@ impl Node {
         command
     }
 
-    fn start_etcd(&self, program: &Path) -> Server {
-        let mut server = Server::start(self.with_flags(clean_command(program, self.path())));
-        // etcd handles signals only from this point on.
-        server.wait_for_message("successfully notified init daemon");
+    pub(super) fn start_etcd(&self, program: &Path) -> Server {
+        let mut server = Server::spawn(self.with_flags(clean_command(program, self.path())));
+        server
+            .until(|entry| (entry["msg"].as_str().unwrap()).starts_with("serving client traffic"));
+        if Etcd::at(program).unwrap().version >= (3, 5) {
+            // etcd handles signals only from this point on.
+            server.wait_for_message("successfully notified init daemon");
+        }
         server
     }
 
-    fn start_kvtool(&self) -> Server {
+    pub(super) fn start_kvtool(&self) -> Server {
         Server::start(self.with_flags(etcd(self.path())))
     }
 
-    fn refusal(&self) -> String {
+    pub(super) fn refusal(&self) -> String {
         refusal(self.with_flags(etcd(self.path())))
     }
 
@@ -75,7 +79,7 @@ impl Node {
         (output.status.success(), String::from_utf8(said).unwrap())
     }
 
-    async fn client(&self) -> Client {
+    pub(super) async fn client(&self) -> Client {
         Client::connect(&self.clients).await.unwrap()
     }
 
@@ -198,8 +202,6 @@ async fn an_etcd_that_was_stopped_is_taken_over() {
     assert!(!restored && output.contains("it is running"), "{output}");
     // After a kill, the last writes may be only in etcd's WAL.
     drop(theirs);
-    let refusal = node.refusal();
-    assert!(refusal.contains("stop it with SIGTERM"), "{refusal}");
     let (restored, output) = node.restore("member");
     assert!(
         !restored && output.contains("stop it with SIGTERM"),
