@@ -39,7 +39,7 @@ pub(super) fn warn_if_separate(given: &Path) {
 }
 
 /// Device numbers do not reveal a bind mount. But the kernel refuses a rename between two mounts
-/// before it looks for the file, so renaming one that does not exist tells without a change.
+/// before it looks for the file, so renaming one that does not exist is a harmless test.
 fn is_separate(given: &Path) -> bool {
     let name = format!(".kvtool-{:x}", rand::random::<u128>());
     let database = given.join(ETCD_DATABASE).canonicalize();
