@@ -24,7 +24,7 @@ use std::os::unix::ffi::OsStrExt;
 use std::path::Path;
 use std::process::{Child, Command, Stdio};
 use std::sync::mpsc;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 use tempfile::TempDir;
 use tonic::transport::Endpoint;
 
@@ -48,7 +48,7 @@ fn clean_command(program: &Path, directory: &Path) -> Command {
     command
 }
 
-/// Timeout for the next log line.
+/// How long to wait for an expected log entry.
 const TIMEOUT: Duration = Duration::from_secs(60);
 /// The message that a server logs when it is ready.
 const READY: &str = "ready to serve client requests";
@@ -92,8 +92,10 @@ impl Server {
         if let Some(entry) = self.log.iter().find(|entry| is_match(entry)) {
             return entry.clone();
         }
+        let deadline = Instant::now() + TIMEOUT;
         loop {
-            let line = self.lines.recv_timeout(TIMEOUT);
+            let left = deadline.saturating_duration_since(Instant::now());
+            let line = self.lines.recv_timeout(left);
             let line = line.unwrap_or_else(|error| panic!("{error}: {:?}", self.log));
             let entry: Value = serde_json::from_str(&line).unwrap_or_else(|_| panic!("{line}"));
             self.log.push(entry.clone());
