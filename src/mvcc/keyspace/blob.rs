@@ -84,6 +84,13 @@ pub fn clear(layout: &Layout, blob: &BlobRef) -> Op {
     Op::ClearRange(start, end)
 }
 
+/// Like [`clear`], with one op for each chunk. A local store applies these without reading the
+/// chunks, which may be corrupt.
+pub fn clear_chunks(layout: &Layout, blob: BlobRef) -> impl Iterator<Item = Op> {
+    let offsets = (0..blob.len_bytes).step_by(BLOB_CHUNK_BYTES).zip(0u32..);
+    offsets.map(move |(_, chunk)| Op::Clear(layout.blob(blob.id, chunk)))
+}
+
 /// Reads a whole blob.
 pub async fn read(view: &View, layout: &Layout, blob: &BlobRef) -> Result<Bytes> {
     let incomplete = || Error::CorruptRecord {

@@ -23,6 +23,10 @@ const VALUES_PAGE: PageLimit = PageLimit {
     ..PAGE
 };
 
+/// The size of one store read in a search. It is small, so that the search reads little beyond its
+/// result, where the store may be corrupt.
+const SEARCH_PAGE: PageLimit = PageLimit { items: 256, ..PAGE };
+
 /// Changes in revision order, and the start of the next page, if any.
 pub type Page = (Vec<(Revision, Change)>, Option<Bytes>);
 
@@ -68,6 +72,34 @@ async fn scan(
     let change = |(key, record): (Bytes, Bytes)| decode(layout, &key, record);
     let changes: Result<Vec<_>> = page.items.into_iter().map(change).collect();
     Ok((changes?, next))
+}
+
+/// Returns the last change of `key` up to revision `until`. This may read the whole history.
+pub async fn last_of(
+    view: &View,
+    layout: &Layout,
+    key: &[u8],
+    until: i64,
+) -> Result<Option<Change>> {
+    let (start, _) = layout.subspace(b'h');
+    let mut end = after(layout, until);
+    loop {
+        let page = view
+            .scan(&start, &end, SEARCH_PAGE, Direction::Backward)
+            .await?;
+        for (store_key, record) in page.items {
+            let (_, change) = decode(layout, &store_key, record)?;
+            if change.key == key {
+                return Ok(Some(change));
+            }
+            end = store_key;
+        }
+        if !page.more {
+            return Ok(None);
+        }
+        // Reads from a local disk never suspend, so let the caller's timeout take effect.
+        tokio::task::yield_now().await;
+    }
 }
 
 /// Decodes a history key and its record into a revision and a change.

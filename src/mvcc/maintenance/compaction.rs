@@ -374,7 +374,10 @@ async fn plan_deletions(
         }
         let own = change.put.filter(|_| is_replaced);
         for blob in old.into_iter().chain(own).filter_map(|it| it.value.blob()) {
-            ops.push(blob::clear(layout, &blob));
+            match view {
+                View::Local(_) => ops.extend(blob::clear_chunks(layout, blob)),
+                _ => ops.push(blob::clear(layout, &blob)),
+            }
             large_bytes += blob.len_bytes;
         }
         let is_full = large_bytes >= LARGE_VALUES_BYTES;

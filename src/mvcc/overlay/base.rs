@@ -4,14 +4,18 @@ use crate::error::Result;
 use crate::mvcc::auth::Rules;
 use crate::mvcc::cache::Snapshot;
 use crate::mvcc::keyspace::lease_clock::LeaseClock;
-use crate::mvcc::keyspace::{Current, KeyRange, Layout, State, lookup};
+use crate::mvcc::keyspace::{Current, KeyRange, Layout, State, changes, lookup};
 use crate::mvcc::publish::Publisher;
 use crate::mvcc::read::{Cursor, KeyOverlay};
 use crate::store::{Consistency, Store, StoreError, View};
 use bytes::Bytes;
 use std::sync::{Arc, OnceLock};
+use std::time::Duration;
 use tokio::sync::OnceCell;
 use tokio::time::Instant;
+
+/// How long the history is searched for one key. All other writes wait meanwhile.
+const SEARCH_TIME_MAX: Duration = Duration::from_secs(3);
 
 /// The keyspace at one state. Reads fail with `ViewExpired` once that state is no longer available.
 pub struct Base {
@@ -113,6 +117,19 @@ impl Base {
             return Box::pin(self.visible(key)).await;
         }
         lookup::current(self.view().await?, &self.layout, key).await
+    }
+
+    /// Finds the live version of a key in the history, for a key whose own record is corrupt on the
+    /// local disk. Returns `None` if the history cannot be read either, or not in time.
+    pub async fn current_from_history(&self, key: &[u8]) -> Option<Option<Current>> {
+        let view = self.view().await.ok();
+        let view = view.filter(|view| matches!(view, View::Local(_)))?;
+        let search = changes::last_of(view, &self.layout, key, self.state.revision);
+        let change = tokio::time::timeout(SEARCH_TIME_MAX, search)
+            .await
+            .ok()?
+            .ok()?;
+        Some(change.and_then(|change| change.put))
     }
 
     /// Returns the version of a key at this state's revision, ignoring any later changes.

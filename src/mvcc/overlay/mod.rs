@@ -331,7 +331,14 @@ impl Overlay {
         if let Some(known) = self.known.get(key) {
             return Ok(known.clone());
         }
-        let found = self.base.current(key).await?;
+        let found = match self.base.current(key).await {
+            Err(error) if error.is_permanent() && !self.has_replicas => {
+                Box::pin(self.base.current_from_history(key))
+                    .await
+                    .ok_or(error)?
+            }
+            found => found?,
+        };
         self.learn(key.clone(), found.clone());
         Ok(found)
     }
@@ -493,13 +500,20 @@ impl Overlay {
         Ok(())
     }
 
+    /// Stops collecting events, so that watchers read the whole batch from the store.
+    fn drop_events(&mut self) {
+        self.is_watched = false;
+        self.commits = Vec::new();
+        self.events = Vec::new();
+        self.first_events = HashMap::new();
+    }
+
     fn push_event(&mut self, event: Event) {
         self.events_bytes += event_bytes(&event);
         if self.events_bytes > EVENTS_BYTES_MAX {
-            self.is_watched = false;
-            self.commits = Vec::new();
-            self.events = Vec::new();
-            self.first_events = HashMap::new();
+            self.drop_events();
+        }
+        if !self.is_watched {
             return;
         }
         if !self.first_events.is_empty()
@@ -526,7 +540,15 @@ impl Overlay {
             return Ok(None);
         };
         if before.mod_revision <= self.state.revision {
-            return Ok(Some(self.key_value(key, before).await?));
+            return match self.key_value(key, before).await {
+                // The write does not need the corrupt value. Watchers read this batch from the
+                // store instead, which fails only for those that ask for the value.
+                Err(Error::Store(StoreError::Unreadable(_)) | Error::CorruptRecord { .. }) => {
+                    self.drop_events();
+                    Ok(None)
+                }
+                read => read.map(Some),
+            };
         }
         if self.first_events.is_empty() {
             // Iterate in reverse, so that each key's first event ends up in the map.

@@ -17,6 +17,7 @@ use crate::pb::etcdserverpb::{
     DeleteRangeRequest, DeleteRangeResponse, PutRequest, PutResponse, RangeRequest, RequestOp,
     ResponseHeader, ResponseOp, TxnRequest, TxnResponse,
 };
+use crate::store::StoreError;
 use bytes::Bytes;
 use compare::holds;
 use write_set::WriteSet;
@@ -449,7 +450,11 @@ async fn delete_some(
                 return Ok(());
             }
             if request.prev_kv || overlay.is_watched() {
-                items.load_ahead(page.as_mut_slice()).await?;
+                match items.load_ahead(page.as_mut_slice()).await {
+                    // The values are then read one by one, and a corrupt one may not be needed.
+                    Err(Error::Store(StoreError::Unreadable(_))) => {}
+                    loaded => loaded?,
+                }
             }
             let Some((key, before)) = page.next() else {
                 break;

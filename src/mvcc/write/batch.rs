@@ -8,6 +8,7 @@ use crate::mvcc::cache::Cache;
 use crate::mvcc::keyspace::{Current, State};
 use crate::mvcc::overlay::base::Base;
 use crate::mvcc::overlay::{MAX_PREFETCH_KEYS, MAX_READ_TIME, Overlay};
+use crate::store::StoreError;
 use bytes::Bytes;
 use foldhash::{HashMap, HashSet};
 use futures_util::FutureExt;
@@ -104,7 +105,11 @@ impl Evaluation {
                     }
                     prefetched += 1;
                 }
-                self.overlay.prefetch(keys, leases).await?;
+                match self.overlay.prefetch(keys, leases).await {
+                    // Each request then reads what it needs, which may not be the corrupt part.
+                    Err(Error::Store(StoreError::Unreadable(_))) => {}
+                    prefetched => prefetched?,
+                }
                 self.overlay
                     .prefetch_attached(&to_authorize, &revoked)
                     .await?;
