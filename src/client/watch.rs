@@ -2,6 +2,7 @@
 
 use super::scan::KeyRange;
 use super::{Client, MESSAGE_LIMIT_BYTES, Transport};
+use crate::error::HISTORY_CORRUPT;
 use crate::pb::{
     etcdserverpb::{
         WatchCreateRequest, WatchProgressRequest, WatchRequest, WatchResponse,
@@ -13,7 +14,7 @@ use anyhow::{Result, bail};
 use std::time::Duration;
 use tokio::sync::mpsc;
 use tokio_stream::wrappers::ReceiverStream;
-use tonic::{Code, Streaming};
+use tonic::{Code, Status, Streaming};
 
 /// The capacity of the request queue: one create request and one progress request.
 const REQUESTS_MAX: usize = 2;
@@ -113,6 +114,9 @@ impl RangeWatch {
             let Some(response) = response? else {
                 bail!("the server closed the watch stream");
             };
+            if response.cancel_reason == HISTORY_CORRUPT {
+                bail!(Status::data_loss(HISTORY_CORRUPT));
+            }
             if response.canceled && response.compact_revision > 0 {
                 let start = response.compact_revision;
                 // Open a new stream: etcd reports no progress on a stream that had a compacted

@@ -548,6 +548,11 @@ impl Error {
     }
 }
 
+/// The reason with which a watcher is canceled if the history that it needs is corrupt. The response
+/// otherwise looks like that after a compaction, so that etcd's clients list the keys again.
+pub(crate) const HISTORY_CORRUPT: &str =
+    "the history is corrupt; the server's log says how to recover";
+
 /// The message that clients receive when the store has failed.
 const STORE_FAILED: &str = "etcdserver: the store has failed, the server's log says why";
 

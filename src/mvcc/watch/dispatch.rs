@@ -6,7 +6,7 @@ use super::hub::{Inbox, Limits, Message, Request, StreamId, WatcherCounts};
 use super::outbox::{Delivery, Outbox};
 use super::selector::{Groups, Selector};
 use super::{Commit, event_bytes};
-use crate::error::Error;
+use crate::error::{Error, HISTORY_CORRUPT};
 use crate::mvcc::keyspace::State;
 use crate::pb::etcdserverpb::WatchResponse;
 use crate::pb::mvccpb::Event;
@@ -483,11 +483,13 @@ impl Dispatcher {
                 Outcome::OutboxFull => self.park(unsynced),
                 // The watcher was canceled during the read.
                 _ if !unsynced.open.load(Ordering::Acquire) => {}
-                Outcome::Compacted => self.cancel_as_compacted(&unsynced, self.state.compacted),
+                Outcome::Compacted => self.cancel_as_compacted(&unsynced, self.state.compacted, ""),
                 // After most errors, etcd clients repeat the same watch or give up. After a
                 // compaction they list again. Some resume from the compact revision, so report one
                 // that is past the corrupt record.
-                Outcome::Corrupt => self.cancel_as_compacted(&unsynced, self.state.revision),
+                Outcome::Corrupt => {
+                    self.cancel_as_compacted(&unsynced, self.state.revision, HISTORY_CORRUPT);
+                }
             }
         }
     }
@@ -503,7 +505,7 @@ impl Dispatcher {
             return self.attach(unsynced.stream, unsynced.watch_id);
         }
         if unsynced.cursor < self.state.compacted && !unsynced.was_synced {
-            return self.cancel_as_compacted(&unsynced, self.state.compacted);
+            return self.cancel_as_compacted(&unsynced, self.state.compacted, "");
         }
         let Some(events) = self.inline_catch_up(&unsynced) else {
             return self.behind.push(unsynced);
@@ -536,7 +538,7 @@ impl Dispatcher {
     }
 
     /// Cancels a watcher with `compacted` as its compact revision.
-    fn cancel_as_compacted(&mut self, unsynced: &UnsyncedWatcher, compacted: i64) {
+    fn cancel_as_compacted(&mut self, unsynced: &UnsyncedWatcher, compacted: i64, reason: &str) {
         let Some(entry) = self.streams.get_mut(&unsynced.stream) else {
             return;
         };
@@ -550,6 +552,7 @@ impl Dispatcher {
                 watch_id: unsynced.watch_id,
                 canceled: true,
                 compact_revision: compacted,
+                cancel_reason: reason.to_owned(),
                 ..WatchResponse::default()
             },
         );

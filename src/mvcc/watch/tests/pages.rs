@@ -166,6 +166,7 @@ async fn corrupt_history_cancels_only_affected_watchers_as_compacted() {
     assert_eq!(both, (created(1, 3), created(0, 3)));
     let ended = WatchResponse {
         compact_revision: 3,
+        cancel_reason: crate::error::HISTORY_CORRUPT.to_owned(),
         ..canceled(1, 0)
     };
     assert_eq!(client.response().await, ended);
