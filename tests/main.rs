@@ -11,6 +11,7 @@ mod cli;
 mod clients;
 mod compressed;
 mod corrupt;
+mod corrupt_files;
 mod crash;
 mod denied;
 mod differential;

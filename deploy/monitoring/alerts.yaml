@@ -26,6 +26,10 @@ groups:
         expr: kvtool_disks_full == 1
         annotations:
           summary: "{{ $labels.instance }} rejects writes that add data, because disks are full."
+      - alert: KvtoolDataCorrupt
+        expr: kvtool_data_corrupt == 1
+        annotations:
+          summary: "{{ $labels.instance }} has a corrupt file in its data directory."
       - alert: KvtoolSlowCommits
         expr: histogram_quantile(0.99, rate(kvtool_commit_duration_seconds_bucket[5m])) > 0.5
         for: 10m

@@ -310,7 +310,13 @@ async fn healthy(subject: &Subject, query: &[(String, String)]) -> Result<(), St
             return Err(format!("ALARM {}", alarm.as_str_name()));
         }
     }
-    match subject.read(has_pair(query, "serializable", "true")).await {
+    let is_serializable = has_pair(query, "serializable", "true");
+    // Liveness probes ask for a serializable read, and a restart would not repair the data.
+    let ignores_corruption = is_serializable || has_pair(query, "exclude", "CORRUPT");
+    if let Some(corruption) = subject.corruption().filter(|_| !ignores_corruption) {
+        return Err(corruption);
+    }
+    match subject.read(is_serializable).await {
         Err(Error::NoLeader) => Err("RAFT NO LEADER".to_owned()),
         outcome => outcome.map_err(failed),
     }
@@ -330,12 +336,23 @@ impl FromRef<ProbeState> for Subject {
 }
 
 impl Subject {
+    /// Returns the description of a corrupt file that the server has found.
+    fn corruption(&self) -> Option<String> {
+        match self {
+            Self::Serving(instance) => instance.store().corruption(),
+            Self::Starting(starting) => starting.member.as_ref()?.0.corruption(),
+        }
+    }
+
     async fn alarms(&self) -> Result<Vec<AlarmType>> {
         let raised = match self {
             Self::Serving(instance) => instance.raised().await?,
             Self::Starting(starting) => match &starting.member {
-                Some((store, instance)) => stored_alarms(store, instance).await?,
-                None => Vec::new(),
+                // A corrupt state may be unreadable, and liveness must hold while it is repaired.
+                Some((store, instance)) if store.corruption().is_none() => {
+                    stored_alarms(store, instance).await?
+                }
+                _ => Vec::new(),
             },
         };
         Ok(raised.iter().map(|member| member.alarm()).collect())
@@ -411,6 +428,9 @@ impl Check {
 
     async fn run(self, subject: &Subject) -> Result<(), String> {
         let failed = |error: Error| format!("range error: {error}");
+        if let (Self::DataCorruption, Some(corruption)) = (self, subject.corruption()) {
+            return Err(corruption);
+        }
         match self {
             Self::DataCorruption => match subject.alarms().await {
                 Ok(raised) if raised.contains(&AlarmType::Corrupt) => {

@@ -131,6 +131,10 @@ pub struct Usage {
 /// The first bucket bound and the bucket count of the disk write latency histogram, as in etcd.
 const DISK_LATENCY_BUCKETS: (Duration, usize) = (Duration::from_millis(1), 14);
 
+/// The end of every text that [`Store::corruption`] returns.
+pub(crate) const IS_CORRUPT: &str =
+    "in the data directory is corrupt; the server's log says how to recover";
+
 /// Returns the error message for calls on a closed store.
 fn closed() -> Arc<str> {
     "the store is closed".into()
@@ -389,6 +393,16 @@ impl Store {
             Store::Local(store) => store.is_full(),
             Store::Raft(store) => store.is_full(),
             _ => false,
+        }
+    }
+
+    /// Describes the corruption that this server has found in its own files, if any. The text is fit
+    /// for clients.
+    pub(crate) fn corruption(&self) -> Option<String> {
+        match self {
+            Store::Local(store) => store.shared().corruption(),
+            Store::Raft(store) => store.corruption(),
+            _ => None,
         }
     }
 

@@ -137,7 +137,8 @@ impl maintenance_server::Maintenance for Maintenance {
         &self,
         request: Request<StatusRequest>,
     ) -> Result<Response<StatusResponse>, Status> {
-        let status = self.authenticator.open(&request).await?.status().await?;
+        let instance = self.authenticator.open(&request).await?;
+        let status = instance.status().await?;
         let member_id = status.header.member_id;
         let others = |leader: &u64| *leader != member_id;
         let leader = if status.leadership.leads() {
@@ -160,6 +161,7 @@ impl maintenance_server::Maintenance for Maintenance {
             errors: no_leader
                 .into_iter()
                 .chain(status.alarms.iter().map(alarm_text))
+                .chain(instance.store().corruption())
                 .collect(),
             is_learner: status.progress.is_learner,
             downgrade_info: Some(status.downgrade),

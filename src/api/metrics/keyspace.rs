@@ -54,6 +54,11 @@ fn server(page: &mut Page, instance: &Instance, now: &Observation, stats: &Stats
         "Whether writes that add data are rejected because the disks are full.",
         u8::from(instance.store().is_full()),
     );
+    page.gauge(
+        "kvtool_data_corrupt",
+        "Whether this server has found a corrupt file in its data directory.",
+        u8::from(instance.store().corruption().is_some()),
+    );
     page.counter(
         "etcd_server_leader_changes_seen_total",
         "Number of leader changes seen.",

@@ -1,6 +1,8 @@
 //! The storage engine: an LSM tree in a data directory, with a commit counter.
 
 use super::data_dir::DataDir;
+use super::flushed::Flushed;
+use super::integrity::{Checked, Corruption, Scrub};
 use super::staging::Staged;
 use super::tree::unjournaled::MEMTABLE_BYTES;
 use super::tree::{BlockCache, Snapshot, Tree, spare_bytes};
@@ -30,6 +32,8 @@ pub(in crate::store) const POINT_KEY: &[u8] = b"\x00p";
 /// An open engine. Dropping it stops its threads and then releases the directory.
 pub(in crate::store) struct Engine {
     // Fields drop in order, so the data directory and its lock come last.
+    scrub: Option<Scrub>,
+    pub(super) corruption: Arc<Corruption>,
     tree: Tree,
     blocks: BlockCache,
     /// The number of the last commit. It is locked during each commit, so that commits become
@@ -43,6 +47,16 @@ pub(in crate::store) struct Engine {
 pub(super) fn entry(key: &'static [u8], number: u64) -> (Bytes, Option<Bytes>) {
     let value = Bytes::copy_from_slice(&number.to_be_bytes());
     (Bytes::from_static(key), Some(value))
+}
+
+/// Verifies the engine's files, and then removes what a crash has left incomplete.
+fn recover(dir: &DataDir) -> Result<Checked, StoreError> {
+    let checked = Checked::new(dir.path(), &dir.data())?;
+    if Tree::has_journal(&dir.data()) {
+        journal::recover(dir, Flushed::read(checked.tables()))?;
+    }
+    checked.make_current()?;
+    Ok(checked)
 }
 
 impl Engine {
@@ -60,14 +74,12 @@ impl Engine {
 
     /// Converts a journaled engine to an unjournaled one, for a caller that has its own log.
     pub(super) fn drop_journal(dir: &DataDir) -> Result<(), StoreError> {
-        journal::recover(dir)?;
-        let taken = Tree::take_from_journal(&dir.data());
-        let tree =
-            taken.map_err(|error| errors::engine(dir.path(), "removing its journal", &error));
-        match tree? {
-            Some(tree) => dir.adopt(&tree),
-            None => Ok(()),
+        if !Tree::has_journal(&dir.data()) {
+            return Ok(());
         }
+        let checked = recover(dir)?;
+        let taken = Tree::take_from_journal(&dir.data());
+        dir.adopt(&taken.map_err(|error| checked.explain("removing its journal", &error))?)
     }
 
     /// Opens the engine and begins a new term.
@@ -86,25 +98,32 @@ impl Engine {
 
     /// Opens the engine without committing anything.
     pub(super) fn open_replica(dir: DataDir, blocks: BlockCache) -> Result<Self, StoreError> {
-        journal::recover(&dir)?;
+        let checked = recover(&dir)?;
         let tree = Tree::open(&dir.data(), blocks);
-        Self::with_tree(tree, dir, blocks)
+        let mut engine = Self::with_tree(tree, &checked, dir, blocks)?;
+        let scrub = Scrub::start(engine.corruption.clone(), checked);
+        let failed = |error| errors::io(engine.dir.path(), "starting its scrub thread", &error);
+        engine.scrub = Some(scrub.map_err(failed)?);
+        Ok(engine)
     }
 
     /// Opens the engine read-only, without flushes or compactions.
     pub(super) fn open_read_only(dir: DataDir, blocks: BlockCache) -> Result<Self, StoreError> {
-        journal::recover(&dir)?;
+        let checked = recover(&dir)?;
         let tree = Tree::open_read_only(&dir.data(), blocks);
-        Self::with_tree(tree, dir, blocks)
+        Self::with_tree(tree, &checked, dir, blocks)
     }
 
     fn with_tree(
         tree: fjall::Result<Tree>,
+        checked: &Checked,
         dir: DataDir,
         blocks: BlockCache,
     ) -> Result<Self, StoreError> {
-        let tree = tree.map_err(|error| errors::engine(dir.path(), "opening it", &error))?;
+        let tree = tree.map_err(|error| checked.explain("opening it", &error))?;
         let engine = Self {
+            scrub: None,
+            corruption: Arc::new(Corruption::new(checked, tree.trees().clone())),
             tree,
             blocks,
             last_commit: Mutex::new(0),
@@ -166,12 +185,19 @@ impl Engine {
 
     /// Converts an error that occurred while `doing` something into a store error.
     pub(in crate::store) fn store_error(&self, doing: &str, error: &fjall::Error) -> StoreError {
-        errors::engine(self.dir.path(), doing, error)
+        let converted = errors::engine(self.dir.path(), doing, error);
+        // A journaled tree does not say why its background thread has failed.
+        let may_be_corrupt = matches!(converted, StoreError::Unreadable(_))
+            || matches!(error, fjall::Error::Poisoned) && self.has_disk_for(1);
+        let named = may_be_corrupt.then(|| self.corruption.search());
+        named.flatten().unwrap_or(converted)
     }
 
     /// Converts an error from reading a view into a store error.
     pub(super) fn read_error(&self, error: &fjall::Error) -> StoreError {
-        errors::reading(self.dir.path(), error)
+        let is_corrupt = self.tree.trees().suspicion.note(error);
+        let named = is_corrupt.then(|| self.corruption.error()).flatten();
+        named.unwrap_or_else(|| errors::reading(self.dir.path(), error))
     }
 
     /// Returns a snapshot of all committed changes.
@@ -300,7 +326,12 @@ impl Engine {
         };
         flush()?;
         let merged = self.tree.major_compact(spare);
-        merged.map_err(|error| refused(&error))?;
+        merged.map_err(|error| match self.corruption.summary() {
+            Some(summary) => {
+                StoreError::Unavailable(format!("cannot reclaim disk space: {summary}").into())
+            }
+            None => refused(&error),
+        })?;
         // The engine deletes the old tables only when it rotates a memtable.
         flush()
     }
@@ -312,7 +343,7 @@ impl Engine {
     }
 
     /// Flushes all memtables to tables.
-    pub(super) fn flush(&self) -> fjall::Result<()> {
+    pub(in crate::store) fn flush(&self) -> fjall::Result<()> {
         // The engine skips an empty memtable, so write the commit number into it. The writer is not
         // blocked while the tables are written.
         self.apply(ChangeSet::new(), || ())?;
@@ -350,8 +381,14 @@ impl Engine {
     /// Closes this engine and opens the committed staged state in its place.
     pub(super) fn replace(self) -> Result<Self, StoreError> {
         let Self {
-            tree, blocks, dir, ..
+            scrub,
+            corruption,
+            tree,
+            blocks,
+            dir,
+            ..
         } = self;
+        drop((scrub, corruption));
         let closed = tree.close();
         closed.map_err(|error| errors::engine(dir.path(), "closing the previous state", &error))?;
         dir.adopt_stage()?;

@@ -12,6 +12,9 @@ const PROBE_CHUNK_BYTES: usize = 1 << 20;
 
 /// Converts an I/O error that occurred while `doing` something in a data directory.
 pub(super) fn io(directory: &Path, doing: &str, error: &io::Error) -> StoreError {
+    if is_corruption(error) {
+        return corrupted(directory, error);
+    }
     let directory = directory.display();
     let message = match error.kind() {
         ErrorKind::StorageFull | ErrorKind::QuotaExceeded => format!(
@@ -32,17 +35,18 @@ pub(super) fn io(directory: &Path, doing: &str, error: &io::Error) -> StoreError
                  directory"
             )
         }
-        // These errors result from reading a truncated, empty or missing file.
-        ErrorKind::UnexpectedEof
-        | ErrorKind::InvalidData
-        | ErrorKind::InvalidInput
-        | ErrorKind::NotFound => return corrupted(directory, error),
         _ => format!(
             "the disk of {directory} failed while {doing} ({error}): repair it and restart \
              kvtool"
         ),
     };
     StoreError::Fatal(message.into())
+}
+
+/// Returns whether an error results from reading a truncated, malformed or missing file.
+pub(super) fn is_corruption(error: &io::Error) -> bool {
+    use ErrorKind::{InvalidData, InvalidInput, NotFound, UnexpectedEof};
+    [UnexpectedEof, InvalidData, InvalidInput, NotFound].contains(&error.kind())
 }
 
 /// Converts an engine error.
@@ -53,7 +57,13 @@ pub(super) fn engine(directory: &Path, doing: &str, error: &fjall::Error) -> Sto
         }
         fjall::Error::Locked => in_use(directory),
         fjall::Error::Poisoned => background(directory),
-        error => corrupted(directory.display(), error),
+        error => {
+            tracing::debug!(%error, "the storage engine has rejected a file");
+            corrupted(
+                directory,
+                "a file is malformed; `kvtool check --data-dir` names it",
+            )
+        }
     }
 }
 
@@ -96,8 +106,14 @@ pub(super) fn create_failed(directory: &Path, error: &io::Error) -> StoreError {
     io(directory, "creating the directory", error)
 }
 
-fn corrupted(directory: impl std::fmt::Display, cause: impl std::fmt::Display) -> StoreError {
-    let message = format!("the data in {directory} is corrupt ({cause}): restore it from a backup");
+/// Returns the error for corrupt data, with the ways to recover.
+pub(super) fn corrupted(directory: &Path, cause: impl std::fmt::Display) -> StoreError {
+    let message = format!(
+        "the data in {} is corrupt ({cause}): if other members of the cluster are available, \
+         remove this member, empty its data directory and add it again; otherwise restore it from \
+         a backup, or see \"Recover from corrupt data\" in docs/OPERATIONS.md",
+        directory.display()
+    );
     StoreError::Unreadable(message.into())
 }
 

@@ -13,7 +13,8 @@
 use super::data_dir::DataDir;
 use super::engine::COMMIT_KEY;
 use super::errors;
-use super::log_file::{Frame, LogFile, corrupt};
+use super::flushed::Flushed;
+use super::log_file::{Frame, LogFile, corrupt, refusal};
 use crate::store::StoreError;
 use bytes::Buf;
 use lsm_tree::table::filter::standard_bloom::Builder as Filter;
@@ -26,6 +27,8 @@ const ITEM: u8 = 2;
 const END: u8 = 3;
 const HEADER_BYTES: usize = 13;
 const MAGIC: &[u8] = b"FJL\x03";
+/// No engine counts this far, and it panics at twice this number.
+const SEQNO_MAX: u64 = 1 << 62;
 
 /// A batch whose structure is intact.
 struct Batch<'a> {
@@ -36,11 +39,17 @@ struct Batch<'a> {
     end: usize,
 }
 
-/// Fails if the journal is corrupt, and otherwise cuts off a torn tail. Does nothing if the engine
-/// has no journal.
-pub(super) fn recover(dir: &DataDir) -> Result<(), StoreError> {
+/// Fails if the journal is corrupt or does not continue the tables, and otherwise cuts off a torn
+/// tail. `flushed` is the last commit in the tables, if it is known.
+pub(super) fn recover(dir: &DataDir, flushed: Option<Flushed>) -> Result<(), StoreError> {
     let failed = |error| errors::io(dir.path(), "checking its journal", &error);
     let files = files(&dir.data()).map_err(failed)?;
+    if files.is_empty() {
+        let journal = dir.data().join("*.jnl");
+        return Err(refusal(format!("{} is missing", journal.display())));
+    }
+    // The last commit up to which none is missing.
+    let mut complete = flushed.map(|flushed| flushed.commit);
     let mut last_seqno = None;
     // The number and path of the previous file, its written length and its last commit.
     let mut previous = None::<(u64, &Path, usize, u64)>;
@@ -50,13 +59,23 @@ pub(super) fn recover(dir: &DataDir) -> Result<(), StoreError> {
         // The last commit before `at`. The first batch names it even if that batch is damaged.
         let mut commit = commit_at(&file.bytes, 0).and_then(|first| first.checked_sub(1));
         let before = commit;
+        let mut gap = None;
         while let Some(batch) = parse(&file.bytes, at).filter(Batch::is_intact) {
             // The checksum does not cover the sequence number, which orders the versions of a key.
-            if last_seqno >= Some(batch.seqno) {
+            commit = commit_at(&file.bytes, at);
+            let is_skipped =
+                |it: Flushed| commit > Some(it.commit) && Some(batch.seqno) <= it.seqno;
+            if last_seqno >= Some(batch.seqno)
+                || batch.seqno >= SEQNO_MAX
+                || flushed.is_some_and(is_skipped)
+            {
                 return Err(corrupt(path, at, "its batches are out of order"));
             }
             last_seqno = Some(batch.seqno);
-            commit = commit_at(&file.bytes, at);
+            if let (Some(complete), Some(commit)) = (&mut complete, commit) {
+                gap = gap.or((commit > *complete + 1).then_some(*complete + 1));
+                *complete = commit.max(*complete);
+            }
             at = batch.end;
         }
         if let Some((older, path, end, last)) = previous {
@@ -67,6 +86,12 @@ pub(super) fn recover(dir: &DataDir) -> Result<(), StoreError> {
                 commit = Some(last);
             }
         }
+        if let Some(first) = gap {
+            let path = path.display();
+            return Err(refusal(format!(
+                "the journal file before {path} is missing (commit {first} is in no file)"
+            )));
+        }
         previous = commit.map(|commit| (*number, path.as_path(), at, commit));
         if index + 1 < files.len() {
             if !file.is_blank_from(at) {
@@ -74,6 +99,7 @@ pub(super) fn recover(dir: &DataDir) -> Result<(), StoreError> {
             }
             continue;
         }
+        let commit = commit.or(complete);
         let missing = commit.map_or(0, |commit| dir.acknowledged_commit().saturating_sub(commit));
         if missing > 0 {
             let cause = format!("{missing} acknowledged commits are missing");

@@ -3,6 +3,8 @@
 //! - `data_dir`: the layout, lock and format version of the data directory.
 //! - `acknowledged`: the record of how much data is known to be durable.
 //! - `log_file`, `journal`: tell a torn write from corruption before an engine replays its log.
+//! - `flushed`: finds the commit at which the journal must begin.
+//! - `integrity`: verifies table lists, tables and blob files, and tracks the corrupt ones.
 //! - `tree`: the log-structured merge (LSM) tree, its limits and its snapshots.
 //! - `engine`: combines a tree with its data directory.
 //! - `staging`: receives a Raft snapshot next to the current state.
@@ -14,6 +16,8 @@ mod acknowledged;
 mod data_dir;
 mod engine;
 mod errors;
+mod flushed;
+mod integrity;
 mod journal;
 pub(super) mod log_file;
 pub(crate) mod scratch;
@@ -100,7 +104,7 @@ impl Shared {
         read: impl FnOnce(&Engine) -> Result<T, StoreError>,
     ) -> Result<T, StoreError> {
         match &*self.engine.read() {
-            Ok(engine) => read(engine),
+            Ok(engine) => engine.corruption.check_usable().and_then(|()| read(engine)),
             Err(message) => Err(StoreError::Fatal(message.clone())),
         }
     }
@@ -109,6 +113,16 @@ impl Shared {
     /// that work.
     pub(super) fn engine(&self) -> Result<Arc<Engine>, Arc<str>> {
         self.engine.read().clone()
+    }
+
+    /// Describes the corruption that the engine has found in its files, if any.
+    pub(super) fn corruption(&self) -> Option<String> {
+        self.engine.read().as_ref().ok()?.corruption.summary()
+    }
+
+    /// Fails if the store has stopped, or if one of its files may return wrong data.
+    pub(super) fn check_usable(&self) -> Result<(), StoreError> {
+        self.read(|_| Ok(()))
     }
 
     /// Completes when a write stall may have ended, or the engine has stopped.
@@ -334,6 +348,13 @@ impl Local {
         self.shared.read(Engine::usage)
     }
 
+    /// Verifies every table and blob file, and calls `report` with the size of each read. Returns an
+    /// error for each file that is corrupt.
+    pub(crate) fn verify_files(&self, report: &dyn Fn(u64)) -> Result<Vec<StoreError>, StoreError> {
+        let engine = self.shared.engine().map_err(StoreError::Fatal)?;
+        engine.corruption.verify_all(report)
+    }
+
     /// Returns whether the disk is nearly full.
     pub fn is_full(&self) -> bool {
         let mut disk = self.shared.disk.lock();
@@ -412,6 +433,11 @@ impl LocalView {
     pub(super) fn has_disk_space(&self) -> bool {
         let has_room = self.shared.read(|engine| Ok(engine.has_disk_for(0)));
         has_room.unwrap_or(false)
+    }
+
+    /// Describes the corruption that the store has found in its files, if any.
+    pub(super) fn corruption(&self) -> Option<String> {
+        self.shared.corruption()
     }
 
     /// Returns a view of all committed changes.

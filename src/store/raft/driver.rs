@@ -14,6 +14,7 @@ use super::members::{MEMBERS_KEY, Members};
 use super::node::{Node, Role};
 use super::ready::{Committed, Payload};
 use super::snapshot::{Arrived, Report};
+use super::transfer::Transfers;
 use super::validate::Refusal;
 use super::wal::{GroupLog, encode_point};
 use super::{
@@ -138,6 +139,8 @@ pub(super) struct Driver {
     pub(super) is_full: Arc<AtomicBool>,
     /// When a leadership transfer was last attempted because of a full disk.
     pub(super) yielded_at: Option<Instant>,
+    /// The attempts to transfer leadership because of corrupt data.
+    pub(super) transfers: Transfers,
     /// The caller waiting for the store to close. This must be the last field, so that all others
     /// are dropped before the caller is notified.
     pub(super) closing: Option<oneshot::Sender<()>>,
@@ -178,6 +181,14 @@ pub(super) fn start(mut driver: Driver, mut inbox: Inbox) -> Result<(), StoreErr
         let ran = catch_unwind(AssertUnwindSafe(|| {
             runtime.block_on(driver.run(&mut inbox))
         }));
+        // raft-rs panics after some failed reads, and their error has the cause.
+        let ran = ran.or_else(|panic| {
+            driver
+                .node
+                .log()
+                .check_reads()
+                .map_or_else(|error| Ok(Err(error)), |()| Err(panic))
+        });
         let message = match ran {
             Ok(Ok(close)) => {
                 drop(driver);
@@ -235,6 +246,8 @@ impl Driver {
                 }
                 _ = ticks.tick() => {
                     self.node.tick();
+                    self.shared.check_usable()?;
+                    self.transfer_if_corrupt();
                     self.transfer_if_stalled();
                     self.watch_disks();
                     self.drop_cancelled_reads();
@@ -347,6 +360,8 @@ impl Driver {
 
     /// Stops the member for good if a rejected message shows that its log cannot be trusted.
     fn handle_refusal(&mut self, from: u64, refusal: Refusal) -> Result<(), StoreError> {
+        // A failed read of the log proves nothing about its history.
+        self.node.log().check_reads()?;
         let (file, reason) = match (self.node.fork(), refusal) {
             (Some(fork), _) => (marker::FORKED, marker::forked(fork)),
             (None, Refusal::LogLost) => (marker::ROLLED_BACK, refusal.to_string()),
@@ -465,7 +480,9 @@ impl Driver {
 
     /// Processes one `Ready`. Returns whether there was one.
     fn process_ready(&mut self) -> Result<bool, StoreError> {
-        let Some(mut ready) = self.node.begin() else {
+        let ready = self.node.begin();
+        self.node.log().check_reads()?;
+        let Some(mut ready) = ready else {
             self.respond_to_lost();
             self.respond_to_reads();
             return Ok(false);
@@ -476,6 +493,7 @@ impl Driver {
         }
         self.node.log_mut().write(&ready.write)?;
         let effects = self.node.end(ready);
+        self.node.log().check_reads()?;
         unreached.extend(self.send(effects.send)?);
         if !effects.committed.is_empty() {
             self.take_committed(effects.committed)?;
@@ -534,6 +552,22 @@ impl Driver {
         self.publish_members(decode_members(record.unwrap_or_default())?);
         tracing::info!(index = point.index, "installed a snapshot from the leader");
         Ok(())
+    }
+
+    /// Transfers leadership if the state is corrupt. This member still votes and stores entries,
+    /// because its log is intact.
+    fn transfer_if_corrupt(&mut self) {
+        if self.node.status().role != Role::Leader || self.shared.corruption().is_none() {
+            return;
+        }
+        let best = |tried: &[u64]| self.node.transferee(|id| !tried.contains(&id));
+        if let Some(transferee) = self
+            .transfers
+            .next(Instant::now(), self.election_timeout, best)
+        {
+            tracing::warn!("this member's data is corrupt; transferring leadership");
+            self.node.transfer(transferee);
+        }
     }
 
     /// Transfers leadership if a write stall has lasted too long.

@@ -1,5 +1,6 @@
 //! The read interface of the Raft log.
 
+use crate::store::StoreError;
 use raft::eraftpb::{ConfState, Entry, HardState, Snapshot};
 use raft::{GetEntriesContext, RaftState, Storage, StorageError};
 use std::error::Error;
@@ -8,6 +9,12 @@ use std::error::Error;
 #[derive(Debug, thiserror::Error)]
 #[error("cannot read the Raft log: {0}")]
 pub struct LogError(pub Box<dyn Error + Send + Sync>);
+
+/// The cause of a [`LogError`] that the log has recorded. The driver then stops the member before it
+/// sends or writes anything else.
+#[derive(Debug, thiserror::Error)]
+#[error(transparent)]
+pub(super) struct Recorded(pub(super) StoreError);
 
 /// Read access to a Raft log. An entry is visible as soon as it is written, even if it is not yet
 /// durable.
@@ -59,7 +66,11 @@ pub(super) struct LogStorage<L> {
 }
 
 fn failed(error: LogError) -> raft::Error {
-    raft::Error::Store(StorageError::Other(error.0))
+    // raft-rs panics on any other error, even if it only wants to send an entry to a follower.
+    raft::Error::Store(match error.0.is::<Recorded>() {
+        true => StorageError::Compacted,
+        false => StorageError::Other(error.0),
+    })
 }
 
 impl<L: Log> Storage for LogStorage<L> {

@@ -12,6 +12,7 @@
 //! - `conf_change`: validates membership changes.
 //! - `members`: the membership record.
 //! - `apply`: applies committed entries to the state machine.
+//! - `transfer`: chooses the successor of a leader whose data is corrupt.
 //! - `queue`: bounded message queues.
 //! - `sim`: a deterministic, single-threaded cluster simulator.
 //!
@@ -52,6 +53,7 @@ mod sim;
 mod snapshot;
 #[cfg(test)]
 pub(crate) mod tests;
+mod transfer;
 mod validate;
 mod wal;
 
@@ -91,6 +93,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Weak};
 use std::time::{Duration, Instant};
 use tokio::sync::{Mutex, OwnedMutexGuard, mpsc, oneshot, watch};
+use transfer::Transfers;
 use wal::Wal;
 
 #[doc(hidden)]
@@ -362,6 +365,7 @@ impl Raft {
             stop_deadline: None,
             is_full: is_full.clone(),
             yielded_at: None,
+            transfers: Transfers::default(),
             closing: None,
         };
         let inbox = Inbox {
@@ -494,6 +498,11 @@ impl Raft {
     /// Returns whether this member's disk is nearly full.
     pub fn is_disk_full(&self) -> bool {
         self.local.shared().disk.lock().is_full
+    }
+
+    /// Describes the corruption that this member has found in its state, if any.
+    pub(super) fn corruption(&self) -> Option<String> {
+        self.local.shared().corruption()
     }
 
     /// Returns a point-in-time view of the state with the given consistency.

@@ -72,8 +72,11 @@ impl Outgoing {
     ///
     /// # Errors
     ///
-    /// Fails if the state cannot be read.
+    /// Fails if the state cannot be read, or if this member has found corruption anywhere in it.
     pub fn after(&self, key: &[u8]) -> Result<Vec<(Bytes, Bytes)>, StoreError> {
+        if let Some(corruption) = self.view.corruption() {
+            return Err(StoreError::Unreadable(corruption.into()));
+        }
         Ok(self.view.after(key, PAGE)?.items)
     }
 

@@ -4,7 +4,7 @@ mod recovery;
 
 use super::Log;
 use super::entry_cache::EntryCache;
-use super::log::{LogError, Point};
+use super::log::{LogError, Point, Recorded};
 use super::ready::Write;
 use crate::stats::Histogram;
 use crate::store::{DISK_LATENCY_BUCKETS, StoreError};
@@ -14,7 +14,7 @@ use raft_engine::internals::LogQueue;
 use raft_engine::{Command, Config, Engine, LogBatch, MessageExt, ReadableSize, RecoveryMode};
 use recovery::SyncedEnd;
 use std::path::Path;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 use std::time::Instant;
 
 /// The size at which a log file is rotated. Smaller in tests.
@@ -59,6 +59,8 @@ pub(super) struct GroupLog {
     recent: EntryCache,
     /// Empty between writes. Kept to reuse its allocation.
     batch: LogBatch,
+    /// The error of the first read that has failed.
+    failure: OnceLock<StoreError>,
     /// The latencies of synced writes.
     pub(super) write_times: Arc<Histogram>,
 }
@@ -81,12 +83,6 @@ fn fault(doing: &str, error: &raft_engine::Error) -> StoreError {
         }
     };
     StoreError::Fatal(message.into())
-}
-
-/// Logs a failure to read entries, because raft-rs may end the process with a bare panic.
-fn unreadable(error: raft_engine::Error) -> LogError {
-    tracing::error!(%error, "cannot read the Raft log; the next start checks its files");
-    LogError(Box::new(error))
 }
 
 impl Wal {
@@ -150,6 +146,7 @@ impl Wal {
             last_index: self.0.last_index(group).unwrap_or(index).max(index),
             recent: EntryCache::default(),
             batch: LogBatch::default(),
+            failure: OnceLock::new(),
             write_times: Arc::new(Histogram::of_times(
                 DISK_LATENCY_BUCKETS.0,
                 DISK_LATENCY_BUCKETS.1,
@@ -200,6 +197,23 @@ fn put_reset(batch: &mut LogBatch, group: u64, cut: (u64, u64)) -> raft_engine::
 }
 
 impl GroupLog {
+    /// Fails if a read has failed. What the node has computed since then must not be used.
+    pub(super) fn check_reads(&self) -> Result<(), StoreError> {
+        self.failure.get().cloned().map_or(Ok(()), Err)
+    }
+
+    /// Records a failed read, and names the corrupt file if there is one.
+    fn unreadable(&self, error: &raft_engine::Error) -> LogError {
+        let failure = self.failure.get_or_init(|| {
+            let named = recovery::verify(Path::new(self.wal.0.path()), &self.wal.1).err();
+            let failure = named.unwrap_or_else(|| fault("being read", error));
+            // raft-rs may end the process with a panic that has no cause.
+            tracing::error!("{failure}");
+            failure
+        });
+        LogError(Box::new(Recorded(failure.clone())))
+    }
+
     /// Returns whether force-new-cluster was interrupted, given the applied position. If so, parts
     /// of the state may include entries that were never committed.
     pub(super) fn is_half_forced(&self, point: &Point) -> bool {
@@ -292,7 +306,7 @@ impl Log for GroupLog {
             return Ok(term);
         }
         let entry = self.wal.0.get_entry::<Indexed>(self.group, index);
-        let entry = entry.map_err(unreadable)?;
+        let entry = entry.map_err(|error| self.unreadable(&error))?;
         let missing = || LogError(format!("entry {index} is missing").into());
         Ok(entry.ok_or_else(missing)?.term)
     }
@@ -307,7 +321,7 @@ impl Log for GroupLog {
             self.wal
                 .0
                 .fetch_entries_to::<Indexed>(self.group, low, high, bytes_max, &mut entries);
-        read.map_err(unreadable)?;
+        read.map_err(|error| self.unreadable(&error))?;
         Ok(entries)
     }
 

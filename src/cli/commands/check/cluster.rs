@@ -9,6 +9,7 @@ use crate::pb::etcdserverpb::{
     MemberListRequest, RangeRequest, StatusRequest,
 };
 use crate::source::server::Server;
+use crate::store::IS_CORRUPT;
 use anyhow::{Context, Result, anyhow};
 use bytes::Bytes;
 use futures_util::future::join_all;
@@ -29,6 +30,8 @@ struct Member {
     id: u64,
     client: Client,
     revision: i64,
+    /// What the member says about its corrupt files.
+    corruption: Option<String>,
 }
 
 impl Member {
@@ -41,6 +44,10 @@ impl Member {
             id: header.member_id,
             client,
             revision: header.revision,
+            corruption: status
+                .errors
+                .into_iter()
+                .find(|it| it.ends_with(IS_CORRUPT)),
         })
     }
 
@@ -101,6 +108,14 @@ async fn members(
             Some(found) => Ok(found),
             None => Member::at(server, member.id, &member.client_ur_ls).await,
         };
+        if let Ok(found) = &found
+            && let Some(corruption) = &found.corruption
+        {
+            findings.add(
+                Kind::Checksum,
+                format!("member {}: {corruption}", found.name()),
+            );
+        }
         match found {
             _ if member.is_learner => {
                 let note = format!("member {:x} is a learner, which serves no hash", member.id);

@@ -16,7 +16,7 @@ use crate::output::{OutputArgs, progress};
 use crate::source::snapshot::{Snapshot, matches_hash};
 use crate::source::store::Stored;
 use crate::source::{HashCheck, Location, Source, SourceArgs};
-use crate::store::StoreError;
+use crate::store::{Store, StoreError};
 use anyhow::{Result, bail};
 use clap::Args;
 use serde::Serialize;
@@ -150,6 +150,17 @@ fn check_snapshot(snapshot: &Snapshot) -> Result<(i64, Findings)> {
 }
 
 async fn check_store(stored: &Stored, findings: &mut Findings) -> Result<i64> {
+    if let Store::Local(local) = &stored.reader.store {
+        let bar = progress::sized("verifying the files");
+        bar.set_length(stored.bytes);
+        let (local, shown) = (local.clone(), bar.clone());
+        let verify = move || local.verify_files(&|bytes| shown.inc(bytes));
+        let verified = tokio::task::spawn_blocking(verify).await?;
+        bar.finish_and_clear();
+        for error in verified.map_err(|error| stored.explain(Error::from(error).into()))? {
+            findings.add(Kind::Checksum, error.to_string());
+        }
+    }
     let bar = progress::sized("checking");
     // The size is an estimate, and that of compressed data.
     let advance = |bytes: u64| {

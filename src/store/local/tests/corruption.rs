@@ -6,7 +6,7 @@ use std::os::unix::fs::FileExt;
 use std::path::PathBuf;
 use std::process::{Command, Stdio};
 
-pub(super) fn files(directory: &Path) -> Vec<PathBuf> {
+pub(in crate::store) fn files(directory: &Path) -> Vec<PathBuf> {
     let entries = fs::read_dir(directory).unwrap();
     let mut below: Vec<_> = entries.map(|entry| entry.unwrap().path()).collect();
     below.sort();
@@ -24,7 +24,7 @@ pub(super) fn files(directory: &Path) -> Vec<PathBuf> {
 
 /// Returns a consistent copy of a directory. It retries because compactions create and delete
 /// files.
-pub(super) fn copy(from: &Path) -> tempfile::TempDir {
+pub(in crate::store) fn copy(from: &Path) -> tempfile::TempDir {
     const ATTEMPTS: u32 = 100;
     for _ in 0..ATTEMPTS {
         let (before, to) = (files(from), tempfile::tempdir().unwrap());
@@ -38,6 +38,19 @@ pub(super) fn copy(from: &Path) -> tempfile::TempDir {
         }
     }
     panic!("{} keeps changing", from.display());
+}
+
+/// Flips a bit of `needle` in the first file below `directory` that has it, and returns that file.
+pub(in crate::store) fn flip_within(directory: &Path, needle: &[u8]) -> PathBuf {
+    for path in files(directory) {
+        let bytes = fs::read(&path).unwrap();
+        if let Some(at) = bytes.windows(needle.len()).position(|it| it == needle) {
+            let file = fs::OpenOptions::new().write(true).open(&path).unwrap();
+            file.write_all_at(&[bytes[at] ^ 1], at as u64).unwrap();
+            return path;
+        }
+    }
+    panic!("no file in {} has the bytes", directory.display());
 }
 
 /// Ways to corrupt a file.

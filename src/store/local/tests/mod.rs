@@ -2,9 +2,10 @@
 //! store.
 #![allow(clippy::unwrap_used)]
 
-mod corruption;
+pub(in crate::store) mod corruption;
 pub(in crate::store) mod disk;
 mod group_commit;
+mod integrity;
 mod staging;
 mod trees;
 
@@ -37,10 +38,19 @@ fn value(number: u32, bytes: usize) -> Bytes {
 }
 
 /// Returns an incompressible value.
-fn noise(number: u32, bytes: usize) -> Bytes {
+pub(in crate::store) fn noise(number: u32, bytes: usize) -> Bytes {
     let mut value = vec![0; bytes];
     StdRng::seed_from_u64(number.into()).fill_bytes(&mut value);
     value.into()
+}
+
+/// Waits until a background thread has made `holds` true.
+pub(in crate::store) async fn eventually(holds: impl Fn() -> bool) {
+    let deadline = Instant::now() + Duration::from_secs(60);
+    while !holds() {
+        assert!(Instant::now() < deadline, "the condition never held");
+        tokio::time::sleep(Duration::from_millis(10)).await;
+    }
 }
 
 /// Writes batch `number`. It has two keys, so that a partial batch can be detected.

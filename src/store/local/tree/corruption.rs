@@ -5,13 +5,43 @@
 //! at the first corrupt value, even a stale one. So a marker file is written, and a marked tree
 //! never rewrites blob files. Each is deleted once it is entirely stale.
 
+use crate::store::local::errors;
 use fjall::{AbstractTree, AnyTree, LsmError};
 use std::fs::File;
 use std::io::{self, ErrorKind};
 use std::path::Path;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 /// The marker, an empty file in the tree's directory.
 const MARKER: &str = "damaged";
+
+/// Whether a read or a compaction has met corrupt data. Clones share the flag.
+#[derive(Clone, Default)]
+pub(in super::super) struct Suspicion(Arc<AtomicBool>);
+
+impl Suspicion {
+    /// Raises the flag if `error` shows that a file is corrupt or that the disk cannot read it.
+    /// Returns whether it does.
+    pub(in super::super) fn note(&self, error: &fjall::Error) -> bool {
+        let is_corrupt = match error {
+            fjall::Error::Io(error) | fjall::Error::Storage(LsmError::Io(error)) => {
+                errors::is_corruption(error) || error.raw_os_error() == Some(libc::EIO)
+            }
+            error => matches!(error, fjall::Error::Storage(_)),
+        };
+        self.0.fetch_or(is_corrupt, Ordering::Relaxed);
+        is_corrupt
+    }
+
+    pub(in super::super) fn is_raised(&self) -> bool {
+        self.0.load(Ordering::Relaxed)
+    }
+
+    pub(in super::super) fn clear(&self) {
+        self.0.store(false, Ordering::Relaxed);
+    }
+}
 
 /// Returns whether the tree in `data` is marked, which disables blob file rewriting.
 pub(super) fn is_marked(data: &Path) -> io::Result<bool> {

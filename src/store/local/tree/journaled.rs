@@ -8,6 +8,7 @@
 //! number of a batch that is still being written, and a snapshot taken then would see a growing
 //! part of it. So one snapshot is taken after each write and shared by all views until the next.
 
+use super::corruption::Suspicion;
 use super::major_compaction::{MajorCompactionSchedule, reclaim};
 use super::merged::Contents;
 use super::shutdown::ShutdownSignal;
@@ -88,6 +89,12 @@ fn snapshot(database: &Database, trees: &Trees) -> Arc<Snapshot> {
     })
 }
 
+fn major_compact(keyspace: &Keyspace, suspicion: &Suspicion) -> fjall::Result<()> {
+    keyspace.major_compact().inspect_err(|error| {
+        suspicion.note(error);
+    })
+}
+
 impl Tree {
     /// Returns whether a directory holds a journaled tree.
     pub(super) fn is_in(data: &Path) -> bool {
@@ -131,6 +138,7 @@ impl Tree {
         let trees = Trees {
             rest: keyspace.tree.clone(),
             appended: None,
+            suspicion: Suspicion::default(),
         };
         Ok(Self {
             latest: RwLock::new(snapshot(&database, &trees)),
@@ -230,7 +238,12 @@ impl Tree {
             && rotation.next_merge.start_if_due(tree, rotation.memtables)
         {
             let (keyspace, shutdown) = (self.keyspace.clone(), self.shutdown.clone());
-            let merge = move || reclaim(&keyspace.tree, &shutdown, |_| keyspace.major_compact());
+            let suspicion = self.trees.suspicion.clone();
+            let merge = move || {
+                reclaim(&keyspace.tree, &shutdown, |_| {
+                    major_compact(&keyspace, &suspicion)
+                });
+            };
             let thread = std::thread::Builder::new().name("kvtool-merges".into());
             // If the thread cannot start, the garbage remains until the next major compaction.
             rotation.merge = thread.spawn(merge).ok();
@@ -253,7 +266,7 @@ impl Tree {
     }
 
     pub(super) fn major_compact(&self) -> fjall::Result<()> {
-        self.keyspace.major_compact()
+        major_compact(&self.keyspace, &self.trees.suspicion)
     }
 
     /// Disables write stalls, because the tree is about to close.

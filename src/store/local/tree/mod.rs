@@ -12,6 +12,7 @@
 mod blobs;
 mod corruption;
 mod journaled;
+mod layout;
 mod major_compaction;
 mod memtable;
 mod merged;
@@ -27,10 +28,12 @@ use bytes::Bytes;
 use fjall::compaction::Leveled;
 use fjall::{AbstractTree, AnyTree, SeqNo};
 pub use journaled::JOURNALS_BYTES;
+pub(super) use layout::Layout;
 pub(super) use major_compaction::spare_bytes;
 use major_compaction::{major_compaction_bytes, tables_bytes};
 use merged::Contents;
-use split::{Range, Trees};
+use split::Range;
+pub(super) use split::Trees;
 use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -111,6 +114,11 @@ fn require(file: &Path) -> io::Result<()> {
 }
 
 impl Tree {
+    /// Returns whether the tree in a directory has a journal.
+    pub(super) fn has_journal(data: &Path) -> bool {
+        journaled::Tree::is_in(data)
+    }
+
     /// Creates a tree with a journal.
     pub(super) fn create_journaled(data: &Path) -> fjall::Result<()> {
         journaled::Tree::open(data, BlockCache::default())?.persist()
@@ -132,15 +140,11 @@ impl Tree {
         })
     }
 
-    /// Flushes a journaled tree and returns its table directory, which then holds all data. Returns
-    /// `None` for an unjournaled tree.
-    pub(super) fn take_from_journal(data: &Path) -> fjall::Result<Option<PathBuf>> {
-        if !journaled::Tree::is_in(data) {
-            return Ok(None);
-        }
+    /// Flushes a journaled tree and returns its table directory, which then holds all data.
+    pub(super) fn take_from_journal(data: &Path) -> fjall::Result<PathBuf> {
         let tree = journaled::Tree::open(data, BlockCache::default())?;
         tree.flush()?;
-        Ok(Some(tree.path()))
+        Ok(tree.path())
     }
 
     /// Cancels compactions before shutdown. A journaled tree must not be written afterwards.
@@ -172,7 +176,7 @@ impl Tree {
         Ok(())
     }
 
-    fn trees(&self) -> &Trees {
+    pub(super) fn trees(&self) -> &Trees {
         match self {
             Self::Journaled(tree) => tree.trees(),
             Self::Unjournaled(tree) => tree.trees(),

@@ -3,6 +3,8 @@
 //! Tables of ascending keys never overlap, so in their own tree they are written only once. Mixed
 //! with other keys, they would be rewritten by every compaction.
 
+use super::blobs;
+use super::corruption::Suspicion;
 use crate::store::Direction;
 use crate::store::directory::appended;
 use bytes::Bytes;
@@ -15,17 +17,19 @@ pub(super) type Range<'a> = (Bound<&'a [u8]>, Bound<&'a [u8]>);
 
 type Item = fjall::Result<(Bytes, Bytes)>;
 
-/// A function that extracts what a scan needs from each item.
-pub(super) type Read = fn(IterGuardImpl) -> Item;
+/// A function that extracts what a scan needs from each item, given the tree and the sequence number
+/// of the scan.
+pub(super) type Read = fn(&AnyTree, SeqNo, IterGuardImpl) -> Item;
 
 /// Reads the key and the value.
-pub(super) fn key_and_value(item: IterGuardImpl) -> Item {
+pub(super) fn key_and_value(tree: &AnyTree, seqno: SeqNo, item: IterGuardImpl) -> Item {
     let (key, value) = item.into_inner()?;
+    blobs::check_length(tree, seqno, &key, &value)?;
     Ok((key.into(), value.into()))
 }
 
 /// Reads only the key and returns an empty value, without accessing blob files.
-pub(super) fn key_only(item: IterGuardImpl) -> Item {
+pub(super) fn key_only(_: &AnyTree, _: SeqNo, item: IterGuardImpl) -> Item {
     Ok((item.key()?.into(), Bytes::new()))
 }
 
@@ -64,11 +68,12 @@ impl Side {
 
 /// The one or two trees of a store. Clones are cheap and share the same trees.
 #[derive(Clone)]
-pub(super) struct Trees {
+pub(in super::super) struct Trees {
     /// The main tree, which holds all keys that are not in `appended`.
     pub(super) rest: AnyTree,
     /// The tree of [`appended`] keys.
     pub(super) appended: Option<AnyTree>,
+    pub(in super::super) suspicion: Suspicion,
 }
 
 impl Trees {
@@ -91,7 +96,7 @@ impl Trees {
     }
 
     /// Iterates over the trees.
-    pub(super) fn each(&self) -> impl Iterator<Item = &AnyTree> {
+    pub(in super::super) fn each(&self) -> impl Iterator<Item = &AnyTree> {
         self.appended.iter().chain([&self.rest])
     }
 
@@ -108,7 +113,12 @@ impl Trees {
 
     /// Returns the value of a key.
     pub(super) fn get(&self, key: &[u8], seqno: SeqNo) -> fjall::Result<Option<Bytes>> {
-        Ok(self.of(key).get(key, seqno)?.map(Bytes::from))
+        let tree = self.of(key);
+        let Some(value) = tree.get(key, seqno)? else {
+            return Ok(None);
+        };
+        blobs::check_length(tree, seqno, key, &value)?;
+        Ok(Some(value.into()))
     }
 
     /// Returns one sorted iterator for each tree that overlaps the range.
@@ -121,6 +131,8 @@ impl Trees {
     ) -> Vec<Box<dyn Iterator<Item = Item>>> {
         let items = |tree: &AnyTree| {
             let items = tree.range::<&[u8], _>(range, seqno, None);
+            let tree = tree.clone();
+            let read = move |item| read(&tree, seqno, item);
             match direction {
                 Direction::Forward => Box::new(items.map(read)) as Box<dyn Iterator<Item = Item>>,
                 Direction::Backward => Box::new(items.rev().map(read)),

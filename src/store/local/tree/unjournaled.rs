@@ -15,6 +15,8 @@
 //! below that number. It keeps the memtables that existed when it was opened and reads them before
 //! the tables. A view opened after a flush sees everything in the flushed tables.
 
+use super::corruption::Suspicion;
+use super::layout::{APPENDED, WATERMARK, has_two_trees};
 use super::major_compaction::{
     MajorCompactionSchedule, major_compaction_bytes, reclaim, spare_bytes,
 };
@@ -82,10 +84,6 @@ const STALE_BLOB_DIVISOR: u64 = 8;
 /// of the garbage remains.
 const MAJOR_COMPACTIONS_MAX: usize = 8;
 
-/// The subdirectory for the tree of appended keys.
-const APPENDED: &str = "appended";
-/// The watermark file, which exists exactly if the tree of appended keys does.
-const WATERMARK: &str = "reach";
 /// A file that every tree's directory contains.
 const CURRENT: &str = "current";
 
@@ -282,7 +280,7 @@ impl Tree {
         let shutdown = ShutdownSignal::default();
         let (appended, watermark) = (data.join(APPENDED), data.join(WATERMARK));
         let is_new = is_empty(data)?;
-        let has_two = is_new || appended.try_exists()? || watermark.try_exists()?;
+        let has_two = is_new || has_two_trees(data)?;
         if !is_new {
             require(&data.join(CURRENT))?;
             if has_two {
@@ -300,7 +298,11 @@ impl Tree {
             .transpose()?;
         let watermark = has_two.then(|| Watermark::open(&watermark)).transpose()?;
         let rest = open(data, is_ordered, BLOB_THRESHOLD_BYTES)?;
-        let trees = Trees { rest, appended };
+        let trees = Trees {
+            rest,
+            appended,
+            suspicion: Suspicion::default(),
+        };
         let highest = trees.each().filter_map(AbstractTree::get_highest_seqno);
         let visible = highest.max().map_or(0, |highest| highest + 1);
         seqno.fetch_max(visible);
@@ -619,14 +621,15 @@ impl Shared {
                     }
                     let strategy = Arc::new(compaction_strategy(target_table_bytes(tree)));
                     let merged = tree.compact(strategy, self.views.oldest());
-                    if let Err(error) = &merged
-                        && corruption::mark_if_corrupt(tree, error)
-                    {
+                    if let Err(error) = merged {
+                        if !corruption::mark_if_corrupt(tree, &error) {
+                            return Err(error.into());
+                        }
+                        self.trees.suspicion.note(&error.into());
                         let path = tree.tree_config().path.display();
-                        tracing::error!(%error, %path, "data is corrupt; compaction is stopped until the next start");
+                        tracing::error!(%path, "data is corrupt; compaction is stopped until the next start");
                         return Ok(false);
                     }
-                    merged?;
                 }
                 self.release_old_versions();
                 Ok::<_, fjall::Error>(true)
@@ -669,7 +672,9 @@ impl Shared {
         self.notify();
         merged.map_err(|error| {
             corruption::mark_if_corrupt(tree, &error);
-            error.into()
+            let error = error.into();
+            self.trees.suspicion.note(&error);
+            error
         })
     }
 

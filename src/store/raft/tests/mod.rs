@@ -1,6 +1,8 @@
 //! Tests of in-process members with real logs and state machines.
 #![allow(clippy::unwrap_used)]
 
+mod corruption;
+mod integrity;
 mod membership;
 #[cfg(test)]
 mod node;

@@ -72,6 +72,10 @@ pub(super) fn recover(directory: &Path) -> Result<SyncedEnd, StoreError> {
     let acknowledged = Acknowledged::open(data_dir).map_err(failed)?;
     let appended = live_files(directory, LogQueue::Append)?;
     let rewritten = live_files(directory, LogQueue::Rewrite)?;
+    let (last_synced, _) = acknowledged.log_end();
+    if appended.is_empty() && last_synced > 0 && directory.is_dir() {
+        return Err(missing(directory, last_synced));
+    }
     // Nothing is cut until all files have been checked.
     let tails = [
         check(&rewritten, (0, 0))?,
@@ -89,6 +93,13 @@ pub(super) fn recover(directory: &Path) -> Result<SyncedEnd, StoreError> {
         acknowledged,
         written: Mutex::default(),
     })
+}
+
+/// Fails if the open log in `directory` is corrupt, and changes nothing.
+pub(super) fn verify(directory: &Path, synced: &SyncedEnd) -> Result<(), StoreError> {
+    check(&live_files(directory, LogQueue::Rewrite)?, (0, 0))?;
+    let appended = live_files(directory, LogQueue::Append)?;
+    check(&appended, synced.acknowledged.log_end()).map(drop)
 }
 
 /// Returns the files of a queue, oldest first. The directory does not have to exist.

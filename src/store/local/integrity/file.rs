@@ -1,0 +1,184 @@
+//! Verifies a table or a blob file against the checksum in its table list.
+//!
+//! The engine verifies each block and each blob when it reads them, but never a whole file. It
+//! would therefore use another file with the same name, and the few fields outside those checksums.
+//!
+//! ```text
+//! blob   "BLOB", checksum of key and value u128, sequence number u64, key length u16,
+//!        value length u32, stored length u32, key, value
+//! ```
+
+use super::archive::{self, checksum};
+use bytes::Buf;
+use lsm_tree::coding::Decode;
+use lsm_tree::file::{BLOBS_FOLDER, TABLES_FOLDER};
+use lsm_tree::table::block::Header;
+use std::fmt;
+use std::fs::File;
+use std::io::{self, BufReader, ErrorKind, Read, Seek, SeekFrom};
+use std::path::{Path, PathBuf};
+
+/// The size of one read.
+const CHUNK_BYTES: usize = 256 << 10;
+const BLOB_HEADER_BYTES: usize = 38;
+/// The sections of a table that do not consist of blocks.
+const PLAIN_SECTIONS: [&[u8]; 2] = [b"linked_blob_files", b"table_version"];
+
+/// A table or a blob file. Such a file never changes.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(in crate::store::local) struct DataFile {
+    pub(super) path: PathBuf,
+    pub(super) checksum: u128,
+    pub(super) is_table: bool,
+}
+
+/// A file that is corrupt.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(in crate::store::local) struct Fault {
+    pub(super) path: PathBuf,
+    problem: &'static str,
+    /// Whether every read of the corrupt part fails, so that the rest of the store can be used.
+    pub(super) is_contained: bool,
+}
+
+impl Fault {
+    /// Returns a fault that makes the whole store unusable.
+    pub(super) fn new(path: &Path, problem: &'static str) -> Self {
+        Self {
+            path: path.to_owned(),
+            problem,
+            is_contained: false,
+        }
+    }
+
+    pub(super) fn missing(path: &Path) -> Self {
+        Self::new(path, "is missing")
+    }
+}
+
+impl fmt::Display for Fault {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{} {}", self.path.display(), self.problem)
+    }
+}
+
+/// Reports the size of each read, and stops if the callback fails.
+struct Reported<'a>(&'a File, &'a mut dyn FnMut(u64) -> io::Result<()>);
+
+impl Read for Reported<'_> {
+    fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
+        let bytes = self.0.read(buffer)?;
+        self.1(bytes as u64).map(|()| bytes)
+    }
+}
+
+impl DataFile {
+    pub(super) fn table(tree: &Path, id: u64, checksum: u128) -> Self {
+        Self {
+            path: tree.join(TABLES_FOLDER).join(id.to_string()),
+            checksum,
+            is_table: true,
+        }
+    }
+
+    pub(super) fn blobs(tree: &Path, id: u64, checksum: u128) -> Self {
+        Self {
+            path: tree.join(BLOBS_FOLDER).join(id.to_string()),
+            checksum,
+            is_table: false,
+        }
+    }
+
+    /// Returns the length of the file, or a fault if the file is missing or its table of contents
+    /// is corrupt. The engine cannot open such a file.
+    pub(super) fn check_end(&self) -> io::Result<Result<u64, Fault>> {
+        let file = match File::open(&self.path) {
+            Err(error) if error.kind() == ErrorKind::NotFound => {
+                return Ok(Err(Fault::missing(&self.path)));
+            }
+            file => file?,
+        };
+        Ok(match archive::sections(&file)? {
+            Some(_) => Ok(file.metadata()?.len()),
+            None => Err(Fault::new(&self.path, "is truncated or corrupt at its end")),
+        })
+    }
+
+    /// Reads the whole file, and calls `report` with the size of each read. Fails if `report` does,
+    /// or for a reason that is not the file's fault.
+    pub(super) fn verify(
+        &self,
+        report: &mut dyn FnMut(u64) -> io::Result<()>,
+    ) -> io::Result<Option<Fault>> {
+        let fault = |problem, is_contained| Fault {
+            is_contained,
+            ..Fault::new(&self.path, problem)
+        };
+        let verified = File::open(&self.path).and_then(|file| {
+            let reader = BufReader::with_capacity(CHUNK_BYTES, Reported(&file, report));
+            if checksum(reader)? == self.checksum {
+                return Ok(None);
+            }
+            Ok(Some(match self.has_corrupt_block(&file)? {
+                true => fault("does not match its checksum", true),
+                false => fault("is not the file that the table list describes", false),
+            }))
+        });
+        match verified {
+            Err(error) if error.kind() == ErrorKind::NotFound => {
+                Ok(Some(fault("is missing", true)))
+            }
+            Err(error) if error.raw_os_error() == Some(libc::EIO) => {
+                Ok(Some(fault("cannot be read from the disk", true)))
+            }
+            verified => verified,
+        }
+    }
+
+    /// Returns whether the file is corrupt in a part that the engine verifies.
+    fn has_corrupt_block(&self, mut file: &File) -> io::Result<bool> {
+        let Some(sections) = archive::sections(file)? else {
+            return Ok(true);
+        };
+        for section in sections {
+            let has_blocks = match self.is_table {
+                true => !PLAIN_SECTIONS.contains(&section.name.as_slice()),
+                false => section.name == b"data",
+            };
+            file.seek(SeekFrom::Start(section.range.start))?;
+            let mut rest = BufReader::new(file).take(section.range.end - section.range.start);
+            while has_blocks && rest.limit() > 0 {
+                let header = match self.is_table {
+                    true => block_header(&mut rest),
+                    false => blob_header(&mut rest),
+                };
+                let Some((bytes, expected)) = header else {
+                    return Ok(true);
+                };
+                if checksum(rest.by_ref().take(bytes))? != expected {
+                    return Ok(true);
+                }
+            }
+        }
+        Ok(false)
+    }
+}
+
+/// Reads the header of a block, and returns the length and the checksum of what follows.
+fn block_header(reader: &mut impl Read) -> Option<(u64, u128)> {
+    let header = Header::decode_from(reader).ok()?;
+    Some((header.data_length.into(), header.checksum.into_u128()))
+}
+
+/// Like [`block_header`], for a blob.
+fn blob_header(reader: &mut impl Read) -> Option<(u64, u128)> {
+    let mut header = [0; BLOB_HEADER_BYTES];
+    reader.read_exact(&mut header).ok()?;
+    let mut rest = header.strip_prefix(b"BLOB")?;
+    let (expected, _seqno) = (rest.get_u128_le(), rest.get_u64_le());
+    let (key_bytes, _value_bytes) = (rest.get_u16_le(), rest.get_u32_le());
+    Some((
+        u64::from(key_bytes) + u64::from(rest.get_u32_le()),
+        expected,
+    ))
+}

@@ -1,0 +1,173 @@
+//! Verifies the table list of an LSM tree, which names its tables and blob files.
+//!
+//! Each flush and merge writes the next list, `vN`, and then replaces the file `current`. The engine
+//! ignores the checksum in `current`, and deletes every file that the list does not name.
+//!
+//! ```text
+//! current      N u64, checksum of vN u128, checksum type 0
+//! tables       level count u8, and per level: run count u8, and per run: table count u32, and per
+//!              table: ID u64, checksum type u8, checksum u128, sequence offset u64
+//! blob_files   count u32, and per file: ID u64, checksum type u8, checksum u128
+//! ```
+//!
+//! The last two are sections of `vN`. Integers are little-endian.
+
+use super::archive::{self, checksum};
+use super::file::{DataFile, Fault};
+use bytes::Buf;
+use lsm_tree::file::{CURRENT_VERSION_FILE, rewrite_atomic};
+use std::fs::{self, File};
+use std::io::{self, ErrorKind, Read};
+use std::path::{Path, PathBuf};
+
+const CURRENT_BYTES: usize = 25;
+/// The most that is read of a list, which is enough for a million files.
+const LIST_BYTES_MAX: u64 = 64 << 20;
+/// The smallest unit that a disk writes.
+const SECTOR_BYTES: usize = 512;
+
+/// A verified table list.
+pub(super) struct TableList {
+    tree: PathBuf,
+    number: u64,
+    checksum: u128,
+    /// Whether `current` still names the previous list.
+    is_ahead: bool,
+    pub(super) files: Vec<DataFile>,
+}
+
+impl TableList {
+    /// Reads the newest complete list of the tree in a directory.
+    pub(super) fn read(tree: &Path) -> io::Result<Result<Self, Fault>> {
+        let current = tree.join(CURRENT_VERSION_FILE);
+        let Some((_, record)) = read_file(&current)? else {
+            return Ok(Err(Fault::missing(&current)));
+        };
+        if record.len() != CURRENT_BYTES {
+            return Ok(Err(Fault::new(&current, "has the wrong length")));
+        }
+        let mut record = record.as_slice();
+        let (number, expected) = (record.get_u64_le(), record.get_u128_le());
+        let path = list_path(tree, number);
+        let Some((file, bytes)) = read_file(&path)? else {
+            let problem = "is missing, or the file `current` next to it is corrupt or outdated";
+            return Ok(Err(Fault::new(&path, problem)));
+        };
+        let list = Self::parse(tree, number, &file, &bytes)?;
+        let Some(list) = list.filter(|list| list.checksum == expected) else {
+            let problem = "does not match the checksum in the file `current` next to it";
+            return Ok(Err(Fault::new(&path, problem)));
+        };
+        Ok(match newest_number(tree)?.saturating_sub(number) {
+            0 => Ok(list),
+            1 => Ok(list.next()?.unwrap_or(list)),
+            _ => Err(Fault::new(&current, "names an outdated table list")),
+        })
+    }
+
+    /// Returns the next list, unless a crash has left it incomplete.
+    ///
+    /// Either a crash came before `current` was replaced, or `current` is outdated. The next list is
+    /// right in both cases, because its files were synced before it was written.
+    fn next(&self) -> io::Result<Option<Self>> {
+        let number = self.number + 1;
+        let Some((file, bytes)) = read_file(&list_path(&self.tree, number))? else {
+            return Ok(None);
+        };
+        // No checksum of this list is known. A sector that was not written reads as zeros.
+        let mut sectors = bytes.chunks_exact(SECTOR_BYTES);
+        if sectors.any(|sector| sector.iter().all(|byte| *byte == 0)) {
+            return Ok(None);
+        }
+        let list = Self::parse(&self.tree, number, &file, &bytes)?;
+        // A start of an earlier release may have begun to delete the list and its new files.
+        let list = list.filter(|list| list.files.iter().all(|file| file.path.exists()));
+        Ok(list.map(|list| Self {
+            is_ahead: true,
+            ..list
+        }))
+    }
+
+    fn parse(tree: &Path, number: u64, file: &File, bytes: &[u8]) -> io::Result<Option<Self>> {
+        let sections = archive::sections(file)?.unwrap_or_default();
+        let section = |name: &[u8]| {
+            let range = &sections.iter().find(|it| it.name == name)?.range;
+            bytes.get(range.start as usize..range.end as usize)
+        };
+        let files = || {
+            let mut files = Vec::new();
+            let mut rest = section(b"tables")?;
+            for _level in 0..rest.try_get_u8().ok()? {
+                for _run in 0..rest.try_get_u8().ok()? {
+                    for _ in 0..rest.try_get_u32_le().ok()? {
+                        let (id, checksum) = take_file(&mut rest)?;
+                        rest.try_get_u64_le().ok()?;
+                        files.push(DataFile::table(tree, id, checksum));
+                    }
+                }
+            }
+            let mut rest = section(b"blob_files")?;
+            for _ in 0..rest.try_get_u32_le().ok()? {
+                let (id, checksum) = take_file(&mut rest)?;
+                files.push(DataFile::blobs(tree, id, checksum));
+            }
+            Some(files)
+        };
+        let checksum = checksum(bytes)?;
+        Ok(files().map(|files| Self {
+            tree: tree.to_owned(),
+            number,
+            checksum,
+            is_ahead: false,
+            files,
+        }))
+    }
+
+    /// Makes the engine open this list.
+    pub(super) fn make_current(&self) -> io::Result<()> {
+        if !self.is_ahead {
+            return Ok(());
+        }
+        File::open(list_path(&self.tree, self.number))?.sync_all()?;
+        let (number, checksum) = (self.number.to_le_bytes(), self.checksum.to_le_bytes());
+        let record = [&number[..], &checksum, &[0]].concat();
+        rewrite_atomic(&self.tree.join(CURRENT_VERSION_FILE), &record)
+    }
+}
+
+fn list_path(tree: &Path, number: u64) -> PathBuf {
+    tree.join(format!("v{number}"))
+}
+
+/// Returns a file with its contents, or `None` if it does not exist.
+fn read_file(path: &Path) -> io::Result<Option<(File, Vec<u8>)>> {
+    let file = match File::open(path) {
+        Err(error) if error.kind() == ErrorKind::NotFound => return Ok(None),
+        file => file?,
+    };
+    let mut bytes = Vec::new();
+    (&file).take(LIST_BYTES_MAX).read_to_end(&mut bytes)?;
+    Ok(Some((file, bytes)))
+}
+
+/// Returns the highest number of a list in the directory.
+fn newest_number(tree: &Path) -> io::Result<u64> {
+    let mut newest = 0;
+    for entry in fs::read_dir(tree)? {
+        let entry = entry?;
+        let name = entry.file_name();
+        let number = name.to_str().and_then(|name| name.strip_prefix('v'));
+        if let Some(number) = number.and_then(|it| it.parse().ok())
+            && entry.file_type()?.is_file()
+        {
+            newest = newest.max(number);
+        }
+    }
+    Ok(newest)
+}
+
+/// Removes the first file from `rest`, and returns its ID and checksum.
+fn take_file(rest: &mut &[u8]) -> Option<(u64, u128)> {
+    let (id, _checksum_type) = (rest.try_get_u64_le().ok()?, rest.try_get_u8().ok()?);
+    Some((id, rest.try_get_u128_le().ok()?))
+}

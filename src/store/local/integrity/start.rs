@@ -1,0 +1,132 @@
+//! Verifies the engine's directory before the engine opens it. The engine deletes every file that
+//! its table lists do not name, so nothing may be opened until all lists are known to be right.
+
+use super::file::{DataFile, Fault};
+use super::list::TableList;
+use super::{ACCEPT, KNOWN, WAITED_BYTES_MAX};
+use crate::store::StoreError;
+use crate::store::local::errors;
+use crate::store::local::tree::Layout;
+use std::fs::{self, File};
+use std::io::{self, Read};
+use std::path::{Path, PathBuf};
+
+/// The most that is read of the file [`KNOWN`].
+const KNOWN_BYTES_MAX: u64 = 64 << 10;
+
+/// A directory that the engine may open.
+pub(in crate::store::local) struct Checked {
+    /// The data directory.
+    pub(super) directory: PathBuf,
+    /// The absolute path of the engine's directory.
+    pub(super) data: PathBuf,
+    /// The lists of all trees. The last one is that of the main tree.
+    lists: Vec<TableList>,
+    /// The files that are corrupt.
+    pub(super) faults: Vec<Fault>,
+    /// The files of which only the end was verified.
+    pub(super) unread: Vec<DataFile>,
+    /// Whether the operator has accepted files that may hold wrong data.
+    pub(super) accepts_all: bool,
+}
+
+impl Checked {
+    /// Verifies the engine's files in `data`, inside the data directory `directory`, and changes
+    /// nothing. Fails unless the engine would either return the right data or fail to read it.
+    pub(in crate::store::local) fn new(directory: &Path, data: &Path) -> Result<Self, StoreError> {
+        match Self::check(directory, data) {
+            Ok(checked) => checked.map_err(|fault| errors::corrupted(directory, fault)),
+            Err(error) => Err(errors::io(directory, "verifying its files", &error)),
+        }
+    }
+
+    fn check(directory: &Path, data: &Path) -> io::Result<Result<Self, Fault>> {
+        let data = std::path::absolute(data)?;
+        let layout = Layout::of(&data)?;
+        for (path, contents) in &layout.markers {
+            if !path.try_exists()? {
+                return Ok(Err(Fault::missing(path)));
+            }
+            if let Some(contents) = contents
+                && (path.metadata()?.len() != contents.len() as u64 || fs::read(path)? != *contents)
+            {
+                return Ok(Err(Fault::new(path, "has unknown contents")));
+            }
+        }
+        let (mut lists, mut files) = (Vec::new(), Vec::new());
+        for tree in layout.settings.iter().chain(&layout.trees) {
+            let list = match TableList::read(tree)? {
+                Ok(list) => list,
+                Err(fault) => return Ok(Err(fault)),
+            };
+            for file in &list.files {
+                match file.check_end()? {
+                    Ok(bytes) => files.push((file.clone(), bytes)),
+                    Err(fault) => return Ok(Err(fault)),
+                }
+            }
+            lists.push(list);
+        }
+        let mut checked = Self {
+            directory: directory.to_owned(),
+            accepts_all: data.join(ACCEPT).try_exists()?,
+            data,
+            lists,
+            faults: Vec::new(),
+            unread: Vec::new(),
+        };
+        let known = known_files(&checked.data);
+        // The engine panics if it cannot read its settings.
+        let is_setting = |path: &Path| layout.settings.iter().any(|it| path.starts_with(it));
+        // Tables come first, because they refer to the blob files.
+        files.sort_by_key(|(file, bytes)| (!file.is_table, *bytes));
+        let mut total = 0;
+        for (file, bytes) in files {
+            total += bytes;
+            if total > WAITED_BYTES_MAX && !is_setting(&file.path) && !known.contains(&file.path) {
+                checked.unread.push(file);
+            } else if let Some(fault) = file.verify(&mut |_| Ok(()))? {
+                if is_setting(&file.path) || !(fault.is_contained || checked.accepts_all) {
+                    return Ok(Err(fault));
+                }
+                checked.faults.push(fault);
+            }
+        }
+        Ok(Ok(checked))
+    }
+
+    /// Returns the paths of the main tree's tables.
+    pub(in crate::store::local) fn tables(&self) -> impl Iterator<Item = &Path> {
+        let files = self.lists.last().into_iter().flat_map(|list| &list.files);
+        files.filter(|it| it.is_table).map(|it| it.path.as_path())
+    }
+
+    /// Makes the engine open the lists that were verified.
+    pub(in crate::store::local) fn make_current(&self) -> Result<(), StoreError> {
+        let made = self.lists.iter().try_for_each(TableList::make_current);
+        made.map_err(|error| errors::io(&self.directory, "recovering its table list", &error))
+    }
+
+    /// Converts an error from opening the engine. If it shows corruption, the result names the file.
+    pub(in crate::store::local) fn explain(&self, doing: &str, error: &fjall::Error) -> StoreError {
+        let converted = errors::engine(&self.directory, doing, error);
+        if !matches!(converted, StoreError::Unreadable(_)) {
+            return converted;
+        }
+        let verify = |file: &DataFile| file.verify(&mut |_| Ok(())).ok().flatten();
+        let known = self.faults.first().cloned();
+        match known.or_else(|| self.unread.iter().find_map(verify)) {
+            Some(fault) => errors::corrupted(&self.directory, fault),
+            None => converted,
+        }
+    }
+}
+
+/// Returns the files that were corrupt during the last run. The list only sets the order of the
+/// checks, so it may be missing or corrupt itself.
+fn known_files(data: &Path) -> Vec<PathBuf> {
+    let mut text = String::new();
+    let file = File::open(data.join(KNOWN));
+    let _ = file.and_then(|file| file.take(KNOWN_BYTES_MAX).read_to_string(&mut text));
+    text.lines().map(|name| data.join(name)).collect()
+}
