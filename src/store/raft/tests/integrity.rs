@@ -138,10 +138,10 @@ async fn open_corrupt(
     path: &Path,
     name: &Path,
     expected: &Contents,
-    needed: &[PathBuf],
+    intact: &Path,
     case: &str,
 ) -> bool {
-    let (checked, before) = (check(path), files(path));
+    let checked = check(path);
     let read = match open(path) {
         Ok(store) => {
             let view = match &store {
@@ -160,13 +160,10 @@ async fn open_corrupt(
             read
         }
         Err(error) => {
-            let is_needed = |file: &&PathBuf| needed.iter().any(|name| **file == path.join(name));
-            let deleted = before
-                .iter()
-                .filter(is_needed)
-                .filter(|file| !file.exists());
-            let deleted = Vec::from_iter(deleted);
-            assert!(deleted.is_empty(), "{case}: {error}: {deleted:?}");
+            // Merges of an intact tree may have replaced files, so compare the data, not the names.
+            fs::copy(intact.join(name), path.join(name)).unwrap();
+            let is_kept = check(path).is_ok_and(|contents| contents == *expected);
+            assert!(is_kept, "{case}: the failed start has lost data: {error}");
             Err(error)
         }
     };
@@ -177,7 +174,7 @@ async fn open_corrupt(
         return false;
     };
     assert!(checked.is_err(), "{case}: the check missed: {error}");
-    // A list and `current` vouch for each other, so the error cannot tell which is corrupt.
+    // A list and `current` vouch for each other, so the error cannot say which is corrupt.
     let is_named = |message: &str| match name.file_name().unwrap().to_str().unwrap() {
         "FORMAT" => true,
         "current" => message.contains("current"),
@@ -188,14 +185,6 @@ async fn open_corrupt(
     true
 }
 
-/// Returns the names of all files except the leftovers that every start deletes.
-fn needed_files(intact: &Path) -> Vec<PathBuf> {
-    let copy = copy_of(intact);
-    drop(Local::open_for_replay(copy.path()).unwrap());
-    let name = |file: PathBuf| file.strip_prefix(&copy).unwrap().to_owned();
-    files(copy.path()).into_iter().map(name).collect()
-}
-
 async fn corrupt_each_file(open: Open, seed: u64) {
     let (expected, copies) = history(open, seed).await;
     // This directory has other files under the same names, as it would before a restore.
@@ -203,7 +192,6 @@ async fn corrupt_each_file(open: Open, seed: u64) {
     let foreign = foreign.pop().unwrap();
     let mut random = StdRng::seed_from_u64(seed);
     let intact = copies[copies.len() - 1 - (seed % 2) as usize].path();
-    let needed = needed_files(intact);
     let mut effects = 0;
     for file in files(intact) {
         let name = file.strip_prefix(intact).unwrap();
@@ -221,7 +209,7 @@ async fn corrupt_each_file(open: Open, seed: u64) {
             }
             let case = format!("seed {seed}, {} {how}", name.display());
             effects +=
-                usize::from(open_corrupt(open, copy.path(), name, &expected, &needed, &case).await);
+                usize::from(open_corrupt(open, copy.path(), name, &expected, intact, &case).await);
         }
     }
     assert!(effects > 20, "only {effects} corruptions had an effect");
