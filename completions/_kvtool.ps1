@@ -96,6 +96,7 @@ Register-ArgumentCompleter -Native -CommandName 'kvtool' -ScriptBlock {
             [CompletionResult]::new('--compact-hash-check-enabled', '--compact-hash-check-enabled', [CompletionResultType]::ParameterName, 'Check for corruption after compactions [default: false]')
             [CompletionResult]::new('--compact-hash-check-time', '--compact-hash-check-time', [CompletionResultType]::ParameterName, 'How often to look for a compaction to check [default: 1m]')
             [CompletionResult]::new('--initial-corrupt-check', '--initial-corrupt-check', [CompletionResultType]::ParameterName, 'Check for corruption before serving clients [default: false]')
+            [CompletionResult]::new('--auto-repair', '--auto-repair', [CompletionResultType]::ParameterName, 'Replace corrupt data with the leader''s [default: true]')
             [CompletionResult]::new('--peer-cert-file', '--peer-cert-file', [CompletionResultType]::ParameterName, 'Certificate for peer connections (PEM)')
             [CompletionResult]::new('--peer-key-file', '--peer-key-file', [CompletionResultType]::ParameterName, 'Private key for --peer-cert-file (PEM)')
             [CompletionResult]::new('--peer-client-cert-file', '--peer-client-cert-file', [CompletionResultType]::ParameterName, 'Certificate for outgoing peer connections (PEM)')

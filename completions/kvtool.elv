@@ -92,6 +92,7 @@ set edit:completion:arg-completer[kvtool] = {|@words|
             cand --compact-hash-check-enabled 'Check for corruption after compactions [default: false]'
             cand --compact-hash-check-time 'How often to look for a compaction to check [default: 1m]'
             cand --initial-corrupt-check 'Check for corruption before serving clients [default: false]'
+            cand --auto-repair 'Replace corrupt data with the leader''s [default: true]'
             cand --peer-cert-file 'Certificate for peer connections (PEM)'
             cand --peer-key-file 'Private key for --peer-cert-file (PEM)'
             cand --peer-client-cert-file 'Certificate for outgoing peer connections (PEM)'

@@ -106,6 +106,8 @@ false\t''"
 complete -c kvtool -n "__fish_kvtool_using_subcommand serve" -l compact-hash-check-time -d 'How often to look for a compaction to check [default: 1m]' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand serve" -l initial-corrupt-check -d 'Check for corruption before serving clients [default: false]' -r -f -a "true\t''
 false\t''"
+complete -c kvtool -n "__fish_kvtool_using_subcommand serve" -l auto-repair -d 'Replace corrupt data with the leader\'s [default: true]' -r -f -a "true\t''
+false\t''"
 complete -c kvtool -n "__fish_kvtool_using_subcommand serve" -l peer-cert-file -d 'Certificate for peer connections (PEM)' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand serve" -l peer-key-file -d 'Private key for --peer-cert-file (PEM)' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand serve" -l peer-client-cert-file -d 'Certificate for outgoing peer connections (PEM)' -r -F

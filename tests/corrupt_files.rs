@@ -284,7 +284,7 @@ async fn lease_of_a_corrupt_key_expires() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn corrupt_leader_transfers_leadership_and_the_cluster_keeps_writing() {
-    let mut cluster = RaftCluster::new(3, &[]);
+    let mut cluster = RaftCluster::new(3, &["--auto-repair=false"]);
     cluster.start_all();
     let mut client = cluster.client(0).await;
     put(&mut client, "key/large", noise(0, 5000), 0).await;

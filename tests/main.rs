@@ -41,6 +41,7 @@ mod quota;
 mod raft;
 mod raft_faults;
 mod released;
+mod repair;
 mod serve;
 mod shard;
 mod slow_link;

@@ -30,6 +30,11 @@ groups:
         expr: kvtool_data_corrupt == 1
         annotations:
           summary: "{{ $labels.instance }} has a corrupt file in its data directory."
+      - alert: KvtoolDataRepaired
+        # A repair at the start precedes the first scrape, so the counter may never be seen to rise.
+        expr: kvtool_repairs_total > 0 unless kvtool_repairs_total offset 1h == kvtool_repairs_total
+        annotations:
+          summary: "{{ $labels.instance }} has repaired corrupt data. Check its disk."
       - alert: KvtoolSlowCommits
         expr: histogram_quantile(0.99, rate(kvtool_commit_duration_seconds_bucket[5m])) > 0.5
         for: 10m

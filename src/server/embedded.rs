@@ -1,6 +1,6 @@
 //! A server inside another program, such as a test.
 
-use super::settings::disk_cache::disk_cache;
+use super::settings::extras::Extras;
 use super::settings::shard::NodeSettings;
 use super::settings::{Layers, RawSettings, Settings};
 use super::{Host, serve_until};
@@ -75,7 +75,7 @@ impl EmbeddedServer {
         let layers = layers(flags)?;
         let mut settings = Settings::validate(&layers)?;
         let node = NodeSettings::validate(&layers, &mut settings)?;
-        let cache = disk_cache(&layers)?;
+        let extras = Extras::validate(&layers)?;
         let (stop, stopped) = oneshot::channel();
         let (announce, announced) = mpsc::sync_channel(1);
         let serve = move || {
@@ -88,7 +88,7 @@ impl EmbeddedServer {
                 grace: GRACE,
             };
             let signal = stopped.map(drop).boxed();
-            Runtime::new()?.block_on(serve_until(&settings, None, node, cache, host, signal))
+            Runtime::new()?.block_on(serve_until(&settings, None, node, extras, host, signal))
         };
         let thread = thread::Builder::new().name("kvtool".into());
         let thread = thread.stack_size(STACK_BYTES).spawn(serve);

@@ -24,6 +24,7 @@ pub(super) async fn open(
     dialer: Dialer,
     listeners: Vec<Listener>,
     blocks: BlockCache,
+    may_repair: bool,
 ) -> Result<(Raft, PeerPort)> {
     if !Raft::is_member(&path) {
         config.check_listed(name).await?;
@@ -45,7 +46,10 @@ pub(super) async fn open(
         peer_view,
         initial_members,
     };
-    start(path, identity, config, dialer, listeners, blocks).await
+    start(
+        path, identity, config, dialer, listeners, blocks, may_repair,
+    )
+    .await
 }
 
 /// What a member with an empty data directory starts with.
@@ -70,6 +74,7 @@ pub(super) async fn start(
     dialer: Dialer,
     listeners: Vec<Listener>,
     blocks: BlockCache,
+    may_repair: bool,
 ) -> Result<(Raft, PeerPort)> {
     let options = Options {
         id: own,
@@ -85,7 +90,7 @@ pub(super) async fn start(
     let transport = network.clone();
     // Opening reads the disk and can be slow after a crash, so it runs on a blocking thread.
     let opened = tokio::task::spawn_blocking(move || {
-        let opened = Raft::open(&path, &options, transport).map_err(Error::from);
+        let opened = Raft::open_with(&path, &options, transport, may_repair).map_err(Error::from);
         opened.with_context(|| format!("cannot open the data directory {}", path.display()))
     });
     let raft = opened

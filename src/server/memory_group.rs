@@ -115,8 +115,16 @@ pub(super) async fn open(
         joins: true,
         ..config.clone()
     };
-    let (raft, port) =
-        member::start(path, identity, &config, dialer.clone(), listeners, blocks).await?;
+    let (raft, port) = member::start(
+        path,
+        identity,
+        &config,
+        dialer.clone(),
+        listeners,
+        blocks,
+        false,
+    )
+    .await?;
     let (member, traffic) = (raft.clone(), port.traffic());
     tokio::spawn(async move {
         tokio::select! {

@@ -51,13 +51,14 @@ use crate::mvcc::instance::corruption_check::CorruptionCheck;
 use crate::mvcc::{Advertised, Instance, Options};
 use crate::store::disk_cache::{self, DiskCache};
 use crate::store::fdb::Fdb;
-use crate::store::local::{BlockCache, Local, make_directory};
+use crate::store::local::{BlockCache, Local, is_corrupt_state, make_directory};
 use crate::store::memory::Memory;
 use crate::store::{Store, StoreError, fdb};
 use anyhow::{Context, Result, anyhow};
 use discovery::Registry;
 use futures_util::FutureExt;
 use futures_util::future::BoxFuture;
+use settings::extras::Extras;
 use settings::shard::NodeSettings;
 use settings::{Backend, HostUrl, Settings, Tenants};
 use std::pin::{Pin, pin};
@@ -70,12 +71,12 @@ const OPEN_PAUSE: Duration = Duration::from_millis(500);
 
 /// Serves until SIGTERM or SIGINT arrives or the store fails. With a `registry`, a new member first
 /// discovers the other initial members. With `node`, the server is also a node of the sharded
-/// service. With `cache`, it keeps values in a disk cache.
+/// service.
 pub(crate) async fn serve(
     settings: &Settings,
     registry: Option<&Registry>,
     node: Option<NodeSettings>,
-    cache: Option<disk_cache::Options>,
+    extras: Extras,
 ) -> Result<()> {
     abort_on_panic();
     let signals = Signals::listen()?;
@@ -87,7 +88,7 @@ pub(crate) async fn serve(
         settings,
         registry,
         node,
-        cache,
+        extras,
         host,
         signals.first().boxed(),
     )
@@ -109,7 +110,7 @@ async fn serve_until(
     settings: &Settings,
     registry: Option<&Registry>,
     node: Option<NodeSettings>,
-    cache: Option<disk_cache::Options>,
+    extras: Extras,
     host: Host<'_>,
     signal: BoxFuture<'_, ()>,
 ) -> Result<()> {
@@ -118,7 +119,7 @@ async fn serve_until(
     }
     // Bind first, so that configuration errors surface before the data is touched.
     let ports = bind(settings, node).await?;
-    let cache = match cache {
+    let cache = match extras.cache {
         Some(options) => Some(open_disk_cache(options).await?),
         None => None,
     };
@@ -149,6 +150,7 @@ async fn serve_until(
                     dialer.clone(),
                     ports.peers,
                     settings.blocks,
+                    extras.may_repair,
                 )
                 .await
             };
@@ -347,6 +349,13 @@ impl Serving<'_> {
                         tracing::warn!(%error, "waiting for a quorum of cluster members");
                     }
                     has_warned = true;
+                    tokio::time::sleep(OPEN_PAUSE).await;
+                }
+                // The failed read has started a repair.
+                Err(Error::Store(error))
+                    if is_corrupt_state(&error)
+                        && self.store.member().is_some_and(|it| it.can_repair()) =>
+                {
                     tokio::time::sleep(OPEN_PAUSE).await;
                 }
                 opened => return opened,

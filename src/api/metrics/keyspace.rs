@@ -5,6 +5,7 @@ use super::text::Page;
 use crate::mvcc::stats::Stats;
 use crate::mvcc::{Coverage, Instance, Observation, WatcherCounts};
 use crate::stats::Distribution;
+use crate::store::raft::Raft;
 
 /// Writes all metrics of an instance.
 pub async fn write(page: &mut Page, instance: &Instance) {
@@ -58,6 +59,11 @@ fn server(page: &mut Page, instance: &Instance, now: &Observation, stats: &Stats
         "kvtool_data_corrupt",
         "Whether this server has found a corrupt file in its data directory.",
         u8::from(instance.store().corruption().is_some()),
+    );
+    page.counter(
+        "kvtool_repairs_total",
+        "Number of times that this member has replaced its corrupt state with the leader's.",
+        instance.store().member().map_or(0, Raft::repairs),
     );
     page.counter(
         "etcd_server_leader_changes_seen_total",

@@ -1,7 +1,7 @@
 //! `kvtool serve`: runs a server.
 
 use crate::output::{Format, OutputArgs, table};
-use crate::server::settings::disk_cache::disk_cache;
+use crate::server::settings::extras::Extras;
 use crate::server::settings::shard::NodeSettings;
 use crate::server::settings::{Layers, Log, RawSettings, Settings};
 use crate::server::{logging, serve};
@@ -86,7 +86,7 @@ pub async fn run(mut args: ServeArgs) -> Result<()> {
             let _ = writeln!(io::stderr(), "kvtool: warning: {warning}");
         }
         NodeSettings::validate(&layers, &mut Settings::validate(&layers)?)?;
-        disk_cache(&layers)?;
+        Extras::validate(&layers)?;
         return print_config(&layers, args.output.unwrap_or(Format::Yaml));
     }
     logging::start(&log)?;
@@ -95,7 +95,7 @@ pub async fn run(mut args: ServeArgs) -> Result<()> {
     }
     let mut settings = Settings::validate(&layers)?;
     let node = NodeSettings::validate(&layers, &mut settings)?;
-    serve(&settings, None, node, disk_cache(&layers)?).await
+    serve(&settings, None, node, Extras::validate(&layers)?).await
 }
 
 fn print_config(layers: &Layers, format: Format) -> Result<()> {

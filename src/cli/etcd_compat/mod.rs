@@ -10,7 +10,7 @@ mod flags;
 
 use crate::error::{EXIT_FAILURE, EXIT_USAGE, Error};
 use crate::mvcc::auth::COSTS;
-use crate::server::settings::disk_cache::disk_cache;
+use crate::server::settings::extras::Extras;
 use crate::server::settings::layers::{from_environment, variable, variables};
 use crate::server::settings::{
     Backend, CLUSTER_FLAGS, Layers, Log, Settings, Source, WATCH_PROGRESS_INTERVAL_MIN, file,
@@ -512,7 +512,7 @@ impl EtcdConfig {
             tracing::warn!(problem = warning, "check the configuration");
         }
         let mut settings = Settings::validate(layers)?;
-        let cache = disk_cache(layers)?;
+        let extras = Extras::validate(layers)?;
         let registry = self
             .discovery
             .registry(&layers.get("initial-cluster").text)?;
@@ -550,7 +550,7 @@ impl EtcdConfig {
                  removed members"
             );
         }
-        runtime.block_on(server::serve(&settings, registry.as_ref(), None, cache))
+        runtime.block_on(server::serve(&settings, registry.as_ref(), None, extras))
     }
 }
 

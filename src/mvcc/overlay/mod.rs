@@ -332,11 +332,9 @@ impl Overlay {
             return Ok(known.clone());
         }
         let found = match self.base.current(key).await {
-            Err(error) if error.is_permanent() && !self.has_replicas => {
-                Box::pin(self.base.current_from_history(key))
-                    .await
-                    .ok_or(error)?
-            }
+            Err(error) if error.is_permanent() => Box::pin(self.base.current_from_history(key))
+                .await
+                .ok_or(error)?,
             found => found?,
         };
         self.learn(key.clone(), found.clone());

@@ -2,7 +2,8 @@
 
 mod backend;
 mod cluster;
-pub(crate) mod disk_cache;
+mod disk_cache;
+pub(crate) mod extras;
 mod fdb;
 pub(crate) mod file;
 pub(crate) mod layers;

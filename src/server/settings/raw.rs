@@ -310,6 +310,20 @@ pub struct RawSettings {
         help_heading = "Corruption checks"
     )]
     initial_corrupt_check: Option<String>,
+    /// Replace corrupt data with the leader's [default: true]
+    ///
+    /// A member whose data files are corrupt fetches a Raft snapshot and keeps its log. It gives up
+    /// after ten attempts.
+    #[arg(
+        long,
+        value_name = "BOOL",
+        num_args = 0..=1,
+        require_equals = true,
+        default_missing_value = "true",
+        value_parser = ["true", "false"],
+        help_heading = "Corruption checks"
+    )]
+    auto_repair: Option<String>,
     /// Certificate for peer connections (PEM)
     ///
     /// Used for both incoming and outgoing connections, unless --peer-client-cert-file is set.
@@ -576,6 +590,7 @@ pub(crate) const DEFAULTS: &[(&str, &str)] = &[
     ("compact-hash-check-enabled", "false"),
     ("compact-hash-check-time", "1m"),
     ("initial-corrupt-check", "false"),
+    ("auto-repair", "true"),
     ("peer-cert-file", ""),
     ("peer-key-file", ""),
     ("peer-client-cert-file", ""),

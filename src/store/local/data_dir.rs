@@ -11,6 +11,8 @@
 //! data.stage/   a Raft snapshot being received; discarded at startup
 //! data.whole/   a complete Raft snapshot; always replaces data/
 //! data.old/     the replaced state, awaiting removal
+//! data.corrupt/ a state that does not open, until a snapshot has replaced it
+//! data.empty/   the placeholder for that state; discarded at startup
 //! ```
 //!
 //! The engine cannot distinguish a journal torn by a crash from one truncated by a faulty disk: it
@@ -44,6 +46,8 @@ const DATA_NEW: &str = "data.new";
 const DATA_STAGE: &str = "data.stage";
 const DATA_SNAPSHOT: &str = "data.whole";
 const DATA_OLD: &str = "data.old";
+const DATA_CORRUPT: &str = "data.corrupt";
+const DATA_PLACEHOLDER: &str = "data.empty";
 
 /// Entries that a directory may contain and still count as empty: leftovers of an interrupted first
 /// start, self-signed certificates, and the file system's `lost+found`.
@@ -201,7 +205,10 @@ impl DataDir {
         if self.path.join(DATA_NEW).try_exists().map_err(&fatal)? {
             return Ok(false);
         }
-        let cause = "its data directory is missing";
+        let cause = match self.path.join(DATA_CORRUPT).exists() {
+            true => "its state is in data.corrupt, and the repair has not finished",
+            false => "its data directory is missing",
+        };
         Err(fatal(io::Error::new(ErrorKind::NotFound, cause)))
     }
 
@@ -332,8 +339,30 @@ impl DataDir {
 
     /// Removes the replaced state.
     pub(super) fn remove_replaced(&self) -> Result<(), StoreError> {
-        let removed = remove_tree(&self.path.join(DATA_OLD));
+        let mut replaced = [DATA_OLD, DATA_PLACEHOLDER].into_iter();
+        let removed = replaced.try_for_each(|name| remove_tree(&self.path.join(name)));
         removed.map_err(fatal(&self.path, "removing the previous state"))
+    }
+
+    /// Moves the state out of the way, unless an earlier start has done so. Returns the path for its
+    /// placeholder.
+    pub(super) fn move_corrupt(&self) -> Result<PathBuf, StoreError> {
+        let corrupt = self.path.join(DATA_CORRUPT);
+        let rename = || {
+            if self.data().try_exists()? {
+                remove_tree(&corrupt)?;
+                fs::rename(self.data(), &corrupt)?;
+            }
+            sync_directory(&self.path)
+        };
+        rename().map_err(fatal(&self.path, "moving the corrupt state"))?;
+        Ok(self.path.join(DATA_PLACEHOLDER))
+    }
+
+    /// Removes the state that [`move_corrupt`](Self::move_corrupt) has moved.
+    pub(super) fn remove_corrupt(&self) -> Result<(), StoreError> {
+        let removed = remove_tree(&self.path.join(DATA_CORRUPT));
+        removed.map_err(fatal(&self.path, "removing the corrupt state"))
     }
 
     /// Returns the disk space that the engine's files use.

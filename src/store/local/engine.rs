@@ -39,6 +39,8 @@ pub(in crate::store) struct Engine {
     /// The number of the last commit. It is locked during each commit, so that commits become
     /// durable in order.
     last_commit: Mutex<u64>,
+    /// Whether the engine only stands in for a corrupt state, and holds none of its data.
+    pub(in crate::store) is_placeholder: bool,
     /// Commit latencies, including fsync.
     pub(super) commit_times: Histogram,
     dir: DataDir,
@@ -114,6 +116,27 @@ impl Engine {
         Self::with_tree(tree, &checked, dir, blocks)
     }
 
+    /// Moves the corrupt state out of the way, and opens a temporary engine that holds only `records`.
+    pub(super) fn open_placeholder(
+        dir: DataDir,
+        blocks: BlockCache,
+        records: ChangeSet,
+    ) -> Result<Self, StoreError> {
+        let path = dir.move_corrupt()?;
+        let tree = Tree::open(&path, blocks).and_then(|tree| {
+            // Continue the commit count, as a Raft snapshot does.
+            let count = entry(COMMIT_KEY, dir.acknowledged_commit());
+            tree.write(records.into_iter().chain([count]).collect(), false)?;
+            Ok(tree)
+        });
+        let tree =
+            tree.map_err(|error| errors::engine(dir.path(), "replacing its state", &error))?;
+        let checked = Checked::new(dir.path(), &path)?;
+        let mut engine = Self::with_tree(Ok(tree), &checked, dir, blocks)?;
+        engine.is_placeholder = true;
+        Ok(engine)
+    }
+
     fn with_tree(
         tree: fjall::Result<Tree>,
         checked: &Checked,
@@ -127,6 +150,7 @@ impl Engine {
             tree,
             blocks,
             last_commit: Mutex::new(0),
+            is_placeholder: false,
             commit_times: Histogram::of_times(DISK_LATENCY_BUCKETS.0, DISK_LATENCY_BUCKETS.1),
             dir,
         };
@@ -237,6 +261,10 @@ impl Engine {
 
     /// Makes all visible changes durable.
     pub(in crate::store) fn sync(&self) -> fjall::Result<()> {
+        // The commits of a placeholder must not count as missing from the state that it stands for.
+        if self.is_placeholder {
+            return Ok(());
+        }
         let last_commit = self.last_commit.lock();
         self.tree.persist()?;
         Ok(self.dir.acknowledge(*last_commit)?)
@@ -397,7 +425,8 @@ impl Engine {
 
     /// Removes the state that this engine replaced.
     pub(super) fn remove_replaced(&self) -> Result<(), StoreError> {
-        self.dir.remove_replaced()
+        self.dir.remove_replaced()?;
+        self.dir.remove_corrupt()
     }
 
     /// Returns the directory's size plus unflushed data as allocated, and as live the tree without

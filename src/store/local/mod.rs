@@ -27,6 +27,7 @@ pub(super) mod tests;
 mod tree;
 mod writer;
 
+use super::apply::ChangeSet;
 use super::disk::Disk;
 use super::{
     ApplyError, Batch, ChangeNotifier, Direction, Leadership, Limits, Page, PageLimit, StoreError,
@@ -40,6 +41,7 @@ pub use data_dir::{
     remove_store,
 };
 pub(super) use engine::{Engine, POINT_KEY};
+pub(crate) use errors::is_corrupt_state;
 use futures_util::future::BoxFuture;
 
 pub(super) use data_dir::sync_directory;
@@ -117,7 +119,18 @@ impl Shared {
 
     /// Describes the corruption that the engine has found in its files, if any.
     pub(super) fn corruption(&self) -> Option<String> {
-        self.engine.read().as_ref().ok()?.corruption.summary()
+        match self.engine.read().as_ref().ok()? {
+            engine if engine.is_placeholder => Some(format!("the state {}", super::IS_CORRUPT)),
+            engine => engine.corruption.summary(),
+        }
+    }
+
+    /// Returns whether the engine only stands in for a corrupt state.
+    pub(super) fn has_placeholder(&self) -> bool {
+        self.engine
+            .read()
+            .as_ref()
+            .is_ok_and(|engine| engine.is_placeholder)
     }
 
     /// Fails if the store has stopped, or if one of its files may return wrong data.
@@ -269,6 +282,21 @@ impl Local {
         ))
     }
 
+    /// Opens a member whose state does not open, with a placeholder for that state. `load` is called
+    /// once the directory is locked, and returns the last index of the Raft log and the records of
+    /// the placeholder. If it fails, the state stays where it is.
+    pub(super) fn open_placeholder(
+        path: &Path,
+        blocks: BlockCache,
+        load: impl FnOnce() -> Result<(u64, ChangeSet), StoreError>,
+    ) -> Result<Self, StoreError> {
+        let dir = DataDir::claim(path)?;
+        let (last_index, records) = load()?;
+        dir.check_log(last_index)?;
+        let engine = Engine::open_placeholder(dir, blocks, records)?;
+        Ok(Self::without_writer(path, engine))
+    }
+
     fn without_writer(path: &Path, engine: Engine) -> Self {
         let (work, _) = mpsc::channel(1);
         let shared = Arc::new(Shared {
@@ -294,6 +322,10 @@ impl Local {
     ///
     /// Fails if the store is closed or has failed.
     pub fn view(&self) -> Result<LocalView, StoreError> {
+        if self.shared.has_placeholder() {
+            let reason = "this member is repairing its corrupt state";
+            return Err(StoreError::Unavailable(reason.into()));
+        }
         LocalView::of(&self.shared)
     }
 

@@ -5,8 +5,10 @@ use super::errors;
 use super::tree::unjournaled::{MEMTABLE_BYTES, Tree};
 use super::tree::{BlockCache, spare_bytes};
 use crate::store::StoreError;
+use crate::store::apply::{Base, ChangeSet};
 use bytes::Bytes;
 use std::fs;
+use std::ops::Bound;
 use std::path::{Path, PathBuf};
 
 /// A partially received state. If it is dropped, its files are removed later.
@@ -44,22 +46,27 @@ impl Staged {
             last_key = key;
         }
         let last_key = last_key.clone();
+        // These counters belong to the sender's directory.
+        let is_counter = |key: &[u8]| key == TERM_KEY || key == COMMIT_KEY;
+        let kept = items.into_iter().filter(|(key, _)| !is_counter(key));
+        self.write(kept.map(|(key, value)| (key, Some(value))).collect())?;
+        self.last_key = last_key;
+        Ok(true)
+    }
+
+    /// Writes changes to any keys.
+    pub(in crate::store) fn write(&mut self, changes: ChangeSet) -> Result<(), StoreError> {
         // Check first, because a full disk would stop the member.
         spare_bytes(&self.dir, self.tree.memtable_bytes()).map_err(|error| {
             let message = format!("not enough disk space for a Raft snapshot: {error}");
             StoreError::Unavailable(message.into())
         })?;
-        // These counters belong to the sender's directory.
-        let is_counter = |key: &[u8]| key == TERM_KEY || key == COMMIT_KEY;
-        let kept = items.into_iter().filter(|(key, _)| !is_counter(key));
         // Smaller memtables would create more tables, and each new table is compared with all
         // others.
         let room = self.tree.rotate_if_full(MEMTABLE_BYTES);
         room.map_err(|error| self.store_error(&error))?;
-        self.tree
-            .write(kept.map(|(key, value)| (key, Some(value))).collect());
-        self.last_key = last_key;
-        Ok(true)
+        self.tree.write(changes);
+        Ok(())
     }
 
     /// Makes everything added so far durable.
@@ -84,5 +91,21 @@ impl Staged {
 
     fn store_error(&self, error: &fjall::Error) -> StoreError {
         errors::engine(&self.dir, "staging a Raft snapshot", error)
+    }
+}
+
+/// Reads what has been written so far.
+impl Base for Staged {
+    type Error = StoreError;
+
+    fn get(&self, key: &Bytes) -> Result<Option<Bytes>, StoreError> {
+        let value = self.tree.newest().get(key);
+        value.map_err(|error| self.store_error(&error))
+    }
+
+    fn keys(&self, start: &Bytes, end: &Bytes) -> impl Iterator<Item = Result<Bytes, StoreError>> {
+        let range = (Bound::Included(&start[..]), Bound::Excluded(&end[..]));
+        let keys = self.tree.newest().keys(range);
+        keys.map(|key| key.map_err(|error| self.store_error(&error)))
     }
 }

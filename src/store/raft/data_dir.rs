@@ -3,11 +3,12 @@
 use super::log::{Fit, Log, Point};
 use super::members::{MEMBERS_KEY, Members};
 use super::wal::{self, GroupLog, Wal};
-use super::{FIRST, GROUP, Options};
+use super::{FIRST, GROUP, LOG, Options, marker, position};
 use crate::store::StoreError;
-use crate::store::local::{Engine, POINT_KEY};
+use crate::store::local::{BlockCache, Engine, Local, POINT_KEY};
 use prost::Message as _;
 use raft::eraftpb::HardState;
+use std::path::Path;
 
 /// The Raft state stored in a member's data directory.
 pub(super) struct DataDir {
@@ -112,6 +113,47 @@ impl DataDir {
             members,
         })
     }
+}
+
+/// Opens a member whose state has failed to open with `cause`, with a placeholder for that state.
+/// Fails with `cause`, and moves nothing, unless the member can expect a snapshot from another one.
+pub(super) fn open_placeholder(
+    path: &Path,
+    blocks: BlockCache,
+    cause: StoreError,
+) -> Result<(Local, DataDir), StoreError> {
+    let Some((point, members)) = position::load(path) else {
+        return Err(cause);
+    };
+    let mut loaded = None;
+    let local = Local::open_placeholder(path, blocks, || {
+        marker::check(path)?;
+        let (log, hard_state) = Wal::open(&path.join(LOG))?
+            .group(GROUP)?
+            .ok_or_else(log_lost)?;
+        let has_source = point.members.voters.iter().any(|id| *id != log.owner);
+        let fits = matches!(point.fit(&log), Ok(Fit::Whole)) && !log.is_forced_since(&point);
+        if !has_source || !fits {
+            return Err(cause.clone());
+        }
+        let records = [
+            (POINT_KEY.into(), Some(wal::encode_point(&point).into())),
+            (MEMBERS_KEY.into(), Some(members.encode())),
+        ];
+        let last_index = log.last_index();
+        loaded = Some(DataDir {
+            log,
+            hard_state,
+            point,
+            members,
+        });
+        Ok((last_index, records.into()))
+    })?;
+    tracing::error!("{cause}");
+    tracing::warn!(
+        "starting without the corrupt state, which stays in data.corrupt until it is repaired"
+    );
+    Ok((local, loaded.ok_or(cause)?))
 }
 
 /// Returns the highest index that any part of the state may have applied. The whole store must

@@ -8,11 +8,16 @@
 //! queued and the thread keeps running. If it blocked, followers would miss heartbeats and start an
 //! election.
 
+mod repair;
+
+pub(super) use repair::RepairStatus;
+
 use super::apply::{ApplyFailure, evaluate};
 use super::conf_change::{Change, HEALTH_INTERVAL, NotChanged, Policy, Refused};
 use super::members::{MEMBERS_KEY, Members};
 use super::node::{Node, Role};
 use super::ready::{Committed, Payload};
+use super::repair::{Attempts, skip_batches};
 use super::snapshot::{Arrived, Report};
 use super::transfer::Transfers;
 use super::validate::Refusal;
@@ -141,6 +146,9 @@ pub(super) struct Driver {
     pub(super) yielded_at: Option<Instant>,
     /// The attempts to transfer leadership because of corrupt data.
     pub(super) transfers: Transfers,
+    /// The attempts to repair the state, or `None` if repairs are turned off.
+    pub(super) attempts: Option<Attempts>,
+    pub(super) repairs: Arc<RepairStatus>,
     /// The caller waiting for the store to close. This must be the last field, so that all others
     /// are dropped before the caller is notified.
     pub(super) closing: Option<oneshot::Sender<()>>,
@@ -247,6 +255,7 @@ impl Driver {
                 _ = ticks.tick() => {
                     self.node.tick();
                     self.shared.check_usable()?;
+                    self.watch_corruption()?;
                     self.transfer_if_corrupt();
                     self.transfer_if_stalled();
                     self.watch_disks();
@@ -285,6 +294,7 @@ impl Driver {
             }
             while self.process_ready()? {}
             if let Some(taken) = taken_state {
+                self.repair()?;
                 // The snapshot is still here if the node ignored it as stale.
                 let _ = taken.send(self.arrived.take());
             }
@@ -492,7 +502,11 @@ impl Driver {
             self.install(&Point::of(snapshot))?;
         }
         self.node.log_mut().write(&ready.write)?;
+        let has_installed = ready.write.install.is_some();
         let effects = self.node.end(ready);
+        if has_installed {
+            self.save_position();
+        }
         self.node.log().check_reads()?;
         unreached.extend(self.send(effects.send)?);
         if !effects.committed.is_empty() {
@@ -535,9 +549,7 @@ impl Driver {
             let message = "cannot install a snapshot that was not received";
             return Err(StoreError::Fatal(message.into()));
         };
-        self.shared.replace(state.into_staged())?;
-        self.remote_changes.notify();
-        self.sealed.clear();
+        self.replace_state(state.into_staged())?;
         self.durable = [point.index].into();
         // The snapshot includes these entries, but not their individual results.
         self.unapplied_bytes = 0;
@@ -657,7 +669,12 @@ impl Driver {
         Ok(())
     }
 
-    fn apply(&mut self, engine: &Engine, committed: Vec<Committed>) -> Result<(), StoreError> {
+    fn apply(&mut self, engine: &Engine, mut committed: Vec<Committed>) -> Result<(), StoreError> {
+        if engine.is_placeholder {
+            for token in skip_batches(&mut committed) {
+                self.respond(token, Err(ApplyError::Unknown));
+            }
+        }
         let fault = |error| engine.store_error("applying", &error);
         let sealed = engine.rotate_if_full().map_err(fault)?;
         let applied = self.node.point().index;
@@ -678,6 +695,7 @@ impl Driver {
         let key = Bytes::from_static(POINT_KEY);
         outcome.changes.insert(key, Some(record));
         engine.acknowledge(outcome.point.index).map_err(fault)?;
+        let has_new_members = members.is_some();
         // Callers may continue as soon as every new view includes the changes.
         let notify = || {
             self.node.applied(outcome.point);
@@ -692,6 +710,9 @@ impl Driver {
             }
         };
         engine.apply(outcome.changes, notify).map_err(fault)?;
+        if has_new_members {
+            self.save_position();
+        }
         if has_batches {
             self.shared.notify();
         }
@@ -722,7 +743,11 @@ impl Driver {
             self.sealed.pop_front();
             self.durable.push_back(index);
         }
-        let spare = self.node.spare_index();
+        // A repair applies this member's log to a snapshot whose position is not known yet.
+        let spare = match self.node.wants_state() {
+            true => 0,
+            false => self.node.spare_index(),
+        };
         let mut cut = None;
         while let Some(&index) = self.durable.front() {
             let kept = match index > spare {
@@ -737,10 +762,11 @@ impl Driver {
             }
             cut = self.durable.pop_front();
         }
-        match cut {
-            Some(index) => self.node.log_mut().compact_to(index),
-            None => Ok(()),
-        }
+        let Some(index) = cut else {
+            return Ok(());
+        };
+        self.save_position();
+        self.node.log_mut().compact_to(index)
     }
 
     fn respond_to_lost(&mut self) {
@@ -768,7 +794,8 @@ impl Driver {
     /// when a new leader has the missing entries, so the rest of the snapshot is never sent.
     fn discard_stale_snapshot(&self) {
         let applied = self.node.point();
-        if let Ok(mut slot) = self.staged.clone().try_lock_owned()
+        if !self.node.wants_state()
+            && let Ok(mut slot) = self.staged.clone().try_lock_owned()
             && let Some(state) = slot.take_if(|state| !state.is_newer_than(applied))
         {
             let state = Some(state);

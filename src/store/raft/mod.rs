@@ -13,6 +13,7 @@
 //! - `members`: the membership record.
 //! - `apply`: applies committed entries to the state machine.
 //! - `transfer`: chooses the successor of a leader whose data is corrupt.
+//! - `repair`: the rules for replacing a corrupt state with the leader's.
 //! - `queue`: bounded message queues.
 //! - `sim`: a deterministic, single-threaded cluster simulator.
 //!
@@ -21,6 +22,7 @@
 //! - `wal`, `entry_cache`: the log on disk, and its tail in memory.
 //! - `data_dir`: initializes and loads a member's data directory.
 //! - `marker`: the files that keep a forked or rolled-back member from starting.
+//! - `position`: the file from which a member starts if its state does not open.
 //! - `bootstrap`: starts a cluster from existing data.
 //! - `force_new_cluster`: recovers a single-member cluster after quorum loss.
 //! - `offline`: reads the directory of a stopped server without modifying it.
@@ -44,10 +46,12 @@ mod marker;
 mod members;
 mod node;
 pub(crate) mod offline;
+mod position;
 mod proposals;
 mod queue;
 mod read_index;
 mod ready;
+mod repair;
 #[cfg(test)]
 mod sim;
 mod snapshot;
@@ -72,7 +76,7 @@ pub use ready::{Committed, Effects, Payload, ReadyBatch, Write};
 pub use snapshot::{Incoming, Outgoing};
 pub use validate::Refusal;
 
-use super::local::{BlockCache, Local, LocalView, POINT_KEY, sync_directory};
+use super::local::{BlockCache, Local, LocalView, POINT_KEY, is_corrupt_state, sync_directory};
 use super::{
     ApplyError, Batch, ChangeNotifier, Consistency, Leadership, Limits, Progress, StoreError,
     Usage, closed,
@@ -81,9 +85,10 @@ use crate::stats::{Distribution, Histogram};
 use ::raft::eraftpb::Message;
 use arc_swap::ArcSwap;
 use data_dir::DataDir;
-use driver::{Driver, DriverRequest, Inbox};
+use driver::{Driver, DriverRequest, Inbox, RepairStatus};
 use futures_util::future::BoxFuture;
 use marker::ALREADY_STARTED;
+use repair::Attempts;
 use snapshot::Arrived;
 use std::collections::{HashMap, HashSet, VecDeque};
 use std::fs::{self, File};
@@ -210,6 +215,7 @@ pub struct Raft {
     write_times: Arc<Histogram>,
     /// Whether too few voters have free disk space to form a quorum.
     is_full: Arc<AtomicBool>,
+    repairs: Arc<RepairStatus>,
 }
 
 /// Exclusive access to an incoming snapshot. When this is dropped, the received data is kept so
@@ -253,6 +259,28 @@ impl Raft {
         options: &Options,
         transport: Arc<dyn RaftTransport>,
     ) -> Result<Self, StoreError> {
+        Self::open_with(path, options, transport, false)
+    }
+
+    /// Like [`open`](Self::open). With `may_repair`, the member replaces a corrupt state with the
+    /// leader's, whether it finds the corruption now or later.
+    pub(crate) fn open_with(
+        path: &Path,
+        options: &Options,
+        transport: Arc<dyn RaftTransport>,
+        may_repair: bool,
+    ) -> Result<Self, StoreError> {
+        let start = |opened| Self::start(path, options, transport.clone(), may_repair, opened);
+        match Self::load(path, options).and_then(start) {
+            Err(error) if may_repair && is_corrupt_state(&error) => {
+                start(data_dir::open_placeholder(path, options.blocks, error)?)
+            }
+            started => started,
+        }
+    }
+
+    /// Opens the state and the log, and initializes them if they are new.
+    fn load(path: &Path, options: &Options) -> Result<(Local, DataDir), StoreError> {
         let mut wal = None;
         let local = Local::open_replica_after(path, options.blocks, || {
             marker::check(path)?;
@@ -261,8 +289,7 @@ impl Raft {
             }
             Ok(())
         })?;
-        let shared = local.shared().clone();
-        let engine = shared.engine().map_err(StoreError::Fatal)?;
+        let engine = local.shared().engine().map_err(StoreError::Fatal)?;
         let fault = |error| engine.store_error("reading the applied index", &error);
         let beginning = path.join(BEGINNING);
         let failed = |error: io::Error| {
@@ -287,7 +314,18 @@ impl Raft {
             let done = fs::remove_file(&beginning).and_then(|()| sync_directory(path));
             done.map_err(failed)?;
         }
-        drop(engine);
+        Ok((local, data_dir))
+    }
+
+    /// Applies the committed entries and starts the driver thread.
+    fn start(
+        path: &Path,
+        options: &Options,
+        transport: Arc<dyn RaftTransport>,
+        may_repair: bool,
+        (local, data_dir): (Local, DataDir),
+    ) -> Result<Self, StoreError> {
+        let shared = local.shared().clone();
         let DataDir {
             log,
             hard_state,
@@ -337,6 +375,7 @@ impl Raft {
         let remote_changes = Arc::new(ChangeNotifier::new());
         let election = options.election_heartbeats as u32;
         let is_full = Arc::<AtomicBool>::default();
+        let repairs = Arc::<RepairStatus>::default();
         let mut driver = Driver {
             id,
             node,
@@ -366,6 +405,8 @@ impl Raft {
             is_full: is_full.clone(),
             yielded_at: None,
             transfers: Transfers::default(),
+            attempts: may_repair.then(Attempts::default),
+            repairs: repairs.clone(),
             closing: None,
         };
         let inbox = Inbox {
@@ -377,6 +418,8 @@ impl Raft {
         // Catch up before exposing the membership, or a state in which some parts are ahead of
         // others.
         driver.catch_up(committed)?;
+        driver.save_position();
+        driver.watch_corruption()?;
         driver.leave_if_removed();
         driver::start(driver, inbox)?;
         Ok(Self {
@@ -395,6 +438,7 @@ impl Raft {
             remote_changes,
             write_times,
             is_full,
+            repairs,
         })
     }
 
@@ -430,9 +474,11 @@ impl Raft {
         self.messages.send(message);
     }
 
-    /// Returns whether this member has already applied everything in the message's snapshot.
+    /// Returns whether this member has already applied everything in the message's snapshot, and
+    /// does not need the snapshot for a repair.
     pub fn has_state(&self, message: &Message) -> bool {
-        Point::of(message.get_snapshot()).index <= self.progress().applied
+        let is_repairing = self.can_repair() && self.corruption().is_some();
+        !is_repairing && Point::of(message.get_snapshot()).index <= self.progress().applied
     }
 
     /// Starts or resumes receiving the message's snapshot. Returns `None` if another snapshot is
@@ -503,6 +549,16 @@ impl Raft {
     /// Describes the corruption that this member has found in its state, if any.
     pub(super) fn corruption(&self) -> Option<String> {
         self.local.shared().corruption()
+    }
+
+    /// Returns whether this member replaces its state if that is corrupt.
+    pub(crate) fn can_repair(&self) -> bool {
+        self.repairs.is_possible.load(Ordering::Relaxed)
+    }
+
+    /// Returns how often this member has replaced a corrupt state since it started.
+    pub(crate) fn repairs(&self) -> u64 {
+        self.repairs.completed.load(Ordering::Relaxed)
     }
 
     /// Returns a point-in-time view of the state with the given consistency.

@@ -111,6 +111,10 @@ pub struct Node<L: Log> {
     heard: HashMap<u64, u64>,
     /// See [`keeps_log`](Self::keeps_log).
     restoring: HashSet<u64>,
+    /// See [`want_state`](Self::want_state).
+    wants_state: bool,
+    /// The term in which each peer that is being repaired was sent its snapshot.
+    repairing: HashMap<u64, u64>,
     random: SmallRng,
     election_ticks: usize,
     /// The randomized election timeout, in ticks.
@@ -166,6 +170,8 @@ impl<L: Log> Node<L> {
             ticks: 0,
             heard: HashMap::new(),
             restoring: HashSet::new(),
+            wants_state: false,
+            repairing: HashMap::new(),
             reads: Reads::new(settings.id, settings.opening),
             detector: Detector::default(),
             fork: None,
@@ -264,10 +270,47 @@ impl<L: Log> Node<L> {
             }
             self.fit_window(message.from, message.index);
         }
+        if message.get_msg_type() == MessageType::MsgHeartbeatResponse
+            && message.request_snapshot != 0
+            && (own.is_leader && message.term == own.term)
+        {
+            self.send_for_repair(message.from);
+        }
         // raft-rs rejects responses from removed members, which is expected.
         let _ = self.raw.step(message);
         self.override_timeout();
         Ok(())
+    }
+
+    /// Sets whether this member asks the leader for a snapshot, to repair its state. It still stores
+    /// entries and votes.
+    pub(super) fn want_state(&mut self, wants_state: bool) {
+        self.wants_state = wants_state;
+    }
+
+    pub(super) fn wants_state(&self) -> bool {
+        self.wants_state
+    }
+
+    /// Sends a snapshot to a peer that has asked for one, unless one is on its way. raft-rs does not
+    /// learn of it, and so keeps sending entries.
+    fn send_for_repair(&mut self, to: u64) {
+        let raft = &self.raw.raft;
+        let progress = raft.prs().get(to);
+        if progress.is_none_or(|progress| progress.state == ProgressState::Snapshot)
+            || self.repairing.insert(to, raft.term) == Some(raft.term)
+        {
+            return;
+        }
+        let mut message = Message {
+            from: raft.id,
+            to,
+            term: raft.term,
+            ..Message::default()
+        };
+        message.set_msg_type(MessageType::MsgSnapshot);
+        message.set_snapshot(self.point().snapshot());
+        self.outbox.push(message);
     }
 
     /// Rejects a leader's message that contradicts this member's history.
@@ -583,6 +626,7 @@ impl<L: Log> Node<L> {
         if term != self.raw.raft.term {
             return;
         }
+        self.repairing.remove(&id);
         let status = match has_arrived {
             true => SnapshotStatus::Finish,
             false => SnapshotStatus::Failure,
@@ -653,6 +697,11 @@ impl<L: Log> Node<L> {
         self.is_commit_unwritten |= light.commit_index().is_some();
         send.append(&mut light.take_messages());
         self.detector.describe(&self.raw.raft.raft_log, &mut send);
+        for message in &mut send {
+            if message.get_msg_type() == MessageType::MsgHeartbeatResponse {
+                message.request_snapshot = self.wants_state.into();
+            }
+        }
         entries.append(&mut light.take_committed_entries());
         if let Some(snapshot) = write.install {
             self.applied(Point::of(&snapshot));

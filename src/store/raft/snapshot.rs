@@ -153,6 +153,11 @@ impl Incoming {
         self.staged.sync()
     }
 
+    /// Returns the position of the snapshot, and its data.
+    pub(super) fn parts(&mut self) -> (&Point, &mut Staged) {
+        (&self.point, &mut self.staged)
+    }
+
     pub(super) fn into_staged(self) -> Staged {
         self.staged
     }

@@ -220,6 +220,11 @@ impl GroupLog {
         point.index < self.forced
     }
 
+    /// Returns whether force-new-cluster may have changed the membership at or after `point`.
+    pub(super) fn is_forced_since(&self, point: &Point) -> bool {
+        point.index <= self.forced
+    }
+
     /// Estimates the last index of each log file up to the applied `index`, assuming that all files
     /// hold the same number of entries.
     pub(super) fn file_ends(&self, index: u64) -> impl Iterator<Item = u64> {

@@ -12,7 +12,7 @@ use std::sync::Arc;
 type Item = fjall::Result<(Bytes, Option<Bytes>)>;
 
 /// The contents of a tree at one sequence number.
-pub(super) struct Contents {
+pub(in super::super) struct Contents {
     /// The memtables, newest first. Their data may also be in tables.
     pub(super) memtables: Vec<Arc<Memtable>>,
     pub(super) trees: Trees,
@@ -22,7 +22,7 @@ pub(super) struct Contents {
 
 impl Contents {
     /// Returns the value of a key.
-    pub(super) fn get(&self, key: &[u8]) -> fjall::Result<Option<Bytes>> {
+    pub(in super::super) fn get(&self, key: &[u8]) -> fjall::Result<Option<Bytes>> {
         let written = |memtable: &Arc<Memtable>| memtable.get(key, self.seqno);
         match self.memtables.iter().find_map(written) {
             Some(value) => Ok(value),
@@ -41,7 +41,7 @@ impl Contents {
 
     /// Returns the keys in a range, in order. Blobs are not read, so that keys with corrupt values
     /// can be deleted.
-    pub(super) fn keys(
+    pub(in super::super) fn keys(
         &self,
         range: Range<'_>,
     ) -> impl Iterator<Item = fjall::Result<Bytes>> + use<> {

@@ -366,7 +366,7 @@ impl Tree {
     }
 
     /// Returns the latest contents. Only the writer may use this.
-    pub(super) fn newest(&self) -> Contents {
+    pub(in super::super) fn newest(&self) -> Contents {
         Contents {
             memtables: self.shared.views.memtables(),
             trees: self.shared.trees.clone(),

@@ -122,6 +122,11 @@ impl Checker {
         &self.history[(index - FIRST) as usize]
     }
 
+    /// Returns the state that every member must have at `index`.
+    pub fn map_at(&self, index: u64) -> Map {
+        self.at(index).map.clone()
+    }
+
     /// Returns the latest configuration.
     pub fn members(&self) -> &ConfState {
         &self.at(self.last()).members

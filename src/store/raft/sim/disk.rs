@@ -18,6 +18,16 @@ const RECENT_ENTRIES: u64 = 4;
 /// A state machine. The map is persistent, so keeping many versions is cheap.
 pub type Map = OrdMap<Bytes, Bytes>;
 
+/// Writes changes to a state.
+pub fn change(map: &mut Map, changes: ChangeSet) {
+    for (key, value) in changes {
+        match value {
+            Some(value) => map.insert(key, value),
+            None => map.remove(&key),
+        };
+    }
+}
+
 impl Base for Map {
     type Error = Infallible;
 
@@ -205,12 +215,7 @@ impl Disk {
 
     pub fn apply(&mut self, point: Point, changes: ChangeSet) {
         let mut map = self.state().1.clone();
-        for (key, value) in changes {
-            match value {
-                Some(value) => map.insert(key, value),
-                None => map.remove(&key),
-            };
-        }
+        change(&mut map, changes);
         self.states.push((point, map));
     }
 

@@ -2,13 +2,14 @@
 //! two effects.
 
 use super::checker::Checker;
-use super::disk::{Disk, Map, Shared};
+use super::disk::{Disk, Map, Shared, change};
 use super::random::Random;
 use crate::store::apply::ApplyResult;
 use crate::store::raft::apply::evaluate;
 use crate::store::raft::members::{MEMBERS_KEY, Members};
 use crate::store::raft::node::{Node, Settings};
 use crate::store::raft::ready::{Committed, Effects, Payload, ReadyBatch};
+use crate::store::raft::repair::{replay, skip_batches};
 use crate::store::raft::{Log, NodeStatus, NotProposed, Point, Refused, Token, encode};
 use crate::store::{ApplyError, Batch};
 use bytes::Bytes;
@@ -50,6 +51,8 @@ pub enum Output {
     Response(Token, ApplyResult),
     /// The response to a read: the position of the state that serves it.
     State(Token, Point),
+    /// The member has repaired its state and kept its log.
+    Repaired,
 }
 
 /// A deliberate bug, used to verify that the checker detects it.
@@ -88,6 +91,8 @@ pub struct Member {
     pub process: Option<Process>,
     /// The number of times the member has started.
     pub starts: u64,
+    /// Whether the state is a placeholder for a corrupt one.
+    pub is_corrupt: bool,
 }
 
 /// The volatile state that a crash loses.
@@ -113,6 +118,7 @@ impl Member {
             sabotage,
             process: None,
             starts: 0,
+            is_corrupt: false,
         }
     }
 
@@ -139,6 +145,14 @@ impl Member {
     pub fn crash(&mut self, random: &mut Random) {
         self.process = None;
         self.disk.crash(random);
+    }
+
+    /// Replaces the state with a placeholder.
+    pub fn corrupt(&mut self) {
+        let (point, map) = self.disk.state().clone();
+        let members = map.into_iter().filter(|(key, _)| key == MEMBERS_KEY);
+        self.disk.install(point, members.collect());
+        self.is_corrupt = true;
     }
 
     pub fn is_up(&self) -> bool {
@@ -203,10 +217,12 @@ impl Scene<'_> {
             while let Some(input) = self.process(id).inbox.pop_front() {
                 self.handle_input(id, input);
             }
+            let is_corrupt = self.member(id).is_corrupt;
+            self.process(id).core.want_state(is_corrupt);
             let turn = self.process(id).core.begin();
             self.check_leader(id);
             let Some(turn) = turn else {
-                self.process(id).staged.clear();
+                self.repair(id);
                 self.respond_to_lost(id);
                 self.respond_to_reads(id);
                 return Ok(());
@@ -214,6 +230,32 @@ impl Scene<'_> {
             self.begin(id, turn)?;
         }
         Ok(())
+    }
+
+    /// Drops the snapshots that the node did not need, after using one for a repair if necessary.
+    fn repair(&mut self, id: u64) {
+        let member = self.members.get_mut(&id).expect("a member of the scene");
+        let process = member.process.as_mut().expect("it is up");
+        for (from, mut map) in std::mem::take(&mut process.staged) {
+            let (point, own) = member.disk.state().clone();
+            let write = |map: &mut Map, changes| {
+                change(map, changes);
+                Ok(())
+            };
+            if !member.is_corrupt
+                || replay(&mut map, &from, point.index, &member.disk.log, write).is_err()
+            {
+                continue;
+            }
+            change(
+                &mut map,
+                [(MEMBERS_KEY.into(), own.get(MEMBERS_KEY).cloned())].into(),
+            );
+            self.checker.state(id, &point, &map);
+            member.disk.install(point, map);
+            member.is_corrupt = false;
+            self.out.push(Output::Repaired);
+        }
     }
 
     fn check_leader(&mut self, id: u64) {
@@ -230,7 +272,12 @@ impl Scene<'_> {
         let process = member.process.as_mut().expect("it is up");
         let core = &mut process.core;
         let (token, proposed) = match input {
-            Input::Tick => return core.tick(),
+            Input::Tick => {
+                if let Some(transferee) = core.transferee(|_| member.is_corrupt) {
+                    core.transfer(transferee);
+                }
+                return core.tick();
+            }
             Input::SnapshotSent {
                 to,
                 term,
@@ -275,6 +322,14 @@ impl Scene<'_> {
     fn send(&mut self, id: u64, messages: Vec<Message>) {
         for mut message in messages {
             let is_snapshot = message.get_msg_type() == MessageType::MsgSnapshot;
+            if is_snapshot && self.member(id).is_corrupt {
+                self.member(id).take(Input::SnapshotSent {
+                    to: message.to,
+                    term: message.term,
+                    has_arrived: false,
+                });
+                continue;
+            }
             let state = is_snapshot.then(|| self.member(id).disk.state().clone());
             if let Some((point, _)) = &state {
                 message.set_snapshot(point.snapshot());
@@ -294,6 +349,7 @@ impl Scene<'_> {
             let (point, map) = staged.expect("it came with a message").clone();
             process.unapplied.clear();
             member.disk.install(point, map);
+            member.is_corrupt = false;
             self.boundary()?;
         }
         let member = self.members.get_mut(&id).expect("a member of the scene");
@@ -362,18 +418,25 @@ impl Scene<'_> {
         }
     }
 
-    fn apply(&mut self, id: u64, committed: Vec<Committed>) -> Result<(), Died> {
+    fn apply(&mut self, id: u64, mut committed: Vec<Committed>) -> Result<(), Died> {
         for entry in &committed {
             let disks = |id| Some(&self.members.get(&id)?.disk);
             self.checker.applies(entry, disks);
         }
         let member = self.members.get_mut(&id).expect("a member of the scene");
+        if member.is_corrupt {
+            let unknown = |token| Output::Response(token, Err(ApplyError::Unknown));
+            self.out
+                .extend(skip_batches(&mut committed).into_iter().map(unknown));
+        }
         let (point, map) = member.disk.state();
         let outcome = evaluate(map, point, committed);
         let outcome = outcome.unwrap_or_else(|_| panic!("member {id} cannot apply"));
         member.disk.apply(outcome.point.clone(), outcome.changes);
         let (point, map) = member.disk.state();
-        self.checker.state(id, point, map);
+        if !member.is_corrupt {
+            self.checker.state(id, point, map);
+        }
         self.boundary()?;
         let always_ok = self.member(id).sabotage == Sabotage::AlwaysOk;
         for (token, response) in outcome.responses {
@@ -409,7 +472,9 @@ impl Scene<'_> {
             return;
         };
         for token in process.core.safe_reads() {
-            self.out.push(Output::State(token, point.clone()));
+            if !member.is_corrupt {
+                self.out.push(Output::State(token, point.clone()));
+            }
         }
     }
 }

@@ -60,12 +60,17 @@ fn number(name: &str) -> Option<u64> {
     std::env::var(name).ok()?.parse().ok()
 }
 
+/// Returns the seeds that the environment selects, or else the first `count`.
+fn seeds(count: u64) -> std::ops::Range<u64> {
+    match number("KVTOOL_SIM_SEED") {
+        Some(seed) => seed..seed + 1,
+        None => 0..number("KVTOOL_SIM_SEEDS").unwrap_or(count),
+    }
+}
+
 #[test]
 fn one_history_holds_under_random_faults() {
-    let seeds = match number("KVTOOL_SIM_SEED") {
-        Some(seed) => seed..seed + 1,
-        None => 0..number("KVTOOL_SIM_SEEDS").unwrap_or(SEEDS),
-    };
+    let seeds = seeds(SEEDS);
     let mut all = Counts::default();
     let mut failures = Vec::new();
     for seed in seeds.clone() {
@@ -88,6 +93,22 @@ fn one_history_holds_under_random_faults() {
     if seeds.end - seeds.start >= SEEDS {
         all.check_busy();
     }
+}
+
+/// A member with a corrupt state keeps voting, and ends up with the same state as the others.
+#[test]
+fn corrupt_members_are_repaired_under_random_faults() {
+    let mut all = Counts::default();
+    let seeds = seeds(SEEDS / 2);
+    for seed in seeds.clone() {
+        println!("KVTOOL_SIM_SEED={seed}");
+        let mut world = World::new(seed, 3 + 2 * (seed % 2), Sabotage::None).with_corruption();
+        world.is_verbose = number("KVTOOL_SIM_SEED").is_some();
+        world.run();
+        all.add(world.counts);
+    }
+    println!("{seeds:?}: {all:?}");
+    assert!(seeds.count() == 1 || all.repairs > 20, "{all:?}");
 }
 
 /// A failure can be reproduced from its seed.

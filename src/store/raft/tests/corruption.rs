@@ -5,7 +5,7 @@ use crate::store::local::tests::corruption::{files, flip_within};
 use crate::store::local::tests::{eventually, noise};
 
 /// Writes a large value on all members and flushes it on `raft`. Returns the value.
-async fn flushed_value(raft: &Raft) -> Bytes {
+pub(super) async fn flushed_value(raft: &Raft) -> Bytes {
     let value = noise(1, 5000);
     let ops = vec![Op::Set("large".into(), value.clone())];
     raft.apply(Batch {

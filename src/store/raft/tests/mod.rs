@@ -6,6 +6,7 @@ mod integrity;
 mod membership;
 #[cfg(test)]
 mod node;
+mod repair;
 mod snapshot;
 
 use super::*;

@@ -5,7 +5,9 @@ use super::super::network::Conditions;
 use super::super::random::Random;
 use super::{CHANGE_TOKENS, TICK, World};
 use crate::store::raft::{self, Point};
-use ::raft::eraftpb::{ConfChangeSingle, ConfChangeTransition, ConfChangeType, ConfChangeV2};
+use ::raft::eraftpb::{
+    ConfChangeSingle, ConfChangeTransition, ConfChangeType, ConfChangeV2, ConfState,
+};
 use prost::Message as _;
 use protobuf::Message as _;
 use std::collections::BTreeSet;
@@ -41,6 +43,7 @@ pub(super) enum Fault {
     SlowDisk,
     Change,
     Transfer,
+    Corrupt,
 }
 
 impl Plan {
@@ -113,6 +116,43 @@ impl World {
                 }
             }
             Fault::Change => self.change(),
+            Fault::Corrupt => self.corrupt(one),
+        }
+    }
+
+    /// Adds corrupt states to the faults of this run.
+    pub fn with_corruption(mut self) -> Self {
+        self.plan.faults.extend([Fault::Corrupt; 2]);
+        self
+    }
+
+    /// Corrupts the state of a member, if all others are intact. It may find that out at a start.
+    fn corrupt(&mut self, id: u64) {
+        let is_empty = self.members[&id].disk.flushed().index == 0;
+        if is_empty || self.members.values().any(|member| member.is_corrupt) {
+            return;
+        }
+        if self.random.one_in(2) {
+            self.crash(id);
+        }
+        self.members.get_mut(&id).expect("a member").corrupt();
+    }
+
+    /// Acts as the operator who restores a corrupt member of a small cluster. With fewer than three
+    /// voters, no other member may have the data.
+    pub(super) fn restore_if_needed(&mut self, id: u64) {
+        let ConfState {
+            voters,
+            voters_outgoing,
+            ..
+        } = self.checker.members();
+        let is_small = voters.len() < 3 || (1..3).contains(&voters_outgoing.len());
+        let member = self.members.get_mut(&id).expect("a member");
+        if self.is_calm && member.is_corrupt && is_small {
+            let point = member.disk.state().0.clone();
+            let map = self.checker.map_at(point.index);
+            member.disk.install(point, map);
+            member.is_corrupt = false;
         }
     }
 

@@ -73,6 +73,8 @@ pub struct Counts {
     pub forwarded: u64,
     /// Delivered heartbeats with an entry ID and a guard's outcome, which are checked for a fork.
     pub compared: u64,
+    /// Corrupt states that were repaired without a change to the log.
+    pub repairs: u64,
 }
 
 impl World {
@@ -200,6 +202,7 @@ impl World {
         if self.members[&id].starts != start || !self.members[&id].is_up() {
             return;
         }
+        self.restore_if_needed(id);
         self.deliver(id, Input::Tick);
         // Add jitter, because real clocks drift.
         let next = TICK - TICK / 10 + self.random.below(TICK / 5);
@@ -268,6 +271,7 @@ impl World {
         match output {
             Output::Send(envelope) => self.send(from, envelope),
             Output::Sync => self.sync(from),
+            Output::Repaired => self.counts.repairs += 1,
             Output::Response(token, response) if token >= CHANGE_TOKENS => {
                 self.counts.changes += u64::from(response.is_ok());
             }
@@ -402,7 +406,10 @@ impl World {
         let is_simple = members.voters_outgoing.is_empty();
         let all = members.voters.iter().chain(&members.learners);
         let last = self.checker.last();
-        let has_all = |id: &u64| self.members[id].disk.state().0.index + 1 >= last;
+        let has_all = |id: &u64| {
+            let member = &self.members[id];
+            !member.is_corrupt && member.disk.state().0.index + 1 >= last
+        };
         is_simple && self.leader().is_some() && all.copied().all(|id| has_all(&id))
     }
 }
@@ -419,6 +426,7 @@ impl Counts {
         self.changes += other.changes;
         self.forwarded += other.forwarded;
         self.compared += other.compared;
+        self.repairs += other.repairs;
     }
 
     /// Asserts that every kind of event occurred often enough.

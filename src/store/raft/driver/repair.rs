@@ -1,0 +1,119 @@
+//! The driver's part in the repair of a corrupt state: it asks for a snapshot, and installs it.
+
+use super::Driver;
+use crate::store::StoreError;
+use crate::store::apply::ChangeSet;
+use crate::store::local::{POINT_KEY, Staged};
+use crate::store::raft::members::MEMBERS_KEY;
+use crate::store::raft::position;
+use crate::store::raft::repair::replay;
+use crate::store::raft::wal::encode_point;
+use bytes::Bytes;
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+
+/// What the driver publishes about repairs.
+#[derive(Default)]
+pub(in crate::store::raft) struct RepairStatus {
+    /// Whether the member would ask for a snapshot if it found corruption.
+    pub(in crate::store::raft) is_possible: AtomicBool,
+    pub(in crate::store::raft) completed: AtomicU64,
+}
+
+impl Driver {
+    /// Starts, continues or gives up a repair. Fails if it gives up without a state.
+    pub(in crate::store::raft) fn watch_corruption(&mut self) -> Result<(), StoreError> {
+        let Some(attempts) = &mut self.attempts else {
+            return Ok(());
+        };
+        let is_corrupt = self.shared.corruption().is_some();
+        let was_repairing = self.node.wants_state();
+        if !is_corrupt {
+            attempts.rest(self.tick);
+        } else if was_repairing
+            && self.node.status().leader.is_some()
+            // The lock is held while a snapshot arrives.
+            && self.staged.try_lock().is_ok()
+        {
+            attempts.wait(self.tick);
+        }
+        let voters = &self.node.point().members.voters;
+        let is_possible = attempts.are_left() && voters.iter().any(|id| *id != self.id);
+        let status = &self.repairs.is_possible;
+        status.store(is_possible, Ordering::Relaxed);
+        self.node.want_state(is_corrupt && is_possible);
+        match (is_corrupt, was_repairing, is_possible) {
+            (true, false, true) => {
+                tracing::warn!("asking the leader for a snapshot to repair the state");
+            }
+            (true, true, false) => tracing::error!("giving up the repair of the state"),
+            _ => {}
+        }
+        if is_possible || !self.shared.has_placeholder() {
+            return Ok(());
+        }
+        let message = format!(
+            "the data in {} is corrupt, and no other member has sent a snapshot to repair it: \
+             check the logs of the other members and restart kvtool, or see \"Recover from corrupt \
+             data\" in docs/OPERATIONS.md",
+            self.path.display()
+        );
+        Err(StoreError::Unreadable(message.into()))
+    }
+
+    /// Repairs the state with a snapshot that the node did not need. The log stays as it is.
+    pub(super) fn repair(&mut self) -> Result<(), StoreError> {
+        if !self.node.wants_state() || self.arrived.is_none() {
+            return Ok(());
+        }
+        self.apply_committed(true)?;
+        let Some(mut snapshot) = self.arrived.take() else {
+            return Ok(());
+        };
+        let (applied, log) = (self.node.point(), self.node.log());
+        let records: ChangeSet = [
+            (POINT_KEY, encode_point(applied).into()),
+            (MEMBERS_KEY, self.members.borrow().encode()),
+        ]
+        .map(|(key, record)| (Bytes::from_static(key), Some(record)))
+        .into();
+        let (from, staged) = snapshot.parts();
+        let replayed = replay(staged, from, applied.index, log, Staged::write);
+        log.check_reads()?;
+        let replayed = replayed.map_err(|error| error.to_string());
+        match replayed.and_then(|()| staged.write(records).map_err(|error| error.to_string())) {
+            Ok(()) => self.replace_state(snapshot.into_staged()),
+            Err(error) => {
+                tracing::warn!(error, "cannot repair the state with the leader's snapshot");
+                self.end_attempt();
+                self.arrived = Some(snapshot);
+                Ok(())
+            }
+        }
+    }
+
+    /// Durably replaces the state, which repairs it if it was corrupt.
+    pub(super) fn replace_state(&mut self, staged: Staged) -> Result<(), StoreError> {
+        let was_corrupt = self.shared.corruption().is_some();
+        self.shared.replace(staged)?;
+        self.remote_changes.notify();
+        self.sealed.clear();
+        if was_corrupt {
+            self.end_attempt();
+            self.node.want_state(false);
+            self.repairs.completed.fetch_add(1, Ordering::Relaxed);
+            tracing::warn!("repaired the state with a snapshot from the leader; check the disk");
+        }
+        Ok(())
+    }
+
+    fn end_attempt(&mut self) {
+        if let Some(attempts) = &mut self.attempts {
+            attempts.end();
+        }
+    }
+
+    /// Saves the applied position, from which the member can start without its state.
+    pub(in crate::store::raft) fn save_position(&self) {
+        position::save(&self.path, self.node.point(), &self.members.borrow());
+    }
+}
