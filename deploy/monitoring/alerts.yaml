@@ -32,7 +32,8 @@ groups:
           summary: "{{ $labels.instance }} has a corrupt file in its data directory."
       - alert: KvtoolDataRepaired
         # A repair at the start precedes the first scrape, so the counter may never be seen to rise.
-        expr: kvtool_repairs_total > 0 unless kvtool_repairs_total offset 1h == kvtool_repairs_total
+        # The alert ends when the member restarts.
+        expr: kvtool_repairs_total > 0
         annotations:
           summary: "{{ $labels.instance }} has repaired corrupt data. Check its disk."
       - alert: KvtoolSlowCommits
