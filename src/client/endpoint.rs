@@ -353,7 +353,7 @@ impl Endpoint {
         let mut meter = Meter::default();
         let (name, mut stream): (_, Box<dyn Stream>) = match &self.place {
             ListenAddress::Tcp { host, port } => {
-                let stream = dialer::connect(host, *port, None).await?;
+                let stream = dialer::connect(host, *port).await?;
                 meter = Meter::of(&stream);
                 (host.as_str(), Box::new(stream))
             }

@@ -3,9 +3,10 @@
 //! As in etcd, names are resolved only if the texts differ, and `localhost` is never resolved.
 
 use super::settings::HostUrl;
-use crate::api::transport::listener::{ListenAddress, unescape_zone};
+use crate::api::transport::listener::ListenAddress;
+use crate::api::transport::resolve::resolve_blocking;
 use std::io;
-use std::net::{IpAddr, ToSocketAddrs};
+use std::net::IpAddr;
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
 
@@ -99,7 +100,8 @@ fn is_literally_same(one: &str, other: &str) -> bool {
 /// etcd compares only the first address of each host. Any address counts here, because resolvers
 /// order them differently.
 fn share_an_address(one: &str, other: &str) -> Result<bool, Unresolved> {
-    if is_literally_same(one, other) || [one, other].contains(&"localhost") {
+    let is_local = |host: &str| host.eq_ignore_ascii_case("localhost");
+    if is_literally_same(one, other) || is_local(one) || is_local(other) {
         return Ok(is_literally_same(one, other));
     }
     let (ones, others) = (resolve(one)?, resolve(other)?);
@@ -107,8 +109,8 @@ fn share_an_address(one: &str, other: &str) -> Result<bool, Unresolved> {
 }
 
 fn resolve(host: &str) -> Result<Vec<IpAddr>, Unresolved> {
-    match (unescape_zone(host), 0).to_socket_addrs() {
-        Ok(found) => Ok(found.map(|it| it.ip().to_canonical()).collect()),
+    match resolve_blocking(host, 0) {
+        Ok(found) => Ok(found.iter().map(|it| it.ip().to_canonical()).collect()),
         Err(error) => Err(Unresolved {
             host: host.to_owned(),
             error,
@@ -133,7 +135,7 @@ mod tests {
             ("http://10.0.0.1:1", "http://10.0.0.2:1", false),
             ("http://node.invalid:1", "http://other.invalid:2", false),
             ("http://node.invalid:1", "https://node.invalid:1", false),
-            ("http://localhost:1", "http://127.0.0.1:1", false),
+            ("http://LocalHost:1", "http://127.0.0.1:1", false),
             ("unix://a,unix://a", "unix://a,unix://b", false),
             ("unix://a", "unix://a,unix://b", false),
         ] {

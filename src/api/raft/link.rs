@@ -195,11 +195,7 @@ impl LinkTask {
         let mut pause = PAUSE_MIN;
         let mut logged = String::new();
         loop {
-            // An offer is used only if an attempt that began after it fails. At startup, earlier
-            // attempts fail merely because the member is not running yet.
-            let offer = offers.borrow_and_update().clone().filter(Offer::is_open);
-            let urls = self.urls.borrow_and_update().clone();
-            let mut connected = self.caller.connect(&urls).await;
+            let (mut connected, offer) = self.connect(&mut offers).await;
             if let (Err(reason), Some(offer)) = (&connected, offer) {
                 tracing::warn!(
                     member,
@@ -247,6 +243,31 @@ impl LinkTask {
                 },
             }
             pause = PAUSE_MAX.min(2 * pause);
+        }
+    }
+
+    /// Makes one attempt to connect. Also returns the offer to use if that has failed.
+    async fn connect(
+        &mut self,
+        offers: &mut watch::Receiver<Option<Offer>>,
+    ) -> (Result<Streams, String>, Option<Offer>) {
+        // A failure counts only against an offer that preceded the attempt. At startup, earlier
+        // attempts fail merely because the member is not running yet.
+        let earlier = offers.borrow_and_update().clone().filter(Offer::is_open);
+        let urls = self.urls.borrow_and_update().clone();
+        // A name can take much longer to resolve than an offer should go unused.
+        let mut waiting = self.offer.subscribe();
+        let overdue = async {
+            let is_open = |offer: &Option<Offer>| offer.as_ref().is_some_and(Offer::is_open);
+            let _ = waiting.wait_for(is_open).await;
+            sleep(2 * self.caller.dialer.timeout()).await;
+        };
+        tokio::select! {
+            connected = self.caller.connect(&urls) => (connected, earlier),
+            () = overdue => {
+                let offer = offers.borrow_and_update().clone().filter(Offer::is_open);
+                (Err("resolving or connecting takes too long".to_owned()), offer)
+            }
         }
     }
 

@@ -3,6 +3,7 @@
 //! The C library returns only the first name. A Kubernetes pod has one for each service that selects
 //! it, and only one of those may be in its certificate.
 
+use futures_util::future::select_ok;
 use simple_dns::rdata::RData;
 use simple_dns::{CLASS, Name, Packet, PacketFlag, Question, RCODE, TYPE};
 use std::io;
@@ -10,15 +11,17 @@ use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::time::Duration;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpStream, UdpSocket};
-use tokio::time::timeout;
+use tokio::time::{sleep, timeout};
 
 const HOSTS: &str = "/etc/hosts";
 const RESOLVER_CONFIG: &str = "/etc/resolv.conf";
 const DNS_PORT: u16 = 53;
 /// The number of name servers that the system's resolver uses.
 const SERVERS_MAX: usize = 3;
-/// How long to wait for one name server. All of them fit in the timeout of a handshake.
-const QUERY_TIMEOUT: Duration = Duration::from_secs(2);
+/// How long to wait for one name server.
+const QUERY_TIMEOUT: Duration = Duration::from_secs(5);
+/// How long to wait before also asking the next one. The peer gives up after two seconds.
+const SERVER_DELAY: Duration = Duration::from_millis(500);
 /// The size of the largest DNS message.
 const MESSAGE_BYTES_MAX: usize = u16::MAX as usize;
 
@@ -29,12 +32,15 @@ pub(super) async fn names_of(address: IpAddr) -> Vec<String> {
     if !names.is_empty() {
         return names;
     }
-    for server in name_servers(&String::from_utf8_lossy(&read(RESOLVER_CONFIG).await)) {
-        if let Ok(Ok(names)) = timeout(QUERY_TIMEOUT, query(server, address)).await {
-            return names;
-        }
-    }
-    Vec::new()
+    let servers = name_servers(&String::from_utf8_lossy(&read(RESOLVER_CONFIG).await));
+    let queries = (0..).zip(servers).map(|(position, server)| {
+        Box::pin(async move {
+            sleep(SERVER_DELAY * position).await;
+            timeout(QUERY_TIMEOUT, query(server, address)).await?
+        })
+    });
+    let found = select_ok(queries).await;
+    found.map(|(names, _)| names).unwrap_or_default()
 }
 
 /// Returns the words of each line of a configuration file, without comments.
@@ -54,6 +60,7 @@ fn in_hosts(file: &str, address: IpAddr) -> Vec<String> {
     names
 }
 
+/// Returns at least one server.
 fn name_servers(config: &str) -> Vec<SocketAddr> {
     let listed = lines(config).filter_map(|mut words| match words.next() {
         Some("nameserver") => words.next()?.parse::<IpAddr>().ok(),

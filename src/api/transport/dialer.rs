@@ -1,8 +1,9 @@
 //! Connections from one server to another.
 
 use super::http2::{CONNECTION_WINDOW_BYTES, STREAM_WINDOW_BYTES};
-use super::listener::{Io, unescape_zone};
+use super::listener::Io;
 use super::progress::Meter;
+use super::resolve::resolve;
 use super::watchdog::{NEVER, Watchdog};
 use crate::api::tls;
 use crate::api::tls::{Allowlist, Encryption, HTTP1, HTTP2, Identity};
@@ -15,13 +16,16 @@ use std::io;
 use std::net::{IpAddr, SocketAddr};
 use std::path::PathBuf;
 use std::time::Duration;
-use tokio::net::{TcpSocket, TcpStream, UnixStream, lookup_host};
+use tokio::net::{TcpSocket, TcpStream, UnixStream};
 use tonic::Status;
 use tonic::codegen::http::uri::{Scheme, Uri};
 use tonic::transport::{Channel, Endpoint};
 
 /// The default of [`Dialer::timeout`], which is etcd's dial timeout.
 const TIMEOUT: Duration = Duration::from_secs(2);
+/// How long a name may take to resolve. That time is not part of [`Dialer::timeout`], because the
+/// system's resolver waits five seconds for a name server that is down.
+const RESOLVE_TIMEOUT: Duration = Duration::from_secs(30);
 /// How long to wait for one address of a host before also trying the next.
 const ATTEMPT_DELAY: Duration = Duration::from_millis(250);
 /// Interval between pings, which detect a frozen or unreachable server.
@@ -155,13 +159,14 @@ impl Dialer {
         self.timeout.max(TIMEOUT)
     }
 
-    fn connector(&self, url: &str) -> Result<Connector, String> {
+    async fn connector(&self, url: &str) -> Result<Connector, String> {
         let target = Target::parse(url)?;
         Ok(Connector {
             encryption: match target.is_encrypted() {
                 true => Some(self.trust.encryption(self.allowlist.clone())?),
                 false => None,
             },
+            addresses: target.resolve().await?,
             target,
             local: self.local,
         })
@@ -169,7 +174,7 @@ impl Dialer {
 
     /// Opens a connection to `url` for HTTP/1.1. The error describes why that failed.
     pub(crate) async fn stream(&self, url: &str) -> Result<Box<dyn Io>, String> {
-        let way = self.connector(url)?;
+        let way = self.connector(url).await?;
         match tokio::time::timeout(self.timeout(), way.open(HTTP1)).await {
             Ok(Ok((stream, _))) => Ok(stream),
             Ok(Err(error)) => Err(error_chain(&error)),
@@ -184,7 +189,7 @@ impl Dialer {
     /// Returns the reason if the URL or TLS settings are invalid, or if connecting fails or times
     /// out.
     pub async fn open(&self, url: &str) -> Result<Channel, String> {
-        let way = self.connector(url)?;
+        let way = self.connector(url).await?;
         // The connector handles TLS, so tonic treats the stream as plaintext.
         let endpoint = configured(Uri::from_static(LOCAL_URL)).origin(way.target.origin.clone());
         let timeout = self.timeout();
@@ -208,6 +213,7 @@ impl Dialer {
 #[derive(Clone)]
 struct Connector {
     target: Target,
+    addresses: Vec<SocketAddr>,
     encryption: Option<Encryption>,
     local: Option<IpAddr>,
 }
@@ -216,7 +222,7 @@ impl Connector {
     /// Connects, offering `protocol` through ALPN if TLS is used.
     async fn open(&self, protocol: &[u8]) -> io::Result<(Box<dyn Io>, Meter)> {
         let Self { target, .. } = self;
-        let (mut stream, meter) = target.connect(self.local).await?;
+        let (mut stream, meter) = target.connect(&self.addresses, self.local).await?;
         if let Some(encryption) = &self.encryption {
             stream = Box::new(encryption.wrap(target.host(), protocol, stream).await?);
         }
@@ -264,17 +270,31 @@ impl Target {
         host.trim_start_matches('[').trim_end_matches(']')
     }
 
-    /// Connects from the source address `local`, or from any address if it is `None`.
-    async fn connect(&self, local: Option<IpAddr>) -> io::Result<(Box<dyn Io>, Meter)> {
-        if let Some(path) = &self.socket {
-            return Ok((Box::new(UnixStream::connect(path).await?), Meter::default()));
+    /// Returns the addresses of the host, of which a Unix socket has none.
+    async fn resolve(&self) -> Result<Vec<SocketAddr>, String> {
+        if self.socket.is_some() {
+            return Ok(Vec::new());
         }
         let usual = match self.is_encrypted() {
             true => HTTPS_PORT,
             false => HTTP_PORT,
         };
-        let port = self.origin.port_u16().unwrap_or(usual);
-        let stream = connect(self.host(), port, local).await?;
+        let (host, port) = (self.host(), self.origin.port_u16().unwrap_or(usual));
+        let resolved = tokio::time::timeout(RESOLVE_TIMEOUT, resolve(host, port)).await;
+        let resolved = resolved.unwrap_or_else(|elapsed| Err(elapsed.into()));
+        resolved.map_err(|error| format!("cannot resolve {host}: {error}"))
+    }
+
+    /// Connects from the source address `local`, or from any address if it is `None`.
+    async fn connect(
+        &self,
+        addresses: &[SocketAddr],
+        local: Option<IpAddr>,
+    ) -> io::Result<(Box<dyn Io>, Meter)> {
+        if let Some(path) = &self.socket {
+            return Ok((Box::new(UnixStream::connect(path).await?), Meter::default()));
+        }
+        let stream = connect_to_any(addresses.to_vec(), local).await?;
         // Without the option, which some kernels lack, the connection still works.
         #[cfg(target_os = "linux")]
         let _ = socket2::SockRef::from(&stream).set_tcp_notsent_lowat(UNSENT_BYTES_MAX);
@@ -283,10 +303,16 @@ impl Target {
     }
 }
 
-/// Connects to the first address of `host` that responds. If `local` is given, it is the source
-/// address and only addresses of its family are tried.
-pub(crate) async fn connect(host: &str, port: u16, local: Option<IpAddr>) -> io::Result<TcpStream> {
-    let mut addresses: Vec<_> = lookup_host((unescape_zone(host), port)).await?.collect();
+/// Connects to the first address of `host` that responds.
+pub(crate) async fn connect(host: &str, port: u16) -> io::Result<TcpStream> {
+    connect_to_any(resolve(host, port).await?, None).await
+}
+
+/// If `local` is given, it is the source address and only addresses of its family are tried.
+async fn connect_to_any(
+    mut addresses: Vec<SocketAddr>,
+    local: Option<IpAddr>,
+) -> io::Result<TcpStream> {
     if let Some(local) = local {
         addresses.retain(|address| address.is_ipv4() == local.is_ipv4());
     }

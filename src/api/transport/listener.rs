@@ -2,6 +2,7 @@
 
 use super::authority::AuthorityRewriter;
 use super::progress::Meter;
+use super::resolve::resolve;
 use crate::api::origin::Origin;
 use crate::api::tls::{CertificateNames, Rejected, Side, Tls};
 use futures_util::Stream;
@@ -16,7 +17,7 @@ use std::sync::Arc;
 use std::task::{Context, Poll, ready};
 use std::time::Duration;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
-use tokio::net::{TcpListener, TcpSocket, TcpStream, UnixListener, UnixStream, lookup_host};
+use tokio::net::{TcpListener, TcpSocket, TcpStream, UnixListener, UnixStream};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc};
 use tokio::task::AbortHandle;
 use tokio::time::timeout;
@@ -67,11 +68,6 @@ impl ListenAddress {
             Self::Unix(path) => format!("unix{secure}://{}", path.display()),
         }
     }
-}
-
-/// Returns a host as resolvers expect it. In a URL, the `%` before an IPv6 zone is escaped.
-pub(crate) fn unescape_zone(host: &str) -> String {
-    host.replacen("%25", "%", 1)
 }
 
 /// A bound port or Unix socket.
@@ -256,7 +252,7 @@ impl Drop for Listener {
 /// Binds the same addresses as etcd: IPv4 is preferred, and the unspecified address covers both
 /// IPv4 and IPv6.
 async fn listen(host: &str, port: u16) -> io::Result<(TcpListener, SocketAddr)> {
-    let mut addresses: Vec<_> = lookup_host((unescape_zone(host), port)).await?.collect();
+    let mut addresses = resolve(host, port).await?;
     addresses.sort_by_key(SocketAddr::is_ipv6);
     let mut failure = io::ErrorKind::AddrNotAvailable.into();
     for mut address in addresses {

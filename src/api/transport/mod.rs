@@ -13,6 +13,7 @@ pub(crate) mod progress;
 pub(crate) mod protocol;
 pub mod range_body;
 pub(crate) mod request_body;
+pub(crate) mod resolve;
 mod response_writer;
 pub(crate) mod unary_body;
 pub(crate) mod watchdog;
