@@ -1,8 +1,9 @@
 //! Keeps the files and directories that hold keys or values private to their owner.
 
+use rustix::process::geteuid;
 use std::fs::{self, File, Permissions};
 use std::io::{self, ErrorKind};
-use std::os::unix::fs::{OpenOptionsExt, PermissionsExt};
+use std::os::unix::fs::{MetadataExt, OpenOptionsExt, PermissionsExt};
 use std::path::Path;
 
 /// The permission bits of the group and of other users.
@@ -33,6 +34,23 @@ pub(crate) fn restrict(path: &Path) -> bool {
         }
         false
     })
+}
+
+/// Restricts a data directory and those of its subdirectories that `holds_data` selects by name.
+///
+/// A data directory that belongs to another user, as a Kubernetes volume often does, keeps its mode
+/// because this process may depend on it. The subdirectories protect the data then.
+pub(crate) fn restrict_data_dir(path: &Path, holds_data: impl Fn(&str) -> bool) {
+    let is_own = fs::metadata(path).is_ok_and(|it| it.uid() == geteuid().as_raw());
+    if is_own && restrict(path) {
+        let directory = path.display();
+        tracing::info!(%directory, "made the data directory private to its owner");
+    }
+    for entry in fs::read_dir(path).into_iter().flatten().flatten() {
+        if entry.file_name().to_str().is_some_and(&holds_data) {
+            restrict(&entry.path());
+        }
+    }
 }
 
 /// Creates or empties a file, which is private before anything is written to it.

@@ -88,6 +88,7 @@ pub(crate) async fn resolve_data_dir(
                     volume::warn_if_separate(given);
                     replace::retire_etcd(given);
                 }
+                replace::restrict_access(given);
                 return Ok(store);
             }
             Neighbor::Different if restored::is_in(given, log) => {}
@@ -115,6 +116,7 @@ pub(crate) async fn resolve_data_dir(
                 kept = %own.display(),
                 "the data directory contains unrelated files; using a subdirectory"
             );
+            replace::restrict_access(given);
             return Ok(own);
         }
         return Ok(given.to_owned());
@@ -123,6 +125,7 @@ pub(crate) async fn resolve_data_dir(
     let taken = systemd::extend_start(taking).await;
     taken.with_context(|| format!("cannot take over the etcd in {}", given.display()))?;
     replace::retire_etcd(given);
+    replace::restrict_access(given);
     Ok(own)
 }
 

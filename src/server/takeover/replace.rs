@@ -6,6 +6,7 @@
 
 use super::neighbor::{RESTORED, store_in, was_taken_over};
 use super::{MEMBER, PROGRESS, TAKEN_OVER};
+use crate::permissions::restrict_data_dir;
 use crate::server::member::awaited_id;
 use crate::server::settings::ClusterConfig;
 use crate::store::StoreError;
@@ -33,8 +34,9 @@ directory `member` with `member.before-kvtool`.
 
 /// The entries of a store that shares the data directory with other files. The store counts as
 /// present until `FORMAT` is moved.
-const STORE_ENTRIES: [&str; 9] = [
+const STORE_ENTRIES: [&str; 10] = [
     "data",
+    "data.corrupt",
     "log",
     "ACKNOWLEDGED",
     "ALREADY_STARTED",
@@ -48,6 +50,13 @@ const STORE_ENTRIES: [&str; 9] = [
 /// Returns whether `member` in the data directory `given` stands for kvtool's data.
 pub(super) fn has_placeholder(given: &Path) -> bool {
     given.join(PLACEHOLDER).is_file()
+}
+
+/// Shuts other users out of the data directory `given`, and of the data there that is not served.
+pub(super) fn restrict_access(given: &Path) {
+    restrict_data_dir(given, |name| {
+        name == MEMBER || name.starts_with(RETIRED) || name.starts_with(REPLACED)
+    });
 }
 
 /// Returns the path to which etcd's files in `given` will be moved.

@@ -27,9 +27,8 @@
 
 use super::acknowledged::{ACKNOWLEDGED, Acknowledged};
 use super::errors;
-use crate::permissions::restrict;
+use crate::permissions::{restrict, restrict_data_dir};
 use crate::store::StoreError;
-use rustix::process::geteuid;
 use std::ffi::OsString;
 use std::fs::{self, DirBuilder, File, OpenOptions, TryLockError};
 use std::io::{self, ErrorKind, Read, Write};
@@ -74,7 +73,7 @@ const FORMAT_BYTES_MAX: u64 = 64;
 /// users and servers.
 const OWNER_ONLY: u32 = 0o700;
 /// The subdirectories that hold keys and values between two starts.
-const PRIVATE: [&str; 3] = [DATA, DATA_SNAPSHOT, "log"];
+const PRIVATE: [&str; 4] = [DATA, DATA_SNAPSHOT, DATA_CORRUPT, "log"];
 
 fn fatal(path: &Path, doing: &str) -> impl Fn(io::Error) -> StoreError {
     move |error| errors::io(path, doing, &error)
@@ -139,7 +138,7 @@ impl DataDir {
             make_staging(path).map_err(fatal(path, "creating the directory"))?;
             write_format(path, FIRST_FORMAT).map_err(fatal(path, "writing its format"))?;
         }
-        make_private(path).map_err(fatal(path, "checking its permissions"))?;
+        restrict_data_dir(path, |name| PRIVATE.contains(&name));
         Self::locked(path, lock)
     }
 
@@ -492,20 +491,6 @@ fn write_format(path: &Path, number: u64) -> io::Result<()> {
     file.sync_all()?;
     fs::rename(new, path.join(FORMAT))?;
     sync_directory(path)
-}
-
-/// Shuts other users out. A directory that belongs to another user, as a Kubernetes volume often
-/// does, keeps its mode because this process may depend on it. Its subdirectories protect the data
-/// then.
-fn make_private(path: &Path) -> io::Result<()> {
-    if fs::metadata(path)?.uid() == geteuid().as_raw() && restrict(path) {
-        let directory = path.display();
-        tracing::info!(%directory, "made the data directory private to its owner");
-    }
-    for name in PRIVATE {
-        restrict(&path.join(name));
-    }
-    Ok(())
 }
 
 /// Durably copies the contents of a directory into another one.
