@@ -316,6 +316,10 @@ async fn healthy(subject: &Subject, query: &[(String, String)]) -> Result<(), St
     if let Some(corruption) = subject.corruption().filter(|_| !ignores_corruption) {
         return Err(corruption);
     }
+    // Without a leader, the read would only fail after its timeout.
+    if !is_serializable && subject.lacks_leader() {
+        return Err("RAFT NO LEADER".to_owned());
+    }
     match subject.read(is_serializable).await {
         Err(Error::NoLeader) => Err("RAFT NO LEADER".to_owned()),
         outcome => outcome.map_err(failed),
@@ -341,6 +345,16 @@ impl Subject {
         match self {
             Self::Serving(instance) => instance.store().corruption(),
             Self::Starting(starting) => starting.member.as_ref()?.0.corruption(),
+        }
+    }
+
+    /// Returns whether the server is a Raft member that knows no leader.
+    fn lacks_leader(&self) -> bool {
+        match self {
+            Self::Serving(instance) => {
+                instance.store().member().is_some() && !instance.leadership().borrow().is_known()
+            }
+            Self::Starting(starting) => starting.leadership.is_some() && !starting.has_leader(),
         }
     }
 
@@ -370,9 +384,7 @@ impl Subject {
         match self {
             Self::Serving(instance) => instance.range(request).await.map(drop),
             Self::Starting(_) if serializable => self.alarms().await.map(drop),
-            Self::Starting(it) if it.leadership.is_some() && !it.has_leader() => {
-                Err(Error::NoLeader)
-            }
+            Self::Starting(_) if self.lacks_leader() => Err(Error::NoLeader),
             Self::Starting(_) => {
                 Err(StoreError::Unavailable("the keyspace is not open yet".into()).into())
             }
