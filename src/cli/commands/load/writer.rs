@@ -5,6 +5,7 @@
 //! because the next one finds its keys unchanged.
 
 use super::input::Entry;
+use crate::client::errors::timed_out;
 use crate::client::{Client, ConnectError, Dialer};
 use crate::error::Error;
 use crate::mvcc::check::quoted;
@@ -22,6 +23,7 @@ use serde::Serialize;
 use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::time::Duration;
+use tokio::sync::RwLock;
 use tonic::{Code, Status};
 
 /// How often a batch is retried without progress, and the pause after a failure. Together they
@@ -58,6 +60,9 @@ pub(super) struct Writer {
     counts: RefCell<Counts>,
     /// The line and the description of the earliest conflict.
     conflict: RefCell<Option<(u64, String)>>,
+    /// Attempts share this lock. A batch that has timed out takes it alone, because on a slow link
+    /// concurrent batches all miss their deadlines.
+    link: RwLock<()>,
 }
 
 /// The server's version of each key of a batch.
@@ -127,6 +132,7 @@ impl Writer {
             is_dry_run,
             counts: RefCell::new(counts),
             conflict: RefCell::default(),
+            link: RwLock::default(),
         })
     }
 
@@ -154,14 +160,19 @@ impl Writer {
         batch.retain(|entry| entry.lease_ttl != Some(0));
         self.counts.borrow_mut().expired += (count - batch.len()) as u64;
         let mut parts = vec![batch];
-        let mut retries = 0;
+        let (mut retries, mut alone) = (0, None);
         while let Some(mut part) = parts.pop() {
             let Some(line) = part.first().map(|entry| entry.line) else {
                 retries = 0;
                 continue;
             };
             retries += 1;
+            let shared = match alone {
+                None => Some(self.link.read().await),
+                Some(_) => None,
+            };
             let attempt = self.attempt(&mut part).await;
+            drop(shared);
             match attempt.map_err(|error| error.downcast::<Status>()) {
                 Ok(()) if part.is_empty() || retries <= RETRIES_MAX => {}
                 Ok(()) => bail!("line {line}: other clients keep changing the keys from here on"),
@@ -170,6 +181,12 @@ impl Writer {
                     retries = 0;
                 }
                 Err(Ok(status)) if may_succeed_later(&status) && retries <= RETRIES_MAX => {
+                    let is_late = timed_out(&status);
+                    if is_late && alone.is_none() {
+                        alone = Some(self.link.write().await);
+                    } else if is_late && part.len() > 1 {
+                        parts.push(part.split_off(part.len() / 2));
+                    }
                     tokio::time::sleep(RETRY_PAUSE).await;
                     self.reconnect().await?;
                 }
