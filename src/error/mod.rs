@@ -113,8 +113,9 @@ pub enum Error {
     /// This server has no reachable peer URL, so adding a member would immediately cost the cluster
     /// its quorum.
     #[error(
-        "no other member could reach this server: start it with --listen-peer-urls and set \
-         its peer URL with `kvtool member update` before adding members"
+        "no other member could reach this server: start it with --listen-peer-urls at an \
+         address other than loopback, and set its peer URL with `kvtool member update` before \
+         adding members"
     )]
     OutOfReach,
     /// Another member has one of the URLs.

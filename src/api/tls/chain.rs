@@ -3,10 +3,10 @@
 //! rustls's verifier is not used. It follows the rules of the public web, which reject forms that
 //! private CAs issue, and it does not check the trusted certificate itself. See ADR 44.
 
-use super::errors::refusal;
+use super::errors::{date, refusal};
 use super::policies;
 use super::x509::{Certificate, Role};
-use std::time::{Duration, UNIX_EPOCH};
+use std::time::Duration;
 use tokio_rustls::rustls::crypto::WebPkiSupportedAlgorithms;
 use tokio_rustls::rustls::pki_types::{
     CertificateDer, SignatureVerificationAlgorithm, SubjectPublicKeyInfoDer, UnixTime,
@@ -186,9 +186,9 @@ impl<'a> Search<'a> {
         // Versions before 3 cannot mark a CA, so only the operator can.
         let is_ca = extensions.is_ca.unwrap_or(is_root && !issuer.is_version_3);
         let cause = if self.now < issuer.not_before {
-            format!("it is not valid before {}", date(issuer.not_before))
+            format!("it is not valid before {}", date(unix(issuer.not_before)))
         } else if self.now > issuer.not_after {
-            format!("it expired at {}", date(issuer.not_after))
+            format!("it expired at {}", date(unix(issuer.not_after)))
         } else if !is_ca || !extensions.allows_signing() {
             "it is named as an issuer but may not sign certificates".to_owned()
         } else if (extensions.path_length).is_some_and(|length| chain.len() - 1 > length) {
@@ -234,7 +234,6 @@ fn is_same_subject(one: &Certificate<'_>, other: &Certificate<'_>) -> bool {
 
 /// Returns rustls's own errors, for which it sends the alert `certificate_expired`.
 fn check_leaf_validity(leaf: &Certificate<'_>, now: i64) -> Result<(), Error> {
-    let unix = |seconds| UnixTime::since_unix_epoch(since_1970(seconds));
     let (time, not_before, not_after) = (unix(now), unix(leaf.not_before), unix(leaf.not_after));
     if now < leaf.not_before {
         return Err(CertificateError::NotValidYetContext { time, not_before }.into());
@@ -245,12 +244,8 @@ fn check_leaf_validity(leaf: &Certificate<'_>, now: i64) -> Result<(), Error> {
     Ok(())
 }
 
-fn since_1970(seconds: i64) -> Duration {
-    Duration::from_secs(u64::try_from(seconds).unwrap_or(0))
-}
-
-fn date(seconds: i64) -> humantime::Rfc3339Timestamp {
-    humantime::format_rfc3339_seconds(UNIX_EPOCH + since_1970(seconds))
+fn unix(seconds: i64) -> UnixTime {
+    UnixTime::since_unix_epoch(Duration::from_secs(u64::try_from(seconds).unwrap_or(0)))
 }
 
 /// Rejects an unsupported key, which would otherwise look like a wrong signature.

@@ -2,7 +2,8 @@
 
 use std::io;
 use std::sync::Arc;
-use tokio_rustls::rustls::pki_types::pem;
+use std::time::{Duration, UNIX_EPOCH};
+use tokio_rustls::rustls::pki_types::{UnixTime, pem};
 use tokio_rustls::rustls::{CertificateError, Error, OtherError};
 
 /// The reason why a certificate is not accepted, and what to do about it.
@@ -37,12 +38,32 @@ pub(super) fn explain(error: io::Error) -> io::Error {
     }
 }
 
+pub(super) fn date(time: UnixTime) -> humantime::Rfc3339Timestamp {
+    humantime::format_rfc3339_seconds(UNIX_EPOCH + Duration::from_secs(time.as_secs()))
+}
+
 fn replacement(error: &Error) -> Option<String> {
     match error {
         Error::General(message) => Some(message.clone()),
         // This is etcd's message for a name that is not on the allowlist.
         Error::InvalidCertificate(CertificateError::NotValidForName) => {
             Some("client certificate authentication failed".to_owned())
+        }
+        Error::InvalidCertificate(CertificateError::UnknownIssuer) => Some(format!(
+            "{error}: its CA is not in the trusted CA file, or the file of the certificate lacks an \
+             intermediate one"
+        )),
+        Error::InvalidCertificate(CertificateError::ExpiredContext { not_after, .. }) => {
+            let end = date(*not_after);
+            Some(format!(
+                "invalid peer certificate: certificate expired at {end}"
+            ))
+        }
+        Error::InvalidCertificate(CertificateError::NotValidYetContext { not_before, .. }) => {
+            let start = date(*not_before);
+            Some(format!(
+                "invalid peer certificate: certificate not valid yet, only from {start}"
+            ))
         }
         Error::InvalidCertificate(CertificateError::Other(other)) => {
             other.0.downcast_ref().map(Refusal::to_string)

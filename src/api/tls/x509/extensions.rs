@@ -65,10 +65,10 @@ impl<'a> Extensions<'a> {
         let (mut parsed, mut seen) = (Self::default(), HashSet::new());
         for extension in list {
             if !seen.insert(extension.oid) {
-                return Err(Malformed("repeated extension"));
+                return Err(Malformed::RepeatedExtension);
             }
             let is_understood = parsed.add(extension);
-            let is_understood = is_understood.ok_or(Malformed(name(extension.oid)))?;
+            let is_understood = is_understood.ok_or(Malformed::Part(name(extension.oid)))?;
             if extension.is_critical && !is_understood {
                 parsed.unknown_critical = Some(Oid::new(extension.oid.into()).to_id_string());
             }
