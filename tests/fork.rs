@@ -72,6 +72,13 @@ async fn lead(cluster: &RaftCluster, number: usize, running: &[usize]) -> u64 {
     .await
 }
 
+/// Returns the Raft term of a member.
+async fn term(cluster: &RaftCluster, number: usize) -> u64 {
+    let client = cluster.client(number).await.maintenance;
+    let status = retry(async || client.clone().status(StatusRequest {}).await).await;
+    status.into_inner().raft_term
+}
+
 /// Restarts a member, and copies its directory while it is stopped.
 async fn copy_directory(cluster: &mut RaftCluster, number: usize) {
     cluster.server(number).terminate();
@@ -123,11 +130,19 @@ async fn forked_cluster(is_same_term: bool) -> (RaftCluster, AlarmMember) {
     }
     put(&cluster, 0, "old", 20).await;
     assert_reads(&cluster, 0, "old").await;
+    let old_term = term(&cluster, 0).await;
     cluster.server(0).signal("STOP");
     roll_back(&mut cluster, 1);
     cluster.start(1);
     cluster.start(2);
     put(&cluster, 2, "new", if is_same_term { 40 } else { 1 }).await;
+    // A busy machine causes extra elections. If those have left member 0 in a later term, it could win
+    // the next election, and the other members would be the ones to stop.
+    while term(&cluster, 2).await < old_term + u64::from(!is_same_term) {
+        let follower = 3 - cluster.leader(&[1, 2]).await;
+        lead(&cluster, follower, &[1, 2]).await;
+        put(&cluster, 2, "new", 40).await;
+    }
     cluster.server(0).signal("CONT");
 
     let server = cluster.server(0);
