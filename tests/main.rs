@@ -46,6 +46,7 @@ mod serve;
 mod shard;
 mod slow_link;
 mod snapshots;
+mod space;
 mod support;
 mod tenancy;
 mod tenants;

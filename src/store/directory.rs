@@ -217,6 +217,7 @@ pub async fn sweep(store: &Store) -> Result<(), StoreError> {
         // noticed the removal, and deletions with an unknown outcome.
         while clear_all(store, &prefix).await? {}
         clear(store, vec![Op::Clear(mark)]).await?;
+        store.announce_deletion();
     }
 }
 

@@ -492,6 +492,30 @@ impl Store {
         }
     }
 
+    /// Returns the part of the store that is on a local disk, if there is one.
+    fn local(&self) -> Option<&local::Local> {
+        match self {
+            Store::Local(store) => Some(store),
+            Store::Raft(store) => Some(store.state()),
+            _ => None,
+        }
+    }
+
+    /// Announces that data has been deleted, so that a local disk gets its space back soon.
+    pub(crate) fn announce_deletion(&self) {
+        if let Some(store) = self.local() {
+            store.announce_deletion();
+        }
+    }
+
+    /// Waits until [`usage`](Self::usage) leaves out the data whose deletion was announced. Unless
+    /// `is_urgent` is set, this returns early if the last measurement was only just taken.
+    pub(crate) async fn measure(&self, is_urgent: bool) {
+        if let Some(store) = self.local() {
+            store.measure(is_urgent).await;
+        }
+    }
+
     /// Completes with the reason when the store fails permanently. Never completes for stores that
     /// do not detect failure in the background.
     pub async fn failed(&self) -> Arc<str> {

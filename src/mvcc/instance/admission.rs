@@ -217,17 +217,25 @@ impl Instance {
     async fn measure(&self, quota: &Quota, cost: u64) -> Result<()> {
         let Inner { store, layout, .. } = &*self.inner;
         quota.prolong();
-        let usage = match store.usage(layout.prefix()).await {
-            Err(StoreError::ViewExpired | StoreError::Unavailable(_))
-                if quota.admit_unmeasured(cost) =>
-            {
+        let mut is_exact = false;
+        loop {
+            let usage = match store.usage(layout.prefix()).await {
+                Err(StoreError::ViewExpired | StoreError::Unavailable(_))
+                    if quota.admit_unmeasured(cost) =>
+                {
+                    return Ok(());
+                }
+                usage => usage?,
+            };
+            if quota.admit_after(usage.live_bytes, cost) {
                 return Ok(());
             }
-            usage => usage?,
-        };
-        match quota.admit_after(usage.live_bytes, cost) {
-            true => Ok(()),
-            false => self.reject_no_space(&exceeded(usage.live_bytes)).await,
+            if is_exact {
+                return self.reject_no_space(&exceeded(usage.live_bytes)).await;
+            }
+            // The size may still include what the last compaction has deleted.
+            store.measure(true).await;
+            is_exact = true;
         }
     }
 

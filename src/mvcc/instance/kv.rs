@@ -20,11 +20,14 @@ use crate::pb::etcdserverpb::*;
 use crate::store::{Consistency, StoreError};
 use futures_util::future::{Either, ready};
 use futures_util::{FutureExt, Stream, TryFutureExt};
+use std::time::Duration;
 
 /// Attempts to serve a read-only transaction from the cache while concurrent writes advance it.
 const CACHED_ATTEMPTS: usize = 3;
 /// Maximum restarts of a read that outlived its view and whose revision has since been compacted.
 const RESTARTS_MAX: usize = 3;
+/// How long a physical compaction waits for the size in use to be measured.
+const MEASURE_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Where an admitted read may be served from.
 enum Admitted {
@@ -460,6 +463,11 @@ impl Instance {
         };
         if request.physical {
             compaction::wait(self.inner.deletion.clone(), request.revision).await?;
+            // The caller may ask for the size next. A tenant's size is measured in another way.
+            if !self.inner.options.is_tenant {
+                let _ =
+                    tokio::time::timeout(MEASURE_TIMEOUT, self.inner.store.measure(false)).await;
+            }
         }
         Ok(CompactionResponse {
             header: Some(self.header_at(newest)),

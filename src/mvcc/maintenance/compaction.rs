@@ -192,6 +192,7 @@ pub async fn delete_forever(
         };
         match complete {
             Ok(complete) if complete >= target => {
+                job.store.announce_deletion();
                 done.send_replace(Deletion {
                     complete,
                     failure: None,

@@ -61,6 +61,11 @@ impl Acknowledged {
         self.write(LOG_END_AT, &both.to_be_bytes())
     }
 
+    /// Makes the records durable.
+    pub(in crate::store) fn sync(&self) -> io::Result<()> {
+        self.0.sync_data()
+    }
+
     fn write(&self, at: u64, numbers: &[u8]) -> io::Result<()> {
         let record = [numbers, &crc32c(numbers).to_be_bytes()].concat();
         self.0.write_all_at(&record, at)

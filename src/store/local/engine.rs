@@ -3,6 +3,7 @@
 use super::data_dir::DataDir;
 use super::flushed::Flushed;
 use super::integrity::{Checked, Corruption, Scrub};
+use super::reclaimer::Ledger;
 use super::staging::Staged;
 use super::tree::unjournaled::MEMTABLE_BYTES;
 use super::tree::{BlockCache, Snapshot, Tree, spare_bytes};
@@ -34,7 +35,8 @@ pub(in crate::store) struct Engine {
     // Fields drop in order, so the data directory and its lock come last.
     scrub: Option<Scrub>,
     pub(super) corruption: Arc<Corruption>,
-    tree: Tree,
+    pub(super) tree: Tree,
+    pub(super) ledger: Ledger,
     blocks: BlockCache,
     /// The number of the last commit. It is locked during each commit, so that commits become
     /// durable in order.
@@ -148,6 +150,7 @@ impl Engine {
             scrub: None,
             corruption: Arc::new(Corruption::new(checked, tree.trees().clone())),
             tree,
+            ledger: Ledger::default(),
             blocks,
             last_commit: Mutex::new(0),
             is_placeholder: false,
@@ -278,6 +281,7 @@ impl Engine {
     ) -> fjall::Result<()> {
         let number = *last_commit + 1;
         changes.extend([entry(COMMIT_KEY, number)]);
+        self.ledger.note(&changes);
         let begin = Instant::now();
         write(changes)?;
         self.commit_times.note_time(begin.elapsed());
@@ -346,7 +350,8 @@ impl Engine {
         };
         // The output of a failed compaction stays on disk until the next start, so check for space
         // first.
-        let spare = spare_bytes(self.dir.path(), self.tree.major_compaction_bytes());
+        let merged_bytes = self.tree.major_compaction_bytes().min(self.live_bytes());
+        let spare = spare_bytes(self.dir.path(), merged_bytes);
         let spare = spare.map_err(|error| refused(&error))?;
         let flush = || {
             self.flush()
@@ -429,18 +434,21 @@ impl Engine {
         self.dir.remove_corrupt()
     }
 
-    /// Returns the directory's size plus unflushed data as allocated, and as live the tree without
-    /// the blobs that are known to be dead. A defragmentation may leave a few files of those.
+    /// Returns the directory's size plus unflushed data as allocated, and the size of the live data.
     pub(super) fn usage(&self) -> Result<Usage, StoreError> {
         let allocated_bytes = self.dir.allocated_bytes()? + self.tree.unwritten_bytes();
-        let live_bytes = self
-            .tree
-            .bytes()
-            .saturating_sub(self.tree.dead_blob_bytes());
         Ok(Usage {
             allocated_bytes,
-            live_bytes: live_bytes.min(allocated_bytes),
+            live_bytes: self.live_bytes().min(allocated_bytes),
         })
+    }
+
+    /// Returns the lower of two upper bounds of the live data: the last census plus the later
+    /// writes, and the tree without the blobs that are known to be dead.
+    pub(in crate::store) fn live_bytes(&self) -> u64 {
+        let dead = self.tree.dead_blob_bytes();
+        let stored = self.tree.bytes().saturating_sub(dead);
+        stored.min(self.ledger.live_bytes().unwrap_or(u64::MAX))
     }
 }
 

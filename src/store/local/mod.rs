@@ -7,6 +7,7 @@
 //! - `integrity`: verifies table lists, tables and blob files, and tracks the corrupt ones.
 //! - `tree`: the log-structured merge (LSM) tree, its limits and its snapshots.
 //! - `engine`: combines a tree with its data directory.
+//! - `reclaimer`: measures the live data after deletions, and frees the space of dead data.
 //! - `staging`: receives a Raft snapshot next to the current state.
 //! - `scratch`: a temporary stand-in for a data directory that must not be modified.
 //! - `writer`: the single writer thread, which commits all waiting batches with one fsync.
@@ -20,6 +21,7 @@ mod flushed;
 mod integrity;
 mod journal;
 pub(super) mod log_file;
+mod reclaimer;
 pub(crate) mod scratch;
 mod staging;
 #[cfg(test)]
@@ -47,6 +49,7 @@ use futures_util::future::BoxFuture;
 pub(super) use data_dir::sync_directory;
 use data_dir::{DataDir, MEMBER_FORMAT};
 use parking_lot::{Mutex, RwLock};
+use reclaimer::Reclaimer;
 pub(super) use staging::Staged;
 use std::ops::Bound;
 use std::path::Path;
@@ -92,6 +95,7 @@ pub(super) struct Shared {
     /// The start time of the last successful major compaction. The lock is held during each one,
     /// and is async so that waiters need no thread and can be cancelled.
     reclaimed: Arc<tokio::sync::Mutex<Option<Instant>>>,
+    reclaimer: Reclaimer,
     /// Incremented each time the engine is replaced, under the `engine` write lock.
     generation: AtomicU64,
     changes: ChangeNotifier,
@@ -151,6 +155,18 @@ impl Shared {
         self.changes.notify();
     }
 
+    /// Returns `true` once after each round of reclaiming, when the Raft log should be shortened.
+    pub(super) fn take_log_check(&self) -> bool {
+        self.reclaimer.take_log_check()
+    }
+
+    /// Returns whether the disk is nearly full.
+    fn is_nearly_full(&self) -> bool {
+        let mut disk = self.disk.lock();
+        disk.refresh();
+        disk.is_full
+    }
+
     /// Rewrites the tables without obsolete data.
     fn reclaim(&self) -> Result<(), StoreError> {
         let _reclaiming = self.reclaiming.lock();
@@ -205,6 +221,8 @@ impl Shared {
         if let Ok(engine) = &engine {
             // A running major compaction also holds a reference to the engine.
             engine.cancel_compactions();
+            drop(self.reclaiming.lock());
+            self.reclaimer.wait_for_census();
         }
         // Drop outside the lock, because this joins the engine's threads and releases the
         // directory.
@@ -230,13 +248,22 @@ impl Local {
             engine: RwLock::new(Ok(Arc::new(engine))),
             reclaiming: Mutex::default(),
             reclaimed: Arc::default(),
+            reclaimer: Reclaimer::default(),
             generation: AtomicU64::new(0),
             changes: ChangeNotifier::new(),
             leadership: watch::Sender::new(Leadership::alone(term)),
             disk: Mutex::new(Disk::of(path)),
         });
         writer::start(path, shared.clone(), waiting)?;
-        Ok(Self { shared, work })
+        let store = Self { shared, work };
+        store.start_reclaimer(path)?;
+        Ok(store)
+    }
+
+    /// Starts to reclaim the space of deleted data in the background.
+    pub(super) fn start_reclaimer(&self, path: &Path) -> Result<(), StoreError> {
+        let started = Reclaimer::start(&self.shared);
+        started.map_err(|error| errors::io(path, "starting its reclaim thread", &error))
     }
 
     /// Opens a store read-only. No other process may have the directory open.
@@ -303,6 +330,7 @@ impl Local {
             engine: RwLock::new(Ok(Arc::new(engine))),
             reclaiming: Mutex::default(),
             reclaimed: Arc::default(),
+            reclaimer: Reclaimer::default(),
             generation: AtomicU64::new(0),
             changes: ChangeNotifier::new(),
             leadership: watch::Sender::new(Leadership::alone(0)),
@@ -389,9 +417,32 @@ impl Local {
 
     /// Returns whether the disk is nearly full.
     pub fn is_full(&self) -> bool {
-        let mut disk = self.shared.disk.lock();
-        disk.refresh();
-        disk.is_full
+        self.shared.is_nearly_full()
+    }
+
+    /// Announces that data has been deleted, so that its space is measured and reclaimed soon.
+    pub(crate) fn announce_deletion(&self) {
+        self.shared.reclaimer.announce();
+    }
+
+    /// Waits until the size in use leaves out the data whose deletion was announced. Unless
+    /// `is_urgent` is set, this returns early if the last measurement was only just taken.
+    pub(crate) async fn measure(&self, is_urgent: bool) {
+        let reclaimer = &self.shared.reclaimer;
+        let is_outdated = || self.shared.read(|engine| Ok(reclaimer.is_outdated(engine)));
+        if is_outdated() != Ok(true) {
+            return;
+        }
+        let caller = reclaimer.caller.clone().lock_owned().await;
+        if is_outdated() == Ok(true) {
+            let shared = self.shared.clone();
+            // A panic has been logged, and leaves the size as it was.
+            let _ = tokio::task::spawn_blocking(move || {
+                shared.measure(is_urgent);
+                drop(caller);
+            })
+            .await;
+        }
     }
 
     /// Returns the engine's commit latencies in nanoseconds, or `None` once the engine has stopped.
@@ -429,7 +480,7 @@ impl Local {
     }
 
     /// Writes the queued batches and releases the directory. A running [`reclaim`](Self::reclaim)
-    /// is cancelled, and holds the directory until it stops.
+    /// is cancelled.
     ///
     /// # Errors
     ///

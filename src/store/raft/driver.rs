@@ -259,6 +259,7 @@ impl Driver {
                     self.transfer_if_corrupt();
                     self.transfer_if_stalled();
                     self.watch_disks();
+                    self.shorten_log()?;
                     self.drop_cancelled_reads();
                     self.discard_stale_snapshot();
                 }
@@ -719,7 +720,7 @@ impl Driver {
         if has_remote_batches {
             self.remote_changes.notify();
         }
-        self.compact_log(engine)
+        self.compact_log(engine, LOG_MEMTABLES)
     }
 
     fn publish_members(&mut self, members: Members) {
@@ -736,8 +737,27 @@ impl Driver {
         }
     }
 
-    /// Compacts the log, keeping some entries before the durable applied index.
-    fn compact_log(&mut self, engine: &Engine) -> Result<(), StoreError> {
+    /// Frees the log's space after a deletion has left the log large beside the state. A snapshot
+    /// of such a state costs a lagging member little more than the entries would.
+    fn shorten_log(&mut self) -> Result<(), StoreError> {
+        if !self.shared.take_log_check() {
+            return Ok(());
+        }
+        let engine = self.shared.engine().map_err(StoreError::Fatal)?;
+        let live_bytes = engine.live_bytes();
+        for memtables in (0..=LOG_MEMTABLES).rev() {
+            if !self.node.log().is_oversized(live_bytes) {
+                break;
+            }
+            self.compact_log(&engine, memtables)?;
+            self.node.log().free_reusable_files();
+        }
+        Ok(())
+    }
+
+    /// Compacts the log. It keeps the entries of this many flushed `memtables`, and more if another
+    /// member needs them.
+    fn compact_log(&mut self, engine: &Engine, memtables: usize) -> Result<(), StoreError> {
         let flushed = engine.flushed();
         while let Some(&(_, index)) = self.sealed.front().filter(|(number, _)| *number <= flushed) {
             self.sealed.pop_front();
@@ -755,7 +775,8 @@ impl Driver {
                     usize::MAX
                 }
                 true if engine.has_disk_for(SPARE_MEMTABLES_MIN) => LOG_MEMTABLES_MAX,
-                _ => LOG_MEMTABLES,
+                true => LOG_MEMTABLES,
+                false => memtables,
             };
             if self.durable.len() <= kept {
                 break;

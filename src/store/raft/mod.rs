@@ -421,6 +421,7 @@ impl Raft {
         driver.save_position();
         driver.watch_corruption()?;
         driver.leave_if_removed();
+        local.start_reclaimer(path)?;
         driver::start(driver, inbox)?;
         Ok(Self {
             id,
@@ -812,6 +813,11 @@ impl Raft {
     /// Returns the latencies of state writes in nanoseconds, or `None` if the store has stopped.
     pub fn commit_times(&self) -> Option<Distribution> {
         self.local.disk_times()
+    }
+
+    /// Returns the store of the state.
+    pub(super) fn state(&self) -> &Local {
+        &self.local
     }
 
     /// Rewrites the state to reclaim the space of deleted data.

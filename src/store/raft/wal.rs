@@ -18,9 +18,11 @@ use std::sync::{Arc, OnceLock};
 use std::time::Instant;
 
 /// The size at which a log file is rotated. Smaller in tests.
-const FILE_BYTES: u64 = if cfg!(test) { 4 << 20 } else { 64 << 20 };
+const FILE_BYTES: u64 = if cfg!(test) { 4 << 20 } else { 32 << 20 };
 /// Obsolete log files are kept for reuse while the log is about this size or smaller.
-const REUSE_BYTES: u64 = 4 * FILE_BYTES;
+const REUSE_BYTES: u64 = if cfg!(test) { 16 << 20 } else { 256 << 20 };
+/// A log is oversized if its files take more than two files' worth plus 1/N of the live data.
+const LIVE_DATA_DIVISOR: u64 = 8;
 
 /// The key of the compaction point: its index and term.
 const CUT_KEY: &[u8] = b"cut";
@@ -295,6 +297,22 @@ impl GroupLog {
             .must_rewrite_append_queue(Some(0), None);
         Ok(())
     }
+
+    /// Returns whether the log's files are too large for a state with `live_bytes` of data.
+    pub(super) fn is_oversized(&self, live_bytes: u64) -> bool {
+        let size = recovery::size_bytes(Path::new(self.wal.0.path()));
+        size.is_ok_and(|size| size > 2 * FILE_BYTES + live_bytes / LIVE_DATA_DIVISOR)
+    }
+
+    /// Frees the space of the obsolete files that are kept for reuse.
+    pub(super) fn free_reusable_files(&self) {
+        let Wal(engine, synced) = &self.wal;
+        let (first, _) = engine.file_span(LogQueue::Append);
+        let path = Path::new(engine.path());
+        if let Err(error) = recovery::empty_reusable_files(path, first, synced) {
+            tracing::warn!(%error, "cannot free the space of obsolete Raft log files");
+        }
+    }
 }
 
 impl Log for GroupLog {
@@ -440,6 +458,48 @@ mod tests {
         assert_eq!((log.owner, log.forced, found), (7, 1, votes));
         assert!(!left.exists());
         assert_eq!((log.cut(), log.last_index()), ((30, 1), 40));
+    }
+
+    /// The copy resembles the log after a crash, when the engine reads the obsolete files again.
+    #[test]
+    fn freed_files_can_be_recovered_and_reused() {
+        let root = tempfile::tempdir().unwrap();
+        let (directory, copy) = (root.path().join("log"), root.path().join("copy/log"));
+        let wal = Wal::open(&directory).unwrap();
+        let (mut log, _) = wal.reset(1, 7, &Point::default()).unwrap();
+        let entry = |index| Entry {
+            index,
+            term: 1,
+            data: vec![index as u8; FILE_BYTES as usize / 8].into(),
+            ..Entry::default()
+        };
+        let append = |log: &mut GroupLog, indices: std::ops::RangeInclusive<u64>| {
+            for index in indices {
+                let write = Write {
+                    entries: vec![entry(index)],
+                    must_sync: true,
+                    ..Write::default()
+                };
+                log.write(&write).unwrap();
+            }
+        };
+        append(&mut log, 1..=36);
+        log.compact_to(34).unwrap();
+        assert!(log.is_oversized(0) && !log.is_oversized(100 * FILE_BYTES));
+        log.free_reusable_files();
+        assert!(!log.is_oversized(0));
+        fs::create_dir_all(&copy).unwrap();
+        for file in fs::read_dir(&directory).unwrap().map(Result::unwrap) {
+            fs::copy(file.path(), copy.join(file.file_name())).unwrap();
+        }
+        append(&mut log, 37..=60);
+        drop((log, wal));
+        for (directory, last) in [(copy, 36), (directory, 60)] {
+            let (log, _) = Wal::open(&directory).unwrap().group(1).unwrap().unwrap();
+            assert_eq!((log.cut(), log.last_index()), ((34, 1), last));
+            let entries = log.entries(35, last + 1, u64::MAX).unwrap();
+            assert!(entries.into_iter().eq((35..=last).map(entry)));
+        }
     }
 
     /// The engine would continue without the file's entries. A directory stands in for the

@@ -6,6 +6,7 @@ pub(in crate::store) mod corruption;
 pub(in crate::store) mod disk;
 mod group_commit;
 mod integrity;
+mod space;
 mod staging;
 mod trees;
 

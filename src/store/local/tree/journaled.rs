@@ -8,6 +8,7 @@
 //! number of a batch that is still being written, and a snapshot taken then would see a growing
 //! part of it. So one snapshot is taken after each write and shared by all views until the next.
 
+use super::census::Census;
 use super::corruption::Suspicion;
 use super::major_compaction::{MajorCompactionSchedule, reclaim};
 use super::merged::Contents;
@@ -23,14 +24,14 @@ use fjall::{
 };
 use parking_lot::{Mutex, RwLock};
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Weak};
 use std::thread::JoinHandle;
 use std::time::Duration;
 
 /// Larger trees get a major compaction only on an operator's request, because it would stall writes
-/// for too long.
-const AUTO_MAJOR_COMPACTION_BYTES_MAX: u64 = 2 << 30;
+/// for too long. They are compacted in steps instead.
+pub(super) const AUTO_MAJOR_COMPACTION_BYTES_MAX: u64 = 2 << 30;
 
 /// Maximum disk space for journals. They are replayed at startup, so this also limits startup time.
 pub const JOURNALS_BYTES: u64 = 256 << 20;
@@ -38,6 +39,8 @@ pub const JOURNALS_BYTES: u64 = 256 << 20;
 const ENGINE_THREADS: usize = 2;
 /// The size of a full memtable. A larger size means fewer flushes and compactions but more memory.
 const MEMTABLE_BYTES: u64 = 32 << 20;
+/// The target table size of a major compaction, which is the engine's own.
+const MAJOR_TABLE_BYTES: u64 = 64_000_000;
 const STALL_POLL: Duration = Duration::from_millis(1);
 
 const KEYSPACE: &str = "data";
@@ -60,8 +63,9 @@ pub(in super::super) struct Tree {
     is_stalled: AtomicBool,
     /// Held from checking the memtable count until the rotation.
     rotation: Mutex<Rotation>,
-    /// Held while writing.
-    writing: Mutex<()>,
+    /// The snapshots before `latest` that a view may still hold, oldest first. It is locked while
+    /// writing.
+    writing: Mutex<Vec<Weak<Snapshot>>>,
     /// The snapshot taken after the last write.
     latest: RwLock<Arc<Snapshot>>,
 }
@@ -150,7 +154,7 @@ impl Tree {
             #[cfg(test)]
             is_stalled: AtomicBool::default(),
             rotation: Mutex::default(),
-            writing: Mutex::new(()),
+            writing: Mutex::default(),
         })
     }
 
@@ -177,7 +181,7 @@ impl Tree {
     }
 
     pub(super) fn write(&self, changes: ChangeSet, is_durable: bool) -> fjall::Result<()> {
-        let _writing = self.writing.lock();
+        let mut earlier = self.writing.lock();
         let durability = is_durable.then_some(PersistMode::SyncData);
         let mut batch = OwnedWriteBatch::with_capacity(self.database.clone(), changes.len())
             .durability(durability);
@@ -190,8 +194,54 @@ impl Tree {
             }
         }
         batch.commit()?;
-        *self.latest.write() = snapshot(&self.database, &self.trees);
+        self.publish(&mut earlier);
         Ok(())
+    }
+
+    /// Takes the snapshot for new views, while no write is in progress.
+    fn publish(&self, earlier: &mut Vec<Weak<Snapshot>>) {
+        let next = snapshot(&self.database, &self.trees);
+        let replaced = std::mem::replace(&mut *self.latest.write(), next);
+        earlier.push(Arc::downgrade(&replaced));
+        drop(replaced);
+        earlier.retain(|snapshot| snapshot.strong_count() > 0);
+    }
+
+    /// Returns the sequence number of the oldest open view. The engine updates its own record of
+    /// that only at a rotation, which an idle tree never has.
+    pub(super) fn oldest_view(&self) -> SeqNo {
+        let mut earlier = self.writing.lock();
+        self.publish(&mut earlier);
+        let oldest = earlier.iter().find_map(Weak::upgrade);
+        oldest.unwrap_or_else(|| self.snapshot()).contents.seqno
+    }
+
+    /// Deletes the replaced files that no view needs.
+    pub(super) fn release_old_versions(&self) {
+        self.trees.release_before(self.oldest_view());
+    }
+
+    /// Returns whether a journal is kept besides the one that is being written.
+    pub(super) fn has_old_journal(&self) -> bool {
+        self.database.journal_count() > 1
+    }
+
+    pub(super) fn shutdown(&self) -> &ShutdownSignal {
+        &self.shutdown
+    }
+
+    /// Measures the live data. Returns `None` if the tree begins to shut down.
+    pub(super) fn census(&self) -> fjall::Result<Option<Census>> {
+        let tree = &self.keyspace.tree;
+        // The engine gives no access to sealed memtables, so they must be flushed first.
+        let active = {
+            let _rotation = self.rotation.lock();
+            while tree.sealed_memtable_count() > 0 {
+                self.wait()?;
+            }
+            tree.active_memtable()
+        };
+        Census::take(tree, vec![Box::new(active.iter())], &self.shutdown)
     }
 
     pub(super) fn persist(&self) -> fjall::Result<()> {
@@ -266,7 +316,12 @@ impl Tree {
     }
 
     pub(super) fn major_compact(&self) -> fjall::Result<()> {
-        major_compact(&self.keyspace, &self.trees.suspicion)
+        let tree = &self.keyspace.tree;
+        let merged = tree.major_compact(MAJOR_TABLE_BYTES, self.oldest_view());
+        self.release_old_versions();
+        merged.map_err(fjall::Error::from).inspect_err(|error| {
+            self.trees.suspicion.note(error);
+        })
     }
 
     /// Disables write stalls, because the tree is about to close.

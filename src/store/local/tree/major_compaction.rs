@@ -69,20 +69,31 @@ pub(super) fn reclaim(
     }
 }
 
-/// Returns the bytes that a major compaction of `tree` would write.
+/// Returns the bytes that a major compaction of `tree` would write if no table entry were dead.
 pub(super) fn major_compaction_bytes(tree: &AnyTree) -> u64 {
-    // A blob file is rewritten once a quarter of it is stale, so it has up to three live bytes per
-    // stale byte.
+    tables_bytes(tree) + rewritten_blob_bytes(tree)
+}
+
+/// Returns the bytes that a major compaction of `tree` would copy to new blob files.
+pub(super) fn rewritten_blob_bytes(tree: &AnyTree) -> u64 {
     let separation = tree.tree_config().kv_separation_opts.as_ref();
     let share = separation.map_or(0.0, |separation| separation.age_cutoff);
-    let rewritten = (3.0 * share * tree.stale_blob_bytes() as f32) as u64;
-    tables_bytes(tree) + rewritten
+    let stale = tree.stale_blob_bytes();
+    let live = tree.disk_space().saturating_sub(tables_bytes(tree) + stale);
+    // A blob file is rewritten once a quarter of it is stale, so it has up to three live bytes per
+    // stale byte.
+    (share * live.min(3 * stale) as f32) as u64
 }
 
 /// Returns the total size of the tables, excluding blob files.
 pub(super) fn tables_bytes(tree: &AnyTree) -> u64 {
     let version = tree.current_version();
     version.iter_levels().map(|level| level.size()).sum()
+}
+
+/// Returns the free space beyond the smallest reserve, or an error if there is none.
+pub(super) fn free_bytes(path: &Path) -> io::Result<u64> {
+    spare_bytes(path, 0)
 }
 
 /// Returns the free space that remains after writing `merged_bytes` of new tables and keeping a

@@ -5,6 +5,7 @@
 //! only the newest versions.
 
 use super::blobs;
+use super::census::Entries;
 use super::split::{Range, Side};
 use crate::store::Direction;
 use crate::store::apply::ChangeSet;
@@ -74,6 +75,14 @@ impl Versions {
         let mut versions = self.replaced.iter().chain([&self.newest]);
         let version = versions.rfind(|version| version.seqno < seqno)?;
         Some(&version.value)
+    }
+}
+
+/// Returns a version of a key as the engine represents it.
+fn entry(key: Bytes, value: Option<Bytes>, seqno: SeqNo) -> InternalValue {
+    match value {
+        Some(value) => InternalValue::from_components(key, value, seqno, ValueType::Value),
+        None => InternalValue::new_tombstone(key, seqno),
     }
 }
 
@@ -198,6 +207,14 @@ impl Memtable {
         std::iter::from_fn(take).flatten()
     }
 
+    /// Returns the newest versions of the keys of `side`, without blocking writes for long.
+    pub(super) fn entries(self: &Arc<Self>, side: Side) -> Entries<'static> {
+        let all = (Bound::Unbounded, Bound::Unbounded);
+        let items = self.range(all, Direction::Forward, SeqNo::MAX);
+        let items = items.filter(move |(key, _)| side == Side::Either || side == Side::of_key(key));
+        Box::new(items.map(|(key, value)| entry(key, value, 0)))
+    }
+
     /// Returns the first chunk of items in a range.
     fn take(
         &self,
@@ -237,13 +254,7 @@ impl Memtable {
         let keys = self.keys.read();
         let items = keys.of(side).map(|(key, versions)| {
             let Version { seqno, value } = &versions.newest;
-            Ok(match value {
-                Some(value) => {
-                    let kind = ValueType::Value;
-                    InternalValue::from_components(key.clone(), value.clone(), *seqno, kind)
-                }
-                None => InternalValue::new_tombstone(key.clone(), *seqno),
-            })
+            Ok(entry(key.clone(), value.clone(), *seqno))
         });
         if let Some((tables, blob_files)) = tree.flush_to_tables(items)? {
             if blob_files.as_ref().is_some_and(|files| !files.is_empty()) {

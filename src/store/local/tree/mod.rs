@@ -10,12 +10,14 @@
 //! memtables of 32 MiB, and one commit group.
 
 mod blobs;
+mod census;
 mod corruption;
 mod journaled;
 mod layout;
 mod major_compaction;
 mod memtable;
 mod merged;
+mod shrink;
 mod shutdown;
 mod snapshots;
 mod split;
@@ -25,6 +27,7 @@ mod watermark;
 use crate::store::Direction;
 use crate::store::apply::ChangeSet;
 use bytes::Bytes;
+pub(super) use census::{Census, entry_bytes};
 use fjall::compaction::Leveled;
 use fjall::{AbstractTree, AnyTree, SeqNo};
 pub use journaled::JOURNALS_BYTES;
@@ -32,6 +35,7 @@ pub(super) use layout::Layout;
 pub(super) use major_compaction::spare_bytes;
 use major_compaction::{major_compaction_bytes, tables_bytes};
 use merged::Contents;
+use shutdown::ShutdownSignal;
 use split::Range;
 pub(super) use split::Trees;
 use std::io::{self, ErrorKind};
@@ -280,7 +284,59 @@ impl Tree {
         match self {
             Self::Journaled(tree) => tree.major_compact(),
             Self::Unjournaled(tree) => tree.major_compact(spare_bytes),
+        }?;
+        let mut trees = self.trees().each();
+        trees.try_for_each(|tree| self.drop_dead_blob_files(tree))
+    }
+
+    /// Runs one major compaction of one of the [`trees`](Self::trees).
+    fn major_compact_tree(&self, of: &AnyTree, spare_bytes: u64) -> fjall::Result<()> {
+        match self {
+            Self::Journaled(tree) => tree.major_compact(),
+            Self::Unjournaled(tree) => tree.major_compact_tree(of, spare_bytes),
         }
+    }
+
+    /// Measures the live data of each of the [`trees`](Self::trees). Returns `None` if the tree
+    /// begins to shut down.
+    pub(super) fn census(&self) -> fjall::Result<Option<Vec<Census>>> {
+        match self {
+            Self::Journaled(tree) => Ok(tree.census()?.map(|census| vec![census])),
+            Self::Unjournaled(tree) => tree.census(),
+        }
+    }
+
+    /// Returns the sequence number of the oldest open view.
+    fn oldest_view(&self) -> SeqNo {
+        match self {
+            Self::Journaled(tree) => tree.oldest_view(),
+            Self::Unjournaled(tree) => tree.oldest_view(),
+        }
+    }
+
+    /// Deletes the replaced files that no view needs.
+    pub(super) fn release_old_versions(&self) {
+        match self {
+            Self::Journaled(tree) => tree.release_old_versions(),
+            Self::Unjournaled(tree) => tree.release_old_versions(),
+        }
+    }
+
+    fn shutdown(&self) -> &ShutdownSignal {
+        match self {
+            Self::Journaled(tree) => tree.shutdown(),
+            Self::Unjournaled(tree) => tree.shutdown(),
+        }
+    }
+
+    /// Returns whether compactions have been cancelled.
+    pub(super) fn is_shutting_down(&self) -> bool {
+        self.shutdown().has_begun()
+    }
+
+    /// Returns the approximate number of entries, including dead ones and tombstones.
+    pub(super) fn entry_count(&self) -> u64 {
+        self.trees().sum(|tree| tree.approximate_len() as u64)
     }
 
     /// Returns the total size of the tables and memtables.

@@ -111,6 +111,18 @@ impl Trees {
         unmerged.max().unwrap_or_default()
     }
 
+    /// Releases the tables and blob files that no view at or after `oldest` needs.
+    pub(super) fn release_before(&self, oldest: SeqNo) {
+        for tree in self.each() {
+            let path = &tree.tree_config().path;
+            let mut versions = tree.get_version_history_lock();
+            if let Err(error) = versions.maintenance(path, oldest) {
+                // The next call tries again.
+                tracing::warn!(%error, "cannot remove an old version of the table list");
+            }
+        }
+    }
+
     /// Returns the value of a key.
     pub(super) fn get(&self, key: &[u8], seqno: SeqNo) -> fjall::Result<Option<Bytes>> {
         let tree = self.of(key);

@@ -15,6 +15,7 @@
 //! below that number. It keeps the memtables that existed when it was opened and reads them before
 //! the tables. A view opened after a flush sees everything in the flushed tables.
 
+use super::census::Census;
 use super::corruption::Suspicion;
 use super::layout::{APPENDED, WATERMARK, has_two_trees};
 use super::major_compaction::{
@@ -489,6 +490,35 @@ impl Tree {
         Ok(())
     }
 
+    /// Measures the live data of each tree. Returns `None` if the tree begins to shut down.
+    pub(super) fn census(&self) -> fjall::Result<Option<Vec<Census>>> {
+        let census = |(tree, side)| {
+            let memtables = self.shared.views.memtables();
+            let entries = memtables.iter().map(|memtable| memtable.entries(side));
+            Census::take(tree, entries.collect(), &self.shared.shutdown)
+        };
+        self.shared.trees.each_with_side().map(census).collect()
+    }
+
+    pub(super) fn oldest_view(&self) -> SeqNo {
+        self.shared.views.oldest()
+    }
+
+    /// Deletes the replaced files that no view needs, and wakes those that wait for a compaction.
+    pub(super) fn release_old_versions(&self) {
+        self.shared.release_old_versions();
+        let _work = self.shared.work.lock();
+        self.shared.notify();
+    }
+
+    pub(super) fn shutdown(&self) -> &ShutdownSignal {
+        &self.shared.shutdown
+    }
+
+    pub(super) fn major_compact_tree(&self, tree: &AnyTree, spare_bytes: u64) -> fjall::Result<()> {
+        self.shared.major_compact_tree(tree, spare_bytes)
+    }
+
     pub(super) fn major_compact(&self, spare_bytes: u64) -> fjall::Result<()> {
         let shared = &self.shared;
         for tree in shared.trees.each() {
@@ -685,14 +715,7 @@ impl Shared {
             let _writing = self.writing.lock();
             self.views.publish(self.seqno.get());
         }
-        for tree in self.trees.each() {
-            let path = &tree.tree_config().path;
-            let mut versions = tree.get_version_history_lock();
-            if let Err(error) = versions.maintenance(path, self.views.oldest()) {
-                // The next call tries again.
-                tracing::warn!(%error, "cannot remove an old version of the table list");
-            }
-        }
+        self.trees.release_before(self.views.oldest());
     }
 
     /// Returns a number that increases whenever the set of tables changes.

@@ -18,13 +18,15 @@ use parking_lot::Mutex;
 use raft_engine::Engine;
 use raft_engine::internals::{EventListener, FileBlockHandle, FileId, FileNameExt, LogQueue};
 use std::fs;
-use std::io::{self, ErrorKind};
+use std::io::{self, ErrorKind, Read};
 use std::path::{Path, PathBuf};
 
 const MAGIC: &[u8] = b"RAFT-LOG-FILE-HEADER-9986AB3E47F320B394C8E84916EB0ED5";
 const VERSION_1: &[u8] = &[0, 0, 0, 0, 0, 0, 0, 1];
 /// Version 2 without alignment.
 const VERSION_2: &[u8] = &[0, 0, 0, 0, 0, 0, 0, 2, 0, 0, 0, 0, 0, 0, 0, 0];
+/// The extension of the files that the engine had kept for reuse when it was last closed.
+const RESERVED: &str = "reserved";
 const BATCH_HEADER_BYTES: usize = 16;
 /// The largest footer that is considered in the search for batches behind damage, which tries every
 /// offset. A footer takes about three bytes per entry.
@@ -255,6 +257,40 @@ pub(super) fn remove_leaked_files(directory: &Path, engine: &Engine) -> Result<(
         if id.seq < first {
             fs::remove_file(path).map_err(failed)?;
         }
+    }
+    Ok(())
+}
+
+/// Returns the size of all files of the log.
+pub(super) fn size_bytes(directory: &Path) -> io::Result<u64> {
+    let sizes = fs::read_dir(directory)?.map(|entry| Ok(entry?.metadata()?.len()));
+    sizes.sum()
+}
+
+/// Cuts the files that the engine keeps for reuse down to their headers. `first` is the number of its
+/// first active file. The engine has no way to give them up, and it reads them again after a crash.
+pub(super) fn empty_reusable_files(
+    directory: &Path,
+    first: u64,
+    synced: &SyncedEnd,
+) -> io::Result<()> {
+    // After a power loss, an outdated record could point into one of these files.
+    synced.acknowledged.sync()?;
+    let obsolete = files(directory, LogQueue::Append)?.into_iter();
+    let obsolete = obsolete.filter(|(id, _)| id.seq < first);
+    // The oldest file goes first, so that a crash leaves no gap between entries.
+    let mut paths = Vec::from_iter(obsolete.map(|(_, path)| path));
+    for entry in fs::read_dir(directory)? {
+        let path = entry?.path();
+        paths.extend((path.extension() == Some(RESERVED.as_ref())).then_some(path));
+    }
+    for path in paths {
+        let file = fs::File::options().read(true).write(true).open(path)?;
+        let mut header = Vec::new();
+        let header_bytes = MAGIC.len() + VERSION_2.len();
+        (&file).take(header_bytes as u64).read_to_end(&mut header)?;
+        file.set_len(intact_part(&header, 0).0 as u64)?;
+        file.sync_all()?;
     }
     Ok(())
 }

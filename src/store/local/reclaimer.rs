@@ -1,0 +1,211 @@
+//! Measures the live data after deletions, and returns the space of dead data to the file system
+//! (ADR 56).
+
+use super::Shared;
+use super::engine::Engine;
+use super::tree::{Census, entry_bytes};
+use crate::store::apply::ChangeSet;
+use parking_lot::Mutex;
+use std::io;
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::Relaxed};
+use std::sync::mpsc::{self, RecvTimeoutError, SyncSender};
+use std::sync::{Arc, OnceLock, Weak};
+use std::time::{Duration, Instant};
+
+/// How often the thread looks for work that nobody has announced.
+const POLL_INTERVAL: Duration = Duration::from_secs(10);
+/// Censuses that no write is waiting for take at most 1/N of the time, but one may begin this long
+/// after the last one has ended.
+const CENSUS_SHARE: u32 = 20;
+const CENSUS_PAUSE_MAX: Duration = Duration::from_secs(45);
+/// The minimum interval between two rounds of compactions, unless the disk is nearly full.
+const SHRINK_INTERVAL: Duration = Duration::from_secs(60);
+/// Deletions that nobody has announced cause a census once there are this many, and once they are
+/// 1/[`TOMBSTONE_DIVISOR`] of the entries.
+const TOMBSTONES_MIN: u64 = 256;
+const TOMBSTONE_DIVISOR: u64 = 16;
+
+/// The last census of an engine, and what has been written since.
+#[derive(Default)]
+pub(super) struct Ledger {
+    /// The bytes of all values written since the engine was opened, with their keys.
+    written_bytes: AtomicU64,
+    /// The deletions since the last census began.
+    tombstones: AtomicU64,
+    /// The census of each tree, and `written_bytes` when it began.
+    last: Mutex<Option<(Vec<Census>, u64)>>,
+}
+
+impl Ledger {
+    /// Counts a write.
+    pub(super) fn note(&self, changes: &ChangeSet) {
+        let (mut bytes, mut tombstones) = (0, 0);
+        for (key, value) in changes {
+            match value {
+                Some(value) => bytes += entry_bytes(key, value),
+                None => tombstones += 1,
+            }
+        }
+        self.written_bytes.fetch_add(bytes, Relaxed);
+        self.tombstones.fetch_add(tombstones, Relaxed);
+    }
+
+    /// Returns an upper bound of the live bytes, or `None` before the first census.
+    pub(super) fn live_bytes(&self) -> Option<u64> {
+        let last = self.last.lock();
+        let (censuses, written_before) = last.as_ref()?;
+        let live: u64 = censuses.iter().map(Census::live_bytes).sum();
+        Some(live + self.written_bytes.load(Relaxed) - written_before)
+    }
+}
+
+/// The state that the reclaimer shares with the store's callers.
+#[derive(Default)]
+pub(super) struct Reclaimer {
+    /// Wakes the thread, which ends when this is dropped.
+    wake: OnceLock<SyncSender<()>>,
+    /// Whether a deletion was announced since the last census began.
+    is_announced: AtomicBool,
+    /// When the next census may begin if no write is waiting for it. It is locked during a census.
+    next_census: Mutex<Option<Instant>>,
+    /// Held by the async caller that waits for a census, so that the others need no thread.
+    pub(super) caller: Arc<tokio::sync::Mutex<()>>,
+    /// Whether there was a census since the last successful round of compactions.
+    has_news: AtomicBool,
+    /// Whether the owner of the Raft log should check its size.
+    checks_log: AtomicBool,
+}
+
+impl Reclaimer {
+    /// Starts the thread.
+    pub(super) fn start(shared: &Arc<Shared>) -> io::Result<()> {
+        let (wake, woken) = mpsc::sync_channel(1);
+        let weak = Arc::downgrade(shared);
+        let thread = std::thread::Builder::new().name("kvtool-reclaim".into());
+        thread.spawn(move || run(&weak, &woken))?;
+        let _ = shared.reclaimer.wake.set(wake);
+        Ok(())
+    }
+
+    /// Announces that data has been deleted.
+    pub(super) fn announce(&self) {
+        self.is_announced.store(true, Relaxed);
+        if let Some(wake) = self.wake.get() {
+            // If the channel is full, the thread wakes anyway.
+            let _ = wake.try_send(());
+        }
+    }
+
+    /// Returns once after each round of compactions that the Raft log should be checked.
+    pub(super) fn take_log_check(&self) -> bool {
+        self.checks_log.swap(false, Relaxed)
+    }
+
+    /// Waits for a running census to end.
+    pub(super) fn wait_for_census(&self) {
+        drop(self.next_census.lock());
+    }
+
+    /// Returns whether the size in use may still include data whose deletion was announced.
+    pub(super) fn is_outdated(&self, engine: &Engine) -> bool {
+        self.is_announced.load(Relaxed)
+            || self.next_census.is_locked()
+            || engine.ledger.last.lock().is_none()
+    }
+}
+
+impl Shared {
+    /// Takes a census if the last one is outdated. Unless `is_urgent` is set, this does nothing
+    /// shortly after a census.
+    pub(super) fn measure(&self, is_urgent: bool) {
+        let reclaimer = &self.reclaimer;
+        let mut next_census = reclaimer.next_census.lock();
+        let Ok(engine) = self.engine() else { return };
+        let Ledger {
+            written_bytes,
+            tombstones,
+            last,
+        } = &engine.ledger;
+        let begun = Instant::now();
+        if !is_urgent && next_census.is_some_and(|at| begun < at) {
+            return;
+        }
+        let many = TOMBSTONES_MIN.max(engine.tree.entry_count() / TOMBSTONE_DIVISOR);
+        let is_announced = reclaimer.is_announced.swap(false, Relaxed);
+        if !is_announced && last.lock().is_some() && tombstones.load(Relaxed) < many {
+            return;
+        }
+        tombstones.store(0, Relaxed);
+        let written_before = written_bytes.load(Relaxed);
+        match engine.tree.census() {
+            Ok(Some(censuses)) => {
+                *last.lock() = Some((censuses, written_before));
+                reclaimer.has_news.store(true, Relaxed);
+            }
+            Ok(None) => {}
+            Err(error) => {
+                engine.tree.trees().suspicion.note(&error);
+                tracing::warn!(%error, "cannot measure the live data; the size in use may include deleted data");
+                // All files count as live, so that no write repeats the census.
+                let all = Census::of_live(engine.tree.bytes());
+                *last.lock() = Some((vec![all], written_before));
+            }
+        }
+        *next_census = Some(Instant::now() + CENSUS_PAUSE_MAX.min(begun.elapsed() * CENSUS_SHARE));
+    }
+
+    /// Removes the dead data that the last census has found. Returns whether there was enough of it.
+    fn shrink(&self) -> bool {
+        let _reclaiming = self.reclaiming.lock();
+        let Ok(engine) = self.engine() else {
+            return false;
+        };
+        let last = engine.ledger.last.lock().clone();
+        // A compaction would fail at a corrupt file.
+        let Some((censuses, _)) = last.filter(|_| self.corruption().is_none()) else {
+            return false;
+        };
+        engine.tree.shrink(&censuses).unwrap_or_else(|error| {
+            if !engine.tree.is_shutting_down() {
+                let error = match error {
+                    fjall::Error::Io(error) => error.to_string(),
+                    error => engine.store_error("reclaiming space", &error).to_string(),
+                };
+                tracing::warn!(
+                    error,
+                    "cannot free the disk space of deleted data; retrying"
+                );
+                self.reclaimer.has_news.store(true, Relaxed);
+            }
+            true
+        })
+    }
+
+    /// Deletes the files that were kept only for views that have ended.
+    fn release_old_versions(&self) {
+        let _reclaiming = self.reclaiming.lock();
+        if let Ok(engine) = self.engine() {
+            engine.tree.release_old_versions();
+        }
+    }
+}
+
+/// Runs until the store is dropped. The thread holds the engine only under a lock that
+/// [`Shared::shut_down`] waits for.
+fn run(shared: &Weak<Shared>, woken: &mpsc::Receiver<()>) {
+    let mut shrunk_at = None::<Instant>;
+    while woken.recv_timeout(POLL_INTERVAL) != Err(RecvTimeoutError::Disconnected)
+        && let Some(shared) = shared.upgrade()
+    {
+        let is_full = shared.is_nearly_full();
+        shared.measure(false);
+        shared.release_old_versions();
+        let may_shrink = is_full || shrunk_at.is_none_or(|at| at.elapsed() >= SHRINK_INTERVAL);
+        if may_shrink && shared.reclaimer.has_news.swap(false, Relaxed) {
+            let begun = Instant::now();
+            // The log goes first, because it is freed without any free space.
+            shared.reclaimer.checks_log.store(true, Relaxed);
+            shrunk_at = shared.shrink().then_some(begun);
+        }
+    }
+}

@@ -1,0 +1,133 @@
+//! Tests of measuring live data and of freeing the space of dead data.
+
+use super::super::tree::{Census, Tree};
+use super::disk::SmallDisk;
+use super::*;
+
+/// A value size that stays in the tables, and one that goes to blob files.
+const VALUE_SIZES: [usize; 2] = [500, 8 << 10];
+
+/// Opens a new tree, with or without a journal.
+fn new_tree(root: &Path, is_journaled: bool) -> Tree {
+    let data = root.join("data");
+    if is_journaled {
+        Tree::create_journaled(&data).unwrap();
+    }
+    Tree::open(&data, BlockCache::default()).unwrap()
+}
+
+/// Writes about `bytes` of values, one table per MiB. Returns the number of keys.
+fn fill(tree: &Tree, bytes: usize, value_bytes: usize) -> u32 {
+    let count = (bytes / value_bytes) as u32;
+    for numbers in Vec::from_iter(0..count).chunks((1 << 20) / value_bytes) {
+        let put = |number: &u32| (key(b'a', *number), Some(noise(*number, value_bytes)));
+        tree.write(numbers.iter().map(put).collect(), false)
+            .unwrap();
+        tree.flush().unwrap();
+    }
+    count
+}
+
+/// Deletes all keys but every `kept`-th. The tombstones stay in the memtable.
+fn thin_out(tree: &Tree, count: u32, kept: u32) {
+    let dead = (0..count).filter(|number| number % kept > 0);
+    let dead = dead.map(|number| (key(b'a', number), None));
+    tree.write(dead.collect(), false).unwrap();
+}
+
+fn assert_thinned_out(tree: &Tree, count: u32, kept: u32, value_bytes: usize) {
+    for number in 0..count {
+        let expected = (number % kept == 0).then(|| noise(number, value_bytes));
+        assert!(
+            tree.get(&key(b'a', number)).unwrap() == expected,
+            "{number}"
+        );
+    }
+}
+
+fn census(tree: &Tree) -> Vec<Census> {
+    tree.census().unwrap().unwrap()
+}
+
+/// Returns the size of the tables and blob files that are on disk, whether the tree lists them or not.
+fn file_bytes(tree: &Tree) -> u64 {
+    let paths = tree.trees().each().map(fjall::AbstractTree::tree_config);
+    let folders = paths.flat_map(|config| ["tables", "blobs"].map(|name| config.path.join(name)));
+    let files = folders.filter_map(|path| fs::read_dir(path).ok()).flatten();
+    let sizes = files.filter_map(|file| Some(file.ok()?.metadata().ok()?.len()));
+    sizes.sum()
+}
+
+#[test]
+fn census_leaves_out_deleted_values_that_no_compaction_has_met() {
+    for (is_journaled, value_bytes) in [false, true].into_iter().flat_map(with_sizes) {
+        let root = tempfile::tempdir().unwrap();
+        let tree = new_tree(root.path(), is_journaled);
+        let count = fill(&tree, 4 << 20, value_bytes);
+        let live = || census(&tree).iter().map(Census::live_bytes).sum::<u64>() as f64;
+        let mebibytes = |bytes: f64| bytes / f64::from(1 << 20);
+        assert!((3.9..4.4).contains(&mebibytes(live())), "{}", live());
+        thin_out(&tree, count, 4);
+        assert!((0.95..1.1).contains(&mebibytes(live())), "{}", live());
+    }
+}
+
+fn with_sizes(is_journaled: bool) -> [(bool, usize); 2] {
+    VALUE_SIZES.map(|value_bytes| (is_journaled, value_bytes))
+}
+
+#[test]
+fn idle_tree_frees_its_files_once_no_view_needs_them() {
+    const BYTES: usize = 6 << 20;
+    for (is_journaled, value_bytes) in [false, true].into_iter().flat_map(with_sizes) {
+        let root = tempfile::tempdir().unwrap();
+        let tree = new_tree(root.path(), is_journaled);
+        let count = fill(&tree, BYTES, value_bytes);
+        let view = tree.snapshot();
+        // Only the first key stays.
+        thin_out(&tree, count, count);
+        tree.shrink(&census(&tree)).unwrap();
+        let last = view.get(&key(b'a', count - 1)).unwrap();
+        assert!(last == Some(noise(count - 1, value_bytes)));
+        drop(view);
+        tree.release_old_versions();
+        let left = file_bytes(&tree);
+        assert!(left < BYTES as u64 / 4, "{left} bytes of {value_bytes}");
+        assert_thinned_out(&tree, count, count, value_bytes);
+    }
+}
+
+#[test]
+fn tree_with_little_dead_data_is_not_rewritten() {
+    let root = tempfile::tempdir().unwrap();
+    let tree = new_tree(root.path(), false);
+    let count = fill(&tree, 2 << 20, VALUE_SIZES[0]);
+    let dead = (0..count).step_by(10).map(|at| (key(b'a', at), None));
+    tree.write(dead.collect(), false).unwrap();
+    let before = file_bytes(&tree);
+    tree.shrink(&census(&tree)).unwrap();
+    assert_eq!(file_bytes(&tree), before);
+}
+
+/// Half of the keys stay, and the disk has no room for a copy of them.
+#[test]
+fn dead_data_is_freed_in_steps_on_a_nearly_full_disk() {
+    const BYTES: usize = 32 << 20;
+    const VALUE_BYTES: usize = 1000;
+    /// The smallest reserve, and less than half of the data.
+    const FREE_BYTES: u64 = (64 + 12) << 20;
+    let Some(disk) = SmallDisk::mount(200) else {
+        return;
+    };
+    let tree = new_tree(disk.0.path(), false);
+    let count = fill(&tree, BYTES, VALUE_BYTES);
+    tree.major_compact(0).unwrap();
+    let stats = rustix::fs::statvfs(disk.0.path()).unwrap();
+    let filler = vec![0; (stats.f_bavail * stats.f_frsize - FREE_BYTES) as usize];
+    fs::write(disk.0.path().join("filler"), filler).unwrap();
+    thin_out(&tree, count, 2);
+    tree.shrink(&census(&tree)).unwrap();
+    let left = file_bytes(&tree);
+    assert!(left < BYTES as u64 * 6 / 10, "{left}");
+    assert_thinned_out(&tree, count, 2, VALUE_BYTES);
+}

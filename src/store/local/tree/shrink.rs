@@ -1,0 +1,151 @@
+//! Removes the dead data that a [`Census`] has found, with as little free disk space as possible.
+
+use super::census::Census;
+use super::major_compaction::{
+    free_bytes, major_compaction_bytes, rewritten_blob_bytes, spare_bytes, tables_bytes,
+};
+use super::{TABLE_BYTES, Tree, journaled, target_table_bytes};
+use fjall::compaction::Leveled;
+use fjall::{AbstractTree, AnyTree};
+use lsm_tree::compaction::{CompactionStrategy, PullDown};
+use std::sync::Arc;
+use std::time::Duration;
+
+/// A tree is left alone while its dead bytes are at most 1/N of its live bytes. The engine does not
+/// rewrite a blob file with fewer.
+const DEAD_DIVISOR: u64 = 3;
+/// Dead bytes that are tolerated in addition. Smaller in tests.
+const SLACK_BYTES: u64 = if cfg!(test) { 64 << 10 } else { 4 << 20 };
+/// Maximum number of compactions that rewrite blob files. Each rewrites up to a quarter of the
+/// partly dead files.
+const BLOB_ROUNDS_MAX: usize = 32;
+/// A merge of two levels reads at most 50 tables of its target size from the lower level, so the
+/// target is 1/N of the free space.
+const STEP_DIVISOR: u64 = 64;
+/// The tables above the last level are smaller by this factor. A table of tombstones would otherwise
+/// overlap more of the last level than one merge can read.
+const UPPER_TABLE_DIVISOR: u64 = 16;
+/// How long to wait for a compaction that holds the same tables, and how often.
+const BUSY_PAUSE: Duration = Duration::from_millis(100);
+const BUSY_PAUSES_MAX: usize = 100;
+
+fn is_excessive(dead_bytes: u64, live_bytes: u64) -> bool {
+    dead_bytes > live_bytes / DEAD_DIVISOR + SLACK_BYTES
+}
+
+/// Returns the number of tables in a level.
+fn table_count(tree: &AnyTree, level: usize) -> usize {
+    tree.level_table_count(level).unwrap_or(0)
+}
+
+impl Tree {
+    /// Compacts each tree that has too much dead data according to its census. Returns whether there
+    /// was such a tree.
+    pub(in super::super) fn shrink(&self, censuses: &[Census]) -> fjall::Result<bool> {
+        let trees = self.trees().each().zip(censuses);
+        let mut due = Vec::from_iter(trees.filter(|(tree, census)| {
+            // Compactions may have removed some of the dead data since the census.
+            let stored = census.table_bytes + census.blob_bytes;
+            let dead = census
+                .dead_bytes
+                .min(tree.disk_space().saturating_sub(stored));
+            is_excessive(dead, census.live_bytes())
+        }));
+        // The tombstones may still be in a memtable. An old journal is deleted by the next flush.
+        if !due.is_empty() || matches!(self, Self::Journaled(tree) if tree.has_old_journal()) {
+            self.flush()?;
+        }
+        // The tree that needs the least space goes first, and frees space for the other.
+        due.sort_by_key(|(_, census)| census.table_bytes);
+        let shrunk = due.iter().map(|(tree, it)| self.shrink_tree(tree, it));
+        // A failure must not keep the other tree from shrinking.
+        let results = Vec::from_iter(shrunk);
+        results
+            .into_iter()
+            .try_fold(false, |_, shrunk| shrunk.map(|()| true))
+    }
+
+    fn shrink_tree(&self, tree: &AnyTree, census: &Census) -> fjall::Result<()> {
+        let path = &tree.tree_config().path;
+        self.drop_dead_blob_files(tree)?;
+        let live_tables = tables_bytes(tree).min(census.table_bytes + census.memtable_bytes);
+        let stalls_writes = matches!(self, Self::Journaled(_))
+            && tree.disk_space() >= journaled::AUTO_MAJOR_COMPACTION_BYTES_MAX;
+        match spare_bytes(path, live_tables + rewritten_blob_bytes(tree)) {
+            Ok(spare) if !stalls_writes => self.major_compact_tree(tree, spare)?,
+            _ => self.push_down(tree)?,
+        }
+        let mut before = u64::MAX;
+        for _ in 0..BLOB_ROUNDS_MAX {
+            self.drop_dead_blob_files(tree)?;
+            let stale = tree.stale_blob_bytes();
+            if stale >= before || !is_excessive(stale, tree.disk_space().saturating_sub(stale)) {
+                break;
+            }
+            before = stale;
+            let spare = spare_bytes(path, major_compaction_bytes(tree))?;
+            self.major_compact_tree(tree, spare)?;
+        }
+        Ok(())
+    }
+
+    /// Deletes the blob files that compactions have found to be entirely dead. The engine does that
+    /// at the end of a merge, so this merges an empty level, which writes no table.
+    pub(super) fn drop_dead_blob_files(&self, tree: &AnyTree) -> fjall::Result<()> {
+        match tree.stale_blob_bytes() > 0 && table_count(tree, 1) == 0 {
+            true => self.compact(tree, PullDown(1, 1)),
+            false => Ok(()),
+        }
+    }
+
+    /// Moves all tables to the last level, a few at a time. Each step frees the dead data that it
+    /// meets, and needs less space than the disk has free.
+    fn push_down(&self, tree: &AnyTree) -> fjall::Result<()> {
+        let path = &tree.tree_config().path;
+        let last = usize::from(tree.tree_config().level_count) - 1;
+        let is_done = |from| (from..last).all(|level| table_count(tree, level) == 0);
+        // Level 0 is emptied only once, because writes may keep filling it.
+        let newest = tree.get_next_table_id();
+        let has_old_l0 = || {
+            let version = tree.current_version();
+            version.l0().list_ids().iter().any(|id| *id < newest)
+        };
+        let mut pauses = 0;
+        while has_old_l0() || !is_done(1) {
+            let room = free_bytes(path)?;
+            let mut target = (room / STEP_DIVISOR).min(target_table_bytes(tree));
+            if table_count(tree, last - 1) == 0 {
+                target = target.min(TABLE_BYTES) / UPPER_TABLE_DIVISOR;
+            }
+            let before = tree.current_version().id();
+            // With this threshold, every level but the last counts as overfull.
+            let strategy = Leveled::default().with_l0_threshold(0);
+            self.compact(tree, strategy.with_table_target_size(target))?;
+            if tree.current_version().id() != before {
+                pauses = 0;
+            } else if pauses < BUSY_PAUSES_MAX && !self.shutdown().has_begun() {
+                pauses += 1;
+                std::thread::sleep(BUSY_PAUSE);
+            } else {
+                // No step is small enough. This names the space that a major compaction needs.
+                return Ok(spare_bytes(path, major_compaction_bytes(tree)).map(drop)?);
+            }
+        }
+        Ok(())
+    }
+
+    /// Runs one compaction, and deletes the files that it replaces unless a view needs them.
+    fn compact(
+        &self,
+        tree: &AnyTree,
+        strategy: impl CompactionStrategy + 'static,
+    ) -> fjall::Result<()> {
+        let merged = tree.compact(Arc::new(strategy), self.oldest_view());
+        self.release_old_versions();
+        merged.map_err(|error| {
+            let error = error.into();
+            self.trees().suspicion.note(&error);
+            error
+        })
+    }
+}

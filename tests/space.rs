@@ -1,0 +1,156 @@
+//! Tests that compacted data stops counting as in use, and gives its disk space back, on both
+//! backends that have a data directory.
+
+use crate::support::client::Client;
+use crate::support::mount::Mount;
+use crate::support::random::Random;
+use crate::support::server::{Server, free_port};
+use bytes::Bytes;
+use kvtool::pb::etcdserverpb::*;
+use std::os::unix::fs::MetadataExt;
+use std::path::Path;
+use std::process::Command;
+use std::time::{Duration, Instant};
+use tonic::{Code, Status};
+
+const STORES: [&str; 2] = ["raft", "local"];
+const MIB: u64 = 1 << 20;
+/// The size of every value.
+const VALUE_BYTES: u64 = MIB / 4;
+/// The time within which the space must come back, with a margin for a busy machine.
+const TIMEOUT: Duration = Duration::from_secs(180);
+
+async fn start(store: &str, data: &Path, flags: &[&str]) -> (Server, Client) {
+    let port = free_port();
+    let mut command = Command::new(env!("CARGO_BIN_EXE_kvtool"));
+    command.args(["serve", "--store", store, "--data-dir"]);
+    command.arg(data).args(flags).arg("--listen-client-urls");
+    command.arg(format!("http://127.0.0.1:{port}"));
+    let server = Server::launch(command, ([127, 0, 0, 1], port).into());
+    assert!(server.wait_for_log("ready to serve client requests"));
+    let client = Client::connect(&server.endpoint()).await.expect("connects");
+    (server, client)
+}
+
+/// Returns a value that cannot be compressed.
+fn noise() -> Bytes {
+    let mut random = Random::new(1);
+    let words = (0..VALUE_BYTES / 8).map(|_| random.next().to_le_bytes());
+    Vec::from_iter(words).concat().into()
+}
+
+fn key(number: u64) -> Bytes {
+    format!("key/{number:06}").into()
+}
+
+/// Writes the first `mebibytes` of the keys.
+async fn write(client: &mut Client, mebibytes: u64) -> Result<(), Status> {
+    let value = noise();
+    for number in 0..mebibytes * MIB / VALUE_BYTES {
+        let put = PutRequest {
+            key: key(number),
+            value: value.clone(),
+            ..PutRequest::default()
+        };
+        client.kv.put(put).await?;
+    }
+    Ok(())
+}
+
+/// Deletes all but the first `mebibytes` of the keys, and compacts all history.
+async fn keep(client: &mut Client, mebibytes: u64) {
+    let delete = DeleteRangeRequest {
+        key: key(mebibytes * MIB / VALUE_BYTES),
+        range_end: "key0".into(),
+        ..DeleteRangeRequest::default()
+    };
+    let deleted = client.kv.delete_range(delete).await.expect("deletes");
+    let request = CompactionRequest {
+        revision: deleted.into_inner().header.expect("a header").revision,
+        physical: true,
+    };
+    client.kv.compact(request).await.expect("compacts");
+}
+
+async fn in_use(client: &mut Client) -> u64 {
+    let status = client.maintenance.status(StatusRequest {}).await;
+    status.expect("a status").into_inner().db_size_in_use as u64
+}
+
+/// Returns the disk space of a file or directory. Files may vanish while it is measured.
+fn disk_bytes(path: &Path) -> u64 {
+    let entries = std::fs::read_dir(path).into_iter().flatten().flatten();
+    let below: u64 = entries.map(|entry| disk_bytes(&entry.path())).sum();
+    below + path.metadata().map_or(0, |it| it.blocks() * 512)
+}
+
+async fn eventually(what: &str, mut holds: impl AsyncFnMut() -> bool) {
+    let deadline = Instant::now() + TIMEOUT;
+    while !holds().await {
+        assert!(Instant::now() < deadline, "{what}");
+        tokio::time::sleep(Duration::from_millis(200)).await;
+    }
+}
+
+#[tokio::test]
+async fn quota_counts_only_what_is_retained() {
+    for store in STORES {
+        let directory = tempfile::tempdir().expect("a temporary directory");
+        let quota = format!("--quota-backend-bytes={}", 10 * MIB);
+        let (_server, mut client) = start(store, directory.path(), &[&quota]).await;
+        for _ in 0..12 {
+            write(&mut client, 4).await.expect(store);
+            keep(&mut client, 4).await;
+        }
+        let refused = write(&mut client, 8).await.expect_err(store);
+        assert_eq!(refused.code(), Code::ResourceExhausted);
+    }
+}
+
+#[tokio::test]
+async fn idle_server_gives_the_space_of_compacted_data_back() {
+    const KEPT: u64 = 8;
+    for store in STORES {
+        let directory = tempfile::tempdir().expect("a temporary directory");
+        let (mut server, mut client) = start(store, directory.path(), &[]).await;
+        write(&mut client, 200).await.expect(store);
+        keep(&mut client, KEPT).await;
+        let retained = KEPT * MIB..(KEPT + 1) * MIB;
+        eventually(store, async || {
+            retained.contains(&in_use(&mut client).await)
+        })
+        .await;
+        let allowed = (KEPT * 3 / 2 + 128) * MIB;
+        let what = format!("the directory of {store} stays too large");
+        eventually(&what, async || disk_bytes(directory.path()) <= allowed).await;
+        server.kill();
+        let (_server, mut client) = start(store, directory.path(), &[]).await;
+        let last = RangeRequest {
+            key: key(KEPT * MIB / VALUE_BYTES - 1),
+            range_end: "key0".into(),
+            ..RangeRequest::default()
+        };
+        let found = client.kv.range(last).await.expect(store).into_inner().kvs;
+        assert!(found.len() == 1 && found[0].value == noise(), "{store}");
+    }
+}
+
+#[tokio::test]
+async fn deleting_and_compacting_gets_a_server_out_of_a_full_disk() {
+    for store in STORES {
+        let Some(mount) = Mount::new("recovery from a full disk", "size=640m") else {
+            return;
+        };
+        let (_server, mut client) = start(store, &mount.data(), &[]).await;
+        // The server checks the free space once a second, so the disk must not fill too fast.
+        write(&mut client, 120).await.expect(store);
+        let disk = rustix::fs::statvfs(mount.data()).expect("has statistics");
+        let filler = vec![0; (disk.f_bavail * disk.f_frsize - 140 * MIB) as usize];
+        std::fs::write(mount.data().with_file_name("filler"), filler).expect("writes");
+        eventually(store, async || write(&mut client, 1).await.is_err()).await;
+        let refused = write(&mut client, 1).await.expect_err(store);
+        assert_eq!(refused.code(), Code::ResourceExhausted);
+        keep(&mut client, 4).await;
+        eventually(store, async || write(&mut client, 1).await.is_ok()).await;
+    }
+}
