@@ -36,6 +36,7 @@ mod memory_group;
 mod metrics;
 mod migrate;
 mod million;
+mod power_loss;
 mod private;
 mod quota;
 mod raft;

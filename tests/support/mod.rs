@@ -7,6 +7,7 @@ pub mod client;
 pub mod cluster;
 pub mod drill;
 pub mod history;
+pub mod image;
 pub mod json;
 pub mod keyspace;
 pub mod load;
