@@ -29,7 +29,7 @@ async fn stages_apply_to_grpc_and_rest_in_the_order_of_the_file() {
     let gateway = plane.serve_with("http", &["--pipeline", file.to_str().unwrap()]);
     let client = ShardClient::new([gateway.endpoint()]).unwrap();
 
-    let user = r#"{"login": {"password": "p", "name": "n"}}"#;
+    let user = r#"{"login": {"password": "p", "name":"n"}}"#;
     let pairs = vec![
         pair("user", user),
         pair("tmp/a", "1"),
@@ -50,6 +50,15 @@ async fn stages_apply_to_grpc_and_rest_in_the_order_of_the_file() {
     let rejected = client.put("log", debug).await.unwrap_err();
     assert_eq!(rejected.code(), Code::InvalidArgument);
     assert_eq!(call(&gateway, "PUT", "/v1/kv/log", debug).await.0, 422);
+
+    let marked = format!("\u{feff}{debug}");
+    assert_eq!(call(&gateway, "PUT", "/v1/kv/log", &marked).await.0, 422);
+    let lax = "\u{feff}{\"password\":\"p\",\"n\":NaN}";
+    client.put("lax", lax).await.unwrap();
+    let stored = client.get("lax").await.unwrap().unwrap();
+    assert_eq!(stored, "\u{feff}{\"n\":NaN}");
+    let cut_off = r#"{"password": "p"#;
+    assert_eq!(call(&gateway, "PUT", "/v1/kv/log", cut_off).await.0, 422);
 
     // This write uses up the bytes of its partition for minutes.
     client.put("large", vec![b'x'; 500_000]).await.unwrap();

@@ -1,6 +1,6 @@
-//! The built-in stages.
+//! The built-in stages, apart from `sanitize`.
 
-use super::{Rejection, Stage, json};
+use super::{Rejection, Stage, json, lenient};
 use crate::mvcc::TenantLimits;
 use crate::mvcc::tenant::rate_limit::Rates;
 use crate::shard::request::{Batch, Operation, Stamp};
@@ -73,8 +73,9 @@ impl Filter {
     fn matches(&self, key: &[u8], value: &[u8]) -> bool {
         let fields = &self.0.fields;
         let has_fields = |found: Value| fields.iter().all(|(name, it)| found.get(name) == Some(it));
+        let parse = || serde_json::from_slice(&lenient::normalize(value));
         key.starts_with(self.0.key_prefix.as_bytes())
-            && (fields.is_empty() || serde_json::from_slice(value).is_ok_and(has_fields))
+            && (fields.is_empty() || parse().is_ok_and(has_fields))
     }
 }
 
@@ -113,29 +114,6 @@ impl Stage for Enrich {
             *value = json::with_fields(value, &fields);
         }
         ready(Ok(())).boxed()
-    }
-}
-
-/// Removes named fields from JSON values, at any depth.
-#[derive(Deserialize)]
-#[serde(deny_unknown_fields)]
-pub(super) struct Sanitize {
-    fields: Vec<String>,
-}
-
-impl Stage for Sanitize {
-    fn process<'a>(&'a self, _: u64, batch: &'a mut Batch) -> Processed<'a> {
-        let result = batch.pairs.values_mut().try_for_each(|value| {
-            *value = json::remove_fields(value, &self.fields)?;
-            Ok(())
-        });
-        let result = result.map_err(|json::Unsupported| {
-            Rejection::Invalid(format!(
-                "a JSON value has more than {} levels or an invalid field name",
-                json::DEPTH_MAX
-            ))
-        });
-        ready(result).boxed()
     }
 }
 
