@@ -44,7 +44,7 @@ use tonic::body::Body;
 use tonic::codegen::http::{Request, Response};
 use tonic::codegen::{Service, StdError};
 use tonic::service::Routes;
-use unary_body::UnaryBody;
+use unary_body::{UnaryBody, is_grpc};
 
 /// Idle timeout of an HTTP/1.1 connection between requests and while reading later headers. It is
 /// longer than clients keep pooled connections.
@@ -154,8 +154,20 @@ async fn serve_connection(
         let calls = move |request: Request<RequestBody>| match service.try_inline(request, &origin)
         {
             Either::Left(responding) => Dispatch::Short(responding),
+            Either::Right(request) if is_grpc(request.headers()) => {
+                let responding = call_service(&mut service, &origin, &watchers, request);
+                Dispatch::Long(Either::Left(responding))
+            }
             Either::Right(request) => {
-                Dispatch::Long(call_service(&mut service, &origin, &watchers, request))
+                let (head, body) = request.into_parts();
+                let (body, rest) = drain::lend(body);
+                let request = Request::from_parts(head, body);
+                let responding = call_service(&mut service, &origin, &watchers, request);
+                Dispatch::Long(Either::Right(Box::pin(async move {
+                    let response = responding.await;
+                    rest.drain(drain::HTTP2_BYTES_MAX).await;
+                    response
+                })))
             }
         };
         let stopping = stopping.wait_for(|stopping| *stopping);
@@ -182,7 +194,7 @@ async fn serve_connection(
                 Ok(responding) => responding.await.unwrap_or_else(Status::into_http),
                 Err(rejection) => rejection.into_http(),
             };
-            if !rest.drain().await {
+            if !rest.drain(drain::HTTP1_BYTES_MAX).await {
                 let close = HeaderValue::from_static("close");
                 response.headers_mut().insert(CONNECTION, close);
             }
