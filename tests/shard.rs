@@ -5,8 +5,10 @@
 mod access;
 mod control;
 mod demo;
+mod model;
 mod nodes;
 mod pipeline;
+mod recovery;
 mod rest;
 
 use crate::snapshots::run;

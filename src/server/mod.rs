@@ -8,7 +8,8 @@
 //! - `out_of_service`: refuses all requests on a member whose history has forked.
 //! - `discovery`: finds the initial members through etcd's v3 discovery protocol.
 //! - `takeover`: takes over an etcd data directory.
-//! - `shard`: runs a gateway or a node of the sharded service.
+//! - `shard`: runs a gateway or a node of the sharded service, and `open_keyspaces` warns about
+//!   masters and groups without authentication.
 //! - `logging`: log filtering, formats and destinations.
 //! - `library_log`: forwards the log records of the storage libraries.
 //! - `signals`: the signals that stop a server or a subcommand.
@@ -22,6 +23,7 @@ mod library_log;
 pub(crate) mod logging;
 pub(super) mod member;
 mod memory_group;
+mod open_keyspaces;
 mod out_of_service;
 mod peer_urls;
 pub mod settings;

@@ -1,17 +1,19 @@
 //! Runs the sharded service, as a gateway or as a node inside a server.
 
-use super::bind_all;
 use super::file_limit::{left_for_clients, raise_file_limit};
 use super::settings::shard::{NodeSettings, ServiceSettings};
 use super::settings::{HostUrl, Settings};
 use super::signals::Signals;
 use super::systemd::notify_init;
+use super::{bind_all, open_keyspaces};
 use crate::api::limits::Limits;
 use crate::api::shard::ShardApi;
 use crate::api::shard::access::Access;
 use crate::api::shutdown::{SHUTDOWN_GRACE, Stopping};
 use crate::api::transport::Transport;
 use crate::api::transport::listener::{Listener, connections};
+use crate::client::endpoint::ClientArgs;
+use crate::client::errors::{error_message, is_transient};
 use crate::client::shard::Remote;
 use crate::mvcc::Instance;
 use crate::shard::{self, DataPlane, Operator, Router};
@@ -20,6 +22,7 @@ use std::time::Duration;
 use tokio::sync::watch;
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep, timeout};
+use tonic::Status;
 
 /// The maximum number of connections to the control plane.
 const CONTROL_CONNECTIONS_MAX: usize = 64;
@@ -44,16 +47,18 @@ pub(super) struct Service {
 impl Service {
     fn start(
         router: Router<Remote>,
+        master: ClientArgs,
         settings: ServiceSettings,
         keyspace: Option<Instance>,
         control: Vec<Listener>,
         limits: &Limits,
     ) -> Self {
         let (stop, stopping) = Stopping::new();
+        let is_protected = settings.clients.is_some() || settings.has_authorities();
         let clients = settings.clients;
         let access = Access { clients, keyspace };
         let operator = Operator::new(router.clone());
-        let plane = DataPlane::new(router, settings.pipeline);
+        let plane = DataPlane::new(router.clone(), settings.pipeline);
         let mut service = Self {
             api: ShardApi::data(plane, access.clone(), settings.hosts, stopping.clone()),
             stop,
@@ -69,6 +74,10 @@ impl Service {
             };
             let serving = service.serve(api, control, &limits);
             service.tasks.spawn(serving);
+        }
+        if is_protected {
+            let warning = open_keyspaces::warn_forever(router, master);
+            service.tasks.spawn(warning);
         }
         service.tasks.spawn(async move { operator.attend().await });
         service
@@ -94,10 +103,6 @@ impl Service {
 /// Warns about each URL at which other machines can use the service without credentials, or must
 /// send them in the clear.
 fn warn_if_exposed(urls: &[HostUrl], settings: &ServiceSettings, auth_flag: &str) {
-    let has_authorities = settings
-        .tls
-        .as_ref()
-        .is_some_and(|it| it.authorities.is_some());
     for url in urls.iter().chain(&settings.control_url) {
         let plain = HostUrl {
             tls: false,
@@ -106,7 +111,7 @@ fn warn_if_exposed(urls: &[HostUrl], settings: &ServiceSettings, auth_flag: &str
         if plain.is_private() {
             continue;
         }
-        if settings.clients.is_none() && !(url.tls && has_authorities) {
+        if settings.clients.is_none() && !(url.tls && settings.has_authorities()) {
             tracing::warn!(
                 %url,
                 "NO AUTHENTICATION: anyone who can reach this URL can read, overwrite and delete \
@@ -122,13 +127,24 @@ async fn bind(urls: &[HostUrl], settings: &ServiceSettings) -> Result<Vec<Listen
     bind_all(urls, settings.tls.as_ref()).await
 }
 
-/// Serves as a gateway until SIGTERM or SIGINT.
+/// Serves as a gateway until SIGTERM or SIGINT. It does not wait for the master, but fails if the
+/// master rejects its credentials.
 pub(crate) async fn serve_gateway(
-    router: Router<Remote>,
+    master: ClientArgs,
     url: HostUrl,
     settings: ServiceSettings,
     limits: Limits,
 ) -> Result<()> {
+    let remote = Remote::new(master.clone())?;
+    if let Err(error) = remote.client().await {
+        let status = error.downcast_ref::<Status>();
+        if status.is_some_and(|status| !is_transient(status)) {
+            return Err(error);
+        }
+        let error = error_message(&error);
+        tracing::warn!(error, "cannot reach the shard master yet; retrying");
+    }
+    let router = Router::new(remote);
     let signals = Signals::listen()?;
     let urls = [url];
     let control = bind(settings.control_url.as_slice(), &settings).await?;
@@ -140,7 +156,7 @@ pub(crate) async fn serve_gateway(
         ..limits
     };
     let url = super::urls(&listeners);
-    let service = Service::start(router.clone(), settings, None, control, &limits);
+    let service = Service::start(router.clone(), master, settings, None, control, &limits);
     let serving = tokio::spawn(service.serve(service.api.clone(), listeners, &limits));
     tracing::info!(%url, "ready to serve");
     notify_init("READY=1");
@@ -158,6 +174,7 @@ pub(crate) async fn serve_gateway(
 pub(super) struct Node {
     group: String,
     master: Remote,
+    master_args: ClientArgs,
     settings: ServiceSettings,
     control: Vec<Listener>,
 }
@@ -170,7 +187,8 @@ impl Node {
         warn_if_exposed(&urls, &settings, "--shard-auth-file");
         Ok(Self {
             group: node.group,
-            master: Remote::new(node.master)?,
+            master: Remote::new(node.master.clone())?,
+            master_args: node.master,
             control: bind(settings.control_url.as_slice(), &settings).await?,
             settings,
         })
@@ -187,21 +205,27 @@ impl Node {
         let router = Router::with_home(self.master, Some((self.group, instance.clone())));
         let operator = Operator::new(router.clone());
         let keyspace = Some(instance.clone());
-        let mut service = Service::start(router, self.settings, keyspace, self.control, limits);
+        let mut service = Service::start(
+            router,
+            self.master_args,
+            self.settings,
+            keyspace,
+            self.control,
+            limits,
+        );
         let registering = register(operator, instance.clone(), own.to_vec());
         service.tasks.spawn(registering);
         service
     }
 }
 
-/// Adds this server to the configuration. A node does this only at startup, so that a group that
-/// has left stays out.
+/// Adds this server to the configuration. A node does this only at startup.
 async fn register(operator: Operator<Remote>, instance: Instance, own: Vec<String>) {
     let (mut confirmed, mut warned) = (0, Instant::now());
     while confirmed < CONFIRMATIONS {
         let members = instance.members(false).await.unwrap_or_default();
         let urls = members.into_iter().flat_map(|it| it.client_ur_ls).collect();
-        match operator.register(&own, urls, confirmed > 0).await {
+        match operator.register(&own, urls).await {
             Ok(true) => {
                 if confirmed == 0 {
                     tracing::info!("this server is registered with the shard master");
@@ -209,7 +233,13 @@ async fn register(operator: Operator<Remote>, instance: Instance, own: Vec<Strin
                 confirmed += 1;
             }
             Ok(false) => continue,
-            Err(shard::Error::NoSuchGroup(_)) => return,
+            Err(shard::Error::NoSuchGroup(group)) => {
+                return tracing::warn!(
+                    "group {group} has left the sharded service, so this node does not register \
+                     it: run `kvtool shard join {group} {}` to add it again",
+                    own.join(",")
+                );
+            }
             Err(error) if warned.elapsed() > WARNING_INTERVAL => {
                 tracing::warn!(%error, "cannot register with the shard master; retrying");
                 warned = Instant::now();

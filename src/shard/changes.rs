@@ -88,6 +88,7 @@ impl<K: Keyspace> Router<K> {
                 if after.since != 0 {
                     return Err(unavailable(after).into());
                 }
+                self.fail_if_lost(&stored, &group.name).await?;
                 retry.fenced(stored.revision).await?;
                 continue;
             };

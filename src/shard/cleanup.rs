@@ -4,9 +4,9 @@
 //! group that was down during a cancellation lacks its fences. Nothing records this work: it follows
 //! from comparing a group with the configuration.
 
-use super::backend::{Keyspace, delete, keys_only, with_values};
+use super::backend::{Keyspace, delete, keys_only, mod_revision_equals, nest, when, with_values};
 use super::config::{Configuration, Task};
-use super::layout::{Range, data_range, fence_key, fence_range, parse_number};
+use super::layout::{Range, change_key, data_range, fence_key, fence_range, parse_number};
 use super::lock::{ChangeLock, Record};
 use super::operator::Operator;
 use super::session::expired_range;
@@ -70,7 +70,7 @@ impl<K: Keyspace> Operator<K> {
         group.probe().await?;
         let (start, end) = fence_range();
         let mut strays = group.read(with_values(&start, &end, 0)).await?.kvs;
-        let (record, _) = Record::load(known, &group).await?;
+        let (record, recorded_at) = Record::load(known, &group).await?;
         if record.number > known.number {
             return Ok(());
         }
@@ -97,11 +97,11 @@ impl<K: Keyspace> Operator<K> {
             return Ok(());
         }
         let fences = strays.iter().map(|it| delete(&it.key, &Bytes::new()));
-        let fences = fences.collect();
+        let fences: Vec<_> = fences.collect();
         let deleting = async {
             // Any later change takes the lock, before it copies keys into the group.
-            let mut lock = ChangeLock::take(known, group, known.number).await?;
-            lock.write_all(fences).await?;
+            let mut lock = ChangeLock::take(known, group.clone(), known.number).await?;
+            lock.write_all(fences.clone()).await?;
             for range in &leftovers {
                 lock.clear(range).await?;
             }
@@ -109,6 +109,16 @@ impl<K: Keyspace> Operator<K> {
         };
         match deleting.await {
             Err(Error::Overtaken | Error::Ahead(_)) => Ok(()),
+            // A full group cannot store the lock, but it must get rid of the copy that filled it.
+            // These deletes stop as soon as a change takes the lock.
+            Err(error) if error.is_full() => {
+                let guard = vec![mod_revision_equals(&change_key(), recorded_at)];
+                group.txn(when(guard.clone(), nest(fences))).await?;
+                for range in &leftovers {
+                    group.clear(range, &guard).await?;
+                }
+                Ok(())
+            }
             deleted => deleted,
         }
     }

@@ -130,11 +130,11 @@ impl std::fmt::Display for Task {
     }
 }
 
-fn encode<S: Serializer>(key: &Bytes, serializer: S) -> Result<S::Ok, S::Error> {
+pub(super) fn encode<S: Serializer>(key: &Bytes, serializer: S) -> Result<S::Ok, S::Error> {
     serializer.serialize_str(&STANDARD.encode(key))
 }
 
-fn decode<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Bytes, D::Error> {
+pub(super) fn decode<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Bytes, D::Error> {
     let text = String::deserialize(deserializer)?;
     let key = STANDARD.decode(text).map_err(D::Error::custom)?;
     Ok(key.into())

@@ -54,6 +54,11 @@ pub(super) fn change_key() -> Bytes {
     format!("{PREFIX}change").into()
 }
 
+/// Returns the key of the copy of the configuration that a group's shard nodes keep.
+pub(super) fn saved_configuration_key() -> Bytes {
+    format!("{PREFIX}last-configuration").into()
+}
+
 /// Returns the key whose create revision is the point from which the group served a partition
 /// under the assignment `since`.
 pub(super) fn origin_key(partition: u64, since: u64) -> Bytes {

@@ -17,8 +17,8 @@ use serde::{Deserialize, Serialize};
 const UNREADABLE: Error = Error::Unreadable("the change record");
 /// The error for a group that has lost its data or whose URLs lead to a different keyspace.
 pub(super) const WRONG_KEYSPACE: Error = Error::Refused(
-    "the keyspace at these URLs does not belong to the group, or has lost its data: see \
-     `kvtool shard join --help`",
+    "the keyspace at these URLs does not belong to the group, or has lost its data: check the \
+     URLs, or accept its contents with `kvtool shard join GROUP URLS --force`",
 );
 
 /// A group's record of the latest change that touched it.

@@ -1,10 +1,12 @@
 //! Stores configurations in the master keyspace.
 
-use super::backend::{Keyspace, get, get_results, mod_revision_equals, put};
+use super::backend::{
+    Keyspace, get, get_results, mod_revision_equals, put, successor, when, with_values,
+};
 use super::config::Configuration;
 use super::group::Group;
 use super::{Error, Result};
-use crate::pb::etcdserverpb::TxnRequest;
+use crate::pb::etcdserverpb::{RequestOp, TxnRequest};
 use crate::pb::mvccpb::KeyValue;
 use bytes::Bytes;
 use serde::de::IgnoredAny;
@@ -15,6 +17,9 @@ const NEWEST: Bytes = Bytes::from_static(b"kvtool/shard/configuration");
 
 /// The version of the records in the master and in the groups.
 const LAYOUT: u32 = 1;
+
+/// The number of earlier configurations that one request reads.
+const HISTORY_PAGE_KEYS: i64 = if cfg!(test) { 2 } else { 64 };
 
 /// The stored form of a configuration.
 #[derive(Serialize, Deserialize)]
@@ -44,8 +49,29 @@ fn numbered(number: u64) -> Bytes {
     format!("kvtool/shard/configurations/{number:016x}").into()
 }
 
+/// Returns the key of the URLs that the nodes of a group last registered.
+fn registered_key(group: &str) -> Bytes {
+    format!("kvtool/shard/registered/{group}").into()
+}
+
+/// Returns the operation that records the URLs that a node registers for its group.
+pub(super) fn record_registered(group: &str, urls: &[String]) -> RequestOp {
+    put(&registered_key(group), urls.join(","), 0)
+}
+
+/// Returns the stored form of a configuration.
+pub(super) fn encode(configuration: &Configuration) -> Result<Bytes> {
+    let layout = LAYOUT;
+    let text = serde_json::to_vec(&Versioned {
+        layout,
+        configuration,
+    });
+    let text = text.map_err(|_| Error::Unreadable("the configuration"))?;
+    Ok(text.into())
+}
+
 impl Stored {
-    fn read(found: Option<KeyValue>) -> Result<Self> {
+    pub(super) fn read(found: Option<KeyValue>) -> Result<Self> {
         let Some(found) = found else {
             return Ok(Self::default());
         };
@@ -72,20 +98,57 @@ impl<K: Keyspace> Master<K> {
         Stored::read(get_results(self.0.txn(request).await?).next().flatten())
     }
 
+    /// Returns whether a configuration before the one with this `number` lists `group`.
+    pub(super) async fn has_listed(&self, group: &str, number: u64) -> Result<bool> {
+        let (mut start, end) = (numbered(0), numbered(number));
+        while start < end {
+            let request = with_values(&start, &end, HISTORY_PAGE_KEYS);
+            let page = self.0.read(request).await?.kvs;
+            start = page.last().map_or(end.clone(), |it| successor(&it.key));
+            for found in page {
+                let earlier = Stored::read(Some(found))?.configuration;
+                if earlier.groups.contains_key(group) {
+                    return Ok(true);
+                }
+            }
+        }
+        Ok(false)
+    }
+
+    /// Returns the URLs that the nodes of a group last registered.
+    pub(super) async fn registered(&self, group: &str) -> Result<Vec<String>> {
+        let found = self.0.read_key(&registered_key(group)).await?;
+        let text = found.map(|found| found.value).unwrap_or_default();
+        let text = String::from_utf8_lossy(&text);
+        Ok(text.split_terminator(',').map(str::to_owned).collect())
+    }
+
+    /// Applies `operation` unless `known` is outdated.
+    pub(super) async fn apply_if_newest(&self, known: &Stored, operation: RequestOp) -> Result<()> {
+        let guard = mod_revision_equals(&NEWEST, known.revision);
+        let request = when(vec![guard], vec![operation]);
+        self.0.txn(request).await.map(drop)
+    }
+
     /// Stores `next` as the successor of `before`. Returns `None` if another process stored a
     /// different successor first.
     pub async fn store(&self, before: &Stored, next: Configuration) -> Result<Option<Stored>> {
-        let text = serde_json::to_vec(&Versioned {
-            layout: LAYOUT,
-            configuration: &next,
-        });
-        let text = Bytes::from(text.map_err(|_| Error::Unreadable("the configuration"))?);
+        self.store_with(before, next, Vec::new()).await
+    }
+
+    /// Like [`store`](Self::store), but applies `operations` in the same transaction.
+    pub(super) async fn store_with(
+        &self,
+        before: &Stored,
+        next: Configuration,
+        mut operations: Vec<RequestOp>,
+    ) -> Result<Option<Stored>> {
+        let text = encode(&next)?;
+        operations.push(put(&NEWEST, text.clone(), 0));
+        operations.push(put(&numbered(next.number), text, 0));
         let request = TxnRequest {
             compare: vec![mod_revision_equals(&NEWEST, before.revision)],
-            success: vec![
-                put(&NEWEST, text.clone(), 0),
-                put(&numbered(next.number), text, 0),
-            ],
+            success: operations,
             failure: vec![get(&NEWEST)],
         };
         let response = self.0.txn(request).await?;

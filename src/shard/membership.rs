@@ -7,11 +7,14 @@
 use super::backend::{Keyspace, delete, mod_revision_equals, put, when};
 use super::config::Configuration;
 use super::group::Group;
-use super::layout::{change_key, data_range, name_key, name_text, number_text};
+use super::layout::{
+    change_key, data_range, name_key, name_text, number_text, saved_configuration_key,
+};
 use super::lock::{Record, WRONG_KEYSPACE};
+use super::master::record_registered;
 use super::operator::Operator;
 use super::{Error, Result};
-use crate::pb::etcdserverpb::TxnRequest;
+use crate::pb::etcdserverpb::{RequestOp, TxnRequest};
 use bytes::Bytes;
 use std::time::Duration;
 use tokio::time::timeout;
@@ -37,6 +40,17 @@ impl<K: Keyspace> Operator<K> {
     /// Fails if the keyspace is unavailable, outdated or belongs to another group, or a change is
     /// in progress.
     pub async fn join(&self, name: &str, endpoints: Vec<String>, force: bool) -> Result<()> {
+        self.join_with(name, endpoints, force, Vec::new()).await
+    }
+
+    /// Like [`join`](Self::join), but applies `operations` to the master together with the change.
+    async fn join_with(
+        &self,
+        name: &str,
+        endpoints: Vec<String>,
+        force: bool,
+        operations: Vec<RequestOp>,
+    ) -> Result<()> {
         if self.configuration(None).await?.plane.is_empty() {
             let plane = number_text(rand::random());
             self.run_change(|known| known.named(&plane)).await?;
@@ -52,34 +66,38 @@ impl<K: Keyspace> Operator<K> {
                 "the group was changed concurrently: try again",
             )),
         };
-        self.run_change(joined).await
+        self.run_change_with(joined, operations).await
     }
 
-    /// Adds this shard node's group, or updates its URLs if they do not include `own`. Returns
-    /// whether the configuration already listed the node. With `has_joined`, a missing group has left
-    /// and is not added again.
-    pub(crate) async fn register(
-        &self,
-        own: &[String],
-        mut urls: Vec<String>,
-        has_joined: bool,
-    ) -> Result<bool> {
-        let name = self.0.home().unwrap_or_default();
-        let known = self.configuration(None).await?;
-        if has_joined {
-            known.endpoints(name)?;
-        }
+    /// Adds this shard node's group, or updates its URLs if `own` are new. Returns whether there
+    /// was nothing to change.
+    ///
+    /// The decisions of an operator stand: URLs that were replaced stay out, and for a group that
+    /// has left, this fails with [`Error::NoSuchGroup`].
+    pub(crate) async fn register(&self, own: &[String], mut urls: Vec<String>) -> Result<bool> {
+        let (name, master) = (self.0.home().unwrap_or_default(), self.0.master());
+        let stored = master.load(None).await?;
+        let known = &stored.configuration;
         if let Some(listed) = known.groups.get(name) {
             // Another cluster that was given the same group name must not take the group over.
-            Record::load(&known, &self.0.group(&known, name)?).await?;
-            if own.iter().any(|url| listed.contains(url)) {
+            self.0.require_data(known, name).await?;
+            let has_own = |urls: &[String]| own.iter().any(|url| urls.contains(url));
+            if has_own(&master.registered(name).await?) {
                 return Ok(true);
             }
+            if has_own(listed) {
+                let record = record_registered(name, listed);
+                master.apply_if_newest(&stored, record).await?;
+                return Ok(true);
+            }
+        } else if master.has_listed(name, known.number).await? {
+            return Err(Error::NoSuchGroup(name.to_owned()));
         }
         urls.extend_from_slice(own);
         urls.sort();
         urls.dedup();
-        self.join(name, urls, false).await?;
+        let record = record_registered(name, &urls);
+        self.join_with(name, urls, false, vec![record]).await?;
         Ok(false)
     }
 
@@ -214,7 +232,8 @@ fn already_a_group(known: &Configuration, text: &[u8]) -> Error {
 async fn release<K: Keyspace>(group: &Group<K>, named_at: i64) -> Result<()> {
     let guard = vec![mod_revision_equals(&name_key(), named_at)];
     if group.clear(&data_range(b"", None), &guard).await? {
-        let unname = vec![delete(&name_key(), &Bytes::new())];
+        let keys = [name_key(), saved_configuration_key()];
+        let unname = keys.iter().map(|it| delete(it, &Bytes::new())).collect();
         group.txn(when(guard, unname)).await?;
     }
     Ok(())

@@ -13,10 +13,11 @@
 //! - Operations on data: `read`, `write` (with `full_group`), `changes`, `snapshot` and `usage`.
 //!   `service` puts the [`pipeline`] in front of the writes.
 //! - Routing: `router` finds the owner of a key, `retry` paces the attempts of one `request`, and
-//!   `session` numbers writes so that retries are recognized.
-//! - Storage: `config` is the partition assignment, and `master` stores it. `layout` names the keys
-//!   in a group's keyspace. Every transaction checks the partition's fence, so clients need no
-//!   timely notice of a move.
+//!   `session` numbers writes so that retries are recognized. `health` explains why a group does
+//!   not serve its keys.
+//! - Storage: `config` is the partition assignment, `master` stores it, and `saved` is a node's
+//!   copy. `layout` names the keys in a group's keyspace. Every transaction checks the partition's
+//!   fence, so clients need no timely notice of a move.
 //! - Access to keyspaces: `backend` is the interface, `group` adds retries, `local` calls the
 //!   keyspace in this process, and `history` reads past and future changes.
 //!
@@ -29,6 +30,7 @@ mod cleanup;
 mod config;
 mod full_group;
 mod group;
+mod health;
 mod history;
 mod layout;
 mod local;
@@ -42,6 +44,7 @@ mod read;
 mod request;
 mod retry;
 mod router;
+mod saved;
 mod service;
 mod session;
 pub(crate) mod snapshot;
@@ -69,6 +72,7 @@ pub(crate) use read::{Scanner, prefix_end};
 pub(crate) use service::DataPlane;
 pub(crate) use session::{CLIENT_TTL, Session, Ticket};
 pub(crate) use usage::Usage;
+pub(crate) use write::PAIR_BYTES_MAX;
 
 use std::sync::Arc;
 use tonic::Code;

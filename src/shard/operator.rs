@@ -10,11 +10,14 @@ use super::layout::{change_key, clock_key, fence_key, fence_range};
 use super::lock::ChangeLock;
 use super::master::Stored;
 use super::router::Router;
+use super::snapshot::Unfinished;
 use super::transfer::{assign, move_partition};
 use super::{Error, Result};
+use crate::pb::etcdserverpb::RequestOp;
 use bytes::Bytes;
 use std::time::Duration;
 use tokio::time::Instant;
+use tonic::Code;
 
 /// How often the configuration is polled, and how long another process's change may go without a
 /// heartbeat before this process takes it over.
@@ -66,8 +69,10 @@ impl<K: Keyspace> Operator<K> {
         // A move that cannot start must not block other changes.
         let known = self.configuration(None).await?;
         known.moved(id, to)?;
-        self.probe(&known, to).await?;
-        self.probe(&known, &known.find(id)?.0.group).await?;
+        for group in [to, &known.find(id)?.0.group] {
+            self.probe(&known, group).await?;
+            self.0.require_data(&known, group).await?;
+        }
         self.run_change(|known| known.moved(id, to)).await
     }
 
@@ -89,16 +94,37 @@ impl<K: Keyspace> Operator<K> {
         self.run_change(|known| known.merged(id)).await
     }
 
-    /// Cancels the current change and leaves all partitions where they were.
+    /// Cancels the current change and leaves all partitions where they were. If there is none,
+    /// cancels the unfinished restores and leaves their keys as they are.
     ///
     /// If the owning group is down, it takes its partitions back later, in [`clean`](Self::clean)
     /// or [`attend`](Self::attend).
     ///
     /// # Errors
     ///
-    /// Fails if no change is in progress, another one has started, or the master is unavailable.
+    /// Fails if there is nothing to cancel, another change has started, or the master is
+    /// unavailable.
     pub async fn cancel(&self) -> Result<()> {
-        let mut stored = self.0.master().load(None).await?;
+        let stored = self.0.master().load(None).await?;
+        if stored.configuration.change.is_none() {
+            let restores = self.0.unfinished_restores().await?;
+            for restore in &restores {
+                restore.remove(&self.0).await?;
+            }
+            if !restores.is_empty() {
+                return Ok(());
+            }
+        }
+        self.cancel_change(stored).await
+    }
+
+    /// Returns the restores that are running or were interrupted.
+    pub(crate) async fn unfinished_restores(&self) -> Result<Vec<Unfinished>> {
+        self.0.unfinished_restores().await
+    }
+
+    /// Cancels the change of `stored`, and no later one.
+    async fn cancel_change(&self, mut stored: Stored) -> Result<()> {
         let task = stored.configuration.change.as_ref().map(|it| &it.task);
         if !matches!(task, Some(Task::Keep { .. })) {
             stored = self.abandon(&stored).await?;
@@ -130,7 +156,7 @@ impl<K: Keyspace> Operator<K> {
     }
 
     /// Fails quickly if a group is down.
-    pub(crate) async fn probe(&self, known: &Configuration, group: &str) -> Result<()> {
+    pub(super) async fn probe(&self, known: &Configuration, group: &str) -> Result<()> {
         self.0.group(known, group)?.probe().await
     }
 
@@ -142,7 +168,7 @@ impl<K: Keyspace> Operator<K> {
     pub async fn resume(&self) -> Result<Option<Task>> {
         let stored = self.0.master().load(None).await?;
         let task = stored.configuration.change.clone().map(|it| it.task);
-        self.finish(stored).await?;
+        self.finish_or_roll_back(stored).await?;
         Ok(task)
     }
 
@@ -193,6 +219,8 @@ impl<K: Keyspace> Operator<K> {
             Err(Error::NoGroups) => return Ok(None),
             stored => stored?,
         };
+        // The first attempt to save this configuration may have failed.
+        self.0.save().await;
         let Some(change) = &stored.configuration.change else {
             return Ok(None);
         };
@@ -214,13 +242,55 @@ impl<K: Keyspace> Operator<K> {
         &self,
         next: impl Fn(&Configuration) -> Result<Configuration>,
     ) -> Result<()> {
+        self.run_change_with(next, Vec::new()).await
+    }
+
+    /// Like [`run_change`](Self::run_change), but applies `operations` to the master together with
+    /// the configuration.
+    pub(super) async fn run_change_with(
+        &self,
+        next: impl Fn(&Configuration) -> Result<Configuration>,
+        operations: Vec<RequestOp>,
+    ) -> Result<()> {
         loop {
             let known = self.0.master().load(None).await?;
             let next = next(&known.configuration)?;
-            if let Some(stored) = self.0.master().store(&known, next).await? {
-                return self.finish(stored).await;
+            let storing = self.0.master().store_with(&known, next, operations.clone());
+            if let Some(stored) = storing.await? {
+                return self.finish_or_roll_back(stored).await;
             }
         }
+    }
+
+    /// Runs a configuration's change. A move, split or merge that a group cannot carry out is
+    /// canceled, because it would block all later changes.
+    async fn finish_or_roll_back(&self, stored: Stored) -> Result<()> {
+        let Err(error) = self.finish(stored.clone()).await else {
+            return Ok(());
+        };
+        let task = stored.configuration.change.as_ref().map(|it| &it.task);
+        let Some(task @ (Task::Move { .. } | Task::Split { .. } | Task::Merge { .. })) = task
+        else {
+            return Err(error);
+        };
+        let note = format!("{task} failed and was rolled back");
+        let master = &self.0.master().0.name;
+        let rolled_back = match error.clone() {
+            Error::Keyspace { group, error } if group != *master => Error::Keyspace {
+                group: format!("{note}: {group}"),
+                error,
+            },
+            Error::Unavailable { group, reason } if group != *master => Error::Unavailable {
+                group,
+                reason: format!("{reason}; {note}").into(),
+            },
+            Error::Refused(problem) => Error::rejected(note, Code::FailedPrecondition, problem),
+            _ => return Err(error),
+        };
+        Err(match self.cancel_change(stored).await {
+            Ok(()) => rolled_back,
+            Err(_) => error,
+        })
     }
 
     /// Runs a configuration's change and any follow-up task.

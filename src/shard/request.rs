@@ -11,6 +11,9 @@ use std::num::ParseIntError;
 use std::str::FromStr;
 use tonic::Code;
 
+/// The maximum size of the keys and values of an upsert.
+const UPSERT_BYTES_MAX: usize = 1 << 20;
+
 /// A write operation.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Write {
@@ -74,6 +77,17 @@ impl Batch {
     pub(crate) fn bytes(&self) -> usize {
         let pairs = self.pairs.iter();
         pairs.map(|(key, value)| key.len() + value.len()).sum()
+    }
+
+    /// Checks the size of a batch that a client has sent as an upsert.
+    pub(crate) fn check_upsert(&self) -> Result<(), String> {
+        match self.bytes() {
+            ..=UPSERT_BYTES_MAX => Ok(()),
+            bytes => Err(format!(
+                "the batch has {bytes} bytes of keys and values, but the limit is \
+                 {UPSERT_BYTES_MAX} (1 MiB): divide it"
+            )),
+        }
     }
 
     /// Returns a digest that tells this write from others with the same idempotency key.
@@ -193,7 +207,8 @@ pub struct WriteRequest {
     pub identity: Identity,
     /// The precondition. A write that has one must have exactly one key.
     pub condition: Option<Condition>,
-    /// Whether the value must fit into a group with default limits, whichever group owns it now.
+    /// Whether the values must fit into a group with default limits. Only a restore is exempt,
+    /// because its values were stored before.
     pub(crate) is_limited: bool,
 }
 
@@ -204,7 +219,7 @@ impl WriteRequest {
             batch: write.into(),
             identity,
             condition: None,
-            is_limited: false,
+            is_limited: true,
         }
     }
 }

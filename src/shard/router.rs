@@ -8,7 +8,7 @@ use super::master::{Master, Stored};
 use super::request::DataError;
 use super::retry::Retry;
 use super::session::{ClientId, ROUTER_TTL, Session, SharedLease, Ticket, wall_clock};
-use super::{Error, Result};
+use super::{Error, Result, saved};
 use crate::mvcc::Instance;
 use crate::pb::etcdserverpb::Compare;
 use crate::pb::kvtool::data::v1 as pb;
@@ -23,7 +23,7 @@ use std::time::Duration;
 use tokio::time::{Instant, timeout, timeout_at};
 
 /// The timeout for reloading a configuration that may well be current.
-const REFRESH_TIMEOUT: Duration = Duration::from_secs(1);
+pub(super) const REFRESH_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// Reads and writes keys in any group. Clones share their state and session.
 pub struct Router<K>(Arc<Inner<K>>);
@@ -93,6 +93,12 @@ impl<K> Route<K> {
     }
 }
 
+/// Returns whether `loaded` is older than a configuration that this process has had from the
+/// master.
+fn is_outdated(loaded: &Stored, cached: &Stored) -> bool {
+    cached.revision > 0 && loaded.configuration.is_behind(&cached.configuration)
+}
+
 /// Returns the name and URLs of a group.
 pub(super) fn describe_group(known: &Configuration, name: &str) -> pb::Group {
     pb::Group {
@@ -159,6 +165,16 @@ impl<K: Keyspace> Router<K> {
         Ok(Group {
             local: home.map(|(_, instance)| instance.clone()),
             ..self.group_at(name, configuration.endpoints(name)?)?
+        })
+    }
+
+    /// Returns a handle to this shard node's group, which needs no configuration.
+    fn home_group(&self) -> Option<Group<K>> {
+        let (name, instance) = self.0.home.clone()?;
+        Some(Group {
+            name,
+            local: Some(instance),
+            ..self.0.master.0.clone()
         })
     }
 
@@ -279,6 +295,9 @@ impl<K: Keyspace> Router<K> {
             let known = &table.stored.configuration;
             return Err(bad_node(known, route.partition, &route.group.name));
         }
+        if retry.stale.is_some_and(|it| it.0 == table.stored.revision) {
+            self.fail_if_lost(&table.stored, &route.group.name).await?;
+        }
         Ok(route)
     }
 
@@ -322,8 +341,46 @@ impl<K: Keyspace> Router<K> {
         if let Some(table) = known() {
             return Ok(table);
         }
+        if self.0.home.is_some() && self.0.known.read().1.is_none() {
+            self.load_first().await;
+            if let Some(table) = known() {
+                return Ok(table);
+            }
+        }
         self.load().await?;
         Ok(self.0.known.read().0.clone())
+    }
+
+    /// Caches a shard node's first configuration: the master's, or else the group's copy.
+    async fn load_first(&self) {
+        if let Ok(Ok(_)) = timeout(REFRESH_TIMEOUT, self.load()).await {
+            return;
+        }
+        if let Some(group) = self.home_group()
+            && let Ok(Stored { configuration, .. }) = saved::load(&group).await
+            && !configuration.partitions.is_empty()
+        {
+            // Revision 0 marks the copy, which any configuration from the master replaces.
+            let stored = Arc::new(Stored {
+                configuration,
+                revision: 0,
+            });
+            let mut known = self.0.known.write();
+            if known.1.is_none() {
+                *known = (Table::new(stored), Some(Instant::now()));
+            }
+        }
+    }
+
+    /// On a shard node, copies the cached configuration into the group.
+    pub(super) async fn save(&self) {
+        if let Some(group) = self.home_group() {
+            let stored = self.cached();
+            let saving = saved::store(&group, &stored.configuration);
+            if let Ok(Err(error)) = timeout(REFRESH_TIMEOUT, saving).await {
+                tracing::debug!(%error, "cannot save the configuration; retrying later");
+            }
+        }
     }
 
     /// Checks that the plane can serve requests.
@@ -336,7 +393,7 @@ impl<K: Keyspace> Router<K> {
     }
 
     /// Returns the cached configuration, which is empty before the first request.
-    pub(super) fn cached(&self) -> Arc<Stored> {
+    pub(crate) fn cached(&self) -> Arc<Stored> {
         self.0.known.read().0.stored.clone()
     }
 
@@ -368,18 +425,28 @@ impl<K: Keyspace> Router<K> {
         if stored.configuration.partitions.is_empty() {
             return Err(Error::NoGroups);
         }
-        if stored.configuration.is_behind(&before.configuration) {
+        if is_outdated(&stored, &before) {
             return Err(Error::PutBack);
         }
-        let (table, read_at) = &mut *self.0.known.write();
-        // A concurrent load may have cached a newer one.
-        if !stored.configuration.is_behind(&table.stored.configuration) {
-            *read_at = at;
-            if table.stored != stored {
-                *table = Table::new(stored.clone());
-            }
+        if self.cache(&stored, at) {
+            self.save().boxed().await;
         }
         Ok(stored)
+    }
+
+    /// Caches a configuration that was the newest at the time `at`. Returns whether it is new.
+    fn cache(&self, stored: &Arc<Stored>, at: Option<Instant>) -> bool {
+        let (table, read_at) = &mut *self.0.known.write();
+        // A concurrent load may have cached a newer one.
+        if is_outdated(stored, &table.stored) {
+            return false;
+        }
+        *read_at = at;
+        let is_new = table.stored != *stored;
+        if is_new {
+            *table = Table::new(stored.clone());
+        }
+        is_new
     }
 
     /// Reloads the configuration, in case an unresponsive group has new URLs or has lost its

@@ -103,6 +103,7 @@ impl<K: Keyspace> Operator<K> {
                     page_keys: FIRST_PAGE_KEYS,
                 });
             }
+            self.0.fail_if_lost(&stored, &group.name).await?;
             retry.fenced(stored.revision).await?;
         }
     }

@@ -26,9 +26,9 @@ use std::sync::atomic::Ordering;
 use tokio::time::Instant;
 use tonic::Code;
 
-/// The largest key and value that the gRPC API or a shard node stores. A node accepts larger requests
-/// than other groups do, but every value must be able to move to any of them.
-const PAIR_BYTES_MAX: usize = (1536 - 4) << 10;
+/// The largest key and value that a write may store. A node accepts larger requests than other
+/// groups do, but every value must be able to move to any of them.
+pub(crate) const PAIR_BYTES_MAX: usize = (1536 - 4) << 10;
 
 /// A write in progress.
 pub(super) struct Pending {
@@ -81,7 +81,7 @@ impl Pending {
     }
 
     /// Adds the write to `txn`, and returns its outcome if the transaction succeeds.
-    fn plan(&self, txn: &mut TxnRequest, timestamp: u64, lease: i64) -> Outcome {
+    fn plan(&self, txn: &mut TxnRequest, timestamp: u64, lease: i64) -> Result<Outcome> {
         let found = self.seen.as_ref().and_then(|seen| seen.found.as_ref());
         let before = found.map(|found| &found.value[..]);
         let stamp = self.batch.stamp.as_ref();
@@ -90,7 +90,7 @@ impl Pending {
             ..Outcome::default()
         };
         for (key, value) in &self.batch.pairs {
-            let key = data_key(key);
+            let (key_bytes, key) = (key.len(), data_key(key));
             if self.reads() {
                 // The key is assumed to be missing until it has been seen. If the condition rules
                 // that out, an impossible revision turns the transaction into a read.
@@ -111,11 +111,19 @@ impl Pending {
             if self.batch.operation == Operation::Append {
                 value = [before.unwrap_or_default(), &value[..]].concat().into();
             }
+            if self.is_limited && key_bytes + value.len() > PAIR_BYTES_MAX {
+                let problem = format!(
+                    "the key and its value would exceed {PAIR_BYTES_MAX} bytes: divide the value \
+                     among several keys"
+                );
+                let code = Code::ResourceExhausted;
+                return Err(Error::rejected("the write", code, problem));
+            }
             outcome.value = (self.batch.pairs.len() == 1).then(|| value.clone());
             txn.success.push(put(&key, value, 0));
         }
         let receipt = match &self.marker {
-            Marker::None => return outcome,
+            Marker::None => return Ok(outcome),
             Marker::Numbered(id) => {
                 let (floor, above) = (floor_key(id.client.0), number_text(id.number + 1));
                 txn.compare.push(value_less_than(&floor, above));
@@ -129,7 +137,7 @@ impl Pending {
             txn.compare.push(mod_revision_equals(&key, 0));
             txn.success.push(put(&key, receipt, lease));
         }
-        outcome
+        Ok(outcome)
     }
 
     /// Returns the keys that show why a transaction failed: the fence, the marker, the floor, the
@@ -303,19 +311,7 @@ impl<K: Keyspace> Router<K> {
                 timestamp = self.clock().fetch_add(1, Ordering::Relaxed);
                 stamped.get_or_insert((timestamp, timestamp)).1 = timestamp;
             }
-            let outcome = pending.plan(&mut txn, timestamp, lease);
-            if (pending.is_limited || route.group.local.is_some())
-                && let Some(value) = &outcome.value
-                && pending.batch.bounds().0.len() + value.len() > PAIR_BYTES_MAX
-            {
-                let problem = format!("the key and its value would exceed {PAIR_BYTES_MAX} bytes");
-                return Err(Error::rejected(
-                    "the write",
-                    Code::ResourceExhausted,
-                    problem,
-                ));
-            }
-            outcomes.push(outcome);
+            outcomes.push(pending.plan(&mut txn, timestamp, lease)?);
         }
         txn.success = nest(txn.success);
         if let Some((first, last)) = stamped {

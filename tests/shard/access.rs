@@ -3,14 +3,19 @@
 use super::nodes::stub;
 use super::{Plane, eventually};
 use crate::support::ca::CertificateAuthority;
+use crate::support::client::Client;
 use crate::support::json::Http;
 use crate::support::server::{Program, Server};
 use kvtool::client::endpoint::ClientArgs;
 use kvtool::client::sharded::{ShardClient, default_args};
 use kvtool::pb::etcdserverpb::{AuthEnableRequest, AuthUserAddRequest, AuthUserGrantRoleRequest};
-use kvtool::pb::kvtool::data::v1::GetRequest;
+use kvtool::pb::kvtool::data::v1::conditional_client::ConditionalClient;
+use kvtool::pb::kvtool::data::v1::{CompareAndSwapRequest, GetRequest};
 use std::fs;
+use std::future::poll_fn;
+use tokio::net::TcpStream;
 use tonic::Code;
+use tonic::codegen::http;
 use tonic::transport::Endpoint;
 use tonic_reflection::pb::v1::ServerReflectionRequest;
 use tonic_reflection::pb::v1::server_reflection_client::ServerReflectionClient;
@@ -23,6 +28,23 @@ clients:
   - {common-name: reports, role: read}
   - {common-name: app, role: write}
 ";
+
+/// Creates the user `root` with the password `secret`, and enables authentication.
+async fn enable_authentication(server: &Server) {
+    let mut auth = Client::connect(&server.endpoint()).await.unwrap().auth;
+    let root = AuthUserAddRequest {
+        name: "root".into(),
+        password: "secret".into(),
+        ..AuthUserAddRequest::default()
+    };
+    auth.user_add(root).await.unwrap();
+    let grant = AuthUserGrantRoleRequest {
+        user: "root".into(),
+        role: "root".into(),
+    };
+    auth.user_grant_role(grant).await.unwrap();
+    auth.auth_enable(AuthEnableRequest {}).await.unwrap();
+}
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn grpc_and_rest_serve_only_known_certificates_and_tokens() {
@@ -120,26 +142,103 @@ async fn node_has_reflection_and_respects_the_authentication_of_its_keyspace() {
         host: String::new(),
         message_request: Some(MessageRequest::ListServices(String::new())),
     };
-    let mut reflection = ServerReflectionClient::new(channel.clone());
+    let mut reflection = ServerReflectionClient::new(channel);
     let responses = reflection
         .server_reflection_info(tokio_stream::once(request))
         .await;
     let listed = responses.unwrap().into_inner().message().await.unwrap();
     assert!(format!("{listed:?}").contains("kvtool.data.v1.Data"));
 
-    let mut auth = crate::support::client::Client::over(channel).auth;
-    let root = AuthUserAddRequest {
-        name: "root".into(),
-        password: "secret".into(),
-        ..AuthUserAddRequest::default()
-    };
-    auth.user_add(root).await.unwrap();
-    let grant = AuthUserGrantRoleRequest {
-        user: "root".into(),
-        role: "root".into(),
-    };
-    auth.user_grant_role(grant).await.unwrap();
-    auth.auth_enable(AuthEnableRequest {}).await.unwrap();
+    enable_authentication(&node).await;
     assert_eq!(get().await.unwrap_err().code(), Code::PermissionDenied);
     assert_eq!(super::call(&node, "DELETE", "/v1/kv/k", "").await.0, 403);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn gateways_and_nodes_name_each_keyspace_that_serves_anonymous_clients() {
+    let directory = tempfile::tempdir().unwrap();
+    let start = |name: &str, flags: &[&str]| {
+        Server::start(&Program::Kvtool, &directory.path().join(name), flags)
+    };
+    let (master, closed) = (start("master", &[]), start("closed", &["--bcrypt-cost=4"]));
+    let plane = Plane(master.endpoint());
+    plane.changed(&["join", "closed", &closed.endpoint()]);
+    enable_authentication(&closed).await;
+    let auth = directory.path().join("clients.yaml");
+    fs::write(&auth, "clients: [{token: reader, role: read}]").unwrap();
+    let auth = auth.to_str().unwrap();
+    // The gateway's own credentials must not make a group look open.
+    let gateway = plane.serve_with("http", &["--auth-file", auth, "--user=root:secret"]);
+    assert!(gateway.wait_for_log("NO AUTHENTICATION on the master"));
+
+    let flags = ["--shard-group=open", "--shard-auth-file", auth];
+    let node = start(
+        "open",
+        &[&flags[..], &["--shard-master", &plane.0]].concat(),
+    );
+    for server in [&gateway, &node] {
+        for (name, url) in [("the master", &plane.0), ("group open", &node.endpoint())] {
+            let warning = format!("NO AUTHENTICATION on {name} at {url}");
+            assert!(server.wait_for_log(&warning), "{}", server.log());
+        }
+        assert_eq!(server.logged("NO AUTHENTICATION on group closed"), 0);
+    }
+
+    let args = ["serve", "--user=root:wrong", "--listen-url", &plane.0];
+    let (done, output) = Plane(closed.endpoint()).run(&args);
+    assert!(
+        !done && output.contains("authentication failed"),
+        "{output}"
+    );
+}
+
+/// Uploads more than the flow control window over HTTP/2. Returns the response's status, or `None`
+/// if the server has reset the stream first.
+async fn upload(server: &Server, header: (&str, &str)) -> Option<u16> {
+    let stream = TcpStream::connect(("127.0.0.1", server.port())).await;
+    let (mut client, connection) = h2::client::handshake(stream.unwrap()).await.unwrap();
+    tokio::spawn(connection);
+    let request = http::Request::put(server.endpoint() + "/v1/kv/k").header(header.0, header.1);
+    let (response, mut body) = client.send_request(request.body(()).unwrap(), false).ok()?;
+    let mut left = 8 << 20;
+    while left > 0 {
+        body.reserve_capacity(left);
+        let bytes = poll_fn(|it| body.poll_capacity(it)).await?.ok()?.min(left);
+        left -= bytes;
+        body.send_data(vec![0; bytes].into(), left == 0).ok()?;
+    }
+    Some(response.await.ok()?.status().as_u16())
+}
+
+/// curl reports a stream error instead of the response if its upload is cut off.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn rejected_uploads_over_http2_are_read_to_their_end() {
+    let directory = tempfile::tempdir().unwrap();
+    let auth = directory.path().join("clients.yaml");
+    let clients = "clients: [{token: r, role: read}, {token: w, role: write}]";
+    fs::write(&auth, clients).unwrap();
+    let auth = auth.to_str().unwrap();
+    let master = Server::start(&Program::Kvtool, &directory.path().join("master"), &[]);
+    let plane = Plane(master.endpoint());
+    let flags = [
+        "--shard-group=a",
+        "--shard-auth-file",
+        auth,
+        "--shard-master",
+        &plane.0,
+    ];
+    let node = Server::start(&Program::Kvtool, &directory.path().join("a"), &flags);
+    for server in [&node, &plane.serve_with("http", &["--auth-file", auth])] {
+        for (token, status) in [("Bearer x", 401), ("Bearer r", 403), ("Bearer w", 413)] {
+            // The server stops reading if this process stalls for a second.
+            let header = ("authorization", token);
+            eventually(async || upload(server, header).await == Some(status)).await;
+        }
+        let mut swap = tonic::Request::new(CompareAndSwapRequest::default());
+        let token = "Bearer r".parse().unwrap();
+        swap.metadata_mut().insert("authorization", token);
+        let mut client = ConditionalClient::connect(server.endpoint()).await.unwrap();
+        let refused = client.compare_and_swap(swap).await.unwrap_err();
+        assert_eq!(refused.code(), Code::PermissionDenied);
+    }
 }

@@ -39,7 +39,7 @@ pub(super) async fn scan(client: &ShardClient, request: ScanRequest) -> Vec<Pair
 }
 
 /// Waits until the configuration lists `count` URLs for a group, and no change is in progress.
-async fn registered(plane: &Plane, group: &str, count: usize) {
+pub(super) async fn registered(plane: &Plane, group: &str, count: usize) {
     eventually(async || {
         let known = plane.changed(&["list"]);
         let urls = known["groups"][group].as_array().map_or(0, Vec::len);

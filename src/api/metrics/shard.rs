@@ -10,9 +10,9 @@ use std::time::{Duration, Instant, SystemTime};
 use tonic::codegen::http::{Request, Response};
 
 /// The start of the paths of all gRPC methods.
-const GRPC_PREFIX: &str = "/kvtool.data.v1.Data/";
+const GRPC_PREFIX: &str = "/kvtool.data.v1.";
 /// The values of the labels `api` and `method`. Other requests are not counted.
-const METHODS: [(&str, &str); 15] = [
+const METHODS: [(&str, &str); 16] = [
     ("grpc", "Get"),
     ("grpc", "Put"),
     ("grpc", "Append"),
@@ -23,6 +23,7 @@ const METHODS: [(&str, &str); 15] = [
     ("grpc", "Register"),
     ("grpc", "Acknowledge"),
     ("grpc", "Locate"),
+    ("grpc", "CompareAndSwap"),
     ("rest", "GET"),
     ("rest", "HEAD"),
     ("rest", "PUT"),
@@ -54,7 +55,7 @@ impl ShardCall {
     pub(crate) fn start<B>(request: &Request<B>) -> Option<Self> {
         let path = request.uri().path();
         let labels = match path.strip_prefix(GRPC_PREFIX) {
-            Some(name) => ("grpc", name),
+            Some(name) => ("grpc", name.split_once('/')?.1),
             None if path.starts_with("/v1/") => ("rest", request.method().as_str()),
             None => return None,
         };

@@ -18,7 +18,7 @@ use tonic::codegen::http::{Request, Response};
 
 /// The path prefixes that belong to the data plane.
 const PREFIXES: [&str; 4] = [
-    data::PATH_PREFIX,
+    data::PACKAGE_PREFIX,
     "/grpc.reflection.",
     "/v1/",
     "/openapi.json",

@@ -50,7 +50,15 @@ impl<K: Keyspace> master_server::Master for Control<K> {
         request: Request<pb::QueryRequest>,
     ) -> Result<Response<Configuration>, Status> {
         let number = request.into_inner().number;
-        self.configuration((number > 0).then_some(number)).await
+        let mut response = self.configuration((number > 0).then_some(number)).await?;
+        if number == 0 {
+            let restores = self.operator.unfinished_restores().await?;
+            let change = &mut response.get_mut().change;
+            let mut parts = Vec::from_iter((!change.is_empty()).then(|| change.clone()));
+            parts.extend(restores.iter().map(ToString::to_string));
+            *change = parts.join("; ");
+        }
+        Ok(response)
     }
 
     async fn join(

@@ -1,4 +1,4 @@
-//! `kvtool.data.v1.Data`.
+//! `kvtool.data.v1.Data` and `kvtool.data.v1.Conditional`.
 
 use super::REQUEST_BYTES_MAX;
 use crate::api::grpc::unary;
@@ -6,10 +6,11 @@ use crate::api::shutdown::Stopping;
 use crate::api::transport::request_body::RequestBody;
 use crate::api::transport::unary_body::{UnaryBody, grpc_response};
 use crate::error::Error;
-use crate::pb::kvtool::data::v1::{self as pb, data_server};
+use crate::pb::kvtool::data::v1::compare_and_swap_request::{Action, Expected};
+use crate::pb::kvtool::data::v1::{self as pb, conditional_server, data_server};
 use crate::shard::{
-    Batch, CLIENT_TTL, ClientId, DataPlane, Identity, Keyspace, RequestId, Scanner, Write,
-    WriteRequest, batches, prefix_end,
+    Batch, CLIENT_TTL, ClientId, Condition, DataError, DataPlane, Identity, Keyspace, RequestId,
+    Scanner, Version, Versions, Write, WriteRequest, batches, prefix_end,
 };
 use futures_util::future::BoxFuture;
 use futures_util::{FutureExt, StreamExt, TryStreamExt, stream};
@@ -18,10 +19,10 @@ use std::sync::Arc;
 use tonic::codegen::{BoxStream, http};
 use tonic::{Request, Response, Status, async_trait};
 
-/// The start of the paths of all methods.
+/// The start of the paths of both services.
+pub(super) const PACKAGE_PREFIX: &str = "/kvtool.data.v1.";
+/// The start of the paths of the methods of `Data`.
 pub(super) const PATH_PREFIX: &str = "/kvtool.data.v1.Data/";
-/// The maximum size of the keys and values of an `Upsert`.
-const UPSERT_BYTES_MAX: usize = 1 << 20;
 
 /// The methods that bypass tonic, for the same reason as the calls in `api/grpc/unary.rs`.
 #[derive(Clone, Copy)]
@@ -94,6 +95,15 @@ impl<K: Keyspace> Data<K> {
         batch: Batch,
         id: Option<pb::RequestId>,
     ) -> Result<pb::WriteResponse, Status> {
+        Ok(self.write_if(batch, id, None).await?)
+    }
+
+    async fn write_if(
+        &self,
+        batch: Batch,
+        id: Option<pb::RequestId>,
+        condition: Option<Condition>,
+    ) -> Result<pb::WriteResponse, DataError> {
         let has_id = id.is_some();
         let identity = match id {
             Some(id) => Identity::Numbered(RequestId {
@@ -107,7 +117,7 @@ impl<K: Keyspace> Data<K> {
             None => Identity::Automatic,
         };
         let mut request = WriteRequest::new(batch, identity);
-        request.is_limited = true;
+        request.condition = condition;
         let outcome = self.plane.write(request).await?;
         Ok(pb::WriteResponse {
             duplicate: has_id && outcome.is_duplicate,
@@ -185,14 +195,11 @@ impl<K: Keyspace> data_server::Data for Data<K> {
         let pb::UpsertRequest { pairs, id } = request.into_inner();
         let pairs = pairs.into_iter().map(|pair| (pair.key, pair.value));
         let batch = Batch::from(Write::Put(pairs.collect()));
-        match batch.bytes() {
-            _ if batch.pairs.is_empty() => Ok(Response::new(pb::WriteResponse::default())),
-            ..=UPSERT_BYTES_MAX => self.write(batch, id).await.map(Response::new),
-            bytes => Err(Status::invalid_argument(format!(
-                "the batch has {bytes} bytes of keys and values, but the limit is \
-                 {UPSERT_BYTES_MAX} (1 MiB): divide it"
-            ))),
+        if batch.pairs.is_empty() {
+            return Ok(Response::new(pb::WriteResponse::default()));
         }
+        batch.check_upsert().map_err(Status::invalid_argument)?;
+        self.write(batch, id).await.map(Response::new)
     }
 
     async fn scan(
@@ -264,6 +271,45 @@ impl<K: Keyspace> data_server::Data for Data<K> {
         Ok(Response::new(pb::LocateResponse {
             configuration: Some((&known).into()),
             group: self.plane.router.home().unwrap_or_default().to_owned(),
+        }))
+    }
+}
+
+#[async_trait]
+impl<K: Keyspace> conditional_server::Conditional for Data<K> {
+    async fn compare_and_swap(
+        &self,
+        request: Request<pb::CompareAndSwapRequest>,
+    ) -> Result<Response<pb::CompareAndSwapResponse>, Status> {
+        let request = request.into_inner();
+        let mut condition = Condition::default();
+        match request.expected {
+            Some(Expected::ExpectedValue(value)) => {
+                condition.if_match = Some(Versions::OneOf(vec![Version::of(&value)]));
+            }
+            Some(Expected::ExpectMissing(true)) => condition.if_none_match = Some(Versions::Any),
+            _ => {
+                let problem = "the request has no condition: set `expected_value`, or set \
+                               `expect_missing` to true";
+                return Err(Status::invalid_argument(problem));
+            }
+        }
+        let write = match request.action {
+            Some(Action::Value(value)) => Write::Put([(request.key, value)].into()),
+            Some(Action::Remove(true)) => Write::Remove(request.key),
+            _ => {
+                let problem = "the request has no action: set `value`, or set `remove` to true";
+                return Err(Status::invalid_argument(problem));
+            }
+        };
+        let writing = self.write_if(write.into(), request.id, Some(condition));
+        let write = match writing.await {
+            Err(DataError::ConditionFailed) => None,
+            written => Some(written?),
+        };
+        Ok(Response::new(pb::CompareAndSwapResponse {
+            succeeded: write.is_some(),
+            write,
         }))
     }
 }

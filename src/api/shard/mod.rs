@@ -27,6 +27,7 @@ use super::transport::unary_body::{UnaryBody, is_grpc};
 use crate::mvcc::TenantLimits;
 use crate::mvcc::tenant::rate_limit::Rates;
 use crate::pb::health::health_server::HealthServer;
+use crate::pb::kvtool::data::v1::conditional_server::{self, ConditionalServer};
 use crate::pb::kvtool::data::v1::data_server::{self, DataServer};
 use crate::pb::kvtool::master::v1::master_server::{self, MasterServer};
 use crate::shard::{DataPlane, Keyspace, Operator};
@@ -86,8 +87,12 @@ impl ShardApi {
         let server = DataServer::from_arc(data.clone())
             .max_decoding_message_size(REQUEST_BYTES_MAX)
             .accept_compressed(CompressionEncoding::Gzip);
-        let grpc = reflection(data_server::SERVICE_NAME)
+        let conditional = ConditionalServer::from_arc(data.clone())
+            .max_decoding_message_size(REQUEST_BYTES_MAX)
+            .accept_compressed(CompressionEncoding::Gzip);
+        let grpc = reflection(&[data_server::SERVICE_NAME, conditional_server::SERVICE_NAME])
             .add_service(server)
+            .add_service(conditional)
             .add_service(HealthServer::new(Health::new(stopping)));
         let routes = grpc.into_axum_router().reset_fallback();
         let calls = Arc::new(ShardCalls::new());
@@ -102,7 +107,7 @@ impl ShardApi {
         snapshot_dir: Option<PathBuf>,
     ) -> Self {
         let server = MasterServer::new(control::Control::new(operator, snapshot_dir));
-        let routes = reflection(master_server::SERVICE_NAME).add_service(server);
+        let routes = reflection(&[master_server::SERVICE_NAME]).add_service(server);
         let routes = routes.into_axum_router().reset_fallback();
         let calls = Arc::new(ShardCalls::new());
         Self::new(routes, access, Plane::Control(Rates::default()), calls)
@@ -203,12 +208,12 @@ fn data_role(method: &Method, path: &str) -> Option<Role> {
     Some(if is_read { Role::Read } else { Role::Write })
 }
 
-/// Returns both versions of the reflection service, which list only `service`.
-fn reflection(service: &str) -> Routes {
+/// Returns both versions of the reflection service, which list only `services`.
+fn reflection(services: &[&str]) -> Routes {
     let builder = || {
-        Builder::configure()
-            .register_encoded_file_descriptor_set(DESCRIPTORS)
-            .with_service_name(service)
+        let builder = Builder::configure().register_encoded_file_descriptor_set(DESCRIPTORS);
+        let names = services.iter();
+        names.fold(builder, |builder, name| builder.with_service_name(*name))
     };
     match (builder().build_v1(), builder().build_v1alpha()) {
         (Ok(v1), Ok(v1alpha)) => Routes::new(v1).add_service(v1alpha),

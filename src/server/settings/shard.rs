@@ -101,6 +101,13 @@ pub(crate) struct ServiceSettings {
     pub(crate) tls: Option<tls::Options>,
 }
 
+impl ServiceSettings {
+    /// Returns whether the clients of https URLs need a certificate.
+    pub(crate) fn has_authorities(&self) -> bool {
+        self.tls.as_ref().is_some_and(|it| it.authorities.is_some())
+    }
+}
+
 impl ServiceFlags<'_> {
     /// Reads the files and checks that the settings fit together.
     pub(crate) fn validate(self) -> Result<ServiceSettings, UsageError> {

@@ -3,8 +3,10 @@
 //! Each job is prepared first, which rejects bad input before anything is written, and then run.
 
 mod file;
+mod unfinished;
 
 pub(crate) use file::Header;
+pub(crate) use unfinished::Unfinished;
 
 use super::backend::{Keyspace, WRITE_BYTES, WRITE_KEYS, batches, successor};
 use super::operator::Operator;
@@ -124,8 +126,11 @@ impl<K: Keyspace> Restore<K> {
     }
 
     /// Makes the snapshot's range hold exactly the snapshot's keys. This takes ordinary writes, so
-    /// it works however the range is partitioned now, and can be repeated after a failure.
+    /// it works however the range is partitioned now, and can be repeated after a failure. The
+    /// master keeps a record of the restore until it has finished.
     pub(crate) async fn run(self, progress: impl Fn(u64)) -> Result<()> {
+        let file = self.name.trim_matches('"');
+        let record = Unfinished::begin(&self.router, &self.header, file).await?;
         let (mut reader, mut done) = (self.reader, 0);
         let mut start = self.header.start.clone();
         loop {
@@ -133,11 +138,12 @@ impl<K: Keyspace> Restore<K> {
             (reader, wanted) = blocking(&self.name, move || read_chunk(reader)).await?;
             let Some((last, _)) = wanted.last_key_value() else {
                 let end = Some(self.header.end).filter(|end| !end.is_empty());
-                return replace(&self.router, start, end, wanted).await;
+                replace(&self.router, &record, start, end, wanted).await?;
+                return record.remove(&self.router).await;
             };
             let end = successor(last);
             done += wanted.len() as u64;
-            replace(&self.router, start, Some(end.clone()), wanted).await?;
+            replace(&self.router, &record, start, Some(end.clone()), wanted).await?;
             start = end;
             progress(done);
         }
@@ -159,6 +165,7 @@ fn read_chunk(mut reader: Reader) -> io::Result<(Reader, BTreeMap<Bytes, Bytes>)
 /// Makes `[start, end)` hold exactly `wanted`, writing only what differs.
 async fn replace<K: Keyspace>(
     router: &Router<K>,
+    record: &Unfinished,
     start: Bytes,
     end: Option<Bytes>,
     mut wanted: BTreeMap<Bytes, Bytes>,
@@ -166,6 +173,7 @@ async fn replace<K: Keyspace>(
     let mut scanner = Scanner::new(router.clone(), start, end, false);
     loop {
         let pairs = scanner.next(WRITE_KEYS).await?;
+        record.check(router).await?;
         if pairs.is_empty() {
             return write_all(router, Operation::Put, Vec::from_iter(wanted)).await;
         }
@@ -190,7 +198,9 @@ async fn write_all<K: Keyspace>(
     let mut parts = batches(pairs, WRITE_KEYS, |(key, value)| key.len() + value.len());
     while let Some(mut part) = parts.pop() {
         let batch = Batch::new(operation, BTreeMap::from_iter(part.clone()));
-        let mut pending = router.begin(WriteRequest::new(batch, Identity::Automatic))?;
+        let mut request = WriteRequest::new(batch, Identity::Automatic);
+        request.is_limited = false;
+        let mut pending = router.begin(request)?;
         pending.retry.is_local_only = false;
         match router.commit(&mut pending).await.map_err(Error::from) {
             Ok(_) => {}

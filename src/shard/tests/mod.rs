@@ -325,8 +325,13 @@ async fn group_with_lost_data_is_not_treated_as_empty() {
     network.open("a", opened.unwrap());
     let urls = || vec!["a".to_owned()];
     let refuses = |refused| matches!(refused, Err(Error::Refused(_)));
-    assert!(refuses(operator.relocate(1, "b").await));
-    operator.cancel().await.unwrap();
+    for error in [
+        operator.relocate(1, "b").await.unwrap_err(),
+        router.get(b"k").await.unwrap_err(),
+        router.write(put("new")).await.unwrap_err(),
+    ] {
+        assert!(error.to_string().contains("join a a --force"), "{error}");
+    }
     assert!(refuses(operator.join("a", urls(), false).await));
     operator.join("a", urls(), true).await.unwrap();
     assert_eq!(router.get(b"k").await, Ok(None));

@@ -6,7 +6,8 @@ use crate::pb::etcdserverpb::request_op::Request;
 use crate::shard::backend::delete;
 use crate::shard::layout::{data_range, fence_key};
 use crate::shard::lock::ChangeLock;
-use crate::shard::{Configuration, Error, Write};
+use crate::shard::snapshot::{Restore, Save};
+use crate::shard::{Configuration, Error, Identity, PAIR_BYTES_MAX, Write, WriteRequest};
 use bytes::Bytes;
 use rand::rngs::StdRng;
 use rand::{RngExt, SeedableRng};
@@ -131,6 +132,73 @@ async fn group_that_is_down_blocks_nothing() {
     network.open("a", there);
     assert_no_leftovers(&network).await;
     assert_eq!(router.get(b"k").await.unwrap().unwrap(), "value");
+}
+
+#[tokio::test]
+async fn change_that_a_group_rejects_is_rolled_back() {
+    let network = with_groups(1).await;
+    let (router, operator) = (network.router(), network.operator());
+    router.write(put("value")).await.unwrap();
+    let assert_rolled_back = async |result: Result<(), Error>| {
+        let error = result.unwrap_err();
+        assert!(error.is_full() && error.to_string().contains("rolled back"));
+        assert_eq!(operator.configuration(None).await.unwrap().change, None);
+        assert_eq!(router.get(b"k").await.unwrap().unwrap(), "value");
+    };
+    for full in ["a", "b"] {
+        *network.full.lock() = [full.to_owned()].into();
+        assert_rolled_back(operator.relocate(1, "b").await).await;
+        order_move(&network, "b").await;
+        assert_rolled_back(operator.resume().await.map(drop)).await;
+    }
+    *network.full.lock() = ["a".to_owned()].into();
+    assert_rolled_back(operator.split(b"m").await).await;
+    network.full.lock().clear();
+    operator.relocate(1, "b").await.unwrap();
+    assert_no_leftovers(&network).await;
+}
+
+#[tokio::test]
+async fn group_without_a_fence_has_a_problem() {
+    let network = with_groups(1).await;
+    let router = network.router();
+    let known = order_move(&network, "b").await;
+    assert!(router.problems(&known).await.is_empty());
+    let source = router.group(&known, "a").unwrap();
+    let lock = ChangeLock::take(&known, source, known.number).await;
+    let stop = delete(&fence_key(1), &Bytes::new());
+    lock.unwrap().write(vec![stop]).await.unwrap();
+    let problems = router.problems(&known).await;
+    assert!(problems.len() == 1 && problems["a"].contains("kvtool shard resume"));
+    // The check notices that the configuration which it was given is outdated.
+    network.operator().resume().await.unwrap();
+    assert!(router.problems(&known).await.is_empty());
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn restore_keeps_old_large_values_and_stops_when_it_is_canceled() {
+    let network = with_groups(1).await;
+    let (router, operator) = (network.router(), network.operator());
+    // Earlier releases stored values above the limit.
+    let large = "v".repeat(PAIR_BYTES_MAX);
+    let mut request = WriteRequest::new(put(&large), Identity::Automatic);
+    router.apply(request.clone()).await.unwrap_err();
+    request.is_limited = false;
+    router.apply(request).await.unwrap();
+    let directory = tempfile::tempdir().unwrap();
+    let path = directory.path().join("file");
+    let save = Save::prepare(&operator, 1, &path, "file".to_owned()).await;
+    save.unwrap().run(drop).await.unwrap();
+    router.write(put("small")).await.unwrap();
+
+    let restore = Restore::prepare(&operator, path, "file".to_owned(), false).await;
+    let cancel = |_| {
+        let handle = tokio::runtime::Handle::current();
+        tokio::task::block_in_place(|| handle.block_on(operator.cancel())).unwrap();
+    };
+    let error = restore.unwrap().run(cancel).await.unwrap_err();
+    assert!(error.to_string().contains("was canceled"), "{error}");
+    assert!(router.get(b"k").await.unwrap().unwrap() == large);
 }
 
 #[tokio::test]

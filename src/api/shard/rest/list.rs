@@ -2,12 +2,13 @@
 
 use super::{Plane, error_response, headers};
 use crate::shard::{Keyspace, prefix_end};
-use axum::extract::{Json, Query, State};
+use axum::extract::{Json, Query, RawQuery, State};
 use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
 use base64::Engine;
 use base64::engine::general_purpose::{STANDARD, URL_SAFE_NO_PAD};
 use bytes::Bytes;
+use percent_encoding::percent_decode_str;
 use serde::Deserialize;
 use serde_json::{Map, Value, json};
 
@@ -18,8 +19,9 @@ const LIMIT_MAX: usize = 10_000;
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct Parameters {
-    #[serde(default)]
-    prefix: String,
+    /// This type cannot hold every key, so [`prefix`] reads the parameter.
+    #[serde(default, rename = "prefix")]
+    _prefix: String,
     #[serde(default)]
     cursor: String,
     limit: Option<usize>,
@@ -28,6 +30,7 @@ pub(super) struct Parameters {
 pub(super) async fn list<K: Keyspace>(
     State(plane): Plane<K>,
     Query(parameters): Query<Parameters>,
+    RawQuery(query): RawQuery,
 ) -> Response {
     let limit = parameters.limit.unwrap_or(DEFAULT_LIMIT);
     if !(1..=LIMIT_MAX).contains(&limit) {
@@ -38,7 +41,7 @@ pub(super) async fn list<K: Keyspace>(
         let problem = "cursor must be the `next` field of the previous page\n";
         return (StatusCode::BAD_REQUEST, problem).into_response();
     };
-    let prefix = Bytes::from(parameters.prefix);
+    let prefix = prefix(&query.unwrap_or_default());
     let end = prefix_end(&prefix);
     let start = Ord::max(prefix, Bytes::from(cursor));
     match plane.router.scan(start, end, limit).await {
@@ -49,6 +52,14 @@ pub(super) async fn list<K: Keyspace>(
         }
         Err(error) => error_response(error),
     }
+}
+
+/// Returns the parameter `prefix` of a query, which need not be UTF-8.
+fn prefix(query: &str) -> Bytes {
+    let decode = |text: &str| -> Bytes { percent_decode_str(&text.replace('+', " ")).collect() };
+    let mut parameters = query.split('&').filter_map(|it| it.split_once('='));
+    let found = parameters.find(|(name, _)| decode(name) == "prefix");
+    found.map(|(_, value)| decode(value)).unwrap_or_default()
 }
 
 /// Describes a pair. A key or value that is not UTF-8 goes into a field of its own, in base64.

@@ -9,18 +9,20 @@ use crate::api::metrics::CONTENT_TYPE;
 use crate::api::metrics::shard::ShardCalls;
 use crate::error::Error;
 use crate::shard::{
-    Condition, DataError, DataPlane, Identity, Keyspace, Operator, Write, WriteRequest,
+    Batch, Condition, DataError, DataPlane, Identity, Keyspace, Operator, Write, WriteRequest,
 };
-use axum::extract::{DefaultBodyLimit, Json, Path, Request, State};
+use axum::extract::{DefaultBodyLimit, FromRequestParts, Json, Request, State};
+use axum::http::request::Parts;
 use axum::http::{StatusCode, header};
 use axum::middleware::{Next, from_fn_with_state};
 use axum::response::{IntoResponse, Response};
 use axum::routing::get;
 use bytes::Bytes;
-use futures_util::future::join_all;
 use headers::{Options, entity_tag};
+use percent_encoding::percent_decode_str;
 use serde_json::json;
 use std::collections::BTreeMap;
+use std::convert::Infallible;
 use std::future::ready;
 use std::net::IpAddr;
 use std::sync::Arc;
@@ -29,6 +31,9 @@ use tokio::time::timeout;
 
 /// The timeout for receiving and handling a request. The router itself gives up after 30 seconds.
 const REQUEST_TIME: Duration = Duration::from_secs(120);
+
+/// How long `/v1/cluster` waits for the master's list of restores.
+const RESTORES_TIME: Duration = Duration::from_secs(2);
 
 /// The health check path, which accepts any `Host` so that monitoring can reach it.
 pub(super) const HEALTH: &str = "/health";
@@ -117,7 +122,11 @@ fn error_response(error: impl Into<DataError>) -> Response {
     (status, format!("{error}\n")).into_response()
 }
 
-async fn apply<K: Keyspace>(plane: &DataPlane<K>, write: Write, options: Options) -> Response {
+async fn apply<K: Keyspace>(
+    plane: &DataPlane<K>,
+    write: impl Into<Batch>,
+    options: Options,
+) -> Response {
     let has_key = options.identity != Identity::Automatic;
     let mut request = WriteRequest::new(write, options.identity);
     request.condition = Some(options.condition).filter(|it| *it != Condition::default());
@@ -132,15 +141,20 @@ async fn apply<K: Keyspace>(plane: &DataPlane<K>, write: Write, options: Options
     }
 }
 
-/// The key in the request path, which may be empty.
-type Key = Option<Path<String>>;
+/// The key in the request path. It may be empty, and need not be UTF-8.
+struct Key(Bytes);
 
-fn bytes(key: Key) -> Bytes {
-    key.map_or_else(Bytes::new, |Path(key)| key.into())
+impl<S: Sync> FromRequestParts<S> for Key {
+    type Rejection = Infallible;
+
+    async fn from_request_parts(parts: &mut Parts, _: &S) -> Result<Self, Infallible> {
+        let encoded = parts.uri.path().strip_prefix("/v1/kv/").unwrap_or_default();
+        Ok(Self(percent_decode_str(encoded).collect()))
+    }
 }
 
 async fn read<K: Keyspace>(State(plane): Plane<K>, key: Key, options: Options) -> Response {
-    let value = match plane.router.read(&bytes(key), false).await {
+    let value = match plane.router.read(&key.0, false).await {
         Ok(Some(value)) => value,
         Ok(None) => return StatusCode::NOT_FOUND.into_response(),
         Err(error) => return error_response(error),
@@ -165,7 +179,7 @@ async fn write<K: Keyspace>(
     options: Options,
     value: Bytes,
 ) -> Response {
-    apply(&plane, Write::Put([(bytes(key), value)].into()), options).await
+    apply(&plane, Write::Put([(key.0, value)].into()), options).await
 }
 
 async fn write_all<K: Keyspace>(
@@ -175,8 +189,14 @@ async fn write_all<K: Keyspace>(
 ) -> Response {
     let pairs = pairs.into_iter();
     let pairs = pairs.map(|(key, value)| (key.into(), value.into()));
-    let write = Write::Put(pairs.collect());
-    apply(&plane, write, options).await
+    let batch = Batch::from(Write::Put(pairs.collect()));
+    if batch.pairs.is_empty() && options.condition == Condition::default() {
+        return StatusCode::NO_CONTENT.into_response();
+    }
+    match batch.check_upsert() {
+        Ok(()) => apply(&plane, batch, options).await,
+        Err(problem) => (StatusCode::PAYLOAD_TOO_LARGE, problem + "\n").into_response(),
+    }
 }
 
 async fn append<K: Keyspace>(
@@ -185,30 +205,28 @@ async fn append<K: Keyspace>(
     options: Options,
     value: Bytes,
 ) -> Response {
-    apply(&plane, Write::Append(bytes(key), value), options).await
+    apply(&plane, Write::Append(key.0, value), options).await
 }
 
 async fn remove<K: Keyspace>(State(plane): Plane<K>, key: Key, options: Options) -> Response {
-    apply(&plane, Write::Remove(bytes(key)), options).await
+    apply(&plane, Write::Remove(key.0), options).await
 }
 
-/// Describes the groups, and checks that each one serves linearizable reads.
+/// Describes the groups, and checks that each one serves linearizable reads of its partitions.
 async fn cluster<K: Keyspace>(State(plane): Plane<K>) -> Response {
     let known = match plane.router.newest_known().await {
         Ok(known) => known,
         Err(error) => return error_response(error),
     };
-    let operator = Operator::new(plane.router.clone());
-    let mut probes = Vec::new();
-    for name in known.groups.keys() {
-        probes.push(operator.probe(&known, name));
-    }
-    let probed = join_all(probes).await;
+    let (problems, restores) = tokio::join!(
+        plane.router.problems(&known),
+        timeout(RESTORES_TIME, plane.router.unfinished_restores())
+    );
     let mut groups = Vec::new();
-    for ((name, urls), probed) in known.groups.iter().zip(probed) {
+    for (name, urls) in &known.groups {
         let owned = known.partitions.iter().filter(|it| it.group == *name);
         let partitions: Vec<u64> = owned.map(|it| it.id).collect();
-        let error = probed.err().map(|error| error.to_string());
+        let error = problems.get(name);
         groups.push(json!({
             "name": name,
             "urls": urls,
@@ -223,6 +241,7 @@ async fn cluster<K: Keyspace>(State(plane): Plane<K>) -> Response {
         "group": plane.router.home(),
         "groups": groups,
         "change": change,
+        "restores": restores.ok().and_then(Result::ok),
     });
     Json(cluster).into_response()
 }
@@ -236,8 +255,9 @@ async fn configuration<K: Keyspace>(State(plane): Plane<K>) -> Response {
 
 /// Reports whether the master responds. Each group's servers report their own health.
 async fn health<K: Keyspace>(State(plane): Plane<K>) -> Response {
-    match plane.router.check().await {
-        Ok(()) => "ok\n".into_response(),
+    match plane.router.check_master().await {
+        Ok(true) => "ok\n".into_response(),
+        Ok(false) => "ok, but no group has joined yet\n".into_response(),
         Err(error) => error_response(error),
     }
 }

@@ -6,7 +6,7 @@ use crate::cli::commands::member::Common;
 use crate::client::endpoint::ClientArgs;
 use crate::error::Error;
 use crate::output::Format;
-use crate::shard::Write;
+use crate::shard::{PAIR_BYTES_MAX, Write};
 use anyhow::{Context, Result};
 use base64::{Engine, engine::general_purpose::STANDARD};
 use bytes::Bytes;
@@ -30,7 +30,9 @@ impl Pair {
             Some(value) => value.into(),
             None => {
                 let mut value = Vec::new();
-                let read = io::stdin().lock().read_to_end(&mut value);
+                // One byte beyond the limit is enough for the write to be rejected.
+                let mut input = io::stdin().lock().take(PAIR_BYTES_MAX as u64 + 1);
+                let read = input.read_to_end(&mut value);
                 read.context("cannot read the value")?;
                 value.into()
             }

@@ -2,6 +2,7 @@
 
 use crate::output::encoding::{NAME_CHARS_MAX, printable};
 use crate::output::{OutputArgs, bytes, or_dash, table};
+use crate::shard::snapshot::Unfinished;
 use crate::shard::{Change, Configuration, Partition, Usage};
 use anyhow::Result;
 use serde::Serialize;
@@ -9,6 +10,21 @@ use std::collections::BTreeMap;
 
 /// The maximum length of a key in a table.
 const KEY_CHARS_MAX: usize = 40;
+/// The maximum length of the error of a group.
+const PROBLEM_CHARS_MAX: usize = 2000;
+
+/// The state of the service apart from its configuration. Parts that were not read are empty.
+#[derive(Default, Serialize)]
+pub(super) struct State {
+    /// The result of measuring each partition.
+    #[serde(skip)]
+    pub(super) usages: Vec<Option<Usage>>,
+    /// The errors of the unhealthy groups, by group name.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub(super) problems: BTreeMap<String, String>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(super) restores: Vec<Unfinished>,
+}
 
 /// The fields of a [`Configuration`], with sizes added to its partitions.
 #[derive(Serialize)]
@@ -19,6 +35,8 @@ struct Listing<'a> {
     partitions: Vec<Row<'a>>,
     #[serde(skip_serializing_if = "Option::is_none")]
     change: Option<&'a Change>,
+    #[serde(flatten)]
+    state: &'a State,
 }
 
 #[derive(Serialize)]
@@ -29,16 +47,12 @@ struct Row<'a> {
     usage: Option<Usage>,
 }
 
-/// Prints `known`. `usages` holds the result of measuring each partition, or is empty.
-pub(super) fn print(
-    output: &OutputArgs,
-    known: &Configuration,
-    usages: &[Option<Usage>],
-) -> Result<()> {
+/// Prints `known` and `state`.
+pub(super) fn print(output: &OutputArgs, known: &Configuration, state: &State) -> Result<()> {
     let rows = known.partitions.iter().enumerate();
     let rows = rows.map(|(index, partition)| Row {
         partition,
-        usage: usages.get(index).copied().flatten(),
+        usage: state.usages.get(index).copied().flatten(),
     });
     let listing = Listing {
         plane: &known.plane,
@@ -46,13 +60,13 @@ pub(super) fn print(
         groups: &known.groups,
         partitions: rows.collect(),
         change: known.change.as_ref(),
+        state,
     };
-    output.print(&listing, |it| {
-        draw(known, &it.partitions, !usages.is_empty())
-    })
+    output.print(&listing, |it| draw(known, &it.partitions, state))
 }
 
-fn draw(known: &Configuration, rows: &[Row<'_>], has_sizes: bool) -> String {
+fn draw(known: &Configuration, rows: &[Row<'_>], state: &State) -> String {
+    let has_sizes = !state.usages.is_empty();
     let text = |text: &str| printable(text.as_bytes(), NAME_CHARS_MAX);
     let columns = ["PARTITION", "FROM", "GROUP", "SINCE", "KEYS", "BYTES"];
     let columns = &columns[..if has_sizes { 6 } else { 4 }];
@@ -80,12 +94,21 @@ fn draw(known: &Configuration, rows: &[Row<'_>], has_sizes: bool) -> String {
     for (name, urls) in &known.groups {
         groups.add_row([text(name), known.load(name).to_string(), urls.join(",")]);
     }
-    let under_way = match &known.change {
+    let mut notes = match &known.change {
         Some(Change { task, .. }) => format!("\nin progress: {task}\n"),
         None => String::new(),
     };
+    for restore in &state.restores {
+        notes += &format!(
+            "\nunfinished: {restore}\nIf that restore was interrupted, run it again, or keep the \
+             partly restored keys with `kvtool shard cancel`.\n"
+        );
+    }
+    for problem in state.problems.values() {
+        notes += &format!("\n{}\n", printable(problem.as_bytes(), PROBLEM_CHARS_MAX));
+    }
     format!(
-        "configuration {}\n\n{}\n\n{}\n{under_way}",
+        "configuration {}\n\n{}\n\n{}\n{notes}",
         known.number,
         partitions.draw().trim_end(),
         groups.draw().trim_end()

@@ -45,7 +45,8 @@ Examples:
 JSON and YAML fields:
   plane (name of the sharded key space), number, groups (URLs by group name), partitions (each with
   id, start_base64, group, since and, in `list`, keys, bytes, bytes_estimated), change (the change
-  in progress, if any)")]
+  in progress, if any), restores (the unfinished ones, if any, each with id, file, partition,
+  start_base64, end_base64), problems (in `list`, the errors of unhealthy groups by name, if any)")]
 pub struct ShardArgs {
     #[command(subcommand)]
     action: Action,
@@ -65,7 +66,8 @@ enum OneShot {
     /// List the partitions and groups
     ///
     /// Counts the keys of each partition and reads them to sum their size. Beyond 100,000 keys or 64
-    /// MiB, the size is extrapolated and marked with ~. A group that is down shows no sizes.
+    /// MiB, the size is extrapolated and marked with ~. A group that is down or has lost its data
+    /// shows its error instead of sizes. Unfinished restores are listed too.
     #[command(after_help = "Examples:\n  kvtool shard list -o json")]
     List {
         /// Show the configuration with this number
@@ -106,6 +108,9 @@ Examples:
         common: Common,
     },
     /// Move all partitions off a group and remove it
+    ///
+    /// The group stays out, also if its shard nodes restart, until `kvtool shard join` adds it
+    /// again.
     #[command(after_help = "Examples:\n  kvtool shard leave b")]
     Leave {
         /// Group name
@@ -117,7 +122,8 @@ Examples:
     /// Move a partition to another group
     ///
     /// Gateways and shard nodes then delete the old group's copy in the background. If none is
-    /// running, use `kvtool shard resume`.
+    /// running, use `kvtool shard resume`. If a group is full or stops responding, the move is
+    /// rolled back.
     #[command(after_help = "Examples:\n  kvtool shard move 2 b")]
     Move {
         /// Partition ID
@@ -200,11 +206,13 @@ Examples:
         #[command(flatten)]
         common: Common,
     },
-    /// Cancel the change in progress
+    /// Cancel the change in progress, or else the unfinished restores
     ///
     /// Use this when a group stops responding, for example. All partitions stay where they were. If
     /// their group is down, it serves them again when it is back and a gateway, a shard node or
     /// `kvtool shard resume` has reached it.
+    ///
+    /// Canceling a restore stops it and leaves its range partly restored.
     #[command(after_help = "Examples:\n  kvtool shard cancel")]
     Cancel {
         #[command(flatten)]
@@ -263,15 +271,18 @@ async fn act(action: OneShot) -> Result<()> {
             exact,
             common,
         } => {
-            let operator = Operator::new(connect(common.client).await?);
+            let router = connect(common.client).await?;
+            let operator = Operator::new(router.clone());
             let known = operator.configuration(number).await.map_err(Error::from)?;
             let spinner = progress::status().with_message("measuring the partitions");
-            let usages = match number {
-                Some(_) => Vec::new(),
-                None => operator.usages(&known, exact).await,
-            };
+            let mut state = list::State::default();
+            if number.is_none() {
+                state.restores = router.unfinished_restores().await.map_err(Error::from)?;
+                (state.usages, state.problems) =
+                    tokio::join!(operator.usages(&known, exact), router.problems(&known));
+            }
             spinner.finish_and_clear();
-            list::print(&common.output, &known, &usages)
+            list::print(&common.output, &known, &state)
         }
         OneShot::Join {
             group,
@@ -345,7 +356,20 @@ async fn act(action: OneShot) -> Result<()> {
             };
             common.change(resumed).await
         }
-        OneShot::Cancel { common } => common.change(async |it| it.cancel().await).await,
+        OneShot::Cancel { common } => {
+            let canceled = async |it: &Operator<_>| {
+                let before = it.unfinished_restores().await?;
+                it.cancel().await?;
+                let after = it.unfinished_restores().await?;
+                for restore in before.iter().filter(|it| !after.contains(it)) {
+                    progress::note(format!(
+                        "canceled {restore}: its range stays partly restored"
+                    ));
+                }
+                Ok(())
+            };
+            common.change(canceled).await
+        }
         OneShot::Get { name, common } => keys::get(name, common).await,
         OneShot::Put { pair, client } => {
             let pair = pair.read()?;
@@ -378,6 +402,10 @@ impl Common {
         spinner.finish_and_clear();
         changed.map_err(Error::from)?;
         let known = operator.configuration(None).await.map_err(Error::from)?;
-        list::print(&self.output, &known, &[])
+        let state = list::State {
+            restores: operator.unfinished_restores().await.map_err(Error::from)?,
+            ..list::State::default()
+        };
+        list::print(&self.output, &known, &state)
     }
 }

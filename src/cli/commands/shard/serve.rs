@@ -1,6 +1,5 @@
 //! `kvtool shard serve`: a gateway to the sharded service.
 
-use super::connect;
 use crate::api::tls;
 use crate::client::endpoint::ClientArgs;
 use crate::error::UsageError;
@@ -16,12 +15,12 @@ use tracing::Level;
 /// Serve the sharded keys over gRPC and HTTP
 ///
 /// The gateway sends each request to the group that owns its key. It also finishes interrupted
-/// changes and deletes the keys that moves leave behind.
+/// changes and deletes the keys that moves leave behind. It may start before the master.
 ///
-/// The gRPC service is kvtool.data.v1.Data, with reflection. Over HTTP, /v1/kv/KEY supports GET,
-/// PUT, POST (append) and DELETE. PUT /v1/kv writes a JSON object of keys and values (Content-Type:
-/// application/json), which must all be in one partition. GET /v1/kv?prefix=PREFIX lists keys.
-/// GET /openapi.json describes all routes and headers.
+/// The gRPC services are kvtool.data.v1.Data and kvtool.data.v1.Conditional, with reflection. Over
+/// HTTP, /v1/kv/KEY supports GET, PUT, POST (append) and DELETE. PUT /v1/kv writes a JSON object of
+/// keys and values (Content-Type: application/json), which must all be in one partition. GET
+/// /v1/kv?prefix=PREFIX lists keys. GET /openapi.json describes all routes and headers.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
@@ -63,7 +62,8 @@ pub(super) struct ServeArgs {
     ///
     /// The file has a list named `clients`. Each entry has a `role` (read, write or admin), and
     /// either a bearer `token` or the `common-name` of a client certificate. All other callers are
-    /// rejected.
+    /// rejected. The file does not protect the master and the groups, so the gateway logs a warning
+    /// for each one that serves anonymous clients.
     #[arg(
         long,
         env = "KVTOOL_SHARD_AUTH_FILE",
@@ -159,6 +159,5 @@ pub(super) async fn run(args: ServeArgs) -> Result<()> {
     let settings = flags.validate()?;
     // A gateway has the default stream limit and keepalive of a server.
     let limits = Settings::validate(&Layers::of(|_| None))?.limits(usize::MAX);
-    let router = connect(args.client).await?;
-    serve_gateway(router, args.listen_url, settings, limits).await
+    serve_gateway(args.client, args.listen_url, settings, limits).await
 }

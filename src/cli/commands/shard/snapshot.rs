@@ -37,7 +37,8 @@ pub(super) struct SnapshotArgs {
 ///
 /// Verifies the file, then overwrites and deletes keys until the range of the saved partition holds
 /// exactly the keys in the file. The range may have been moved, split or merged since. Clients can
-/// see a partly restored range; if the command is interrupted, run it again.
+/// see a partly restored range. If the command is interrupted, `kvtool shard list` shows the
+/// restore until you run it again or run `kvtool shard cancel`.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:

@@ -1,0 +1,141 @@
+//! Checks whether the master and the groups can do their work, and names the fix if they cannot.
+
+use super::backend::{Keyspace, with_values};
+use super::config::Configuration;
+use super::layout::{fence_key, fence_range};
+use super::lock::{Record, WRONG_KEYSPACE};
+use super::master::Stored;
+use super::router::{REFRESH_TIMEOUT, Router};
+use super::{Error, Result};
+use futures_util::future::join_all;
+use std::collections::BTreeMap;
+use std::time::Duration;
+use tokio::time::{sleep, timeout};
+use tonic::Code;
+
+/// How often a group with a problem is checked again, and the delay before each check. A change
+/// removes a fence for a few commits, which must not count as a problem.
+const RECHECKS: usize = 4;
+const RECHECK_DELAY: Duration = Duration::from_millis(250);
+
+/// Returns the command that registers a group again.
+fn join_command(known: &Configuration, name: &str) -> String {
+    let urls = known.endpoints(name).unwrap_or_default().join(",");
+    format!("kvtool shard join {name} {urls}")
+}
+
+/// Describes a group whose keyspace does not match the configuration.
+fn describe_loss(known: &Configuration, name: &str) -> String {
+    let join = join_command(known, name);
+    match known.load(name) {
+        0 => format!("it has lost its data, but owns no partitions: run `{join}`"),
+        _ => format!(
+            "it has lost its data, or its URLs lead to another cluster: restore it from a backup \
+             or leave it empty, and then run `{join} --force`"
+        ),
+    }
+}
+
+fn unavailable(name: &str, reason: String) -> Error {
+    Error::Unavailable {
+        group: format!("group {name}"),
+        reason: reason.into(),
+    }
+}
+
+impl<K: Keyspace> Router<K> {
+    /// Fails quickly unless the master responds. Returns whether any group has joined.
+    pub(crate) async fn check_master(&self) -> Result<bool> {
+        self.master().0.probe().await?;
+        let had_groups = !self.cached().configuration.partitions.is_empty();
+        match self.check().await {
+            Err(Error::NoGroups) if had_groups => Err(Error::Unavailable {
+                group: self.master().0.name.clone(),
+                reason: "it has lost the configuration: restore it from a backup".into(),
+            }),
+            Err(Error::NoGroups) => Ok(false),
+            checked => checked.map(|()| true),
+        }
+    }
+
+    /// Returns the error of each group that cannot serve linearizable reads of all its partitions.
+    pub(crate) async fn problems(&self, known: &Configuration) -> BTreeMap<String, String> {
+        let mut checks = Vec::new();
+        for name in known.groups.keys() {
+            checks.push(self.check_group(known.clone(), name));
+        }
+        let checked = known.groups.keys().zip(join_all(checks).await);
+        let problems = checked.filter_map(|(name, it)| Some((name.clone(), it.err()?.to_string())));
+        problems.collect()
+    }
+
+    async fn check_group(&self, mut known: Configuration, name: &str) -> Result<()> {
+        self.group(&known, name)?.probe().await?;
+        let mut rechecks = 0;
+        while let Some(problem) = self.find_problem(&known, name).await? {
+            if rechecks == RECHECKS {
+                return Err(unavailable(name, problem));
+            }
+            rechecks += 1;
+            sleep(RECHECK_DELAY).await;
+            if let Ok(Ok(newest)) = timeout(REFRESH_TIMEOUT, self.load()).await {
+                known = newest.configuration.clone();
+            }
+        }
+        Ok(())
+    }
+
+    /// Compares the records of a group with the configuration.
+    async fn find_problem(&self, known: &Configuration, name: &str) -> Result<Option<String>> {
+        if self.is_lost(known, name).await? {
+            return Ok(Some(describe_loss(known, name)));
+        }
+        let (start, end) = fence_range();
+        let group = self.group(known, name)?;
+        let fences = group.read(with_values(&start, &end, 0)).await?.kvs;
+        let fences = BTreeMap::from_iter(fences.into_iter().map(|it| (it.key, it.value)));
+        let unserved = known.owned_by(name).find(|it| {
+            let fence = fences.get(&fence_key(it.id));
+            fence.is_none_or(|fence| *fence != known.fence_value(it.since))
+        });
+        Ok(unserved.map(|partition| {
+            let fix = match &known.change {
+                Some(_) => "finish the change in progress with `kvtool shard resume`".to_owned(),
+                None => format!("run `{}`", join_command(known, name)),
+            };
+            format!("it does not serve partition {}: {fix}", partition.id)
+        }))
+    }
+
+    async fn is_lost(&self, known: &Configuration, name: &str) -> Result<bool> {
+        match Record::load(known, &self.group(known, name)?).await {
+            Err(error) if error == WRONG_KEYSPACE => Ok(true),
+            loaded => loaded.map(|_| false),
+        }
+    }
+
+    /// Fails if a group has lost its data, so that it can take no part in a change.
+    pub(super) async fn require_data(&self, known: &Configuration, name: &str) -> Result<()> {
+        if !self.is_lost(known, name).await? {
+            return Ok(());
+        }
+        let (subject, problem) = (format!("group {name}"), describe_loss(known, name));
+        Err(Error::rejected(subject, Code::FailedPrecondition, problem))
+    }
+
+    /// Fails if a request found no fence because the group has lost its data, in which case waiting
+    /// would not help.
+    pub(super) async fn fail_if_lost(&self, stored: &Stored, name: &str) -> Result<()> {
+        let known = &stored.configuration;
+        // A group that has just left looks the same, so the configuration must still be the newest.
+        let is_lost = async {
+            known.change.is_none()
+                && self.is_lost(known, name).await == Ok(true)
+                && self.load().await.is_ok_and(|newest| *newest == *stored)
+        };
+        match timeout(REFRESH_TIMEOUT, is_lost).await {
+            Ok(true) => Err(unavailable(name, describe_loss(known, name))),
+            _ => Ok(()),
+        }
+    }
+}

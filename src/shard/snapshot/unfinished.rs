@@ -1,0 +1,132 @@
+//! The master's records of restores that have started and not finished. A restore is not atomic, so
+//! its range may hold a mixture of old and restored keys while its record exists.
+
+use super::file::Header;
+use crate::shard::backend::{Keyspace, PAGE_KEYS, delete, nest, put, when, with_values};
+use crate::shard::config::{decode, encode};
+use crate::shard::layout::number_text;
+use crate::shard::router::Router;
+use crate::shard::{Error, Result};
+use bytes::Bytes;
+use serde::{Deserialize, Serialize};
+use std::fmt;
+use tonic::Code;
+
+/// The range of the records' keys.
+const START: &str = "kvtool/shard/restores/";
+const END: &str = "kvtool/shard/restores0";
+
+const UNREADABLE: Error = Error::Unreadable("the record of a restore");
+
+/// A restore that is running or was interrupted.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Unfinished {
+    /// A random ID of this run.
+    id: String,
+    /// The snapshot file, as the operator named it.
+    file: String,
+    /// The partition from which the snapshot was saved.
+    partition: u64,
+    #[serde(
+        rename = "start_base64",
+        serialize_with = "encode",
+        deserialize_with = "decode"
+    )]
+    start: Bytes,
+    /// The first key after the range, or empty if there is no upper bound.
+    #[serde(
+        rename = "end_base64",
+        serialize_with = "encode",
+        deserialize_with = "decode"
+    )]
+    end: Bytes,
+}
+
+impl fmt::Display for Unfinished {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let file = self.file.escape_debug();
+        write!(f, "restoring partition {} from {file}", self.partition)
+    }
+}
+
+impl Unfinished {
+    fn key(&self) -> Bytes {
+        format!("{START}{}", self.id).into()
+    }
+
+    fn covers(&self, other: &Self) -> bool {
+        self.start <= other.start
+            && (self.end.is_empty() || (!other.end.is_empty() && other.end <= self.end))
+    }
+
+    /// Records the start of a restore. It takes the place of earlier restores within its range.
+    pub(super) async fn begin<K: Keyspace>(
+        router: &Router<K>,
+        header: &Header,
+        file: &str,
+    ) -> Result<Self> {
+        let record = Self {
+            id: number_text(rand::random()),
+            file: file.to_owned(),
+            partition: header.partition,
+            start: header.start.clone(),
+            end: header.end.clone(),
+        };
+        let text = serde_json::to_vec(&record).map_err(|_| UNREADABLE)?;
+        let mut operations = vec![put(&record.key(), text, 0)];
+        for earlier in router.unfinished_restores().await? {
+            if record.covers(&earlier) {
+                operations.push(delete(&earlier.key(), &Bytes::new()));
+            }
+        }
+        let request = when(Vec::new(), nest(operations));
+        router.master().0.txn(request).await?;
+        Ok(record)
+    }
+
+    /// Fails if the restore was canceled or another has taken its place.
+    pub(super) async fn check<K: Keyspace>(&self, router: &Router<K>) -> Result<()> {
+        if router.master().0.read_key(&self.key()).await?.is_some() {
+            return Ok(());
+        }
+        let problem = "it was canceled, or a later restore has taken over its range";
+        Err(Error::rejected(self, Code::Aborted, problem))
+    }
+
+    /// Deletes the record, which also stops the restore if it is still running.
+    pub(crate) async fn remove<K: Keyspace>(&self, router: &Router<K>) -> Result<()> {
+        let request = when(Vec::new(), vec![delete(&self.key(), &Bytes::new())]);
+        router.master().0.txn(request).await.map(drop)
+    }
+}
+
+impl<K: Keyspace> Router<K> {
+    /// Returns up to 1,000 restores that are running or were interrupted.
+    pub(crate) async fn unfinished_restores(&self) -> Result<Vec<Unfinished>> {
+        let request = with_values(&START.into(), &END.into(), PAGE_KEYS);
+        let records = self.master().0.read(request).await?.kvs.into_iter();
+        let records = records.map(|it| serde_json::from_slice(&it.value).map_err(|_| UNREADABLE));
+        records.collect()
+    }
+}
+
+#[cfg(test)]
+#[allow(clippy::unwrap_used)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn stored_record_is_read_and_covers_only_ranges_within_its_own() {
+        let stored = r#"{"id":"00000000000000ff","file":"two.snapshot","partition":2,
+            "start_base64":"Yw==","end_base64":"bQ=="}"#;
+        let record: Unfinished = serde_json::from_str(stored).unwrap();
+        assert_eq!(record.key(), "kvtool/shard/restores/00000000000000ff");
+        let other = |start: &'static str, end: &'static str| Unfinished {
+            start: start.into(),
+            end: end.into(),
+            ..record.clone()
+        };
+        assert!(record.covers(&other("c", "m")) && other("", "").covers(&record));
+        assert!(!record.covers(&other("b", "m")) && !record.covers(&other("c", "")));
+    }
+}

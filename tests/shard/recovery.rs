@@ -1,0 +1,225 @@
+//! Lost groups, missing masters, failed moves, interrupted restores and restarts.
+
+use super::nodes::registered;
+use super::{Plane, call, eventually};
+use crate::support::server::{Program, Server, free_port};
+use serde_json::{Value, json};
+use std::fs;
+use std::process::{Command, Stdio};
+use tempfile::TempDir;
+
+const KEY: &str = "/v1/kv/k";
+
+/// A master, and the directory for all servers.
+struct Setup {
+    plane: Plane,
+    master: Server,
+    directory: TempDir,
+}
+
+impl Setup {
+    fn new() -> Self {
+        let directory = tempfile::tempdir().unwrap();
+        let master = Server::start(&Program::Kvtool, &directory.path().join("master"), &[]);
+        Self {
+            plane: Plane(master.endpoint()),
+            master,
+            directory,
+        }
+    }
+
+    fn start(&self, name: &str, port: u16, flags: &[&str]) -> Server {
+        let data_dir = self.directory.path().join(name);
+        Server::start_at(&Program::Kvtool, &data_dir, port, flags)
+    }
+
+    fn start_node(&self, group: &str, port: u16) -> Server {
+        let flags = ["--shard-group", group, "--shard-master", &self.plane.0];
+        self.start(group, port, &flags)
+    }
+
+    async fn add_node(&self, group: &str) -> Server {
+        let node = self.start_node(group, free_port());
+        registered(&self.plane, group, 1).await;
+        node
+    }
+
+    fn erase(&self, name: &str) {
+        fs::remove_dir_all(self.directory.path().join(name)).unwrap();
+    }
+}
+
+/// Returns what `kvtool dump` prints for the keyspace of a server.
+fn dump(server: &Server, selection: &[&str]) -> String {
+    let url = server.endpoint();
+    let args = [&["dump", "--endpoints", &url], selection].concat();
+    let (done, output) = crate::snapshots::run(env!("CARGO_BIN_EXE_kvtool"), &args);
+    assert!(done, "{output}");
+    output
+}
+
+async fn cluster(server: &Server) -> Value {
+    serde_json::from_str(&call(server, "GET", "/v1/cluster", "").await.1).unwrap()
+}
+
+#[tokio::test]
+async fn group_without_its_data_is_unhealthy_and_its_error_is_the_fix() {
+    let setup = Setup::new();
+    let mut node = setup.add_node("a").await;
+    let gateway = setup.plane.serve();
+    assert_eq!(call(&gateway, "PUT", KEY, "v").await.0, 204);
+    node.kill();
+    setup.erase("a");
+    let node = setup.start_node("a", node.port());
+    let fix = format!("`kvtool shard join a {} --force`", node.endpoint());
+    for server in [&gateway, &node] {
+        eventually(async || {
+            let group = &cluster(server).await["groups"][0];
+            assert_eq!(group["healthy"], false);
+            group["error"].as_str().unwrap().contains(&fix)
+        })
+        .await;
+        let (status, text) = call(server, "GET", KEY, "").await;
+        assert!(status == 503 && text.contains(&fix), "{status} {text}");
+    }
+    assert!(setup.plane.done(&["list"]).contains(&fix));
+
+    setup
+        .plane
+        .done(&["join", "a", &node.endpoint(), "--force"]);
+    assert_eq!(call(&gateway, "PUT", KEY, "new").await.0, 204);
+    assert_eq!(cluster(&gateway).await["groups"][0]["healthy"], true);
+    assert!(setup.plane.changed(&["list"])["problems"].is_null());
+}
+
+#[tokio::test]
+async fn nodes_and_gateways_start_without_the_master() {
+    let mut setup = Setup::new();
+    let mut a = setup.add_node("a").await;
+    let _b = setup.add_node("b").await;
+    let id = setup.plane.changed(&["split", "m"])["partitions"][1]["id"].to_string();
+    setup.plane.done(&["move", &id, "b"]);
+    assert_eq!(call(&a, "PUT", KEY, "v").await.0, 204);
+    // Only a configuration that the node has seen can outlast the master.
+    eventually(async || {
+        dump(&a, &["kvtool/shard/last-configuration"]).contains(r#"\"group\":\"b\""#)
+    })
+    .await;
+    setup.master.kill();
+    a.kill();
+
+    let a = setup.start_node("a", a.port());
+    assert_eq!(call(&a, "POST", KEY, "w").await.0, 204);
+    assert_eq!(call(&a, "GET", KEY, "").await, (200, "vw".to_owned()));
+    assert_eq!(call(&a, "GET", "/v1/kv/z", "").await.0, 421);
+    let gateway = setup.plane.serve();
+    assert_eq!(call(&gateway, "GET", "/health", "").await.0, 503);
+
+    // The node gives up its copy once the master has a later configuration.
+    setup.master = setup.start("master", setup.master.port(), &[]);
+    eventually(async || call(&gateway, "GET", "/health", "").await.0 == 200).await;
+    setup.plane.done(&["move", "1", "b"]);
+    eventually(async || call(&a, "GET", KEY, "").await.0 == 421).await;
+    assert_eq!(call(&gateway, "GET", KEY, "").await, (200, "vw".to_owned()));
+
+    setup.master.kill();
+    setup.erase("master");
+    setup.master = setup.start("master", setup.master.port(), &[]);
+    eventually(async || {
+        let (status, text) = call(&gateway, "GET", "/health", "").await;
+        status == 503 && text.contains("has lost the configuration")
+    })
+    .await;
+}
+
+#[tokio::test]
+async fn restarted_nodes_keep_the_decisions_of_an_operator() {
+    let setup = Setup::new();
+    let mut a = setup.add_node("a").await;
+    let mut b = setup.add_node("b").await;
+    let alias = format!("http://localhost:{}", a.port());
+    setup.plane.done(&["join", "a", &alias]);
+    let decided = setup.plane.changed(&["leave", "b"]);
+    a.kill();
+    b.kill();
+    setup.erase("b");
+
+    let mut a = setup.start_node("a", a.port());
+    let b = setup.start_node("b", b.port());
+    assert!(a.wait_for_log("is registered"), "{}", a.log());
+    assert!(b.wait_for_log("group b has left"), "{}", b.log());
+    assert_eq!(setup.plane.changed(&["list"])["groups"], decided["groups"]);
+
+    // A node with a new address still registers it, and an operator can bring a group back.
+    a.kill();
+    let a = setup.start_node("a", free_port());
+    assert!(a.wait_for_log("is registered"), "{}", a.log());
+    let joined = setup.plane.changed(&["join", "b", &b.endpoint()]);
+    let expected = json!({"a": [a.endpoint()], "b": [b.endpoint()]});
+    assert_eq!(joined["groups"], expected);
+}
+
+#[tokio::test]
+async fn move_to_a_full_group_is_rolled_back_and_its_copy_is_deleted() {
+    let setup = Setup::new();
+    let (plane, quota) = (&setup.plane, ["--quota-backend-bytes=3000000"]);
+    let small = setup.start("b", free_port(), &quota);
+    plane.done(&["join", "a", &plane.0]);
+    plane.done(&["join", "b", &small.endpoint()]);
+    let mut gateway = plane.serve();
+    let value = || String::from_iter((0..60_000).map(|_| format!("{:x}", rand::random::<u64>())));
+    for number in 0..16 {
+        let path = format!("{KEY}{number}");
+        assert_eq!(call(&gateway, "PUT", &path, &value()).await.0, 204);
+    }
+    gateway.kill();
+    let (done, output) = plane.run(&["move", "1", "b"]);
+    assert!(!done && output.contains("rolled back"), "{output}");
+    assert!(output.contains("database space exceeded"), "{output}");
+    plane.done(&["put", "k0", "written"]);
+    assert_eq!(
+        plane.changed(&["split", "m"])["partitions"][0]["group"],
+        "a"
+    );
+
+    let data = ["--keys-only", "--prefix", "kvtool/shard/d/"];
+    let copy = || dump(&small, &data).matches("kvtool/shard/d/k").count();
+    assert!(copy() > 0);
+    plane.done(&["resume"]);
+    assert_eq!(copy(), 0);
+}
+
+#[tokio::test]
+async fn interrupted_restore_is_listed_until_it_is_finished_or_canceled() {
+    let setup = Setup::new();
+    let (plane, port) = (&setup.plane, free_port());
+    let mut group = setup.start("a", port, &[]);
+    plane.done(&["join", "a", &group.endpoint()]);
+    plane.done(&["put", "k", "saved"]);
+    let file = setup.directory.path().join("one.snapshot");
+    let file = file.to_str().unwrap();
+    plane.done(&["snapshot", "1", file]);
+    let gateway = plane.serve();
+    let ends: [(&[&str], &str); 2] = [(&["cancel"], "later\n"), (&["restore", file], "saved\n")];
+    for (end, value) in ends {
+        plane.done(&["put", "k", "later"]);
+        group.kill();
+        let mut restore = Command::new(env!("CARGO_BIN_EXE_kvtool"));
+        restore.args(["shard", "restore", file, "--endpoints", &plane.0]);
+        let mut restore = restore.stderr(Stdio::null()).spawn().unwrap();
+        eventually(async || cluster(&gateway).await["restores"][0]["file"] == file).await;
+        restore.kill().unwrap();
+        restore.wait().unwrap();
+        group = setup.start("a", port, &[]);
+
+        let listed = plane.done(&["list"]);
+        assert!(
+            listed.contains("unfinished: restoring partition 1"),
+            "{listed}"
+        );
+        assert_eq!(plane.changed(&["resume"])["restores"][0]["file"], file);
+        plane.done(end);
+        assert!(plane.changed(&["list"])["restores"].is_null());
+        assert_eq!(plane.done(&["get", "k"]), value);
+    }
+}
