@@ -28,6 +28,7 @@ mod fuzz;
 mod gateway;
 mod generated;
 mod grpc;
+mod guides;
 mod kubernetes;
 mod large_delete;
 mod locks;

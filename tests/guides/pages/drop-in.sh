@@ -1,0 +1,5 @@
+# shellcheck shell=bash disable=SC2154
+terminal "Replacing etcd"
+ready 10.0.0.5:2379
+ready unix:///run/etcd.sock
+[ /usr/local/bin/etcd -ef /run/bin/kvtool ]

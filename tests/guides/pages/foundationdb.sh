@@ -1,0 +1,16 @@
+# shellcheck shell=bash disable=SC2154
+if command -v fdbserver >/dev/null; then
+    mkdir /etc/foundationdb fdb
+    echo guide:guide@127.0.0.1:4500 >/etc/foundationdb/fdb.cluster
+    start fdbserver fdbserver -p 127.0.0.1:4500 -C /etc/foundationdb/fdb.cluster -d fdb -L fdb
+    fdbcli -C /etc/foundationdb/fdb.cluster --timeout 120 --exec 'configure new single memory'
+fi
+for port in 2379 2479; do
+    if needs fdbserver "Start two servers"; then
+        terminal "Start two servers"
+        ready 127.0.0.1:$port
+    fi
+done
+if needs fdbserver "Start two servers"; then
+    block "Start two servers" hello
+fi

@@ -1,0 +1,12 @@
+# shellcheck shell=bash disable=SC2154
+# The archive has the layout of a package, but a small program in place of a build of kvtool.
+printf '#include <stdio.h>\nint main() { puts("kvtool 0.0.0"); }\n' | cc -x c -o program -
+"$root/packaging/build" tar --binary program --output .
+userdel kvtool 2>/dev/null || true
+block Packages
+[ "$(/usr/local/bin/kvtool)" = "kvtool 0.0.0" ]
+[ -e /usr/local/lib/systemd/system/kvtool.service ]
+# systemd creates this directory.
+install -d -o kvtool -g kvtool /var/lib/kvtool
+start_service
+ready 127.0.0.1:2379
