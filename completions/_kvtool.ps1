@@ -216,11 +216,12 @@ Register-ArgumentCompleter -Native -CommandName 'kvtool' -ScriptBlock {
             [CompletionResult]::new('--prefix', '--prefix', [CompletionResultType]::ParameterName, 'Dump only keys with this prefix [default: all keys]')
             [CompletionResult]::new('--from', '--from', [CompletionResultType]::ParameterName, 'Start of the range (inclusive)')
             [CompletionResult]::new('--to', '--to', [CompletionResultType]::ParameterName, 'End of the range (exclusive)')
-            [CompletionResult]::new('--namespace', '--namespace', [CompletionResultType]::ParameterName, 'Dump only this Kubernetes namespace and the objects in it')
+            [CompletionResult]::new('--namespace', '--namespace', [CompletionResultType]::ParameterName, 'Read only this Kubernetes namespace and the objects in it')
             [CompletionResult]::new('--etcd-prefix', '--etcd-prefix', [CompletionResultType]::ParameterName, 'The --etcd-prefix of kube-apiserver')
             [CompletionResult]::new('--rev', '--rev', [CompletionResultType]::ParameterName, 'Revision to read [default: the current revision]')
             [CompletionResult]::new('--revision', '--revision', [CompletionResultType]::ParameterName, 'Revision to read [default: the current revision]')
             [CompletionResult]::new('--decode', '--decode', [CompletionResultType]::ParameterName, 'Decode values')
+            [CompletionResult]::new('--encryption-config', '--encryption-config', [CompletionResultType]::ParameterName, 'Read encrypted Kubernetes objects with the keys in this file')
             [CompletionResult]::new('--limit', '--limit', [CompletionResultType]::ParameterName, 'Maximum number of keys to print')
             [CompletionResult]::new('--page-size', '--page-size', [CompletionResultType]::ParameterName, 'Maximum keys per request if the server cannot stream')
             [CompletionResult]::new('-o', '-o', [CompletionResultType]::ParameterName, 'Output format')
@@ -269,6 +270,7 @@ Register-ArgumentCompleter -Native -CommandName 'kvtool' -ScriptBlock {
         }
         'kvtool;load' {
             [CompletionResult]::new('--rewrite-prefix', '--rewrite-prefix', [CompletionResultType]::ParameterName, 'Replace the prefix OLD of keys with NEW')
+            [CompletionResult]::new('--encryption-config', '--encryption-config', [CompletionResultType]::ParameterName, 'Read encrypted Kubernetes objects with the keys in this file')
             [CompletionResult]::new('--batch-size', '--batch-size', [CompletionResultType]::ParameterName, 'Maximum number of keys per transaction')
             [CompletionResult]::new('-o', '-o', [CompletionResultType]::ParameterName, 'Output format')
             [CompletionResult]::new('-w', '-w', [CompletionResultType]::ParameterName, 'Output format')
@@ -287,7 +289,8 @@ Register-ArgumentCompleter -Native -CommandName 'kvtool' -ScriptBlock {
             [CompletionResult]::new('--overwrite', '--overwrite', [CompletionResultType]::ParameterName, 'Replace keys that exist with another value or lease')
             [CompletionResult]::new('--skip-existing', '--skip-existing', [CompletionResultType]::ParameterName, 'Keep keys that exist with another value or lease')
             [CompletionResult]::new('--no-leases', '--no-leases', [CompletionResultType]::ParameterName, 'Load all keys without leases, so that none expires')
-            [CompletionResult]::new('--dry-run', '--dry-run', [CompletionResultType]::ParameterName, 'Report what would happen, and write nothing')
+            [CompletionResult]::new('--dry-run', '--dry-run', [CompletionResultType]::ParameterName, 'List the keys that would be written, and write nothing')
+            [CompletionResult]::new('--force', '--force', [CompletionResultType]::ParameterName, 'Load Kubernetes objects even if controllers may delete them')
             [CompletionResult]::new('--insecure-skip-tls-verify', '--insecure-skip-tls-verify', [CompletionResultType]::ParameterName, 'Skip verification of the server certificate')
             [CompletionResult]::new('--etcdctl-env', '--etcdctl-env', [CompletionResultType]::ParameterName, 'Also read etcdctl''s ETCDCTL_* connection variables')
             [CompletionResult]::new('-h', '-h', [CompletionResultType]::ParameterName, 'Print help (see more with ''--help'')')
@@ -298,8 +301,11 @@ Register-ArgumentCompleter -Native -CommandName 'kvtool' -ScriptBlock {
         }
         'kvtool;diff' {
             [CompletionResult]::new('--prefix', '--prefix', [CompletionResultType]::ParameterName, 'Compare only keys with this prefix [default: all keys]')
+            [CompletionResult]::new('--namespace', '--namespace', [CompletionResultType]::ParameterName, 'Read only this Kubernetes namespace and the objects in it')
+            [CompletionResult]::new('--etcd-prefix', '--etcd-prefix', [CompletionResultType]::ParameterName, 'The --etcd-prefix of kube-apiserver')
             [CompletionResult]::new('--rev', '--rev', [CompletionResultType]::ParameterName, 'Revision of a side without @REVISION [default: its latest]')
             [CompletionResult]::new('--revision', '--revision', [CompletionResultType]::ParameterName, 'Revision of a side without @REVISION [default: its latest]')
+            [CompletionResult]::new('--encryption-config', '--encryption-config', [CompletionResultType]::ParameterName, 'Read encrypted Kubernetes objects with the keys in this file')
             [CompletionResult]::new('-o', '-o', [CompletionResultType]::ParameterName, 'Output format')
             [CompletionResult]::new('-w', '-w', [CompletionResultType]::ParameterName, 'Output format')
             [CompletionResult]::new('--output', '--output', [CompletionResultType]::ParameterName, 'Output format')

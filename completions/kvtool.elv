@@ -209,11 +209,12 @@ set edit:completion:arg-completer[kvtool] = {|@words|
             cand --prefix 'Dump only keys with this prefix [default: all keys]'
             cand --from 'Start of the range (inclusive)'
             cand --to 'End of the range (exclusive)'
-            cand --namespace 'Dump only this Kubernetes namespace and the objects in it'
+            cand --namespace 'Read only this Kubernetes namespace and the objects in it'
             cand --etcd-prefix 'The --etcd-prefix of kube-apiserver'
             cand --rev 'Revision to read [default: the current revision]'
             cand --revision 'Revision to read [default: the current revision]'
             cand --decode 'Decode values'
+            cand --encryption-config 'Read encrypted Kubernetes objects with the keys in this file'
             cand --limit 'Maximum number of keys to print'
             cand --page-size 'Maximum keys per request if the server cannot stream'
             cand -o 'Output format'
@@ -261,6 +262,7 @@ set edit:completion:arg-completer[kvtool] = {|@words|
         }
         &'kvtool;load'= {
             cand --rewrite-prefix 'Replace the prefix OLD of keys with NEW'
+            cand --encryption-config 'Read encrypted Kubernetes objects with the keys in this file'
             cand --batch-size 'Maximum number of keys per transaction'
             cand -o 'Output format'
             cand -w 'Output format'
@@ -279,7 +281,8 @@ set edit:completion:arg-completer[kvtool] = {|@words|
             cand --overwrite 'Replace keys that exist with another value or lease'
             cand --skip-existing 'Keep keys that exist with another value or lease'
             cand --no-leases 'Load all keys without leases, so that none expires'
-            cand --dry-run 'Report what would happen, and write nothing'
+            cand --dry-run 'List the keys that would be written, and write nothing'
+            cand --force 'Load Kubernetes objects even if controllers may delete them'
             cand --insecure-skip-tls-verify 'Skip verification of the server certificate'
             cand --etcdctl-env 'Also read etcdctl''s ETCDCTL_* connection variables'
             cand -h 'Print help (see more with ''--help'')'
@@ -289,8 +292,11 @@ set edit:completion:arg-completer[kvtool] = {|@words|
         }
         &'kvtool;diff'= {
             cand --prefix 'Compare only keys with this prefix [default: all keys]'
+            cand --namespace 'Read only this Kubernetes namespace and the objects in it'
+            cand --etcd-prefix 'The --etcd-prefix of kube-apiserver'
             cand --rev 'Revision of a side without @REVISION [default: its latest]'
             cand --revision 'Revision of a side without @REVISION [default: its latest]'
+            cand --encryption-config 'Read encrypted Kubernetes objects with the keys in this file'
             cand -o 'Output format'
             cand -w 'Output format'
             cand --output 'Output format'

@@ -221,10 +221,11 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand top" -s V -l version -d 'P
 complete -c kvtool -n "__fish_kvtool_using_subcommand dump" -l prefix -d 'Dump only keys with this prefix [default: all keys]' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand dump" -l from -d 'Start of the range (inclusive)' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand dump" -l to -d 'End of the range (exclusive)' -r
-complete -c kvtool -n "__fish_kvtool_using_subcommand dump" -l namespace -d 'Dump only this Kubernetes namespace and the objects in it' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand dump" -l namespace -d 'Read only this Kubernetes namespace and the objects in it' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand dump" -l etcd-prefix -d 'The --etcd-prefix of kube-apiserver' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand dump" -l rev -l revision -d 'Revision to read [default: the current revision]' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand dump" -l decode -d 'Decode values' -r -f -a "kubernetes\t'Kubernetes objects, as kubectl shows them, with Secrets redacted'"
+complete -c kvtool -n "__fish_kvtool_using_subcommand dump" -l encryption-config -d 'Read encrypted Kubernetes objects with the keys in this file' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand dump" -l limit -d 'Maximum number of keys to print' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand dump" -l page-size -d 'Maximum keys per request if the server cannot stream' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand dump" -s o -s w -l output -l format -d 'Output format' -r -f -a "jsonl\t'One JSON record per line'
@@ -274,6 +275,7 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand dump" -l etcdctl-env -d 'A
 complete -c kvtool -n "__fish_kvtool_using_subcommand dump" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand dump" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand load" -l rewrite-prefix -d 'Replace the prefix OLD of keys with NEW' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand load" -l encryption-config -d 'Read encrypted Kubernetes objects with the keys in this file' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand load" -l batch-size -d 'Maximum number of keys per transaction' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand load" -s o -s w -l output -d 'Output format' -r -f -a "table\t'Aligned columns'
 json\t'One JSON document'
@@ -292,13 +294,17 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand load" -l password-file -d 
 complete -c kvtool -n "__fish_kvtool_using_subcommand load" -l overwrite -d 'Replace keys that exist with another value or lease'
 complete -c kvtool -n "__fish_kvtool_using_subcommand load" -l skip-existing -d 'Keep keys that exist with another value or lease'
 complete -c kvtool -n "__fish_kvtool_using_subcommand load" -l no-leases -d 'Load all keys without leases, so that none expires'
-complete -c kvtool -n "__fish_kvtool_using_subcommand load" -l dry-run -d 'Report what would happen, and write nothing'
+complete -c kvtool -n "__fish_kvtool_using_subcommand load" -l dry-run -d 'List the keys that would be written, and write nothing'
+complete -c kvtool -n "__fish_kvtool_using_subcommand load" -l force -d 'Load Kubernetes objects even if controllers may delete them'
 complete -c kvtool -n "__fish_kvtool_using_subcommand load" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
 complete -c kvtool -n "__fish_kvtool_using_subcommand load" -l etcdctl-env -d 'Also read etcdctl\'s ETCDCTL_* connection variables'
 complete -c kvtool -n "__fish_kvtool_using_subcommand load" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand load" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand diff" -l prefix -d 'Compare only keys with this prefix [default: all keys]' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand diff" -l namespace -d 'Read only this Kubernetes namespace and the objects in it' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand diff" -l etcd-prefix -d 'The --etcd-prefix of kube-apiserver' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand diff" -l rev -l revision -d 'Revision of a side without @REVISION [default: its latest]' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand diff" -l encryption-config -d 'Read encrypted Kubernetes objects with the keys in this file' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand diff" -s o -s w -l output -d 'Output format' -r -f -a "table\t'Aligned columns'
 json\t'One JSON document'
 yaml\t'One YAML document'"

@@ -18,6 +18,7 @@
 //! - [`store`]: an ordered byte map with snapshot reads and atomic, conditional writes.
 //! - [`bolt`]: the bbolt file format of etcd's snapshots.
 //! - `kubernetes`: decodes the keys and objects that Kubernetes stores.
+//! - `input`: reads backups that are compressed, in another encoding or in a pipe.
 //! - [`pb`]: messages, clients and servers generated from `proto/`.
 //! - `pem`: reads certificate and key files.
 //! - [`stats`]: counters and histograms.
@@ -32,6 +33,7 @@ pub mod client;
 pub mod error;
 #[doc(hidden)]
 pub mod fuzz;
+mod input;
 mod kubernetes;
 pub mod mvcc;
 pub mod output;

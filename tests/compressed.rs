@@ -17,6 +17,14 @@ fn gzip(bytes: &[u8]) -> Vec<u8> {
     encoder.finish().unwrap()
 }
 
+/// Compresses as `zstd --long=31` does in a pipe.
+fn with_largest_window(bytes: &[u8]) -> Vec<u8> {
+    let mut encoder = zstd::Encoder::new(Vec::new(), 1).unwrap();
+    encoder.window_log(31).unwrap();
+    encoder.write_all(bytes).unwrap();
+    encoder.finish().unwrap()
+}
+
 fn zip(files: &[&[u8]]) -> Vec<u8> {
     let mut archive = ZipWriter::new(Cursor::new(Vec::new()));
     for (number, bytes) in files.iter().enumerate() {
@@ -61,6 +69,10 @@ async fn compressed_snapshots_are_read_and_bad_ones_are_explained() {
         ("gzip", [gzip(front), gzip(back)].concat()),
         ("zstd", zstd.clone()),
         ("pzstd", [&skippable[..], &zstd].concat()),
+        ("padded gzip", [gzip(&plain), vec![0; 10_000]].concat()),
+        ("padded zstd", [zstd.clone(), vec![0; 10_000]].concat()),
+        ("long zstd", with_largest_window(&plain)),
+        ("twice", gzip(&zstd)),
         ("zip", zip(&[b"settings", &plain])),
     ] {
         fs::write(path.join(name), &bytes).unwrap();
@@ -68,8 +80,7 @@ async fn compressed_snapshots_are_read_and_bad_ones_are_explained() {
     }
     for (bytes, cause) in [
         (zstd[..zstd.len() - 1].to_vec(), "cannot unpack it"),
-        (gzip(b"text"), "does not hold a snapshot"),
-        (zip(&[&plain, &plain]), "holds 2 snapshots"),
+        (gzip(&[1; 5000]), "corrupt or not a snapshot"),
         (gzip(&[front, &[1], &back[1..]].concat()), "its hash"),
     ] {
         fs::write(path.join("bad"), bytes).unwrap();
@@ -77,6 +88,21 @@ async fn compressed_snapshots_are_read_and_bad_ones_are_explained() {
             assert!(code == Some(5) && text.contains(cause), "{cause}: {text}");
         }
         assert!(!path.join("bad.data").exists());
+    }
+    let tar = [&[b'a'; 257][..], b"ustar", &[0; 762], &plain].concat();
+    for (bytes, cause) in [
+        (gzip(b"text"), "it is text"),
+        (gzip(&tar), "a tar archive"),
+        (zip(&[&plain, &plain]), "holds 2 snapshots"),
+        (b"\xfd7zXZ\0\0\x04".to_vec(), "xz -dc"),
+        (b"Salted__\x01\x02".to_vec(), "openssl enc"),
+        (b"SQLite format 3\0\x10".to_vec(), "kine"),
+    ] {
+        fs::write(path.join("other"), bytes).unwrap();
+        for (code, text) in read("other") {
+            assert!(code == Some(2) && text.contains(cause), "{cause}: {text}");
+            assert!(!text.contains("corrupt"), "{text}");
+        }
     }
     if let Some(mount) = Mount::new("a small temporary directory", "size=256k") {
         fs::create_dir_all(mount.data()).unwrap();

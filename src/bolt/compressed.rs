@@ -1,112 +1,90 @@
-//! Opens snapshot files that a backup job has compressed with gzip, zstd or zip.
+//! Opens a snapshot that may be compressed, in a zip archive or in a pipe.
 
 use super::{MAGIC, PAGE_HEADER_BYTES, u32_at};
-use flate2::read::MultiGzDecoder;
-use rustix::fs::fstatvfs;
+use crate::input::forms::{self, unsupported};
+use crate::input::{Input, TemporaryFile, unpack_error};
 use std::fs::File;
 use std::io::{self, ErrorKind, Read, Seek};
 use std::path::Path;
 use zip::ZipArchive;
+use zip::result::ZipError;
 
 /// Covers both meta pages at the largest page size.
-const HEAD_BYTES: u64 = 128 << 10;
-/// The disk space that unpacking leaves free, unless that is over half of the free space.
-const RESERVED_BYTES: u64 = 1 << 30;
-/// Allows the window of 1 GiB that `zstd --long=30` uses.
-const ZSTD_WINDOW_LOG_MAX: u32 = 30;
+const HEAD_BYTES: usize = 128 << 10;
 
-/// Opens a snapshot file. A compressed file, which is recognized by its contents, is unpacked into
-/// an unnamed file in the temporary directory. The result is positioned at its start.
+/// Opens a snapshot file, or standard input for `-`. Anything but a regular file without
+/// compression is copied to an unnamed temporary file. The result is positioned at its start.
 ///
-/// Fails with [`ErrorKind::InvalidData`] if a compressed file is corrupt or does not hold exactly
-/// one snapshot, and with [`ErrorKind::StorageFull`] if there is no space to unpack it.
+/// Fails with the kinds of error that [`crate::input`] describes.
 pub(crate) fn open_snapshot(path: &Path) -> io::Result<File> {
-    let mut file = File::open(path)?;
-    let mut magic = Vec::new();
-    (&file).take(4).read_to_end(&mut magic)?;
-    file.rewind()?;
-    let unpacked = match magic[..] {
-        [0x1f, 0x8b, ..] => unpack(MultiGzDecoder::new(file), path),
-        // The second form is a skippable frame, with which pzstd starts its files.
-        [0x28, 0xb5, 0x2f, 0xfd] | [0x50..=0x5f, 0x2a, 0x4d, 0x18] => {
-            let mut decoder = zstd::Decoder::new(file)?;
-            decoder.window_log_max(ZSTD_WINDOW_LOG_MAX)?;
-            unpack(decoder, path)
-        }
-        [b'P', b'K', 3, 4] => unzip(file, path),
-        _ => return Ok(file),
-    };
-    unpacked.map_err(|error| {
-        // The decoders report bad input with various kinds.
-        let is_system = error.raw_os_error().is_some() || error.kind() == ErrorKind::StorageFull;
-        let kind = match is_system {
-            true => error.kind(),
-            false => ErrorKind::InvalidData,
-        };
-        io::Error::new(kind, format!("cannot unpack it: {error}"))
+    snapshot_file(Input::open(path)?, path)
+}
+
+/// Like [`open_snapshot`], for the input that was opened at `path`.
+pub(crate) fn snapshot_file(mut input: Input, path: &Path) -> io::Result<File> {
+    if input.head().starts_with(forms::ZIP) {
+        return unzip(input.into_file(path)?, path).map_err(unpack_error);
+    }
+    input.read_ahead(HEAD_BYTES)?;
+    let head = input.head();
+    if is_database(head) {
+        return input.into_file(path);
+    }
+    forms::reject_foreign(head)?;
+    Err(match head {
+        [] => io::Error::new(ErrorKind::InvalidData, "it is empty"),
+        [0xff, 0xfe, ..] => unsupported(
+            "text in UTF-16, not a snapshot: a dump can be read by `kvtool load` and `kvtool \
+             diff`, but a snapshot that was redirected in Windows PowerShell must be saved again",
+        ),
+        _ if forms::is_text(head) => unsupported(
+            "text, not a snapshot: a dump can be read by `kvtool load` and `kvtool diff`, and \
+             base64 must be decoded first",
+        ),
+        _ => io::Error::new(
+            ErrorKind::InvalidData,
+            "the file is corrupt or not a snapshot: neither meta page is valid",
+        ),
     })
 }
 
 /// Unpacks the only snapshot in a zip archive. Some tools store other files next to it.
 fn unzip(file: File, path: &Path) -> io::Result<File> {
-    let mut archive = ZipArchive::new(file)?;
+    let mut archive = ZipArchive::new(file).map_err(zip_error)?;
     let mut snapshots = Vec::new();
     for index in 0..archive.len() {
-        if is_database(&head(&mut archive.by_index(index)?)?) {
+        let mut head = Vec::new();
+        let entry = archive.by_index(index).map_err(zip_error)?;
+        entry.take(HEAD_BYTES as u64).read_to_end(&mut head)?;
+        if is_database(&head) {
             snapshots.push(index);
         }
     }
     let [index] = snapshots[..] else {
-        return Err(io::Error::other(format!(
-            "the zip archive holds {} snapshots instead of one; extract the file to use",
+        return Err(unsupported(&format!(
+            "a zip archive that holds {} snapshots instead of one: extract the file to use",
             snapshots.len()
         )));
     };
-    let snapshot = archive.by_index(index)?;
-    unpack(snapshot, path)
+    let mut copy = TemporaryFile::new(path)?;
+    io::copy(&mut archive.by_index(index)?, &mut copy)?;
+    copy.file.rewind()?;
+    Ok(copy.file)
 }
 
-fn head(contents: &mut impl Read) -> io::Result<Vec<u8>> {
-    let mut head = Vec::new();
-    contents.take(HEAD_BYTES).read_to_end(&mut head)?;
-    Ok(head)
+fn zip_error(error: ZipError) -> io::Error {
+    match error {
+        ZipError::Io(_) | ZipError::InvalidArchive(_) => error.into(),
+        _ => unsupported(&format!(
+            "a zip archive that kvtool cannot open ({error}): extract it first"
+        )),
+    }
 }
 
-/// Returns whether one of the two meta pages has bbolt's magic number.
-fn is_database(head: &[u8]) -> bool {
-    let mut pages = (10..=16).map(|shift| 1usize << shift).chain([0]);
+/// Returns whether one of the two meta pages in `head` has bbolt's magic number.
+pub(crate) fn is_database(head: &[u8]) -> bool {
+    let has_magic = |at: usize| u32_at(head, at + PAGE_HEADER_BYTES) == Some(MAGIC);
     // In a tar archive, the first page of a file can lie where a second meta page would.
-    let is_tar = head.get(257..262) == Some(&b"ustar"[..]);
-    !is_tar && pages.any(|at| u32_at(head, at + PAGE_HEADER_BYTES) == Some(MAGIC))
-}
-
-/// Copies the contents of the compressed file `path` to an unnamed file.
-fn unpack(mut contents: impl Read, path: &Path) -> io::Result<File> {
-    let head = head(&mut contents)?;
-    if !is_database(&head) {
-        let cause = "it does not hold a snapshot; if it is a tar archive, extract it first";
-        return Err(io::Error::other(cause));
-    }
-    // A container image may have no temporary directory.
-    let beside = |_| tempfile::tempfile_in(path.with_file_name("."));
-    let mut file = tempfile::tempfile().or_else(beside).map_err(|error| {
-        let cause = format!("cannot create a temporary file ({error}); set TMPDIR");
-        io::Error::new(ErrorKind::StorageFull, cause)
-    })?;
-    let disk = fstatvfs(&file)?;
-    let free = disk.f_bavail.saturating_mul(disk.f_frsize);
-    let limit = match disk.f_blocks {
-        0 => u64::MAX,
-        _ => free - RESERVED_BYTES.min(free / 2),
-    };
-    if io::copy(&mut head.as_slice().chain(contents).take(limit), &mut file)? == limit {
-        let cause = format!(
-            "it needs more than the {} MiB that the temporary directory can spare; set TMPDIR \
-             to a directory on a larger disk",
-            limit >> 20
-        );
-        return Err(io::Error::new(ErrorKind::StorageFull, cause));
-    }
-    file.rewind()?;
-    Ok(file)
+    let is_foreign = forms::reject_foreign(head).is_err();
+    has_magic(0) || (!is_foreign && (10..=16).any(|shift| has_magic(1 << shift)))
 }

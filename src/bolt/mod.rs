@@ -18,9 +18,10 @@
 
 mod compressed;
 mod read;
+mod verify;
 mod write;
 
-pub(crate) use compressed::open_snapshot;
+pub(crate) use compressed::{is_database, open_snapshot, snapshot_file};
 pub use read::{Bucket, Database};
 pub use write::Writer;
 

@@ -5,13 +5,13 @@ use std::fs::File;
 use std::os::unix::fs::FileExt;
 
 /// The maximum tree depth. A valid tree this deep would have more records than the file has bytes.
-const DEPTH_MAX: usize = 32;
+pub(super) const DEPTH_MAX: usize = 32;
 /// The maximum size of a page including its overflow. It exceeds etcd's largest request.
 const RUN_BYTES_MAX: usize = 1 << 30;
 /// The supported page sizes.
 const PAGE_BYTES_RANGE: std::ops::RangeInclusive<usize> = 1024..=65536;
 
-type Result<T> = std::result::Result<T, BoltError>;
+pub(super) type Result<T> = std::result::Result<T, BoltError>;
 
 fn corrupt<T>(what: &'static str) -> Result<T> {
     Err(BoltError::Damaged(what))
@@ -20,9 +20,10 @@ fn corrupt<T>(what: &'static str) -> Result<T> {
 /// A bbolt file opened for reading.
 pub struct Database {
     file: File,
-    page_bytes: usize,
-    pages: u64,
-    root: u64,
+    pub(super) page_bytes: usize,
+    pub(super) pages: u64,
+    pub(super) root: u64,
+    pub(super) free_list: u64,
 }
 
 /// A bucket in a bbolt file.
@@ -34,10 +35,10 @@ pub struct Bucket<'a> {
 }
 
 /// A page including its overflow pages.
-struct Page {
-    bytes: Vec<u8>,
-    flags: u16,
-    count: usize,
+pub(super) struct Page {
+    pub(super) bytes: Vec<u8>,
+    pub(super) flags: u16,
+    pub(super) count: usize,
     /// The position in the file. The page of an inline bucket has none.
     at: Option<u64>,
 }
@@ -66,7 +67,7 @@ impl Database {
             }),
         };
         // The higher transaction ID wins.
-        let Some((_, page_bytes, root, pages)) = first.max(second) else {
+        let Some((_, page_bytes, root, pages, free_list)) = first.max(second) else {
             return corrupt("neither meta page is valid");
         };
         if pages.saturating_mul(page_bytes as u64) > bytes {
@@ -77,6 +78,7 @@ impl Database {
             page_bytes,
             pages,
             root,
+            free_list,
         })
     }
 
@@ -132,7 +134,7 @@ impl Database {
         }
     }
 
-    fn page(&self, id: u64) -> Result<Page> {
+    pub(super) fn page(&self, id: u64) -> Result<Page> {
         if id < 2 || id >= self.pages {
             return corrupt("a page ID is out of range");
         }
@@ -160,8 +162,8 @@ impl Database {
     }
 }
 
-/// Returns the transaction ID, page size, root page and page count of a valid meta page.
-fn meta(bytes: &[u8]) -> Option<(u64, usize, u64, u64)> {
+/// Returns the transaction ID, page size, root page, page count and free list of a valid meta page.
+pub(super) fn meta(bytes: &[u8]) -> Option<(u64, usize, u64, u64, u64)> {
     let page_bytes = u32_at(bytes, 8)? as usize;
     let is_valid = u32_at(bytes, 0)? == MAGIC
         && u32_at(bytes, 4)? == VERSION
@@ -173,16 +175,19 @@ fn meta(bytes: &[u8]) -> Option<(u64, usize, u64, u64)> {
         page_bytes,
         u64_at(bytes, 16)?,
         u64_at(bytes, 40)?,
+        u64_at(bytes, 32)?,
     ))
 }
 
 impl Page {
-    fn new(bytes: Vec<u8>, at: Option<u64>) -> Result<Self> {
+    pub(super) fn new(bytes: Vec<u8>, at: Option<u64>) -> Result<Self> {
         let (Some(flags), Some(count)) = (u16_at(&bytes, 8), u16_at(&bytes, 10)) else {
             return corrupt("a page is truncated");
         };
         let count = usize::from(count);
-        if PAGE_HEADER_BYTES + count * ELEMENT_BYTES > bytes.len() {
+        // The elements of a free list are smaller.
+        let is_in_tree = flags & (BRANCH | LEAF) != 0;
+        if is_in_tree && PAGE_HEADER_BYTES + count * ELEMENT_BYTES > bytes.len() {
             return corrupt("a page's element count exceeds its size");
         }
         Ok(Self {
@@ -199,7 +204,7 @@ impl Page {
     }
 
     /// Returns the flags, key and value of a leaf element.
-    fn record(&self, index: usize) -> Option<(u32, &[u8], &[u8])> {
+    pub(super) fn record(&self, index: usize) -> Option<(u32, &[u8], &[u8])> {
         let at = PAGE_HEADER_BYTES + index * ELEMENT_BYTES;
         let number = |field| Some(u32_at(&self.bytes, at + field)? as usize);
         let (offset, key, value) = (number(4)?, number(8)?, number(12)?);
@@ -210,8 +215,15 @@ impl Page {
         ))
     }
 
+    /// Returns the key of a branch element.
+    pub(super) fn branch_key(&self, index: usize) -> Option<&[u8]> {
+        let at = PAGE_HEADER_BYTES + index * ELEMENT_BYTES;
+        let number = |field| Some(u32_at(&self.bytes, at + field)? as usize);
+        self.slice(at, number(0)?, number(4)?)
+    }
+
     /// Returns the child page ID of a branch element.
-    fn child(&self, index: usize) -> Option<u64> {
+    pub(super) fn child(&self, index: usize) -> Option<u64> {
         u64_at(&self.bytes, PAGE_HEADER_BYTES + index * ELEMENT_BYTES + 8)
     }
 }

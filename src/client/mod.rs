@@ -3,6 +3,7 @@
 //! - `endpoint`: the connection flags and the transport built from them.
 //! - `host_url`: a URL that names a TCP address or a Unix socket.
 //! - `errors`: classifies and describes request errors.
+//! - `kine`: adapts requests to kine, and corrects its responses.
 //! - `metrics`: fetches and parses a server's Prometheus metrics.
 //! - `scan`: scans a key range at one revision.
 //! - `watch`: watches a key range from a given revision.
@@ -13,6 +14,7 @@
 pub mod endpoint;
 pub(crate) mod errors;
 pub mod host_url;
+pub(crate) mod kine;
 pub(crate) mod metrics;
 pub mod scan;
 pub(crate) mod shard;

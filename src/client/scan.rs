@@ -1,6 +1,7 @@
 //! Scans a key range at one revision in constant memory, reconnecting as needed.
 
 use super::errors::{is_transient, status_message};
+use super::kine::{self, Kine};
 use super::{Client, ConnectError, Dialer, header};
 use crate::error::Error;
 use crate::pb::etcdserverpb::{RangeRequest, RangeStreamResponse};
@@ -51,6 +52,20 @@ impl KeyRange {
             end: or_zero(end),
         }
     }
+
+    fn is_endless(&self) -> bool {
+        self.end[..] == [0]
+    }
+
+    pub(crate) fn contains(&self, key: &[u8]) -> bool {
+        key >= &self.start[..] && (self.is_endless() || key < &self.end[..])
+    }
+
+    /// Returns whether every key of `other` is in this range.
+    pub(crate) fn covers(&self, other: &Self) -> bool {
+        let ends_within = self.is_endless() || (!other.is_endless() && other.end <= self.end);
+        self.start <= other.start && ends_within
+    }
 }
 
 /// Returns the first key after all keys with `prefix`, or an empty key if there is none.
@@ -88,6 +103,9 @@ pub struct Scan<'a> {
     request: ScanRequest,
     next_key: Bytes,
     seen: u64,
+    kine: Option<Kine>,
+    /// The caller's range. For kine, the range of `request` may be wider.
+    wanted: KeyRange,
 }
 
 enum Source {
@@ -107,17 +125,26 @@ impl<'a> Scan<'a> {
     /// Fails if no endpoint is reachable or reports its revision.
     pub async fn open(dialer: &'a Dialer, mut request: ScanRequest) -> Result<Scan<'a>> {
         let mut client = dialer.connect().await?;
-        if request.revision == 0 {
-            let mut others = dialer.endpoints().len() - 1;
-            request.revision = loop {
-                match header(&mut client, request.range.start.clone()).await {
-                    Err(status) if is_transient(&status) && others > 0 => {
-                        others -= 1;
-                        client = dialer.connect_behind(&client).await?;
-                    }
-                    response => break response?.revision,
+        // With a given revision, the scan can wait for a leader as it does between two batches.
+        let mut retries = match request.revision {
+            0 => dialer.endpoints().len() - 1,
+            _ => RECONNECTS_MAX,
+        };
+        let kine = loop {
+            match prepare(&mut client, &mut request).await {
+                Err(status) if is_transient(&status) && retries > 0 => {
+                    retries -= 1;
+                    tokio::time::sleep(RECONNECT_PAUSE).await;
+                    client = dialer.connect_behind(&client).await?;
                 }
-            };
+                prepared => break prepared?,
+            }
+        };
+        let wanted = request.range.clone();
+        if let Some(kine) = &kine {
+            request.range = kine.enclosing(&wanted)?;
+            // kine lists two records under one name, so a page of one key might never pass them.
+            request.page_keys = request.page_keys.max(2);
         }
         Ok(Self {
             dialer,
@@ -126,7 +153,19 @@ impl<'a> Scan<'a> {
             next_key: request.range.start.clone(),
             request,
             seen: 0,
+            kine,
+            wanted,
         })
+    }
+
+    pub(crate) fn is_kine(&self) -> bool {
+        self.kine.is_some()
+    }
+
+    /// Returns whether the server is a kine that cannot list some keys of the range.
+    pub(crate) fn may_omit_keys(&self) -> bool {
+        let kine = self.kine.as_ref();
+        kine.is_some_and(|kine| !kine.can_list(&self.wanted))
     }
 
     /// Returns the revision at which all keys are read.
@@ -144,7 +183,8 @@ impl<'a> Scan<'a> {
         self.client
     }
 
-    /// Returns the number of keys that the scan will yield. On etcd this walks the index.
+    /// Returns the number of keys that the scan will yield. On etcd this walks the index. On kine
+    /// the result may be too high.
     ///
     /// # Errors
     ///
@@ -172,9 +212,14 @@ impl<'a> Scan<'a> {
         loop {
             match self.read().await {
                 Ok(None) => return Ok(None),
-                Ok(Some(batch)) => {
+                Ok(Some(mut batch)) => {
                     if let Some(last) = batch.last() {
                         self.next_key = [&last.key[..], &[0]].concat().into();
+                    }
+                    if self.kine.is_some() {
+                        self.correct(&mut batch);
+                    }
+                    if !batch.is_empty() {
                         self.seen += batch.len() as u64;
                         return Ok(Some(batch));
                     }
@@ -204,6 +249,17 @@ impl<'a> Scan<'a> {
         }
     }
 
+    /// Applies the range, the limit and `keys_only` to a batch of kine.
+    fn correct(&self, batch: &mut Vec<KeyValue>) {
+        kine::correct_keys(batch, &self.wanted);
+        if self.request.limit > 0 {
+            batch.truncate((self.request.limit - self.seen) as usize);
+        }
+        if self.request.keys_only {
+            batch.iter_mut().for_each(|kv| kv.value.clear());
+        }
+    }
+
     fn streams(&self) -> bool {
         matches!(self.source, Source::Stream(_))
     }
@@ -215,7 +271,11 @@ impl<'a> Scan<'a> {
     /// Returns whether the scan may resume on another connection or with smaller pages.
     fn can_resume(&self, status: &Status) -> bool {
         let page_too_large = !self.streams() && status.code() == Code::ResourceExhausted;
-        page_too_large || is_transient(status) || needs_reauthentication(status)
+        // An old kine compares the revision of an empty result with one that lags.
+        let is_future = Error::relayed(status.code(), status.message()) == Error::FutureRevision;
+        let kine = self.kine.as_ref();
+        let lags = is_future && kine.is_some_and(|kine| self.revision() <= kine.revision);
+        page_too_large || lags || is_transient(status) || needs_reauthentication(status)
     }
 
     /// Reconnects to the next responsive endpoint, to resume at the first unread key.
@@ -277,15 +337,31 @@ impl<'a> Scan<'a> {
 
     /// Returns a request for the rest of the scan.
     fn range_request(&self) -> RangeRequest {
-        RangeRequest {
+        let mut request = RangeRequest {
             key: self.next_key.clone(),
             range_end: self.request.range.end.clone(),
             revision: self.request.revision,
             keys_only: self.request.keys_only,
             limit: self.request.limit.saturating_sub(self.seen) as i64,
             ..Default::default()
+        };
+        if self.kine.is_some() {
+            (request.keys_only, request.limit) = (false, 0);
         }
+        request
     }
+}
+
+/// Finds out whether the server is kine, and pins the current revision unless the request has one.
+async fn prepare(client: &mut Client, request: &mut ScanRequest) -> Result<Option<Kine>, Status> {
+    let kine = Kine::detect(client).await?;
+    if request.revision == 0 {
+        request.revision = match &kine {
+            Some(kine) => kine.revision,
+            None => header(client, request.range.start.clone()).await?.revision,
+        };
+    }
+    Ok(kine)
 }
 
 /// Returns whether the token has expired or predates the last auth change.

@@ -1,5 +1,6 @@
 //! Watches a key range from a given revision.
 
+use super::kine::{self, Kine};
 use super::scan::KeyRange;
 use super::{Client, MESSAGE_LIMIT_BYTES, Transport};
 use crate::error::HISTORY_CORRUPT;
@@ -40,6 +41,8 @@ pub enum Step {
 pub struct RangeWatch {
     client: WatchClient<Transport>,
     range: KeyRange,
+    /// The range to which the events of kine are limited, because `range` may be wider.
+    wanted: Option<KeyRange>,
     prev_kv: bool,
     /// The first revision not yet received, while the watch does not ask for fragments.
     unfragmented_from: Option<i64>,
@@ -48,13 +51,21 @@ pub struct RangeWatch {
 }
 
 impl RangeWatch {
-    /// Watches `range` from revision `start`; `0` means the next revision.
+    /// Watches `range` from revision `start`; `0` means the next revision. Fails on kine for any
+    /// other start.
     pub async fn open(client: &Client, range: KeyRange, start: i64, prev_kv: bool) -> Result<Self> {
+        let (range, start, wanted) = match Kine::detect(&mut client.clone()).await? {
+            None => (range, start, None),
+            // An old kine would send its whole history for the revision 0.
+            Some(kine) if start == 0 => (kine.enclosing(&range)?, kine.revision + 1, Some(range)),
+            Some(_) => bail!(kine::no_history()),
+        };
         let mut client = client.watch.clone();
         let (requests, responses) = stream(&mut client, &range, start, prev_kv).await?;
         Ok(Self {
             client,
             range,
+            wanted,
             prev_kv,
             unfragmented_from: None,
             requests,
@@ -64,7 +75,8 @@ impl RangeWatch {
 
     /// Like [`open`](Self::open), but asks for fragments only after a response was too large. The
     /// time that etcd needs to build a fragment is quadratic in the number of its events, which
-    /// makes a large delete take many minutes. `start` must not be `0`.
+    /// makes a large delete take many minutes. `start` must not be `0`, and the caller must adapt
+    /// the range and the events to kine.
     pub(crate) async fn open_unfragmented(
         client: &Client,
         range: KeyRange,
@@ -77,6 +89,7 @@ impl RangeWatch {
         Ok(Self {
             client,
             range,
+            wanted: None,
             prev_kv,
             unfragmented_from: Some(start),
             requests,
@@ -111,7 +124,7 @@ impl RangeWatch {
                 self.reopen(start).await?;
                 continue;
             }
-            let Some(response) = response? else {
+            let Some(mut response) = response? else {
                 bail!("the server closed the watch stream");
             };
             if response.cancel_reason == HISTORY_CORRUPT {
@@ -130,6 +143,9 @@ impl RangeWatch {
             if let Some(last) = response.events.last() {
                 if let (Some(from), Some(kv)) = (&mut self.unfragmented_from, &last.kv) {
                     *from = kv.mod_revision + 1;
+                }
+                if let Some(wanted) = &self.wanted {
+                    kine::correct_events(&mut response.events, wanted);
                 }
                 return Ok(Step::Events(response.events));
             }

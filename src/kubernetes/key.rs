@@ -43,3 +43,9 @@ pub(crate) fn belongs_to(key: &[u8], prefix: &str, namespace: &str) -> bool {
         _ => false,
     }
 }
+
+/// Returns the prefix and the name if a key is that of a namespace itself, under any prefix.
+pub(crate) fn namespace_object(key: &[u8]) -> Option<(&str, &str)> {
+    let (directory, name) = std::str::from_utf8(key).ok()?.rsplit_once('/')?;
+    Some((directory.strip_suffix("/namespaces")?, name))
+}

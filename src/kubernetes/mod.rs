@@ -5,22 +5,21 @@
 //! - `cbor`: custom resources that are stored as CBOR instead of JSON.
 //! - `served`: what kube-apiserver changes when it reads an object.
 //! - `key`: the resource and namespace in a key.
+//! - `encryption`: values that are encrypted at rest.
+//! - `secrets`: the redaction of Secrets.
 
 mod cbor;
+pub(crate) mod encryption;
 pub(crate) mod key;
 mod protobuf;
 mod schema;
+pub(crate) mod secrets;
 mod served;
 
 use serde::Serialize;
 use serde_json::Value;
 
 const ENCRYPTED: &[u8] = b"k8s:enc:";
-/// Replaces a secret value. It is not base64, so Kubernetes rejects a redacted Secret.
-const REDACTED: &str = "(redacted)";
-/// `kubectl apply` copies a whole Secret into this annotation.
-const LAST_APPLIED: &str =
-    "/metadata/annotations/kubectl.kubernetes.io~1last-applied-configuration";
 
 /// A value that kube-apiserver has written.
 #[derive(Debug, Clone, PartialEq)]
@@ -53,6 +52,17 @@ pub(crate) struct Envelope {
     kind: String,
     bytes: usize,
     error: &'static str,
+}
+
+impl Envelope {
+    /// Describes a value that is not shown, because it is no object but may be a Secret.
+    pub(crate) fn withheld(value: &[u8]) -> Self {
+        Self {
+            bytes: value.len(),
+            error: "the value is not an object, and only --show-secrets prints it",
+            ..Self::default()
+        }
+    }
 }
 
 /// Decodes a value, or returns `None` if it does not look like one of Kubernetes'.
@@ -116,10 +126,11 @@ impl Decoded {
                 )
             }
             Self::Envelope(it) => {
-                format!(
+                let text = format!(
                     "{} {}, {} bytes: {}",
                     it.api_version, it.kind, it.bytes, it.error
-                )
+                );
+                text.trim_start_matches([' ', ',']).to_owned()
             }
         }
     }
@@ -139,16 +150,7 @@ pub(crate) fn hide_managed_fields(object: &mut Value) {
     }
 }
 
-/// Replaces the values of a Secret. Other objects stay unchanged.
-pub(crate) fn redact(object: &mut Value) {
-    if object["apiVersion"] != "v1" || object["kind"] != "Secret" {
-        return;
-    }
-    for path in ["/data", "/stringData", LAST_APPLIED] {
-        match object.pointer_mut(path) {
-            Some(Value::Object(values)) => values.values_mut().for_each(|it| *it = REDACTED.into()),
-            Some(value) => *value = REDACTED.into(),
-            None => {}
-        }
-    }
+/// Returns whether kube-apiserver has encrypted a value at rest.
+pub(crate) fn is_encrypted(value: &[u8]) -> bool {
+    value.starts_with(ENCRYPTED)
 }

@@ -1,6 +1,6 @@
 //! The flags that select which parts of a Kubernetes object are shown.
 
-use crate::kubernetes::{self, Decoded};
+use crate::kubernetes::{self, Decoded, Envelope, secrets};
 use crate::pb::mvccpb::KeyValue;
 use clap::Args;
 
@@ -8,6 +8,9 @@ use clap::Args;
 #[derive(Debug, Clone, Copy, Args)]
 pub(crate) struct ObjectArgs {
     /// Show the values of Kubernetes Secrets
+    ///
+    /// Without this flag, the annotations of a Secret and the Secrets within other objects are
+    /// redacted too. A dump that can be loaded is never redacted.
     #[arg(long)]
     pub(crate) show_secrets: bool,
     /// Show the managedFields of Kubernetes objects
@@ -18,16 +21,24 @@ pub(crate) struct ObjectArgs {
 impl ObjectArgs {
     /// Decodes a record as kubectl would show it, or returns `None` if it is not Kubernetes'.
     pub(crate) fn decode(self, kv: &KeyValue) -> Option<Decoded> {
-        let mut decoded = kubernetes::decode(&kv.value)?;
+        let Some(mut decoded) = kubernetes::decode(&kv.value) else {
+            let withheld = || Decoded::Envelope(Envelope::withheld(&kv.value));
+            return self.hides(kv).then(withheld);
+        };
         if let Decoded::Object { object, .. } = &mut decoded {
             kubernetes::set_resource_version(object, kv.mod_revision);
             if !self.show_managed_fields {
                 kubernetes::hide_managed_fields(object);
             }
             if !self.show_secrets {
-                kubernetes::redact(object);
+                secrets::redact(object);
             }
         }
         Some(decoded)
+    }
+
+    /// Returns whether a value must not be shown as it is stored.
+    pub(crate) fn hides(self, kv: &KeyValue) -> bool {
+        !self.show_secrets && secrets::may_reveal(&kv.key, &kv.value)
     }
 }

@@ -55,6 +55,11 @@ pub(crate) fn note(text: impl Display) {
     let _ = writeln!(std::io::stderr(), "kvtool: {text}");
 }
 
+/// Prints a warning to stderr.
+pub(crate) fn warn(text: impl Display) {
+    note(format_args!("warning: {text}"));
+}
+
 /// Awaits `work` while showing a spinner with `what` and the database size in use.
 pub async fn waiting<T>(what: String, client: &Client, work: impl Future<Output = T>) -> T {
     let line = bar("{spinner} {msg}  {elapsed}").with_message(what.clone());

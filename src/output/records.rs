@@ -4,6 +4,7 @@ use super::encoding::{Encoded, Encoding, printable};
 use super::objects::ObjectArgs;
 use super::{manifest, yaml};
 use crate::kubernetes::Decoded;
+use crate::kubernetes::secrets::{REDACTED, may_reveal};
 use crate::pb::mvccpb::KeyValue;
 use anyhow::Result;
 use clap::ValueEnum;
@@ -46,6 +47,8 @@ pub struct Printer<W> {
     is_history: bool,
     /// How Kubernetes objects are shown, or `None` if values are not decoded.
     objects: Option<ObjectArgs>,
+    /// Whether a table omits undecoded values that may reveal a Secret.
+    hides_secrets: bool,
     /// The granted TTLs to print with leases.
     pub(crate) lease_ttls: HashMap<i64, i64>,
 }
@@ -64,6 +67,7 @@ impl<W: Write> Printer<W> {
             key_width: 0,
             is_history: false,
             objects: None,
+            hides_secrets: false,
             lease_ttls: HashMap::new(),
         }
     }
@@ -83,6 +87,12 @@ impl<W: Write> Printer<W> {
     /// Decodes Kubernetes' values. YAML output then has one document for each object.
     pub(crate) fn with_objects(mut self, objects: ObjectArgs) -> Self {
         self.objects = Some(objects);
+        self
+    }
+
+    /// Omits the values that may reveal a Secret from a table.
+    pub(crate) fn without_secrets(mut self) -> Self {
+        self.hides_secrets = true;
         self
     }
 
@@ -215,6 +225,9 @@ impl<W: Write> Printer<W> {
     fn row(&mut self, kv: &KeyValue) -> Result<()> {
         let (bytes, value) = match self.values {
             _ if self.is_deletion(kv) => ("-".to_owned(), DELETED.to_owned()),
+            true if self.hides_secrets && may_reveal(&kv.key, &kv.value) => {
+                (kv.value.len().to_string(), REDACTED.to_owned())
+            }
             true => (
                 kv.value.len().to_string(),
                 summary(kv, self.decode(kv).as_ref()),

@@ -2,6 +2,7 @@
 
 use crate::client::endpoint::ClientArgs;
 use crate::error::UsageError;
+use crate::input::{self, STDIN};
 use crate::server::settings::{Backend, FdbArgs};
 use crate::store::local::{ETCD_DATABASE, FORMAT, TAKEOVER_DIR};
 use clap::parser::ValueSource;
@@ -14,6 +15,8 @@ pub(crate) enum Location {
     Server(Box<ClientArgs>),
     /// A snapshot, or etcd's database.
     Snapshot(PathBuf),
+    /// A snapshot or a dump.
+    File(PathBuf),
     /// A store, and the name of the instance if one was given.
     Store(Backend, Option<String>),
 }
@@ -25,6 +28,7 @@ pub(crate) struct SourceArgs {
     /// Read a snapshot file
     ///
     /// The file may be etcd's or kvtool's, compressed or not, or a copy of etcd's member/snap/db.
+    /// It may be a pipe, or - for standard input.
     #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath, conflicts_with_all = ["data_dir", "store"])]
     snapshot: Option<PathBuf>,
     /// Read the data directory of a stopped etcd or kvtool
@@ -105,8 +109,8 @@ impl SourceArgs {
             self.selected()
         } else if path.is_dir() {
             Ok(self.directory(path))
-        } else if path.exists() {
-            Ok(Location::Snapshot(path.to_owned()))
+        } else if path.exists() || operand == STDIN {
+            Ok(Location::File(path.to_owned()))
         } else if let Some(instance) = operand.strip_prefix("fdb:") {
             let backend = Backend::Fdb(Box::new(self.fdb.options()?));
             Ok(Location::Store(backend, Some(instance.to_owned())))
@@ -116,8 +120,8 @@ impl SourceArgs {
             Ok(Location::Server(Box::new(client)))
         } else {
             Err(UsageError::new(format!(
-                "{operand} is not a file or a directory: name a snapshot, a data directory, a \
-                 server (HOST:PORT) or an instance (fdb:NAME)"
+                "{operand} is not a file or a directory: name a snapshot, a dump, a data \
+                 directory, a server (HOST:PORT) or an instance (fdb:NAME)"
             )))
         }
     }
@@ -127,7 +131,7 @@ impl fmt::Display for Location {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Server(client) => f.write_str(&client.endpoints.join(",")),
-            Self::Snapshot(path) => write!(f, "{}", path.display()),
+            Self::Snapshot(path) | Self::File(path) => f.write_str(&input::name(path)),
             Self::Store(backend, instance) => match backend.directory() {
                 Some(path) => write!(f, "{}", path.display()),
                 None => write!(f, "fdb:{}", instance.as_deref().unwrap_or("default")),

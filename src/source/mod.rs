@@ -1,11 +1,12 @@
-//! The sources that the toolkit reads: a server, a snapshot, a data directory or an instance in
-//! FoundationDB. All of them yield the same [`Records`], and none of them is modified.
+//! The sources that the toolkit reads: a server, a snapshot, a data directory, an instance in
+//! FoundationDB or a dump. All of them yield the same [`Records`], and none of them is modified.
 //!
 //! - `args`: the flags and operands that name a source.
 //! - `records`: the stream of records.
-//! - `server`, `snapshot`, `store`: the three ways of reading.
+//! - `server`, `snapshot`, `store`, `dump`: the four ways of reading.
 
 mod args;
+pub(crate) mod dump;
 mod records;
 pub(crate) mod server;
 pub(crate) mod snapshot;
@@ -14,11 +15,15 @@ pub(crate) mod store;
 pub(crate) use args::{Location, SourceArgs};
 pub(crate) use records::{Head, Query, Records, Values};
 
+use crate::error::UsageError;
+use crate::input::{self, Input, forms};
 use crate::store::local::scratch::Scratch;
-use anyhow::{Context, Result};
+use anyhow::{Context, Result, bail};
+use dump::Dump;
 use records::Sink;
 use server::Server;
 use snapshot::Snapshot;
+use std::path::Path;
 use std::sync::Arc;
 use store::Stored;
 
@@ -39,6 +44,7 @@ impl HashCheck {
 pub(crate) enum Source {
     Server(Arc<Server>),
     Snapshot(Arc<Snapshot>),
+    Dump(Arc<Dump>),
     Store {
         stored: Arc<Stored>,
         /// Not shared with background tasks, so that an interrupted command removes it.
@@ -51,10 +57,10 @@ impl Source {
     pub(crate) async fn open(location: &Location, hash: HashCheck) -> Result<Self> {
         Ok(match location {
             Location::Server(client) => Self::Server(Arc::new(Server::new(client)?)),
-            Location::Snapshot(path) => {
-                let path = path.clone();
-                let opened = tokio::task::spawn_blocking(move || Snapshot::open(&path, hash));
-                Self::Snapshot(Arc::new(opened.await??))
+            Location::Snapshot(path) | Location::File(path) => {
+                let (path, may_be_dump) = (path.clone(), matches!(location, Location::File(_)));
+                let open = move || Self::open_file(&path, may_be_dump, hash);
+                tokio::task::spawn_blocking(open).await??
             }
             Location::Store(backend, instance) => {
                 let (stored, _scratch) = Stored::open(backend, instance.as_deref()).await?;
@@ -64,11 +70,38 @@ impl Source {
         })
     }
 
+    /// Opens a snapshot, or a dump if that is allowed. This blocks.
+    fn open_file(path: &Path, may_be_dump: bool, hash: HashCheck) -> Result<Self> {
+        let name = input::name(path);
+        if path.is_dir() {
+            bail!(UsageError::new(format!(
+                "{name} is a directory: use --data-dir"
+            )));
+        }
+        let failed = || format!("cannot read {name}");
+        let input = Input::open(path)
+            .map_err(snapshot::unreadable)
+            .with_context(failed)?;
+        Ok(match may_be_dump && forms::is_text(input.head()) {
+            true => Self::Dump(Arc::new(Dump::open(input, path).with_context(failed)?)),
+            false => Self::Snapshot(Arc::new(Snapshot::open(input, path, hash)?)),
+        })
+    }
+
+    /// Returns whether the source is a kine server.
+    pub(crate) async fn is_kine(&self) -> Result<bool> {
+        match self {
+            Self::Server(server) => server.is_kine().await,
+            _ => Ok(false),
+        }
+    }
+
     /// Returns the name of an offline source, or the URL of the endpoint that responded last.
     pub(crate) fn name(&self) -> String {
         match self {
             Self::Server(server) => server.url.lock().clone(),
             Self::Snapshot(snapshot) => snapshot.name.clone(),
+            Self::Dump(dump) => dump.name.clone(),
             Self::Store { stored, .. } => stored.name.clone(),
         }
     }
@@ -107,6 +140,14 @@ impl Source {
                     read.with_context(|| format!("cannot read {}", snapshot.name))
                 })
             }
+            Self::Dump(_) if is_history => bail!(UsageError::new("a dump has no history")),
+            Self::Dump(dump) => {
+                let dump = dump.clone();
+                tokio::task::spawn_blocking(move || {
+                    let read = dump.keys(&query, &mut sink);
+                    read.with_context(|| format!("cannot read {}", dump.name))
+                })
+            }
             Self::Store { stored, .. } => {
                 let stored = stored.clone();
                 tokio::spawn(async move {
@@ -121,12 +162,13 @@ impl Source {
         pending.started(task).await
     }
 
-    /// Returns the granted TTL of each lease, or 0 if it no longer exists. Returns `None` if a
-    /// server rejects the request.
+    /// Returns the granted TTL of each lease, or 0 if it no longer exists. Returns `None` for
+    /// a dump, or if a server rejects the request.
     pub(crate) async fn lease_ttls(&self, ids: &[i64]) -> Result<Option<Vec<i64>>> {
         match self {
             Self::Server(server) => server.lease_ttls(ids).await,
             Self::Snapshot(snapshot) => snapshot.lease_ttls(ids).map(Some),
+            Self::Dump(_) => Ok(None),
             Self::Store { stored, .. } => Ok(Some(stored.reader.lease_ttls(ids).await?)),
         }
     }

@@ -3,16 +3,18 @@
 use super::records::{Head, Query, Sink, Values};
 use crate::client::endpoint::ClientArgs;
 use crate::client::errors::is_transient;
+use crate::client::kine::{self, Kine};
 use crate::client::scan::{Scan, ScanRequest, needs_reauthentication};
 use crate::client::watch::{RangeWatch, Step};
 use crate::client::{Client, Dialer, is_too_many};
+use crate::output::progress;
 use crate::pb::etcdserverpb::LeaseTimeToLiveRequest;
 use crate::pb::mvccpb::event::EventType;
 use crate::pb::mvccpb::{Event, KeyValue};
 use anyhow::{Context, Result, bail};
 use futures_util::future::try_join_all;
 use std::time::Duration;
-use tokio::sync::Mutex;
+use tokio::sync::{Mutex, OnceCell};
 use tonic::Status;
 
 /// The number of leases that are looked up concurrently.
@@ -27,6 +29,7 @@ pub(crate) struct Server {
     pub(crate) args: ClientArgs,
     /// The connection for looking up leases.
     client: Mutex<Option<Client>>,
+    is_kine: OnceCell<bool>,
     /// The URL of the endpoint that responded last.
     pub(super) url: parking_lot::Mutex<String>,
 }
@@ -47,6 +50,7 @@ impl Server {
             dialer: Dialer::new(args)?,
             args: args.clone(),
             client: Mutex::default(),
+            is_kine: OnceCell::new(),
             url: parking_lot::Mutex::default(),
         })
     }
@@ -58,9 +62,23 @@ impl Server {
         Ok(client)
     }
 
+    pub(super) async fn is_kine(&self) -> Result<bool> {
+        let detect = async || {
+            // A server that is unavailable is reported by the request that needs it.
+            let detected = Kine::detect(&mut self.dialer.connect().await?).await;
+            anyhow::Ok(matches!(detected, Ok(Some(_))))
+        };
+        self.is_kine.get_or_try_init(detect).await.copied()
+    }
+
     pub(super) async fn keys(&self, query: &Query, sink: &mut Sink) -> Result<()> {
         let mut scan = Scan::open(&self.dialer, scan_request(query)).await?;
         *self.url.lock() = scan.url().to_owned();
+        // An earlier request may have set the cell already.
+        let _ = self.is_kine.set(scan.is_kine());
+        if scan.may_omit_keys() {
+            progress::warn(kine::ONLY_SLASH_KEYS);
+        }
         let count = match query.wants_count {
             true => scan.count().await.ok(),
             false => None,
@@ -78,6 +96,9 @@ impl Server {
     }
 
     pub(super) async fn history(&self, query: &Query, sink: &mut Sink) -> Result<()> {
+        if self.is_kine().await? {
+            bail!(kine::no_history());
+        }
         let (revision, newest) = self.newest_change(query).await?;
         let client = self.connect().await?;
         let mut head = Head {
@@ -136,6 +157,9 @@ impl Server {
     }
 
     pub(super) async fn lease_ttls(&self, ids: &[i64]) -> Result<Option<Vec<i64>>> {
+        if self.is_kine().await? {
+            return Ok(Some(ids.iter().copied().map(kine::ttl_of).collect()));
+        }
         let mut kept = self.client.lock().await;
         let (mut ttls, mut retries) = (Vec::with_capacity(ids.len()), 0);
         while ttls.len() < ids.len() {

@@ -2,8 +2,9 @@
 
 use super::HashCheck;
 use super::records::{Head, Query, Sink, Values};
-use crate::bolt::{BoltError, Database, open_snapshot};
+use crate::bolt::{BoltError, Database, snapshot_file};
 use crate::error::{Error, UsageError};
+use crate::input::{self, Input};
 use crate::mvcc::snapshot::reader::{Index, SnapshotReader};
 use crate::output::progress;
 use crate::pb::mvccpb::KeyValue;
@@ -16,7 +17,7 @@ use std::collections::HashMap;
 use std::fs::{File, TryLockError};
 use std::io;
 use std::os::unix::fs::FileExt;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::OnceLock;
 
 /// A database is a whole number of sectors. In a snapshot, its SHA-256 follows.
@@ -28,6 +29,7 @@ const CHUNK_BYTES: u64 = 1 << 20;
 /// An open snapshot.
 pub(crate) struct Snapshot {
     pub(crate) name: String,
+    pub(crate) path: PathBuf,
     pub(crate) reader: SnapshotReader,
     /// The unpacked file.
     pub(crate) file: File,
@@ -62,23 +64,23 @@ fn corrupt(message: &str) -> anyhow::Error {
     Error::Store(StoreError::Unreadable(message.into())).into()
 }
 
+/// Gives the error of opening a file the exit code that fits its kind.
+pub(super) fn unreadable(error: io::Error) -> anyhow::Error {
+    match error.kind() {
+        io::ErrorKind::InvalidData => corrupt(&error.to_string()),
+        io::ErrorKind::Unsupported | io::ErrorKind::NotFound => {
+            UsageError::new(error.to_string()).into()
+        }
+        _ => error.into(),
+    }
+}
+
 impl Snapshot {
-    /// Opens a file, which may be compressed. This blocks.
-    pub(super) fn open(path: &Path, hash: HashCheck) -> Result<Self> {
-        let name = path.display().to_string();
-        if let Err(error) = path.metadata() {
-            bail!(UsageError::new(format!("cannot read {name}: {error}")));
-        }
-        if path.is_dir() {
-            bail!(UsageError::new(format!(
-                "{name} is a directory: use --data-dir"
-            )));
-        }
+    /// Reads the input that was opened at `path`. This blocks.
+    pub(super) fn open(input: Input, path: &Path, hash: HashCheck) -> Result<Self> {
+        let name = input::name(path);
         let open = || -> Result<_> {
-            let file = open_snapshot(path).map_err(|error| match error.kind() {
-                io::ErrorKind::InvalidData => corrupt(&error.to_string()),
-                _ => error.into(),
-            })?;
+            let file = snapshot_file(input, path).map_err(unreadable)?;
             // etcd locks its database. The shared lock also keeps it from starting during the read.
             if let Err(TryLockError::WouldBlock) = file.try_lock_shared() {
                 bail!("an etcd is using it: stop that etcd, or read it with --endpoints");
@@ -103,6 +105,7 @@ impl Snapshot {
         }
         Ok(Self {
             name,
+            path: path.to_owned(),
             reader,
             file,
             leases: OnceLock::new(),

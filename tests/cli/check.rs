@@ -15,7 +15,7 @@ use std::fs;
 use tempfile::TempDir;
 
 /// Runs a check that must find damage, and returns the problems as `KIND: MESSAGE` lines.
-fn problems(source: &[&str]) -> String {
+pub(super) fn problems(source: &[&str]) -> String {
     let (code, text, error) = failed(kvtool(&[&["check", "-o=json"][..], source].concat()));
     assert_eq!(code, 5, "{error}");
     let report: Value = serde_json::from_str(&text).unwrap();
@@ -171,7 +171,7 @@ async fn damaged_records_of_a_store_are_found() {
 }
 
 /// Changes the last occurrence of `old` in the contents of a file.
-fn replaced(contents: &[u8], old: &[u8], new: &[u8]) -> Vec<u8> {
+pub(super) fn replaced(contents: &[u8], old: &[u8], new: &[u8]) -> Vec<u8> {
     let at = contents
         .windows(old.len())
         .rposition(|it| it == old)

@@ -7,12 +7,17 @@ mod config;
 mod diff;
 mod dump;
 mod endpoints;
+mod etcd_files;
+mod files;
 mod habits;
 mod inspect;
+mod kine;
 mod kubernetes;
 mod load;
+mod namespaces;
 mod pages;
 mod process;
+mod secrets;
 mod sources;
 mod terminal;
 mod top;
@@ -106,6 +111,14 @@ impl Keyspace {
     /// Runs a subcommand that must succeed and returns its stdout.
     fn run(&self, args: &[&str]) -> String {
         succeeded(self.command(args))
+    }
+
+    /// Runs a subcommand that must succeed and returns its stdout and stderr.
+    fn warned(&self, args: &[&str]) -> (String, String) {
+        let output = self.command(args).output().unwrap();
+        assert!(output.status.success(), "{args:?}: {output:?}");
+        let text = |bytes| String::from_utf8(bytes).unwrap();
+        (text(output.stdout), text(output.stderr))
     }
 
     fn json(&self, args: &[&str]) -> Value {

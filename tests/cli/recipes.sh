@@ -50,7 +50,7 @@ recipe "Find what fills the database" "carts.example.com" "MOST REWRITTEN" "/reg
 recipe "Read an object from a backup" "kind: Deployment" "replicas: 0" "password: \"(redacted)\""
 recipe "See the history of a key" "v1 Endpoints"
 recipe "Compare a backup with the cluster" "- /registry/deployments/shop/web" "the deployments differ"
-recipe "Bring back a deleted namespace" "dry run"
+recipe "Bring back a deleted namespace" "dry run" "create     /registry/namespaces/shop"
 kvtool diff backup.db.gz --prefix /registry/deployments/ >/dev/null || fail "no deployment is back"
 [ -n "$(kvtool dump /registry/namespaces/shop)" ] || fail "the namespace is not back"
 recipe "Copy keys to another prefix or cluster" "/staging/configmaps/shop/settings"

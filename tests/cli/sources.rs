@@ -154,7 +154,7 @@ fn bad_sources_are_named() {
     for (source, expected, cause) in [
         (&["--snapshot", &missing][..], 2, "No such file"),
         (&["--snapshot", directory][..], 2, "use --data-dir"),
-        (&["--snapshot", &text][..], 5, "not a snapshot"),
+        (&["--snapshot", &text][..], 2, "not a snapshot"),
         (
             &["--data-dir", &missing][..],
             1,

@@ -103,6 +103,31 @@ impl Apiserver {
         (apiserver, began.elapsed())
     }
 
+    /// Starts a kube-controller-manager, if there is one on `PATH`.
+    pub fn start_controllers(&self, directory: &Path) -> Option<Server> {
+        let command = || Command::new("kube-controller-manager");
+        command().arg("--version").output().ok()?;
+        let server = format!("https://127.0.0.1:{}", self.server.port());
+        let config = serde_json::json!({
+            "current-context": "test",
+            "contexts": [{"name": "test", "context": {"cluster": "test", "user": "test"}}],
+            "clusters": [
+                {"name": "test", "cluster": {"server": server, "insecure-skip-tls-verify": true}},
+            ],
+            "users": [{"name": "test", "user": {"token": TOKEN}}],
+        });
+        let path = directory.join("kubeconfig");
+        std::fs::write(&path, config.to_string()).expect("writes the file");
+        let mut command = command();
+        command.arg("--kubeconfig").arg(path);
+        command.args([
+            "--secure-port=0",
+            "--leader-elect=false",
+            "--kube-api-qps=500",
+        ]);
+        Some(Server::run(command, ([127, 0, 0, 1], 0).into()))
+    }
+
     /// Waits until `/readyz` succeeds.
     pub async fn wait_ready(&self) {
         eventually("/readyz", async || self.text("/readyz").await.0 == 200).await;

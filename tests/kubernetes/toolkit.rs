@@ -3,7 +3,8 @@
 use super::apiserver::{self, Apiserver, eventually};
 use crate::support::server::{Program, Server};
 use crate::support::skip;
-use serde_json::Value;
+use serde_json::{Value, json};
+use std::collections::BTreeSet;
 use std::process::Command;
 
 /// Runs a shell command in which `$0` is kvtool, and returns its output.
@@ -64,7 +65,7 @@ async fn a_deleted_namespace_comes_back_under_a_running_apiserver() {
     shell(&etcd, &format!("$0 snapshot save '{backup}'"));
     // No controller runs, so the test does the work of the namespace controller.
     for path in paths.iter().rev() {
-        let free = serde_json::json!({"metadata": {"finalizers": null}});
+        let free = json!({"metadata": {"finalizers": null}});
         api.patch(path, free).await.expect(200);
         api.delete(path).await.expect(200);
     }
@@ -77,7 +78,7 @@ async fn a_deleted_namespace_comes_back_under_a_running_apiserver() {
     assert_eq!(shell(&etcd, "$0 dump --namespace shop"), "");
 
     let mut watch = api.watch("/api/v1/namespaces/shop/pods?watch=true").await;
-    let load = "$0 load --skip-existing --batch-size 1";
+    let load = "$0 load";
     shell(
         &etcd,
         &format!("$0 dump --snapshot '{backup}' --namespace shop | {load}"),
@@ -89,4 +90,114 @@ async fn a_deleted_namespace_comes_back_under_a_running_apiserver() {
         assert_eq!(restored, expected);
         api.update(path, restored).await.expect(200);
     }
+}
+
+/// Returns the UIDs of the objects in the namespace `shop` that a restore must preserve.
+async fn uids(api: &Apiserver) -> BTreeSet<String> {
+    let mut uids = BTreeSet::new();
+    for (group, resource) in [
+        ("api/v1", "pods"),
+        ("api/v1", "persistentvolumeclaims"),
+        ("api/v1", "serviceaccounts"),
+        ("apis/apps/v1", "replicasets"),
+    ] {
+        let path = format!("/{group}/namespaces/shop/{resource}");
+        let list = api.get(&path).await.expect(200);
+        for item in list["items"].as_array().unwrap() {
+            uids.insert(format!("{resource} {}", item["metadata"]["uid"]));
+        }
+    }
+    uids
+}
+
+#[tokio::test]
+async fn running_controllers_keep_every_restored_object() {
+    const TEST: &str = "restore under running controllers";
+    let Some(program) = apiserver::find() else {
+        return skip(TEST, "there is no kube-apiserver");
+    };
+    let directory = tempfile::tempdir().unwrap();
+    let etcd = Server::start(&Program::Kvtool, &directory.path().join("data"), &[]);
+    // Each provider encrypts objects whose owners the load must know.
+    let encrypted = [
+        ("pods", "aescbc"),
+        ("replicasets.apps", "aesgcm"),
+        ("persistentvolumeclaims", "secretbox"),
+    ];
+    let resources = encrypted.map(|(resource, provider)| {
+        let keys = json!({"keys": [{"name": "k", "secret": "A".repeat(43) + "="}]});
+        json!({"resources": [resource], "providers": [{provider: keys}]})
+    });
+    let config = json!({
+        "apiVersion": "apiserver.config.k8s.io/v1",
+        "kind": "EncryptionConfiguration",
+        "resources": resources,
+    });
+    let keys = directory.path().join("keys.json").display().to_string();
+    std::fs::write(&keys, config.to_string()).unwrap();
+    let (files, flag) = (
+        directory.path().join("apiserver"),
+        format!("--encryption-provider-config={keys}"),
+    );
+    let (api, _) = Apiserver::start(&program, &files, &etcd.endpoint(), &[&flag]).await;
+    let Some(_controllers) = api.start_controllers(&files) else {
+        return skip(TEST, "there is no kube-controller-manager");
+    };
+    let namespace = json!({"metadata": {"name": "shop"}});
+    api.create("/api/v1/namespaces", namespace)
+        .await
+        .expect(201);
+    let workload = |name: &str| {
+        let containers = json!([{"name": "main", "image": "none"}]);
+        json!({"metadata": {"name": name}, "spec": {
+            "replicas": 2,
+            "selector": {"matchLabels": {"app": name}},
+            "template": {"metadata": {"labels": {"app": name}}, "spec": {"containers": containers}},
+        }})
+    };
+    let mut database = workload("database");
+    database["spec"]["podManagementPolicy"] = "Parallel".into();
+    database["spec"]["persistentVolumeClaimRetentionPolicy"] = json!({"whenDeleted": "Delete"});
+    database["spec"]["volumeClaimTemplates"] = json!([{"metadata": {"name": "data"}, "spec": {
+        "accessModes": ["ReadWriteOnce"],
+        "resources": {"requests": {"storage": "1Gi"}},
+    }}]);
+    let apps = "/apis/apps/v1/namespaces/shop";
+    let deployments = format!("{apps}/deployments");
+    api.create(&format!("{apps}/statefulsets"), database)
+        .await
+        .expect(201);
+    for number in 0..5 {
+        api.create(&deployments, workload(&format!("web-{number}")))
+            .await
+            .expect(201);
+    }
+    // There are 12 pods, 2 claims, the default service account and 5 replica sets.
+    eventually("the dependents", async || uids(&api).await.len() == 20).await;
+    let before = uids(&api).await;
+    let backup = directory.path().join("shop.json").display().to_string();
+    shell(
+        &etcd,
+        &format!("$0 dump --namespace shop -o json >'{backup}'"),
+    );
+    // The garbage collector remembers an owner that was deleted before its dependents as absent.
+    api.delete(&deployments).await.expect(200);
+    api.delete("/api/v1/namespaces/shop").await.expect(200);
+    let is_gone = async || api.get("/api/v1/namespaces/shop").await.status == 404;
+    eventually("the deletion", is_gone).await;
+
+    shell(
+        &etcd,
+        &format!("$0 load '{backup}' --encryption-config '{keys}'"),
+    );
+    // Once the controllers have served a later request, they have also seen the restored objects.
+    api.create(&deployments, workload("later"))
+        .await
+        .expect(201);
+    eventually("the new pods", async || uids(&api).await.len() >= 23).await;
+    let after = uids(&api).await;
+    assert!(
+        after.is_superset(&before) && after.len() == 23,
+        "{before:#?} {after:#?}"
+    );
 }

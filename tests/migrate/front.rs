@@ -40,6 +40,10 @@ impl Kv for Front {
         if self.is_kine && !request.key.starts_with(b"/") {
             return Ok(Response::new(RangeResponse::default()));
         }
+        if self.is_kine && request.range_end.is_empty() && request.key.ends_with(b"/") {
+            let problem = "an old kine would read every key in this directory";
+            return Err(Status::invalid_argument(problem));
+        }
         let mut response = kv.range(request).await?.into_inner();
         if self.is_kine {
             response.header.get_or_insert_default().cluster_id = 0;

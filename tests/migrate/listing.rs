@@ -5,16 +5,15 @@ use super::{front, migrate, migrated, serve};
 use crate::snapshots::{WRITES, fill, text, write};
 use crate::support::client::Client;
 use crate::support::keyspace::{everything, history, revision};
+use crate::support::kine;
 use crate::support::random::Random;
-use crate::support::server::{Program, Server, free_port};
-use crate::support::skip;
+use crate::support::server::{Program, Server};
 use kvtool::pb::etcdserverpb::compare::{CompareTarget, TargetUnion};
 use kvtool::pb::etcdserverpb::request_op::Request;
 use kvtool::pb::etcdserverpb::*;
 use kvtool::pb::mvccpb::KeyValue;
 use std::collections::HashMap;
 use std::path::Path;
-use std::process::Command;
 
 /// The ID and the TTL of the only lease, which are equal in kine.
 const LEASE: i64 = 1000;
@@ -179,18 +178,12 @@ async fn migrate_kine(endpoint: &str, mut client: Client, copy: &Path) {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn real_kine_migrates() {
-    let Some(kine) = std::env::var_os("KVTOOL_TEST_KINE") else {
-        return skip("real_kine_migrates", "KVTOOL_TEST_KINE is not set");
-    };
-    let directory = tempfile::tempdir().expect("a temporary directory");
-    let port = free_port();
-    let mut command = Command::new(kine);
-    command.args(["--listen-address", &format!("127.0.0.1:{port}")]);
-    command.args(["--metrics-bind-address", "0"]);
-    command.current_dir(directory.path());
-    let kine = Server::launch(command, ([127, 0, 0, 1], port).into());
-    let client = Client::connect(&kine.endpoint()).await.expect("a server");
-    migrate_kine(&kine.endpoint(), client, &directory.path().join("copy")).await;
+    for program in kine::programs("real_kine_migrates") {
+        let directory = tempfile::tempdir().expect("a temporary directory");
+        let kine = kine::start(&program, directory.path());
+        let client = Client::connect(&kine.endpoint()).await.expect("a server");
+        migrate_kine(&kine.endpoint(), client, &directory.path().join("copy")).await;
+    }
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -10,6 +10,7 @@ pub mod history;
 pub mod image;
 pub mod json;
 pub mod keyspace;
+pub mod kine;
 pub mod load;
 pub mod model;
 pub mod mount;

@@ -1,8 +1,9 @@
 //! `kvtool dump`: streams a key range at one revision, or its history.
 
+use super::decryption::DecryptionArgs;
+use super::namespace::{NamespaceArgs, NamespaceFilter};
 use crate::client::scan::{KeyRange, PAGE_KEYS_MAX};
 use crate::error::UsageError;
-use crate::kubernetes::key::{DEFAULT_PREFIX, belongs_to};
 use crate::mvcc::keyspace::successor;
 use crate::output::encoding::Encoding;
 use crate::output::objects::ObjectArgs;
@@ -10,7 +11,7 @@ use crate::output::progress;
 use crate::output::records::{Printer, RecordFormat};
 use crate::pb::mvccpb::KeyValue;
 use crate::source::{HashCheck, Query, Source, SourceArgs, Values};
-use anyhow::{Context, Result};
+use anyhow::{Context, Result, bail};
 use clap::{Args, ValueEnum};
 use std::collections::{BTreeSet, HashMap};
 use std::io::{self, BufWriter};
@@ -58,12 +59,8 @@ pub struct DumpArgs {
     /// End of the range (exclusive)
     #[arg(long, value_name = "KEY")]
     to: Option<String>,
-    /// Dump only this Kubernetes namespace and the objects in it
-    #[arg(long, value_name = "NAME", conflicts_with = "limit")]
-    namespace: Option<String>,
-    /// The --etcd-prefix of kube-apiserver
-    #[arg(long, value_name = "TEXT", default_value = DEFAULT_PREFIX, requires = "namespace")]
-    etcd_prefix: String,
+    #[command(flatten)]
+    namespace: NamespaceArgs,
     /// Revision to read [default: the current revision]
     #[arg(long, value_name = "REVISION", value_parser = clap::value_parser!(i64).range(1..))]
     rev: Option<i64>,
@@ -78,11 +75,13 @@ pub struct DumpArgs {
     decode: Option<Decode>,
     #[command(flatten)]
     objects: ObjectArgs,
+    #[command(flatten)]
+    decryption: DecryptionArgs,
     /// Omit values
     #[arg(long)]
     keys_only: bool,
     /// Maximum number of keys to print
-    #[arg(long, value_name = "KEYS", value_parser = clap::value_parser!(u64).range(1..=i64::MAX as u64))]
+    #[arg(long, value_name = "KEYS", conflicts_with = "namespace", value_parser = clap::value_parser!(u64).range(1..=i64::MAX as u64))]
     limit: Option<u64>,
     /// Maximum keys per request if the server cannot stream
     #[arg(long, value_name = "KEYS", default_value_t = PAGE_KEYS_MAX, value_parser = clap::value_parser!(u32).range(1..))]
@@ -134,6 +133,13 @@ impl DumpArgs {
 
 pub(crate) async fn run(args: DumpArgs) -> Result<()> {
     let (range, location) = (args.range()?, args.source.location()?);
+    if args.decryption.encryption_config.is_some() && args.decode.is_none() {
+        bail!(UsageError::new(
+            "--encryption-config requires --decode kubernetes: other dumps keep values as stored"
+        ));
+    }
+    let mut decryption = args.decryption.open()?;
+    let mut namespace = NamespaceFilter::new(&args.namespace);
     let source = Source::open(&location, HashCheck::unless(args.skip_hash_check)).await?;
     let bar = progress::keys();
     let values = match args.keys_only {
@@ -163,6 +169,8 @@ pub(crate) async fn run(args: DumpArgs) -> Result<()> {
     }
     if let Some(Decode::Kubernetes) = args.decode {
         printer = printer.with_objects(args.objects);
+    } else if !args.objects.show_secrets {
+        printer = printer.without_secrets();
     }
     let can_be_loaded = !args.keys_only
         && !args.history
@@ -170,9 +178,8 @@ pub(crate) async fn run(args: DumpArgs) -> Result<()> {
         && args.format != RecordFormat::Table;
     while let Some(mut batch) = records.next().await? {
         bar.inc(batch.len() as u64);
-        if let Some(namespace) = &args.namespace {
-            batch.retain(|kv| belongs_to(&kv.key, &args.etcd_prefix, namespace));
-        }
+        batch.retain(|kv| namespace.selects(&kv.key));
+        batch.iter_mut().for_each(|kv| decryption.apply(kv));
         if can_be_loaded {
             look_up_leases(&source, &batch, &mut printer.lease_ttls).await?;
         }
@@ -181,7 +188,10 @@ pub(crate) async fn run(args: DumpArgs) -> Result<()> {
         }
     }
     bar.finish_and_clear();
-    printer.finish().context("cannot write")
+    printer.finish().context("cannot write")?;
+    namespace.finish();
+    decryption.finish();
+    Ok(())
 }
 
 /// Adds the TTLs of the leases in `batch` to `known`.

@@ -3,6 +3,7 @@
 pub(crate) mod check;
 pub(crate) mod compact;
 pub mod completions;
+mod decryption;
 pub(crate) mod diff;
 pub(crate) mod dump;
 pub(crate) mod force_new_cluster;
@@ -12,6 +13,7 @@ mod keyspace_page;
 pub(crate) mod load;
 pub(crate) mod member;
 pub(crate) mod migrate;
+mod namespace;
 mod restore_target;
 pub(crate) mod serve;
 pub(crate) mod shard;

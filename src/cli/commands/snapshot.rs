@@ -6,6 +6,7 @@ use crate::cli::{interrupted, interruptible};
 use crate::client::endpoint::ClientArgs;
 use crate::client::{Client, MESSAGE_LIMIT_BYTES};
 use crate::error::{Error, UsageError};
+use crate::input;
 use crate::mvcc::keyspace::BLOB_THRESHOLD_BYTES;
 use crate::mvcc::snapshot::{Bump, Restored, SpaceCheckedFile, has_copy};
 use crate::output::{OutputArgs, progress};
@@ -92,7 +93,7 @@ JSON and YAML fields:
   hash (of all records, as etcdutl computes it), revision, total_keys (live keys),
   total_size (bytes), version (storage version)")]
 struct StatusArgs {
-    /// Snapshot file, which may be compressed with gzip, zstd or zip
+    /// Snapshot file or - for stdin, plain or in gzip, zstd or zip
     file: PathBuf,
     #[command(flatten)]
     output: OutputArgs,
@@ -118,7 +119,7 @@ Examples:
 JSON and YAML fields:
   revision, compacted (-1 if never), keys (live keys), changes, leases")]
 struct RestoreArgs {
-    /// Snapshot file, which may be compressed with gzip, zstd or zip
+    /// Snapshot file or - for stdin, plain or in gzip, zstd or zip
     file: PathBuf,
     /// Accept a file that has no integrity hash
     ///
@@ -401,7 +402,7 @@ async fn digest_of(mut file: File, bump: Bump, instance: String) -> Result<u64> 
 /// Opens a snapshot and verifies its hash, which may be missing if `optional` is set. Returns the
 /// database, its size and the open file, because the path may be replaced later.
 fn open(path: &Path, optional: bool) -> Result<(Database, u64, File)> {
-    let shown = path.display();
+    let shown = input::name(path);
     let mut file = open_snapshot(path).map_err(|error| {
         let message = format!("cannot read {shown}: {error}");
         match error.kind() {

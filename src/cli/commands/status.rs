@@ -2,7 +2,7 @@
 
 use crate::client::endpoint::{ClientArgs, Endpoint};
 use crate::client::errors::status_message;
-use crate::client::{ConnectError, Dialer};
+use crate::client::{ConnectError, Dialer, kine};
 use crate::output::{OutputArgs, bytes, or_dash, round, table};
 use crate::pb::etcdserverpb::{AlarmRequest, AlarmType, MemberListRequest, StatusRequest};
 use anyhow::{Context, Result};
@@ -144,6 +144,7 @@ async fn fetch_status(dialer: &Dialer, endpoint: &Endpoint) -> Result<EndpointSt
     let started = Instant::now();
     let mut status = client.maintenance.status(request).await?.into_inner();
     let latency = started.elapsed();
+    kine::correct_status(&mut client, &mut status).await?;
     let header = status.header.unwrap_or_default();
     let alarms = match status.is_learner || status.leader == 0 {
         // A learner cannot list alarms, and without a leader the request would be slow to fail.

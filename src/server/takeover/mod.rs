@@ -4,6 +4,7 @@
 //! etcd's files are moved aside unchanged, so that a rollback is possible (ADR 43).
 //!
 //! - `wal`: reads etcd's write-ahead log.
+//! - `verify`: checks that log for `kvtool check`.
 //! - `replay`: applies the entries of that log that etcd's database lacks.
 //! - `volume`: checks that the copy stays on etcd's volume.
 //! - `space`: checks that the copy fits.
@@ -16,12 +17,14 @@ mod replace;
 mod replay;
 mod restored;
 mod space;
+mod verify;
 mod volume;
 pub(crate) mod wal;
 
 pub(crate) use neighbor::{check_beside, etcd_digest, mark_restored, restore_id};
 pub(crate) use replace::make_way_to_rejoin;
 pub(crate) use space::check_space_in;
+pub(crate) use verify::verify_member;
 
 use super::settings::Backend;
 use super::systemd;

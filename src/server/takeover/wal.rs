@@ -10,6 +10,8 @@ use std::path::Path;
 /// The WAL record type of metadata. `ENTRY` is that of Raft entries.
 pub(super) const METADATA: i64 = 1;
 pub(super) const ENTRY: i64 = 2;
+/// The WAL record type of Raft's term, vote and commit index.
+const STATE: i64 = 3;
 /// The WAL record type that starts a file, and carries the checksum over from the previous one.
 const CHECKSUM: i64 = 4;
 /// The WAL record type that marks a Raft snapshot.
@@ -72,6 +74,13 @@ pub(super) struct Snapshot {
     pub(super) index: u64,
 }
 
+/// The part of Raft's state that is needed here.
+#[derive(Clone, PartialEq, Message)]
+struct State {
+    #[prost(uint64, tag = "3")]
+    commit: u64,
+}
+
 /// A summary of an etcd WAL.
 #[derive(Debug, Default)]
 pub(crate) struct Log {
@@ -82,6 +91,12 @@ pub(crate) struct Log {
     pub(super) initial_members: Vec<ConfChange>,
     /// The index of the last Raft snapshot.
     snapshot: u64,
+    /// The indexes of all Raft snapshots.
+    pub(super) snapshots: Vec<u64>,
+    /// The last commit index.
+    pub(super) commit: u64,
+    /// What etcd would reject although all checksums match. They do not cover a record's type.
+    pub(super) anomaly: Option<String>,
     /// The index of the last entry.
     pub(super) last: u64,
     /// The name of the newest file. `bytes` is the length of its written part.
@@ -173,8 +188,13 @@ impl Log {
             match record.kind {
                 METADATA => self.member = Some(Metadata::decode(data)?.member),
                 ENTRY => self.take(Entry::decode(data)?)?,
-                SNAPSHOT => self.snapshot = Snapshot::decode(data)?.index,
-                _ => {}
+                STATE => self.commit = State::decode(data)?.commit,
+                SNAPSHOT => {
+                    self.snapshot = Snapshot::decode(data)?.index;
+                    self.snapshots.push(self.snapshot);
+                }
+                CHECKSUM if data.is_empty() => {}
+                kind => self.anomaly = Some(format!("has an invalid record of type {kind}")),
             }
             self.bytes += HEAD_BYTES + wanted;
         }
@@ -193,6 +213,10 @@ impl Log {
     }
 
     fn take(&mut self, entry: Entry) -> io::Result<()> {
+        let next = self.last.max(self.snapshot).saturating_add(1);
+        if self.last > 0 && entry.index > next {
+            self.anomaly = Some(format!("lacks entry {next}"));
+        }
         self.last = entry.index;
         if entry.kind == CONF_CHANGE && entry.index == self.initial_members.len() as u64 + 1 {
             let added = ConfChange::decode(entry.data.clone())?;

@@ -2,18 +2,19 @@
 //! data.
 //!
 //! - `cluster`: compares the members of a running cluster, and checks its leases.
+//! - `etcd`: checks a snapshot or the directory of a stopped etcd.
 //! - `replay`: compares the keys of any source with the result of its history.
 
 mod cluster;
+mod etcd;
 mod replay;
 
-use crate::client::ConnectError;
 use crate::client::errors::error_message;
-use crate::error::{EXIT_DATA, Error};
+use crate::client::{ConnectError, kine};
+use crate::error::{EXIT_DATA, Error, UsageError};
 use crate::mvcc::check::{self, Findings, Kind};
 use crate::output::encoding::printable;
 use crate::output::{OutputArgs, progress};
-use crate::source::snapshot::{Snapshot, matches_hash};
 use crate::source::store::Stored;
 use crate::source::{HashCheck, Location, Source, SourceArgs};
 use crate::store::{Store, StoreError};
@@ -23,13 +24,16 @@ use serde::Serialize;
 
 /// How much of a description is shown to people.
 const MESSAGE_CHARS_MAX: usize = 2000;
+/// What the files of one member cannot show.
+const OTHER_MEMBERS: &str = "whether other members have the same data: check the running cluster";
 
 /// Verify a snapshot, data directory, instance or cluster
 ///
-/// Reads all data, changes nothing, and lists what is wrong. In stored data it verifies checksums,
-/// the current keys against their history and index, lease attachments and blobs. In a running
-/// cluster it verifies the hashes of all members, the current keys against their history, lease
-/// attachments and alarms. Members that --endpoints omits are reached at their advertised URLs.
+/// Reads all data, changes nothing, and lists what is wrong and what was not verified. In stored
+/// data it verifies checksums, the structure of the files, etcd's WAL, the current keys against
+/// their history and index, lease attachments and blobs. In a running cluster it verifies the
+/// hashes of all members, the current keys against their history, lease attachments and alarms.
+/// Members that --endpoints omits are reached at their advertised URLs.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
@@ -42,7 +46,7 @@ The exit code is 5 if the data is damaged, and 3 if a member could not be checke
 
 JSON and YAML fields:
   source, revision (null if the source cannot be read), checked (counts), problem_count,
-  problems (the first 1000), notes
+  problems (the first 1000), notes, not_verified
   problems: kind (checksum, record, history, index, lease, blob, hash, alarm or member), message")]
 pub struct CheckArgs {
     /// Revision at which to compare members, and keys with history
@@ -62,6 +66,7 @@ struct Report {
     revision: Option<i64>,
     #[serde(flatten)]
     findings: Findings,
+    not_verified: Vec<&'static str>,
 }
 
 pub(crate) async fn run(args: CheckArgs) -> Result<()> {
@@ -72,7 +77,8 @@ pub(crate) async fn run(args: CheckArgs) -> Result<()> {
     };
     match check(&location, args.rev, &mut report).await {
         Err(error) if is_damage(&error) => {
-            report.findings.add(Kind::Checksum, error_message(&error))
+            report.findings.add(Kind::Checksum, error_message(&error));
+            report.not_verified.push("the data after that problem");
         }
         checked => checked?,
     }
@@ -104,49 +110,46 @@ fn is_damage(error: &anyhow::Error) -> bool {
 
 async fn check(location: &Location, revision: Option<i64>, report: &mut Report) -> Result<()> {
     let source = Source::open(location, HashCheck::Skip).await?;
-    let findings = &mut report.findings;
-    report.revision = Some(match &source {
+    match &source {
         Source::Snapshot(snapshot) => {
-            let snapshot = snapshot.clone();
-            let checked = tokio::task::spawn_blocking(move || check_snapshot(&snapshot));
-            let newest;
-            (newest, *findings) = checked.await??;
-            newest
+            let (snapshot, mut taken) = (snapshot.clone(), std::mem::take(report));
+            let checking = move || (etcd::check(&snapshot, &mut taken), taken);
+            let checked;
+            (checked, *report) = tokio::task::spawn_blocking(checking).await?;
+            checked?;
         }
-        Source::Store { stored, .. } => check_store(stored, findings).await?,
+        Source::Store { stored, .. } => {
+            report.revision = Some(check_store(stored, &mut report.findings).await?);
+            report
+                .not_verified
+                .push("other instances in the same store");
+            if stored.paths.is_some() {
+                report.not_verified.push(OTHER_MEMBERS);
+            }
+        }
         Source::Server(server) => {
+            if source.is_kine().await? {
+                bail!(kine::refusal(
+                    "the server is kine, which has no hashes and no complete history to verify: \
+                     use the tools of its database"
+                ));
+            }
+            let findings = &mut report.findings;
             cluster::compare_members(server, revision, findings).await?;
             let (revision, leased) = replay::check(&source, revision, findings).await?;
             cluster::check_leases(server, leased, findings).await?;
             report.revision = Some(revision);
+            let files = "the files on the members' disks: stop a member and use --data-dir";
+            report.not_verified.push(files);
             return Ok(());
         }
-    });
-    if revision.is_some() && findings.problem_count == 0 {
-        report.revision = Some(replay::check(&source, revision, findings).await?.0);
+        Source::Dump(_) => bail!(UsageError::new("a dump has no checksums to verify")),
+    }
+    if revision.is_some() && report.findings.problem_count == 0 {
+        let (revision, _) = replay::check(&source, revision, &mut report.findings).await?;
+        report.revision = Some(revision);
     }
     Ok(())
-}
-
-fn check_snapshot(snapshot: &Snapshot) -> Result<(i64, Findings)> {
-    let mut findings = Findings::default();
-    let bar = progress::sized("checking");
-    // The file is read twice.
-    bar.set_length(2 * snapshot.file.metadata()?.len());
-    match matches_hash(&snapshot.file, &|bytes| bar.inc(bytes))? {
-        Some(true) => {}
-        Some(false) => {
-            let message = "the snapshot does not match the SHA-256 at its end";
-            findings.add(Kind::Checksum, message.to_owned());
-        }
-        None => {
-            let note = "the file has no hash at its end, so damage within a value cannot be found";
-            findings.notes.push(note.to_owned());
-        }
-    }
-    let newest = check::snapshot::check(&snapshot.reader, &mut findings, &|bytes| bar.inc(bytes));
-    bar.finish_and_clear();
-    Ok((newest?, findings))
 }
 
 async fn check_store(stored: &Stored, findings: &mut Findings) -> Result<i64> {
@@ -196,6 +199,9 @@ fn draw(report: &Report) -> String {
             "checked {} at revision {revision}\n",
             Vec::from_iter(counts).join(", ")
         );
+    }
+    for what in &report.not_verified {
+        text += &format!("not verified: {what}\n");
     }
     match findings.problem_count {
         0 => text + "no problems found",

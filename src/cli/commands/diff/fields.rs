@@ -1,8 +1,9 @@
 //! Compares two Kubernetes objects or JSON documents field by field.
 
-use crate::kubernetes::{self, Decoded};
+use crate::kubernetes::{self, Decoded, secrets};
 use crate::output::objects::ObjectArgs;
 use crate::output::one_line;
+use crate::pb::mvccpb::KeyValue;
 use serde::Serialize;
 use serde_json::Value;
 use std::collections::BTreeSet;
@@ -35,7 +36,7 @@ impl Part<'_> {
 }
 
 /// Returns the fields that differ, or nothing if one of the values has no fields.
-pub(super) fn compare(a: &[u8], b: &[u8], objects: ObjectArgs) -> Vec<Field> {
+pub(super) fn compare(a: &KeyValue, b: &KeyValue, objects: ObjectArgs) -> Vec<Field> {
     let mut fields = Vec::new();
     if let (Some(a), Some(b)) = (parse(a, objects), parse(b, objects)) {
         let [a, b] = [&a, &b].map(|(real, shown)| Part {
@@ -48,8 +49,8 @@ pub(super) fn compare(a: &[u8], b: &[u8], objects: ObjectArgs) -> Vec<Field> {
 }
 
 /// Returns the real and the redacted form of a value.
-fn parse(value: &[u8], objects: ObjectArgs) -> Option<(Value, Value)> {
-    let real = match kubernetes::decode(value) {
+fn parse(kv: &KeyValue, objects: ObjectArgs) -> Option<(Value, Value)> {
+    let real = match kubernetes::decode(&kv.value) {
         Some(Decoded::Object { mut object, .. }) => {
             if !objects.show_managed_fields {
                 kubernetes::hide_managed_fields(&mut object);
@@ -57,11 +58,12 @@ fn parse(value: &[u8], objects: ObjectArgs) -> Option<(Value, Value)> {
             object
         }
         Some(_) => return None,
-        None => serde_json::from_slice(value).ok()?,
+        None if objects.hides(kv) => return None,
+        None => serde_json::from_slice(&kv.value).ok()?,
     };
     let mut shown = real.clone();
     if !objects.show_secrets {
-        kubernetes::redact(&mut shown);
+        secrets::redact(&mut shown);
     }
     (real.is_object() || real.is_array()).then_some((real, shown))
 }

@@ -6,15 +6,21 @@
 mod fields;
 mod report;
 
+use super::decryption::DecryptionArgs;
+use super::namespace::{NamespaceArgs, NamespaceFilter};
 use crate::cli::exit::exit_code;
 use crate::client::errors::error_message;
+use crate::client::kine;
 use crate::client::scan::KeyRange;
 use crate::error::{EXIT_FAILURE, UsageError};
+use crate::input::STDIN;
+use crate::mvcc::check::quoted;
 use crate::output::objects::ObjectArgs;
 use crate::output::{OutputArgs, progress};
 use crate::pb::mvccpb::KeyValue;
 use crate::source::{HashCheck, Query, Records, Source, SourceArgs, Values};
 use anyhow::{Result, bail};
+use bytes::Bytes;
 use clap::Args;
 use report::{Origin, Report};
 use std::cmp::Ordering;
@@ -31,11 +37,13 @@ use std::path::Path;
 Examples:
   kvtool diff monday.db.gz tuesday.db.gz
   kvtool diff backup.db --prefix /registry/deployments/
+  kvtool diff shop.json --namespace shop
   kvtool diff @4711 @4800 --data-dir /var/lib/etcd
   kvtool diff 10.0.0.5:2379 fdb:prod --keys-only -o json
 
-A and B each have the form [SOURCE][@REVISION]. SOURCE is a snapshot file, a data directory, the
-endpoints of a server, or fdb:INSTANCE. Without SOURCE, the source flags apply.
+A and B each have the form [SOURCE][@REVISION]. SOURCE is a snapshot, a dump, - for either of them on
+standard input, a data directory, the endpoints of a server, or fdb:INSTANCE. Without SOURCE, the
+source flags apply.
 
 The exit code is 0 if there is no difference, 1 if there is one, and higher after an error.
 
@@ -56,6 +64,8 @@ pub struct DiffArgs {
         hide_default_value = true
     )]
     prefix: String,
+    #[command(flatten)]
+    namespace: NamespaceArgs,
     /// Revision of a side without @REVISION [default: its latest]
     #[arg(long, value_name = "REVISION", value_parser = clap::value_parser!(i64).range(1..))]
     rev: Option<i64>,
@@ -67,6 +77,8 @@ pub struct DiffArgs {
     skip_hash_check: bool,
     #[command(flatten)]
     objects: ObjectArgs,
+    #[command(flatten)]
+    decryption: DecryptionArgs,
     #[command(flatten)]
     output: OutputArgs,
     #[command(flatten)]
@@ -107,6 +119,11 @@ async fn compare(args: &DiffArgs, is_different: &mut bool) -> Result<()> {
     let (name_a, revision_a) = split(&args.a)?;
     let (name_b, revision_b) = split(args.b.as_deref().unwrap_or_default())?;
     let (location_a, location_b) = (args.source.named(name_a)?, args.source.named(name_b)?);
+    if args.a == STDIN && args.b.as_deref() == Some(STDIN) {
+        bail!(UsageError::new("only one side can be standard input"));
+    }
+    let mut decryption = args.decryption.open()?;
+    let mut namespace = NamespaceFilter::new(&args.namespace);
     let hash = HashCheck::unless(args.skip_hash_check);
     let source_a = Source::open(&location_a, hash).await?;
     let source_b = match name_a == name_b {
@@ -136,6 +153,16 @@ async fn compare(args: &DiffArgs, is_different: &mut bool) -> Result<()> {
     });
     let mut report = Report::begin(args.output.format, objects, &origins)?;
     let (mut a, mut b) = (Side::new(a), Side::new(b));
+    let has_kine = source_a.is_kine().await? || source_b.is_kine().await?;
+    // kine replaces the ID of a lease with its TTL.
+    let lease = |kv: &KeyValue| {
+        if has_kine {
+            kv.lease.signum().abs()
+        } else {
+            kv.lease
+        }
+    };
+    let mut is_empty = true;
     loop {
         let order = match (a.peek().await?, b.peek().await?) {
             (Some(old), Some(new)) => old.key.cmp(&new.key),
@@ -143,11 +170,22 @@ async fn compare(args: &DiffArgs, is_different: &mut bool) -> Result<()> {
             (None, Some(_)) => Ordering::Greater,
             (None, None) => break,
         };
-        let old = order.is_le().then(|| a.batch.pop_front()).flatten();
-        let new = order.is_ge().then(|| b.batch.pop_front()).flatten();
+        let mut old = order.is_le().then(|| a.pop()).transpose()?.flatten();
+        let mut new = order.is_ge().then(|| b.pop()).transpose()?.flatten();
         bar.inc(u64::from(new.is_some()));
+        let is_selected = |kv: &KeyValue| {
+            let is_internal = has_kine && order.is_ne() && kine::is_internal(&kv.key);
+            !is_internal && namespace.selects(&kv.key)
+        };
+        if !old.as_ref().or(new.as_ref()).is_some_and(is_selected) {
+            continue;
+        }
+        is_empty = false;
+        old.iter_mut()
+            .chain(&mut new)
+            .for_each(|kv| decryption.apply(kv));
         match (&old, &new) {
-            (Some(old), Some(new)) if old.value == new.value && old.lease == new.lease => {
+            (Some(old), Some(new)) if old.value == new.value && lease(old) == lease(new) => {
                 report.add_unchanged();
             }
             _ => {
@@ -157,19 +195,43 @@ async fn compare(args: &DiffArgs, is_different: &mut bool) -> Result<()> {
         }
     }
     bar.finish_and_clear();
-    report.finish()
+    report.finish()?;
+    decryption.finish();
+    if !namespace.finish() && is_empty {
+        progress::warn("neither side has a key to compare: check the sources and --prefix");
+    }
+    Ok(())
 }
 
 /// The remaining keys of one side.
 struct Side {
     records: Records,
     batch: VecDeque<KeyValue>,
+    previous: Bytes,
 }
 
 impl Side {
     fn new(records: Records) -> Self {
-        let batch = VecDeque::new();
-        Self { records, batch }
+        Self {
+            records,
+            batch: VecDeque::new(),
+            previous: Bytes::new(),
+        }
+    }
+
+    /// Takes the key that [`peek`](Self::peek) has returned. Fails if it is out of order, as it can
+    /// be in a kine whose database sorts text by language.
+    fn pop(&mut self) -> Result<Option<KeyValue>> {
+        let next = self.batch.pop_front();
+        if let Some(kv) = &next
+            && std::mem::replace(&mut self.previous, kv.key.clone()) > kv.key
+        {
+            bail!(
+                "the server lists the key {} out of byte order: compare a dump of it instead",
+                quoted(&kv.key)
+            );
+        }
+        Ok(next)
     }
 
     async fn peek(&mut self) -> Result<Option<&KeyValue>> {

@@ -1,7 +1,7 @@
 //! Prints differences as they are found, so that memory use does not depend on their number.
 
 use super::fields::{self, Field};
-use crate::kubernetes;
+use crate::kubernetes::{self, secrets::REDACTED};
 use crate::output::encoding::{Name, printable};
 use crate::output::objects::ObjectArgs;
 use crate::output::{Format, one_line, yaml};
@@ -115,7 +115,7 @@ impl Report {
             a: a.map(|kv| self.version(kv)),
             b: b.map(|kv| self.version(kv)),
             fields: match (a, b, self.objects) {
-                (Some(a), Some(b), Some(objects)) => fields::compare(&a.value, &b.value, objects),
+                (Some(a), Some(b), Some(objects)) => fields::compare(a, b, objects),
                 _ => Vec::new(),
             },
         };
@@ -138,15 +138,16 @@ impl Report {
     }
 
     fn version(&self, kv: &KeyValue) -> Version {
-        let summary = || match kubernetes::decode(&kv.value) {
+        let summary = |objects: ObjectArgs| match kubernetes::decode(&kv.value) {
             Some(decoded) => printable(decoded.summary().as_bytes(), VALUE_CHARS_MAX),
+            None if objects.hides(kv) => REDACTED.to_owned(),
             None => printable(&kv.value, VALUE_CHARS_MAX),
         };
         Version {
             mod_revision: kv.mod_revision,
             bytes: kv.value.len(),
             lease: (kv.lease != 0).then(|| format!("{:x}", kv.lease)),
-            summary: self.objects.is_some().then(summary),
+            summary: self.objects.map(summary),
         }
     }
 

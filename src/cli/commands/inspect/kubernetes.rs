@@ -4,7 +4,7 @@ use super::prefixes::Largest;
 use super::{InspectArgs, Large, Sort};
 use crate::kubernetes::key;
 use crate::output::encoding::{NAME_CHARS_MAX, Name, printable};
-use crate::output::{bytes, table};
+use crate::output::{bytes, progress, table};
 use crate::source::Source;
 use anyhow::Result;
 use serde::Serialize;
@@ -95,8 +95,24 @@ pub(super) async fn run(args: &InspectArgs, source: &Source) -> Result<()> {
         versions: 1,
         ..Sums::default()
     };
-    let history = args.read_history(source, head.revision, |key| add(key, version));
-    let history_from = history.await?;
+    let history_from = match source.is_kine().await? {
+        // The history of kine cannot be read, so only the live versions are counted.
+        true => {
+            pairs.values_mut().for_each(|it| it.versions = it.objects);
+            head.revision
+        }
+        false => {
+            let history = args.read_history(source, head.revision, |key| add(key, version));
+            history.await?
+        }
+    };
+    if pairs.keys().all(|(resource, _)| resource == OTHER) {
+        progress::warn(format_args!(
+            "no key under {} is that of a Kubernetes object: check the source, --prefix and \
+             --etcd-prefix",
+            args.etcd_prefix
+        ));
+    }
     let mut total = Sums::default();
     pairs.values().for_each(|sums| total.add(*sums));
     let rewritten = rewritten

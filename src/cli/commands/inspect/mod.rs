@@ -281,6 +281,9 @@ impl InspectArgs {
             bar.inc(batch.len() as u64);
         }
         bar.finish_and_clear();
+        if source.is_kine().await? {
+            progress::warn("kine does not count writes, so WRITES counts at most two for each key");
+        }
         if let Some(page) = page {
             page.write(&source.name(), records.head.revision)?;
         }

@@ -1,36 +1,54 @@
 //! `kvtool load`: writes the records of a dump to a server.
 //!
-//! - `input`: parses the dump into batches.
+//! - `input`: turns the dump into batches, and `rewrite` renames their keys.
+//! - `objects`: orders Kubernetes objects, and `hazards` finds what the order cannot prevent.
 //! - `writer`: writes one batch.
 
+mod hazards;
 mod input;
+mod objects;
+mod rewrite;
 mod writer;
 
+use super::decryption::DecryptionArgs;
 use crate::client::Dialer;
 use crate::client::endpoint::ClientArgs;
 use crate::error::UsageError;
+use crate::input::{Input, STDIN};
+use crate::output::encoding::printable;
 use crate::output::{OutputArgs, progress, table};
 use anyhow::{Context, Result};
 use bytes::Bytes;
 use clap::{Args, ValueHint};
 use futures_util::StreamExt;
-use futures_util::stream::FuturesUnordered;
-use input::{Entry, Rewrite, Rules};
+use futures_util::stream::{self, FuturesUnordered, Stream};
+use input::{Entry, Rules};
+use objects::Objects;
+use rewrite::Rewrite;
 use std::collections::HashSet;
 use std::fs::File;
 use std::io::{self, IsTerminal, Read};
 use std::path::{Path, PathBuf};
+use std::time::Duration;
 use tokio::sync::mpsc;
+use tokio_stream::wrappers::ReceiverStream;
 use writer::{Counts, Existing, Writer};
 
 /// The number of transactions in flight.
 const CONCURRENT_BATCHES: usize = 16;
+/// The time that controllers get to see one stage of Kubernetes objects before the next.
+const STAGE_PAUSE: Duration = Duration::from_secs(2);
+/// How much of a key a dry run shows to people.
+const KEY_CHARS_MAX: usize = 1000;
 
 /// Write the keys of a dump to a server
 ///
-/// Reads the jsonl, json or yaml that `kvtool dump` wrote, also compressed with gzip or zstd. Keys
-/// and values are written exactly, under new revisions. Leases keep their IDs and start with their
-/// full TTL.
+/// Reads the jsonl, json or yaml that `kvtool dump` wrote, also compressed with gzip or zstd, in
+/// UTF-16 or reformatted by jq. Keys and values are written exactly, under new revisions. Leases
+/// keep their IDs and start with their full TTL.
+///
+/// Kubernetes objects wait in TMPDIR until the whole dump is read. Owners are then written before
+/// their dependents, and namespaces last, so that running controllers leave the objects alone.
 ///
 /// A key that already has the same value and lease is left alone, so the same command finishes an
 /// interrupted load. By default, a key that differs stops the load with exit code 4. Keys written
@@ -40,6 +58,7 @@ const CONCURRENT_BATCHES: usize = 16;
 Examples:
   kvtool load dump.jsonl
   kvtool dump --snapshot backup.db.gz --prefix /app/ | kvtool load --skip-existing
+  kvtool dump --snapshot backup.db.gz --namespace shop -o json | kvtool load
   kvtool load dump.jsonl.gz --rewrite-prefix /prod/=/staging/ --overwrite
   kvtool load dump.jsonl --dry-run -o json
 
@@ -47,7 +66,9 @@ Only a dump in the json format shows whether it was cut off between two lines.
 
 JSON and YAML fields:
   dry_run, created, overwritten, unchanged, skipped (with --skip-existing), conflicts (keys that
-  differ, with --dry-run), expired (keys whose lease had ended when they were dumped)")]
+  differ, with --dry-run), expired (keys whose lease had ended when they were dumped)
+  With --dry-run: writes (the first 100000, in order)
+  writes: action (create or overwrite), key (or key_base64)")]
 pub struct LoadArgs {
     /// Dump to read [default: standard input]
     #[arg(value_hint = ValueHint::FilePath)]
@@ -67,13 +88,20 @@ pub struct LoadArgs {
     /// Load all keys without leases, so that none expires
     #[arg(long)]
     no_leases: bool,
-    /// Report what would happen, and write nothing
+    /// List the keys that would be written, and write nothing
     #[arg(long)]
     dry_run: bool,
+    /// Load Kubernetes objects even if controllers may delete them
+    ///
+    /// Without this flag, the load stops with exit code 4 before the first object if the order of
+    /// the writes cannot protect the objects. Stop kube-controller-manager before you use it.
+    #[arg(long)]
+    force: bool,
+    #[command(flatten)]
+    decryption: DecryptionArgs,
     /// Maximum number of keys per transaction
     ///
-    /// The keys of a transaction share a revision. Use 1 for clients that expect a revision for
-    /// each key, as Kubernetes does.
+    /// The keys of a transaction share a revision. A Kubernetes object always gets its own.
     #[arg(long, value_name = "KEYS", default_value_t = 128, value_parser = clap::value_parser!(u16).range(1..))]
     batch_size: u16,
     #[command(flatten)]
@@ -85,6 +113,7 @@ pub struct LoadArgs {
 pub(crate) async fn run(args: LoadArgs) -> Result<()> {
     let dialer = Dialer::new(&args.client)?;
     let (name, input, length) = open(args.file.as_deref())?;
+    let decryption = args.decryption.open()?;
     let existing = match (args.overwrite, args.skip_existing) {
         (true, _) => Existing::Overwrite,
         (_, true) => Existing::Skip,
@@ -97,17 +126,30 @@ pub(crate) async fn run(args: LoadArgs) -> Result<()> {
         None => progress::without_length(&bar),
     }
     let rules = Rules {
-        rewrites: args.rewrite_prefix,
+        path: args.file.clone().unwrap_or_else(|| STDIN.into()),
+        rewrites: args.rewrite_prefix.clone(),
         has_leases: !args.no_leases,
-        batch_keys: args.batch_size.into(),
+        batch_keys: if writer.is_kine {
+            1
+        } else {
+            args.batch_size.into()
+        },
+        decryption: decryption.clone(),
     };
     let (sender, batches) = mpsc::channel(1);
     let input = bar.wrap_read(input);
-    let reading = tokio::task::spawn_blocking(move || input::read(input, &rules, &sender));
-    let loaded = match write_all(&writer, batches).await {
-        Ok(()) => reading.await?,
-        failed => failed,
+    let reading = tokio::task::spawn_blocking(move || {
+        let input = Input::new(input).map_err(|error| UsageError::new(error.to_string()))?;
+        input::read(input, rules, &sender)
+    });
+    let loading = async {
+        write_all(&writer, ReceiverStream::new(batches).map(Ok)).await?;
+        let objects = reading.await??;
+        bar.finish_and_clear();
+        hazards::check(&objects, &writer, decryption, args.force).await?;
+        write_objects(&writer, &objects, args.dry_run).await
     };
+    let loaded = loading.await;
     bar.finish_and_clear();
     let counts = writer.counts();
     loaded.with_context(|| match counts.created + counts.overwritten {
@@ -120,12 +162,34 @@ pub(crate) async fn run(args: LoadArgs) -> Result<()> {
     writer.first_conflict().map_or(Ok(()), Err)
 }
 
-type Input = Box<dyn Read + Send>;
+/// Writes Kubernetes objects stage by stage. Each gets a revision of its own, because a client of
+/// kube-apiserver that resumes a watch would miss the other changes of the same revision.
+async fn write_objects(writer: &Writer, objects: &Objects, is_dry_run: bool) -> Result<()> {
+    let bar = progress::counted("loading", "objects");
+    bar.set_length(objects.spool.index.len() as u64);
+    let has_owners = objects.iter().any(|(_, object)| !object.owners.is_empty());
+    let mut written = writer.written();
+    for stage in objects.stages() {
+        if has_owners && !is_dry_run && writer.written() > written {
+            tokio::time::sleep(STAGE_PAUSE).await;
+        }
+        written = writer.written();
+        let batches = stage.into_iter().map(|key| {
+            bar.inc(1);
+            let record = objects.spool.record(&objects.spool.index[key])?;
+            Ok(vec![record.into()])
+        });
+        write_all(writer, stream::iter(batches)).await?;
+    }
+    Ok(())
+}
+
+type Contents = Box<dyn Read + Send>;
 
 /// Returns the name of the input, its contents and its length.
-fn open(path: Option<&Path>) -> Result<(String, Input, Option<u64>), UsageError> {
+fn open(path: Option<&Path>) -> Result<(String, Contents, Option<u64>), UsageError> {
     match path {
-        Some(path) if path != Path::new("-") => {
+        Some(path) if path != Path::new(STDIN) => {
             let name = path.display().to_string();
             let failed = |error| UsageError::new(format!("cannot read {name}: {error}"));
             let file = File::open(path).map_err(failed)?;
@@ -145,7 +209,8 @@ fn open(path: Option<&Path>) -> Result<(String, Input, Option<u64>), UsageError>
 
 /// Writes batches concurrently. After a failure, waits for those in flight, so that the counts are
 /// exact.
-async fn write_all(writer: &Writer, mut batches: mpsc::Receiver<Vec<Entry>>) -> Result<()> {
+async fn write_all(writer: &Writer, batches: impl Stream<Item = Result<Vec<Entry>>>) -> Result<()> {
+    let mut batches = std::pin::pin!(batches.fuse());
     let mut writes = FuturesUnordered::new();
     let mut busy: HashSet<Bytes> = HashSet::new();
     let mut waiting: Option<Vec<Entry>> = None;
@@ -162,16 +227,20 @@ async fn write_all(writer: &Writer, mut batches: mpsc::Receiver<Vec<Entry>>) -> 
         }
         let has_room = outcome.is_ok() && waiting.is_none() && writes.len() < CONCURRENT_BATCHES;
         tokio::select! {
-            Some(batch) = batches.recv(), if has_room => waiting = Some(batch),
+            Some(batch) = batches.next(), if has_room => {
+                outcome = batch.map(|batch| waiting = Some(batch));
+            }
             Some((written, keys)) = writes.next() => {
                 for key in &keys {
                     busy.remove(key);
                 }
                 outcome = outcome.and(written);
             }
-            else => return outcome,
+            else => break,
         }
     }
+    writer.sort_listed();
+    outcome
 }
 
 fn draw(counts: &Counts) -> String {
@@ -192,7 +261,18 @@ fn draw(counts: &Counts) -> String {
         counts.expired,
     ];
     let mut drawn = table(&columns, &columns);
-    let mut text = drawn.add_row(cells.map(|count| count.to_string())).draw();
+    let mut text = String::new();
+    if let Some(listed) = &counts.writes {
+        for write in listed {
+            let key = printable(write.key.bytes(), KEY_CHARS_MAX);
+            text += &format!("{:9}  {key}\n", write.action);
+        }
+        match counts.created + counts.overwritten - listed.len() as u64 {
+            0 => {}
+            others => text += &format!("and {others} more keys\n"),
+        }
+    }
+    text += &drawn.add_row(cells.map(|count| count.to_string())).draw();
     if counts.expired > 0 {
         text += "\nkeys whose lease had expired were left out: load them with --no-leases";
     }

@@ -6,9 +6,11 @@
 
 use super::input::Entry;
 use crate::client::errors::timed_out;
+use crate::client::kine::{self, Kine};
 use crate::client::{Client, ConnectError, Dialer};
 use crate::error::Error;
 use crate::mvcc::check::quoted;
+use crate::output::encoding::Name;
 use crate::pb::etcdserverpb::compare::{CompareResult, CompareTarget, TargetUnion};
 use crate::pb::etcdserverpb::request_op::Request;
 use crate::pb::etcdserverpb::response_op::Response;
@@ -18,9 +20,10 @@ use crate::pb::etcdserverpb::{
 use crate::pb::mvccpb::KeyValue;
 use crate::source::server::{granted_ttl, may_succeed_later};
 use anyhow::{Context, Result, bail};
+use bytes::Bytes;
 use futures_util::future::try_join_all;
 use serde::Serialize;
-use std::cell::RefCell;
+use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
 use std::time::Duration;
 use tokio::sync::RwLock;
@@ -30,6 +33,8 @@ use tonic::{Code, Status};
 /// allow for a leader election or a restart.
 const RETRIES_MAX: usize = 30;
 const RETRY_PAUSE: Duration = Duration::from_millis(500);
+/// The number of writes that a dry run lists.
+const LISTED_MAX: usize = 100_000;
 
 /// What to do with a key that exists with another value or lease.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -40,7 +45,7 @@ pub(super) enum Existing {
 }
 
 /// The numbers of keys, by what happened to them.
-#[derive(Debug, Clone, Default, Serialize)]
+#[derive(Debug, Default, Serialize)]
 pub(super) struct Counts {
     pub(super) dry_run: bool,
     pub(super) created: u64,
@@ -49,6 +54,19 @@ pub(super) struct Counts {
     pub(super) skipped: u64,
     pub(super) conflicts: u64,
     pub(super) expired: u64,
+    /// What a dry run would write.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) writes: Option<Vec<Write>>,
+}
+
+/// A key that a dry run would write.
+#[derive(Debug, Serialize)]
+pub(super) struct Write {
+    pub(super) action: &'static str,
+    #[serde(flatten)]
+    pub(super) key: Name,
+    #[serde(skip)]
+    line: u64,
 }
 
 /// The state that concurrent batches share.
@@ -57,7 +75,11 @@ pub(super) struct Writer {
     client: RefCell<Client>,
     existing: Existing,
     is_dry_run: bool,
+    /// Whether the server is kine, for which each batch must have one key.
+    pub(super) is_kine: bool,
     counts: RefCell<Counts>,
+    /// The number of listed writes that are in their final order.
+    sorted: Cell<usize>,
     /// The line and the description of the earliest conflict.
     conflict: RefCell<Option<(u64, String)>>,
     /// Attempts share this lock. A batch that has timed out takes it alone, because on a slow link
@@ -71,6 +93,14 @@ type Found = Vec<Option<KeyValue>>;
 fn refusal(message: String) -> anyhow::Error {
     let (code, text) = (Code::FailedPrecondition, message.into());
     Error::Relayed { code, text }.into()
+}
+
+fn unknown_lease(entry: &Entry) -> anyhow::Error {
+    refusal(format!(
+        "line {}: lease {:x} does not exist, and the dump lacks its TTL: make a new dump, or use \
+         --no-leases",
+        entry.line, entry.lease
+    ))
 }
 
 fn is(status: &Status, error: &Error) -> bool {
@@ -96,9 +126,9 @@ fn put(entry: &Entry) -> PutRequest {
     }
 }
 
-fn get(entry: &Entry) -> RangeRequest {
+fn get(key: &Bytes) -> RangeRequest {
     RangeRequest {
-        key: entry.key.clone(),
+        key: key.clone(),
         ..RangeRequest::default()
     }
 }
@@ -122,10 +152,14 @@ impl Writer {
     ) -> Result<Self> {
         let counts = Counts {
             dry_run: is_dry_run,
+            writes: is_dry_run.then(Vec::new),
             ..Counts::default()
         };
-        let client = dialer.connect().await?;
+        let mut client = dialer.connect().await?;
         Ok(Self {
+            // A server that is unavailable is retried with the first batch.
+            is_kine: matches!(Kine::detect(&mut client).await, Ok(Some(_))),
+            sorted: Cell::new(0),
             client: RefCell::new(client),
             dialer,
             existing,
@@ -136,8 +170,49 @@ impl Writer {
         })
     }
 
+    /// Takes the final counts.
     pub(super) fn counts(&self) -> Counts {
-        self.counts.borrow().clone()
+        self.counts.take()
+    }
+
+    pub(super) fn written(&self) -> u64 {
+        let counts = self.counts.borrow();
+        counts.created + counts.overwritten
+    }
+
+    /// Puts the writes that were listed since the last call in the order of the dump.
+    pub(super) fn sort_listed(&self) {
+        if let Some(listed) = &mut self.counts.borrow_mut().writes {
+            let start = self.sorted.replace(listed.len());
+            listed[start..].sort_by_key(|write| write.line);
+        }
+    }
+
+    /// Returns the server's version of a key.
+    pub(super) async fn read(&self, key: &Bytes) -> Result<Option<KeyValue>> {
+        let mut retries = 0;
+        loop {
+            match self.read_once(key).await {
+                Err(status) if may_succeed_later(&status) && retries < RETRIES_MAX => retries += 1,
+                read => return read.with_context(|| format!("cannot read {}", quoted(key))),
+            }
+            tokio::time::sleep(RETRY_PAUSE).await;
+            self.reconnect().await?;
+        }
+    }
+
+    async fn read_once(&self, key: &Bytes) -> Result<Option<KeyValue>, Status> {
+        let mut client = self.client();
+        let request = client.request(get(key));
+        match client.kv.range(request).await?.into_inner().kvs.pop() {
+            // An old kine takes a key as an SQL pattern, and would not create this one.
+            Some(other) if other.key != key => Err(Status::failed_precondition(format!(
+                "the server confuses the key {} with {}",
+                quoted(key),
+                quoted(&other.key)
+            ))),
+            found => Ok(found),
+        }
     }
 
     /// Returns the error for the first key that exists and may not be replaced.
@@ -159,6 +234,9 @@ impl Writer {
         let count = batch.len();
         batch.retain(|entry| entry.lease_ttl != Some(0));
         self.counts.borrow_mut().expired += (count - batch.len()) as u64;
+        if self.is_kine {
+            self.adapt_to_kine(&mut batch)?;
+        }
         let mut parts = vec![batch];
         let (mut retries, mut alone) = (0, None);
         while let Some(mut part) = parts.pop() {
@@ -198,6 +276,16 @@ impl Writer {
         Ok(())
     }
 
+    /// Skips the key that kine uses for its own compaction, and replaces lease IDs with TTLs.
+    fn adapt_to_kine(&self, batch: &mut Vec<Entry>) -> Result<()> {
+        let internal = batch.extract_if(.., |entry| entry.key == kine::COMPACTION_KEY);
+        self.counts.borrow_mut().skipped += internal.count() as u64;
+        for entry in batch.iter_mut().filter(|entry| entry.lease != 0) {
+            entry.lease = entry.lease_ttl.ok_or_else(|| unknown_lease(entry))?;
+        }
+        Ok(())
+    }
+
     async fn reconnect(&self) -> Result<()> {
         let failed = self.client();
         match self.dialer.connect_behind(&failed).await {
@@ -211,11 +299,14 @@ impl Writer {
 
     /// Tries to write the entries, and removes those that are done.
     async fn attempt(&self, entries: &mut Vec<Entry>) -> Result<()> {
-        let sent = match self.transaction(entries).await {
-            Err(status) if is_too_large(&status) && entries.len() == 1 => {
-                self.plain_put(&entries[0]).await
-            }
-            sent => sent,
+        let sent = match &entries[..] {
+            [entry] if self.is_kine => self.read_and_put(entry).await,
+            entries => match self.transaction(entries).await {
+                Err(status) if is_too_large(&status) && entries.len() == 1 => {
+                    self.read_and_put(&entries[0]).await
+                }
+                sent => sent,
+            },
         };
         match sent {
             Err(status) if is(&status, &Error::LeaseNotFound) => return self.grant(entries).await,
@@ -235,6 +326,17 @@ impl Writer {
                 false => counts.created += 1,
                 true => counts.overwritten += 1,
             }
+            if let Some(listed) = counts.writes.as_mut().filter(|it| it.len() < LISTED_MAX) {
+                listed.push(Write {
+                    action: if entry.replaces {
+                        "overwrite"
+                    } else {
+                        "create"
+                    },
+                    key: Name::new("key", entry.key.to_vec()),
+                    line: entry.line,
+                });
+            }
         }
         Ok(())
     }
@@ -245,7 +347,7 @@ impl Writer {
             let requests = entries.iter().map(request).map(Some);
             requests.map(|request| RequestOp { request }).collect()
         };
-        let reads = operations(|entry| Request::RequestRange(get(entry)));
+        let reads = operations(|entry| Request::RequestRange(get(&entry.key)));
         let transaction = match self.is_dry_run {
             true => TxnRequest {
                 success: reads,
@@ -270,14 +372,18 @@ impl Writer {
         Ok(Some(found.collect()))
     }
 
-    /// Like [`transaction`](Self::transaction), for a value so close to the server's limit that
-    /// only a put can carry it. The comparison is then a separate request.
-    async fn plain_put(&self, entry: &Entry) -> Result<Option<Found>, Status> {
-        let mut client = self.client();
-        let request = client.request(get(entry));
-        let found = client.kv.range(request).await?.into_inner().kvs.pop();
+    /// Like [`transaction`](Self::transaction), but with a separate request for the read. That is
+    /// for kine, and for a value so close to the server's limit that only a put can carry it.
+    async fn read_and_put(&self, entry: &Entry) -> Result<Option<Found>, Status> {
+        let found = self.read_once(&entry.key).await?;
         if self.is_dry_run || (found.is_some() && !entry.replaces) {
             return Ok(Some(vec![found]));
+        }
+        let mut client = self.client();
+        if self.is_kine {
+            let modified = found.as_ref().map_or(0, |kv| kv.mod_revision);
+            let is_written = kine::put_if(&mut client, put(entry), modified).await?;
+            return Ok((!is_written).then(|| vec![found]));
         }
         let request = client.request(put(entry));
         client.kv.put(request).await.map(|_| None)
@@ -329,11 +435,7 @@ impl Writer {
                 }
             }
             None => match granted_ttl(client, id).await? {
-                0 => Err(refusal(format!(
-                    "line {}: lease {id:x} does not exist, and the dump lacks its TTL: make a new \
-                     dump, or use --no-leases",
-                    entry.line
-                ))),
+                0 => Err(unknown_lease(entry)),
                 _ => Ok(()),
             },
         }

@@ -1,60 +1,16 @@
-//! How kine, the etcd substitute of k3s, differs from etcd as a source (ADR 51).
-//!
-//! kine reports no versions, its lease IDs are TTLs, and some of its revisions have no event.
+//! Applies the events of kine to a copy (ADR 51). They have no versions, and some revisions have
+//! no event.
 
-use crate::client::Client;
-use crate::client::errors::is_transient;
-use crate::client::scan::KeyRange;
+use crate::client::kine::{COMPACTION_KEY, least_version};
 use crate::mvcc::snapshot::Mirror;
-use crate::pb::etcdserverpb::RangeRequest;
 use crate::pb::mvccpb::event::EventType;
 use crate::pb::mvccpb::{Event, KeyValue};
 use anyhow::Result;
 use bytes::Bytes;
 use std::collections::HashMap;
 
-/// The name under which kine lists both its own compaction record and kube-apiserver's. Neither is
-/// copied: kube-apiserver creates its record again.
-const COMPACTION_KEY: &[u8] = b"compact_rev_key";
-/// etcd's longest lease TTL.
-const TTL_SECONDS_MAX: i64 = 9_000_000_000;
-
-/// Returns the range of the only keys that every version of kine can list and watch.
-pub fn slash_keys() -> KeyRange {
-    KeyRange::prefix(b"/")
-}
-
-/// Returns the widest range that the server can list. kine's keys are SQL text, so the bounds must
-/// be text too. etcd's notation for all keys returns nothing when it is given a revision.
-pub async fn widest_range(client: &mut Client) -> Result<KeyRange> {
-    let text = KeyRange::between(b"\x01", char::MAX.to_string().as_bytes());
-    let request = client.request(RangeRequest {
-        key: text.start.clone(),
-        range_end: text.end.clone(),
-        limit: 1,
-        ..RangeRequest::default()
-    });
-    // kine always has a health check key, so an empty response means that it ignored the range.
-    match client.kv.range(request).await {
-        Ok(response) if !response.get_ref().kvs.is_empty() => Ok(text),
-        Err(status) if is_transient(&status) => Err(status.into()),
-        _ => Ok(slash_keys()),
-    }
-}
-
-/// Returns whether a key belongs in the copy.
-pub fn is_copied(kv: &KeyValue) -> bool {
+fn is_copied(kv: &KeyValue) -> bool {
     kv.key != COMPACTION_KEY
-}
-
-/// Returns the TTL of a lease.
-pub fn ttl_of(lease: i64) -> i64 {
-    lease.clamp(1, TTL_SECONDS_MAX)
-}
-
-/// Returns the lowest version that a key can have.
-pub fn least_version(kv: &KeyValue) -> i64 {
-    1 + i64::from(kv.create_revision != kv.mod_revision)
 }
 
 /// Checks that events at the copy's latest revision match the copy, whatever their versions.

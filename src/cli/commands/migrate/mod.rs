@@ -1,6 +1,6 @@
 //! `kvtool migrate`: copies the keyspace of a running server to another backend.
 //!
-//! - `source` reads the server, and `kine` handles the ways in which kine differs from etcd.
+//! - `source` reads the server, and `kine` applies the events of kine.
 //! - `feed` applies watch events to the copy, and `follow` does so until the cut-over.
 //! - `unversioned` copies leases, alarms, users and roles.
 //! - `verify` compares both sides, and `plan` is the dry run.
@@ -18,6 +18,8 @@ use super::snapshot::REMOVAL_GRACE;
 use crate::cli::{interrupted, interruptible};
 use crate::client::Dialer;
 use crate::client::endpoint::ClientArgs;
+use crate::client::kine::ONLY_SLASH_KEYS;
+use crate::client::scan::KeyRange;
 use crate::error::Error;
 use crate::mvcc::keyspace::Layout;
 use crate::mvcc::snapshot::{Bump, Mirror, UNKNOWN_LEASE_SECONDS, has_copy};
@@ -263,8 +265,8 @@ impl Migration<'_> {
                 "the source cannot list its leases, so each has a TTL of {UNKNOWN_LEASE_SECONDS} s"
             ));
         }
-        if source.range == kine::slash_keys() {
-            warnings.push("this kine can list only the keys that begin with /".to_owned());
+        if source.range == KeyRange::prefix(b"/") {
+            warnings.push(ONLY_SLASH_KEYS.to_owned());
         }
         Ok(Report {
             revision: mirror.revision(),

@@ -3,7 +3,7 @@
 use super::feed::{HistoryGone, check_not_ahead};
 use super::source::Source;
 use crate::cli::commands::restore_target::Target;
-use crate::client::is_compacted;
+use crate::client::{is_compacted, kine};
 use crate::mvcc::snapshot::copied_revision;
 use crate::output::{bytes, or_dash, table};
 use crate::pb::etcdserverpb::{RangeRequest, StatusRequest};
@@ -105,7 +105,7 @@ async fn existing_copy(
 /// Returns whether the source can still read at `revision`.
 async fn has_history(source: &mut Source<'_>, revision: i64) -> Result<bool> {
     let request = source.client.request(RangeRequest {
-        key: "/".into(),
+        key: kine::HEALTH_KEY,
         revision,
         ..RangeRequest::default()
     });

@@ -1,8 +1,8 @@
 //! The server that a migration reads from.
 
-use super::kine;
 use crate::bolt::Database;
 use crate::cli::commands::snapshot::{database, download};
+use crate::client::kine::{self, Kine};
 use crate::client::scan::{KeyRange, PAGE_KEYS_MAX, Scan, ScanRequest};
 use crate::client::{Client, Dialer, header, is_too_many};
 use crate::mvcc::snapshot::{Lease, Listing, UNKNOWN_LEASE_SECONDS};
@@ -13,7 +13,6 @@ use crate::pb::etcdserverpb::{
 };
 use crate::pb::mvccpb::KeyValue;
 use anyhow::{Context, Result, bail};
-use bytes::Bytes;
 use futures_util::{StreamExt, TryStreamExt, stream};
 use indicatif::ProgressBar;
 use std::path::Path;
@@ -51,8 +50,8 @@ impl<'a> Source<'a> {
             client,
             range: KeyRange::prefix(b""),
         };
-        if source.is_kine() {
-            source.range = kine::widest_range(&mut source.client).await?;
+        if let Some(kine) = Kine::detect(&mut source.client).await? {
+            source.range = kine.widest;
         }
         Ok(source)
     }
@@ -96,7 +95,7 @@ impl<'a> Source<'a> {
         Scan::open(self.dialer, request).await
     }
 
-    /// Returns the next keys of `scan` that belong in the copy, and advances `bar`.
+    /// Returns the next keys of `scan`, and advances `bar`.
     pub async fn read(
         &self,
         scan: &mut Scan<'_>,
@@ -106,11 +105,8 @@ impl<'a> Source<'a> {
         if !bar.is_hidden() && bar.length().is_none() {
             progress::advance(bar, 0, scan.count().await.unwrap_or_default());
         }
-        let mut batch = scan.next().await?;
-        if let Some(batch) = &mut batch {
-            bar.inc(batch.len() as u64);
-            batch.retain(|kv| !self.is_kine() || kine::is_copied(kv));
-        }
+        let batch = scan.next().await?;
+        bar.inc(batch.as_ref().map_or(0, Vec::len) as u64);
         Ok(batch)
     }
 
@@ -201,7 +197,7 @@ impl<'a> Source<'a> {
 
 /// Returns a header with the source's current revision and cluster ID.
 async fn newest(client: &mut Client) -> Result<ResponseHeader> {
-    Ok(header(client, Bytes::from_static(b"/")).await?)
+    Ok(header(client, kine::HEALTH_KEY).await?)
 }
 
 fn cannot_save(directory: &Path) -> String {

@@ -2,6 +2,7 @@
 
 use crate::client::endpoint::Endpoint;
 use crate::client::errors::error_message;
+use crate::client::kine;
 use crate::client::metrics::Metrics;
 use crate::client::{Client, Dialer, header};
 use crate::output::round;
@@ -74,7 +75,12 @@ impl<'a> Poller<'a> {
         poll.member.endpoint = url.to_owned();
         poll.member.role = "unreachable";
         let previous = self.previous.take();
-        let (mut client, status) = match in_time(self.status()).await {
+        let status = async {
+            let (mut client, mut status) = self.status().await?;
+            kine::correct_status(&mut client, &mut status).await?;
+            Ok((client, status))
+        };
+        let (mut client, status) = match in_time(status).await {
             Ok(found) => found,
             Err(error) => {
                 let message = error_message(&error);

@@ -3,7 +3,7 @@
 use crate::cli::commands::inspect::prefixes::Naming;
 use crate::client::errors::error_message;
 use crate::client::scan::KeyRange;
-use crate::client::watch::stream;
+use crate::client::watch::{RangeWatch, Step};
 use crate::client::{Client, Dialer};
 use crate::output::encoding::Name;
 use crate::output::round;
@@ -97,7 +97,7 @@ impl Writes {
     /// Counts the writes to `range` forever, moving to another endpoint after a failure.
     pub async fn watch(self, dialer: Arc<Dialer>, mut client: Client, range: KeyRange) {
         loop {
-            let Err(error) = self.count(&mut client, &range).await;
+            let Err(error) = self.count(&client, &range).await;
             let problem = format!("cannot watch for writes: {}", error_message(&error));
             self.0.lock().problem = Some(problem);
             tokio::time::sleep(RETRY_PAUSE).await;
@@ -105,17 +105,18 @@ impl Writes {
         }
     }
 
-    async fn count(&self, client: &mut Client, range: &KeyRange) -> Result<Infallible> {
-        let (_requests, mut responses) = stream(&mut client.watch, range, 0, false).await?;
-        while let Some(response) = responses.message().await? {
-            if response.canceled {
-                bail!("the server canceled the watch: {}", response.cancel_reason);
-            }
+    async fn count(&self, client: &Client, range: &KeyRange) -> Result<Infallible> {
+        let mut watch = RangeWatch::open(client, range.clone(), 0, false).await?;
+        loop {
+            let events = match watch.next().await? {
+                Step::Events(events) => events,
+                Step::Reached(_) => Vec::new(),
+                Step::StartsAt(_) => bail!("the writes were compacted before they were read"),
+            };
             let mut tally = self.0.lock();
             tally.problem = None;
-            response.events.iter().for_each(|event| tally.add(event));
+            events.iter().for_each(|event| tally.add(event));
         }
-        bail!("the server closed the watch stream")
     }
 }
 

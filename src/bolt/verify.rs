@@ -1,0 +1,155 @@
+//! Verifies the parts of a file that a walk through its records does not need, but on which bbolt
+//! relies: both meta pages, the keys in branch pages, and the use of every page.
+
+use super::read::{DEPTH_MAX, Page, Result, meta};
+use super::*;
+
+/// The page flag of a free list.
+const FREE_LIST: u16 = 0x10;
+/// The element count of a free list whose real count is stored as its first element.
+const LONG_LIST: usize = 0xffff;
+
+/// What is wrong, or an I/O error.
+enum Failure {
+    Corrupt(String),
+    Io(io::Error),
+}
+
+type Checked<T = ()> = std::result::Result<T, Failure>;
+
+fn ensure(holds: bool, id: u64, problem: &str) -> Checked {
+    match holds {
+        true => Ok(()),
+        false => Err(Failure::Corrupt(format!("page {id} {problem}"))),
+    }
+}
+
+impl Database {
+    /// Describes each invalid meta page, and the first problem with the other pages.
+    ///
+    /// Fails on an I/O error.
+    pub(crate) fn verify(&self) -> Result<Vec<String>> {
+        let mut problems = Vec::new();
+        for id in 0..2 {
+            let page = self.read_at(id * self.page_bytes as u64, self.page_bytes)?;
+            let has_header = u64_at(&page, 0) == Some(id) && u16_at(&page, 8) == Some(META);
+            if !has_header || meta(&page[PAGE_HEADER_BYTES..]).is_none() {
+                problems.push(format!("meta page {id} is invalid"));
+            }
+        }
+        let mut pages = Pages {
+            database: self,
+            is_used: vec![false; self.pages as usize],
+        };
+        let checked = pages.tree(self.root, &[], None, 0);
+        match checked.and_then(|()| pages.free_list()) {
+            Ok(()) => {}
+            Err(Failure::Corrupt(problem)) => problems.push(problem),
+            Err(Failure::Io(error)) => return Err(error.into()),
+        }
+        Ok(problems)
+    }
+}
+
+/// Tracks which pages are accounted for.
+struct Pages<'a> {
+    database: &'a Database,
+    is_used: Vec<bool>,
+}
+
+impl Pages<'_> {
+    /// Reads a page, and marks it and its overflow pages as used.
+    fn claim(&mut self, id: u64) -> Checked<Page> {
+        let page = self.database.page(id).map_err(|error| match error {
+            BoltError::Io(error) => Failure::Io(error),
+            BoltError::Damaged(what) => Failure::Corrupt(format!("page {id} is invalid: {what}")),
+        })?;
+        for id in (id..).take(page.bytes.len() / self.database.page_bytes) {
+            let was_used = std::mem::replace(&mut self.is_used[id as usize], true);
+            ensure(!was_used, id, "is referenced twice")?;
+        }
+        Ok(page)
+    }
+
+    /// Verifies a subtree, whose keys must be at least `low` and less than `high`.
+    fn tree(&mut self, id: u64, low: &[u8], high: Option<&[u8]>, depth: usize) -> Checked {
+        let page = self.claim(id)?;
+        self.node(&page, id, low, high, depth)
+    }
+
+    /// Verifies the page `id` of a tree, or the page of an inline bucket within it.
+    fn node(
+        &mut self,
+        page: &Page,
+        id: u64,
+        low: &[u8],
+        high: Option<&[u8]>,
+        depth: usize,
+    ) -> Checked {
+        ensure(depth < DEPTH_MAX, id, "is nested too deeply")?;
+        let is_branch = page.flags == BRANCH && page.count > 0;
+        let has_type = is_branch || page.flags == LEAF;
+        ensure(has_type, id, "is neither a branch nor a leaf")?;
+        let key = |index| match is_branch {
+            true => page.branch_key(index),
+            false => page.record(index).map(|(_, key, _)| key),
+        };
+        let keys: Vec<&[u8]> = (0..page.count).map_while(key).collect();
+        ensure(keys.len() == page.count, id, "has a key outside of it")?;
+        let is_sorted = keys.is_sorted_by(|a, b| a < b)
+            && keys.first().is_none_or(|first| *first >= low)
+            && keys
+                .last()
+                .zip(high)
+                .is_none_or(|(last, high)| *last < high);
+        ensure(is_sorted, id, "has a key that is out of order")?;
+        for (index, key) in keys.iter().enumerate() {
+            if is_branch {
+                let child = page.child(index).unwrap_or_default();
+                self.tree(child, key, keys.get(index + 1).copied().or(high), depth + 1)?;
+            } else if let Some((flags, _, value)) = page.record(index)
+                && flags & IS_BUCKET != 0
+            {
+                self.bucket(value, id, depth + 1)?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Verifies a bucket whose header is stored in page `id`.
+    fn bucket(&mut self, header: &[u8], id: u64, depth: usize) -> Checked {
+        let inline = |bytes: &[u8]| Page::new(bytes.to_vec(), None).ok();
+        match (u64_at(header, 0), header.get(16..).map(inline)) {
+            (Some(root @ 1..), Some(_)) => self.tree(root, &[], None, depth),
+            (_, Some(Some(page))) if page.flags == LEAF => self.node(&page, id, &[], None, depth),
+            _ => ensure(false, id, "has an invalid bucket"),
+        }
+    }
+
+    /// Verifies that a stored free list has exactly the pages that the trees do not use.
+    fn free_list(&mut self) -> Checked {
+        let id = self.database.free_list;
+        if id == NO_FREE_LIST {
+            return Ok(());
+        }
+        let page = self.claim(id)?;
+        ensure(page.flags == FREE_LIST, id, "is not the free list")?;
+        let (numbers, _) = page.bytes[PAGE_HEADER_BYTES..].as_chunks();
+        let mut numbers = numbers.iter().copied().map(u64::from_le_bytes);
+        let count = match page.count {
+            LONG_LIST => numbers.next().unwrap_or_default() as usize,
+            count => count,
+        };
+        ensure(count <= numbers.len(), id, "has a truncated free list")?;
+        for free in numbers.take(count) {
+            let exists = (2..self.database.pages).contains(&free);
+            ensure(exists, free, "is in the free list, but is out of range")?;
+            let was_used = std::mem::replace(&mut self.is_used[free as usize], true);
+            ensure(!was_used, free, "is in the free list twice, or is in use")?;
+        }
+        match (2..self.database.pages).find(|id| !self.is_used[*id as usize]) {
+            Some(lost) => ensure(false, lost, "is neither in use nor in the free list"),
+            None => Ok(()),
+        }
+    }
+}

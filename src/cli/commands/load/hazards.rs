@@ -1,0 +1,152 @@
+//! Finds the cases in which the order of the writes cannot protect Kubernetes objects.
+
+use super::objects::{Object, Objects};
+use super::writer::Writer;
+use crate::cli::commands::decryption::Decryption;
+use crate::error::Error;
+use crate::kubernetes::key::namespace_object;
+use crate::mvcc::check::quoted;
+use crate::output::progress;
+use anyhow::{Result, bail};
+use bytes::Bytes;
+use std::collections::{BTreeMap, HashSet};
+use tonic::Code;
+
+/// The resources that own nothing unless a third-party controller makes them owners.
+const RARELY_OWNERS: [&str; 3] = ["/configmaps/", "/events/", "/secrets/"];
+const STOP_CONTROLLERS: &str = "stop kube-controller-manager during the load and add --force";
+
+/// Warns about what Kubernetes may delete or replace. Fails instead if that is likely, unless
+/// `is_forced` is set.
+pub(super) async fn check(
+    objects: &Objects,
+    writer: &Writer,
+    mut decryption: Decryption,
+    is_forced: bool,
+) -> Result<()> {
+    let mut likely = Vec::from_iter(unreadable_owners(objects));
+    likely.extend(terminating_in_dump(objects));
+    likely.extend(existing_namespace(objects, writer, &mut decryption).await?);
+    warn_about_missing_owners(objects);
+    if !is_forced && !likely.is_empty() {
+        let message = format!("no Kubernetes object was written: {}", likely.join("; "));
+        bail!(Error::relayed(Code::FailedPrecondition, &message));
+    }
+    likely.into_iter().for_each(progress::warn);
+    Ok(())
+}
+
+/// Describes a set of objects by their number and the first key, unless the set is empty.
+fn describe<'a>(mut objects: impl Iterator<Item = (&'a Bytes, &'a Object)>) -> Option<String> {
+    let key = quoted(objects.next()?.0);
+    Some(match objects.count() {
+        0 => key,
+        others => format!("{key} and {others} more objects"),
+    })
+}
+
+fn unreadable_owners(objects: &Objects) -> Option<String> {
+    let opaque = || objects.iter().filter(|(_, object)| object.is_opaque);
+    let message = format!(
+        "{} cannot be decrypted or decoded, so the garbage collector may delete objects that are \
+         written before their owners: add --encryption-config, or {STOP_CONTROLLERS}",
+        describe(opaque())?
+    );
+    let may_own = |key: &[u8]| {
+        let key = String::from_utf8_lossy(key);
+        !RARELY_OWNERS.iter().any(|resource| key.contains(resource))
+    };
+    if opaque().any(|(key, _)| may_own(key)) {
+        return Some(message);
+    }
+    progress::warn(format_args!(
+        "{} cannot be decrypted or decoded, so the order of the writes is safe only if none of \
+         them owns another object: to be sure, add --encryption-config or stop \
+         kube-controller-manager during the load",
+        describe(opaque())?
+    ));
+    None
+}
+
+fn terminating_in_dump(objects: &Objects) -> Option<String> {
+    let namespaces = || objects.iter().filter(|it| namespace_object(it.0).is_some());
+    let message = format!(
+        "the deletion of {} had begun when the dump was made, and Kubernetes will finish it: use \
+         an older backup or --rev, or add --force",
+        describe(namespaces().filter(|(_, object)| object.is_terminating))?
+    );
+    // A dump of a whole cluster may well contain a namespace that is meant to go.
+    if namespaces().any(|(_, object)| !object.is_terminating) {
+        progress::warn(message.trim_end_matches(", or add --force"));
+        return None;
+    }
+    Some(message)
+}
+
+fn warn_about_missing_owners(objects: &Objects) {
+    let uids: HashSet<&String> = objects.iter().map(|(_, object)| &object.uid).collect();
+    let lacks_owners = |object: &Object| {
+        !object.owners.is_empty() && !object.owners.iter().any(|uid| uids.contains(uid))
+    };
+    if let Some(orphans) = describe(objects.iter().filter(|it| lacks_owners(it.1))) {
+        progress::warn(format_args!(
+            "the dump has no owner of {orphans}: the garbage collector deletes an object whose \
+             owners are not on the server either, so load those first"
+        ));
+    }
+}
+
+/// Describes the first namespace on the server in which controllers would act during the load.
+async fn existing_namespace(
+    objects: &Objects,
+    writer: &Writer,
+    decryption: &mut Decryption,
+) -> Result<Option<String>> {
+    // The key of each namespace, and the keys of its objects that have owners.
+    let mut namespaces: BTreeMap<&str, (Bytes, Vec<&Bytes>)> = BTreeMap::new();
+    for (key, _) in objects.iter().filter(|it| it.1.namespace.is_empty()) {
+        if let Some((_, name)) = namespace_object(key) {
+            namespaces.insert(name, (key.clone(), Vec::new()));
+        }
+    }
+    for (key, object) in objects.iter().filter(|it| !it.1.namespace.is_empty()) {
+        let name = &object.namespace;
+        let (_, owned) = namespaces.entry(name).or_insert_with(|| {
+            // Without the namespace in the dump, the prefix is taken to be the first segment.
+            let end = key.iter().skip(1).position(|byte| *byte == b'/');
+            let prefix = &key[..end.map_or(0, |at| at + 1)];
+            (
+                [prefix, b"/namespaces/", name.as_bytes()].concat().into(),
+                Vec::new(),
+            )
+        });
+        owned.extend((!object.owners.is_empty()).then_some(key));
+    }
+    for (key, owned) in namespaces.into_values() {
+        let Some(mut stored) = writer.read(&key).await? else {
+            continue;
+        };
+        decryption.apply(&mut stored);
+        let dumped = objects.spool.index.get(&key);
+        if Object::of(&stored.value).is_some_and(|it| it.is_terminating)
+            && !dumped.is_some_and(|it| it.note.is_terminating)
+        {
+            return Ok(Some(format!(
+                "{} is being deleted, and Kubernetes would delete the loaded objects too: wait \
+                 until `kubectl get namespace` no longer lists it",
+                quoted(&key)
+            )));
+        }
+        for dependent in owned {
+            if writer.read(dependent).await?.is_none() {
+                return Ok(Some(format!(
+                    "{} exists, so controllers may delete or replace objects that have an owner, \
+                     such as {}: {STOP_CONTROLLERS}",
+                    quoted(&key),
+                    quoted(dependent)
+                )));
+            }
+        }
+    }
+    Ok(None)
+}

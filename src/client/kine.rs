@@ -1,0 +1,208 @@
+//! How kine, the etcd substitute of k3s, differs from etcd (ADR 51 and ADR 58).
+//!
+//! kine accepts the requests that kube-apiserver sends. Many others get a wrong response instead of
+//! an error, so scans, watches and writes are adapted here.
+//!
+//! - Keys are SQL text. An old kine reads every range as a directory, such as `/registry/pods/`.
+//! - Keys have no version, and a lease's ID is its TTL.
+//! - A transaction writes one key.
+//! - A watch does not show where the history starts or ends.
+//! - There are no snapshots, hashes or alarms.
+
+use super::errors::is_transient;
+use super::scan::KeyRange;
+use super::{Client, header};
+use crate::error::Error;
+use crate::pb::etcdserverpb::compare::{CompareResult, CompareTarget, TargetUnion};
+use crate::pb::etcdserverpb::request_op::Request;
+use crate::pb::etcdserverpb::{
+    Compare, PutRequest, RangeRequest, RequestOp, StatusResponse, TxnRequest,
+};
+use crate::pb::mvccpb::{Event, KeyValue};
+use bytes::Bytes;
+use tonic::{Code, Status};
+
+/// The key that every kine creates. Reading it is the cheap way to learn a server's revision: an old
+/// kine takes a read of a key that ends with `/` as a list of all keys below it.
+pub(crate) const HEALTH_KEY: Bytes = Bytes::from_static(b"/registry/health");
+/// The name under which kine lists both its own compaction record and kube-apiserver's. Neither is
+/// read or written: kube-apiserver creates its record again.
+pub(crate) const COMPACTION_KEY: &[u8] = b"compact_rev_key";
+/// The warning for a range that [`Kine::can_list`] rejects.
+pub(crate) const ONLY_SLASH_KEYS: &str = "this kine can list only the keys that begin with /";
+/// etcd's longest lease TTL.
+const TTL_SECONDS_MAX: i64 = 9_000_000_000;
+
+/// A server that was found to be kine.
+#[derive(Debug, Clone)]
+pub(crate) struct Kine {
+    /// The revision at that time.
+    pub(crate) revision: i64,
+    /// The widest range that the server can list and watch.
+    pub(crate) widest: KeyRange,
+}
+
+impl Kine {
+    /// Returns `None` if the server is not kine, which alone has no cluster ID. Fails if the server
+    /// is unavailable.
+    pub(crate) async fn detect(client: &mut Client) -> Result<Option<Self>, Status> {
+        let revision = match header(client, HEALTH_KEY).await {
+            Ok(header) if header.cluster_id == 0 => header.revision,
+            Err(status) if is_transient(&status) => return Err(status),
+            // kine has no users, so it would not have denied the request.
+            _ => return Ok(None),
+        };
+        // etcd's notation for all keys returns nothing when it is given a revision.
+        let text = KeyRange::between(b"\x01", char::MAX.to_string().as_bytes());
+        let request = client.request(RangeRequest {
+            key: text.start.clone(),
+            range_end: text.end.clone(),
+            limit: 1,
+            ..RangeRequest::default()
+        });
+        // kine always has a key, so an empty response means that it ignored the range.
+        let widest = match client.kv.range(request).await {
+            Ok(response) if !response.get_ref().kvs.is_empty() => text,
+            Err(status) if is_transient(&status) => return Err(status),
+            _ => KeyRange::prefix(b"/"),
+        };
+        Ok(Some(Self { revision, widest }))
+    }
+
+    /// Returns whether the server can list all of its keys in `range`.
+    pub(crate) fn can_list(&self, range: &KeyRange) -> bool {
+        let slash_keys = KeyRange::prefix(b"/");
+        self.widest != slash_keys || slash_keys.covers(range)
+    }
+
+    /// Returns the range to request instead of `range`: the directory around it, or else the widest
+    /// range. Fails if the server can list no key of `range`.
+    pub(crate) fn enclosing(&self, range: &KeyRange) -> Result<KeyRange, Error> {
+        let text = range.start.utf8_chunks().next().map_or("", |it| it.valid());
+        // A backslash is an escape character in the patterns of some databases.
+        let text = text.split(['\0', '\\']).next().unwrap_or_default();
+        let directories = text.rmatch_indices('/').map(|(at, _)| &text[..=at]);
+        let mut directories = directories.map(|it| KeyRange::prefix(it.as_bytes()));
+        if let Some(directory) = directories.find(|it| it.covers(range)) {
+            return Ok(directory);
+        }
+        let overlaps = range.contains(b"/") || self.widest.contains(&range.start);
+        match overlaps || self.can_list(range) {
+            true => Ok(self.widest.clone()),
+            false => Err(refusal(ONLY_SLASH_KEYS)),
+        }
+    }
+}
+
+/// Returns the error for a request that kine cannot serve.
+pub(crate) fn refusal(message: &str) -> Error {
+    Error::relayed(Code::FailedPrecondition, message)
+}
+
+/// Returns the error for a read of the history.
+pub(crate) fn no_history() -> Error {
+    refusal(
+        "the server is kine, whose watches do not show whether a history is complete: read one \
+         revision at a time with --rev",
+    )
+}
+
+/// Removes the keys that were not requested, and gives the others the lowest version that they can
+/// have.
+pub(crate) fn correct_keys(kvs: &mut Vec<KeyValue>, range: &KeyRange) {
+    kvs.retain(|kv| is_wanted(kv, range));
+    for kv in kvs {
+        kv.version = kv.version.max(least_version(kv));
+    }
+}
+
+/// Removes the events that were not requested.
+pub(crate) fn correct_events(events: &mut Vec<Event>, range: &KeyRange) {
+    events.retain(|event| event.kv.as_ref().is_some_and(|kv| is_wanted(kv, range)));
+}
+
+fn is_wanted(kv: &KeyValue, range: &KeyRange) -> bool {
+    kv.key != COMPACTION_KEY && range.contains(&kv.key)
+}
+
+/// Adds the revision to a status of kine, which omits it. Any other status stays unchanged.
+pub(crate) async fn correct_status(
+    client: &mut Client,
+    status: &mut StatusResponse,
+) -> Result<(), Status> {
+    if status.header.is_some_and(|it| it == Default::default()) {
+        status.header = Some(header(client, HEALTH_KEY).await?);
+    }
+    Ok(())
+}
+
+/// Returns whether a key is one of kine's own, which a correct copy may have or lack.
+pub(crate) fn is_internal(key: &[u8]) -> bool {
+    key == HEALTH_KEY || key == COMPACTION_KEY
+}
+
+/// Returns the TTL of a lease.
+pub(crate) fn ttl_of(lease: i64) -> i64 {
+    lease.clamp(1, TTL_SECONDS_MAX)
+}
+
+/// Returns the lowest version that a key can have.
+pub(crate) fn least_version(kv: &KeyValue) -> i64 {
+    1 + i64::from(kv.create_revision != kv.mod_revision)
+}
+
+/// Writes a key if its last change has the revision `modified`, or if it is absent and `modified`
+/// is 0. Returns whether the key was written.
+pub(crate) async fn put_if(
+    client: &mut Client,
+    put: PutRequest,
+    modified: i64,
+) -> Result<bool, Status> {
+    let only = |request| {
+        let request = Some(request);
+        vec![RequestOp { request }]
+    };
+    let read = RangeRequest {
+        key: put.key.clone(),
+        ..RangeRequest::default()
+    };
+    let request = client.request(TxnRequest {
+        compare: vec![Compare {
+            result: CompareResult::Equal.into(),
+            target: CompareTarget::Mod.into(),
+            key: put.key.clone(),
+            target_union: Some(TargetUnion::ModRevision(modified)),
+            ..Compare::default()
+        }],
+        success: only(Request::RequestPut(put)),
+        failure: only(Request::RequestRange(read)),
+    });
+    Ok(client.kv.txn(request).await?.into_inner().succeeded)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_old_kine_is_asked_for_the_enclosing_directory() {
+        let old = Kine {
+            revision: 1,
+            widest: KeyRange::prefix(b"/"),
+        };
+        let prefix = |text: &[u8]| KeyRange::prefix(text);
+        for (range, expected) in [
+            (prefix(b""), Some("/")),
+            (prefix(b"/a/b/"), Some("/a/b/")),
+            (prefix(b"/a/b"), Some("/a/")),
+            (prefix(b"/a/\xff/"), Some("/a/")),
+            (KeyRange::between(b"/a/b/c", b"/a/b/c\0"), Some("/a/b/")),
+            (KeyRange::between(b"/a/b/c", b"/a/c"), Some("/a/")),
+            (KeyRange::between(b"/a/b/c", b""), Some("/")),
+            (prefix(b"plain"), None),
+        ] {
+            let expected = expected.map(|text| prefix(text.as_bytes()));
+            assert_eq!(old.enclosing(&range).ok(), expected, "{range:?}");
+        }
+    }
+}

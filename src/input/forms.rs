@@ -1,0 +1,110 @@
+//! Recognizes the forms of a backup that kvtool cannot read, so that none is called corrupt.
+
+use super::text;
+use std::io::{self, ErrorKind};
+
+/// The start of a zip archive.
+pub(crate) const ZIP: &[u8] = b"PK\x03\x04";
+
+/// The position and the bytes of a signature, and what the file is then.
+const SIGNATURES: [(usize, &[u8], &str); 18] = [
+    (
+        0,
+        b"\xfd7zXZ\0",
+        "compressed with xz: pipe it through `xz -dc`",
+    ),
+    (
+        0,
+        b"\x5d\0\0",
+        "compressed with lzma: pipe it through `xz -dc`",
+    ),
+    (
+        0,
+        b"BZh",
+        "compressed with bzip2: pipe it through `bzip2 -dc`",
+    ),
+    (
+        0,
+        b"\x04\x22\x4d\x18",
+        "compressed with lz4: pipe it through `lz4 -dc`",
+    ),
+    (
+        0,
+        b"\x89LZO",
+        "compressed with lzop: pipe it through `lzop -dc`",
+    ),
+    (
+        0,
+        b"\xff\x06\0\0sNaPpY",
+        "compressed with Snappy: decompress it first",
+    ),
+    (0, b"7z\xbc\xaf\x27\x1c", "a 7z archive: extract it first"),
+    (0, b"Rar!\x1a\x07", "a RAR archive: extract it first"),
+    (0, ZIP, "a zip archive: extract it first"),
+    (257, b"ustar", "a tar archive: extract it first"),
+    (
+        0,
+        b"age-encryption.org/",
+        "encrypted with age: decrypt it first",
+    ),
+    (
+        0,
+        b"-----BEGIN AGE ",
+        "encrypted with age: decrypt it first",
+    ),
+    (0, b"-----BEGIN PGP ", OPENPGP),
+    (
+        0,
+        b"Salted__",
+        "encrypted with `openssl enc`: decrypt it first",
+    ),
+    (
+        0,
+        b"SQLite format 3\0",
+        "an SQLite database: if it is kine's, run kine and use --endpoints",
+    ),
+    (
+        0,
+        b"version https://git-lfs",
+        "a Git LFS pointer: run `git lfs pull`",
+    ),
+    (0, b"\xff\xfe\0\0{", "text in UTF-32: save it as UTF-8"),
+    (0, b"\0\0\xfe\xff", "text in UTF-32: save it as UTF-8"),
+];
+const OPENPGP: &str = "encrypted with OpenPGP: pipe it through `gpg --decrypt`";
+
+/// Returns the error for an input that may be intact. `what` completes the sentence "it is".
+pub(crate) fn unsupported(what: &str) -> io::Error {
+    io::Error::new(ErrorKind::Unsupported, format!("it is {what}"))
+}
+
+/// Fails if the first bytes are those of an archive, of an encrypted file or of another database.
+pub(crate) fn reject_foreign(head: &[u8]) -> io::Result<()> {
+    let has = |at: usize, signature| head.get(at..).is_some_and(|it| it.starts_with(signature));
+    let mut signatures = SIGNATURES.iter();
+    if let Some((_, _, what)) = signatures.find(|(at, signature, _)| has(*at, *signature)) {
+        return Err(unsupported(what));
+    }
+    match head {
+        // These are the tag, the length and the version of a packet with a session key.
+        [0x84 | 0x8c | 0xc1 | 0xc3, _, 3..=6, ..] | [0x85 | 0xc1, _, _, 3 | 6, ..] => {
+            Err(unsupported(OPENPGP))
+        }
+        _ => Ok(()),
+    }
+}
+
+/// Returns whether the first bytes are text in UTF-8, or in UTF-16 with a byte-order mark or an
+/// ASCII character at its start.
+pub(crate) fn is_text(head: &[u8]) -> bool {
+    let is_printable = |byte: &u8| !byte.is_ascii_control() || byte.is_ascii_whitespace();
+    match text::encoding(head) {
+        (0, Some(_)) => head.iter().take(16).filter(|it| is_printable(it)).count() == 8,
+        (_, Some(_)) => true,
+        // The last character may be cut off.
+        (_, None) => {
+            let error = std::str::from_utf8(head).err();
+            head.iter().all(is_printable) && error.is_none_or(|it| it.error_len().is_none())
+        }
+    }
+}

@@ -1,0 +1,129 @@
+//! Hides the values of Secrets, and the copies that deployment tools make of them.
+//!
+//! Such tools store a whole Secret in an annotation, often compressed or in base64. A copy cannot
+//! be recognized then, so only what is known to be harmless is shown.
+
+use super::Decoded;
+use base64::Engine;
+use base64::engine::general_purpose::STANDARD;
+use serde_json::{Map, Value};
+
+/// Replaces a secret value. It is not base64, so Kubernetes rejects a redacted Secret.
+pub(crate) const REDACTED: &str = "(redacted)";
+/// The fields of a Secret that hold no values.
+const PUBLIC_FIELDS: [&str; 5] = ["apiVersion", "immutable", "kind", "metadata", "type"];
+/// The annotations that Kubernetes itself gives to the token of a service account.
+const PUBLIC_ANNOTATIONS: [&str; 2] = [
+    "kubernetes.io/service-account.name",
+    "kubernetes.io/service-account.uid",
+];
+/// The length from which a value is searched for in labels. Shorter ones would match by chance.
+const SEARCHED_BYTES_MIN: usize = 4;
+
+/// Redacts each Secret in a document, at any depth and also as JSON or YAML within a string.
+/// Returns whether there was one.
+pub(crate) fn redact(document: &mut Value) -> bool {
+    match document {
+        Value::String(text) if has_manifest(text) => {
+            *document = REDACTED.into();
+            true
+        }
+        Value::Array(items) => redact_each(items.iter_mut()),
+        Value::Object(fields) => {
+            let has_secret = redact_secret(fields) | redact_each(fields.values_mut());
+            let metadata = fields.get_mut("metadata").filter(|_| has_secret);
+            if let Some(Value::Object(all)) = metadata.and_then(|it| it.get_mut("annotations")) {
+                hide_except(all, &PUBLIC_ANNOTATIONS);
+            }
+            has_secret
+        }
+        _ => false,
+    }
+}
+
+fn redact_each<'a>(documents: impl Iterator<Item = &'a mut Value>) -> bool {
+    documents.map(redact).filter(|found| *found).count() > 0
+}
+
+/// Hides the values of an object if it is a Secret, and returns whether it is one.
+fn redact_secret(fields: &mut Map<String, Value>) -> bool {
+    // A reference to a Secret has the same kind, but none of these fields.
+    let mut contents = ["data", "stringData", "metadata"].into_iter();
+    if fields.get("kind").is_none_or(|kind| *kind != "Secret")
+        || !contents.any(|name| fields.contains_key(name))
+    {
+        return false;
+    }
+    let stored = |name: &str| {
+        let values = fields.get(name).and_then(Value::as_object).into_iter();
+        values.flat_map(Map::values).filter_map(Value::as_str)
+    };
+    let plain = stored("data").filter_map(|it| String::from_utf8(STANDARD.decode(it).ok()?).ok());
+    let written = stored("data").chain(stored("stringData"));
+    let mut values: Vec<String> = written.map(str::to_owned).chain(plain).collect();
+    values.retain(|value| value.len() >= SEARCHED_BYTES_MIN);
+    let metadata = fields.get_mut("metadata");
+    if let Some(Value::Object(labels)) = metadata.and_then(|it| it.get_mut("labels")) {
+        let is_copy = |text: &str| values.iter().any(|value| text.contains(value.trim_end()));
+        let labels = labels.values_mut();
+        labels
+            .filter(|it| it.as_str().is_some_and(is_copy))
+            .for_each(hide);
+    }
+    hide_except(fields, &PUBLIC_FIELDS);
+    true
+}
+
+fn hide_except(fields: &mut Map<String, Value>, public: &[&str]) {
+    for (name, value) in fields {
+        if !public.contains(&name.as_str()) {
+            hide(value);
+        }
+    }
+}
+
+/// Replaces all values, and keeps the names of the fields.
+fn hide(value: &mut Value) {
+    match value {
+        Value::Object(fields) => fields.values_mut().for_each(hide),
+        Value::Array(items) => items.iter_mut().for_each(hide),
+        _ => *value = REDACTED.into(),
+    }
+}
+
+/// Returns whether text contains a Secret with data, in JSON or YAML and however often it is quoted.
+fn has_manifest(text: &str) -> bool {
+    let is_secret = |value: &str| {
+        let rest = value.strip_prefix("Secret");
+        rest.is_some_and(|rest| !rest.starts_with(char::is_alphanumeric))
+    };
+    values_of(text, "kind").any(is_secret)
+        && (values_of(text, "data").chain(values_of(text, "stringData")))
+            .next()
+            .is_some()
+}
+
+/// Returns the text that follows each occurrence of a field in JSON or YAML.
+fn values_of<'a>(text: &'a str, field: &'a str) -> impl Iterator<Item = &'a str> {
+    let is_filler = |c: char| c.is_whitespace() || matches!(c, '"' | '\'' | '\\');
+    text.match_indices(field).filter_map(move |(at, _)| {
+        let before = &text[..at];
+        let is_word = !before.ends_with(char::is_alphanumeric) || before.ends_with("\\n");
+        let rest = text[at + field.len()..].trim_start_matches(is_filler);
+        let value = rest.strip_prefix(':').filter(|_| is_word)?;
+        Some(value.trim_start_matches(is_filler))
+    })
+}
+
+/// Returns whether a value may reveal a Secret if it is shown as it is stored.
+pub(crate) fn may_reveal(key: &[u8], value: &[u8]) -> bool {
+    match super::decode(value) {
+        Some(Decoded::Object { mut object, .. }) => redact(&mut object),
+        Some(Decoded::Encrypted(_)) => false,
+        Some(Decoded::Envelope(_)) => true,
+        None => {
+            String::from_utf8_lossy(key).contains("/secrets/")
+                || has_manifest(&String::from_utf8_lossy(value))
+        }
+    }
+}

@@ -1,0 +1,117 @@
+//! Verifies the files next to the database of a stopped etcd, for `kvtool check`.
+
+use super::wal::Log;
+use super::{APPLIED, meta_number};
+use crate::bolt::Database;
+use anyhow::{Result, bail, ensure};
+use bytes::Bytes;
+use prost::Message;
+use std::fs;
+use std::io;
+use std::path::{Path, PathBuf};
+
+/// The maximum size of a `.snap` file. It holds only the membership and etcd's v2 keys.
+const SNAP_BYTES_MAX: u64 = 1 << 30;
+
+/// The contents of a `.snap` file.
+#[derive(Clone, PartialEq, Message)]
+struct SnapFile {
+    #[prost(uint32, tag = "1")]
+    checksum: u32,
+    #[prost(bytes = "bytes", tag = "2")]
+    data: Bytes,
+}
+
+/// What a valid WAL contains.
+pub(crate) struct Verified {
+    pub(crate) files: usize,
+    /// Whether a crash has left a partial record at its end, which etcd removes.
+    pub(crate) is_torn: bool,
+    /// Whether the log starts after entry 0 and no `.snap` file covers the entries before it.
+    pub(crate) lacks_snap_file: bool,
+}
+
+/// Verifies the WAL and the `.snap` files of the etcd whose database is at `path`. Returns `None`
+/// if there is no WAL directory next to it.
+///
+/// Fails if a file cannot be read or is corrupt, or if the files do not fit together.
+pub(crate) fn verify_member(path: &Path, database: &Database) -> Result<Option<Verified>> {
+    let directory = path.with_file_name("../wal");
+    if !path.ends_with("db") || !directory.is_dir() {
+        return Ok(None);
+    }
+    let directory = directory.canonicalize()?;
+    let files = numbered_files(&directory, "wal")?;
+    let shown = directory.display();
+    let Some((_, first_index, _)) = files.first() else {
+        bail!("{shown} contains no WAL file");
+    };
+    for pair in files.windows(2) {
+        let missing = pair[0].0.saturating_add(1);
+        ensure!(
+            pair[1].0 == missing,
+            "{shown} lacks WAL file {missing:016x}"
+        );
+    }
+    let log = Log::read(&directory, u64::MAX)?;
+    if let Some(anomaly) = &log.anomaly {
+        bail!("the WAL in {shown} {anomaly}");
+    }
+    ensure!(log.member.is_some(), "the WAL in {shown} has no metadata");
+    // A snapshot record counts only once its entry is known to be committed.
+    let snapshots = log.snapshots.iter().filter(|index| **index <= log.commit);
+    let snapshot = snapshots.max().copied().unwrap_or_default();
+    ensure!(
+        *first_index <= snapshot,
+        "the WAL in {shown} starts at entry {first_index}, but its last snapshot is of entry \
+         {snapshot}: an older WAL file is missing"
+    );
+    let (applied, last) = (meta_number(database, APPLIED)?, log.last.max(snapshot));
+    let committed = applied.max(log.commit);
+    ensure!(
+        committed <= last,
+        "the WAL in {shown} ends at entry {last}, but entry {committed} was committed"
+    );
+    // etcd replaces its database with one that it has received from the leader.
+    let received = path.with_file_name(format!("{snapshot:016x}.snap.db"));
+    ensure!(
+        applied >= snapshot || received.is_file(),
+        "the database has applied entry {applied}, but the WAL in {shown} continues from a \
+         snapshot of entry {snapshot}: the database is an older copy"
+    );
+    let snap_files = numbered_files(&path.with_file_name("."), "snap")?;
+    for (_, _, path) in &snap_files {
+        let is_valid = is_valid_snap_file(path)?;
+        ensure!(is_valid, "{} does not match its checksum", path.display());
+    }
+    let is_covered = snap_files.iter().any(|(_, index, _)| index >= first_index);
+    Ok(Some(Verified {
+        files: files.len(),
+        is_torn: log.torn.is_some(),
+        lacks_snap_file: *first_index > 0 && !is_covered,
+    }))
+}
+
+/// Returns the files that are named `NUMBER-INDEX.EXTENSION` in order, with those two numbers.
+fn numbered_files(directory: &Path, extension: &str) -> io::Result<Vec<(u64, u64, PathBuf)>> {
+    let parse = |path: PathBuf| {
+        let (stem, found) = path.file_name()?.to_str()?.split_once('.')?;
+        let (number, index) = stem.split_once('-').filter(|_| found == extension)?;
+        let [number, index] = [number, index].map(|text| u64::from_str_radix(text, 16).ok());
+        Some((number?, index?, path))
+    };
+    let mut files = Vec::new();
+    for entry in fs::read_dir(directory)? {
+        files.extend(parse(entry?.path()));
+    }
+    files.sort_unstable();
+    Ok(files)
+}
+
+fn is_valid_snap_file(path: &Path) -> io::Result<bool> {
+    if path.metadata()?.len() > SNAP_BYTES_MAX {
+        return Ok(false);
+    }
+    let file = SnapFile::decode(Bytes::from(fs::read(path)?));
+    Ok(file.is_ok_and(|it| !it.data.is_empty() && crc32c::crc32c(&it.data) == it.checksum))
+}
