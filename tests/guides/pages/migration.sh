@@ -5,6 +5,10 @@ install_package() {
     "$root/packaging/debian/postinst" configure >/dev/null
     cp "$root/deploy/systemd/kvtool.yaml" /etc/
 }
+# These functions stand in for systemd. The program `sudo` would not find the second one.
+sudo() {
+    "$@"
+}
 systemctl() {
     case $* in
     "enable --now kvtool") start_service ;;
@@ -34,8 +38,8 @@ if needs kine "From kine and k3s"; then
     install_package
     server=/var/lib/rancher/k3s/server
     mkdir -p $server/db
-    start k3s kine --endpoint sqlite://$server/db/state.db --listen-address unix://$server/kine.sock \
-        --metrics-bind-address 0
+    start k3s kine --endpoint sqlite://$server/db/state.db \
+        --listen-address unix://$server/kine.sock --metrics-bind-address 0
     k3s=$!
     eventually etcdctl --endpoints unix://$server/kine.sock get /registry/health
     block "From kine and k3s"

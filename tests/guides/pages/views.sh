@@ -15,8 +15,8 @@ kvtool snapshot save backup.db
 # The block needs a terminal, and a reader who presses q.
 next "Watch a cluster"
 while sleep 2; do printf q; done 2>/dev/null |
-    TERM=xterm script --quiet --return --command "stty cols 120 rows 40; bash -e $script" /dev/null \
-        >"$output" || [ "${PIPESTATUS[1]}" -eq 0 ]
+    TERM=xterm script --quiet --return --command "stty cols 120 rows 40; bash -e $script" \
+        /dev/null >"$output" || [ "${PIPESTATUS[1]}" -eq 0 ]
 shows '"members"'
 
 block "See what fills the keyspace"
