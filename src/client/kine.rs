@@ -22,8 +22,8 @@ use crate::pb::mvccpb::{Event, KeyValue};
 use bytes::Bytes;
 use tonic::{Code, Status};
 
-/// The key that every kine creates. Reading it is the cheap way to learn a server's revision: an old
-/// kine takes a read of a key that ends with `/` as a list of all keys below it.
+/// The key that every kine creates. Reading it is the cheap way to learn a server's revision: an
+/// old kine takes a read of a key that ends with `/` as a list of all keys below it.
 pub(crate) const HEALTH_KEY: Bytes = Bytes::from_static(b"/registry/health");
 /// The name under which kine lists both its own compaction record and kube-apiserver's. Neither is
 /// read or written: kube-apiserver creates its record again.

@@ -91,7 +91,7 @@ fn hide(value: &mut Value) {
     }
 }
 
-/// Returns whether text contains a Secret with data, in JSON or YAML and however often it is quoted.
+/// Returns whether text contains a Secret with data, in JSON or YAML, which may be quoted.
 fn has_manifest(text: &str) -> bool {
     let is_secret = |value: &str| {
         let rest = value.strip_prefix("Secret");

@@ -41,8 +41,8 @@ Examples:
   kvtool diff @4711 @4800 --data-dir /var/lib/etcd
   kvtool diff 10.0.0.5:2379 fdb:prod --keys-only -o json
 
-A and B each have the form [SOURCE][@REVISION]. SOURCE is a snapshot, a dump, - for either of them on
-standard input, a data directory, the endpoints of a server, or fdb:INSTANCE. Without SOURCE, the
+A and B each have the form [SOURCE][@REVISION]. SOURCE is a snapshot, a dump, - for either of them
+on standard input, a data directory, the endpoints of a server, or fdb:INSTANCE. Without SOURCE, the
 source flags apply.
 
 The exit code is 0 if there is no difference, 1 if there is one, and higher after an error.

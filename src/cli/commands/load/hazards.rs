@@ -60,8 +60,8 @@ fn unreadable_owners(objects: &Objects) -> Option<String> {
         return Some(message);
     }
     progress::warn(format_args!(
-        "{} cannot be decrypted or decoded, so the order of the writes is safe only if none of \
-         them owns another object: to be sure, add --encryption-config or stop \
+        "{} cannot be decrypted or decoded, and the order of the writes is safe only if no such \
+         object owns another: to be sure, add --encryption-config or stop \
          kube-controller-manager during the load",
         describe(opaque())?
     ));

@@ -1,8 +1,8 @@
 //! Orders the Kubernetes objects of a dump, so that running controllers leave them alone (ADR 58).
 //!
 //! The garbage collector deletes an object whose owner is missing, so owners come first. A
-//! controller replaces the missing dependents of an owner, but kube-apiserver lets it create nothing
-//! in a namespace that does not exist, so namespaces come last.
+//! controller replaces the missing dependents of an owner, but kube-apiserver lets it create
+//! nothing in a namespace that does not exist, so namespaces come last.
 
 use crate::cli::commands::decryption::Decryption;
 use crate::kubernetes::{self, Decoded, key};
