@@ -33,7 +33,8 @@ ready 127.0.0.1:2379
 etcdctl put greeting written
 stop "$service"
 
-[ -z "${KVTOOL_TEST_KINE:-}" ] || ln -s "$KVTOOL_TEST_KINE" /run/bin/kine
+kine=${KVTOOL_TEST_KINE:-$(command -v kine-current || true)}
+[ -z "$kine" ] || ln -s "$kine" /run/bin/kine
 if needs kine "From kine and k3s"; then
     install_package
     server=/var/lib/rancher/k3s/server
