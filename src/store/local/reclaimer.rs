@@ -165,7 +165,8 @@ impl Shared {
         let Some((censuses, _)) = last.filter(|_| self.corruption().is_none()) else {
             return false;
         };
-        engine.tree.shrink(&censuses).unwrap_or_else(|error| {
+        let shrunk = engine.tree.shrink(&censuses, &|| engine.flush());
+        shrunk.unwrap_or_else(|error| {
             if !engine.tree.is_shutting_down() {
                 let error = match error {
                     fjall::Error::Io(error) => error.to_string(),

@@ -49,6 +49,15 @@ fn census(tree: &Tree) -> Vec<Census> {
     tree.census().unwrap().unwrap()
 }
 
+fn shrink(tree: &Tree) {
+    let flush = || {
+        let commit = (Bytes::from_static(b"\0c"), Some(Bytes::new()));
+        tree.write([commit].into(), false)?;
+        tree.flush()
+    };
+    tree.shrink(&census(tree), &flush).unwrap();
+}
+
 /// Returns the size of the tables and blob files that are on disk, whether the tree lists them or not.
 fn file_bytes(tree: &Tree) -> u64 {
     let paths = tree.trees().each().map(fjall::AbstractTree::tree_config);
@@ -86,7 +95,7 @@ fn idle_tree_frees_its_files_once_no_view_needs_them() {
         let view = tree.snapshot();
         // Only the first key stays.
         thin_out(&tree, count, count);
-        tree.shrink(&census(&tree)).unwrap();
+        shrink(&tree);
         let last = view.get(&key(b'a', count - 1)).unwrap();
         assert!(last == Some(noise(count - 1, value_bytes)));
         drop(view);
@@ -105,7 +114,7 @@ fn tree_with_little_dead_data_is_not_rewritten() {
     let dead = (0..count).step_by(10).map(|at| (key(b'a', at), None));
     tree.write(dead.collect(), false).unwrap();
     let before = file_bytes(&tree);
-    tree.shrink(&census(&tree)).unwrap();
+    shrink(&tree);
     assert_eq!(file_bytes(&tree), before);
 }
 
@@ -126,7 +135,7 @@ fn dead_data_is_freed_in_steps_on_a_nearly_full_disk() {
     let filler = vec![0; (stats.f_bavail * stats.f_frsize - FREE_BYTES) as usize];
     fs::write(disk.0.path().join("filler"), filler).unwrap();
     thin_out(&tree, count, 2);
-    tree.shrink(&census(&tree)).unwrap();
+    shrink(&tree);
     let left = file_bytes(&tree);
     assert!(left < BYTES as u64 * 6 / 10, "{left}");
     assert_thinned_out(&tree, count, 2, VALUE_BYTES);

@@ -6,6 +6,7 @@
 
 use super::blobs;
 use super::census::Entries;
+use super::major_compaction::{spare_bytes, tables_bytes};
 use super::split::{Range, Side};
 use crate::store::Direction;
 use crate::store::apply::ChangeSet;
@@ -21,6 +22,9 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 /// Number of items that a range read copies per lock acquisition, during which writes wait.
 const SCAN_CHUNK_ITEMS: usize = 128;
+/// Maximum number of entries in a flushed table while the disk has no room for a major compaction.
+/// Each such table overlaps little of the tree, so merging it needs little space. Smaller in tests.
+const SMALL_TABLE_ENTRIES: usize = if cfg!(test) { 512 } else { 8192 };
 
 /// A memtable. It has one writer at a time, and none once it is sealed.
 #[derive(Default)]
@@ -256,11 +260,24 @@ impl Memtable {
             let Version { seqno, value } = &versions.newest;
             Ok(entry(key.clone(), value.clone(), *seqno))
         });
-        if let Some((tables, blob_files)) = tree.flush_to_tables(items)? {
-            if blob_files.as_ref().is_some_and(|files| !files.is_empty()) {
-                blobs::sync(&tree.tree_config().path)?;
-            }
-            tree.register_tables(&tables, blob_files.as_deref(), None, &[], oldest)?;
+        let path = &tree.tree_config().path;
+        let entries_max = match spare_bytes(path, tables_bytes(tree)) {
+            Ok(_) => usize::MAX,
+            Err(_) => SMALL_TABLE_ENTRIES,
+        };
+        let mut items = items.peekable();
+        let (mut tables, mut blob_files) = (Vec::new(), Vec::new());
+        while items.peek().is_some()
+            && let Some(written) = tree.flush_to_tables(items.by_ref().take(entries_max))?
+        {
+            tables.extend(written.0);
+            blob_files.extend(written.1.into_iter().flatten());
+        }
+        if !blob_files.is_empty() {
+            blobs::sync(path)?;
+        }
+        if !tables.is_empty() {
+            tree.register_tables(&tables, Some(&blob_files), None, &[], oldest)?;
         }
         Ok(())
     }

@@ -29,6 +29,8 @@ const UPPER_TABLE_DIVISOR: u64 = 16;
 const BUSY_PAUSE: Duration = Duration::from_millis(100);
 const BUSY_PAUSES_MAX: usize = 100;
 
+type Flush<'a> = dyn Fn() -> fjall::Result<()> + 'a;
+
 fn is_excessive(dead_bytes: u64, live_bytes: u64) -> bool {
     dead_bytes > live_bytes / DEAD_DIVISOR + SLACK_BYTES
 }
@@ -40,8 +42,12 @@ fn table_count(tree: &AnyTree, level: usize) -> usize {
 
 impl Tree {
     /// Compacts each tree that has too much dead data according to its census. Returns whether there
-    /// was such a tree.
-    pub(in super::super) fn shrink(&self, censuses: &[Census]) -> fjall::Result<bool> {
+    /// was such a tree. `flush` writes the commit number and flushes the memtables.
+    pub(in super::super) fn shrink(
+        &self,
+        censuses: &[Census],
+        flush: &Flush<'_>,
+    ) -> fjall::Result<bool> {
         let trees = self.trees().each().zip(censuses);
         let mut due = Vec::from_iter(trees.filter(|(tree, census)| {
             // Compactions may have removed some of the dead data since the census.
@@ -53,11 +59,13 @@ impl Tree {
         }));
         // The tombstones may still be in a memtable. An old journal is deleted by the next flush.
         if !due.is_empty() || matches!(self, Self::Journaled(tree) if tree.has_old_journal()) {
-            self.flush()?;
+            flush()?;
         }
         // The tree that needs the least space goes first, and frees space for the other.
         due.sort_by_key(|(_, census)| census.table_bytes);
-        let shrunk = due.iter().map(|(tree, it)| self.shrink_tree(tree, it));
+        let shrunk = due
+            .iter()
+            .map(|(tree, it)| self.shrink_tree(tree, it, flush));
         // A failure must not keep the other tree from shrinking.
         let results = Vec::from_iter(shrunk);
         results
@@ -65,7 +73,7 @@ impl Tree {
             .try_fold(false, |_, shrunk| shrunk.map(|()| true))
     }
 
-    fn shrink_tree(&self, tree: &AnyTree, census: &Census) -> fjall::Result<()> {
+    fn shrink_tree(&self, tree: &AnyTree, census: &Census, flush: &Flush<'_>) -> fjall::Result<()> {
         let path = &tree.tree_config().path;
         self.drop_dead_blob_files(tree)?;
         let live_tables = tables_bytes(tree).min(census.table_bytes + census.memtable_bytes);
@@ -73,7 +81,11 @@ impl Tree {
             && tree.disk_space() >= journaled::AUTO_MAJOR_COMPACTION_BYTES_MAX;
         match spare_bytes(path, live_tables + rewritten_blob_bytes(tree)) {
             Ok(spare) if !stalls_writes => self.major_compact_tree(tree, spare)?,
-            _ => self.push_down(tree)?,
+            _ => {
+                // The engine moves a single table out of level 0 whole, but splits two that overlap.
+                flush()?;
+                self.push_down(tree)?;
+            }
         }
         let mut before = u64::MAX;
         for _ in 0..BLOB_ROUNDS_MAX {
