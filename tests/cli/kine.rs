@@ -103,6 +103,7 @@ async fn reads_return_the_same_keys_as_on_etcd() {
             &["dump", "--history"][..],
             &["inspect-keyspace", "--versions"],
             &["check"],
+            &["compact", "--keep-last=2"],
         ] {
             let (code, text, error) = copy.fail(args);
             assert!(code == 4 && error.contains("is kine"), "{args:?}: {error}");

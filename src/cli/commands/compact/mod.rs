@@ -5,6 +5,7 @@ mod samples;
 
 use crate::client::endpoint::{ClientArgs, Endpoint};
 use crate::client::errors::error_message;
+use crate::client::kine::{self, Kine};
 use crate::client::{Client, Dialer, is_compacted, is_learner};
 use crate::error::Error;
 use crate::output::{OutputArgs, bytes, or_dash, progress, round, table};
@@ -12,7 +13,7 @@ use crate::pb::etcdserverpb::{
     CompactionRequest, DefragmentRequest, LeaseGrantRequest, LeaseRevokeRequest,
     LeaseTimeToLiveRequest, StatusRequest,
 };
-use anyhow::{Context, Result};
+use anyhow::{Context, Result, bail};
 use clap::Args;
 use estimate::{Estimate, estimate};
 use futures_util::future::join_all;
@@ -141,6 +142,13 @@ pub(crate) async fn run(args: CompactArgs) -> Result<()> {
     let dialer = Dialer::new(&args.client)?;
     let mut client = dialer.connect().await?;
     let now = server_state(&mut client).await?;
+    // Only kine reports no revision, so no other server gets a further request.
+    if now.revision == 0 && Kine::detect(&mut client).await?.is_some() {
+        bail!(kine::refusal(
+            "the server is kine, which may ignore a compaction: leave that to kube-apiserver, or \
+             start kine with --compact-interval"
+        ));
+    }
     let target = args.target(&dialer, &mut client, &now).await?;
     let started = Instant::now();
     let outcome = match target {
