@@ -136,8 +136,8 @@ async fn forked_cluster(is_same_term: bool) -> (RaftCluster, AlarmMember) {
     cluster.start(1);
     cluster.start(2);
     put(&cluster, 2, "new", if is_same_term { 40 } else { 1 }).await;
-    // A busy machine causes extra elections. If those have left member 0 in a later term, it could win
-    // the next election, and the other members would be the ones to stop.
+    // A busy machine causes extra elections. If those have left member 0 in a later term, it could
+    // win the next election, and the other members would be the ones to stop.
     while term(&cluster, 2).await < old_term + u64::from(!is_same_term) {
         let follower = 3 - cluster.leader(&[1, 2]).await;
         lead(&cluster, follower, &[1, 2]).await;

@@ -22,7 +22,8 @@ fn succeeds(command: &mut Command) -> bool {
 }
 
 impl Image {
-    /// Creates and mounts an image. Prints a `SKIP` line and returns `None` if that is not possible.
+    /// Creates and mounts an image. Prints a `SKIP` line and returns `None` if that is not
+    /// possible.
     pub fn new(test: &str) -> Option<Self> {
         let image = Self(tempfile::tempdir().expect("a temporary directory"));
         fs::create_dir(image.root()).expect("creates");

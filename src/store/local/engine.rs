@@ -118,7 +118,8 @@ impl Engine {
         Self::with_tree(tree, &checked, dir, blocks)
     }
 
-    /// Moves the corrupt state out of the way, and opens a temporary engine that holds only `records`.
+    /// Moves the corrupt state out of the way, and opens a temporary engine that holds only
+    /// `records`.
     pub(super) fn open_placeholder(
         dir: DataDir,
         blocks: BlockCache,
@@ -434,7 +435,8 @@ impl Engine {
         self.dir.remove_corrupt()
     }
 
-    /// Returns the directory's size plus unflushed data as allocated, and the size of the live data.
+    /// Returns the directory's size plus unflushed data as allocated, and the size of the live
+    /// data.
     pub(super) fn usage(&self) -> Result<Usage, StoreError> {
         let allocated_bytes = self.dir.allocated_bytes()? + self.tree.unwritten_bytes();
         Ok(Usage {
@@ -443,7 +445,7 @@ impl Engine {
         })
     }
 
-    /// Returns the lower of two upper bounds of the live data: the last census plus the later
+    /// Returns the lower of two upper bounds of the live data: the last measurement plus the later
     /// writes, and the tree without the blobs that are known to be dead.
     pub(in crate::store) fn live_bytes(&self) -> u64 {
         let dead = self.tree.dead_blob_bytes();

@@ -222,7 +222,7 @@ impl Shared {
             // A running major compaction also holds a reference to the engine.
             engine.cancel_compactions();
             drop(self.reclaiming.lock());
-            self.reclaimer.wait_for_census();
+            self.reclaimer.wait_for_measurement();
         }
         // Drop outside the lock, because this joins the engine's threads and releases the
         // directory.
@@ -309,9 +309,9 @@ impl Local {
         ))
     }
 
-    /// Opens a member whose state does not open, with a placeholder for that state. `load` is called
-    /// once the directory is locked, and returns the last index of the Raft log and the records of
-    /// the placeholder. If it fails, the state stays where it is.
+    /// Opens a member whose state does not open, with a placeholder for that state. `load` is
+    /// called once the directory is locked, and returns the last index of the Raft log and the
+    /// records of the placeholder. If it fails, the state stays where it is.
     pub(super) fn open_placeholder(
         path: &Path,
         blocks: BlockCache,
@@ -408,8 +408,8 @@ impl Local {
         self.shared.read(Engine::usage)
     }
 
-    /// Verifies every table and blob file, and calls `report` with the size of each read. Returns an
-    /// error for each file that is corrupt.
+    /// Verifies every table and blob file, and calls `report` with the size of each read. Returns
+    /// an error for each file that is corrupt.
     pub(crate) fn verify_files(&self, report: &dyn Fn(u64)) -> Result<Vec<StoreError>, StoreError> {
         let engine = self.shared.engine().map_err(StoreError::Fatal)?;
         engine.corruption.verify_all(report)

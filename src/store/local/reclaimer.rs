@@ -3,7 +3,7 @@
 
 use super::Shared;
 use super::engine::Engine;
-use super::tree::{Census, entry_bytes};
+use super::tree::{Measurement, entry_bytes};
 use crate::store::apply::ChangeSet;
 use parking_lot::Mutex;
 use std::io;
@@ -12,28 +12,28 @@ use std::sync::mpsc::{self, RecvTimeoutError, SyncSender};
 use std::sync::{Arc, OnceLock, Weak};
 use std::time::{Duration, Instant};
 
-/// How often the thread looks for work that nobody has announced.
+/// How often the thread looks for work that was not announced.
 const POLL_INTERVAL: Duration = Duration::from_secs(10);
-/// Censuses that no write is waiting for take at most 1/N of the time, but one may begin this long
-/// after the last one has ended.
-const CENSUS_SHARE: u32 = 20;
-const CENSUS_PAUSE_MAX: Duration = Duration::from_secs(45);
+/// Measurements that no write is waiting for take at most 1/N of the time, but one may begin this
+/// long after the last one has ended.
+const MEASUREMENT_SHARE: u32 = 20;
+const MEASUREMENT_PAUSE_MAX: Duration = Duration::from_secs(45);
 /// The minimum interval between two rounds of compactions, unless the disk is nearly full.
 const SHRINK_INTERVAL: Duration = Duration::from_secs(60);
-/// Deletions that nobody has announced cause a census once there are this many, and once they are
+/// Unannounced deletions cause a measurement once there are this many, and once they are
 /// 1/[`TOMBSTONE_DIVISOR`] of the entries.
 const TOMBSTONES_MIN: u64 = 256;
 const TOMBSTONE_DIVISOR: u64 = 16;
 
-/// The last census of an engine, and what has been written since.
+/// The last measurement of an engine, and what has been written since.
 #[derive(Default)]
 pub(super) struct Ledger {
     /// The bytes of all values written since the engine was opened, with their keys.
     written_bytes: AtomicU64,
-    /// The deletions since the last census began.
+    /// The deletions since the last measurement began.
     tombstones: AtomicU64,
-    /// The census of each tree, and `written_bytes` when it began.
-    last: Mutex<Option<(Vec<Census>, u64)>>,
+    /// The measurement of each tree, and `written_bytes` when it began.
+    last: Mutex<Option<(Vec<Measurement>, u64)>>,
 }
 
 impl Ledger {
@@ -50,11 +50,11 @@ impl Ledger {
         self.tombstones.fetch_add(tombstones, Relaxed);
     }
 
-    /// Returns an upper bound of the live bytes, or `None` before the first census.
+    /// Returns an upper bound of the live bytes, or `None` before the first measurement.
     pub(super) fn live_bytes(&self) -> Option<u64> {
         let last = self.last.lock();
-        let (censuses, written_before) = last.as_ref()?;
-        let live: u64 = censuses.iter().map(Census::live_bytes).sum();
+        let (measurements, written_before) = last.as_ref()?;
+        let live: u64 = measurements.iter().map(Measurement::live_bytes).sum();
         Some(live + self.written_bytes.load(Relaxed) - written_before)
     }
 }
@@ -64,14 +64,15 @@ impl Ledger {
 pub(super) struct Reclaimer {
     /// Wakes the thread, which ends when this is dropped.
     wake: OnceLock<SyncSender<()>>,
-    /// Whether a deletion was announced since the last census began.
+    /// Whether a deletion was announced since the last measurement began.
     is_announced: AtomicBool,
-    /// When the next census may begin if no write is waiting for it. It is locked during a census.
-    next_census: Mutex<Option<Instant>>,
-    /// Held by the async caller that waits for a census, so that the others need no thread.
+    /// When the next measurement may begin if no write is waiting for it. It is locked during a
+    /// measurement.
+    next_measurement: Mutex<Option<Instant>>,
+    /// Held by the async caller that waits for a measurement, so that the others need no thread.
     pub(super) caller: Arc<tokio::sync::Mutex<()>>,
-    /// Whether there was a census since the last successful round of compactions.
-    has_news: AtomicBool,
+    /// Whether there was a measurement since the last successful round of compactions.
+    is_shrink_due: AtomicBool,
     /// Whether the owner of the Raft log should check its size.
     checks_log: AtomicBool,
 }
@@ -101,25 +102,25 @@ impl Reclaimer {
         self.checks_log.swap(false, Relaxed)
     }
 
-    /// Waits for a running census to end.
-    pub(super) fn wait_for_census(&self) {
-        drop(self.next_census.lock());
+    /// Waits for a running measurement to end.
+    pub(super) fn wait_for_measurement(&self) {
+        drop(self.next_measurement.lock());
     }
 
     /// Returns whether the size in use may still include data whose deletion was announced.
     pub(super) fn is_outdated(&self, engine: &Engine) -> bool {
         self.is_announced.load(Relaxed)
-            || self.next_census.is_locked()
+            || self.next_measurement.is_locked()
             || engine.ledger.last.lock().is_none()
     }
 }
 
 impl Shared {
-    /// Takes a census if the last one is outdated. Unless `is_urgent` is set, this does nothing
-    /// shortly after a census.
+    /// Takes a measurement if the last one is outdated. Unless `is_urgent` is set, this does
+    /// nothing shortly after a measurement.
     pub(super) fn measure(&self, is_urgent: bool) {
         let reclaimer = &self.reclaimer;
-        let mut next_census = reclaimer.next_census.lock();
+        let mut next_measurement = reclaimer.next_measurement.lock();
         let Ok(engine) = self.engine() else { return };
         let Ledger {
             written_bytes,
@@ -127,7 +128,7 @@ impl Shared {
             last,
         } = &engine.ledger;
         let begun = Instant::now();
-        if !is_urgent && next_census.is_some_and(|at| begun < at) {
+        if !is_urgent && next_measurement.is_some_and(|at| begun < at) {
             return;
         }
         let many = TOMBSTONES_MIN.max(engine.tree.entry_count() / TOMBSTONE_DIVISOR);
@@ -137,24 +138,26 @@ impl Shared {
         }
         tombstones.store(0, Relaxed);
         let written_before = written_bytes.load(Relaxed);
-        match engine.tree.census() {
-            Ok(Some(censuses)) => {
-                *last.lock() = Some((censuses, written_before));
-                reclaimer.has_news.store(true, Relaxed);
+        match engine.tree.measure() {
+            Ok(Some(measurements)) => {
+                *last.lock() = Some((measurements, written_before));
+                reclaimer.is_shrink_due.store(true, Relaxed);
             }
             Ok(None) => {}
             Err(error) => {
                 engine.tree.trees().suspicion.note(&error);
                 tracing::warn!(%error, "cannot measure the live data; the size in use may include deleted data");
-                // All files count as live, so that no write repeats the census.
-                let all = Census::of_live(engine.tree.bytes());
+                // All files count as live, so that no write repeats the measurement.
+                let all = Measurement::of_live(engine.tree.bytes());
                 *last.lock() = Some((vec![all], written_before));
             }
         }
-        *next_census = Some(Instant::now() + CENSUS_PAUSE_MAX.min(begun.elapsed() * CENSUS_SHARE));
+        *next_measurement =
+            Some(Instant::now() + MEASUREMENT_PAUSE_MAX.min(begun.elapsed() * MEASUREMENT_SHARE));
     }
 
-    /// Removes the dead data that the last census has found. Returns whether there was enough of it.
+    /// Removes the dead data that the last measurement has found. Returns whether there was enough
+    /// of it.
     fn shrink(&self) -> bool {
         let _reclaiming = self.reclaiming.lock();
         let Ok(engine) = self.engine() else {
@@ -162,10 +165,10 @@ impl Shared {
         };
         let last = engine.ledger.last.lock().clone();
         // A compaction would fail at a corrupt file.
-        let Some((censuses, _)) = last.filter(|_| self.corruption().is_none()) else {
+        let Some((measurements, _)) = last.filter(|_| self.corruption().is_none()) else {
             return false;
         };
-        let shrunk = engine.tree.shrink(&censuses, &|| engine.flush());
+        let shrunk = engine.tree.shrink(&measurements, &|| engine.flush());
         shrunk.unwrap_or_else(|error| {
             if !engine.tree.is_shutting_down() {
                 let error = match error {
@@ -176,7 +179,7 @@ impl Shared {
                     error,
                     "cannot free the disk space of deleted data; retrying"
                 );
-                self.reclaimer.has_news.store(true, Relaxed);
+                self.reclaimer.is_shrink_due.store(true, Relaxed);
             }
             true
         })
@@ -202,7 +205,7 @@ fn run(shared: &Weak<Shared>, woken: &mpsc::Receiver<()>) {
         shared.measure(false);
         shared.release_old_versions();
         let may_shrink = is_full || shrunk_at.is_none_or(|at| at.elapsed() >= SHRINK_INTERVAL);
-        if may_shrink && shared.reclaimer.has_news.swap(false, Relaxed) {
+        if may_shrink && shared.reclaimer.is_shrink_due.swap(false, Relaxed) {
             let begun = Instant::now();
             // The log goes first, because it is freed without any free space.
             shared.reclaimer.checks_log.store(true, Relaxed);

@@ -44,3 +44,10 @@ log=$(find /var/lib/kvtool -name '*.raftlog' | sort | tail -n 1)
 fill FILE "$log"
 fill OFFSET "$(stat --format %s "$log")"
 block "Recover from a corrupt log"
+
+unset "${!KVTOOL_@}" "${!ETCDCTL_@}"
+export KVTOOL_ENDPOINTS=http://10.0.0.1:2379 ETCDCTL_ENDPOINTS=http://10.0.0.1:2379
+start single kvtool serve --data-dir single --listen-client-urls "$KVTOOL_ENDPOINTS"
+ready "$KVTOOL_ENDPOINTS"
+etcdctl put /no/longer/needed/key value
+block "Recover from a full disk" "compacted to revision 3"

@@ -1,6 +1,6 @@
 //! Tests of measuring live data and of freeing the space of dead data.
 
-use super::super::tree::{Census, Tree};
+use super::super::tree::{Measurement, Tree};
 use super::disk::SmallDisk;
 use super::*;
 
@@ -45,8 +45,8 @@ fn assert_thinned_out(tree: &Tree, count: u32, kept: u32, value_bytes: usize) {
     }
 }
 
-fn census(tree: &Tree) -> Vec<Census> {
-    tree.census().unwrap().unwrap()
+fn measurement(tree: &Tree) -> Vec<Measurement> {
+    tree.measure().unwrap().unwrap()
 }
 
 fn shrink(tree: &Tree) {
@@ -55,10 +55,11 @@ fn shrink(tree: &Tree) {
         tree.write([commit].into(), false)?;
         tree.flush()
     };
-    tree.shrink(&census(tree), &flush).unwrap();
+    tree.shrink(&measurement(tree), &flush).unwrap();
 }
 
-/// Returns the size of the tables and blob files that are on disk, whether the tree lists them or not.
+/// Returns the size of the tables and blob files that are on disk, whether the tree lists them or
+/// not.
 fn file_bytes(tree: &Tree) -> u64 {
     let paths = tree.trees().each().map(fjall::AbstractTree::tree_config);
     let folders = paths.flat_map(|config| ["tables", "blobs"].map(|name| config.path.join(name)));
@@ -68,12 +69,17 @@ fn file_bytes(tree: &Tree) -> u64 {
 }
 
 #[test]
-fn census_leaves_out_deleted_values_that_no_compaction_has_met() {
+fn measurement_leaves_out_deleted_values_that_no_compaction_has_met() {
     for (is_journaled, value_bytes) in [false, true].into_iter().flat_map(with_sizes) {
         let root = tempfile::tempdir().unwrap();
         let tree = new_tree(root.path(), is_journaled);
         let count = fill(&tree, 4 << 20, value_bytes);
-        let live = || census(&tree).iter().map(Census::live_bytes).sum::<u64>() as f64;
+        let live = || {
+            measurement(&tree)
+                .iter()
+                .map(Measurement::live_bytes)
+                .sum::<u64>() as f64
+        };
         let mebibytes = |bytes: f64| bytes / f64::from(1 << 20);
         assert!((3.9..4.4).contains(&mebibytes(live())), "{}", live());
         thin_out(&tree, count, 4);

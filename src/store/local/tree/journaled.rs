@@ -8,9 +8,9 @@
 //! number of a batch that is still being written, and a snapshot taken then would see a growing
 //! part of it. So one snapshot is taken after each write and shared by all views until the next.
 
-use super::census::Census;
 use super::corruption::Suspicion;
 use super::major_compaction::{MajorCompactionSchedule, reclaim};
+use super::measurement::Measurement;
 use super::merged::Contents;
 use super::shutdown::ShutdownSignal;
 use super::{
@@ -231,7 +231,7 @@ impl Tree {
     }
 
     /// Measures the live data. Returns `None` if the tree begins to shut down.
-    pub(super) fn census(&self) -> fjall::Result<Option<Census>> {
+    pub(super) fn measure(&self) -> fjall::Result<Option<Measurement>> {
         let tree = &self.keyspace.tree;
         // The engine gives no access to sealed memtables, so they must be flushed first.
         let active = {
@@ -241,7 +241,7 @@ impl Tree {
             }
             tree.active_memtable()
         };
-        Census::take(tree, vec![Box::new(active.iter())], &self.shutdown)
+        Measurement::take(tree, vec![Box::new(active.iter())], &self.shutdown)
     }
 
     pub(super) fn persist(&self) -> fjall::Result<()> {

@@ -5,8 +5,8 @@
 //! only the newest versions.
 
 use super::blobs;
-use super::census::Entries;
 use super::major_compaction::{spare_bytes, tables_bytes};
+use super::measurement::Entries;
 use super::split::{Range, Side};
 use crate::store::Direction;
 use crate::store::apply::ChangeSet;

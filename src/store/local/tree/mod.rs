@@ -10,11 +10,12 @@
 //! memtables of 32 MiB, and one commit group.
 
 mod blobs;
-mod census;
+
 mod corruption;
 mod journaled;
 mod layout;
 mod major_compaction;
+mod measurement;
 mod memtable;
 mod merged;
 mod shrink;
@@ -27,13 +28,13 @@ mod watermark;
 use crate::store::Direction;
 use crate::store::apply::ChangeSet;
 use bytes::Bytes;
-pub(super) use census::{Census, entry_bytes};
 use fjall::compaction::Leveled;
 use fjall::{AbstractTree, AnyTree, SeqNo};
 pub use journaled::JOURNALS_BYTES;
 pub(super) use layout::Layout;
 pub(super) use major_compaction::spare_bytes;
 use major_compaction::{major_compaction_bytes, tables_bytes};
+pub(super) use measurement::{Measurement, entry_bytes};
 use merged::Contents;
 use shutdown::ShutdownSignal;
 use split::Range;
@@ -299,10 +300,10 @@ impl Tree {
 
     /// Measures the live data of each of the [`trees`](Self::trees). Returns `None` if the tree
     /// begins to shut down.
-    pub(super) fn census(&self) -> fjall::Result<Option<Vec<Census>>> {
+    pub(super) fn measure(&self) -> fjall::Result<Option<Vec<Measurement>>> {
         match self {
-            Self::Journaled(tree) => Ok(tree.census()?.map(|census| vec![census])),
-            Self::Unjournaled(tree) => tree.census(),
+            Self::Journaled(tree) => Ok(tree.measure()?.map(|measurement| vec![measurement])),
+            Self::Unjournaled(tree) => tree.measure(),
         }
     }
 

@@ -1,9 +1,10 @@
-//! Removes the dead data that a [`Census`] has found, with as little free disk space as possible.
+//! Removes the dead data that a [`Measurement`] has found, with as little free disk space as
+//! possible.
 
-use super::census::Census;
 use super::major_compaction::{
     free_bytes, major_compaction_bytes, rewritten_blob_bytes, spare_bytes, tables_bytes,
 };
+use super::measurement::Measurement;
 use super::{TABLE_BYTES, Tree, journaled, target_table_bytes};
 use fjall::compaction::Leveled;
 use fjall::{AbstractTree, AnyTree};
@@ -22,8 +23,8 @@ const BLOB_ROUNDS_MAX: usize = 32;
 /// A merge of two levels reads at most 50 tables of its target size from the lower level, so the
 /// target is 1/N of the free space.
 const STEP_DIVISOR: u64 = 64;
-/// The tables above the last level are smaller by this factor. A table of tombstones would otherwise
-/// overlap more of the last level than one merge can read.
+/// The tables above the last level are smaller by this factor. A table of tombstones would
+/// otherwise overlap more of the last level than one merge can read.
 const UPPER_TABLE_DIVISOR: u64 = 16;
 /// How long to wait for a compaction that holds the same tables, and how often.
 const BUSY_PAUSE: Duration = Duration::from_millis(100);
@@ -41,28 +42,28 @@ fn table_count(tree: &AnyTree, level: usize) -> usize {
 }
 
 impl Tree {
-    /// Compacts each tree that has too much dead data according to its census. Returns whether there
-    /// was such a tree. `flush` writes the commit number and flushes the memtables.
+    /// Compacts each tree that has too much dead data according to its measurement. Returns whether
+    /// there was such a tree. `flush` writes the commit number and flushes the memtables.
     pub(in super::super) fn shrink(
         &self,
-        censuses: &[Census],
+        measurements: &[Measurement],
         flush: &Flush<'_>,
     ) -> fjall::Result<bool> {
-        let trees = self.trees().each().zip(censuses);
-        let mut due = Vec::from_iter(trees.filter(|(tree, census)| {
-            // Compactions may have removed some of the dead data since the census.
-            let stored = census.table_bytes + census.blob_bytes;
-            let dead = census
+        let trees = self.trees().each().zip(measurements);
+        let mut due = Vec::from_iter(trees.filter(|(tree, measurement)| {
+            // Compactions may have removed some of the dead data since the measurement.
+            let stored = measurement.table_bytes + measurement.blob_bytes;
+            let dead = measurement
                 .dead_bytes
                 .min(tree.disk_space().saturating_sub(stored));
-            is_excessive(dead, census.live_bytes())
+            is_excessive(dead, measurement.live_bytes())
         }));
         // The tombstones may still be in a memtable. An old journal is deleted by the next flush.
         if !due.is_empty() || matches!(self, Self::Journaled(tree) if tree.has_old_journal()) {
             flush()?;
         }
         // The tree that needs the least space goes first, and frees space for the other.
-        due.sort_by_key(|(_, census)| census.table_bytes);
+        due.sort_by_key(|(_, measurement)| measurement.table_bytes);
         let shrunk = due
             .iter()
             .map(|(tree, it)| self.shrink_tree(tree, it, flush));
@@ -73,16 +74,23 @@ impl Tree {
             .try_fold(false, |_, shrunk| shrunk.map(|()| true))
     }
 
-    fn shrink_tree(&self, tree: &AnyTree, census: &Census, flush: &Flush<'_>) -> fjall::Result<()> {
+    fn shrink_tree(
+        &self,
+        tree: &AnyTree,
+        measurement: &Measurement,
+        flush: &Flush<'_>,
+    ) -> fjall::Result<()> {
         let path = &tree.tree_config().path;
         self.drop_dead_blob_files(tree)?;
-        let live_tables = tables_bytes(tree).min(census.table_bytes + census.memtable_bytes);
+        let live_tables =
+            tables_bytes(tree).min(measurement.table_bytes + measurement.memtable_bytes);
         let stalls_writes = matches!(self, Self::Journaled(_))
             && tree.disk_space() >= journaled::AUTO_MAJOR_COMPACTION_BYTES_MAX;
         match spare_bytes(path, live_tables + rewritten_blob_bytes(tree)) {
             Ok(spare) if !stalls_writes => self.major_compact_tree(tree, spare)?,
             _ => {
-                // The engine moves a single table out of level 0 whole, but splits two that overlap.
+                // The engine moves a single table out of level 0 whole, but splits two that
+                // overlap.
                 flush()?;
                 self.push_down(tree)?;
             }

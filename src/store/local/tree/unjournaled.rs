@@ -15,12 +15,12 @@
 //! below that number. It keeps the memtables that existed when it was opened and reads them before
 //! the tables. A view opened after a flush sees everything in the flushed tables.
 
-use super::census::Census;
 use super::corruption::Suspicion;
 use super::layout::{APPENDED, WATERMARK, has_two_trees};
 use super::major_compaction::{
     MajorCompactionSchedule, major_compaction_bytes, reclaim, spare_bytes,
 };
+use super::measurement::Measurement;
 use super::memtable::Memtable;
 use super::merged::Contents;
 use super::shutdown::ShutdownSignal;
@@ -491,13 +491,17 @@ impl Tree {
     }
 
     /// Measures the live data of each tree. Returns `None` if the tree begins to shut down.
-    pub(super) fn census(&self) -> fjall::Result<Option<Vec<Census>>> {
-        let census = |(tree, side)| {
+    pub(super) fn measure(&self) -> fjall::Result<Option<Vec<Measurement>>> {
+        let measurement = |(tree, side)| {
             let memtables = self.shared.views.memtables();
             let entries = memtables.iter().map(|memtable| memtable.entries(side));
-            Census::take(tree, entries.collect(), &self.shared.shutdown)
+            Measurement::take(tree, entries.collect(), &self.shared.shutdown)
         };
-        self.shared.trees.each_with_side().map(census).collect()
+        self.shared
+            .trees
+            .each_with_side()
+            .map(measurement)
+            .collect()
     }
 
     pub(super) fn oldest_view(&self) -> SeqNo {

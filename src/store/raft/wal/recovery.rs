@@ -267,8 +267,9 @@ pub(super) fn size_bytes(directory: &Path) -> io::Result<u64> {
     sizes.sum()
 }
 
-/// Cuts the files that the engine keeps for reuse down to their headers. `first` is the number of its
-/// first active file. The engine has no way to give them up, and it reads them again after a crash.
+/// Cuts the files that the engine keeps for reuse down to their headers. `first` is the number of
+/// its first active file. The engine has no way to give them up, and it reads them again after a
+/// crash.
 pub(super) fn empty_reusable_files(
     directory: &Path,
     first: u64,

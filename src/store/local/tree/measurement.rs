@@ -1,8 +1,8 @@
 //! Measures how much of a tree is live.
 //!
 //! The engine learns that an entry is dead only when a compaction meets the entry that replaces it.
-//! A census reads the tables in the order of a major compaction, but writes nothing and reads no
-//! blob.
+//! A measurement reads the tables in the order of a major compaction, but writes nothing and reads
+//! no blob.
 
 use super::shutdown::ShutdownSignal;
 use fjall::{AbstractTree, AnyTree};
@@ -19,7 +19,7 @@ pub(super) type Entries<'a> = Box<dyn Iterator<Item = InternalValue> + 'a>;
 
 /// The live bytes of one tree, as they are stored.
 #[derive(Debug, Clone, Copy, Default)]
-pub(in super::super) struct Census {
+pub(in super::super) struct Measurement {
     pub(super) memtable_bytes: u64,
     pub(super) table_bytes: u64,
     pub(super) blob_bytes: u64,
@@ -88,7 +88,7 @@ impl<'a> Source<'a> {
     }
 }
 
-impl Census {
+impl Measurement {
     /// Measures `tree` under its `memtables`, which are ordered from the newest to the oldest and
     /// were captured before this call. Returns `None` if the tree begins to shut down.
     pub(super) fn take(
@@ -113,7 +113,7 @@ impl Census {
             order.extend(key.map(|key| Reverse((key, number))));
             heads.push(head);
         }
-        let mut census = Self::default();
+        let mut measurement = Self::default();
         let mut previous = None::<Slice>;
         while let Some(Reverse((key, number))) = order.pop() {
             if shutdown.has_begun() {
@@ -129,7 +129,7 @@ impl Census {
                 *all += bytes;
                 if previous.as_ref() != Some(&key) && !entry.is_tombstone() {
                     *live += bytes;
-                    census.blob_bytes += blob_bytes(&entry);
+                    measurement.blob_bytes += blob_bytes(&entry);
                 }
             }
             previous = Some(key);
@@ -137,17 +137,18 @@ impl Census {
         let mut file_bytes = version.blob_files.on_disk_size();
         for source in &sources {
             match source.tables {
-                [] => census.memtable_bytes += source.sizes[0].1,
-                _ => census.table_bytes += source.live_table_bytes(),
+                [] => measurement.memtable_bytes += source.sizes[0].1,
+                _ => measurement.table_bytes += source.live_table_bytes(),
             }
             let sizes = source.tables.iter().map(|table| table.metadata.file_size);
             file_bytes += sizes.sum::<u64>();
         }
-        census.dead_bytes = file_bytes.saturating_sub(census.table_bytes + census.blob_bytes);
-        Ok(Some(census))
+        measurement.dead_bytes =
+            file_bytes.saturating_sub(measurement.table_bytes + measurement.blob_bytes);
+        Ok(Some(measurement))
     }
 
-    /// Returns the census of a tree whose `bytes` all count as live.
+    /// Returns the measurement of a tree whose `bytes` all count as live.
     pub(in super::super) fn of_live(bytes: u64) -> Self {
         Self {
             table_bytes: bytes,
