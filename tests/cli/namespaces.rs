@@ -168,9 +168,12 @@ async fn a_selection_without_keys_gets_a_warning_with_its_cause() {
     );
     warns(&keyspace, &["load"], "no records");
     let path = dump(&keyspace, &[("a".to_owned(), String::new())]);
+    let (code, _, error) = keyspace.fail(&["load", &path, "--rewrite-prefix=/b=/c"]);
+    assert!(code == 2 && error.contains("no key begins"), "{error}");
+    assert!(!keyspace.run(&["dump", "--prefix=a"]).contains("key"));
     warns(
         &keyspace,
-        &["load", &path, "--rewrite-prefix=/b=/c"],
+        &["load", &path, "--rewrite-prefix=/b=/c", "--force"],
         "no key is renamed",
     );
 

@@ -3,16 +3,20 @@
 use super::objects::Objects;
 use super::rewrite::Rewrite;
 use crate::cli::commands::decryption::Decryption;
+use crate::error::UsageError;
 use crate::input::Input;
 use crate::output::progress;
 use crate::source::dump::{self, Record, invalid};
-use anyhow::Result;
+use anyhow::{Result, bail};
 use bytes::Bytes;
 use std::path::PathBuf;
 use tokio::sync::mpsc;
 
 /// The size of a batch. With the overhead of a transaction, it stays below etcd's default limit.
 const BATCH_BYTES: usize = 512 << 10;
+/// How much is held back until `--rewrite-prefix` has matched a key, so that a mistyped prefix
+/// writes nothing.
+const UNMATCHED_BYTES_MAX: usize = 64 << 20;
 
 /// A key to load.
 #[derive(Debug)]
@@ -45,6 +49,8 @@ pub(super) struct Rules {
     /// The path of the dump.
     pub(super) path: PathBuf,
     pub(super) rewrites: Vec<Rewrite>,
+    /// Whether to load a dump in which no key matches the `rewrites`.
+    pub(super) is_forced: bool,
     pub(super) has_leases: bool,
     pub(super) batch_keys: usize,
     pub(super) decryption: Decryption,
@@ -60,6 +66,8 @@ pub(super) fn read(
     let mut objects = Objects::new(&rules.path);
     let (mut batch, mut bytes) = (Vec::new(), 0);
     let (mut is_empty, mut is_rewritten) = (true, false);
+    let mut must_match = !rules.rewrites.is_empty() && !rules.is_forced;
+    let (mut held, mut held_bytes) = (Vec::new(), 0);
     let parsed = dump::read(input, |mut record| {
         is_empty = false;
         if let Some(key) = rules
@@ -81,16 +89,27 @@ pub(super) fn read(
         // A transaction names each key three times.
         let size = 3 * record.kv.key.len() + record.kv.value.len();
         if batch.len() == rules.batch_keys || (!batch.is_empty() && bytes + size > BATCH_BYTES) {
-            out.blocking_send(std::mem::take(&mut batch))?;
+            held_bytes += bytes + batch.len() * size_of::<Entry>();
+            held.push(std::mem::take(&mut batch));
+            must_match &= held_bytes <= UNMATCHED_BYTES_MAX;
+            if is_rewritten || !must_match {
+                held.drain(..).try_for_each(|it| out.blocking_send(it))?;
+            }
             bytes = 0;
         }
         batch.push(record.into());
         bytes += size;
         Ok(())
     });
-    if !batch.is_empty() {
-        out.blocking_send(batch)?;
+    if must_match && !is_rewritten && !is_empty {
+        parsed?;
+        bail!(UsageError::new(
+            "no key begins with a prefix of --rewrite-prefix: correct it, or add --force to load \
+             the keys under their own names"
+        ));
     }
+    held.extend((!batch.is_empty()).then_some(batch));
+    held.into_iter().try_for_each(|it| out.blocking_send(it))?;
     parsed?;
     rules.decryption.finish();
     if is_empty {

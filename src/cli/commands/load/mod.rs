@@ -82,7 +82,7 @@ pub struct LoadArgs {
     /// Replace the prefix OLD of keys with NEW
     ///
     /// May be repeated, and the first match applies. Other keys are loaded unchanged. Write \= for
-    /// an equals sign in OLD.
+    /// an equals sign in OLD. If no key matches, the load fails unless --force is set.
     #[arg(long, value_name = "OLD=NEW", value_parser = Rewrite::parse)]
     rewrite_prefix: Vec<Rewrite>,
     /// Load all keys without leases, so that none expires
@@ -128,6 +128,7 @@ pub(crate) async fn run(args: LoadArgs) -> Result<()> {
     let rules = Rules {
         path: args.file.clone().unwrap_or_else(|| STDIN.into()),
         rewrites: args.rewrite_prefix.clone(),
+        is_forced: args.force,
         has_leases: !args.no_leases,
         batch_keys: if writer.is_kine {
             1
