@@ -20,17 +20,19 @@ const PUBLIC_ANNOTATIONS: [&str; 2] = [
 /// The length from which a value is searched for in labels. Shorter ones would match by chance.
 const SEARCHED_BYTES_MIN: usize = 4;
 
-/// Redacts each Secret in a document, at any depth and also as JSON or YAML within a string.
+/// Redacts each Secret in a document, at any depth and also as JSON or YAML within a string, which
+/// may be in base64.
 /// Returns whether there was one.
 pub(crate) fn redact(document: &mut Value) -> bool {
     match document {
-        Value::String(text) if has_manifest(text) => {
+        Value::String(text) if has_manifest(text) || has_encoded_manifest(text) => {
             *document = REDACTED.into();
             true
         }
         Value::Array(items) => redact_each(items.iter_mut()),
         Value::Object(fields) => {
-            let has_secret = redact_secret(fields) | redact_each(fields.values_mut());
+            let has_secret =
+                redact_secret(fields) | redact_list(fields) | redact_each(fields.values_mut());
             let metadata = fields.get_mut("metadata").filter(|_| has_secret);
             if let Some(Value::Object(all)) = metadata.and_then(|it| it.get_mut("annotations")) {
                 hide_except(all, &PUBLIC_ANNOTATIONS);
@@ -74,6 +76,13 @@ fn redact_secret(fields: &mut Map<String, Value>) -> bool {
     true
 }
 
+/// Hides the items of an object if it is a list of Secrets, whose items need not name their kind.
+fn redact_list(fields: &mut Map<String, Value>) -> bool {
+    let is_list = fields.get("kind").is_some_and(|kind| *kind == "SecretList");
+    let items = fields.get_mut("items").filter(|_| is_list);
+    items.map(hide).is_some()
+}
+
 fn hide_except(fields: &mut Map<String, Value>, public: &[&str]) {
     for (name, value) in fields {
         if !public.contains(&name.as_str()) {
@@ -94,13 +103,18 @@ fn hide(value: &mut Value) {
 /// Returns whether text contains a Secret with data, in JSON or YAML, which may be quoted.
 fn has_manifest(text: &str) -> bool {
     let is_secret = |value: &str| {
-        let rest = value.strip_prefix("Secret");
+        let rest = (value.strip_prefix("SecretList")).or(value.strip_prefix("Secret"));
         rest.is_some_and(|rest| !rest.starts_with(char::is_alphanumeric))
     };
     values_of(text, "kind").any(is_secret)
         && (values_of(text, "data").chain(values_of(text, "stringData")))
             .next()
             .is_some()
+}
+
+fn has_encoded_manifest(text: &str) -> bool {
+    let decoded = STANDARD.decode(text);
+    decoded.is_ok_and(|bytes| has_manifest(&String::from_utf8_lossy(&bytes)))
 }
 
 /// Returns the text that follows each occurrence of a field in JSON or YAML.

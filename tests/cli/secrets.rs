@@ -22,7 +22,23 @@ fn copies(password: &str) -> Vec<(&'static str, String)> {
     let secret = object("Secret", json!({"stringData": {"p": password}}));
     let annotated = json!({"annotations": {"example.com/copy": format!("packed {password}")}});
     let yaml = format!("kind: Secret\nstringData:\n  p: {password}\n");
+    let list = object(
+        "SecretList",
+        json!({"items": [{"stringData": {"p": password}}]}),
+    );
     let objects = [
+        (
+            "j",
+            object("ConfigMap", json!({"data": {"list": list.to_string()}})),
+        ),
+        ("k", list),
+        (
+            "l",
+            object(
+                "ConfigMap",
+                json!({"binaryData": {"p": STANDARD.encode(&yaml)}}),
+            ),
+        ),
         ("a", object("Secret", json!({"metadata": annotated}))),
         (
             "b",
