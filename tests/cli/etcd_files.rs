@@ -98,6 +98,11 @@ async fn the_log_and_the_members_of_an_etcd_directory_are_verified() {
     let report = succeeded(kvtool(&["check", source[0], source[1]]));
     assert!(report.contains("1 wal files"), "{report}");
 
+    let proxy = keyspace.data.path().join("proxy");
+    fs::create_dir(&proxy).unwrap();
+    assert!(problems(&source).contains("`proxy`"));
+    fs::remove_dir(proxy).unwrap();
+
     let in_member = |name: &str| keyspace.data.path().join("member").join(name);
     let (wal, db) = ("wal/0000000000000000-0000000000000000.wal", "snap/db");
     let mut log = fs::read(in_member(wal)).unwrap();

@@ -41,6 +41,11 @@ pub(crate) fn verify_member(path: &Path, database: &Database) -> Result<Option<V
         return Ok(None);
     }
     let directory = directory.canonicalize()?;
+    let proxy = path.with_file_name("../../proxy");
+    ensure!(
+        !proxy.is_dir(),
+        "the data directory has both `member` and `proxy`, which etcd refuses: remove `proxy`"
+    );
     let files = numbered_files(&directory, "wal")?;
     let shown = directory.display();
     let Some((_, first_index, _)) = files.first() else {

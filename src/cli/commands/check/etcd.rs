@@ -93,9 +93,10 @@ fn can_be_parsed(bucket: &str, key: &[u8], value: &[u8]) -> bool {
 fn check_log(snapshot: &Snapshot, report: &mut Report) -> Result<()> {
     let findings = &mut report.findings;
     match verify_member(&snapshot.path, &snapshot.reader.database) {
-        Ok(None) => report
-            .not_verified
-            .push("etcd's WAL, because there is no directory member/wal next to the database"),
+        Ok(None) => report.not_verified.push(
+            "etcd's WAL, because there is no directory member/wal next to the database; \
+                   etcd cannot start on a directory without its WAL",
+        ),
         Ok(Some(verified)) => {
             findings.count("wal_files", verified.files);
             if verified.is_torn {
