@@ -29,6 +29,8 @@ use tonic::Code;
 /// The largest key and value that a write may store. A node accepts larger requests than other
 /// groups do, but every value must be able to move to any of them.
 pub(crate) const PAIR_BYTES_MAX: usize = (1536 - 4) << 10;
+/// The longest key that a write may store. With its prefixes, it fits into a kvtool group.
+const KEY_BYTES_MAX: usize = 65_000;
 
 /// A write in progress.
 pub(super) struct Pending {
@@ -110,6 +112,10 @@ impl Pending {
             };
             if self.batch.operation == Operation::Append {
                 value = [before.unwrap_or_default(), &value[..]].concat().into();
+            }
+            if self.is_limited && key_bytes > KEY_BYTES_MAX {
+                let problem = format!("the key exceeds {KEY_BYTES_MAX} bytes: use a shorter one");
+                return Err(Error::rejected("the write", Code::InvalidArgument, problem));
             }
             if self.is_limited && key_bytes + value.len() > PAIR_BYTES_MAX {
                 let problem = format!(

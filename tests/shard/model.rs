@@ -44,6 +44,10 @@ async fn every_api_has_the_same_keys_and_size_limits() {
             assert_eq!(write.unwrap_err().code(), Code::ResourceExhausted);
         }
 
+        client.put("k".repeat(65_000), "v").await.unwrap();
+        let refused = client.put("k".repeat(65_001), "v").await.unwrap_err();
+        assert!(refused.message().contains("the key exceeds"), "{refused}");
+
         for (extra, status) in [(0, 204), (1, 413)] {
             let value = "v".repeat((1 << 20) - 2 + extra);
             let body = json!({"a": value, "b": ""}).to_string();

@@ -217,6 +217,8 @@ async fn interrupted_restore_is_listed_until_it_is_finished_or_canceled() {
             listed.contains("unfinished: restoring partition 1"),
             "{listed}"
         );
+        let (done, output) = plane.run(&["snapshot", "1", &format!("{file}.mixed")]);
+        assert!(!done && output.contains("it is unfinished"), "{output}");
         assert_eq!(plane.changed(&["resume"])["restores"][0]["file"], file);
         plane.done(end);
         assert!(plane.changed(&["list"])["restores"].is_null());

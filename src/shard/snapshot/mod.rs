@@ -66,6 +66,7 @@ impl<K: Keyspace> Save<K> {
             revision: reader.revision,
             keys: reader.keys,
         };
+        Unfinished::check_none_in(&operator.0, &header).await?;
         let (path, copy) = (path.to_owned(), header.clone());
         let writer = blocking(&name, move || Writer::create(&path, &copy)).await?;
         Ok(Self {

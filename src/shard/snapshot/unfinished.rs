@@ -59,6 +59,29 @@ impl Unfinished {
             && (self.end.is_empty() || (!other.end.is_empty() && other.end <= self.end))
     }
 
+    /// Fails if a restore has left the range of a snapshot with a mixture of old and restored keys.
+    pub(super) async fn check_none_in<K: Keyspace>(
+        router: &Router<K>,
+        range: &Header,
+    ) -> Result<()> {
+        let is_before = |key: &Bytes, end: &Bytes| end.is_empty() || key < end;
+        let overlaps =
+            |it: &Self| is_before(&it.start, &range.end) && is_before(&range.start, &it.end);
+        match router
+            .unfinished_restores()
+            .await?
+            .into_iter()
+            .find(overlaps)
+        {
+            None => Ok(()),
+            Some(restore) => {
+                let problem = "it is unfinished, so a snapshot would hold both old and restored \
+                               keys: finish the restore, or end it with `kvtool shard cancel`";
+                Err(Error::rejected(restore, Code::FailedPrecondition, problem))
+            }
+        }
+    }
+
     /// Records the start of a restore. It takes the place of earlier restores within its range.
     pub(super) async fn begin<K: Keyspace>(
         router: &Router<K>,
