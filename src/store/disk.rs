@@ -9,6 +9,9 @@ use std::time::{Duration, Instant};
 /// A disk is nearly full below this much free space, or below a quarter of its size if that is
 /// less. An LSM compaction writes several hundred MiB of new tables before it deletes the old ones.
 const NEARLY_FULL_BYTES: u64 = 1 << 30;
+/// A small disk is also nearly full if it has no space for a copy of the tables, up to this size,
+/// which covers one regular LSM compaction.
+const MERGED_BYTES_MAX: u64 = 640 << 20;
 /// Minimum interval between free space checks.
 const CHECK_INTERVAL: Duration = Duration::from_secs(1);
 
@@ -27,8 +30,8 @@ pub fn spare_bytes(disk: &StatVfs) -> Option<u64> {
 
 /// Returns whether the remaining space should be reserved for the store's compactions and logs. The
 /// threshold has hysteresis, because each compaction uses space temporarily.
-fn is_nearly_full(disk: &StatVfs, was_full: bool) -> bool {
-    let nearly_full = nearly_full_bytes(disk);
+fn is_nearly_full(disk: &StatVfs, table_bytes: u64, was_full: bool) -> bool {
+    let nearly_full = nearly_full_bytes(disk).max(table_bytes.min(MERGED_BYTES_MAX));
     let margin = if was_full { nearly_full / 4 } else { 0 };
     disk.f_blocks > 0 && free_bytes(disk) < nearly_full + margin
 }
@@ -75,7 +78,8 @@ impl Disk {
     }
 
     /// Checks the free space unless it was checked recently. Returns whether it checked.
-    pub(super) fn refresh(&mut self) -> bool {
+    /// `table_bytes` returns the size of the store's tables.
+    pub(super) fn refresh(&mut self, table_bytes: impl FnOnce() -> u64) -> bool {
         if self
             .checked_at
             .is_some_and(|at| at.elapsed() < CHECK_INTERVAL)
@@ -83,8 +87,8 @@ impl Disk {
             return false;
         }
         self.checked_at = Some(Instant::now());
-        let is_full =
-            statvfs(&*self.directory).is_ok_and(|disk| is_nearly_full(&disk, self.is_full));
+        let is_full = statvfs(&*self.directory)
+            .is_ok_and(|disk| is_nearly_full(&disk, table_bytes(), self.is_full));
         match (self.is_full, is_full) {
             (false, true) => tracing::warn!("the disk is nearly full"),
             (true, false) => tracing::info!("the disk is no longer nearly full"),
@@ -110,9 +114,11 @@ mod tests {
         assert!(reason.contains("must be free"), "{reason}");
         let nearly_full = [249, 250, 311, 312].map(|free| {
             disk.f_bavail = free;
-            [false, true].map(|was_full| is_nearly_full(&disk, was_full))
+            [false, true].map(|was_full| is_nearly_full(&disk, 0, was_full))
         });
         let expected = [[true, true], [false, true], [false, true], [false, false]];
         assert_eq!(nearly_full, expected);
+        let with_tables = [312, 313].map(|table_bytes| is_nearly_full(&disk, table_bytes, false));
+        assert_eq!(with_tables, [false, true]);
     }
 }

@@ -163,8 +163,16 @@ impl Shared {
     /// Returns whether the disk is nearly full.
     fn is_nearly_full(&self) -> bool {
         let mut disk = self.disk.lock();
-        disk.refresh();
+        disk.refresh(|| self.table_bytes());
         disk.is_full
+    }
+
+    /// Returns the size of the tables, or 0 if the store has stopped.
+    pub(super) fn table_bytes(&self) -> u64 {
+        let engine = self.engine.read();
+        engine
+            .as_ref()
+            .map_or(0, |engine| engine.tree.table_bytes())
     }
 
     /// Rewrites the tables without obsolete data.

@@ -603,7 +603,7 @@ impl Driver {
     fn watch_disks(&mut self) {
         let is_full = {
             let mut disk = self.shared.disk.lock();
-            if !disk.refresh() {
+            if !disk.refresh(|| self.shared.table_bytes()) {
                 return;
             }
             disk.is_full

@@ -4,9 +4,9 @@
 //! for appended keys, so they reach the last level before they are deleted. Their tombstones stay
 //! in upper levels and are too small to ever fill one. Only a major compaction removes both.
 
-use super::L0_COMPACTION_TABLES;
 use super::shutdown::ShutdownSignal;
 use super::unjournaled::MEMTABLE_BYTES;
+use super::{L0_COMPACTION_TABLES, TABLE_BYTES};
 use fjall::{AbstractTree, AnyTree};
 use std::io::{self, ErrorKind};
 use std::path::Path;
@@ -91,23 +91,34 @@ pub(super) fn tables_bytes(tree: &AnyTree) -> u64 {
     version.iter_levels().map(|level| level.size()).sum()
 }
 
-/// Returns the free space beyond the smallest reserve, or an error if there is none.
-pub(super) fn free_bytes(path: &Path) -> io::Result<u64> {
-    spare_bytes(path, 0)
-}
-
 /// Returns the free space that remains after writing `merged_bytes` of new tables and keeping a
 /// reserve, or an error if there is too little. Always succeeds if the file system reports no size.
 pub(in super::super) fn spare_bytes(path: &Path, merged_bytes: u64) -> io::Result<u64> {
+    let reserve = merged_bytes.clamp(RESERVE_BYTES_MIN, RESERVE_BYTES_MAX);
+    free_after(path, merged_bytes + reserve)
+}
+
+/// Like [`spare_bytes`], but with the smallest reserve.
+pub(super) fn spare_bytes_at_least(path: &Path, merged_bytes: u64) -> io::Result<u64> {
+    free_after(path, merged_bytes + RESERVE_BYTES_MIN)
+}
+
+/// Returns whether the disk has space for the largest regular compaction of `tree`, which reads
+/// level 0 and the level below it.
+pub(super) fn fits_regular_compaction(tree: &AnyTree) -> bool {
+    let level_1 = TABLE_BYTES * u64::from(L0_COMPACTION_TABLES);
+    let merged_bytes = tables_bytes(tree).min(tree.current_version().l0().size() + 2 * level_1);
+    spare_bytes_at_least(&tree.tree_config().path, merged_bytes).is_ok()
+}
+
+fn free_after(path: &Path, needed: u64) -> io::Result<u64> {
     let disk = rustix::fs::statvfs(path)?;
     if disk.f_blocks == 0 {
         return Ok(u64::MAX);
     }
     let free = disk.f_bavail * disk.f_frsize;
-    let reserve = merged_bytes.clamp(RESERVE_BYTES_MIN, RESERVE_BYTES_MAX);
-    let needed = merged_bytes + reserve;
     free.checked_sub(needed).ok_or_else(|| {
-        let [needed, free] = [needed, free].map(|bytes| bytes >> 20);
+        let (needed, free) = (needed.div_ceil(1 << 20), free >> 20);
         let cause = format!(
             "{needed} MiB of free disk space are needed, but only {free} MiB are available"
         );

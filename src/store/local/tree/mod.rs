@@ -345,6 +345,11 @@ impl Tree {
         self.trees().sum(AbstractTree::disk_space) + self.memtable_bytes()
     }
 
+    /// Returns the total size of the tables.
+    pub(super) fn table_bytes(&self) -> u64 {
+        self.trees().sum(tables_bytes)
+    }
+
     /// Returns the size of the blobs that compactions have found to be dead.
     pub(super) fn dead_blob_bytes(&self) -> u64 {
         self.trees().sum(AbstractTree::stale_blob_bytes)

@@ -2,7 +2,7 @@
 //! possible.
 
 use super::major_compaction::{
-    free_bytes, major_compaction_bytes, rewritten_blob_bytes, spare_bytes, tables_bytes,
+    major_compaction_bytes, rewritten_blob_bytes, spare_bytes, spare_bytes_at_least, tables_bytes,
 };
 use super::measurement::Measurement;
 use super::{TABLE_BYTES, Tree, journaled, target_table_bytes};
@@ -92,7 +92,12 @@ impl Tree {
                 // The engine moves a single table out of level 0 whole, but splits two that
                 // overlap.
                 flush()?;
-                self.push_down(tree)?;
+                if !self.push_down(tree)? {
+                    // No step is small enough, so a major compaction must do with the least
+                    // reserve.
+                    let needed = tables_bytes(tree).min(live_tables) + rewritten_blob_bytes(tree);
+                    self.major_compact_tree(tree, spare_bytes_at_least(path, needed)?)?;
+                }
             }
         }
         let mut before = u64::MAX;
@@ -119,8 +124,9 @@ impl Tree {
     }
 
     /// Moves all tables to the last level, a few at a time. Each step frees the dead data that it
-    /// meets, and needs less space than the disk has free.
-    fn push_down(&self, tree: &AnyTree) -> fjall::Result<()> {
+    /// meets, and needs less space than the disk has free. Returns `false` if no further step
+    /// is that small.
+    fn push_down(&self, tree: &AnyTree) -> fjall::Result<bool> {
         let path = &tree.tree_config().path;
         let last = usize::from(tree.tree_config().level_count) - 1;
         let is_done = |from| (from..last).all(|level| table_count(tree, level) == 0);
@@ -132,7 +138,7 @@ impl Tree {
         };
         let mut pauses = 0;
         while has_old_l0() || !is_done(1) {
-            let room = free_bytes(path)?;
+            let room = spare_bytes_at_least(path, 0)?;
             let mut target = (room / STEP_DIVISOR).min(target_table_bytes(tree));
             if table_count(tree, last - 1) == 0 {
                 target = target.min(TABLE_BYTES) / UPPER_TABLE_DIVISOR;
@@ -147,11 +153,10 @@ impl Tree {
                 pauses += 1;
                 std::thread::sleep(BUSY_PAUSE);
             } else {
-                // No step is small enough. This names the space that a major compaction needs.
-                return Ok(spare_bytes(path, major_compaction_bytes(tree)).map(drop)?);
+                return Ok(false);
             }
         }
-        Ok(())
+        Ok(true)
     }
 
     /// Runs one compaction, and deletes the files that it replaces unless a view needs them.

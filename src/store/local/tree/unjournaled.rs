@@ -18,7 +18,7 @@
 use super::corruption::Suspicion;
 use super::layout::{APPENDED, WATERMARK, has_two_trees};
 use super::major_compaction::{
-    MajorCompactionSchedule, major_compaction_bytes, reclaim, spare_bytes,
+    MajorCompactionSchedule, fits_regular_compaction, major_compaction_bytes, reclaim, spare_bytes,
 };
 use super::measurement::Measurement;
 use super::memtable::Memtable;
@@ -652,6 +652,11 @@ impl Shared {
                     {
                         tracing::error!(%error, "not enough disk space; compaction is stopped until the next start");
                         return Ok(false);
+                    }
+                    // A compaction that fills the disk stops the store, so it waits until it fits
+                    // or writes depend on it.
+                    if tree.l0_run_count() < L0_STALL_TABLES && !fits_regular_compaction(tree) {
+                        continue;
                     }
                     let strategy = Arc::new(compaction_strategy(target_table_bytes(tree)));
                     let merged = tree.compact(strategy, self.views.oldest());
