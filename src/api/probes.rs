@@ -108,7 +108,12 @@ impl Starting {
     pub(super) fn router(self) -> Router {
         let starting = self.clone();
         let metrics = move || {
-            let page = metrics::waiting(starting.has_leader());
+            let page = match &starting.member {
+                Some((store, _)) => {
+                    metrics::starting(starting.has_leader(), store.corruption().is_some())
+                }
+                None => metrics::waiting(starting.has_leader()),
+            };
             async { ([(header::CONTENT_TYPE, CONTENT_TYPE)], page) }
         };
         let health = async |State(subject): State<Subject>, Query(query): Pairs| {

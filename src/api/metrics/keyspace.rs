@@ -55,11 +55,7 @@ fn server(page: &mut Page, instance: &Instance, now: &Observation, stats: &Stats
         "Whether writes that add data are rejected because the disks are full.",
         u8::from(instance.store().is_full()),
     );
-    page.gauge(
-        "kvtool_data_corrupt",
-        "Whether this server has found a corrupt file in its data directory.",
-        u8::from(instance.store().corruption().is_some()),
-    );
+    super::corruption_gauge(page, instance.store().corruption().is_some());
     page.counter(
         "kvtool_repairs_total",
         "Number of times that this member has replaced its corrupt state with the leader's.",

@@ -46,6 +46,25 @@ pub struct Metrics {
 
 /// Returns the metrics page served before the keyspace is open.
 pub fn waiting(has_leader: bool) -> String {
+    waiting_page(has_leader).into_text()
+}
+
+/// Like [`waiting`], for a member whose store is open and may be waiting for a repair.
+pub(crate) fn starting(has_leader: bool, is_corrupt: bool) -> String {
+    let mut page = waiting_page(has_leader);
+    corruption_gauge(&mut page, is_corrupt);
+    page.into_text()
+}
+
+fn corruption_gauge(page: &mut Page, is_corrupt: bool) {
+    page.gauge(
+        "kvtool_data_corrupt",
+        "Whether this server has found a corrupt file in its data directory.",
+        u8::from(is_corrupt),
+    );
+}
+
+fn waiting_page(has_leader: bool) -> Page {
     let mut page = Page::default();
     let name = "etcd_server_has_leader";
     page.gauge(
@@ -53,7 +72,7 @@ pub fn waiting(has_leader: bool) -> String {
         "Whether a leader is known (1) or not (0).",
         u8::from(has_leader),
     );
-    page.into_text()
+    page
 }
 
 impl Metrics {

@@ -110,8 +110,9 @@ pub(super) fn create_failed(directory: &Path, error: &io::Error) -> StoreError {
 pub(super) fn corrupted(directory: &Path, cause: impl std::fmt::Display) -> StoreError {
     let message = format!(
         "the data in {} is corrupt ({cause}): if other members of the cluster are available, \
-         remove this member, empty its data directory and add it again; otherwise restore it from \
-         a backup, or see \"Recover from corrupt data\" in docs/OPERATIONS.md",
+         wait for this member to repair itself, or else remove it, empty its data directory and \
+         add it again; otherwise restore it from a backup, or see \"Recover from corrupt data\" \
+         in docs/OPERATIONS.md",
         directory.display()
     );
     StoreError::Unreadable(message.into())
