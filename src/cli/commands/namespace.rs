@@ -53,8 +53,9 @@ impl<'a> NamespaceFilter<'a> {
         }
         match key::namespace_object(key) {
             Some((found, name)) if found == prefix.trim_end_matches('/') => {
-                if self.others.len() < REMEMBERED_MAX {
-                    self.others.insert(name.to_owned());
+                self.others.insert(name.to_owned());
+                if self.others.len() > REMEMBERED_MAX {
+                    self.others.pop_last();
                 }
             }
             // A prefix that has the namespace is the best suggestion.
