@@ -152,9 +152,11 @@ member_id() {
 }
 
 # accepts_members PEER_URL: waits until the members have been connected for long enough to add one.
+# It also makes member `a` the leader, because removing the leader would start an election.
 accepts_members() {
     eventually kvtool member add --learner --peer-urls "$1"
     eventually kvtool member remove "$(member_id "${1%:*}")"
+    eventually kvtool move-leader "$(member_id 10.0.0.5)"
 }
 
 # Does what the packaged unit does: it runs its command as its user.

@@ -7,7 +7,7 @@ for member in b:6 c:7; do
     start "$member" kvtool serve --name "${member%:*}" --data-dir "${member%:*}" \
         --listen-client-urls "$url:2379" --listen-peer-urls "$url:2380" --initial-cluster $members
 done
-export KVTOOL_ENDPOINTS=http://10.0.0.5:2379
+export KVTOOL_ENDPOINTS=http://10.0.0.5:2379,http://10.0.0.6:2379,http://10.0.0.7:2379
 ready $KVTOOL_ENDPOINTS
 accepts_members http://10.0.0.8:2380
 fill ID "$(member_id 10.0.0.7)"
