@@ -19,9 +19,9 @@ pub struct Committed {
     /// The new version of each changed key, or `None` if it was deleted.
     pub changes: Vec<(Bytes, Option<Current>)>,
     /// Which of the changes the cache should store.
-    pub intake: Admission,
+    pub admission: Admission,
     /// Key creations and deletions, in order.
-    pub turns: Vec<KeyTransition>,
+    pub transitions: Vec<KeyTransition>,
     /// Events for watchers, if available. Otherwise watchers read them from the store.
     pub commits: Vec<Commit>,
     /// Growth of the instance in bytes.

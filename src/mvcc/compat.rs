@@ -61,6 +61,16 @@ impl crate::mvcc::auth::Passwords {
     }
 }
 
+impl crate::mvcc::keyspace::Change {
+    #[doc(hidden)]
+    pub fn turn(
+        &self,
+        revision: crate::mvcc::keyspace::Revision,
+    ) -> Option<crate::mvcc::keyspace::KeyTransition> {
+        self.transition(revision)
+    }
+}
+
 impl crate::mvcc::Instance {
     #[doc(hidden)]
     pub fn unasked(&self) -> Self {

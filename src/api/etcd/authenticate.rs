@@ -25,14 +25,14 @@ const BEARER: &str = "Bearer ";
 pub struct Authenticator {
     instance: Instance,
     /// The handle that all callers use while authentication is disabled.
-    unasked: Instance,
+    anonymous: Instance,
 }
 
 impl Authenticator {
     /// Creates an authenticator for `instance`.
     pub fn new(instance: Instance) -> Self {
         Self {
-            unasked: instance.anonymous(),
+            anonymous: instance.anonymous(),
             instance,
         }
     }
@@ -44,12 +44,12 @@ impl Authenticator {
     }
 
     /// Returns the shared handle if authentication is disabled.
-    pub fn unasked(&self) -> Option<&Instance> {
-        (!self.instance.state().auth.enabled).then_some(&self.unasked)
+    pub fn anonymous(&self) -> Option<&Instance> {
+        (!self.instance.state().auth.enabled).then_some(&self.anonymous)
     }
 
     /// Returns the instance handle for the caller that a request context identifies.
-    pub async fn open_to(&self, context: RequestContext) -> Result<Instance, Status> {
+    pub async fn open_in(&self, context: RequestContext) -> Result<Instance, Status> {
         self.open_for(&credentials_of(&context.headers, Some(&context.origin)))
             .await
     }

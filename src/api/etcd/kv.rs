@@ -52,7 +52,7 @@ impl KvHandler for Kv {
         context: RequestContext,
         request: RangeRequest,
     ) -> impl Future<Output = Result<RangeOutput, Status>> + Send {
-        match self.authenticator.unasked() {
+        match self.authenticator.anonymous() {
             Some(instance) if !may_take_long(&request) && !instance.is_learner() => {
                 let ranged = instance.range(request);
                 Either::Left(ranged.map_ok(RangeOutput::Whole).map_err(Status::from))
@@ -80,12 +80,12 @@ impl KvHandler for Kv {
         context: RequestContext,
         request: PutRequest,
     ) -> impl Future<Output = Result<PutResponse, Status>> + Send {
-        match self.authenticator.unasked() {
+        match self.authenticator.anonymous() {
             Some(instance) => Either::Left(instance.put(request).map_err(Status::from)),
             None => Either::Right(Box::pin(async move {
                 Ok(self
                     .authenticator
-                    .open_to(context)
+                    .open_in(context)
                     .await?
                     .put(request)
                     .await?)
@@ -98,12 +98,12 @@ impl KvHandler for Kv {
         context: RequestContext,
         request: DeleteRangeRequest,
     ) -> impl Future<Output = Result<DeleteRangeResponse, Status>> + Send {
-        match self.authenticator.unasked() {
+        match self.authenticator.anonymous() {
             Some(instance) => Either::Left(instance.delete_range(request).map_err(Status::from)),
             None => Either::Right(Box::pin(async move {
                 Ok(self
                     .authenticator
-                    .open_to(context)
+                    .open_in(context)
                     .await?
                     .delete_range(request)
                     .await?)
@@ -116,7 +116,7 @@ impl KvHandler for Kv {
         context: RequestContext,
         request: TxnRequest,
     ) -> impl Future<Output = Result<TxnResponse, Status>> + Send {
-        match self.authenticator.unasked() {
+        match self.authenticator.anonymous() {
             Some(instance) if !is_long_txn(&request) => {
                 Either::Left(instance.txn(request).map_err(Status::from))
             }
@@ -125,7 +125,7 @@ impl KvHandler for Kv {
                     let read = move |instance| txn(instance, request.clone());
                     return self.authenticator.read_for(context, read).await;
                 }
-                Ok(txn(self.authenticator.open_to(context).await?, request).await?)
+                Ok(txn(self.authenticator.open_in(context).await?, request).await?)
             })),
         }
     }

@@ -146,7 +146,7 @@ impl Cache {
         from: i64,
         to: i64,
         changes: Vec<(Bytes, Option<Current>)>,
-        turns: Vec<KeyTransition>,
+        transitions: Vec<KeyTransition>,
         admission: Admission,
     ) {
         let inner = &mut *self.inner.write();
@@ -156,9 +156,9 @@ impl Cache {
             return;
         }
         let mut large = Vec::new();
-        for turn in turns {
-            let key = turn.key.clone();
-            if inner.counts.record(turn) {
+        for transition in transitions {
+            let key = transition.key.clone();
+            if inner.counts.record(transition) {
                 large.push(key);
             }
         }

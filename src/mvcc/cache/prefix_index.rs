@@ -105,19 +105,19 @@ mod tests {
         #[test]
         fn find_matches_binary_search(
             at_first in prop::collection::btree_set(key(), 0..20),
-            turns in prop::collection::vec(key(), 0..40),
+            toggled in prop::collection::vec(key(), 0..40),
             asked in prop::collection::vec(key(), 20),
         ) {
             let mut items: Vec<Item> = at_first.into_iter().map(item).collect();
             let mut heads = PrefixIndex::of(&items);
-            for turn in turns {
-                match items.binary_search_by(|(at, _)| at.as_ref().cmp(turn.as_slice())) {
+            for toggle in toggled {
+                match items.binary_search_by(|(at, _)| at.as_ref().cmp(toggle.as_slice())) {
                     Ok(index) => {
                         items.remove(index);
                         heads.remove(index);
                     }
                     Err(index) => {
-                        items.insert(index, item(turn));
+                        items.insert(index, item(toggle));
                         heads.insert(index, &items);
                     }
                 }

@@ -71,7 +71,7 @@ fn all(mut snapshot: Snapshot) -> Vec<Item> {
 fn step() -> impl Strategy<Value = Step> {
     let writes = || prop::collection::vec((0..KEYS, prop::bool::weighted(0.7)), 1..40);
     let range = || (0..KEYS, prop_oneof![Just(0), 1..KEYS + 10]);
-    let intake = || {
+    let admission = || {
         prop_oneof![
             8 => Just(Admission::All),
             8 => Just(Admission::Known),
@@ -79,7 +79,7 @@ fn step() -> impl Strategy<Value = Step> {
         ]
     };
     prop_oneof![
-        4 => (writes(), intake()).prop_map(|(writes, intake)| Step::Write(writes, intake)),
+        4 => (writes(), admission()).prop_map(|(writes, admission)| Step::Write(writes, admission)),
         3 => range().prop_map(|(from, length)| Step::Read(from, length)),
         1 => range().prop_map(|(from, length)| Step::BeginRead(from, length)),
         1 => Just(Step::EndRead),
@@ -96,9 +96,9 @@ fn run(capacity_bytes: usize, steps: Vec<Step>) {
     let mut reading = None;
     for step in steps {
         match step {
-            Step::Write(writes, intake) => {
+            Step::Write(writes, admission) => {
                 let from = revision;
-                let mut turns = Vec::new();
+                let mut transitions = Vec::new();
                 let mut changes = Vec::new();
                 for (number, is_put) in writes {
                     revision += 1;
@@ -108,7 +108,7 @@ fn run(capacity_bytes: usize, steps: Vec<Step>) {
                         None => truth.remove(&key),
                     };
                     if before.is_some() != is_put {
-                        turns.push(KeyTransition {
+                        transitions.push(KeyTransition {
                             revision,
                             key: key.clone(),
                             came: is_put,
@@ -116,10 +116,10 @@ fn run(capacity_bytes: usize, steps: Vec<Step>) {
                     }
                     changes.push((key, current));
                 }
-                if intake == Admission::CountsOnly {
+                if admission == Admission::CountsOnly {
                     changes.clear();
                 }
-                cache.apply(from, revision, changes, turns, intake);
+                cache.apply(from, revision, changes, transitions, admission);
             }
             Step::Read(from, length) => {
                 let range = range(from, length);
@@ -411,7 +411,7 @@ fn one_fill_does_not_evict_everything() {
 #[test]
 fn adopting_older_counts_replays_later_changes() {
     let cache = Cache::new(0, 1);
-    let turn = |revision, key: &'static str, came| KeyTransition {
+    let transition = |revision, key: &'static str, came| KeyTransition {
         revision,
         key: key.into(),
         came,
@@ -422,7 +422,11 @@ fn adopting_older_counts_replays_later_changes() {
             buckets: vec![(Bytes::new(), 10), ("m".into(), 5)],
         })
     };
-    let first = vec![turn(2, "a", true), turn(3, "z", false), turn(4, "b", true)];
+    let first = vec![
+        transition(2, "a", true),
+        transition(3, "z", false),
+        transition(4, "b", true),
+    ];
     cache.apply(1, 4, Vec::new(), first, Admission::All);
     assert!(cache.adopt(&mut restored()));
     assert_eq!(cache.total(), (4, Some(15)));
@@ -431,7 +435,7 @@ fn adopting_older_counts_replays_later_changes() {
     assert_eq!(cache.count(2, &from, Some(&"m".into())), Count::Known(10));
     assert_eq!(cache.count(2, &"m".into(), None), Count::Known(5));
     // Create and delete enough keys to push the first changes out of the recent log.
-    let many = (0..500).map(|number| turn(5 + number, "c", number % 2 == 0));
+    let many = (0..500).map(|number| transition(5 + number, "c", number % 2 == 0));
     cache.apply(4, 504, Vec::new(), many.collect(), Admission::All);
     assert!(!cache.adopt(&mut restored()));
     assert_eq!(cache.total(), (504, Some(15)));

@@ -119,10 +119,10 @@ impl Counts {
         if !(self.since..=self.revision).contains(&others.revision) {
             return false;
         }
-        let later = |turn: &KeyTransition| turn.revision <= others.revision;
+        let later = |transition: &KeyTransition| transition.revision <= others.revision;
         let later = self.recent.partition_point(later);
-        for turn in self.recent.range(later..) {
-            others.record(turn.clone());
+        for transition in self.recent.range(later..) {
+            others.record(transition.clone());
         }
         std::mem::swap(&mut self.starts, &mut others.starts);
         std::mem::swap(&mut self.keys, &mut others.keys);
@@ -137,10 +137,10 @@ impl Counts {
     }
 
     /// Records a key creation or deletion. Returns whether its bucket should be split.
-    pub fn record(&mut self, turn: KeyTransition) -> bool {
-        let bucket = self.bucket(&turn.key);
+    pub fn record(&mut self, transition: KeyTransition) -> bool {
+        let bucket = self.bucket(&transition.key);
         let before = self.keys[bucket];
-        let after = match (before, turn.came) {
+        let after = match (before, transition.came) {
             (Some(keys), true) => Some(keys + 1),
             (Some(keys), false) => {
                 debug_assert!(keys > 0, "a key was deleted from an empty bucket");
@@ -149,8 +149,8 @@ impl Counts {
             (None, _) => None,
         };
         self.keys[bucket] = after;
-        let created = turn.came;
-        self.recent_bytes += turn.key.len();
+        let created = transition.came;
+        self.recent_bytes += transition.key.len();
         while (self.recent.len() >= RECENT_MAX || self.recent_bytes > RECENT_BYTES_MAX)
             && let Some(oldest) = self.recent.pop_front()
         {
@@ -159,8 +159,8 @@ impl Counts {
         }
         self.recent.push_back(KeyTransition {
             // Copy the key so that it does not pin the request's buffer.
-            key: Bytes::copy_from_slice(&turn.key),
-            ..turn
+            key: Bytes::copy_from_slice(&transition.key),
+            ..transition
         });
         // Ask again every `grain` keys in case an earlier split did not happen.
         let beyond = after.and_then(|keys| keys.checked_sub(2 * self.grain + 1));
@@ -435,11 +435,13 @@ impl Counts {
     fn delta_since(&self, revision: i64, from: &[u8], end: Option<&[u8]>) -> isize {
         let later = self
             .recent
-            .partition_point(|turn| turn.revision <= revision);
-        let within = |turn: &&KeyTransition| {
-            turn.key.as_ref() >= from && end.is_none_or(|end| turn.key.as_ref() < end)
+            .partition_point(|transition| transition.revision <= revision);
+        let within = |transition: &&KeyTransition| {
+            transition.key.as_ref() >= from && end.is_none_or(|end| transition.key.as_ref() < end)
         };
-        let turns = self.recent.range(later..).filter(within);
-        turns.map(|turn| if turn.came { 1 } else { -1 }).sum()
+        let transitions = self.recent.range(later..).filter(within);
+        transitions
+            .map(|transition| if transition.came { 1 } else { -1 })
+            .sum()
     }
 }

@@ -249,7 +249,7 @@ impl Instance {
                 let revision = states.borrow_and_update().revision;
                 if revision > seen
                     && let Some(quota) = &self.inner.quota
-                    && self.inner.announcement.job.has_peers()
+                    && self.inner.registration.job.has_peers()
                 {
                     // Other members do not know this server's quota. Errors are ignored because the
                     // next write repeats the check.

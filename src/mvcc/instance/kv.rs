@@ -443,7 +443,7 @@ impl Instance {
         overlay: &mut Overlay,
         request: &TxnRequest,
     ) -> Result<TxnResponse> {
-        overlay.resume_from = Some(self.inner.store.clone());
+        overlay.options.resume_from = Some(self.inner.store.clone());
         authorize::check_reads(overlay, &self.caller, request).await?;
         let result = txn::txn(overlay, request).await?;
         overlay.check_response_size()?;

@@ -134,7 +134,7 @@ impl Instance {
     /// continuous writes leave no gap for the change.
     pub async fn upgrade_format(&self) -> Result<()> {
         self.check_operator().await?;
-        let job = &self.inner.announcement.job;
+        let job = &self.inner.registration.job;
         format::require(job, self.inner.tailer.as_deref(), FENCED_FORMAT).await
     }
 

@@ -90,7 +90,7 @@ impl Instance {
         // Always include this server, even if its record is missing.
         let own = self.inner.member_id;
         if let Err(index) = peers.binary_search_by_key(&own, |(id, _)| *id) {
-            peers.insert(index, (own, self.inner.announcement.record.clone()));
+            peers.insert(index, (own, self.inner.registration.record.clone()));
         }
         let member = |(id, peer): (u64, crate::mvcc::keyspace::PeerRecord)| Member {
             id,

@@ -10,36 +10,31 @@ mod members;
 mod observe;
 pub(crate) mod open;
 mod options;
+mod start;
 
 pub use maintenance::{InstanceStatus, SnapshotFile};
 pub use observe::Observation;
 pub use options::{Advertised, Options};
 
 use super::cluster::registry::Registration;
-use super::cluster::writer_record;
-use super::keyspace::background::{Job, with_shutdown_timeout};
-use super::keyspace::{clock, lookup, retention};
+use super::keyspace::background::with_shutdown_timeout;
+use super::keyspace::lookup;
 use super::maintenance::compaction::Deletion;
 use super::maintenance::hash::HashCache;
-use super::maintenance::{compaction, gc};
 use super::publish::Publisher;
 use super::publish::relay::{Relay, Report};
 use super::publish::tailer::Tailer;
 use super::read::count_loader::CountLoader;
 use super::read::read_index::ReadIndex;
-use super::tenant::limits::{self, Overrides, TenantLimits};
+use super::tenant::limits::TenantLimits;
 use super::tenant::quota::Quota;
-use super::tenant::rate_limit::{KeptValues, Rates};
-use super::tenant::usage::Size;
+use super::tenant::rate_limit::Rates;
+use super::write::forward;
 use super::write::queue::{Handle, QueueSlots, Taken};
 use super::write::request::Response;
-use super::write::{forward, queue, sequencer};
 use crate::error::{Error, Result};
 use crate::mvcc::auth::{Caller, Credentials, Passwords, Tokens};
-use crate::mvcc::cache::Cache;
-use crate::mvcc::keyspace::{Layout, PeerRecord, State};
-use crate::mvcc::maintenance::clock_sync::sync_clock_forever;
-use crate::mvcc::maintenance::lease_expiry::expire_forever;
+use crate::mvcc::keyspace::{Layout, State};
 use crate::mvcc::stats::Stats;
 use crate::mvcc::watch::{self, Hub, WatchContext, WatchOutput};
 use crate::pb::etcdserverpb::*;
@@ -57,17 +52,9 @@ const GRPC_OVERHEAD_BYTES: usize = 512 * 1024;
 /// How long closing waits for batches in flight. Their clients are gone by then, and a store
 /// without a quorum can take much longer to report an unknown outcome.
 const LAST_BATCH_TIMEOUT: Duration = Duration::from_secs(1);
-/// Maximum number of concurrent snapshots per instance, so that one instance cannot use all of the
-/// server's permits.
-const OWN_SNAPSHOTS_MAX: usize = 2;
-/// Memory limit for one tenant's watch streams and watchers: about 250,000 watchers with short
-/// keys.
-const TENANT_WATCH_BYTES: usize = 256 << 20;
 /// How long a server waits for a leader when it opens an instance or has to catch up with a
 /// forwarded write. About two of etcd's election timeouts.
 const ELECTION_GRACE: Duration = Duration::from_secs(2);
-/// Attempts to open an instance that is being deleted concurrently.
-const OPEN_ATTEMPTS: u32 = 10;
 
 /// A handle to one etcd keyspace in a store, bound to one caller. Clones are cheap and share the
 /// keyspace.
@@ -90,7 +77,7 @@ struct Inner {
     cluster_id: u64,
     member_id: u64,
     leadership: state_watch::Receiver<Leadership>,
-    announcement: Registration,
+    registration: Registration,
     sequencer: Handle,
     quota: Option<Quota>,
     limits: state_watch::Receiver<TenantLimits>,
@@ -115,210 +102,11 @@ struct Inner {
     deletion: state_watch::Receiver<Deletion>,
     failed: state_watch::Receiver<Option<Error>>,
     closing: state_watch::Sender<bool>,
+    /// The background tasks. The first is the sequencer.
     tasks: parking_lot::Mutex<Vec<JoinHandle<()>>>,
 }
 
 impl Instance {
-    /// Opens the instance `name`, creating it if necessary, and starts its background tasks.
-    ///
-    /// # Errors
-    ///
-    /// Fails if the store cannot be read or written, or the instance's records are corrupt or in an
-    /// unsupported format.
-    pub async fn open(store: Store, name: &str, options: Options) -> Result<Self> {
-        let instance = Self::open_for_replay(store, name, options).await?;
-        let inner = &instance.inner;
-        let job = inner.announcement.job.clone();
-        let expiring = expire_forever(job, inner.publisher.clone(), inner.sequencer.clone());
-        inner.tasks.lock().push(tokio::spawn(expiring));
-        Ok(instance)
-    }
-
-    /// Like [`open`](Self::open), but no lease expires, so that only the caller creates revisions.
-    pub(crate) async fn open_for_replay(
-        store: Store,
-        name: &str,
-        options: Options,
-    ) -> Result<Self> {
-        let (layout, identity) = find_or_create(&store, name, &options.name).await?;
-        let writer = writer_record::register(&store, &layout, clock::now_ms()).await?;
-        let (view, state) = lookup::open_view(&store, &layout, Consistency::Linearizable).await?;
-        let complete = retention::complete(&view, &layout).await?;
-        let size = Size::load(&view, &layout, &state, complete).await?;
-        let overrides = Overrides::load(&view, &layout).await?;
-        let (limits_sender, tenant_limits) =
-            state_watch::channel(overrides.over(options.allowance));
-
-        let hub = Arc::new(Hub::new(state));
-        let cache = Arc::new(Cache::new(options.cache_bytes, state.revision));
-        let publisher = Arc::new(Publisher::new(cache, hub.clone(), size));
-        if let Some(last) = writer_record::last_known(&view, &layout, state.batch.writer).await? {
-            publisher.clock.resume(&last.record);
-            // A stamp that was saved before the last batch can be arbitrarily old.
-            if last.record.sequence == state.batch.sequence {
-                publisher.lease_clock.resume(&last);
-            }
-        }
-        let stats = Arc::new(Stats::default());
-        let (done, deletion) = state_watch::channel(Deletion {
-            complete,
-            failure: None,
-        });
-        let (failed, failed_receiver) = state_watch::channel(None);
-        let (closing, closing_receiver) = state_watch::channel(false);
-        let mut leadership = store.leadership(&layout.leader(), identity.member_id);
-        // Wait briefly for a leader, so that the first clients do not see "no leader". The server
-        // can start without one.
-        let known = leadership.wait_for(Leadership::is_known);
-        let _ = tokio::time::timeout(ELECTION_GRACE, known).await;
-        let job = Job {
-            runs_everywhere: options.is_tenant && store.member().is_some(),
-            leadership,
-            store,
-            layout,
-            writer,
-        };
-        let peer = PeerRecord {
-            token: rand::random(),
-            written_ms: clock::now_ms(),
-            name: options.name.clone(),
-            client_urls: options.advertised.client_urls.clone(),
-            peer_urls: options.advertised.peer_urls.clone(),
-        };
-        let announcement = Registration {
-            job: job.clone(),
-            member_id: identity.member_id,
-            record: peer,
-        };
-        if job.store.is_shared() {
-            announcement.write().await?;
-        }
-        let (links, link) = state_watch::channel(None);
-        let is_shared = job.store.is_shared();
-        let relay = Relay::new();
-        let tailer = || Arc::new(Tailer::new(job.clone(), publisher.clone(), relay.clone()));
-        let tailer = is_shared.then(tailer);
-        let count_loader = Arc::new(CountLoader::new(
-            job.clone(),
-            publisher.clone(),
-            tailer.clone(),
-        ));
-        let context = sequencer::Context {
-            job: job.clone(),
-            publisher: publisher.clone(),
-            tailer: tailer.clone(),
-            relay: relay.clone(),
-            link: link.clone(),
-            stats: stats.clone(),
-            kept: KeptValues::new(tenant_limits.clone()),
-            failed: failed.clone(),
-        };
-        let timeout = options.request_timeout;
-        let (sequencer, queue) = queue::open(&job, publisher.state(), link, timeout, stats.clone());
-        let sequencer = sequencer.waiting_for(publisher.last_step.clone());
-        let mut tasks = vec![
-            tokio::spawn(sequencer::run(context, queue, closing_receiver)),
-            tokio::spawn(compaction::delete_forever(
-                job.clone(),
-                hub.compactions(),
-                done,
-            )),
-            tokio::spawn(compaction::compact_automatically(
-                job.clone(),
-                sequencer.clone(),
-                publisher.clone(),
-                options.auto_compaction,
-                options.is_tenant,
-            )),
-            tokio::spawn(gc::collect_forever(job.clone(), options.is_tenant)),
-            tokio::spawn(observe::count_leaders(
-                job.leadership.clone(),
-                stats.clone(),
-            )),
-            tokio::spawn(count_loader.clone().run()),
-            tokio::spawn(limits::follow_forever(
-                job.clone(),
-                options.allowance,
-                limits_sender,
-            )),
-        ];
-        if let Some(tailer) = &tailer {
-            let tailing = tailer.clone().run();
-            tasks.push(tokio::spawn(async move {
-                let reason = tailing.await;
-                // The sequencer would only notice on the next write, which may never come.
-                failed.send_replace(Some(reason));
-            }));
-            tasks.push(tokio::spawn(announcement.clone().renew_forever()));
-            let keeping_time =
-                sync_clock_forever(job.clone(), publisher.clone(), sequencer.clone());
-            tasks.push(tokio::spawn(keeping_time));
-            tasks.push(tokio::spawn(members::publish(
-                job.store.clone(),
-                options.name.clone(),
-                options.advertised.client_urls.clone(),
-            )));
-            if let Some(peers) = options.peers.clone() {
-                let id = identity.member_id;
-                let tailer = tailer.clone();
-                let connecting = forward::connect_forever(job.clone(), id, peers, tailer, links);
-                tasks.push(tokio::spawn(connecting));
-            }
-        }
-        // The key prefix identifies the tenant: it is never reused, even after deletion.
-        let tenant = options
-            .is_tenant
-            .then(|| format!("{:x}", job.layout.prefix()));
-        let inner = Inner {
-            announcement,
-            leadership: job.leadership,
-            store: job.store,
-            layout: job.layout,
-            quota: options.quota_bytes.map(Quota::new),
-            limits: tenant_limits,
-            rates: Rates::default(),
-            watch_rates: Rates::default(),
-            watch_budget: Arc::new(Semaphore::new(match options.is_tenant {
-                true => TENANT_WATCH_BYTES,
-                false => Semaphore::MAX_PERMITS,
-            })),
-            name: name.to_owned(),
-            tokens: Tokens::new(&options.auth.tokens, name, tenant),
-            passwords: Passwords::new(options.auth.bcrypt_cost),
-            options,
-            cluster_id: identity.cluster_id,
-            member_id: identity.member_id,
-            sequencer,
-            hub,
-            read_index: ReadIndex::new(publisher.clone(), tailer.clone(), stats.clone()),
-            tailer,
-            relay,
-            count_loader,
-            publisher,
-            stats,
-            hashes: Default::default(),
-            snapshots: Arc::new(Semaphore::new(OWN_SNAPSHOTS_MAX)),
-            deletion,
-            failed: failed_receiver,
-            closing,
-            tasks: parking_lot::Mutex::new(tasks),
-        };
-        let instance = Self {
-            inner: Arc::new(inner),
-            caller: Caller::Server,
-            is_counted: false,
-        };
-        if instance.inner.quota.is_some() && instance.inner.store.member().is_some() {
-            let watching = tokio::spawn(instance.clone().watch_space());
-            instance.inner.tasks.lock().push(watching);
-        }
-        if let Some(check) = instance.inner.options.audit.clone() {
-            let checking = tokio::spawn(corruption_check::check_forever(instance.clone(), check));
-            instance.inner.tasks.lock().push(checking);
-        }
-        Ok(instance)
-    }
-
     /// Returns a response header at the current revision.
     pub fn header(&self) -> ResponseHeader {
         self.header_at(self.state().revision)
@@ -472,7 +260,7 @@ impl Instance {
 
     /// Returns a random ID that is unique to this open of the instance.
     pub fn open_id(&self) -> u128 {
-        self.inner.announcement.record.token
+        self.inner.registration.record.token
     }
 
     /// Returns whether the instance is closing or closed.
@@ -510,7 +298,7 @@ impl Instance {
     /// Returns whether this server is the leader and `token` matches its registry record, which is
     /// the precondition for [`take`](Self::take).
     pub fn admits(&self, token: u128) -> bool {
-        token == self.inner.announcement.record.token && self.inner.leadership.borrow().leads()
+        token == self.inner.registration.record.token && self.inner.leadership.borrow().leads()
     }
 
     /// Returns a durable state that is at least as new as any response of this server.
@@ -601,39 +389,16 @@ impl Instance {
         if let Err(error) = with_shutdown_timeout(self.inner.count_loader.save()).await {
             tracing::debug!(%error, "could not save key counts; they will be recomputed");
         }
-        let (job, publisher) = (&self.inner.announcement.job, &self.inner.publisher);
+        let (job, publisher) = (&self.inner.registration.job, &self.inner.publisher);
         if let Err(error) =
             with_shutdown_timeout(publisher.size.save(job, &publisher.state())).await
         {
             tracing::debug!(%error, "could not save the instance size; it will be measured again");
         }
         if self.inner.store.is_shared() {
-            self.inner.announcement.withdraw().await;
+            self.inner.registration.withdraw().await;
         }
     }
-}
-
-/// Looks up or creates the instance `name`. Returns its layout and the identity of the server
-/// `member`.
-///
-/// The instance can be deleted before its first records are written, and later writes under that
-/// prefix would be lost. So the name is looked up again afterwards.
-async fn find_or_create(
-    store: &Store,
-    name: &str,
-    member: &str,
-) -> Result<(Layout, open::Identity)> {
-    for _ in 0..OPEN_ATTEMPTS {
-        let layout = Layout::new(store.instance_prefix(name).await?);
-        let identity = match open::establish(store, &layout, member).await {
-            Err(Error::InstanceDeleted) => continue,
-            established => established?,
-        };
-        if store.find_instance(name).await?.as_ref() == Some(layout.prefix()) {
-            return Ok((layout, identity));
-        }
-    }
-    Err(Error::InstanceDeleted)
 }
 
 fn unexpected_response<T>(response: &Response) -> Result<T> {

@@ -361,7 +361,7 @@ impl Change {
     }
 
     /// Returns the creation or deletion of the key, if this change at `revision` is one.
-    pub fn turn(&self, revision: Revision) -> Option<KeyTransition> {
+    pub(crate) fn transition(&self, revision: Revision) -> Option<KeyTransition> {
         (self.put.is_some() != self.replaced.is_some()).then(|| KeyTransition {
             revision: revision.main,
             key: self.key.clone(),

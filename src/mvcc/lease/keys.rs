@@ -34,7 +34,8 @@ pub async fn delete(overlay: &mut Overlay, lease: i64) -> Result<bool> {
 
 /// Returns whether the remaining keys must be left to another batch.
 fn is_batch_full(overlay: &Overlay) -> bool {
-    let is_part_full = overlay.expires_in_parts && overlay.bytes() > overlay.batch_bytes / 4;
+    let is_part_full =
+        overlay.options.expires_in_parts && overlay.bytes() > overlay.options.batch_bytes / 4;
     is_part_full || overlay.is_too_large()
 }
 

@@ -141,7 +141,7 @@ fn mark_revoking(overlay: &mut Overlay, id: i64, lease: LeaseRecord) {
 /// If there are replicas, it fails instead, so that one of them takes over.
 pub async fn expire_or_postpone(overlay: &mut Overlay, at: Due, received_ms: i64) -> Result<bool> {
     match expire(overlay, at, received_ms).await {
-        Err(error) if error.is_permanent() && !overlay.has_replicas => {
+        Err(error) if error.is_permanent() && !overlay.options.has_replicas => {
             // This read fails if the lease record itself is corrupt.
             let Some(lease) = overlay.lease(at.lease).await? else {
                 return Err(error);
@@ -195,6 +195,6 @@ fn move_entry(overlay: &mut Overlay, id: i64, lease: LeaseRecord, due_ms: i64) -
 /// Returns the time on the lease clock `ttl_seconds` from now, in milliseconds.
 fn deadline_ms(overlay: &Overlay, ttl_seconds: i64) -> i64 {
     let now_ms = overlay.clock().now_ms();
-    let now_ms = now_ms.saturating_add(overlay.lease_margin_ms);
+    let now_ms = now_ms.saturating_add(overlay.options.lease_margin_ms);
     now_ms.saturating_add(ttl_seconds.saturating_mul(1000))
 }

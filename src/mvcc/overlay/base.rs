@@ -24,7 +24,7 @@ pub struct Base {
     /// The consistency of the view that is opened on demand. A view at any other state is rejected.
     pub consistency: Consistency,
     state: State,
-    feed: Arc<Publisher>,
+    publisher: Arc<Publisher>,
     /// The store to read on a cache miss, or `None` if the cache is not used.
     cached: Option<Store>,
     view: OnceCell<View>,
@@ -39,7 +39,7 @@ impl Base {
             layout,
             consistency: Consistency::Linearizable,
             state,
-            feed: publisher,
+            publisher,
             cached: None,
             view: OnceCell::new_with(Some(view)),
             open_started: OnceLock::new(),
@@ -53,7 +53,7 @@ impl Base {
             layout,
             consistency: Consistency::Linearizable,
             state,
-            feed: publisher,
+            publisher,
             cached: Some(store),
             view: OnceCell::new(),
             open_started: OnceLock::new(),
@@ -63,17 +63,17 @@ impl Base {
     /// Returns whether the instance has any watchers. Watchers that start later read the events
     /// from the store.
     pub fn is_watched(&self) -> bool {
-        self.feed.is_watched()
+        self.publisher.is_watched()
     }
 
     /// Returns the clock that lease deadlines refer to.
     pub fn clock(&self) -> &LeaseClock {
-        &self.feed.lease_clock
+        &self.publisher.lease_clock
     }
 
     /// Restarts the timeout of waiting writes, because a large transaction is making progress.
     pub fn record_progress(&self) {
-        self.feed.last_step.record();
+        self.publisher.last_step.record();
     }
 
     /// Returns a view at this state, opening it on first use.
@@ -109,7 +109,7 @@ impl Base {
     /// Returns the live version of a key.
     pub async fn current(&self, key: &[u8]) -> Result<Option<Current>> {
         if self.cached.is_some()
-            && let Some(known) = self.feed.cache.get(key, self.state.revision)?
+            && let Some(known) = self.publisher.cache.get(key, self.state.revision)?
         {
             return Ok(known);
         }
@@ -149,7 +149,7 @@ impl Base {
     /// the key does not exist.
     pub fn known(&self, keys: &[Bytes]) -> Result<Vec<Option<Option<Current>>>> {
         match &self.cached {
-            Some(_) => self.feed.cache.get_many(keys, self.state.revision),
+            Some(_) => self.publisher.cache.get_many(keys, self.state.revision),
             None => Ok(vec![None; keys.len()]),
         }
     }
@@ -158,7 +158,7 @@ impl Base {
     pub fn snapshot(&self, range: &KeyRange, limit: usize) -> Result<Option<Snapshot>> {
         match &self.cached {
             Some(_) => {
-                let cache = &self.feed.cache;
+                let cache = &self.publisher.cache;
                 cache.snapshot_at(range, limit, self.state.revision)
             }
             None => Ok(None),
@@ -168,11 +168,11 @@ impl Base {
     /// Returns the auth rules.
     pub async fn rules(&self) -> Result<Arc<Rules>> {
         let state = self.state.auth;
-        match self.feed.rules.get(state) {
+        match self.publisher.rules.get(state) {
             Some(rules) => Ok(rules),
             None => {
                 let view = self.view().await?;
-                self.feed.rules.load(state, view, &self.layout).await
+                self.publisher.rules.load(state, view, &self.layout).await
             }
         }
     }

@@ -6,9 +6,9 @@ use crate::mvcc::keyspace::{Current, Due, Layout, LeaseRecord, successor};
 use crate::mvcc::tenant::usage::LEASE_BYTES;
 use crate::store::{Direction, Op, PageLimit, View};
 use bytes::Bytes;
-use foldhash::HashSet;
+use foldhash::{HashMap, HashSet};
 use futures_util::future::try_join_all;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// Page size for scanning a lease's attached keys.
 const PAGE: PageLimit = PageLimit {
@@ -27,41 +27,96 @@ const PREFETCH_PAGE: PageLimit = PageLimit {
 /// Every put on such a lease needs those keys for its permission check.
 const ATTACHED_BYTES_MAX: usize = 16 << 20;
 
+/// The leases that a batch has read or changed, and their attached keys.
+#[derive(Default)]
+pub struct Leases {
+    /// The current record of every lease that was read or changed.
+    pub records: HashMap<i64, Option<LeaseRecord>>,
+    /// Keys that the batch attached to (`true`) or detached from (`false`) a lease.
+    pub attachments: BTreeMap<(i64, Bytes), bool>,
+    /// Cached pages of the keys that were attached to leases before this batch. Maps a lease and a
+    /// start key to the page and whether more keys follow.
+    pages: BTreeMap<(i64, Bytes), (Vec<Bytes>, bool)>,
+    /// Approximate size of the cached pages of large leases.
+    pages_bytes: usize,
+    /// Whether prefetching the keys of a revoked lease hit corrupt data.
+    has_corrupt_keys: bool,
+}
+
+impl Leases {
+    /// Moves `key` from one lease to another. Zero stands for no lease.
+    pub fn move_key(&mut self, key: &Bytes, from: i64, to: i64) {
+        if from == to {
+            return;
+        }
+        if from != 0 {
+            self.attachments.insert((from, key.clone()), false);
+        }
+        if to != 0 {
+            self.attachments.insert((to, key.clone()), true);
+        }
+    }
+
+    /// Drops the cached pages, because the base has changed.
+    pub fn clear_pages(&mut self) {
+        self.pages.clear();
+        self.pages_bytes = 0;
+    }
+
+    /// Returns the first attached key at or after `at`. The outer `None` is a cache miss.
+    fn next_cached(&self, at: &(i64, Bytes)) -> Option<Option<Bytes>> {
+        let page = self.pages.range(..=at).next_back();
+        let (_, (keys, more)) = page.filter(|((lease, _), _)| *lease == at.0)?;
+        let next = keys.get(keys.partition_point(|key| *key < at.1));
+        (next.is_some() || !more).then(|| next.cloned())
+    }
+
+    /// Keeps the page that starts at `at`, if it fits within [`ATTACHED_BYTES_MAX`].
+    fn cache_page(&mut self, at: (i64, Bytes), keys: Vec<Bytes>, more: bool) {
+        let bytes = keys.iter().map(|key| size_of::<Bytes>() + key.len());
+        let kept_bytes = self.pages_bytes + at.1.len() + bytes.sum::<usize>();
+        if kept_bytes <= ATTACHED_BYTES_MAX {
+            self.pages_bytes = kept_bytes;
+            self.pages.insert(at, (keys, more));
+        }
+    }
+}
+
 impl Overlay {
     /// Returns a lease, if it exists.
     pub async fn lease(&mut self, id: i64) -> Result<Option<LeaseRecord>> {
-        if let Some(known) = self.leases.get(&id) {
+        if let Some(known) = self.leases.records.get(&id) {
             return Ok(*known);
         }
         let record = self.base.view().await?.get(&self.layout.lease(id)).await?;
         let found = record.map(LeaseRecord::decode).transpose()?;
-        self.leases.insert(id, found);
+        self.leases.records.insert(id, found);
         Ok(found)
     }
 
     /// Creates or updates a lease (`Some`), or deletes it (`None`).
     pub fn set_lease(&mut self, id: i64, lease: Option<LeaseRecord>) {
         let key = self.layout.lease(id);
-        self.push(match &lease {
+        self.ops.push(match &lease {
             Some(lease) => Op::Set(key, lease.encode()),
             None => Op::Clear(key),
         });
-        let before = self.leases.insert(id, lease).flatten();
+        let before = self.leases.records.insert(id, lease).flatten();
         // A renewal uses no more space. A deletion is counted too, for the reason given in
         // `set_rules`.
         if before.is_some() != lease.is_some() {
-            self.added_bytes += LEASE_BYTES;
+            self.ops.added_bytes += LEASE_BYTES;
         }
     }
 
     /// Schedules an expiry check for a lease.
     pub fn set_due(&mut self, due: Due) {
-        self.push(Op::Set(self.layout.due(due), Bytes::new()));
+        self.ops.push(Op::Set(self.layout.due(due), Bytes::new()));
     }
 
     /// Cancels a scheduled expiry check.
     pub fn clear_due(&mut self, due: Due) {
-        self.push(Op::Clear(self.layout.due(due)));
+        self.ops.push(Op::Clear(self.layout.due(due)));
     }
 
     /// Returns a page of the keys attached to a lease, in ascending order from `from`, and the start
@@ -72,7 +127,7 @@ impl Overlay {
         from: &Bytes,
     ) -> Result<(Vec<Bytes>, Option<Bytes>)> {
         let first = (lease, from.clone());
-        let (keys, more) = match self.attached.get(&first) {
+        let (keys, more) = match self.leases.pages.get(&first) {
             Some(page) => page.clone(),
             None => {
                 let view = self.base.view().await?;
@@ -81,7 +136,7 @@ impl Overlay {
         };
         let next = keys.last().filter(|_| more).map(|last| successor(last));
         let mut keys = BTreeSet::from_iter(keys);
-        for ((id, key), attached) in self.attachments.range(first..) {
+        for ((id, key), attached) in self.leases.attachments.range(first..) {
             if *id != lease || next.as_ref().is_some_and(|next| key >= next) {
                 break;
             }
@@ -97,11 +152,11 @@ impl Overlay {
     pub async fn next_attached(&mut self, lease: i64, from: &Bytes) -> Result<Option<Bytes>> {
         let mut existing = self.next_attached_in_base(lease, from.clone()).await?;
         while let Some(key) = &existing
-            && self.attachments.get(&(lease, key.clone())) == Some(&false)
+            && self.leases.attachments.get(&(lease, key.clone())) == Some(&false)
         {
             existing = self.next_attached_in_base(lease, successor(key)).await?;
         }
-        let changed = self.attachments.range((lease, from.clone())..);
+        let changed = self.leases.attachments.range((lease, from.clone())..);
         let mut changed = changed.take_while(|((id, _), _)| *id == lease);
         let added = changed.find(|(_, attached)| **attached);
         let added = added.map(|((_, key), _)| key.clone());
@@ -112,24 +167,14 @@ impl Overlay {
     /// cached for later requests on the same lease.
     async fn next_attached_in_base(&mut self, lease: i64, from: Bytes) -> Result<Option<Bytes>> {
         let at = (lease, from);
-        if let Some(((id, _), (keys, more))) = self.attached.range(..=&at).next_back()
-            && *id == lease
-        {
-            let next = keys.get(keys.partition_point(|key| *key < at.1));
-            if next.is_some() || !more {
-                return Ok(next.cloned());
-            }
+        if let Some(next) = self.leases.next_cached(&at) {
+            return Ok(next);
         }
         self.check_deadline()?;
         let view = self.base.view().await?;
         let (keys, more) = first_attached(view, &self.layout, lease, &at.1, PAGE).await?;
         let next = keys.first().cloned();
-        let bytes = keys.iter().map(|key| size_of::<Bytes>() + key.len());
-        let kept_bytes = self.attached_bytes + at.1.len() + bytes.sum::<usize>();
-        if kept_bytes <= ATTACHED_BYTES_MAX {
-            self.attached_bytes = kept_bytes;
-            self.attached.insert(at, (keys, more));
-        }
+        self.leases.cache_page(at, keys, more);
         Ok(next)
     }
 
@@ -147,8 +192,9 @@ impl Overlay {
         let now_ms = self.clock().now_ms();
         // Pairs of a lease ID and whether the lease is about to be revoked.
         let mut wanted = Vec::new();
-        for (id, lease) in &self.leases {
-            let Some(lease) = lease.filter(|_| !self.attached.contains_key(&(*id, Bytes::new())))
+        for (id, lease) in &self.leases.records {
+            let Some(lease) =
+                lease.filter(|_| !self.leases.pages.contains_key(&(*id, Bytes::new())))
             else {
                 continue;
             };
@@ -173,7 +219,7 @@ impl Overlay {
                 let remaining = MAX_PREFETCH_KEYS - revoked_keys.len();
                 revoked_keys.extend(keys.iter().take(remaining).cloned());
             }
-            self.attached.insert((id, Bytes::new()), (keys, more));
+            self.leases.pages.insert((id, Bytes::new()), (keys, more));
         }
         self.prefetch_revoked_keys(revoked_keys).await
     }
@@ -183,12 +229,12 @@ impl Overlay {
     /// If any of them is corrupt, the caller reads them one by one, and this batch stops
     /// prefetching such keys because a failing disk read can be slow.
     pub async fn prefetch_revoked_keys(&mut self, keys: Vec<Bytes>) -> Result<()> {
-        if self.has_corrupt_lease_keys {
+        if self.leases.has_corrupt_keys {
             return Ok(());
         }
         match self.prefetch(keys, Vec::new()).await {
             Err(error) if error.is_permanent() => {
-                self.has_corrupt_lease_keys = true;
+                self.leases.has_corrupt_keys = true;
                 Ok(())
             }
             read => read,
@@ -216,18 +262,6 @@ impl Overlay {
             }
         }
         Ok(())
-    }
-
-    pub(super) fn move_lease(&mut self, key: &Bytes, from: i64, to: i64) {
-        if from == to {
-            return;
-        }
-        if from != 0 {
-            self.attachments.insert((from, key.clone()), false);
-        }
-        if to != 0 {
-            self.attachments.insert((to, key.clone()), true);
-        }
     }
 }
 

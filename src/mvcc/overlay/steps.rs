@@ -104,8 +104,8 @@ impl Steps {
             state,
             from: state.revision,
             changes: Vec::new(),
-            intake: Admission::Known,
-            turns: Vec::new(),
+            admission: Admission::Known,
+            transitions: Vec::new(),
             commits: Vec::new(),
             added_bytes: 0,
         });
@@ -163,7 +163,7 @@ impl Overlay {
     /// be a view from `steps`.
     pub fn write_in_steps(&mut self, steps: Steps) {
         // Watchers read the events from the store.
-        self.is_watched = false;
+        self.events.stop();
         self.steps = Some(Box::new(steps));
     }
 
@@ -175,7 +175,7 @@ impl Overlay {
     /// Returns whether the transaction should call [`end_step`](Self::end_step) before it makes
     /// another change. This is never so unless the overlay writes in steps.
     pub fn is_step_full(&self) -> bool {
-        let bytes = self.ops_bytes + self.live_bytes;
+        let bytes = self.ops.total_bytes();
         self.steps.as_ref().is_some_and(|it| bytes >= it.step_bytes)
     }
 
@@ -192,13 +192,12 @@ impl Overlay {
             return Ok(());
         };
         for (key, _) in self.push_live_records() {
-            self.known.remove(&key);
+            self.keys.known.remove(&key);
         }
         // The last batch resets the cache and its counts.
-        self.turns.clear();
-        self.attached.clear();
-        (self.ops_bytes, self.live_bytes, self.attached_bytes) = (0, 0, 0);
-        let ops = std::mem::take(&mut self.ops);
+        self.keys.transitions.clear();
+        self.leases.clear_pages();
+        let ops = self.ops.take();
         if !ops.is_empty() {
             steps.failures = 0;
         }
@@ -210,7 +209,7 @@ impl Overlay {
         let publisher = steps.publisher.clone();
         self.steps = Some(steps);
         self.base = Base::from_view(view?, publisher, self.layout.clone(), self.state);
-        self.deadline = Some(Instant::now() + MAX_READ_TIME);
+        self.options.deadline = Some(Instant::now() + MAX_READ_TIME);
         Ok(())
     }
 

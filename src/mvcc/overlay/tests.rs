@@ -1,14 +1,18 @@
 //! Tests of the overlay's reads, memory use and size limits.
 
+use super::events::EVENTS_BYTES_MAX;
 use super::*;
 use crate::mvcc::cache::Cache;
+use crate::mvcc::keyspace::{LeaseRecord, Value};
 use crate::mvcc::publish::Publisher;
 use crate::mvcc::tenant::usage::Size;
 use crate::mvcc::watch::Hub;
 use crate::mvcc::{Instance, Options, txn};
+use crate::pb::etcdserverpb::RangeRequest;
 use crate::pb::etcdserverpb::compare::CompareTarget;
 use crate::pb::etcdserverpb::request_op::Request;
 use crate::pb::etcdserverpb::{Compare, DeleteRangeRequest, PutRequest, RequestOp, TxnRequest};
+use crate::store::Store;
 use crate::store::memory::Memory;
 use crate::store::{Batch, BatchId, View};
 use futures_util::FutureExt;
@@ -76,7 +80,7 @@ async fn oversized_delete_stops_early() {
     const KEYS: u32 = 5000;
     for (batch_bytes, is_too_large) in [(1 << 20, false), (10_000, true)] {
         let mut overlay = overlay_with_keys(KEYS);
-        overlay.batch_bytes = batch_bytes;
+        overlay.options.batch_bytes = batch_bytes;
         let deleted = txn::delete(&mut overlay, &delete_all()).await;
         let deleted = deleted.unwrap().deleted;
         assert_eq!(overlay.is_too_large(), is_too_large);
@@ -109,7 +113,7 @@ async fn txn_with_many_short_ranges_yields() {
 async fn oversized_txn_of_puts_stops_early() {
     const KEYS: u32 = 100;
     let mut overlay = overlay_with_keys(0);
-    overlay.batch_bytes = 100_000;
+    overlay.options.batch_bytes = 100_000;
     let value = Value::Inline(vec![b'v'; 10_000].into());
     let put = |number: u32| {
         let key = Bytes::from(number.to_string());
@@ -164,7 +168,7 @@ async fn compare_reads_blob_only_for_value_target() {
 async fn prev_kv_lookup_is_fast_in_large_txn() {
     const KEYS: u32 = 20_000;
     let mut overlay = overlay_with_keys(1);
-    overlay.is_watched = true;
+    overlay.events = Events::new(true);
     let key = |number: u32| Bytes::from(number.to_be_bytes().to_vec());
     let before = overlay.get(&key(0)).await.unwrap().unwrap();
     overlay.delete(key(0), &before).await.unwrap();
@@ -209,7 +213,7 @@ async fn forget_unchanged_keeps_only_changed_keys() {
 #[tokio::test]
 async fn events_are_dropped_above_size_limit() {
     let mut overlay = overlay_with_keys(0);
-    overlay.is_watched = true;
+    overlay.events = Events::new(true);
     let value = Bytes::from(vec![0u8; EVENTS_BYTES_MAX / 4]);
     for key in ["a", "b", "c", "d", "e"] {
         overlay.put(key.into(), value.clone(), 0).await.unwrap();

@@ -2,10 +2,25 @@
 
 use super::Overlay;
 use crate::error::Result;
-use crate::mvcc::keyspace::{BLOB_CHUNK_BYTES, BLOB_THRESHOLD_BYTES, Value, blob, lookup};
+use crate::mvcc::keyspace::{BLOB_CHUNK_BYTES, BLOB_THRESHOLD_BYTES, BlobRef, Value, blob, lookup};
 use bytes::Bytes;
 
+/// A large value whose chunks were written to the store before its request was queued.
+#[derive(Debug, Clone)]
+pub struct Staged {
+    /// The value, sharing its buffer with the request.
+    pub value: Bytes,
+    /// The location of the chunks.
+    pub blob: BlobRef,
+}
+
 impl Overlay {
+    /// Registers values whose chunks are already in the store.
+    pub fn add_staged(&mut self, staged: impl IntoIterator<Item = Staged>) {
+        self.staged
+            .extend(staged.into_iter().map(|staged| (staged, false)));
+    }
+
     /// Returns the bytes of a value, reading its chunks if necessary.
     pub async fn value(&self, value: &Value) -> Result<Bytes> {
         match value.bytes() {
@@ -19,7 +34,7 @@ impl Overlay {
 
     /// Returns whether the value of a loaded key is missing from memory.
     pub fn lacks_value(&self, key: &Bytes) -> bool {
-        let found = self.known.get(key).and_then(Option::as_ref);
+        let found = self.keys.known.get(key).and_then(Option::as_ref);
         found.is_some_and(|found| found.value.bytes().is_none())
     }
 
@@ -27,7 +42,7 @@ impl Overlay {
     pub(super) async fn prefetch_values(&mut self, keys: &[Bytes]) -> Result<()> {
         let mut items = Vec::new();
         for key in keys {
-            if let Some(Some(found)) = self.known.get(key)
+            if let Some(Some(found)) = self.keys.known.get(key)
                 && found.value.unloaded().is_some()
             {
                 items.push((key.clone(), found.clone()));
@@ -51,7 +66,7 @@ impl Overlay {
     /// Copies a key and value for use in an event. Events are retained, and slices of a request
     /// would keep its whole buffer alive. Large values are not copied.
     pub(super) fn detached(&self, key: Bytes, value: Bytes) -> (Bytes, Bytes) {
-        if !self.is_watched || value.len() > BLOB_CHUNK_BYTES {
+        if !self.events.is_collecting() || value.len() > BLOB_CHUNK_BYTES {
             return (key, value);
         }
         let mut own = Bytes::from([&key[..], &value[..]].concat());
@@ -74,7 +89,7 @@ impl Overlay {
         let blob = blob::new_ref(value);
         let layout = self.layout.clone();
         for chunk in blob::chunks(&layout, &blob, value) {
-            self.push(chunk);
+            self.ops.push(chunk);
         }
         Value::Fresh(Box::new((blob, value.clone())))
     }

@@ -104,12 +104,12 @@ impl Publisher {
             from,
             state,
             changes,
-            turns,
-            intake,
+            transitions,
+            admission,
             ..
         } = batch;
         self.cache
-            .apply(from, state.revision, changes, turns, intake);
+            .apply(from, state.revision, changes, transitions, admission);
         self.hub.publish(state, batch.commits);
     }
 

@@ -62,7 +62,7 @@ pub enum Payload {
     /// Just enough to keep the key counts and the size up to date.
     Summary {
         /// Key creations and deletions, in order.
-        turns: Vec<KeyTransition>,
+        transitions: Vec<KeyTransition>,
         /// Growth of the instance in bytes.
         added_bytes: u64,
     },
@@ -185,13 +185,13 @@ fn short_blobs(layout: &Layout, ops: &[Op]) -> Vec<v1::Chunk> {
 }
 
 fn summary(batch: &Committed) -> v1::Summary {
-    let turn = |turn: &KeyTransition| v1::Turn {
-        revision: turn.revision,
-        key: turn.key.clone(),
-        came: turn.came,
+    let transition = |transition: &KeyTransition| v1::Turn {
+        revision: transition.revision,
+        key: transition.key.clone(),
+        came: transition.came,
     };
     v1::Summary {
-        turns: batch.turns.iter().map(turn).collect(),
+        turns: batch.transitions.iter().map(transition).collect(),
         added_bytes: batch.added_bytes,
     }
 }
@@ -221,14 +221,14 @@ impl Relayed {
             Ok((at, change))
         };
         // Copy the key, so that it does not keep the whole message alive.
-        let turn = |turn: v1::Turn| KeyTransition {
-            revision: turn.revision,
-            key: Bytes::copy_from_slice(&turn.key),
-            came: turn.came,
+        let transition = |transition: v1::Turn| KeyTransition {
+            revision: transition.revision,
+            key: Bytes::copy_from_slice(&transition.key),
+            came: transition.came,
         };
         let payload = match batch.summary {
             Some(summary) => Payload::Summary {
-                turns: summary.turns.into_iter().map(turn).collect(),
+                transitions: summary.turns.into_iter().map(transition).collect(),
                 added_bytes: summary.added_bytes,
             },
             None => {
@@ -280,13 +280,13 @@ mod tests {
         Op::Set(layout.history(revision), change.encode())
     }
 
-    fn batch(turns: Vec<KeyTransition>) -> Committed {
+    fn batch(transitions: Vec<KeyTransition>) -> Committed {
         Committed {
             state: state(),
             from: 8,
             changes: Vec::new(),
-            intake: Admission::All,
-            turns,
+            admission: Admission::All,
+            transitions,
             commits: Vec::new(),
             added_bytes: 77,
         }
@@ -348,7 +348,7 @@ mod tests {
     #[test]
     fn summary_is_sent_for_large_batch_if_accepted() {
         let layout = layout(1);
-        let turns = vec![KeyTransition {
+        let transitions = vec![KeyTransition {
             revision: 9,
             key: "k".into(),
             came: false,
@@ -356,7 +356,7 @@ mod tests {
         let payload = |key_bytes, is_summary_enough| {
             let change = deletion(vec![b'k'; key_bytes]);
             let ops = [op(&layout, Revision::first_of(9), &change)];
-            let report = report(&layout, &batch(turns.clone()), &ops);
+            let report = report(&layout, &batch(transitions.clone()), &ops);
             let message = Relayed::decode(&layout, report.encoded(is_summary_enough)).unwrap();
             assert_eq!(
                 (message.from, message.state, message.version),
@@ -365,7 +365,7 @@ mod tests {
             message.payload
         };
         let summary = Payload::Summary {
-            turns: turns.clone(),
+            transitions: transitions.clone(),
             added_bytes: 77,
         };
         assert_eq!(payload(SMALL_BATCH_BYTES, true), summary);

@@ -242,12 +242,15 @@ impl Tailer {
                 let batch = self.committed(batch.from, batch.state, changes);
                 self.publisher.publish(batch);
             }
-            Payload::Summary { turns, added_bytes } => self.publisher.publish(Committed {
+            Payload::Summary {
+                transitions,
+                added_bytes,
+            } => self.publisher.publish(Committed {
                 state: batch.state,
                 from: batch.from,
                 changes: Vec::new(),
-                intake: Admission::CountsOnly,
-                turns,
+                admission: Admission::CountsOnly,
+                transitions,
                 // Any watchers read the events from the store.
                 commits: Vec::new(),
                 added_bytes,
@@ -341,7 +344,10 @@ impl Tailer {
             state,
             from,
             commits: commits.flatten().unwrap_or_default(),
-            turns: changes.iter().filter_map(|(at, it)| it.turn(*at)).collect(),
+            transitions: changes
+                .iter()
+                .filter_map(|(at, it)| it.transition(*at))
+                .collect(),
             // Count at least one byte: leases may have been revoked, so the measured size is no
             // longer exact.
             added_bytes: (auth_changes * CHANGE_BYTES + added.sum::<u64>()).max(1),
@@ -350,7 +356,7 @@ impl Tailer {
                 .map(|(_, it)| (it.key, it.put))
                 .collect(),
             // Watchers need previous versions, so cache every change.
-            intake: match is_watched {
+            admission: match is_watched {
                 true => Admission::All,
                 false => Admission::Known,
             },

@@ -219,9 +219,9 @@ impl CountLoader {
         while state.compacted <= began {
             match changes::page(&view, layout, &next, state.revision).await {
                 Ok((changes, more)) => {
-                    let turns = changes.iter().filter_map(|(at, it)| it.turn(*at));
-                    turns.for_each(|turn| {
-                        counts.record(turn);
+                    let transitions = changes.iter().filter_map(|(at, it)| it.transition(*at));
+                    transitions.for_each(|transition| {
+                        counts.record(transition);
                     });
                     if let Some(more) = more {
                         next = more;

@@ -194,8 +194,8 @@ mod tests {
             state: seen,
             from: 1,
             changes: Vec::new(),
-            intake: Admission::Known,
-            turns: Vec::new(),
+            admission: Admission::Known,
+            transitions: Vec::new(),
             commits: Vec::new(),
             added_bytes: 0,
         });

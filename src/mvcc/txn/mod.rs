@@ -329,7 +329,7 @@ async fn precheck_put(overlay: &mut Overlay, request: &PutRequest) -> Result<()>
     if keeps_value_or_lease(request) && overlay.get(&request.key).await?.is_none() {
         return Err(Error::KeyNotFound);
     }
-    if request.ignore_value && overlay.tally.kept_bytes >= overlay.kept_bytes_max {
+    if request.ignore_value && overlay.tally.kept_bytes >= overlay.options.kept_bytes_max {
         return Err(Error::TooManyRequests);
     }
     Ok(())

@@ -59,8 +59,8 @@ impl Evaluation {
 
     /// Evaluates further requests from `waiting` until the batch reaches its limits.
     pub async fn extend(&mut self, waiting: &VecDeque<Pending>, limits: BatchLimits) -> Result<()> {
-        self.overlay.batch_bytes = limits.batch_bytes;
-        self.overlay.has_replicas = limits.has_replicas;
+        self.overlay.options.batch_bytes = limits.batch_bytes;
+        self.overlay.options.has_replicas = limits.has_replicas;
         // The timer starts after the first prefetch. All requests share the cost of that prefetch,
         // so a slow one should not shrink the batch.
         let mut started: Option<Instant> = None;
@@ -79,46 +79,13 @@ impl Evaluation {
                 if prefetched > first {
                     self.overlay.forget_unchanged();
                 }
-                let (mut keys, mut leases) = (Vec::new(), Vec::new());
-                let (mut to_authorize, mut revoked) = (HashSet::default(), HashSet::default());
-                let rules = match self.overlay.state.auth.enabled {
-                    true => Some(self.overlay.rules().await?),
-                    false => None,
-                };
-                self.overlay.wants_values = false;
-                while keys.len() < MAX_PREFETCH_KEYS
-                    && prefetched < limits.requests
-                    && let Some(next) = waiting.get(prefetched)
-                {
-                    let (call, known) = (&next.call, leases.len());
-                    call.request.collect_reads(&mut keys, &mut leases);
-                    self.overlay.wants_values |= call.request.reads_values();
-                    // A caller without the root role needs permission for every key attached to the
-                    // leases in its request.
-                    if let Some(rules) = &rules
-                        && rules.check_admin(&call.caller).is_err()
-                    {
-                        to_authorize.extend(&leases[known..]);
-                    }
-                    if let Request::LeaseRevoke(id) = call.request {
-                        revoked.insert(id);
-                    }
-                    prefetched += 1;
-                }
-                match self.overlay.prefetch(keys, leases).await {
-                    // Each request then reads what it needs, which may not be the corrupt part.
-                    Err(Error::Store(StoreError::Unreadable(_))) => {}
-                    prefetched => prefetched?,
-                }
-                self.overlay
-                    .prefetch_attached(&to_authorize, &revoked)
-                    .await?;
+                prefetched = self.prefetch(waiting, limits).await?;
             }
             let now = Instant::now();
             started.get_or_insert(now);
-            self.overlay.deadline = Some(now + MAX_READ_TIME);
+            self.overlay.options.deadline = Some(now + MAX_READ_TIME);
             self.overlay.add_staged(pending.staged.iter().cloned());
-            self.overlay.expires_in_parts = pending.mode == Mode::Parts;
+            self.overlay.options.expires_in_parts = pending.mode == Mode::Parts;
             let request = &pending.call.request;
             // Skip a cancelled request that reads more than single keys. It could be slow and would
             // delay requests that still have a client.
@@ -136,6 +103,51 @@ impl Evaluation {
             }
         }
         Ok(())
+    }
+
+    /// Loads the keys and leases of the next requests. Returns the index of the first request that
+    /// it did not cover.
+    async fn prefetch(
+        &mut self,
+        waiting: &VecDeque<Pending>,
+        limits: BatchLimits,
+    ) -> Result<usize> {
+        let mut prefetched = self.responses.len();
+        let (mut keys, mut leases) = (Vec::new(), Vec::new());
+        let (mut to_authorize, mut revoked) = (HashSet::default(), HashSet::default());
+        let rules = match self.overlay.state.auth.enabled {
+            true => Some(self.overlay.rules().await?),
+            false => None,
+        };
+        self.overlay.options.wants_values = false;
+        while keys.len() < MAX_PREFETCH_KEYS
+            && prefetched < limits.requests
+            && let Some(next) = waiting.get(prefetched)
+        {
+            let (call, known) = (&next.call, leases.len());
+            call.request.collect_reads(&mut keys, &mut leases);
+            self.overlay.options.wants_values |= call.request.reads_values();
+            // A caller without the root role needs permission for every key attached to the
+            // leases in its request.
+            if let Some(rules) = &rules
+                && rules.check_admin(&call.caller).is_err()
+            {
+                to_authorize.extend(&leases[known..]);
+            }
+            if let Request::LeaseRevoke(id) = call.request {
+                revoked.insert(id);
+            }
+            prefetched += 1;
+        }
+        match self.overlay.prefetch(keys, leases).await {
+            // Each request then reads what it needs, which may not be the corrupt part.
+            Err(Error::Store(StoreError::Unreadable(_))) => {}
+            prefetched => prefetched?,
+        }
+        self.overlay
+            .prefetch_attached(&to_authorize, &revoked)
+            .await?;
+        Ok(prefetched)
     }
 
     fn is_full_for(&self, pending: &Pending, limits: BatchLimits) -> bool {
@@ -197,7 +209,7 @@ impl<'a> Speculation<'a> {
     /// Evaluates further requests from `waiting`, skipping the first `committing`, which are being
     /// committed.
     pub fn extend(&mut self, waiting: &VecDeque<Pending>, committing: usize, limits: BatchLimits) {
-        self.evaluation.overlay.batch_bytes = limits.batch_bytes;
+        self.evaluation.overlay.options.batch_bytes = limits.batch_bytes;
         let mut keys = Vec::new();
         while !self.is_blocked {
             let evaluated = self.evaluation.responses.len();

@@ -61,8 +61,8 @@ impl Attempt {
             state: outcome.state,
             from,
             changes: outcome.changes,
-            intake: Admission::All,
-            turns: outcome.turns,
+            admission: Admission::All,
+            transitions: outcome.transitions,
             commits: outcome.commits,
             added_bytes: outcome.added_bytes,
         };

@@ -78,10 +78,11 @@ impl Context {
     /// Starts an evaluation over `base`, which must be at `state`.
     pub fn evaluation(&self, base: Base, state: State) -> Evaluation {
         let mut evaluation = Evaluation::new(base, state);
-        evaluation.overlay.kept_bytes_max = self.kept.available_bytes();
+        evaluation.overlay.options.kept_bytes_max = self.kept.available_bytes();
         if self.tailer.is_some() && !self.job.leadership.borrow().is_leader {
             let keyspace_ms = self.publisher.clock.now_ms();
-            evaluation.overlay.lease_margin_ms = self.publisher.lease_clock.margin_ms(keyspace_ms);
+            evaluation.overlay.options.lease_margin_ms =
+                self.publisher.lease_clock.margin_ms(keyspace_ms);
         }
         evaluation
     }

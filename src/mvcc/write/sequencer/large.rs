@@ -9,7 +9,7 @@ use crate::mvcc::write::batch::{BatchLimits, Evaluation};
 use crate::mvcc::write::format;
 use crate::mvcc::write::queue::{Mode, Pending};
 use crate::mvcc::write::request::Request;
-use crate::store::{BatchId, StoreError};
+use crate::store::StoreError;
 use std::collections::VecDeque;
 use std::time::Duration;
 use tokio::time::timeout;
@@ -140,9 +140,8 @@ impl Sequencer {
     async fn undo(&mut self, state: State) -> Result<()> {
         let mut steps = self.begin_steps(state);
         undo::undo(&mut steps, &self.context.job.layout).await?;
-        self.sequence = self.sequence.max(steps.state().batch.sequence) + 1;
-        let (writer, sequence) = (self.context.job.writer, self.sequence);
-        steps.close(BatchId { writer, sequence }).await
+        let id = self.next_id(steps.state().batch);
+        steps.close(id).await
     }
 
     fn begin_steps(&mut self, state: State) -> Steps {

@@ -1,6 +1,6 @@
 //! Tests of writes that are too large, too slow, or hit a failing store.
 
-use super::LONG_EVALUATION;
+use super::deferred::LONG_EVALUATION;
 use crate::error::Error;
 use crate::mvcc::Options;
 use crate::mvcc::keyspace::BLOB_CHUNK_BYTES;

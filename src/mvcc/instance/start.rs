@@ -1,0 +1,334 @@
+//! Opens an instance: loads its state, connects its parts and starts its background tasks.
+
+use super::open::{self, Identity};
+use super::{ELECTION_GRACE, Inner, Instance, Options, corruption_check, members, observe};
+use crate::error::{Error, Result};
+use crate::mvcc::auth::{Caller, Passwords, Tokens};
+use crate::mvcc::cache::Cache;
+use crate::mvcc::cluster::registry::Registration;
+use crate::mvcc::cluster::writer_record;
+use crate::mvcc::keyspace::background::Job;
+use crate::mvcc::keyspace::{Layout, PeerRecord, clock, lookup, retention};
+use crate::mvcc::maintenance::clock_sync::sync_clock_forever;
+use crate::mvcc::maintenance::compaction::{self, Deletion};
+use crate::mvcc::maintenance::gc;
+use crate::mvcc::maintenance::lease_expiry::expire_forever;
+use crate::mvcc::publish::Publisher;
+use crate::mvcc::publish::relay::Relay;
+use crate::mvcc::publish::tailer::Tailer;
+use crate::mvcc::read::count_loader::CountLoader;
+use crate::mvcc::read::read_index::ReadIndex;
+use crate::mvcc::stats::Stats;
+use crate::mvcc::tenant::limits::{self, Overrides, TenantLimits};
+use crate::mvcc::tenant::quota::Quota;
+use crate::mvcc::tenant::rate_limit::{KeptValues, Rates};
+use crate::mvcc::tenant::usage::Size;
+use crate::mvcc::watch::Hub;
+use crate::mvcc::write::forward::{self, Link};
+use crate::mvcc::write::{queue, sequencer};
+use crate::store::{Consistency, Leadership, Store};
+use std::sync::Arc;
+use tokio::sync::{Semaphore, watch};
+
+/// Maximum number of concurrent snapshots per instance, so that one instance cannot use all of the
+/// server's permits.
+const OWN_SNAPSHOTS_MAX: usize = 2;
+/// Memory limit for one tenant's watch streams and watchers: about 250,000 watchers with short
+/// keys.
+pub(super) const TENANT_WATCH_BYTES: usize = 256 << 20;
+/// Attempts to open an instance that is being deleted concurrently.
+const OPEN_ATTEMPTS: u32 = 10;
+
+/// What an instance reads from its store before it starts.
+struct Loaded {
+    hub: Arc<Hub>,
+    publisher: Arc<Publisher>,
+    deletion: Deletion,
+    overrides: Overrides,
+}
+
+/// The ends of an instance's channels that its background tasks own.
+struct TaskChannels {
+    queue: queue::Receiver,
+    link: watch::Sender<Option<Arc<dyn Link>>>,
+    limits: watch::Sender<TenantLimits>,
+    deletion: watch::Sender<Deletion>,
+    failed: watch::Sender<Option<Error>>,
+}
+
+impl Instance {
+    /// Opens the instance `name`, creating it if necessary, and starts its background tasks.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the store cannot be read or written, or the instance's records are corrupt or in an
+    /// unsupported format.
+    pub async fn open(store: Store, name: &str, options: Options) -> Result<Self> {
+        let instance = Self::open_for_replay(store, name, options).await?;
+        let inner = &instance.inner;
+        let job = inner.registration.job.clone();
+        inner.spawn(expire_forever(
+            job,
+            inner.publisher.clone(),
+            inner.sequencer.clone(),
+        ));
+        Ok(instance)
+    }
+
+    /// Like [`open`](Self::open), but no lease expires, so that only the caller creates revisions.
+    pub(crate) async fn open_for_replay(
+        store: Store,
+        name: &str,
+        options: Options,
+    ) -> Result<Self> {
+        let (layout, identity) = find_or_create(&store, name, &options.name).await?;
+        let writer = writer_record::register(&store, &layout, clock::now_ms()).await?;
+        let loaded = load(&store, &layout, &options).await?;
+        let job = Job {
+            runs_everywhere: options.is_tenant && store.member().is_some(),
+            leadership: wait_for_leader(&store, &layout, identity.member_id).await,
+            store,
+            layout,
+            writer,
+        };
+        let registration = register(job, identity.member_id, &options).await?;
+        let (inner, channels) = Inner::new(name, options, identity, registration, loaded);
+        inner.start_tasks(channels);
+        let instance = Self {
+            inner: Arc::new(inner),
+            caller: Caller::Server,
+            is_counted: false,
+        };
+        let inner = &instance.inner;
+        if inner.quota.is_some() && inner.store.member().is_some() {
+            inner.spawn(instance.clone().watch_space());
+        }
+        if let Some(check) = inner.options.audit.clone() {
+            inner.spawn(corruption_check::check_forever(instance.clone(), check));
+        }
+        Ok(instance)
+    }
+}
+
+impl Inner {
+    /// Connects the parts of an instance, without starting its tasks.
+    fn new(
+        name: &str,
+        options: Options,
+        identity: Identity,
+        registration: Registration,
+        loaded: Loaded,
+    ) -> (Self, TaskChannels) {
+        let (job, publisher) = (registration.job.clone(), loaded.publisher);
+        let (stats, relay) = (Arc::new(Stats::default()), Relay::new());
+        let tailer = || Arc::new(Tailer::new(job.clone(), publisher.clone(), relay.clone()));
+        let tailer = job.store.is_shared().then(tailer);
+        let count_loader = CountLoader::new(job.clone(), publisher.clone(), tailer.clone());
+        let (link, linked) = watch::channel(None);
+        let (state, timeout) = (publisher.state(), options.request_timeout);
+        let (sequencer, queue) = queue::open(&job, state, linked, timeout, stats.clone());
+        let channels = TaskChannels {
+            queue,
+            link,
+            limits: watch::Sender::new(loaded.overrides.over(options.allowance)),
+            deletion: watch::Sender::new(loaded.deletion),
+            failed: watch::Sender::new(None),
+        };
+        // The key prefix identifies the tenant: it is never reused, even after deletion.
+        let tenant = options
+            .is_tenant
+            .then(|| format!("{:x}", job.layout.prefix()));
+        let inner = Self {
+            registration,
+            leadership: job.leadership,
+            store: job.store,
+            layout: job.layout,
+            quota: options.quota_bytes.map(Quota::new),
+            limits: channels.limits.subscribe(),
+            rates: Rates::default(),
+            watch_rates: Rates::default(),
+            watch_budget: Arc::new(Semaphore::new(match options.is_tenant {
+                true => TENANT_WATCH_BYTES,
+                false => Semaphore::MAX_PERMITS,
+            })),
+            name: name.to_owned(),
+            tokens: Tokens::new(&options.auth.tokens, name, tenant),
+            passwords: Passwords::new(options.auth.bcrypt_cost),
+            options,
+            cluster_id: identity.cluster_id,
+            member_id: identity.member_id,
+            sequencer: sequencer.waiting_for(publisher.last_step.clone()),
+            hub: loaded.hub,
+            read_index: ReadIndex::new(publisher.clone(), tailer.clone(), stats.clone()),
+            tailer,
+            relay,
+            count_loader: Arc::new(count_loader),
+            publisher,
+            stats,
+            hashes: Default::default(),
+            snapshots: Arc::new(Semaphore::new(OWN_SNAPSHOTS_MAX)),
+            deletion: channels.deletion.subscribe(),
+            failed: channels.failed.subscribe(),
+            closing: watch::Sender::new(false),
+            tasks: Default::default(),
+        };
+        (inner, channels)
+    }
+
+    /// Starts the sequencer, and then the maintenance tasks.
+    fn start_tasks(&self, channels: TaskChannels) {
+        let (job, options) = (&self.registration.job, &self.options);
+        let context = sequencer::Context {
+            job: job.clone(),
+            publisher: self.publisher.clone(),
+            tailer: self.tailer.clone(),
+            relay: self.relay.clone(),
+            link: channels.link.subscribe(),
+            stats: self.stats.clone(),
+            kept: KeptValues::new(self.limits.clone()),
+            failed: channels.failed.clone(),
+        };
+        let (closing, compactions) = (self.closing.subscribe(), self.hub.compactions());
+        self.spawn(sequencer::run(context, channels.queue, closing));
+        self.spawn(compaction::delete_forever(
+            job.clone(),
+            compactions,
+            channels.deletion,
+        ));
+        self.spawn(compaction::compact_automatically(
+            job.clone(),
+            self.sequencer.clone(),
+            self.publisher.clone(),
+            options.auto_compaction,
+            options.is_tenant,
+        ));
+        self.spawn(gc::collect_forever(job.clone(), options.is_tenant));
+        self.spawn(observe::count_leaders(
+            job.leadership.clone(),
+            self.stats.clone(),
+        ));
+        self.spawn(self.count_loader.clone().run());
+        self.spawn(limits::follow_forever(
+            job.clone(),
+            options.allowance,
+            channels.limits,
+        ));
+        if let Some(tailer) = &self.tailer {
+            self.start_peer_tasks(tailer, channels.link, channels.failed);
+        }
+    }
+
+    /// Starts the tasks that are needed only if other servers share the store.
+    fn start_peer_tasks(
+        &self,
+        tailer: &Arc<Tailer>,
+        link: watch::Sender<Option<Arc<dyn Link>>>,
+        failed: watch::Sender<Option<Error>>,
+    ) {
+        let (job, options) = (&self.registration.job, &self.options);
+        let tailing = tailer.clone().run();
+        self.spawn(async move {
+            let reason = tailing.await;
+            // The sequencer would only notice on the next write, which may never come.
+            failed.send_replace(Some(reason));
+        });
+        self.spawn(self.registration.clone().renew_forever());
+        let (publisher, sequencer) = (self.publisher.clone(), self.sequencer.clone());
+        self.spawn(sync_clock_forever(job.clone(), publisher, sequencer));
+        let (name, urls) = (options.name.clone(), options.advertised.client_urls.clone());
+        self.spawn(members::publish(job.store.clone(), name, urls));
+        if let Some(peers) = options.peers.clone() {
+            let (id, tailer) = (self.member_id, tailer.clone());
+            self.spawn(forward::connect_forever(
+                job.clone(),
+                id,
+                peers,
+                tailer,
+                link,
+            ));
+        }
+    }
+
+    /// Runs `task` until the instance closes.
+    fn spawn(&self, task: impl Future<Output = ()> + Send + 'static) {
+        self.tasks.lock().push(tokio::spawn(task));
+    }
+}
+
+/// Looks up or creates the instance `name`. Returns its layout and the identity of the server
+/// `member`.
+///
+/// The instance can be deleted before its first records are written, and later writes under that
+/// prefix would be lost. So the name is looked up again afterwards.
+async fn find_or_create(store: &Store, name: &str, member: &str) -> Result<(Layout, Identity)> {
+    for _ in 0..OPEN_ATTEMPTS {
+        let layout = Layout::new(store.instance_prefix(name).await?);
+        let identity = match open::establish(store, &layout, member).await {
+            Err(Error::InstanceDeleted) => continue,
+            established => established?,
+        };
+        if store.find_instance(name).await?.as_ref() == Some(layout.prefix()) {
+            return Ok((layout, identity));
+        }
+    }
+    Err(Error::InstanceDeleted)
+}
+
+/// Reads the newest state, and creates an empty cache and watch hub at it.
+async fn load(store: &Store, layout: &Layout, options: &Options) -> Result<Loaded> {
+    let (view, state) = lookup::open_view(store, layout, Consistency::Linearizable).await?;
+    let complete = retention::complete(&view, layout).await?;
+    let size = Size::load(&view, layout, &state, complete).await?;
+    let overrides = Overrides::load(&view, layout).await?;
+    let hub = Arc::new(Hub::new(state));
+    let cache = Arc::new(Cache::new(options.cache_bytes, state.revision));
+    let publisher = Arc::new(Publisher::new(cache, hub.clone(), size));
+    if let Some(last) = writer_record::last_known(&view, layout, state.batch.writer).await? {
+        publisher.clock.resume(&last.record);
+        // A stamp that was saved before the last batch can be arbitrarily old.
+        if last.record.sequence == state.batch.sequence {
+            publisher.lease_clock.resume(&last);
+        }
+    }
+    Ok(Loaded {
+        hub,
+        publisher,
+        deletion: Deletion {
+            complete,
+            failure: None,
+        },
+        overrides,
+    })
+}
+
+/// Joins the election and waits briefly for a leader, so that the first clients do not see "no
+/// leader". The server can start without one.
+async fn wait_for_leader(
+    store: &Store,
+    layout: &Layout,
+    member_id: u64,
+) -> watch::Receiver<Leadership> {
+    let mut leadership = store.leadership(&layout.leader(), member_id);
+    let known = leadership.wait_for(Leadership::is_known);
+    let _ = tokio::time::timeout(ELECTION_GRACE, known).await;
+    leadership
+}
+
+/// Creates this server's registry record, and writes it if other servers share the store.
+async fn register(job: Job, member_id: u64, options: &Options) -> Result<Registration> {
+    let registration = Registration {
+        job,
+        member_id,
+        record: PeerRecord {
+            token: rand::random(),
+            written_ms: clock::now_ms(),
+            name: options.name.clone(),
+            client_urls: options.advertised.client_urls.clone(),
+            peer_urls: options.advertised.peer_urls.clone(),
+        },
+    };
+    if registration.job.store.is_shared() {
+        registration.write().await?;
+    }
+    Ok(registration)
+}

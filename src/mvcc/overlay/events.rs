@@ -1,0 +1,93 @@
+//! The watch events of a batch.
+
+use crate::mvcc::watch::{Commit, event_bytes};
+use crate::pb::mvccpb::{Event, KeyValue};
+use bytes::Bytes;
+use foldhash::HashMap;
+
+/// Limit on the events that a batch keeps in memory. Above it, watchers read the events from the
+/// store.
+pub const EVENTS_BYTES_MAX: usize = 32 << 20;
+
+/// Collects either all events of a batch or none.
+#[derive(Default)]
+pub struct Events {
+    is_collecting: bool,
+    /// The events of the transactions that have ended.
+    commits: Vec<Commit>,
+    /// The events of the current transaction.
+    current: Vec<Event>,
+    /// Index in `current` of each key's first event. Built only once the transaction writes a key
+    /// twice.
+    first_events: HashMap<Bytes, usize>,
+    /// Total size of the batch's events.
+    bytes: usize,
+}
+
+impl Events {
+    /// Creates a collector, which keeps nothing unless the instance has watchers.
+    pub fn new(is_watched: bool) -> Self {
+        Self {
+            is_collecting: is_watched,
+            ..Self::default()
+        }
+    }
+
+    /// Returns whether events are being collected.
+    pub fn is_collecting(&self) -> bool {
+        self.is_collecting
+    }
+
+    /// Drops the events and collects no more, so that watchers read the whole batch from the store.
+    pub fn stop(&mut self) {
+        *self = Self::default();
+    }
+
+    /// Adds an event to the current transaction.
+    pub fn push(&mut self, event: Event) {
+        self.bytes += event_bytes(&event);
+        if self.bytes > EVENTS_BYTES_MAX {
+            self.stop();
+        }
+        if !self.is_collecting {
+            return;
+        }
+        if !self.first_events.is_empty()
+            && let Some(kv) = &event.kv
+        {
+            let first = self.first_events.entry(kv.key.clone());
+            first.or_insert(self.current.len());
+        }
+        // Most transactions have a single event, and events are large.
+        if self.current.is_empty() {
+            self.current.reserve_exact(1);
+        }
+        self.current.push(event);
+    }
+
+    /// Returns the `prev_kv` of the current transaction's first event for `key`.
+    pub fn first_prev_kv(&mut self, key: &Bytes) -> Option<KeyValue> {
+        if self.first_events.is_empty() {
+            // Iterate in reverse, so that each key's first event ends up in the map.
+            let events = self.current.iter().enumerate().rev();
+            let keyed = events.filter_map(|(index, event)| event.kv.as_ref().zip(Some(index)));
+            self.first_events = keyed.map(|(kv, index)| (kv.key.clone(), index)).collect();
+        }
+        let first = self.first_events.get(key)?;
+        self.current[*first].prev_kv.clone()
+    }
+
+    /// Ends the current transaction, which has created `revision`.
+    pub fn end_transaction(&mut self, revision: i64) {
+        if self.is_collecting {
+            let events = std::mem::take(&mut self.current);
+            self.commits.push(Commit { revision, events });
+            self.first_events.clear();
+        }
+    }
+
+    /// Returns the events of the transactions that have ended.
+    pub fn into_commits(self) -> Vec<Commit> {
+        self.commits
+    }
+}

@@ -1,0 +1,111 @@
+//! Reads single keys, and remembers those that the batch has read or changed.
+
+use super::Overlay;
+use crate::error::Result;
+use crate::mvcc::keyspace::{Current, KeyTransition, LeaseRecord};
+use crate::mvcc::read::KeyOverlay;
+use bytes::Bytes;
+use foldhash::{HashMap, HashMapExt};
+use std::collections::BTreeSet;
+
+/// Initial capacity of the key map. It equals the largest number of requests that the sequencer
+/// waits for before it commits a batch.
+const KEYS_EXPECTED: usize = 128;
+
+/// The keys that a batch has read or changed.
+pub struct Keys {
+    /// The changed keys.
+    pub changed: KeyOverlay,
+    /// The current version of every key that was read or changed.
+    pub known: HashMap<Bytes, Option<Current>>,
+    /// Key creations and deletions, in revision order.
+    pub transitions: Vec<KeyTransition>,
+}
+
+impl Default for Keys {
+    fn default() -> Self {
+        Self {
+            changed: KeyOverlay::new(),
+            known: HashMap::with_capacity(KEYS_EXPECTED),
+            transitions: Vec::new(),
+        }
+    }
+}
+
+impl Overlay {
+    /// Returns the live version of a key.
+    pub async fn get(&mut self, key: &Bytes) -> Result<Option<Current>> {
+        if let Some(known) = self.keys.known.get(key) {
+            return Ok(known.clone());
+        }
+        let found = match self.base.current(key).await {
+            Err(error) if error.is_permanent() => Box::pin(self.base.current_from_history(key))
+                .await
+                .ok_or(error)?,
+            found => found?,
+        };
+        self.learn(key.clone(), found.clone());
+        Ok(found)
+    }
+
+    /// Returns whether `key` is available without a read.
+    pub fn knows(&self, key: &Bytes) -> bool {
+        self.keys.known.contains_key(key)
+    }
+
+    /// Records the version that `key` had before the batch.
+    pub fn learn(&mut self, key: Bytes, found: Option<Current>) {
+        self.keys.known.insert(key, found);
+    }
+
+    /// Drops keys that were read but not changed, to free their values. They can be read again.
+    pub fn forget_unchanged(&mut self) {
+        let is_changed = |current: &Current| current.mod_revision > self.base_revision;
+        self.keys
+            .known
+            .retain(|_, found| found.as_ref().is_none_or(is_changed));
+    }
+
+    /// Loads keys and leases that upcoming requests will need, with concurrent reads.
+    pub async fn prefetch(&mut self, keys: Vec<Bytes>, leases: Vec<i64>) -> Result<()> {
+        self.prefetch_headers(&keys, leases).await?;
+        match self.options.wants_values || self.events.is_collecting() {
+            true => self.prefetch_values(&keys).await,
+            false => Ok(()),
+        }
+    }
+
+    async fn prefetch_headers(&mut self, keys: &[Bytes], mut leases: Vec<i64>) -> Result<()> {
+        // Do not reload known leases: the batch may have changed them.
+        leases.retain(|id| !self.leases.records.contains_key(id));
+        let mut missing = BTreeSet::new();
+        for (key, known) in keys.iter().zip(self.base.known(keys)?) {
+            match known {
+                _ if self.knows(key) => {}
+                Some(found) => self.learn(key.clone(), found),
+                None => {
+                    missing.insert(key.clone());
+                }
+            }
+        }
+        if missing.is_empty() && leases.is_empty() {
+            return Ok(());
+        }
+        let store_keys: Vec<Bytes> = missing
+            .iter()
+            .map(|key| self.layout.current(key))
+            .chain(leases.iter().map(|id| self.layout.lease(*id)))
+            .collect();
+        let view = self.base.view().await?;
+        let mut records = view.get_many(&store_keys).await?.into_iter();
+        for (key, record) in missing.into_iter().zip(records.by_ref()) {
+            let found = record.map(Current::decode).transpose()?;
+            self.learn(key, found);
+        }
+        for (id, record) in leases.into_iter().zip(records) {
+            let found = record.map(LeaseRecord::decode).transpose()?;
+            self.leases.records.insert(id, found);
+        }
+        Ok(())
+    }
+}

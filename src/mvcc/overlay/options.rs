@@ -1,0 +1,42 @@
+//! The limits and modes that a caller sets on an overlay.
+
+use crate::store::Store;
+use tokio::time::Instant;
+
+/// How an overlay evaluates the current request. The default imposes no limit.
+pub struct Options {
+    /// The store on which a range read opens a new view, at the same revision, if its view expires.
+    /// Set only when the overlay serves a read-only request.
+    pub resume_from: Option<Store>,
+    /// The time after which the current request may not start another read. `None` if the request
+    /// blocks no other requests.
+    pub deadline: Option<Instant>,
+    /// The store's limit on the size of a batch's ops.
+    pub batch_bytes: usize,
+    /// Budget for the bytes that puts with `ignore_value` rewrite. Once it is spent, further such
+    /// puts are rejected.
+    pub kept_bytes_max: u64,
+    /// Whether other servers hold replicas, which may be intact where this copy is corrupt.
+    pub has_replicas: bool,
+    /// What to add to each lease deadline. See `LeaseClock::margin_ms`.
+    pub lease_margin_ms: i64,
+    /// Whether a request among those being prefetched reads the values of its keys.
+    pub wants_values: bool,
+    /// Whether an expired lease may lose only some of its keys, so that the batch stays small.
+    pub expires_in_parts: bool,
+}
+
+impl Default for Options {
+    fn default() -> Self {
+        Self {
+            resume_from: None,
+            deadline: None,
+            batch_bytes: usize::MAX,
+            kept_bytes_max: u64::MAX,
+            has_replicas: false,
+            lease_margin_ms: 0,
+            wants_values: false,
+            expires_in_parts: false,
+        }
+    }
+}

@@ -1,0 +1,172 @@
+//! Commits an evaluated batch and acts on the outcome.
+
+use super::attempt::Attempt;
+use super::unpublished::Unpublished;
+use super::{Sequencer, Step, large, respond};
+use crate::error::{Error, Result};
+use crate::mvcc::auth::Change;
+use crate::mvcc::write::batch::Evaluation;
+use crate::mvcc::write::queue::{Pending, Receiver};
+use crate::mvcc::write::request::Request;
+use crate::store::{ApplyError, BatchId, Packing};
+use std::collections::VecDeque;
+use std::time::Duration;
+use tokio::time::Instant;
+
+/// What is known about a batch that turns out to be too large.
+struct Oversize {
+    /// The number of requests in the batch.
+    requests: usize,
+    /// Whether the last request alone took the batch over the limit.
+    is_last_large: bool,
+    /// The error for responses that use too much memory. Without it, the changes are too large.
+    response_error: Option<Error>,
+    /// Whether the batch might be smaller if it were evaluated against the newest state.
+    may_be_stale: bool,
+}
+
+impl Sequencer {
+    /// Returns whether the batch must go through [`commit`](Self::commit) before its requests get
+    /// their responses.
+    pub(super) fn needs_commit(&self, evaluation: &Evaluation) -> bool {
+        let overlay = &evaluation.overlay;
+        // While an earlier attempt is unresolved, even an empty batch is committed. The commit
+        // changes the state, so the earlier attempt can no longer be applied.
+        overlay.check_response_size().is_err()
+            || !overlay.is_unchanged(&evaluation.before)
+            || !self.unresolved.is_empty()
+    }
+
+    /// Commits the batch. The `unpublished` batch before it is published once this one is sent.
+    pub(super) async fn commit(
+        &mut self,
+        evaluation: Evaluation,
+        may_be_stale: bool,
+        unpublished: Option<Unpublished>,
+        waiting: &mut VecDeque<Pending>,
+        receiver: &mut Receiver,
+    ) -> Result<Step> {
+        let Evaluation {
+            before,
+            overlay,
+            responses,
+            ..
+        } = evaluation;
+        let oversize = Oversize {
+            requests: responses.len(),
+            // The batch was within the limit before its last request.
+            is_last_large: overlay.bytes() > self.batch_limits().bytes,
+            response_error: overlay.check_response_size().err(),
+            may_be_stale,
+        };
+        let id = self.next_id(before.batch);
+        let (attempt, batch) = Attempt::new(&self.context, id, before, overlay, responses);
+        let started = Instant::now();
+        let store = &self.context.job.store;
+        let commit = async {
+            match &oversize.response_error {
+                None => store.apply_with(batch, Packing::Packed).await,
+                Some(_) => Err(ApplyError::TooLarge),
+            }
+        };
+        let pipelined = self.commit_pipelined(commit, unpublished, &attempt, waiting, receiver);
+        let (outcome, next) = pipelined.await;
+        match outcome {
+            Ok(()) => {
+                self.handle_applied(attempt, started.elapsed(), next, waiting);
+                Ok(Step::Done)
+            }
+            Err(ApplyError::Conflict) => {
+                self.context.stats.conflicts.add(1);
+                Ok(Step::Conflict(attempt.responses.len()))
+            }
+            Err(ApplyError::Unknown) => {
+                self.context.stats.unknown.add(1);
+                tracing::debug!(attempt.sequence, "the outcome of a batch is unknown");
+                self.unresolved.push(attempt);
+                Ok(Step::RetryAfterPause)
+            }
+            Err(ApplyError::TooLarge) => self.handle_too_large(oversize, waiting).await,
+            Err(ApplyError::NoLeader) => {
+                // An earlier attempt may still be applied, so the error must not imply that the
+                // write failed.
+                let error = match self.unresolved.is_empty() {
+                    true => Error::NoLeader,
+                    false => Error::Timeout,
+                };
+                self.fail_waiting(waiting, &error);
+                Ok(Step::Done)
+            }
+            Err(
+                error @ (ApplyError::InstanceDeleted
+                | ApplyError::InstanceRestored
+                | ApplyError::Fatal(_)),
+            ) => Err(error.into()),
+        }
+    }
+
+    /// Returns the ID of a new batch that follows `previous`.
+    ///
+    /// The sequence number increases with every batch of any writer. It orders states and serves as
+    /// the applied index.
+    pub(super) fn next_id(&mut self, previous: BatchId) -> BatchId {
+        self.sequence = self.sequence.max(previous.sequence) + 1;
+        BatchId {
+            writer: self.context.job.writer,
+            sequence: self.sequence,
+        }
+    }
+
+    /// Publishes an applied batch, unless the speculative batch `next` should be sent first.
+    fn handle_applied(
+        &mut self,
+        attempt: Attempt,
+        latency: Duration,
+        next: Option<Evaluation>,
+        waiting: &mut VecDeque<Pending>,
+    ) {
+        self.linger.record_commit(latency, attempt.responses.len());
+        self.context.stats.commit_times.note_time(latency);
+        let should_pipeline = next.as_ref().is_some_and(|next| {
+            self.linger.should_pipeline(next.responses.len()) && !self.contention.is_active()
+        });
+        self.evaluated = next;
+        let unpublished = self.mark_applied(attempt, waiting);
+        match should_pipeline {
+            true => self.unpublished = Some(unpublished),
+            false => unpublished.publish(&self.context),
+        }
+    }
+
+    /// Shrinks a batch that is too large. A single request is written in steps or rejected.
+    async fn handle_too_large(
+        &mut self,
+        batch: Oversize,
+        waiting: &mut VecDeque<Pending>,
+    ) -> Result<Step> {
+        if batch.requests > 1 {
+            self.max_requests = match batch.is_last_large {
+                // Leave out the last request. It then starts the next batch and fills it alone.
+                true => batch.requests - 1,
+                false => batch.requests / 2,
+            };
+            return Ok(Step::Retry);
+        }
+        if batch.response_error.is_none() && waiting.front().is_some_and(large::may_be_split) {
+            return self.split(0, waiting).await;
+        }
+        if batch.may_be_stale {
+            return Ok(Step::Retry);
+        }
+        let error = match waiting.front().map(|pending| &pending.call.request) {
+            Some(Request::Auth(Change::RoleGrantPermission(grant))) => Error::RoleTooLarge {
+                role: grant.name.clone(),
+                max: self.context.job.store.limits().value_bytes,
+            },
+            Some(Request::Auth(_)) => Error::RequestTooLarge,
+            _ => Error::TooManyChanges,
+        };
+        respond(vec![Err(batch.response_error.unwrap_or(error))], waiting);
+        Ok(Step::Done)
+    }
+}
