@@ -79,3 +79,20 @@ impl crate::api::grpc::call_metrics::Call {
         self.finish_unary(bytes)
     }
 }
+
+impl crate::api::raft::PeerPort {
+    #[doc(hidden)]
+    pub fn begin_taking(&self, instance: &crate::mvcc::Instance) {
+        self.accept_forwarded(instance)
+    }
+
+    #[doc(hidden)]
+    pub fn taking(&self) -> crate::api::forward::ForwardReceiver {
+        self.forward_receiver()
+    }
+
+    #[doc(hidden)]
+    pub fn stop_taking(&self) {
+        self.refuse_forwarded()
+    }
+}

@@ -4,8 +4,8 @@
 //! The operator writes the expected cluster size. Each member registers its name and peer URLs, and
 //! waits until that many have registered. The first to register bootstrap the cluster.
 
+use super::listeners::texts;
 use super::settings::ClusterConfig;
-use super::texts;
 use crate::client::endpoint::ClientArgs;
 use crate::client::errors::error_message;
 use crate::client::scan::KeyRange;

@@ -1,9 +1,10 @@
 //! A server inside another program, such as a test.
 
+use super::serve_until;
+use super::serving::Host;
 use super::settings::extras::Extras;
 use super::settings::shard::NodeSettings;
 use super::settings::{Layers, RawSettings, Settings};
-use super::{Host, serve_until};
 use crate::api::transport::listener::Listener;
 use crate::client::Client;
 use crate::client::sharded::default_args;

@@ -1,7 +1,8 @@
 //! Starts a Raft member by bootstrapping, joining or restarting.
 
+use super::listeners::texts;
+use super::peer_urls;
 use super::settings::{ClusterConfig, HostUrl, InitialMembers};
-use super::{peer_urls, texts};
 use crate::api::raft::{Network, PeerPort, Traffic, describe};
 use crate::api::tls;
 use crate::api::transport::dialer::Dialer;

@@ -5,9 +5,9 @@
 //! leader replaces the old member with the new one, which then receives a snapshot. A new group is
 //! bootstrapped only if every listed server is waiting. See ADR 45.
 
+use super::listeners::texts;
 use super::member::{self, Identity};
 use super::settings::{Backend, ClusterConfig, Settings};
-use super::texts;
 use crate::api::raft::{PeerPort, Traffic, describe, serve_waiting, waiting_member};
 use crate::api::transport::dialer::Dialer;
 use crate::api::transport::listener::Listener;

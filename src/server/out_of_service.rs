@@ -4,8 +4,9 @@
 //! it can report the fork once the other members have a quorum.
 
 use super::file_limit::raise_connection_limit;
+use super::listeners::bind_all;
+use super::member;
 use super::settings::Settings;
-use super::{bind_all, member};
 use crate::api::raft::report_fork;
 use crate::api::server::serve_forked;
 use crate::store::raft::Raft;

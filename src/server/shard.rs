@@ -1,11 +1,12 @@
 //! Runs the sharded service, as a gateway or as a node inside a server.
 
 use super::file_limit::{left_for_clients, raise_file_limit};
+use super::listeners::{self, bind_all};
+use super::open_keyspaces;
 use super::settings::shard::{NodeSettings, ServiceSettings};
 use super::settings::{HostUrl, Settings};
 use super::signals::Signals;
 use super::systemd::notify_init;
-use super::{bind_all, open_keyspaces};
 use crate::api::limits::Limits;
 use crate::api::shard::ShardApi;
 use crate::api::shard::access::Access;
@@ -155,7 +156,7 @@ pub(crate) async fn serve_gateway(
         max_connections: files.map_or(usize::MAX, |it| left_for_clients(it, 0, GROUP_CONNECTIONS)),
         ..limits
     };
-    let url = super::urls(&listeners);
+    let url = listeners::urls(&listeners);
     let service = Service::start(router.clone(), master, settings, None, control, &limits);
     let serving = tokio::spawn(service.serve(service.api.clone(), listeners, &limits));
     tracing::info!(%url, "ready to serve");

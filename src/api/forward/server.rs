@@ -89,9 +89,9 @@ impl ForwardReceiver {
 }
 
 /// Returns the route that accepts forwarding connections.
-pub fn routes(taking: &ForwardReceiver, stopping: &Stopping) -> Router {
-    let (taking, stopping) = (taking.clone(), stopping.clone());
-    let take = move |request| ready(taking.accept(request, &stopping));
+pub fn routes(receiver: &ForwardReceiver, stopping: &Stopping) -> Router {
+    let (receiver, stopping) = (receiver.clone(), stopping.clone());
+    let take = move |request| ready(receiver.accept(request, &stopping));
     Router::new().route(PATH, get(take))
 }
 

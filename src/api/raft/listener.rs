@@ -33,9 +33,9 @@ pub(super) const LIMITS: Limits = Limits {
 
 /// Serves the other cluster members. It starts before the keyspace opens and stops after it closes.
 pub struct PeerPort {
-    taking: ForwardReceiver,
+    receiver: ForwardReceiver,
     traffic: Arc<Traffic>,
-    stop_taking: watch::Sender<bool>,
+    stop_forwarding: watch::Sender<bool>,
     serving: JoinHandle<()>,
     /// The links deliver pulled messages for as long as this exists.
     _inbox: Arc<Raft>,
@@ -49,33 +49,33 @@ impl PeerPort {
         network: &Arc<Network>,
         traffic: Arc<Traffic>,
     ) -> Self {
-        let taking = ForwardReceiver::default();
-        let (stop_taking, stopping) = Stopping::new();
+        let receiver = ForwardReceiver::default();
+        let (stop_forwarding, stopping) = Stopping::new();
         let inbox = Arc::new(raft.clone());
         network.inbox.get_or_init(|| Arc::downgrade(&inbox));
-        let routes = service::routes(raft, &taking, network, &traffic).into_axum_router();
-        let routes = routes.merge(forward::routes(&taking, &stopping));
+        let routes = service::routes(raft, &receiver, network, &traffic).into_axum_router();
+        let routes = routes.merge(forward::routes(&receiver, &stopping));
         let routes = Routes::from(routes.reset_fallback().fallback(probes::not_found));
         let connections = connections(listeners, LIMITS.max_connections);
         let serving = Transport::new(&LIMITS).serve(routes.prepare(), connections, pending());
         let serving = tokio::spawn(serving);
         Self {
-            taking,
+            receiver,
             traffic,
-            stop_taking,
+            stop_forwarding,
             serving,
             _inbox: inbox,
         }
     }
 
     /// Starts accepting forwarded requests for `instance`.
-    pub fn begin_taking(&self, instance: &Instance) {
-        self.taking.begin_own(instance);
+    pub(crate) fn accept_forwarded(&self, instance: &Instance) {
+        self.receiver.begin_own(instance);
     }
 
     /// Returns the receiver of forwarded requests.
-    pub fn taking(&self) -> ForwardReceiver {
-        self.taking.clone()
+    pub(crate) fn forward_receiver(&self) -> ForwardReceiver {
+        self.receiver.clone()
     }
 
     /// Returns the peer traffic statistics.
@@ -84,13 +84,13 @@ impl PeerPort {
     }
 
     /// Notifies peers that no more forwarded requests are accepted.
-    pub fn stop_taking(&self) {
-        self.stop_taking.send_replace(true);
+    pub(crate) fn refuse_forwarded(&self) {
+        self.stop_forwarding.send_replace(true);
     }
 
     /// Waits up to [`SHUTDOWN_GRACE`] for accepted forwarded requests to complete.
     pub async fn drained(&self) {
-        if tokio::time::timeout(SHUTDOWN_GRACE, self.taking.drained())
+        if tokio::time::timeout(SHUTDOWN_GRACE, self.receiver.drained())
             .await
             .is_err()
         {

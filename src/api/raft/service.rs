@@ -32,13 +32,13 @@ use tonic::{Request, Response, Status, Streaming, async_trait};
 /// Returns the services for the other cluster members.
 pub(super) fn routes(
     raft: &Raft,
-    taking: &ForwardReceiver,
+    receiver: &ForwardReceiver,
     network: &Arc<Network>,
     traffic: &Arc<Traffic>,
 ) -> Routes {
     let service = Arc::new(Service {
         raft: raft.clone(),
-        taking: taking.clone(),
+        receiver: receiver.clone(),
         network: Arc::downgrade(network),
         traffic: traffic.clone(),
     });
@@ -50,7 +50,7 @@ pub(super) fn routes(
 /// `kvtool.raft.v1.Raft` and `kvtool.raft.pull.v1.Pull`.
 struct Service {
     raft: Raft,
-    taking: ForwardReceiver,
+    receiver: ForwardReceiver,
     /// Weak, so that open peer streams do not keep the network alive after the store closes.
     network: Weak<Network>,
     traffic: Arc<Traffic>,
@@ -89,7 +89,7 @@ impl Service {
     }
 
     fn instance(&self) -> Result<&Instance, Status> {
-        let instance = self.taking.own();
+        let instance = self.receiver.own();
         instance.ok_or_else(|| Status::unavailable("the keyspace is not open"))
     }
 

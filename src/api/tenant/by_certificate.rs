@@ -72,7 +72,7 @@ struct Shared {
     options: Options,
     open_max: usize,
     operators: Instance,
-    taking: ForwardReceiver,
+    receiver: ForwardReceiver,
     /// The open instances. The lock is never held across an await, so lookups do not wait.
     open: Mutex<OpenByName>,
     /// Serializes opens and closes, because two opens of one instance would not see each other's
@@ -104,7 +104,7 @@ impl Open {
 
 impl CertificateTenancy {
     /// Creates a tenancy that keeps at most `open_max` instances of `store` open. `operators` is
-    /// the operators' instance, and `taking` receives the writes that other servers forward to the
+    /// the operators' instance, and `receiver` accepts the writes that other servers forward to the
     /// tenants.
     pub fn new(
         rule: Rule,
@@ -112,7 +112,7 @@ impl CertificateTenancy {
         options: Options,
         open_max: usize,
         operators: Instance,
-        taking: ForwardReceiver,
+        receiver: ForwardReceiver,
     ) -> Self {
         Self(Arc::new(Shared {
             rule,
@@ -127,7 +127,7 @@ impl CertificateTenancy {
             },
             open_max,
             operators,
-            taking,
+            receiver,
             open: Mutex::default(),
             changing: Arc::default(),
             closed: watch::Sender::default(),
@@ -167,7 +167,7 @@ impl CertificateTenancy {
     }
 
     async fn close_one(&self, instance: &Instance) {
-        self.0.taking.end(instance);
+        self.0.receiver.end(instance);
         instance.close().await;
         self.0.closed.send_replace(());
     }
@@ -233,7 +233,7 @@ impl CertificateTenancy {
                 opened.inspect_err(|error| self.0.warn(name, error))?
             }
         };
-        self.0.taking.begin(&instance);
+        self.0.receiver.begin(&instance);
         tokio::spawn(self.clone().close_when_over(instance.clone()));
         let entry = Open {
             instance,

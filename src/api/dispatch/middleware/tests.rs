@@ -95,8 +95,8 @@ async fn served(path: &str) -> (CertificateTenancy, Middleware, Request<Body>) {
     let options = Options::default();
     let operators = Instance::open(store.clone(), "default", options.clone());
     let operators = operators.await.unwrap();
-    let taking = ForwardReceiver::default();
-    let tenants = CertificateTenancy::new(Rule::CommonName, store, options, 1, operators, taking);
+    let receiver = ForwardReceiver::default();
+    let tenants = CertificateTenancy::new(Rule::CommonName, store, options, 1, operators, receiver);
     let services: ServiceFactory = Box::new(|_| Routes::default().into());
     let calls = Arc::new(Calls::new(Duration::MAX));
     let front = Middleware::new(Arc::new(tenants.clone()), calls, services);

@@ -42,8 +42,8 @@ async fn limits_without_override_use_default() {
         allowance: bounded,
         ..Options::default()
     };
-    let taking = ForwardReceiver::default();
-    let tenants = CertificateTenancy::new(Rule::CommonName, store, options, 2, operators, taking);
+    let receiver = ForwardReceiver::default();
+    let tenants = CertificateTenancy::new(Rule::CommonName, store, options, 2, operators, receiver);
     assert_eq!(tenants.allowance(), bounded);
     for (name, expected) in [("unsaid", bounded), ("said", sized)] {
         let tenant = tenants.enter(&origin(name)).await.unwrap();

@@ -1,0 +1,69 @@
+//! Binds listeners, and names their URLs.
+
+use super::settings::{HostUrl, Settings};
+use crate::api::tls::{self, Tls};
+use crate::api::transport::listener::Listener;
+use crate::error::UsageError;
+use crate::mvcc::Advertised;
+use anyhow::{Context, Result};
+use std::sync::Arc;
+
+/// Returns the URLs of `listeners`, for a log line.
+pub(super) fn urls(listeners: &[Listener]) -> String {
+    let urls: Vec<_> = listeners.iter().map(Listener::url).collect();
+    urls.join(",")
+}
+
+/// Returns `urls` as strings.
+pub(super) fn texts(urls: &[HostUrl]) -> Vec<String> {
+    urls.iter().map(HostUrl::to_string).collect()
+}
+
+/// Returns the URLs that the server advertises. The client URLs default to those of `listeners`.
+pub(super) fn advertised(settings: &Settings, listeners: &[Listener]) -> Advertised {
+    let mut client_urls = texts(&settings.client_urls);
+    if client_urls.is_empty() {
+        if listeners
+            .iter()
+            .filter_map(Listener::address)
+            .any(|address| address.ip().is_unspecified())
+        {
+            tracing::warn!(
+                "advertising a wildcard address that remote clients cannot reach: set \
+                 --advertise-client-urls"
+            );
+        }
+        client_urls = listeners.iter().map(Listener::url).collect();
+    }
+    Advertised {
+        client_urls,
+        peer_urls: match &settings.group {
+            Some(cluster) if cluster.listen.is_empty() => Vec::new(),
+            Some(cluster) => texts(&cluster.advertised),
+            None => texts(&settings.peer_urls),
+        },
+    }
+}
+
+/// Binds one listener for each port of `urls`.
+pub(super) async fn bind_all(
+    urls: &[HostUrl],
+    tls: Option<&tls::Options>,
+) -> Result<Vec<Listener>> {
+    let tls = tls.map(|options| Tls::open(options.clone())).transpose();
+    let tls = tls.map_err(|error| UsageError::new(error.to_string()))?;
+    let tls = tls.map(Arc::new);
+    let mut listeners = Vec::with_capacity(urls.len());
+    for (index, url) in urls.iter().enumerate() {
+        let shares = |other: &HostUrl| other.shares_port(url);
+        if urls[..index].iter().any(shares) {
+            continue;
+        }
+        let shared = urls[index..].iter().any(shares);
+        let tls = tls.clone().filter(|_| url.tls || shared);
+        let bound = Listener::bind_place(&url.place, tls).await;
+        let bound = bound.with_context(|| format!("cannot listen on {url}"))?;
+        listeners.push(if shared { bound.with_plain() } else { bound });
+    }
+    Ok(listeners)
+}

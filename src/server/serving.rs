@@ -1,0 +1,239 @@
+//! Opens the keyspace in an open store, serves it, and shuts it down.
+
+use super::file_limit::raise_connection_limit;
+use super::listeners::urls;
+use super::settings::{Settings, Tenants};
+use super::shard;
+use super::systemd::extend_start;
+use crate::api::limits::Limits;
+use crate::api::metrics::Metrics;
+use crate::api::probes::Starting;
+use crate::api::raft::{PeerHashClient, PeerPort};
+use crate::api::server::{self, Ports};
+use crate::api::tenant::CertificateTenancy;
+use crate::api::transport::listener::Listener;
+use crate::error::Error;
+use crate::mvcc::{Instance, Options};
+use crate::store::disk_cache::DiskCache;
+use crate::store::local::is_corrupt_state;
+use crate::store::{Store, StoreError};
+use anyhow::{Context, Result, anyhow};
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::sync::oneshot;
+
+/// The delay between attempts to open the keyspace.
+const OPEN_PAUSE: Duration = Duration::from_millis(500);
+
+/// What differs between a server process and an embedded server.
+pub(super) struct Host<'a> {
+    /// A function that is called with the client listeners when the server is ready.
+    pub ready: &'a (dyn Fn(&[Listener]) + Sync),
+    /// How long in-flight requests may run after shutdown begins.
+    pub grace: Duration,
+}
+
+/// A server with an open store.
+pub(super) struct Serving<'a> {
+    pub settings: &'a Settings,
+    pub store: Store,
+    pub cache: Option<Arc<DiskCache>>,
+    pub peer_port: Option<PeerPort>,
+    pub others: Option<Arc<PeerHashClient>>,
+    pub host: Host<'a>,
+}
+
+impl Serving<'_> {
+    /// Serves until `stop` completes or the store fails. The store stays open.
+    pub(super) async fn run(
+        &self,
+        options: Options,
+        ports: Ports,
+        node: Option<shard::Node>,
+        mut stop: impl Future<Output = ()> + Unpin,
+    ) -> Result<()> {
+        let limits = self.settings.limits(raise_connection_limit(self.settings));
+        let starting = self.start(&options, &ports.watched, &limits, &mut stop);
+        let Some(instance) = starting.await? else {
+            return Ok(());
+        };
+        if let Some(port) = &self.peer_port {
+            port.accept_forwarded(&instance);
+        }
+        log_ready(&ports);
+        let node = node.map(|it| it.start(&instance, &options.advertised.client_urls, &limits));
+        (self.host.ready)(&ports.clients);
+        let mut failure = None;
+        let shutdown = async {
+            tokio::select! {
+                reason = instance.failed() => failure = Some(reason),
+                reason = self.store.failed() => failure = Some(reason),
+                () = &mut stop => {}
+            }
+            if let Some(port) = &self.peer_port {
+                port.refuse_forwarded();
+            }
+            if let Some(node) = &node {
+                node.stop();
+            }
+        };
+        let (metrics, grace) = (self.metrics(), self.host.grace);
+        match self.settings.tenants {
+            None => {
+                let (instance, shard) = (instance.clone(), node.as_ref().map(|node| &node.api));
+                server::run_with(ports, instance, metrics, limits, shard, grace, shutdown).await;
+            }
+            Some(tenants) => {
+                let tenants = self.tenancy(tenants, options, instance.clone());
+                let (stop, stopped) = oneshot::channel();
+                let closing = tokio::spawn(tenants.clone().close_idle(stopped));
+                server::run_with(ports, tenants, metrics, limits, None, grace, shutdown).await;
+                drop(stop);
+                closing.await.context("cannot close the tenant instances")?;
+            }
+        }
+        drop(node);
+        self.shut_down(&instance).await;
+        failure.map_or(Ok(()), |reason| Err(anyhow!("{reason}")))
+    }
+
+    /// Opens the keyspace and runs the initial corruption check, while `probes` report the
+    /// progress. Returns `None` if `stop` completes first.
+    async fn start(
+        &self,
+        options: &Options,
+        probes: &[Listener],
+        limits: &Limits,
+        mut stop: impl Future<Output = ()> + Unpin,
+    ) -> Result<Option<Instance>> {
+        let starting = Starting::of(&self.store, &self.settings.instance);
+        let instance = tokio::select! {
+            // A member may first have to receive a Raft snapshot.
+            opened = extend_start(self.open(options.clone())) => opened.context("cannot open the keyspace")?,
+            never = server::serve_probes_of(probes, limits, starting.clone()) => match never {},
+            () = &mut stop => return Ok(None),
+        };
+        if let (Some(cluster), Some(others)) = (&self.settings.group, &self.others)
+            && cluster.audit.at_start
+        {
+            // Limit the wait, so that a peer with a slow disk cannot delay serving.
+            let others = others.within(options.request_timeout);
+            tokio::select! {
+                checked = extend_start(check_keyspace(&instance, &others)) => checked?,
+                never = server::serve_probes_of(probes, limits, starting) => match never {},
+                () = &mut stop => {
+                    instance.close().await;
+                    return Ok(None);
+                }
+            }
+        }
+        Ok(Some(instance))
+    }
+
+    /// Finishes the forwarded requests, closes the keyspace and gives up the leadership.
+    async fn shut_down(&self, instance: &Instance) {
+        if let Some(port) = &self.peer_port {
+            port.drained().await;
+        }
+        instance.close().await;
+        if let Some(raft) = self.store.member() {
+            raft.step_down().await;
+        }
+        tracing::info!("stopped");
+    }
+
+    fn metrics(&self) -> Metrics {
+        let (version, slow_after) = (self.settings.version, self.settings.slow_after);
+        let traffic = self.peer_port.as_ref().map(PeerPort::traffic);
+        Metrics::new(version, slow_after, traffic.unwrap_or_default())
+            .with_disk_cache(self.cache.clone())
+    }
+
+    /// Returns what opens the instance of each tenant. `operators` is the server's own instance.
+    fn tenancy(
+        &self,
+        tenants: Tenants,
+        options: Options,
+        operators: Instance,
+    ) -> CertificateTenancy {
+        let Tenants {
+            rule,
+            open_max,
+            allowance,
+        } = tenants;
+        let receiver = self.peer_port.as_ref().map(PeerPort::forward_receiver);
+        let options = Options {
+            // Writes cannot be forwarded over client ports that select the instance by certificate.
+            peers: options.peers.filter(|_| receiver.is_some()),
+            allowance,
+            ..options
+        };
+        let (store, receiver) = (self.store.clone(), receiver.unwrap_or_default());
+        CertificateTenancy::new(rule, store, options, open_max, operators, receiver)
+    }
+
+    /// Opens the keyspace. A Raft member retries until the cluster has a quorum.
+    async fn open(&self, options: Options) -> Result<Instance, Error> {
+        let mut has_warned = false;
+        loop {
+            let store = self.store.clone();
+            match Instance::open(store, &self.settings.instance, options.clone()).await {
+                Err(error) if self.peer_port.is_some() && is_transient(&error) => {
+                    if !has_warned {
+                        tracing::warn!(%error, "waiting for a quorum of cluster members");
+                    }
+                    has_warned = true;
+                    tokio::time::sleep(OPEN_PAUSE).await;
+                }
+                // The failed read has started a repair.
+                Err(Error::Store(error))
+                    if is_corrupt_state(&error)
+                        && self.store.member().is_some_and(|it| it.can_repair()) =>
+                {
+                    tokio::time::sleep(OPEN_PAUSE).await;
+                }
+                opened => return opened,
+            }
+        }
+    }
+}
+
+/// Fails if the keyspace differs from that of another member. Unreachable members are skipped.
+async fn check_keyspace(instance: &Instance, others: &PeerHashClient) -> Result<()> {
+    let compared = instance.compare(others).await;
+    let compared = compared.context("--initial-corrupt-check cannot compare the members")?;
+    match compared.all_equal() {
+        true => Ok(()),
+        false => Err(Error::Store(StoreError::Unreadable(
+            "found data inconsistency with peers: one member is corrupt, usually the one \
+             that no other agrees with; remove it and add it again with an empty data \
+             directory"
+                .into(),
+        ))
+        .into()),
+    }
+}
+
+/// Returns whether a retry may succeed.
+fn is_transient(error: &Error) -> bool {
+    matches!(
+        error,
+        Error::Timeout | Error::NoLeader | Error::Store(StoreError::Unavailable(_))
+    )
+}
+
+fn log_ready(ports: &Ports) {
+    tracing::info!(
+        urls = urls(&ports.clients),
+        "ready to serve client requests"
+    );
+    for (listeners, what) in [
+        (&ports.http, "serving HTTP client requests"),
+        (&ports.watched, "serving metrics and health checks"),
+        (&ports.control, "serving instance administration requests"),
+    ] {
+        if !listeners.is_empty() {
+            tracing::info!(urls = urls(listeners), "{what}");
+        }
+    }
+}
