@@ -1,32 +1,87 @@
-//! kvtool: an etcd v3 server and operator toolkit.
+//! An etcd v3 server that runs inside your program or test, and clients for it.
 //!
-//! # Layout
+//! | To | Use |
+//! |---|---|
+//! | run a server in this process | [`server::EmbeddedServer`] |
+//! | call kvtool or etcd | [`client::Client`], with the messages of [`pb::etcdserverpb`] |
+//! | call the sharded service | [`client::sharded::ShardClient`] |
+//! | build a `kvtool` with your own pipeline stage | [`shard::pipeline`] and [`cli::main`] |
 //!
-//! Each module imports only modules that are listed below it.
+//! # Run a server and call it
 //!
-//! - `fuzz`: the harnesses that the fuzz targets and their quick tests share.
-//! - [`cli`]: the command line: its subcommands and the program entry points.
-//! - `bench`: the load generator behind `kvtool bench`.
-//! - `source`: reads the keys of a server, snapshot, data directory or instance.
-//! - [`server`]: server settings, startup and shutdown.
-//! - [`output`]: command output as tables, JSON or YAML.
-//! - [`client`]: a gRPC client for kvtool and etcd servers.
-//! - [`api`]: the gRPC services and HTTP endpoints, which only translate requests.
-//! - [`shard`]: one flat key space spread over many etcd keyspaces.
-//! - [`mvcc`]: etcd's revisions, transactions, watches, leases and compaction, on any store.
-//! - [`error`]: domain errors and their mapping to gRPC codes, HTTP statuses and exit codes.
-//! - [`store`]: an ordered byte map with snapshot reads and atomic, conditional writes.
-//! - [`bolt`]: the bbolt file format of etcd's snapshots.
-//! - `kubernetes`: decodes the keys and objects that Kubernetes stores.
-//! - `input`: reads backups that are compressed, in another encoding or in a pipe.
-//! - [`pb`]: messages, clients and servers generated from `proto/`.
-//! - `pem`: reads certificate and key files.
-//! - [`stats`]: counters and histograms.
-//! - [`units`]: parsers for durations, sizes and limits.
-//! - `yaml`: reads YAML files as people save them.
+//! ```
+//! use kvtool::pb::etcdserverpb::{PutRequest, RangeRequest};
+//! use kvtool::server::EmbeddedServer;
+//!
+//! # #[tokio::main]
+//! # async fn main() -> anyhow::Result<()> {
+//! // The server keeps its data in memory, listens on a free port, and stops when it is dropped.
+//! let server = EmbeddedServer::start()?;
+//! let mut kv = server.client().await?.kv;
+//!
+//! let (key, value) = ("greeting".into(), "hello".into());
+//! kv.put(PutRequest { key, value, ..Default::default() }).await?;
+//! let get = RangeRequest { key: "greeting".into(), ..Default::default() };
+//! assert_eq!(kv.range(get).await?.get_ref().kvs[0].value, "hello");
+//! # Ok(())
+//! # }
+//! ```
+//!
+//! # Connect to any etcd
+//!
+//! ```
+//! use kvtool::client::Client;
+//! use kvtool::client::sharded::default_args;
+//! use kvtool::pb::etcdserverpb::MemberListRequest;
+//!
+//! # #[tokio::main]
+//! # async fn main() -> anyhow::Result<()> {
+//! # let server = kvtool::server::EmbeddedServer::start()?;
+//! # let url = server.endpoint().to_owned();
+//! // The other fields of the arguments hold the TLS files, the user and the timeouts.
+//! let mut client = Client::connect(&default_args(vec![url])).await?;
+//! let members = client.cluster.member_list(MemberListRequest::default()).await?;
+//! assert_eq!(members.get_ref().members.len(), 1);
+//! # Ok(())
+//! # }
+//! ```
+//!
+//! [`client::sharded`] has an example for the sharded service.
+//!
+//! # Compatibility
+//!
+//! These pages show the API that is meant for users. Earlier releases also published kvtool's
+//! internals. Those paths still work, but new programs should not use them.
 
+// Each module imports only modules that are listed below it. Those that are hidden from the
+// documentation are public only because they were released. They are hidden with `cfg_attr`, which
+// keeps the lint `missing_docs` in effect for them.
+//
+// - `fuzz`: the harnesses that the fuzz targets and their quick tests share.
+// - `cli`: the command line: its subcommands and the program entry points.
+// - `bench`: the load generator behind `kvtool bench`.
+// - `source`: reads the keys of a server, snapshot, data directory or instance.
+// - `server`: server settings, startup and shutdown.
+// - `output`: command output as tables, JSON or YAML.
+// - `client`: a gRPC client for kvtool and etcd servers.
+// - `api`: the gRPC services and HTTP endpoints, which only translate requests.
+// - `shard`: one flat key space spread over many etcd keyspaces.
+// - `mvcc`: etcd's revisions, transactions, watches, leases and compaction, on any store.
+// - `error`: domain errors and their mapping to gRPC codes, HTTP statuses and exit codes.
+// - `store`: an ordered byte map with snapshot reads and atomic, conditional writes.
+// - `bolt`: the bbolt file format of etcd's snapshots.
+// - `kubernetes`: decodes the keys and objects that Kubernetes stores.
+// - `input`: reads backups that are compressed, in another encoding or in a pipe.
+// - `pb`: messages, clients and servers generated from `proto/`.
+// - `pem`: reads certificate and key files.
+// - `stats`: counters and histograms.
+// - `units`: parsers for durations, sizes and limits.
+// - `yaml`: reads YAML files as people save them.
+
+#[cfg_attr(doc, doc(hidden))]
 pub mod api;
 mod bench;
+#[cfg_attr(doc, doc(hidden))]
 pub mod bolt;
 pub mod cli;
 pub mod client;
@@ -35,7 +90,9 @@ pub mod error;
 pub mod fuzz;
 mod input;
 mod kubernetes;
+#[cfg_attr(doc, doc(hidden))]
 pub mod mvcc;
+#[cfg_attr(doc, doc(hidden))]
 pub mod output;
 pub mod pb;
 mod pem;
@@ -43,7 +100,15 @@ mod permissions;
 pub mod server;
 pub mod shard;
 mod source;
+#[cfg_attr(doc, doc(hidden))]
 pub mod stats;
+#[cfg_attr(doc, doc(hidden))]
 pub mod store;
+#[cfg_attr(doc, doc(hidden))]
 pub mod units;
 mod yaml;
+
+#[cfg(test)]
+#[allow(dead_code)]
+#[path = "../tests/support/report.rs"]
+mod test_report;

@@ -45,6 +45,7 @@ const SILENCE: Duration = Duration::from_millis(200);
 /// Opens a new instance with a unique name.
 async fn open(options: Options) -> Instance {
     static OPENED: AtomicUsize = AtomicUsize::new(0);
+    crate::support::repeat_on(&["fdb"]);
     let store = match test_store().as_str() {
         "fdb" => {
             let cluster = Cluster::get("KVTOOL_TEST_STORE=fdb").expect("FoundationDB is installed");

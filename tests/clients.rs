@@ -126,6 +126,7 @@ fn run_session(session: &mut Command, name: &str) {
 
 #[test]
 fn the_official_go_client() {
+    crate::support::repeat_on(&["raft3", "fdb"]);
     let name = "clients go";
     if !runs("go", "version") {
         return support::skip(name, "no go");
@@ -156,6 +157,7 @@ fn compiles_protos() -> bool {
 
 #[test]
 fn the_etcd_client_crate() {
+    crate::support::repeat_on(&["raft3", "fdb"]);
     let name = "clients rust";
     if !compiles_protos() {
         return support::skip(
@@ -185,6 +187,7 @@ fn the_etcd_client_crate() {
 
 #[test]
 fn python_clients() {
+    crate::support::repeat_on(&["raft3", "fdb"]);
     let name = "clients python";
     let Some((major, minor)) = version_of(Path::new("python3"), "--version") else {
         return support::skip(name, "no python3");
@@ -264,6 +267,7 @@ fn a_python_client_generated_for_the_sharded_service() {
 
 #[test]
 fn the_javascript_client() {
+    crate::support::repeat_on(&["raft3", "fdb"]);
     let name = "clients javascript";
     if !runs("node", "--version") || !runs("npm", "--version") {
         return support::skip(name, "no node with npm");
@@ -297,6 +301,7 @@ fn the_javascript_client() {
 
 #[test]
 fn the_java_client() {
+    crate::support::repeat_on(&["raft3", "fdb"]);
     let name = "clients java";
     if version_of(Path::new("javac"), "--version").is_none_or(|version| version < JAVA) {
         return support::skip(name, "no JDK of 17 or newer");

@@ -370,6 +370,7 @@ fn etcdctls() -> Vec<PathBuf> {
 
 #[tokio::test]
 async fn script_output_matches_etcd() {
+    support::repeat_on(&["raft3", "fdb"]);
     match etcdctls().first() {
         Some(etcdctl) => compare(etcdctl).await,
         None => support::skip("etcdctl", "no etcdctl; set KVTOOL_TEST_ETCDCTL"),
@@ -379,6 +380,7 @@ async fn script_output_matches_etcd() {
 /// The second etcdctl may be an older version.
 #[tokio::test]
 async fn script_output_matches_etcd_with_a_second_etcdctl() {
+    support::repeat_on(&["raft3", "fdb"]);
     match etcdctls().get(1) {
         Some(etcdctl) => compare(etcdctl).await,
         None => support::skip("another etcdctl", "no second etcdctl"),
@@ -392,12 +394,10 @@ async fn compare(etcdctl: &Path) {
     let subject = directories.path().join("subject");
     let subject = Server::start(&Program::subject(), &subject, &[]);
     let mut left = Session::new(etcdctl, &subject).await;
-    let reference = Etcd::find()
-        .filter(|etcd| etcd.version >= (3, 7))
-        .map(|etcd| {
-            let directory = directories.path().join("reference");
-            Server::start(&Program::Etcd(etcd), &directory, &[])
-        });
+    let reference = Etcd::reference("the script on etcd").map(|etcd| {
+        let directory = directories.path().join("reference");
+        Server::start(&Program::Etcd(etcd), &directory, &[])
+    });
     let mut right = match &reference {
         Some(server) => Some(Session::new(etcdctl, server).await),
         None => None,

@@ -5,6 +5,7 @@ use crate::support::client::Client;
 use crate::support::history::mod_revision;
 use crate::support::keyspace::{self, revision};
 use crate::support::server::{Program, Server, test_store};
+use crate::support::{long, repeat_on, skip};
 use kvtool::pb::etcdserverpb::*;
 use std::path::Path;
 use std::time::Duration;
@@ -12,6 +13,8 @@ use tonic::Code;
 
 const LEASE: i64 = 7;
 const KEYS_AT_ONCE: usize = 100;
+/// How often the kill is tried. On a busy machine it can come after the end of the delete.
+const KILLS_MAX: usize = 4;
 
 /// Returns a number of keys and their length, whose deletion exceeds the backend's batch limit.
 /// Keys are long so that few are needed, but on FoundationDB several still share a pack.
@@ -78,9 +81,21 @@ async fn applied_index(client: &mut Client) -> u64 {
 
 #[tokio::test]
 async fn killed_delete_leaves_all_keys_or_none() {
-    if test_store() != "fdb" && std::env::var_os("KVTOOL_TEST_LONG").is_none() {
-        return crate::support::skip("killed large delete", "KVTOOL_TEST_LONG is not set");
+    repeat_on(&["fdb"]);
+    if test_store() != "fdb" && !long() {
+        return skip("killed large delete", "set KVTOOL_TEST_LONG=1");
     }
+    for _ in 0..KILLS_MAX {
+        if kill_during_delete().await {
+            return;
+        }
+    }
+    panic!("none of {KILLS_MAX} kills came between two steps of the delete");
+}
+
+/// Kills a server that is deleting the keys, and checks them after a restart. Returns whether the
+/// restarted server had to undo steps of the delete.
+async fn kill_during_delete() -> bool {
     let directory = tempfile::tempdir().expect("a temporary directory");
     let (mut server, mut client) = start(directory.path()).await;
     let filled = fill(&mut client, size()).await;
@@ -97,8 +112,9 @@ async fn killed_delete_leaves_all_keys_or_none() {
         tokio::time::sleep(Duration::from_millis(5)).await;
     }
     server.kill();
-    let (_server, mut client) = start(directory.path()).await;
-    if revision(&client).await == filled {
+    let (server, mut client) = start(directory.path()).await;
+    let is_interrupted = revision(&client).await == filled;
+    if is_interrupted {
         assert!(keyspace::everything(&client, 0).await == before);
         // The revocation finds the keys only if their attachments were restored.
         let revoke = || LeaseRevokeRequest { id: LEASE };
@@ -114,6 +130,7 @@ async fn killed_delete_leaves_all_keys_or_none() {
         }
     }
     assert_deleted(&client, filled).await;
+    is_interrupted && server.logged("undid an unfinished large transaction") > 0
 }
 
 #[tokio::test]

@@ -269,6 +269,7 @@ async fn run_script(program: &Program) -> Vec<String> {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn locks_and_elections_match_etcd() {
+    crate::support::repeat_on(&["fdb"]);
     let found = run_script(&Program::subject()).await;
     let has_line = |line: &str| found.iter().any(|entry| entry == line);
     assert!(

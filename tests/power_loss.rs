@@ -174,6 +174,8 @@ fn tables(data: &Path) -> BTreeSet<std::ffi::OsString> {
 
 /// Returns the seed and the number of rounds, or `None` if long tests are off.
 fn plan(test: &str) -> Option<(u64, usize)> {
+    // The images can take several GB together, which is too much for a tmpfs.
+    crate::support::needs("disk");
     if !long() {
         skip(test, "set KVTOOL_TEST_LONG=1");
         return None;

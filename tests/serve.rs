@@ -324,8 +324,7 @@ fn an_old_client_library_is_refused() {
         .args([&library, &source])
         .status();
     if !compiled.is_ok_and(|status| status.success()) {
-        let _ = writeln!(std::io::stderr(), "SKIP serve old library: no C compiler");
-        return;
+        return crate::support::skip("an old client library", "no C compiler");
     }
     let mut command = kvtool(&["--listen-client-urls", ANY_PORT, "--store", "fdb"]);
     let (code, line) = refused(command.arg("--fdb-client-library").arg(library));
@@ -351,8 +350,7 @@ fn foundationdb_clusters_that_cannot_be_used_are_refused() {
     };
     let (_, line) = refusal("--fdb-cluster-file", words.to_str().unwrap());
     if line.contains("cannot be loaded") {
-        let _ = writeln!(std::io::stderr(), "SKIP serve clusters: no libfdb_c.so");
-        return;
+        return crate::support::skip("unusable clusters", "no libfdb_c.so");
     }
     assert!(line.contains("words is not a valid cluster file"), "{line}");
     let (_, line) = refusal("--fdb-connection-string", "garbage");

@@ -1,14 +1,13 @@
-//! Rolling upgrades from the first release under load, with the checks of the fault tests.
+//! Rolling upgrades from each release under load, with the checks of the fault tests.
 //!
-//! `KVTOOL_TEST_RELEASED` names the binary of that release. Without it, `KVTOOL_TEST_LONG=1` builds
-//! the binary from the Git history.
+//! The releases must be on the `PATH` as `kvtool-COMMIT`. `tests/released/build` builds them.
 
 use crate::support::client::Client;
 use crate::support::cluster::Cluster;
 use crate::support::drill::{Deployment, Drill};
 use crate::support::raft_cluster::RaftCluster;
-use crate::support::server::{Server, free_port};
-use crate::support::{long, skip};
+use crate::support::server::{Server, free_port, version_of};
+use crate::support::{needs, skip};
 use kvtool::error::Error;
 use kvtool::mvcc::keyspace::Layout;
 use kvtool::mvcc::{Instance, Options};
@@ -17,9 +16,9 @@ use kvtool::store::{Batch, BatchId, Op, Store, fdb};
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::process::Command;
-use std::sync::OnceLock;
 
-const RELEASE: &str = "6bc1a0a";
+const FIRST_RELEASE: &str = "6bc1a0a";
+const SECOND_RELEASE: &str = "6b4aa21";
 const SERVERS: usize = 3;
 const INSTANCE: &str = "upgraded";
 
@@ -27,39 +26,15 @@ fn current() -> &'static Path {
     Path::new(env!("CARGO_BIN_EXE_kvtool"))
 }
 
-/// Returns the released binary, or `None` if the test is skipped.
-fn released(test: &str) -> Option<&'static Path> {
-    static BINARY: OnceLock<Option<PathBuf>> = OnceLock::new();
-    let binary = BINARY.get_or_init(|| {
-        let named = std::env::var_os("KVTOOL_TEST_RELEASED").map(PathBuf::from);
-        named.or_else(|| long().then(build_release).flatten())
-    });
-    if binary.is_none() {
-        skip(
-            test,
-            "set KVTOOL_TEST_RELEASED, or KVTOOL_TEST_LONG=1 in a full Git clone",
-        );
-    }
-    binary.as_deref()
-}
-
-/// Builds the release. Returns `None` if the Git history does not have it.
-fn build_release() -> Option<PathBuf> {
-    let root = Path::new(env!("CARGO_TARGET_TMPDIR")).join(RELEASE);
-    let succeeds = |command: &mut Command| command.status().is_ok_and(|status| status.success());
-    std::fs::create_dir_all(&root).expect("a directory for the build");
-    let mut git = Command::new("git");
-    git.current_dir(env!("CARGO_MANIFEST_DIR"));
-    git.args(["archive", RELEASE, "--output"]);
-    if !succeeds(git.arg(root.join("source.tar"))) {
+/// Returns the binary of `release`, or `None` if the test is skipped.
+fn released(test: &str, release: &str) -> Option<PathBuf> {
+    needs("slow build");
+    let program = PathBuf::from(format!("kvtool-{release}"));
+    if version_of(&program, "--version").is_none() {
+        skip(test, &format!("{} is not on the PATH", program.display()));
         return None;
     }
-    let mut tar = Command::new("tar");
-    assert!(succeeds(tar.args(["-xf", "source.tar"]).current_dir(&root)));
-    let mut cargo = Command::new(env!("CARGO"));
-    cargo.args(["build", "--locked", "--bin=kvtool", "--target-dir=target"]);
-    assert!(succeeds(cargo.current_dir(&root)), "{RELEASE} builds");
-    Some(root.join("target/debug/kvtool"))
+    Some(program)
 }
 
 /// Servers that can be restarted with another binary.
@@ -113,9 +88,18 @@ impl Upgradable for Members {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn three_members_are_upgraded_under_load() {
+async fn three_members_are_upgraded_from_the_first_release() {
+    upgrade_members(FIRST_RELEASE).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn three_members_are_upgraded_from_the_second_release() {
+    upgrade_members(SECOND_RELEASE).await;
+}
+
+async fn upgrade_members(release: &str) {
     const TEST: &str = "rolling upgrade of three members";
-    let Some(released) = released(TEST) else {
+    let Some(released) = &released(TEST, release) else {
         return;
     };
     let start = async {
@@ -172,9 +156,18 @@ impl Upgradable for Servers {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn foundationdb_servers_are_upgraded_under_load() {
+async fn foundationdb_servers_are_upgraded_from_the_first_release() {
+    upgrade_servers(FIRST_RELEASE).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn foundationdb_servers_are_upgraded_from_the_second_release() {
+    upgrade_servers(SECOND_RELEASE).await;
+}
+
+async fn upgrade_servers(release: &str) {
     const TEST: &str = "rolling upgrade on FoundationDB";
-    let Some(released) = released(TEST) else {
+    let Some(released) = &released(TEST, release) else {
         return;
     };
     let start = async {
@@ -191,7 +184,7 @@ async fn foundationdb_servers_are_upgraded_under_load() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn released_server_delays_a_new_format_or_is_stopped_by_it() {
     const TEST: &str = "format fence on FoundationDB";
-    let Some(released) = released(TEST) else {
+    let Some(released) = &released(TEST, FIRST_RELEASE) else {
         return;
     };
     let Some(cluster) = Cluster::own(TEST) else {

@@ -97,6 +97,9 @@ impl Drop for Pacer {
 mod tests {
     use super::*;
 
+    /// How long a test waits for the pacer's thread before it fails.
+    const WAIT_MAX: Duration = Duration::from_secs(30);
+
     #[test]
     fn operations_are_due_evenly_and_the_first_at_once() {
         let schedule = Schedule::new(250.0);
@@ -133,16 +136,27 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn the_pacer_gives_permits_until_it_is_dropped() {
-        let pacer = Pacer::start(Schedule::new(1_000_000.0), Instant::now());
-        for _ in 0..100 {
-            pacer.next().await;
+    async fn the_pacer_gives_no_permit_before_it_is_due() {
+        let (schedule, start) = (Schedule::new(500.0), Instant::now() + TICK_MAX);
+        let pacer = Pacer::start(schedule, start);
+        for index in 0..20 {
+            let permit = tokio::time::timeout(WAIT_MAX, pacer.next()).await;
+            assert!(permit.is_ok(), "permit {index} never came");
+            let due = start + schedule.due_at(index);
+            assert!(Instant::now() >= due, "permit {index} came early");
         }
-        let permits = pacer.permits.clone();
+    }
+
+    #[test]
+    fn the_thread_of_a_dropped_pacer_stops() {
+        let pacer = Pacer::start(Schedule::new(1000.0), Instant::now());
+        // Only the pacer and its thread own the permits.
+        let permits = Arc::downgrade(&pacer.permits);
         drop(pacer);
-        // The thread holds the other reference and drops it when it stops.
-        while Arc::strong_count(&permits) > 1 {
-            tokio::task::yield_now().await;
+        let dropped = Instant::now();
+        while permits.strong_count() > 0 {
+            assert!(dropped.elapsed() < WAIT_MAX, "the thread still runs");
+            thread::sleep(TICK_MIN);
         }
     }
 }

@@ -1,13 +1,15 @@
-//! The command line: the clap command tree and the program entry points.
-//!
-//! - `commands`: one module per subcommand.
-//! - `etcd_compat`: etcd's flags, log format and exit codes, used when the program is named `etcd`.
-//! - `exit`: reports a command's error on stderr and chooses the exit code.
-//! - `habits`: etcdctl's flag spellings, flag order and variables, for all subcommands.
+//! The `kvtool` command line. A program that calls [`main`] has all of its subcommands.
 
+// - `commands`: one module per subcommand.
+// - `etcd_compat`: etcd's flags, log format and exit codes, used when the program is named `etcd`.
+// - `exit`: reports a command's error on stderr and chooses the exit code.
+// - `habits`: etcdctl's flag spellings, flag order and variables, for all subcommands.
+
+#[cfg_attr(doc, doc(hidden))]
 pub mod commands;
 mod compat;
 mod etcd_compat;
+#[cfg_attr(doc, doc(hidden))]
 pub mod exit;
 mod habits;
 
@@ -50,6 +52,7 @@ const INTERRUPTED_GRACE: Duration = Duration::from_secs(1);
 /// As in etcdctl, connection flags and -o (or -w) may come before the subcommand.
 #[derive(Debug, Parser)]
 #[command(name = "kvtool", version, propagate_version = true, after_help = exit::EXIT_CODES_HELP)]
+#[cfg_attr(doc, doc(hidden))]
 pub struct Cli {
     #[command(subcommand)]
     subcommand: CliCommand,
@@ -78,7 +81,7 @@ enum CliCommand {
 }
 
 /// Runs the command line and returns the exit code. When the program is named `etcd`, it accepts
-/// etcd's command line instead, and under a name such as `kvtool-serve` it runs [`main_for`].
+/// etcd's command line instead, and under a name such as `kvtool-serve` it runs that subcommand.
 pub fn main() -> ExitCode {
     let mut args = std::env::args_os();
     let program = args.next().unwrap_or_default();
@@ -136,6 +139,7 @@ fn without_empty_variable(arg: Arg) -> Arg {
 ///
 /// The arguments are first parsed by the subcommand alone, so that help and usage errors show the
 /// binary's name.
+#[cfg_attr(doc, doc(hidden))]
 pub fn main_for(program: &'static str) -> ExitCode {
     let subcommand = program.trim_start_matches("kvtool-");
     let args = || std::env::args_os().skip(1);

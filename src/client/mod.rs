@@ -1,21 +1,23 @@
-//! A gRPC client for kvtool and etcd servers.
-//!
-//! - `endpoint`: the connection flags and the transport built from them.
-//! - `host_url`: a URL that names a TCP address or a Unix socket.
-//! - `errors`: classifies and describes request errors.
-//! - `kine`: adapts requests to kine, and corrects its responses.
-//! - `metrics`: fetches and parses a server's Prometheus metrics.
-//! - `scan`: scans a key range at one revision.
-//! - `watch`: watches a key range from a given revision.
-//! - `shard`: a shard keyspace accessed over gRPC.
-//! - `sharded`: the client for the data plane of the sharded service.
-//! - `testing`: an in-process server with authentication enabled, for tests.
+//! gRPC clients: [`Client`] for kvtool and etcd servers, and [`sharded`] for the sharded service.
+
+// - `endpoint`: the connection flags and the transport built from them.
+// - `host_url`: a URL that names a TCP address or a Unix socket.
+// - `errors`: classifies and describes request errors.
+// - `kine`: adapts requests to kine, and corrects its responses.
+// - `metrics`: fetches and parses a server's Prometheus metrics.
+// - `scan`: scans a key range at one revision.
+// - `watch`: watches a key range from a given revision.
+// - `shard`: a shard keyspace accessed over gRPC.
+// - `sharded`: the client for the data plane of the sharded service.
+// - `testing`: an in-process server with authentication enabled, for tests.
 
 pub mod endpoint;
 pub(crate) mod errors;
+#[cfg_attr(doc, doc(hidden))]
 pub mod host_url;
 pub(crate) mod kine;
 pub(crate) mod metrics;
+#[cfg_attr(doc, doc(hidden))]
 pub mod scan;
 pub(crate) mod shard;
 pub mod sharded;
@@ -47,6 +49,7 @@ use tonic::{Request, Status};
 
 /// The maximum size of a received message. It is gRPC's own limit, so only the server restricts
 /// response sizes.
+#[cfg_attr(doc, doc(hidden))]
 pub const MESSAGE_LIMIT_BYTES: usize = i32::MAX as usize;
 
 /// A channel that adds the auth token to every request.
@@ -163,6 +166,7 @@ impl Dialer {
     /// # Errors
     ///
     /// Fails if no endpoint is reachable or authentication fails.
+    #[cfg_attr(doc, doc(hidden))]
     pub async fn connect_behind(&self, failed: &Client) -> Result<Client> {
         let mut endpoints = self.endpoints.iter();
         let index = endpoints.position(|endpoint| endpoint.url() == failed.url());
@@ -246,6 +250,7 @@ impl Dialer {
     /// # Errors
     ///
     /// Fails if the endpoint is unreachable or authentication fails.
+    #[cfg_attr(doc, doc(hidden))]
     pub async fn connect_again(&self, idle: &Client) -> Result<Client> {
         self.connect_to(&idle.endpoint).await
     }
@@ -255,6 +260,7 @@ impl Dialer {
     /// # Errors
     ///
     /// Fails if an endpoint is unreachable or authentication fails.
+    #[cfg_attr(doc, doc(hidden))]
     pub async fn connect_many(&self, endpoints: &[Endpoint], count: usize) -> Result<Vec<Client>> {
         let mut clients = Vec::with_capacity(count);
         let mut token = None;
@@ -273,6 +279,7 @@ impl Dialer {
     /// # Errors
     ///
     /// Fails if the endpoint is unreachable or authentication fails.
+    #[cfg_attr(doc, doc(hidden))]
     pub async fn token(&self, endpoint: &Endpoint) -> Result<Token> {
         match self.credentials {
             Some(_) => {
@@ -288,6 +295,7 @@ impl Dialer {
     /// # Errors
     ///
     /// Returns a [`ConnectError`] on timeout, or with the cause that `opened` reports.
+    #[cfg_attr(doc, doc(hidden))]
     pub async fn in_time<C>(
         &self,
         endpoint: &Endpoint,
@@ -348,6 +356,7 @@ impl Dialer {
 /// # Errors
 ///
 /// Returns the status of the failed range request.
+#[cfg_attr(doc, doc(hidden))]
 pub async fn header(client: &mut Client, key: Bytes) -> Result<ResponseHeader, Status> {
     let request = client.request(RangeRequest {
         key,
@@ -359,16 +368,19 @@ pub async fn header(client: &mut Client, key: Bytes) -> Result<ResponseHeader, S
 }
 
 /// Returns whether the requested revision has been compacted.
+#[cfg_attr(doc, doc(hidden))]
 pub fn is_compacted(status: &Status) -> bool {
     Error::relayed(status.code(), status.message()) == Error::Compacted
 }
 
 /// Returns whether the server rejected the request because of overload or a rate limit.
+#[cfg_attr(doc, doc(hidden))]
 pub fn is_too_many(status: &Status) -> bool {
     Error::relayed(status.code(), status.message()) == Error::TooManyRequests
 }
 
 /// Returns whether the request was rejected because the member is a learner.
+#[cfg_attr(doc, doc(hidden))]
 pub fn is_learner(status: &Status) -> bool {
     status.message().ends_with("not supported for learner")
 }

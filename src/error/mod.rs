@@ -1,6 +1,7 @@
-//! Domain errors and their mapping to gRPC codes, HTTP statuses and exit codes.
-//!
-//! Messages copied from etcd must not change, because etcd clients match on them.
+//! Errors, and the exit codes of the command line.
+
+// This module also maps errors to gRPC codes and HTTP statuses. Messages copied from etcd must not
+// change, because etcd clients match on them.
 
 mod compat;
 
@@ -10,11 +11,13 @@ use std::sync::Arc;
 use tonic::{Code, Status};
 
 /// `Result` with kvtool's [`Error`].
+#[cfg_attr(doc, doc(hidden))]
 pub type Result<T, E = Error> = std::result::Result<T, E>;
 
 /// An error from a request, from startup or from a background job.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
+#[cfg_attr(doc, doc(hidden))]
 pub enum Error {
     /// The request has no key.
     #[error("etcdserver: key is not provided")]
@@ -587,6 +590,7 @@ pub const EXIT_DATA: u8 = 5;
 pub const EXIT_INTERRUPTED: u8 = 130;
 
 /// Returns the exit code for a gRPC status code.
+#[cfg_attr(doc, doc(hidden))]
 pub fn exit_code(code: Code) -> u8 {
     match code {
         Code::Ok => 0,
@@ -619,6 +623,7 @@ impl UsageError {
 /// The command received SIGINT or SIGTERM, or lost its terminal.
 #[derive(Debug, thiserror::Error)]
 #[error("interrupted")]
+#[cfg_attr(doc, doc(hidden))]
 pub struct Interrupted;
 
 #[cfg(test)]

@@ -1,9 +1,10 @@
 //! Messages, clients and servers generated from `proto/`.
-//!
-//! `mvcc` uses these messages directly, so requests and responses are never converted to a second
-//! representation.
+
+// `mvcc` uses these messages directly, so requests and responses are never converted to a second
+// representation.
 #![allow(missing_docs, clippy::all)]
 
+#[cfg_attr(doc, doc(hidden))]
 pub mod codec;
 
 /// Keys, values and events.
@@ -63,6 +64,7 @@ pub mod kvtool {
     }
 
     /// The protocol between servers that share an instance.
+    #[cfg_attr(doc, doc(hidden))]
     pub mod peer {
         /// Version 1.
         pub mod v1 {
@@ -71,6 +73,7 @@ pub mod kvtool {
     }
 
     /// The protocol between members of a Raft cluster.
+    #[cfg_attr(doc, doc(hidden))]
     pub mod raft {
         /// Version 1.
         pub mod v1 {

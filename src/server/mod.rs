@@ -1,22 +1,22 @@
-//! Server startup and shutdown: opens the store, binds the listeners and serves clients.
-//!
-//! - `settings`: merges and validates flags, environment variables and the config file.
-//! - `embedded`: runs a server inside another program.
-//! - `listeners`, `backend` and `serving`: the steps of a start. They bind the ports, open the
-//!   store, and open and serve the keyspace.
-//! - `member`: starts a Raft member by bootstrapping, joining or restarting.
-//! - `peer_urls`: compares peer URLs by their addresses.
-//! - `memory_group`: starts a member of a Raft group in memory.
-//! - `out_of_service`: refuses all requests on a member whose history has forked.
-//! - `discovery`: finds the initial members through etcd's v3 discovery protocol.
-//! - `takeover`: takes over an etcd data directory.
-//! - `shard`: runs a gateway or a node of the sharded service, and `open_keyspaces` warns about
-//!   masters and groups without authentication.
-//! - `logging`: log filtering, formats and destinations.
-//! - `library_log`: forwards the log records of the storage libraries.
-//! - `signals`: the signals that stop a server or a subcommand.
-//! - `systemd`: readiness notifications for systemd.
-//! - `file_limit`: raises the limit on open files and derives the connection limit from it.
+//! Starts and stops a server. [`EmbeddedServer`] runs one inside another program.
+
+// - `settings`: merges and validates flags, environment variables and the config file.
+// - `embedded`: runs a server inside another program.
+// - `listeners`, `backend` and `serving`: the steps of a start. They bind the ports, open the
+//   store, and open and serve the keyspace.
+// - `member`: starts a Raft member by bootstrapping, joining or restarting.
+// - `peer_urls`: compares peer URLs by their addresses.
+// - `memory_group`: starts a member of a Raft group in memory.
+// - `out_of_service`: refuses all requests on a member whose history has forked.
+// - `discovery`: finds the initial members through etcd's v3 discovery protocol.
+// - `takeover`: takes over an etcd data directory.
+// - `shard`: runs a gateway or a node of the sharded service, and `open_keyspaces` warns about
+//   masters and groups without authentication.
+// - `logging`: log filtering, formats and destinations.
+// - `library_log`: forwards the log records of the storage libraries.
+// - `signals`: the signals that stop a server or a subcommand.
+// - `systemd`: readiness notifications for systemd.
+// - `file_limit`: raises the limit on open files and derives the connection limit from it.
 
 mod backend;
 pub(crate) mod discovery;
@@ -31,6 +31,7 @@ mod open_keyspaces;
 mod out_of_service;
 mod peer_urls;
 mod serving;
+#[cfg_attr(doc, doc(hidden))]
 pub mod settings;
 pub(crate) mod shard;
 pub(crate) mod signals;

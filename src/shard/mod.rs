@@ -3,25 +3,25 @@
 //! Keys are divided into partitions, and a numbered configuration assigns each partition to a
 //! group. It is stored in the master keyspace, which may also be a group. Everything uses etcd
 //! transactions, so a group can be a kvtool Raft cluster, kvtool servers on FoundationDB, or etcd.
-//!
-//! Each module imports only from its own group and the groups below it.
-//!
-//! - Operations on the assignment: `operator` runs changes and resumes interrupted ones, and
-//!   `transfer` copies a moving partition under a `lock`. `membership` adds and removes groups,
-//!   `partitions` adds and removes partitions, `balance` evens out sizes, and `cleanup` deletes
-//!   what moves leave behind.
-//! - Operations on data: `read`, `write` (with `full_group`), `changes`, `snapshot` and `usage`.
-//!   `service` puts the [`pipeline`] in front of the writes.
-//! - Routing: `router` finds the owner of a key, `retry` paces the attempts of one `request`, and
-//!   `session` numbers writes so that retries are recognized. `health` explains why a group does
-//!   not serve its keys.
-//! - Storage: `config` is the partition assignment, `master` stores it, and `saved` is a node's
-//!   copy. `layout` names the keys in a group's keyspace. Every transaction checks the partition's
-//!   fence, so clients need no timely notice of a move.
-//! - Access to keyspaces: `backend` is the interface, `group` adds retries, `local` calls the
-//!   keyspace in this process, and `history` reads past and future changes.
-//!
-//! ADRs 37, 47 and 48 explain the design, and `docs/LAYOUT.md` describes the stored records.
+
+// Each module imports only from its own group and the groups below it.
+//
+// - Operations on the assignment: `operator` runs changes and resumes interrupted ones, and
+//   `transfer` copies a moving partition under a `lock`. `membership` adds and removes groups,
+//   `partitions` adds and removes partitions, `balance` evens out sizes, and `cleanup` deletes
+//   what moves leave behind.
+// - Operations on data: `read`, `write` (with `full_group`), `changes`, `snapshot` and `usage`.
+//   `service` puts the `pipeline` in front of the writes.
+// - Routing: `router` finds the owner of a key, `retry` paces the attempts of one `request`, and
+//   `session` numbers writes so that retries are recognized. `health` explains why a group does
+//   not serve its keys.
+// - Storage: `config` is the partition assignment, `master` stores it, and `saved` is a node's
+//   copy. `layout` names the keys in a group's keyspace. Every transaction checks the partition's
+//   fence, so clients need no timely notice of a move.
+// - Access to keyspaces: `backend` is the interface, `group` adds retries, `local` calls the
+//   keyspace in this process, and `history` reads past and future changes.
+//
+// ADRs 37, 47 and 48 explain the design, and `docs/LAYOUT.md` describes the stored records.
 
 mod backend;
 mod balance;
@@ -55,15 +55,22 @@ mod transfer;
 mod usage;
 mod write;
 
+#[cfg_attr(doc, doc(hidden))]
 pub use backend::{Fault, Keyspace, WatchStream};
+#[cfg_attr(doc, doc(hidden))]
 pub use config::{Change, Configuration, Partition, Task};
+#[cfg_attr(doc, doc(hidden))]
 pub use operator::Operator;
+#[cfg_attr(doc, doc(hidden))]
 pub use read::Page;
+pub use request::{Batch, Operation};
+#[cfg_attr(doc, doc(hidden))]
 pub use request::{
-    Batch, Condition, DataError, Identity, Operation, Outcome, Version, Versions, Write,
-    WriteRequest,
+    Condition, DataError, Identity, Outcome, Version, Versions, Write, WriteRequest,
 };
+#[cfg_attr(doc, doc(hidden))]
 pub use router::Router;
+#[cfg_attr(doc, doc(hidden))]
 pub use session::{ClientId, RequestId};
 
 pub(crate) use backend::batches;
@@ -78,10 +85,12 @@ use std::sync::Arc;
 use tonic::Code;
 
 /// `Result` with the sharded plane's [`Error`].
+#[cfg_attr(doc, doc(hidden))]
 pub type Result<T, E = Error> = std::result::Result<T, E>;
 
 /// An error from the sharded plane.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[cfg_attr(doc, doc(hidden))]
 pub enum Error {
     /// No group has joined yet.
     #[error("there are no groups yet: add one with `kvtool shard join`")]

@@ -22,11 +22,13 @@ const MIN_BCRYPT_COST: &str = "--bcrypt-cost=4";
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn random_calls_match_etcd_with_simple_tokens() {
+    crate::support::repeat_on(&["raft3", "fdb"]);
     compare("auth", DEFAULT_CALLS, "simple").await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn random_calls_match_etcd_with_jwt_tokens() {
+    crate::support::repeat_on(&["raft3", "fdb"]);
     let keys = tempfile::tempdir().expect("a temporary directory");
     let pair = rcgen::KeyPair::generate().expect("generates a key");
     let file = keys.path().join("key.pem");
@@ -99,6 +101,7 @@ async fn compare(test: &str, default_calls: u64, tokens: &str) {
 
 #[tokio::test]
 async fn passwords_and_tokens_are_not_logged() {
+    crate::support::repeat_on(&["raft3", "fdb"]);
     let directory = tempfile::tempdir().expect("a temporary directory");
     let mut server = Server::start(
         &Program::Kvtool,

@@ -65,6 +65,7 @@ async fn expired(responses: &mut Streaming<WatchResponse>, id: i64) {
 
 #[tokio::test]
 async fn leases_keep_their_deadline_through_kill_9() {
+    crate::support::repeat_on(&["fdb"]);
     let program = Program::subject();
     if matches!(program, Program::Etcd(_)) {
         return support::skip("crash lease", "etcd resets lease deadlines on restart");

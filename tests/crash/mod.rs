@@ -36,6 +36,7 @@ const TIMEOUT: Duration = Duration::from_secs(60);
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn nothing_acknowledged_is_lost_by_kill_9() {
+    crate::support::repeat_on(&["fdb"]);
     let rounds = support::env_number("KVTOOL_CRASH_ROUNDS", DEFAULT_ROUNDS);
     let seed = support::env_number("KVTOOL_CRASH_SEED", Random::fresh_seed());
     let mut random = Random::new(seed);

@@ -109,6 +109,7 @@ fn refusals(results: &[CallerOutcomes]) -> Vec<Refused> {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn every_method_rejects_unauthorized_callers() {
+    crate::support::repeat_on(&["fdb"]);
     let directories = tempfile::tempdir().unwrap();
     let (_ours, mut left) = start(&Program::subject(), &directories.path().join("kvtool")).await;
     let etcd = Etcd::find().filter(|etcd| etcd.version >= (3, 7));
@@ -177,6 +178,7 @@ fn every_method_is_in_the_table() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn watcher_sees_only_keys_it_may_read() {
+    crate::support::repeat_on(&["fdb"]);
     let directory = tempfile::tempdir().unwrap();
     let (server, mut target) = start(&Program::subject(), directory.path()).await;
     // Both watchers share a stream, so anything leaked to the first would arrive before the
@@ -216,6 +218,7 @@ async fn watcher_sees_only_keys_it_may_read() {
 
 #[tokio::test]
 async fn expired_client_certificate_is_rejected() {
+    crate::support::repeat_on(&["fdb"]);
     let directory = tempfile::tempdir().unwrap();
     let authority = CertificateAuthority::new();
     let files = authority.issue_files(directory.path());

@@ -37,16 +37,8 @@ const PROGRESS: &str = "--watch-progress-notify-interval=300ms";
 
 /// Returns the etcd to compare with, which must support `RangeStream`.
 pub fn reference(test: &str) -> Option<Etcd> {
-    let Some(etcd) = Etcd::find() else {
-        support::skip(test, "no etcd; set KVTOOL_TEST_ETCD");
-        return None;
-    };
-    if etcd.version < (3, 7) {
-        let (major, minor) = etcd.version;
-        support::skip(test, &format!("needs etcd 3.7, found {major}.{minor}"));
-        return None;
-    }
-    Some(etcd)
+    support::repeat_on(&["raft3", "fdb"]);
+    Etcd::reference(test)
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

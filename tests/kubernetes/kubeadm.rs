@@ -41,6 +41,11 @@ fn runs(program: &str, arguments: &[&str]) -> bool {
 /// kubeadm would otherwise look it up online.
 fn cluster(node: &Node, etcd: &str) -> String {
     let (name, address) = (&node.name, node.address);
+    let version = Command::new("kubeadm")
+        .args(["version", "-o", "short"])
+        .output();
+    let version = String::from_utf8(version.unwrap().stdout).unwrap();
+    let version = version.trim();
     format!(
         "apiVersion: kubeadm.k8s.io/v1beta4\n\
          kind: InitConfiguration\n\
@@ -51,7 +56,7 @@ fn cluster(node: &Node, etcd: &str) -> String {
          ---\n\
          apiVersion: kubeadm.k8s.io/v1beta4\n\
          kind: ClusterConfiguration\n\
-         kubernetesVersion: v1.37.2\n\
+         kubernetesVersion: {version}\n\
          controlPlaneEndpoint: '{address}:6443'\n\
          etcd: {{local: {{{etcd}}}}}\n"
     )

@@ -24,7 +24,7 @@ mod shapes;
 mod toolkit;
 
 use crate::support::client::get;
-use crate::support::server::{Etcd, Program, Server, free_port};
+use crate::support::server::{Etcd, Program, Server, free_port, version_of};
 use crate::support::{note, skip};
 use apiserver::{Apiserver, Watch, eventually};
 use serde_json::{Value, json};
@@ -90,6 +90,7 @@ async fn pages(api: &Apiserver, path: &str) -> (Vec<String>, usize) {
 #[tokio::test]
 async fn a_real_apiserver_lives_on_kvtool() {
     const TEST: &str = "a_real_apiserver_lives_on_kvtool";
+    crate::support::repeat_on(&["fdb"]);
     let Some(program) = apiserver::find() else {
         return skip(TEST, "there is no kube-apiserver");
     };
@@ -145,7 +146,11 @@ async fn a_real_apiserver_lives_on_kvtool() {
         .filter_map(|call| call.split_once('='))
         .map(|(method, _)| method)
         .collect();
-    assert_eq!(methods, METHODS.into());
+    let mut expected = BTreeSet::from(METHODS);
+    if version_of(&program, "--version") < Some((1, 37)) {
+        expected.remove("KV/RangeStream");
+    }
+    assert_eq!(methods, expected);
     for log in [api.log(), direct.log()] {
         // Connection errors during the restart are expected, but these words are not.
         for word in ["panic", "Unimplemented", "invalid UTF-8", "corrupt"] {

@@ -39,7 +39,7 @@ async fn compact(client: &mut Client, revision: i64) {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn follow_survives_a_restart_and_compactions_until_a_signal() {
-    let etcd = Etcd::find().filter(|etcd| etcd.version >= (3, 7));
+    let etcd = Etcd::reference("following an etcd");
     for program in [Some(Program::Kvtool), etcd.map(Program::Etcd)]
         .into_iter()
         .flatten()

@@ -1,8 +1,9 @@
 //! A temporary FoundationDB cluster with a single `fdbserver` process.
 
 use super::port::free_port;
+use super::report::skip;
 use std::ffi::OsString;
-use std::io::{BufRead, BufReader, Write};
+use std::io::{BufRead, BufReader};
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::path::PathBuf;
 use std::process::{Child, ChildStdout, Command, Stdio};
@@ -203,7 +204,7 @@ fn launched(launcher: &[String], program: &PathBuf) -> Command {
 fn programs(test: &str) -> Option<(PathBuf, PathBuf)> {
     let found = program("fdbserver").zip(program("fdbcli"));
     if found.is_none() {
-        let _ = writeln!(std::io::stderr(), "SKIP {test}: no fdbserver and fdbcli");
+        skip(test, "no fdbserver and fdbcli");
     }
     found
 }

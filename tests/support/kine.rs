@@ -7,6 +7,7 @@ use std::process::Command;
 
 /// Returns `KVTOOL_TEST_KINE`, or else `kine-current` and `kine-old` if they are on the `PATH`.
 pub fn programs(test: &str) -> Vec<PathBuf> {
+    super::needs("slow build");
     if let Some(path) = std::env::var_os("KVTOOL_TEST_KINE") {
         return vec![path.into()];
     }

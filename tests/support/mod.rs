@@ -19,26 +19,24 @@ pub mod port;
 pub mod raft_cluster;
 pub mod random;
 pub mod recorder;
+pub mod report;
 pub mod server;
 pub mod tenant;
 pub mod three_members;
 pub mod watcher;
 
-use std::io::Write;
+pub use report::{long, needs, skip};
 
-/// Prints why a test is skipped. Bypasses the test runner's output capture, so that a skipped test
-/// never looks like a passed one.
-pub fn skip(test: &str, reason: &str) {
-    let _ = writeln!(std::io::stderr(), "SKIP {test}: {reason}");
-}
+use std::io::Write;
 
 /// Prints a measurement or the progress of a long test, bypassing output capture.
 pub fn note(test: &str, text: &str) {
-    let _ = writeln!(std::io::stderr(), "NOTE {test}: {text}");
+    let _ = std::io::stderr().write_all(format!("NOTE {test}: {text}\n").as_bytes());
 }
 
 /// Returns the number in an environment variable, or `default` if it is unset.
 pub fn env_number<T: std::str::FromStr>(name: &str, default: T) -> T {
+    needs(name);
     match std::env::var(name) {
         Ok(text) => text
             .parse()
@@ -47,7 +45,9 @@ pub fn env_number<T: std::str::FromStr>(name: &str, default: T) -> T {
     }
 }
 
-/// Returns whether long tests are enabled (`KVTOOL_TEST_LONG=1`).
-pub fn long() -> bool {
-    std::env::var("KVTOOL_TEST_LONG").is_ok_and(|value| value == "1")
+/// Asks CI to run the test again on each of these values of `KVTOOL_TEST_STORE`.
+pub fn repeat_on(stores: &[&str]) {
+    for store in stores {
+        needs(&format!("store {store}"));
+    }
 }

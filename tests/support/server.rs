@@ -42,6 +42,15 @@ impl Etcd {
         }
     }
 
+    /// Like [`find`](Self::find), but reports a skip unless the etcd has version 3.7 or later.
+    pub fn reference(test: &str) -> Option<Self> {
+        let etcd = Self::find().filter(|etcd| etcd.version >= (3, 7));
+        if etcd.is_none() {
+            super::skip(test, "no etcd 3.7 to compare with; set KVTOOL_TEST_ETCD");
+        }
+        etcd
+    }
+
     /// Returns the etcd at `path`, or `None` if it does not run.
     pub fn at(path: &Path) -> Option<Self> {
         Some(Self {
@@ -61,7 +70,7 @@ pub fn version_of(program: &Path, argument: &str) -> Option<(u32, u32)> {
         .ok()?;
     let text = String::from_utf8_lossy(&output.stdout).into_owned();
     text.split_whitespace().find_map(|word| {
-        let mut parts = word.split('.');
+        let mut parts = word.trim_start_matches('v').split('.');
         Some((parts.next()?.parse().ok()?, parts.next()?.parse().ok()?))
     })
 }

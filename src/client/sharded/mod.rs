@@ -1,10 +1,21 @@
 //! A client for the sharded service.
 //!
-//! ```no_run
-//! let client = ShardClient::new(["http://10.0.0.1:2379"])?;
+//! ```
+//! use kvtool::client::sharded::ShardClient;
+//! use kvtool::server::EmbeddedServer;
+//!
+//! # #[tokio::main]
+//! # async fn main() -> anyhow::Result<()> {
+//! let master = EmbeddedServer::start()?;
+//! let flags = ["--shard-group", "a", "--shard-master", master.endpoint()];
+//! let node = EmbeddedServer::with_flags(flags)?;
+//!
+//! let client = ShardClient::new([node.endpoint()])?;
 //! client.append("greeting", "hello").await?;
-//! assert!(client.get("greeting").await?.is_some());
+//! assert_eq!(client.get("greeting").await?, Some("hello".into()));
 //! client.close().await;
+//! # Ok(())
+//! # }
 //! ```
 //!
 //! The endpoints are either gateways or shard nodes. With nodes, the client caches the configuration,

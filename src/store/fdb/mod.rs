@@ -14,6 +14,9 @@
 //! - `disabled`: replaces this module in a build without the feature `foundationdb`.
 
 #[cfg(test)]
+use crate::test_report as report;
+
+#[cfg(test)]
 pub(crate) mod call_counter;
 #[cfg(test)]
 #[allow(clippy::expect_used, dead_code)]

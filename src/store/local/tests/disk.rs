@@ -3,7 +3,6 @@
 use super::super::tree::{Tree, spare_bytes};
 use super::*;
 use futures_util::FutureExt;
-use std::io::Write;
 use std::process::Command;
 
 async fn write_noise(store: &Local, values: u32, value_bytes: usize) -> Result<(), ApplyError> {
@@ -246,9 +245,8 @@ fn resource_exhaustion_on_read_is_transient() {
     );
 }
 
-/// Prints why a test is skipped, bypassing the test runner's output capture.
 fn skip(reason: &str) {
-    let _ = writeln!(std::io::stderr(), "SKIP local store: {reason}");
+    crate::test_report::skip("local store", reason);
 }
 
 /// Runs `mount` and returns whether it succeeded.

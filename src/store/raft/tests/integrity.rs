@@ -218,8 +218,7 @@ async fn corrupt_each_file(open: Open, seed: u64) {
 /// An odd seed starts from a crash, and an even one from a clean stop.
 fn seeds() -> std::ops::Range<u64> {
     let first = std::env::var("KVTOOL_CORRUPTION_SEED").map_or(1, |seed| seed.parse().unwrap());
-    let is_long = std::env::var_os("KVTOOL_TEST_LONG").is_some();
-    first..first + if is_long { 40 } else { 1 }
+    first..first + if crate::test_report::long() { 40 } else { 1 }
 }
 
 #[tokio::test]
