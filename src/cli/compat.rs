@@ -75,3 +75,40 @@ impl crate::server::settings::ClusterConfig {
         self.with_initial_members(name, members, token)
     }
 }
+
+#[cfg(test)]
+mod tests {
+    /// Each line of these files has a subcommand, a colon, and the subcommand's long flags.
+    const RELEASED_FLAGS: [&str; 2] = [
+        include_str!("../../tests/released/6bc1a0a/flags.txt"),
+        include_str!("../../tests/released/6b4aa21/flags.txt"),
+    ];
+
+    #[test]
+    fn released_subcommands_and_flags_still_exist() {
+        let mut root = crate::cli::command();
+        root.build();
+        let (mut gone, mut checked) = (Vec::new(), 0);
+        for line in RELEASED_FLAGS.iter().flat_map(|text| text.lines()) {
+            let (path, flags) = line.split_once(':').expect("a subcommand and its flags");
+            let mut names = path.split_whitespace();
+            let Some(command) = names.try_fold(&root, |it, name| it.find_subcommand(name)) else {
+                gone.push(path.to_owned());
+                continue;
+            };
+            let known = command.get_arguments().flat_map(|arg| {
+                let aliases = arg.get_all_aliases().unwrap_or_default();
+                aliases.into_iter().chain(arg.get_long())
+            });
+            let known = Vec::from_iter(known.map(|name| format!("--{name}")));
+            for flag in flags.split_whitespace() {
+                checked += 1;
+                if !known.iter().any(|it| it == flag) {
+                    gone.push(format!("{path} {flag}"));
+                }
+            }
+        }
+        assert!(gone.is_empty(), "released, but gone: {gone:?}");
+        assert!(checked > 1000, "only {checked} flags were read");
+    }
+}

@@ -1,22 +1,28 @@
 //! Opens the data that each release stored, and compares `kvtool dump` with that release's output.
 //!
-//! A subdirectory is named after the commit of a release. Its keyspaces were compacted at
-//! revision 6 and hold a lease, the user `alice` and the role `reader`. `formats` instead has a sample
-//! of each format that is written only on demand.
+//! A subdirectory is named after the commit of a release. Its keyspaces hold a lease, the user
+//! `alice` and the role `reader`. `formats` instead has a sample of each format that is written only
+//! on demand.
 
 use crate::support::client::Client;
 use crate::support::cluster::Cluster;
 use crate::support::server::{Server, free_port};
 use kvtool::pb::etcdserverpb::AuthUserGetRequest;
+use serde_json::Value;
 use std::ffi::OsStr;
 use std::path::{Path, PathBuf};
 use std::process::Command;
+use tempfile::TempDir;
 
 const KVTOOL: &str = env!("CARGO_BIN_EXE_kvtool");
 
+const FIRST_RELEASE: &str = "6bc1a0a";
+const SECOND_RELEASE: &str = "6b4aa21";
+const RELEASES: [&str; 2] = [FIRST_RELEASE, SECOND_RELEASE];
+
 fn sample(name: &str) -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR"))
-        .join("tests/released/6bc1a0a")
+        .join("tests/released")
         .join(name)
 }
 
@@ -31,8 +37,19 @@ fn unzipped(name: &str) -> String {
     output(Command::new("gzip").arg("-dc").arg(sample(name)))
 }
 
+/// Unpacks an archive into a new temporary directory.
+fn unpacked(name: &str) -> TempDir {
+    let directory = tempfile::tempdir().unwrap();
+    let mut tar = Command::new("tar");
+    output(tar.arg("-xzf").arg(sample(name)).current_dir(&directory));
+    directory
+}
+
 fn serve(backend: &[&str], path: impl AsRef<OsStr>) -> Server {
-    let port = free_port();
+    serve_at(free_port(), backend, path)
+}
+
+fn serve_at(port: u16, backend: &[&str], path: impl AsRef<OsStr>) -> Server {
     let mut command = Command::new(KVTOOL);
     command.args(["serve", "--name", "fixture"]);
     command.args(backend).arg(path);
@@ -44,17 +61,21 @@ fn serve(backend: &[&str], path: impl AsRef<OsStr>) -> Server {
 /// of when the lease in the sample expires.
 fn assert_dump(server: &Server, revision: &str, expected: &str) {
     let args = ["dump", "--rev", revision, "--endpoints", &server.endpoint()];
-    assert_eq!(dump(&args), expected);
+    assert_prints(&args, expected);
 }
 
-/// Runs `kvtool dump`, and removes the field that the release did not print.
-fn dump(args: &[&str]) -> String {
-    let line = |line: &str| match line.rsplit_once(",\"lease_ttl\":") {
-        Some((start, _)) => format!("{start}}}\n"),
-        None => format!("{line}\n"),
-    };
-    let text = output(Command::new(KVTOOL).args(args));
-    text.lines().map(line).collect()
+/// Asserts that `kvtool` prints the records of `expected`. A record may have further fields.
+fn assert_prints(args: &[&str], expected: &str) {
+    let printed = output(Command::new(KVTOOL).args(args));
+    let count = expected.lines().count();
+    assert_eq!(printed.lines().count(), count, "{args:?}");
+    let parse = |line| serde_json::from_str::<Value>(line).expect("JSON");
+    for (printed, expected) in printed.lines().map(parse).zip(expected.lines().map(parse)) {
+        for (field, value) in expected.as_object().expect("an object") {
+            let key = &expected["key"];
+            assert_eq!(&printed[field], value, "{field} of {key} in {args:?}");
+        }
+    }
 }
 
 /// Checks a keyspace and compares it with a dump, without a server.
@@ -62,13 +83,13 @@ fn assert_offline(source: &[&str], expected: &str) {
     output(Command::new(KVTOOL).arg("check").args(source));
     let revision = newest_revision(expected);
     let args = ["dump", "--rev", &revision];
-    assert_eq!(dump(&[&args[..], source].concat()), expected);
+    assert_prints(&[&args[..], source].concat(), expected);
 }
 
 /// Returns the highest `mod_revision` of a dump.
 fn newest_revision(dump: &str) -> String {
     let revisions = dump.lines().filter_map(|line| {
-        let record: serde_json::Value = serde_json::from_str(line).expect("JSON");
+        let record: Value = serde_json::from_str(line).expect("JSON");
         record["mod_revision"].as_i64()
     });
     revisions.max().expect("a key").to_string()
@@ -76,19 +97,26 @@ fn newest_revision(dump: &str) -> String {
 
 #[tokio::test]
 async fn released_data_directories_open_whole() {
-    for store in ["raft", "local"] {
-        let directory = tempfile::tempdir().unwrap();
-        let archive = sample(&format!("{store}.data.tar.gz"));
-        let mut tar = Command::new("tar");
-        output(tar.arg("-xzf").arg(archive).current_dir(&directory));
+    let stores = RELEASES.map(|release| [(release, "raft"), (release, "local")]);
+    for (release, store) in stores.concat() {
+        let directory = unpacked(&format!("{release}/{store}.data.tar.gz"));
         let data = directory.path().join(format!("{store}.data"));
-        let expected = unzipped(&format!("{store}.dump.jsonl.gz"));
+        let expected = unzipped(&format!("{release}/{store}.dump.jsonl.gz"));
         assert_offline(&["--data-dir", data.to_str().unwrap()], &expected);
 
         let server = serve(&["--store", store, "--data-dir"], data);
         assert_dump(&server, &newest_revision(&expected), &expected);
-        let older = std::fs::read_to_string(sample("dump-rev8.jsonl")).unwrap();
-        assert_dump(&server, "8", &older);
+        if release == FIRST_RELEASE {
+            let older = std::fs::read_to_string(sample("6bc1a0a/dump-rev8.jsonl")).unwrap();
+            assert_dump(&server, "8", &older);
+        } else {
+            let history = unzipped(&format!("{release}/{store}.history.jsonl.gz"));
+            let endpoints = format!("--endpoints={}", server.endpoint());
+            assert_prints(
+                &["dump", "--history", "--prefix=/app/", &endpoints],
+                &history,
+            );
+        }
 
         let mut client = Client::connect(&server.endpoint()).await.unwrap();
         let name = "alice".to_owned();
@@ -100,10 +128,7 @@ async fn released_data_directories_open_whole() {
 /// A large delete between the two puts raised the format of this Raft member's keyspace.
 #[test]
 fn keyspace_format_4_opens() {
-    let directory = tempfile::tempdir().unwrap();
-    let archive = sample("../formats/keyspace-4.tar.gz");
-    let mut tar = Command::new("tar");
-    output(tar.arg("-xzf").arg(archive).current_dir(&directory));
+    let directory = unpacked("formats/keyspace-4.tar.gz");
     let server = serve(&["--data-dir"], directory.path().join("raft.data"));
     let expected = concat!(
         r#"{"key":"kept/after","value":"2","create_revision":34,"mod_revision":34,"version":1}"#,
@@ -114,20 +139,36 @@ fn keyspace_format_4_opens() {
     assert_dump(&server, "34", expected);
 }
 
+/// The sample is a master that is also its only group, and that has two partitions.
 #[test]
-fn a_released_foundationdb_instance_opens_whole() {
-    let Some(cluster) = Cluster::own("released FoundationDB data") else {
-        return;
-    };
-    for line in unzipped("fdb.raw.hex.gz").lines() {
-        let (key, value) = line.split_once(':').unwrap();
-        let (key, value) = (fdbcli_word(key), fdbcli_word(value));
-        cluster.command(&format!("writemode on; set {key} {value}"));
+fn released_shard_node_opens_whole() {
+    let directory = unpacked(&format!("{SECOND_RELEASE}/shard.data.tar.gz"));
+    let port = free_port();
+    let master = format!("--shard-master=127.0.0.1:{port}");
+    let flags = ["--shard-group=a", &master, "--data-dir"];
+    let server = serve_at(port, &flags, directory.path().join("shard.data"));
+    for (key, value) in [("greeting", "hello world"), ("zebra", "stripes")] {
+        let args = ["shard", "get", key, "--endpoints", &server.endpoint()];
+        assert_eq!(output(Command::new(KVTOOL).args(args)).trim_end(), value);
     }
-    let backend = ["--store=fdb", "--instance=fixture", "--fdb-cluster-file"];
-    let server = serve(&backend, cluster.file());
-    let expected = unzipped("fdb.dump.jsonl.gz");
-    assert_dump(&server, &newest_revision(&expected), &expected);
+}
+
+#[test]
+fn released_foundationdb_instances_open_whole() {
+    for release in RELEASES {
+        let Some(cluster) = Cluster::own("released FoundationDB data") else {
+            return;
+        };
+        for line in unzipped(&format!("{release}/fdb.raw.hex.gz")).lines() {
+            let (key, value) = line.split_once(':').unwrap();
+            let (key, value) = (fdbcli_word(key), fdbcli_word(value));
+            cluster.command(&format!("writemode on; set {key} {value}"));
+        }
+        let backend = ["--store=fdb", "--instance=fixture", "--fdb-cluster-file"];
+        let server = serve(&backend, cluster.file());
+        let expected = unzipped(&format!("{release}/fdb.dump.jsonl.gz"));
+        assert_dump(&server, &newest_revision(&expected), &expected);
+    }
 }
 
 /// Quotes hex-encoded bytes for `fdbcli`. Only what needs it is escaped, so that a chunk of a large
