@@ -4,6 +4,7 @@ use super::errors::{is_transient, status_message};
 use super::kine::{self, Kine};
 use super::{Client, ConnectError, Dialer, header};
 use crate::error::Error;
+use crate::mvcc::keyspace::prefix_end;
 use crate::pb::etcdserverpb::{RangeRequest, RangeStreamResponse};
 use crate::pb::mvccpb::KeyValue;
 use anyhow::{Context, Result};
@@ -38,7 +39,7 @@ pub struct KeyRange {
 impl KeyRange {
     /// Returns the range of keys that begin with `prefix`, or of all keys if it is empty.
     pub fn prefix(prefix: &[u8]) -> Self {
-        Self::between(prefix, &after_prefix(prefix))
+        Self::between(prefix, &prefix_end(prefix).unwrap_or_default())
     }
 
     /// Returns the range `[start, end)`. An empty bound leaves that side open.
@@ -66,18 +67,6 @@ impl KeyRange {
         let ends_within = self.is_endless() || (!other.is_endless() && other.end <= self.end);
         self.start <= other.start && ends_within
     }
-}
-
-/// Returns the first key after all keys with `prefix`, or an empty key if there is none.
-fn after_prefix(prefix: &[u8]) -> Vec<u8> {
-    let mut end = prefix.to_vec();
-    while let Some(last) = end.pop() {
-        if last < u8::MAX {
-            end.push(last + 1);
-            break;
-        }
-    }
-    end
 }
 
 /// The parameters of a scan.

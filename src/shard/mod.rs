@@ -75,7 +75,7 @@ pub use session::{ClientId, RequestId};
 
 pub(crate) use backend::batches;
 pub(crate) use membership::check_group_name;
-pub(crate) use read::{Scanner, prefix_end};
+pub(crate) use read::Scanner;
 pub(crate) use service::DataPlane;
 pub(crate) use session::{CLIENT_TTL, Session, Ticket};
 pub(crate) use usage::Usage;

@@ -179,9 +179,3 @@ impl<K: Keyspace> Router<K> {
         Ok(Page { pairs, next })
     }
 }
-
-/// Returns the first key after all keys with `prefix`, if there is one.
-pub(crate) fn prefix_end(prefix: &[u8]) -> Option<Bytes> {
-    let last = prefix.iter().rposition(|byte| *byte < u8::MAX)?;
-    Some([&prefix[..last], &[prefix[last] + 1]].concat().into())
-}

@@ -6,11 +6,12 @@ use crate::api::shutdown::Stopping;
 use crate::api::transport::request_body::RequestBody;
 use crate::api::transport::unary_body::{UnaryBody, grpc_response};
 use crate::error::Error;
+use crate::mvcc::keyspace::prefix_end;
 use crate::pb::kvtool::data::v1::compare_and_swap_request::{Action, Expected};
 use crate::pb::kvtool::data::v1::{self as pb, conditional_server, data_server};
 use crate::shard::{
     Batch, CLIENT_TTL, ClientId, Condition, DataError, DataPlane, Identity, Keyspace, RequestId,
-    Scanner, Version, Versions, Write, WriteRequest, batches, prefix_end,
+    Scanner, Version, Versions, Write, WriteRequest, batches,
 };
 use futures_util::future::BoxFuture;
 use futures_util::{FutureExt, StreamExt, TryStreamExt, stream};

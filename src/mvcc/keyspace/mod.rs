@@ -193,6 +193,12 @@ pub fn successor(key: &[u8]) -> Bytes {
     out.freeze()
 }
 
+/// Returns the first key after all keys with `prefix`, if there is one.
+pub(crate) fn prefix_end(prefix: &[u8]) -> Option<Bytes> {
+    let last = prefix.iter().rposition(|byte| *byte < u8::MAX)?;
+    Some([&prefix[..last], &[prefix[last] + 1]].concat().into())
+}
+
 fn truncated(subspace: char) -> Error {
     Error::CorruptRecord {
         subspace,

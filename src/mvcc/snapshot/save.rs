@@ -3,7 +3,7 @@
 use super::*;
 use crate::bolt::Writer;
 use crate::error::Result;
-use crate::mvcc::keyspace::{Layout, Revision, State, changes, lookup, successor};
+use crate::mvcc::keyspace::{Layout, Revision, State, changes, lookup, prefix_end, successor};
 use crate::mvcc::lease;
 use crate::mvcc::read::pinned::Views;
 use crate::mvcc::write::apply::alarm;
@@ -249,10 +249,7 @@ async fn other_buckets(
 
 /// Returns the records whose keys start with `prefix`, with the prefix removed.
 async fn scan_prefix(view: &View, prefix: &Bytes) -> Result<Vec<Record>> {
-    let mut end = prefix.to_vec();
-    if let Some(last) = end.last_mut() {
-        *last += 1;
-    }
+    let end = prefix_end(prefix).unwrap_or_default();
     let mut from = prefix.clone();
     let mut records = Vec::new();
     loop {

@@ -1,7 +1,8 @@
 //! `GET /v1/kv`: lists the keys that have a prefix, one page at a time.
 
 use super::{Plane, error_response, headers};
-use crate::shard::{Keyspace, prefix_end};
+use crate::mvcc::keyspace::prefix_end;
+use crate::shard::Keyspace;
 use axum::extract::{Json, Query, RawQuery, State};
 use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
