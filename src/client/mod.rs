@@ -32,7 +32,10 @@ use crate::pb::etcdserverpb::kv_client::KvClient;
 use crate::pb::etcdserverpb::lease_client::LeaseClient;
 use crate::pb::etcdserverpb::maintenance_client::MaintenanceClient;
 use crate::pb::etcdserverpb::watch_client::WatchClient;
-use crate::pb::etcdserverpb::{AuthenticateRequest, RangeRequest, ResponseHeader, StatusRequest};
+use crate::pb::etcdserverpb::{
+    AuthenticateRequest, LeaseTimeToLiveRequest, LeaseTimeToLiveResponse, RangeRequest,
+    ResponseHeader, StatusRequest,
+};
 use anyhow::{Context, Result};
 use bytes::Bytes;
 use endpoint::{ClientArgs, Endpoint};
@@ -51,6 +54,9 @@ use tonic::{Request, Status};
 /// response sizes.
 #[cfg_attr(doc, doc(hidden))]
 pub const MESSAGE_LIMIT_BYTES: usize = i32::MAX as usize;
+
+/// The number of leases that a command looks up concurrently.
+pub(crate) const LEASES_AT_ONCE: usize = 64;
 
 /// A channel that adds the auth token to every request.
 pub type Transport = InterceptedService<Channel, Token>;
@@ -120,6 +126,18 @@ impl Client {
         let mut request = Request::new(message);
         request.set_timeout(self.command_timeout);
         request
+    }
+
+    /// Returns the TTLs of a lease, and its keys if `keys` is set. A lease that does not exist has
+    /// a granted TTL of 0.
+    pub(crate) async fn look_up_lease(
+        &self,
+        id: i64,
+        keys: bool,
+    ) -> Result<LeaseTimeToLiveResponse, Status> {
+        let request = self.request(LeaseTimeToLiveRequest { id, keys });
+        let response = self.lease.clone().lease_time_to_live(request).await?;
+        Ok(response.into_inner())
     }
 }
 

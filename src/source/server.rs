@@ -6,9 +6,8 @@ use crate::client::errors::is_transient;
 use crate::client::kine::{self, Kine};
 use crate::client::scan::{Scan, ScanRequest, needs_reauthentication};
 use crate::client::watch::{RangeWatch, Step};
-use crate::client::{Client, Dialer, is_too_many};
+use crate::client::{Client, Dialer, LEASES_AT_ONCE, is_too_many};
 use crate::output::progress;
-use crate::pb::etcdserverpb::LeaseTimeToLiveRequest;
 use crate::pb::mvccpb::event::EventType;
 use crate::pb::mvccpb::{Event, KeyValue};
 use anyhow::{Context, Result, bail};
@@ -17,8 +16,6 @@ use std::time::Duration;
 use tokio::sync::{Mutex, OnceCell};
 use tonic::Status;
 
-/// The number of leases that are looked up concurrently.
-const CONCURRENT_LEASES: usize = 64;
 /// How often a lookup of leases is retried, and the pause before each retry.
 const RETRIES_MAX: usize = 6;
 const RETRY_PAUSE: Duration = Duration::from_millis(500);
@@ -167,14 +164,14 @@ impl Server {
                 Some(client) => client,
                 None => self.dialer.connect().await?,
             };
-            let next = &ids[ttls.len()..ids.len().min(ttls.len() + CONCURRENT_LEASES)];
+            let next = &ids[ttls.len()..ids.len().min(ttls.len() + LEASES_AT_ONCE)];
             let mut lookups = Vec::new();
             for id in next {
-                lookups.push(granted_ttl(client.clone(), *id));
+                lookups.push(client.look_up_lease(*id, false));
             }
             match try_join_all(lookups).await {
                 Ok(found) => {
-                    ttls.extend(found);
+                    ttls.extend(found.iter().map(|lease| lease.granted_ttl));
                     (*kept, retries) = (Some(client), 0);
                 }
                 Err(status) if !may_succeed_later(&status) => return Ok(None),
@@ -194,13 +191,6 @@ impl Server {
 /// Returns whether a request may succeed after a pause, on a new connection.
 pub(crate) fn may_succeed_later(status: &Status) -> bool {
     is_transient(status) || is_too_many(status) || needs_reauthentication(status)
-}
-
-/// Returns the granted TTL of a lease, or 0 if it does not exist.
-pub(crate) async fn granted_ttl(mut client: Client, id: i64) -> Result<i64, Status> {
-    let request = client.request(LeaseTimeToLiveRequest { id, keys: false });
-    let response = client.lease.lease_time_to_live(request).await?;
-    Ok(response.into_inner().granted_ttl)
 }
 
 fn record(event: Event) -> Option<KeyValue> {

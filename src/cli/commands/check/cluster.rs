@@ -5,8 +5,8 @@ use crate::client::errors::{error_message, is_transient, status_message};
 use crate::client::{Client, Dialer, is_compacted};
 use crate::mvcc::check::{Findings, Kind, quoted};
 use crate::pb::etcdserverpb::{
-    AlarmRequest, HashKvRequest, HashKvResponse, LeaseLeasesRequest, LeaseTimeToLiveRequest,
-    MemberListRequest, RangeRequest, StatusRequest,
+    AlarmRequest, HashKvRequest, HashKvResponse, LeaseLeasesRequest, MemberListRequest,
+    RangeRequest, StatusRequest,
 };
 use crate::source::server::Server;
 use crate::store::IS_CORRUPT;
@@ -251,7 +251,7 @@ async fn check_lease(
     id: i64,
     keys: BTreeSet<Box<[u8]>>,
 ) -> Result<Vec<String>> {
-    let listed = attached(&mut client, id).await?.unwrap_or_default();
+    let listed = attached(&client, id).await?.unwrap_or_default();
     // Clients may have written since the keys were read. A suspect counts only if it stays the same
     // while the lease is read again.
     let mut suspects = Vec::new();
@@ -262,7 +262,7 @@ async fn check_lease(
     if suspects.is_empty() {
         return Ok(problems);
     }
-    let listed_now = attached(&mut client, id).await?;
+    let listed_now = attached(&client, id).await?;
     for (key, before) in suspects {
         let is_listed = listed_now.as_ref().map(|keys| keys.contains(key));
         let problem = match (before.0 == id, is_listed) {
@@ -279,9 +279,8 @@ async fn check_lease(
 }
 
 /// Returns the keys that a lease lists, or `None` if it does not exist.
-async fn attached(client: &mut Client, id: i64) -> Result<Option<BTreeSet<Box<[u8]>>>> {
-    let request = client.request(LeaseTimeToLiveRequest { id, keys: true });
-    let lease = client.lease.lease_time_to_live(request).await?.into_inner();
+async fn attached(client: &Client, id: i64) -> Result<Option<BTreeSet<Box<[u8]>>>> {
+    let lease = client.look_up_lease(id, true).await?;
     let keys = lease.keys.iter().map(|key| Box::from(&key[..]));
     Ok((lease.granted_ttl > 0).then(|| keys.collect()))
 }

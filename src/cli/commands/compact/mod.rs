@@ -10,8 +10,7 @@ use crate::client::{Client, Dialer, is_compacted, is_learner};
 use crate::error::Error;
 use crate::output::{OutputArgs, bytes, or_dash, progress, round, table};
 use crate::pb::etcdserverpb::{
-    CompactionRequest, DefragmentRequest, LeaseGrantRequest, LeaseRevokeRequest,
-    LeaseTimeToLiveRequest, StatusRequest,
+    CompactionRequest, DefragmentRequest, LeaseGrantRequest, LeaseRevokeRequest, StatusRequest,
 };
 use anyhow::{Context, Result, bail};
 use clap::Args;
@@ -277,14 +276,10 @@ impl CompactArgs {
 }
 
 /// Returns whether the marker lease of an earlier run still exists.
-async fn has_mark(client: &mut Client, mark: i64) -> Result<bool> {
-    let request = client.request(LeaseTimeToLiveRequest {
-        id: mark,
-        keys: false,
-    });
-    let response = client.lease.lease_time_to_live(request).await;
-    let response = response.context("cannot check the marker lease of the previous run")?;
-    Ok(response.into_inner().ttl > 0)
+async fn has_mark(client: &Client, mark: i64) -> Result<bool> {
+    let lease = client.look_up_lease(mark, false).await;
+    let lease = lease.context("cannot check the marker lease of the previous run")?;
+    Ok(lease.ttl > 0)
 }
 
 /// Grants a new marker lease. Returns `None` if the keyspace is full: compaction must still

@@ -18,7 +18,7 @@ use crate::pb::etcdserverpb::{
     Compare, LeaseGrantRequest, PutRequest, RangeRequest, RequestOp, TxnRequest,
 };
 use crate::pb::mvccpb::KeyValue;
-use crate::source::server::{granted_ttl, may_succeed_later};
+use crate::source::server::may_succeed_later;
 use anyhow::{Context, Result, bail};
 use bytes::Bytes;
 use futures_util::future::try_join_all;
@@ -434,7 +434,7 @@ impl Writer {
                     _ => Ok(()),
                 }
             }
-            None => match granted_ttl(client, id).await? {
+            None => match client.look_up_lease(id, false).await?.granted_ttl {
                 0 => Err(unknown_lease(entry)),
                 _ => Ok(()),
             },

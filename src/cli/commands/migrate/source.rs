@@ -4,12 +4,12 @@ use crate::bolt::Database;
 use crate::cli::commands::snapshot::{database, download};
 use crate::client::kine::{self, Kine};
 use crate::client::scan::{KeyRange, PAGE_KEYS_MAX, Scan, ScanRequest};
-use crate::client::{Client, Dialer, header, is_too_many};
+use crate::client::{Client, Dialer, LEASES_AT_ONCE, header, is_too_many};
 use crate::mvcc::snapshot::{Lease, Listing, UNKNOWN_LEASE_SECONDS};
 use crate::output::progress;
 use crate::pb::etcdserverpb::{
     AlarmMember, AlarmRequest, AuthStatusRequest, AuthStatusResponse, LeaseLeasesRequest,
-    LeaseStatus, LeaseTimeToLiveRequest, ResponseHeader,
+    LeaseStatus, ResponseHeader,
 };
 use crate::pb::mvccpb::KeyValue;
 use anyhow::{Context, Result, bail};
@@ -21,8 +21,6 @@ use std::time::Duration;
 use tokio::time::sleep;
 use tonic::{Code, Response, Status};
 
-/// The number of concurrent lease requests.
-const LEASES_AT_ONCE: usize = 64;
 /// The delay after a "too many requests" error.
 const BUSY_PAUSE: Duration = Duration::from_secs(1);
 
@@ -174,15 +172,11 @@ impl<'a> Source<'a> {
     /// Returns the TTLs of leases. A lease that expires during the call has no time left.
     pub async fn leases(&self, ids: Vec<LeaseStatus>) -> Result<Vec<Lease>> {
         let asked = stream::iter(ids).map(async |LeaseStatus { id }| {
-            let mut client = self.client.lease.clone();
             let lease = loop {
-                let request = self
-                    .client
-                    .request(LeaseTimeToLiveRequest { id, keys: false });
-                match client.lease_time_to_live(request).await {
+                match self.client.look_up_lease(id, false).await {
                     // A tenant may have more leases than its rate limit allows requests per second.
                     Err(status) if is_too_many(&status) => sleep(BUSY_PAUSE).await,
-                    lease => break lease?.into_inner(),
+                    lease => break lease?,
                 }
             };
             anyhow::Ok(Lease {
