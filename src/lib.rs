@@ -67,6 +67,7 @@
 // - `api`: the gRPC services and HTTP endpoints, which only translate requests.
 // - `shard`: one flat key space spread over many etcd keyspaces.
 // - `mvcc`: etcd's revisions, transactions, watches, leases and compaction, on any store.
+// - `retry`: which errors clients retry, how long they pause and when they give up.
 // - `error`: domain errors and their mapping to gRPC codes, HTTP statuses and exit codes.
 // - `store`: an ordered byte map with snapshot reads and atomic, conditional writes.
 // - `bolt`: the bbolt file format of etcd's snapshots.
@@ -97,6 +98,7 @@ pub mod output;
 pub mod pb;
 mod pem;
 mod permissions;
+mod retry;
 pub mod server;
 pub mod shard;
 mod source;

@@ -1,9 +1,10 @@
 //! Error reporting for commands: the message on stderr and the exit code.
 
-use crate::client::errors::{broken_connection, error_message, timed_out};
+use crate::client::errors::error_message;
 use crate::client::{ConnectError, is_too_many};
 use crate::error::{self, EXIT_FAILURE, EXIT_INTERRUPTED, EXIT_UNAVAILABLE, EXIT_USAGE};
 pub use crate::error::{Interrupted, UsageError};
+use crate::retry::{broken_connection, timed_out};
 use std::error::Error as StdError;
 use std::io::{self, Write};
 use std::process::ExitCode;

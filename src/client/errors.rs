@@ -1,8 +1,12 @@
-//! Classifies and describes the errors of requests to a server.
+//! Describes the errors of requests to a server.
+
+// `cli::compat` exports this function under its released path.
+pub use crate::retry::is_transient;
 
 use super::endpoint::chain;
+use crate::retry::{broken_connection, timed_out};
 use std::error::Error as _;
-use tonic::{Code, Status, TimeoutExpired};
+use tonic::{Code, Status};
 
 /// Returns all causes on one line. A gRPC status contributes only its message.
 pub(crate) fn error_message(error: &anyhow::Error) -> String {
@@ -46,30 +50,4 @@ pub fn status_message(status: &Status) -> String {
         code if status.message().is_empty() => format!("the server returned {code}"),
         _ => status.message().to_owned(),
     }
-}
-
-/// Returns whether a retry, later or on another server, may succeed.
-pub fn is_transient(status: &Status) -> bool {
-    status.code() == Code::Unavailable || broken_connection(status) || timed_out(status)
-}
-
-/// Returns whether the status is a transport failure rather than a server response.
-pub(crate) fn broken_connection(status: &Status) -> bool {
-    // A status sent by the server has no source error.
-    status.source().is_some() && !timed_out(status)
-}
-
-/// Returns whether the request timed out. tonic reports a local deadline as Cancelled. If the
-/// deadline expires on the server first, etcd resets the stream with CANCEL.
-pub(crate) fn timed_out(status: &Status) -> bool {
-    let mut cause = status.source();
-    while let Some(error) = cause {
-        let http2 = error.downcast_ref::<h2::Error>();
-        let is_cancelled = http2.is_some_and(|it| it.reason() == Some(h2::Reason::CANCEL));
-        if error.is::<TimeoutExpired>() || is_cancelled {
-            return true;
-        }
-        cause = error.source();
-    }
-    status.code() == Code::DeadlineExceeded
 }

@@ -9,7 +9,6 @@
 //! - A watch does not show where the history starts or ends.
 //! - There are no snapshots, hashes or alarms.
 
-use super::errors::is_transient;
 use super::scan::KeyRange;
 use super::{Client, header};
 use crate::error::Error;
@@ -19,6 +18,7 @@ use crate::pb::etcdserverpb::{
     Compare, PutRequest, RangeRequest, RequestOp, StatusResponse, TxnRequest,
 };
 use crate::pb::mvccpb::{Event, KeyValue};
+use crate::retry::is_transient;
 use bytes::Bytes;
 use tonic::{Code, Status};
 

@@ -2,7 +2,7 @@
 
 // - `endpoint`: the connection flags and the transport built from them.
 // - `host_url`: a URL that names a TCP address or a Unix socket.
-// - `errors`: classifies and describes request errors.
+// - `errors`: describes request errors.
 // - `kine`: adapts requests to kine, and corrects its responses.
 // - `metrics`: fetches and parses a server's Prometheus metrics.
 // - `scan`: scans a key range at one revision.
@@ -36,10 +36,11 @@ use crate::pb::etcdserverpb::{
     AuthenticateRequest, LeaseTimeToLiveRequest, LeaseTimeToLiveResponse, RangeRequest,
     ResponseHeader, StatusRequest,
 };
+use crate::retry::is_transient;
 use anyhow::{Context, Result};
 use bytes::Bytes;
 use endpoint::{ClientArgs, Endpoint};
-use errors::{error_message, is_transient};
+use errors::error_message;
 use futures_util::future::ready;
 use futures_util::stream::FuturesUnordered;
 use futures_util::{FutureExt, StreamExt};

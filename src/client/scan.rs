@@ -1,12 +1,13 @@
 //! Scans a key range at one revision in constant memory, reconnecting as needed.
 
-use super::errors::{is_transient, status_message};
+use super::errors::status_message;
 use super::kine::{self, Kine};
 use super::{Client, ConnectError, Dialer, header};
 use crate::error::Error;
 use crate::mvcc::keyspace::prefix_end;
 use crate::pb::etcdserverpb::{RangeRequest, RangeStreamResponse};
 use crate::pb::mvccpb::KeyValue;
+use crate::retry::{Backoff, COMMAND_PAUSE, is_transient, needs_reauthentication};
 use anyhow::{Context, Result};
 use bytes::Bytes;
 use std::io::{self, Write};
@@ -22,10 +23,8 @@ const FIRST_PAGE_KEYS: usize = 16;
 /// holds a whole page in memory. Small pages are slow, though, because etcd walks all remaining
 /// keys for each page.
 pub const PAGE_KEYS_MAX: u32 = 2000;
-/// Consecutive failures without progress before the scan gives up. This allows time for a leader
-/// election.
-const RECONNECTS_MAX: usize = 6;
-const RECONNECT_PAUSE: Duration = Duration::from_millis(500);
+/// How long the scan waits without progress. This allows time for a leader election.
+const RETRY_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// A half-open key range in etcd's encoding: an `end` of one zero byte means no upper bound.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -115,15 +114,14 @@ impl<'a> Scan<'a> {
     pub async fn open(dialer: &'a Dialer, mut request: ScanRequest) -> Result<Scan<'a>> {
         let mut client = dialer.connect().await?;
         // With a given revision, the scan can wait for a leader as it does between two batches.
-        let mut retries = match request.revision {
-            0 => dialer.endpoints().len() - 1,
-            _ => RECONNECTS_MAX,
-        };
+        let mut backoff = Backoff::for_command(match request.revision {
+            0 => COMMAND_PAUSE * (dialer.endpoints().len() as u32 - 1),
+            _ => RETRY_TIMEOUT,
+        });
         let kine = loop {
             match prepare(&mut client, &mut request).await {
-                Err(status) if is_transient(&status) && retries > 0 => {
-                    retries -= 1;
-                    tokio::time::sleep(RECONNECT_PAUSE).await;
+                Err(status) if is_transient(&status) && backoff.may_retry() => {
+                    backoff.pause().await;
                     client = dialer.connect_behind(&client).await?;
                 }
                 prepared => break prepared?,
@@ -197,7 +195,7 @@ impl<'a> Scan<'a> {
     /// Fails on a permanent error or too many reconnects. The scan is then over, and the batches
     /// returned so far are incomplete.
     pub async fn next(&mut self) -> Result<Option<Vec<KeyValue>>> {
-        let mut reconnects = 0;
+        let mut backoff = Backoff::for_command(RETRY_TIMEOUT);
         loop {
             match self.read().await {
                 Ok(None) => return Ok(None),
@@ -216,12 +214,11 @@ impl<'a> Scan<'a> {
                 Err(status) if self.streams() && status.code() == Code::Unimplemented => {
                     self.source = self.first_page();
                 }
-                Err(status) if self.can_resume(&status) && reconnects < RECONNECTS_MAX => {
-                    reconnects += 1;
+                Err(status) if self.can_resume(&status) && backoff.may_retry() => {
                     let message = status_message(&status);
                     // Ignore write errors: the terminal may be gone.
                     let _ = writeln!(io::stderr(), "kvtool: {message}; trying again");
-                    tokio::time::sleep(RECONNECT_PAUSE).await;
+                    backoff.pause().await;
                     self.reconnect().await?;
                 }
                 Err(status) => {
@@ -351,12 +348,6 @@ async fn prepare(client: &mut Client, request: &mut ScanRequest) -> Result<Optio
         };
     }
     Ok(kine)
-}
-
-/// Returns whether the token has expired or predates the last auth change.
-pub(crate) fn needs_reauthentication(status: &Status) -> bool {
-    let error = Error::relayed(status.code(), status.message());
-    matches!(error, Error::InvalidAuthToken | Error::AuthOldRevision)
 }
 
 fn next_page_keys(keys: usize, bytes: usize, max: usize) -> usize {

@@ -1,8 +1,7 @@
 //! A shard keyspace accessed over gRPC.
 
 use super::endpoint::ClientArgs;
-use super::errors::{error_message, is_transient, status_message};
-use super::scan::needs_reauthentication;
+use super::errors::{error_message, status_message};
 use super::{Client, ConnectError, Dialer};
 use crate::error::Error;
 use crate::pb::etcdserverpb::watch_request::RequestUnion;
@@ -10,6 +9,7 @@ use crate::pb::etcdserverpb::{
     LeaseGrantRequest, LeaseRevokeRequest, RangeRequest, RangeResponse, TxnRequest, TxnResponse,
     WatchCreateRequest, WatchRequest,
 };
+use crate::retry::{is_transient, needs_reauthentication};
 use crate::shard::{Fault, Keyspace, WatchStream};
 use anyhow::Result;
 use futures_util::{StreamExt, stream};

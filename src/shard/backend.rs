@@ -16,8 +16,6 @@ use std::time::Duration;
 
 /// How long an operation is retried before it fails.
 pub(super) const RETRY_TIMEOUT: Duration = Duration::from_secs(30);
-/// The delay between retries.
-pub(super) const RETRY_DELAY: Duration = Duration::from_millis(if cfg!(test) { 1 } else { 50 });
 /// The maximum keys and bytes per bulk write. The size stays below etcd's limit of 1.5 MiB.
 pub(super) const WRITE_KEYS: usize = 1000;
 pub(super) const WRITE_BYTES: usize = 1 << 20;

@@ -3,7 +3,7 @@
 //! The log is the owning group's own history between two changes of the partition's fence. Each
 //! assignment (`since`) thus has its own part of the log, which ends by naming its successors.
 
-use super::backend::{Keyspace, RETRY_DELAY, WRITE_BYTES};
+use super::backend::{Keyspace, WRITE_BYTES};
 use super::config::Configuration;
 use super::group::Group;
 use super::history::{self, Event, History};
@@ -14,6 +14,7 @@ use super::router::{Router, bad_node, describe_group};
 use super::{Error, Result};
 use crate::pb::etcdserverpb::RangeRequest;
 use crate::pb::kvtool::data::v1::{Change, ChangesResponse, Continuation, Position};
+use crate::retry::REQUEST_PAUSE;
 use bytes::Bytes;
 use std::collections::VecDeque;
 use std::time::Duration;
@@ -222,7 +223,7 @@ impl<K: Keyspace> ChangeReader<K> {
                     number += 1;
                 }
                 Ok(known) => return Ok(overlapping(&known, &self.keys)),
-                Err(Error::NoSuchConfiguration(_)) => tokio::time::sleep(RETRY_DELAY).await,
+                Err(Error::NoSuchConfiguration(_)) => tokio::time::sleep(REQUEST_PAUSE).await,
                 Err(error) => return Err(error),
             }
         }

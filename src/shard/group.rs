@@ -1,8 +1,8 @@
 //! Requests to one group's keyspace, with retries.
 
 use super::backend::{
-    Fault, Keyspace, PAGE_KEYS, RETRY_DELAY, RETRY_TIMEOUT, WatchStream, delete, get, get_results,
-    keys_only, successor, when,
+    Fault, Keyspace, PAGE_KEYS, RETRY_TIMEOUT, WatchStream, delete, get, get_results, keys_only,
+    successor, when,
 };
 use super::layout::{Range, name_key};
 use super::{Result, local};
@@ -12,6 +12,7 @@ use crate::pb::etcdserverpb::{
     WatchCreateRequest,
 };
 use crate::pb::mvccpb::KeyValue;
+use crate::retry::Backoff;
 use bytes::Bytes;
 use futures_util::FutureExt;
 use std::time::Duration;
@@ -94,11 +95,11 @@ impl<K: Keyspace> Group<K> {
     }
 
     async fn txn_within(&self, time: Duration, request: TxnRequest) -> Result<TxnResponse> {
-        let deadline = Instant::now() + time;
+        let mut backoff = Backoff::for_request(Instant::now() + time);
         loop {
             match self.attempt(request.clone()).boxed().await {
                 Ok(response) => return Ok(response),
-                Err(fault) => self.back_off(fault, deadline).await?,
+                Err(fault) => self.back_off(fault, &mut backoff).await?,
             }
         }
     }
@@ -111,11 +112,11 @@ impl<K: Keyspace> Group<K> {
 
     /// Reads a range.
     pub async fn read(&self, request: RangeRequest) -> Result<RangeResponse> {
-        let deadline = Instant::now() + RETRY_TIMEOUT;
+        let mut backoff = Backoff::for_request(Instant::now() + RETRY_TIMEOUT);
         loop {
             match self.attempt_range(request.clone()).boxed().await {
                 Ok(response) => return Ok(response),
-                Err(fault) => self.back_off(fault, deadline).await?,
+                Err(fault) => self.back_off(fault, &mut backoff).await?,
             }
         }
     }
@@ -149,7 +150,7 @@ impl<K: Keyspace> Group<K> {
     /// Grants a lease, retrying while the outcome is unknown. A lease whose response was lost
     /// simply expires.
     pub async fn grant(&self, ttl: i64) -> Result<i64> {
-        let deadline = Instant::now() + RETRY_TIMEOUT;
+        let mut backoff = Backoff::for_request(Instant::now() + RETRY_TIMEOUT);
         loop {
             let granted = match &self.local {
                 Some(instance) => {
@@ -160,17 +161,17 @@ impl<K: Keyspace> Group<K> {
             };
             match granted {
                 Ok(lease) => return Ok(lease),
-                Err(fault) => self.back_off(fault, deadline).await?,
+                Err(fault) => self.back_off(fault, &mut backoff).await?,
             }
         }
     }
 
     /// Sleeps before a retry. Fails if the request was rejected or the deadline has passed.
-    pub async fn back_off(&self, fault: Fault, deadline: Instant) -> Result<()> {
-        if matches!(fault, Fault::Refused(_)) || Instant::now() >= deadline {
+    pub(super) async fn back_off(&self, fault: Fault, backoff: &mut Backoff) -> Result<()> {
+        if matches!(fault, Fault::Refused(_)) || !backoff.may_retry() {
             return Err(fault.into_error(&self.name));
         }
-        tokio::time::sleep(RETRY_DELAY).await;
+        backoff.pause_after_failure().await;
         Ok(())
     }
 }

@@ -7,6 +7,7 @@ use super::{Error, Result};
 use crate::error;
 use crate::pb::etcdserverpb::WatchCreateRequest;
 use crate::pb::mvccpb::{KeyValue, event::EventType};
+use crate::retry::Backoff;
 use futures_util::StreamExt;
 use tokio::time::Instant;
 use tonic::Code;
@@ -39,14 +40,15 @@ impl<K: Keyspace> History<K> {
 
     /// Waits for the next response and returns its events, which make up whole revisions.
     pub(super) async fn next(&mut self) -> Result<Vec<Event>> {
-        let mut deadline = None;
+        let mut backoff = None;
         loop {
             match self.receive().await {
                 Ok(events) => return Ok(events),
                 Err(fault) => {
                     self.responses = None;
-                    let deadline = *deadline.get_or_insert(Instant::now() + RETRY_TIMEOUT);
-                    self.group.back_off(fault, deadline).await?;
+                    let deadline = Instant::now() + RETRY_TIMEOUT;
+                    let backoff = backoff.get_or_insert(Backoff::for_request(deadline));
+                    self.group.back_off(fault, backoff).await?;
                 }
             }
         }

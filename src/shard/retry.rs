@@ -1,18 +1,15 @@
 //! The retry state of one read or write.
 
-use super::backend::{Fault, RETRY_DELAY, RETRY_TIMEOUT};
+use super::backend::{Fault, RETRY_TIMEOUT};
 use super::{Error, Result};
+use crate::retry::Backoff;
 use std::sync::Arc;
-use std::time::Duration;
 use tokio::time::Instant;
-
-/// The first delay. It is short because a partition is usually unavailable only for a few commits.
-const FIRST_DELAY: Duration = Duration::from_millis(2);
 
 /// What a request has learned from its failed attempts.
 pub(super) struct Retry {
     pub(super) deadline: Instant,
-    delay: Duration,
+    backoff: Backoff,
     /// Whether a shard node rejects the request instead of sending it to another group.
     pub(super) is_local_only: bool,
     /// The revision of the configuration that proved stale, and when that was detected.
@@ -23,9 +20,10 @@ pub(super) struct Retry {
 
 impl Retry {
     pub(super) fn new(is_local_only: bool) -> Self {
+        let deadline = Instant::now() + RETRY_TIMEOUT;
         Self {
-            deadline: Instant::now() + RETRY_TIMEOUT,
-            delay: FIRST_DELAY,
+            deadline,
+            backoff: Backoff::for_request(deadline),
             is_local_only,
             stale: None,
             unresponsive: None,
@@ -35,10 +33,11 @@ impl Retry {
     /// Records that the configuration at `revision` did not match a fence. The first retry is
     /// immediate, because reloading the configuration may be enough.
     pub(super) async fn fenced(&mut self, revision: i64) -> Result<()> {
-        match self.stale.replace((revision, Instant::now())) {
-            Some(_) => self.pause().await,
-            None => self.check(),
+        if self.stale.replace((revision, Instant::now())).is_some() {
+            self.check()?;
+            self.backoff.pause().await;
         }
+        self.check()
     }
 
     /// Records that a group did not respond, and sleeps. A rejection is final and is returned as an
@@ -48,22 +47,15 @@ impl Retry {
             return Err(fault.into_error(group));
         };
         self.unresponsive = Some((group.to_owned(), reason));
-        self.delay = RETRY_DELAY;
-        self.pause().await
-    }
-
-    /// Sleeps before a retry. Fails if the deadline has passed.
-    async fn pause(&mut self) -> Result<()> {
         self.check()?;
-        tokio::time::sleep(self.delay).await;
-        self.delay = RETRY_DELAY.min(2 * self.delay);
+        self.backoff.pause_after_failure().await;
         // Check again: a suspended process may have slept much longer.
         self.check()
     }
 
     /// Fails if the deadline has passed.
     pub(super) fn check(&self) -> Result<()> {
-        if Instant::now() < self.deadline {
+        if self.backoff.may_retry() {
             return Ok(());
         }
         let (group, reason) = self.unresponsive.clone().unwrap_or_else(|| {

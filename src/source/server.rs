@@ -2,23 +2,21 @@
 
 use super::records::{Head, Query, Sink, Values};
 use crate::client::endpoint::ClientArgs;
-use crate::client::errors::is_transient;
 use crate::client::kine::{self, Kine};
-use crate::client::scan::{Scan, ScanRequest, needs_reauthentication};
+use crate::client::scan::{Scan, ScanRequest};
 use crate::client::watch::{RangeWatch, Step};
-use crate::client::{Client, Dialer, LEASES_AT_ONCE, is_too_many};
+use crate::client::{Client, Dialer, LEASES_AT_ONCE};
 use crate::output::progress;
 use crate::pb::mvccpb::event::EventType;
 use crate::pb::mvccpb::{Event, KeyValue};
+use crate::retry::{Backoff, may_succeed_later};
 use anyhow::{Context, Result, bail};
 use futures_util::future::try_join_all;
 use std::time::Duration;
 use tokio::sync::{Mutex, OnceCell};
-use tonic::Status;
 
-/// How often a lookup of leases is retried, and the pause before each retry.
-const RETRIES_MAX: usize = 6;
-const RETRY_PAUSE: Duration = Duration::from_millis(500);
+/// How long a lookup of leases waits without progress.
+const RETRY_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// A cluster that is reached through its endpoints.
 pub(crate) struct Server {
@@ -158,7 +156,8 @@ impl Server {
             return Ok(Some(ids.iter().copied().map(kine::ttl_of).collect()));
         }
         let mut kept = self.client.lock().await;
-        let (mut ttls, mut retries) = (Vec::with_capacity(ids.len()), 0);
+        let mut ttls = Vec::with_capacity(ids.len());
+        let mut backoff = Backoff::for_command(RETRY_TIMEOUT);
         while ttls.len() < ids.len() {
             let client = match kept.take() {
                 Some(client) => client,
@@ -172,25 +171,15 @@ impl Server {
             match try_join_all(lookups).await {
                 Ok(found) => {
                     ttls.extend(found.iter().map(|lease| lease.granted_ttl));
-                    (*kept, retries) = (Some(client), 0);
+                    (*kept, backoff) = (Some(client), Backoff::for_command(RETRY_TIMEOUT));
                 }
                 Err(status) if !may_succeed_later(&status) => return Ok(None),
-                Err(status) if retries == RETRIES_MAX => {
-                    return Err(status).context("cannot read the TTL of a lease");
-                }
-                Err(_) => {
-                    retries += 1;
-                    tokio::time::sleep(RETRY_PAUSE).await;
-                }
+                Err(_) if backoff.may_retry() => backoff.pause().await,
+                Err(status) => return Err(status).context("cannot read the TTL of a lease"),
             }
         }
         Ok(Some(ttls))
     }
-}
-
-/// Returns whether a request may succeed after a pause, on a new connection.
-pub(crate) fn may_succeed_later(status: &Status) -> bool {
-    is_transient(status) || is_too_many(status) || needs_reauthentication(status)
 }
 
 fn record(event: Event) -> Option<KeyValue> {

@@ -2,7 +2,6 @@
 
 use crate::client::ConnectError;
 use crate::client::endpoint::chain;
-use crate::client::errors::is_transient;
 use crate::error::UsageError;
 use crate::output::encoding::{NAME_CHARS_MAX, printable};
 use crate::output::{OutputArgs, bytes, or_dash, table};
@@ -10,6 +9,7 @@ use crate::pb::kvtool::control::v1::instances_client::InstancesClient;
 use crate::pb::kvtool::control::v1::{
     self, AllowRequest, Allowance, CreateRequest, DeleteRequest, ListRequest,
 };
+use crate::retry::is_transient;
 use crate::server::settings::HostUrl;
 use crate::units::{duration, limit};
 use anyhow::{Context, Result};

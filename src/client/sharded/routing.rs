@@ -3,16 +3,17 @@
 use super::bad_node;
 use crate::client::MESSAGE_LIMIT_BYTES;
 use crate::client::endpoint::ClientArgs;
-use crate::client::errors::{error_message, is_transient};
+use crate::client::errors::error_message;
 use crate::pb::kvtool::data::v1::data_client::DataClient;
 use crate::pb::kvtool::data::v1::{LocateRequest, LocateResponse};
+use crate::retry::{Backoff, is_transient};
 use anyhow::{Context, Result};
 use bytes::Bytes;
 use parking_lot::Mutex;
 use std::collections::HashMap;
 use std::sync::Arc;
 use std::time::Duration;
-use tokio::time::{Instant, sleep, timeout};
+use tokio::time::{Instant, timeout};
 use tonic::metadata::{Ascii, MetadataValue};
 use tonic::service::Interceptor;
 use tonic::service::interceptor::InterceptedService;
@@ -21,8 +22,6 @@ use tonic::{Code, Request, Response, Status};
 
 /// How long a call is retried.
 pub(super) const RETRY_TIMEOUT: Duration = Duration::from_secs(30);
-/// The delay between retries.
-pub(super) const RETRY_DELAY: Duration = Duration::from_millis(50);
 
 /// A connection to one server.
 pub(super) type Stub = DataClient<InterceptedService<Channel, Bearer>>;
@@ -86,7 +85,7 @@ impl Routing {
     where
         F: Future<Output = Result<Response<T>, Status>>,
     {
-        let deadline = Instant::now() + RETRY_TIMEOUT;
+        let mut backoff = Backoff::for_request(Instant::now() + RETRY_TIMEOUT);
         let mut owner = None;
         let mut is_first = true;
         loop {
@@ -99,11 +98,14 @@ impl Routing {
                 Err(status) => status,
             };
             let redirect = bad_node(&status);
-            if Instant::now() >= deadline || (redirect.is_none() && !is_transient(&status)) {
+            if !backoff.may_retry() || (redirect.is_none() && !is_transient(&status)) {
                 return Err(status);
             }
-            if !std::mem::take(&mut is_first) {
-                sleep(RETRY_DELAY).await;
+            match (std::mem::take(&mut is_first), &redirect) {
+                // Another server is likely to respond, so the first retry is immediate.
+                (true, _) => {}
+                (false, Some(_)) => backoff.pause().await,
+                (false, None) => backoff.pause_after_failure().await,
             }
             // An unresponsive group may have lost the key, or have new URLs.
             let known = self.number();

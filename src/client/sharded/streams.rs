@@ -1,19 +1,19 @@
 //! Scans and change logs that survive broken connections.
 
-use super::routing::{RETRY_DELAY, RETRY_TIMEOUT, Routing, Target};
-use crate::client::errors::is_transient;
+use super::routing::{RETRY_TIMEOUT, Routing, Target};
 use crate::pb::kvtool::data::v1 as pb;
+use crate::retry::{Backoff, is_transient};
 use std::sync::Arc;
-use tokio::time::{Instant, sleep};
+use tokio::time::Instant;
 use tonic::{Status, Streaming};
 
 /// Sleeps before a broken stream is reopened, or returns its error if that is pointless.
-async fn pause(status: Status, deadline: &mut Option<Instant>) -> Result<(), Status> {
-    let deadline = *deadline.get_or_insert(Instant::now() + RETRY_TIMEOUT);
-    if !is_transient(&status) || Instant::now() >= deadline {
+async fn pause(status: Status, backoff: &mut Option<Backoff>) -> Result<(), Status> {
+    let backoff = backoff.get_or_insert(Backoff::for_request(Instant::now() + RETRY_TIMEOUT));
+    if !is_transient(&status) || !backoff.may_retry() {
         return Err(status);
     }
-    sleep(RETRY_DELAY).await;
+    backoff.pause_after_failure().await;
     Ok(())
 }
 
@@ -40,7 +40,7 @@ impl Scan {
     ///
     /// Fails if the server rejects the scan, or a group stays unavailable.
     pub async fn page(&mut self) -> Result<Option<Vec<pb::Pair>>, Status> {
-        let mut deadline = None;
+        let mut backoff = None;
         while let Some(mut request) = self.request.clone() {
             let mut responses = match self.responses.take() {
                 Some(responses) => responses,
@@ -65,7 +65,7 @@ impl Scan {
                     return Ok(Some(pairs));
                 }
                 Ok(None) => self.request = None,
-                Err(status) => pause(status, &mut deadline).await?,
+                Err(status) => pause(status, &mut backoff).await?,
             }
         }
         Ok(None)
@@ -97,7 +97,7 @@ impl Changes {
     /// Fails with `OUT_OF_RANGE` if the changes have been compacted, or if the group stays
     /// unavailable.
     pub async fn message(&mut self) -> Result<Option<pb::ChangesResponse>, Status> {
-        let mut deadline = None;
+        let mut backoff = None;
         while let after @ Some(_) = self.after {
             let mut responses = match self.responses.take() {
                 Some(responses) => responses,
@@ -117,7 +117,7 @@ impl Changes {
                 Ok(None) => Status::unavailable("the server ended the stream"),
                 Err(status) => status,
             };
-            pause(status, &mut deadline).await?;
+            pause(status, &mut backoff).await?;
         }
         Ok(None)
     }

@@ -1,13 +1,14 @@
 //! Checks a running cluster: the hashes of its members, its alarms and its leases.
 
 use super::replay::Leased;
-use crate::client::errors::{error_message, is_transient, status_message};
+use crate::client::errors::{error_message, status_message};
 use crate::client::{Client, Dialer, is_compacted};
 use crate::mvcc::check::{Findings, Kind, quoted};
 use crate::pb::etcdserverpb::{
     AlarmRequest, HashKvRequest, HashKvResponse, LeaseLeasesRequest, MemberListRequest,
     RangeRequest, StatusRequest,
 };
+use crate::retry::is_transient;
 use crate::source::server::Server;
 use crate::store::IS_CORRUPT;
 use anyhow::{Context, Result, anyhow};

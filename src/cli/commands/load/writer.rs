@@ -5,7 +5,6 @@
 //! because the next one finds its keys unchanged.
 
 use super::input::Entry;
-use crate::client::errors::timed_out;
 use crate::client::kine::{self, Kine};
 use crate::client::{Client, ConnectError, Dialer};
 use crate::error::Error;
@@ -18,7 +17,7 @@ use crate::pb::etcdserverpb::{
     Compare, LeaseGrantRequest, PutRequest, RangeRequest, RequestOp, TxnRequest,
 };
 use crate::pb::mvccpb::KeyValue;
-use crate::source::server::may_succeed_later;
+use crate::retry::{Backoff, may_succeed_later, timed_out};
 use anyhow::{Context, Result, bail};
 use bytes::Bytes;
 use futures_util::future::try_join_all;
@@ -29,10 +28,10 @@ use std::time::Duration;
 use tokio::sync::RwLock;
 use tonic::{Code, Status};
 
-/// How often a batch is retried without progress, and the pause after a failure. Together they
-/// allow for a leader election or a restart.
-const RETRIES_MAX: usize = 30;
-const RETRY_PAUSE: Duration = Duration::from_millis(500);
+/// How long a batch waits without progress. This allows for a leader election or a restart.
+const RETRY_TIMEOUT: Duration = Duration::from_secs(15);
+/// How often a batch is sent again because the server's keys or leases were not as expected.
+const CONFLICTS_MAX: usize = 30;
 /// The number of writes that a dry run lists.
 const LISTED_MAX: usize = 100_000;
 
@@ -190,13 +189,13 @@ impl Writer {
 
     /// Returns the server's version of a key.
     pub(super) async fn read(&self, key: &Bytes) -> Result<Option<KeyValue>> {
-        let mut retries = 0;
+        let mut backoff = Backoff::for_command(RETRY_TIMEOUT);
         loop {
             match self.read_once(key).await {
-                Err(status) if may_succeed_later(&status) && retries < RETRIES_MAX => retries += 1,
+                Err(status) if may_succeed_later(&status) && backoff.may_retry() => {}
                 read => return read.with_context(|| format!("cannot read {}", quoted(key))),
             }
-            tokio::time::sleep(RETRY_PAUSE).await;
+            backoff.pause().await;
             self.reconnect().await?;
         }
     }
@@ -238,13 +237,14 @@ impl Writer {
             self.adapt_to_kine(&mut batch)?;
         }
         let mut parts = vec![batch];
-        let (mut retries, mut alone) = (0, None);
+        let afresh = || (Backoff::for_command(RETRY_TIMEOUT), 0);
+        let (mut backoff, mut conflicts) = afresh();
+        let mut alone = None;
         while let Some(mut part) = parts.pop() {
             let Some(line) = part.first().map(|entry| entry.line) else {
-                retries = 0;
+                (backoff, conflicts) = afresh();
                 continue;
             };
-            retries += 1;
             let shared = match alone {
                 None => Some(self.link.read().await),
                 Some(_) => None,
@@ -252,20 +252,20 @@ impl Writer {
             let attempt = self.attempt(&mut part).await;
             drop(shared);
             match attempt.map_err(|error| error.downcast::<Status>()) {
-                Ok(()) if part.is_empty() || retries <= RETRIES_MAX => {}
+                Ok(()) if part.is_empty() || conflicts < CONFLICTS_MAX => conflicts += 1,
                 Ok(()) => bail!("line {line}: other clients keep changing the keys from here on"),
                 Err(Ok(status)) if is_too_large(&status) && part.len() > 1 => {
                     parts.push(part.split_off(part.len() / 2));
-                    retries = 0;
+                    (backoff, conflicts) = afresh();
                 }
-                Err(Ok(status)) if may_succeed_later(&status) && retries <= RETRIES_MAX => {
+                Err(Ok(status)) if may_succeed_later(&status) && backoff.may_retry() => {
                     let is_late = timed_out(&status);
                     if is_late && alone.is_none() {
                         alone = Some(self.link.write().await);
                     } else if is_late && part.len() > 1 {
                         parts.push(part.split_off(part.len() / 2));
                     }
-                    tokio::time::sleep(RETRY_PAUSE).await;
+                    backoff.pause().await;
                     self.reconnect().await?;
                 }
                 Err(Ok(status)) => return Err(status).context(format!("line {line}")),

@@ -4,12 +4,12 @@ use super::feed::{Feed, WatchFailed, check_not_ahead};
 use super::source::Source;
 use super::unversioned::copy_leases;
 use crate::cli::commands::restore_target::Target;
-use crate::client::errors::{error_message, is_transient};
-use crate::client::scan::needs_reauthentication;
-use crate::client::{ConnectError, is_too_many};
+use crate::client::ConnectError;
+use crate::client::errors::error_message;
 use crate::error::Interrupted;
 use crate::mvcc::snapshot::Mirror;
 use crate::output::progress;
+use crate::retry::{Backoff, may_succeed_later};
 use crate::server::signals::{Signals, hangup};
 use anyhow::Result;
 use futures_util::future::OptionFuture;
@@ -18,12 +18,11 @@ use std::cell::Cell;
 use std::time::{Duration, Instant};
 use tokio::signal::unix::Signal;
 use tokio::time::sleep;
-use tonic::Status;
 
 /// The pause between requests for the source's revision.
 const POLL: Duration = Duration::from_millis(200);
-/// The pause before reconnecting.
-const RETRY_PAUSE: Duration = Duration::from_secs(1);
+/// The time after which a catch-up shows its progress.
+const LONG_CATCH_UP: Duration = Duration::from_secs(1);
 /// How often the lag is logged if stderr is not a terminal.
 const LOG_INTERVAL: Duration = Duration::from_secs(10);
 /// How often leases are copied. Otherwise the copy would keep every lease that it has ever seen.
@@ -85,6 +84,7 @@ pub async fn follow(
     let mut result = stay_caught_up(source, target, mirror, cut_over, &mut lag).await;
     // The previous failure, which is not reported again.
     let mut reported = String::new();
+    let mut backoff = Backoff::endless();
     while let Err(error) = &result
         && may_pass(error)
         && !cut_over.is_signalled()
@@ -97,7 +97,7 @@ pub async fn follow(
                 .suspend(|| progress::note(format_args!("{message}; trying again")));
             reported = message;
         }
-        sleep(RETRY_PAUSE).await;
+        backoff.pause().await;
         result = match source.fail_over().await {
             Ok(()) => stay_caught_up(source, target, mirror, cut_over, &mut lag).await,
             failed => failed,
@@ -136,7 +136,7 @@ async fn stay_caught_up(
         lag.show(mirror.revision(), wanted, quiet);
         // The lag at each poll is the usual measure. Only a long catch-up needs more updates.
         let show = |has| {
-            if asked_at.elapsed() > RETRY_PAUSE {
+            if asked_at.elapsed() > LONG_CATCH_UP {
                 lag.show(has, wanted, Duration::ZERO);
             }
         };
@@ -148,10 +148,9 @@ async fn stay_caught_up(
 
 /// Returns whether an error may go away after a reconnect.
 fn may_pass(error: &anyhow::Error) -> bool {
-    let passes = |it: &Status| is_transient(it) || is_too_many(it) || needs_reauthentication(it);
     error.is::<ConnectError>()
         || error.is::<WatchFailed>()
-        || error.downcast_ref().is_some_and(passes)
+        || error.downcast_ref().is_some_and(may_succeed_later)
 }
 
 /// Shows the lag on a terminal's status line, or else in periodic log lines.

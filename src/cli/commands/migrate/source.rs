@@ -12,17 +12,13 @@ use crate::pb::etcdserverpb::{
     LeaseStatus, ResponseHeader,
 };
 use crate::pb::mvccpb::KeyValue;
+use crate::retry::Backoff;
 use anyhow::{Context, Result, bail};
 use futures_util::{StreamExt, TryStreamExt, stream};
 use indicatif::ProgressBar;
 use std::path::Path;
 use std::sync::Arc;
-use std::time::Duration;
-use tokio::time::sleep;
 use tonic::{Code, Response, Status};
-
-/// The delay after a "too many requests" error.
-const BUSY_PAUSE: Duration = Duration::from_secs(1);
 
 /// A snapshot in an unnamed temporary file, and its size.
 pub type Snapshot = (Arc<Database>, u64);
@@ -172,10 +168,11 @@ impl<'a> Source<'a> {
     /// Returns the TTLs of leases. A lease that expires during the call has no time left.
     pub async fn leases(&self, ids: Vec<LeaseStatus>) -> Result<Vec<Lease>> {
         let asked = stream::iter(ids).map(async |LeaseStatus { id }| {
+            let mut backoff = Backoff::endless();
             let lease = loop {
                 match self.client.look_up_lease(id, false).await {
                     // A tenant may have more leases than its rate limit allows requests per second.
-                    Err(status) if is_too_many(&status) => sleep(BUSY_PAUSE).await,
+                    Err(status) if is_too_many(&status) => backoff.pause().await,
                     lease => break lease?,
                 }
             };

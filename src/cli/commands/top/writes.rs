@@ -9,6 +9,7 @@ use crate::output::encoding::Name;
 use crate::output::round;
 use crate::pb::mvccpb::Event;
 use crate::pb::mvccpb::event::EventType;
+use crate::retry::Backoff;
 use anyhow::{Result, bail};
 use parking_lot::Mutex;
 use serde::Serialize;
@@ -16,7 +17,6 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::convert::Infallible;
 use std::sync::Arc;
-use std::time::Duration;
 
 /// The number of prefixes counted in one interval. Further ones are counted under `--prefix`.
 const COUNTED_MAX: usize = 100_000;
@@ -24,8 +24,6 @@ const COUNTED_MAX: usize = 100_000;
 const PREFIX_BYTES_MAX: usize = 256;
 /// The number of prefixes in a sample.
 const REPORTED_MAX: usize = 100;
-/// The pause before watching again after a failure.
-const RETRY_PAUSE: Duration = Duration::from_secs(1);
 
 /// The write rates of one prefix.
 #[derive(Debug, Serialize)]
@@ -96,11 +94,12 @@ impl Writes {
 
     /// Counts the writes to `range` forever, moving to another endpoint after a failure.
     pub async fn watch(self, dialer: Arc<Dialer>, mut client: Client, range: KeyRange) {
+        let mut backoff = Backoff::endless();
         loop {
             let Err(error) = self.count(&client, &range).await;
             let problem = format!("cannot watch for writes: {}", error_message(&error));
             self.0.lock().problem = Some(problem);
-            tokio::time::sleep(RETRY_PAUSE).await;
+            backoff.pause().await;
             client = dialer.connect_behind(&client).await.unwrap_or(client);
         }
     }

@@ -1,0 +1,199 @@
+//! The retry policy of all clients: which errors to retry, how long to pause and when to give up.
+//!
+//! The callers own their loops, because each does its own work between two attempts, such as
+//! reconnecting or reloading a configuration, and only the caller knows whether a request is safe
+//! to repeat. A loop that has made progress starts again with a new [`Backoff`].
+
+use crate::error::Error;
+use backon::{BackoffBuilder, ExponentialBackoff, ExponentialBuilder};
+use std::error::Error as _;
+use std::time::Duration;
+use tokio::time::{Instant, sleep};
+use tonic::{Code, Status, TimeoutExpired};
+
+/// The first pause of a request. It is short because a moving partition is usually unavailable only
+/// for a few commits.
+const FIRST_REQUEST_PAUSE: Duration = Duration::from_millis(2);
+/// The longest pause of a request. It is short in unit tests, so that retries overtake the requests
+/// that the tests delay.
+pub(crate) const REQUEST_PAUSE: Duration = Duration::from_millis(if cfg!(test) { 1 } else { 50 });
+/// The pause of a command. It is long because each attempt opens a connection and logs in.
+pub(crate) const COMMAND_PAUSE: Duration = Duration::from_millis(500);
+
+/// The pauses between the attempts of one operation. They double up to a maximum.
+pub(crate) struct Backoff {
+    pauses: ExponentialBackoff,
+    limit: Limit,
+}
+
+/// When an operation gives up.
+enum Limit {
+    /// At this time.
+    Deadline(Instant),
+    /// After it has paused for this much longer.
+    Paused(Duration),
+}
+
+fn doubling(first: Duration, longest: Duration) -> ExponentialBackoff {
+    ExponentialBuilder::new()
+        .with_min_delay(first)
+        .with_max_delay(longest)
+        .without_max_times()
+        // There is no jitter, but without a seed every request would draw a random number.
+        .with_jitter_seed(0)
+        .build()
+}
+
+impl Backoff {
+    /// Returns the backoff of a request to the sharded service, for which an application waits.
+    pub(crate) fn for_request(deadline: Instant) -> Self {
+        Self {
+            pauses: doubling(FIRST_REQUEST_PAUSE, REQUEST_PAUSE),
+            limit: Limit::Deadline(deadline),
+        }
+    }
+
+    /// Returns the backoff of a command that gives up once it has paused for `timeout`. The attempts
+    /// do not count, because a single one may take longer than that on a slow link.
+    pub(crate) fn for_command(timeout: Duration) -> Self {
+        Self {
+            pauses: doubling(COMMAND_PAUSE, COMMAND_PAUSE),
+            limit: Limit::Paused(timeout),
+        }
+    }
+
+    /// Returns the backoff of a command that never gives up.
+    pub(crate) fn endless() -> Self {
+        Self {
+            pauses: doubling(COMMAND_PAUSE, 2 * COMMAND_PAUSE),
+            limit: Limit::Paused(Duration::MAX),
+        }
+    }
+
+    /// Returns whether there is time for another attempt.
+    pub(crate) fn may_retry(&self) -> bool {
+        match self.limit {
+            Limit::Deadline(deadline) => Instant::now() < deadline,
+            Limit::Paused(left) => !left.is_zero(),
+        }
+    }
+
+    /// Sleeps before the next attempt.
+    pub(crate) async fn pause(&mut self) {
+        self.pause_at_least(Duration::ZERO).await;
+    }
+
+    /// Like [`pause`](Self::pause), but lengthens the first pauses of a request, which would only
+    /// add to the load of a server that has failed.
+    pub(crate) async fn pause_after_failure(&mut self) {
+        self.pause_at_least(REQUEST_PAUSE).await;
+    }
+
+    async fn pause_at_least(&mut self, least: Duration) {
+        let pause = self.pauses.next().unwrap_or_default().max(least);
+        if let Limit::Paused(left) = &mut self.limit {
+            *left = left.saturating_sub(pause);
+        }
+        sleep(pause).await;
+    }
+}
+
+/// Returns whether a retry, later or on another server, may succeed.
+pub fn is_transient(status: &Status) -> bool {
+    status.code() == Code::Unavailable || broken_connection(status) || timed_out(status)
+}
+
+/// Returns whether the token has expired or predates the last auth change.
+pub(crate) fn needs_reauthentication(status: &Status) -> bool {
+    let error = Error::relayed(status.code(), status.message());
+    matches!(error, Error::InvalidAuthToken | Error::AuthOldRevision)
+}
+
+/// Returns whether a request may succeed after a pause, on a new connection.
+pub(crate) fn may_succeed_later(status: &Status) -> bool {
+    let is_too_many = Error::relayed(status.code(), status.message()) == Error::TooManyRequests;
+    is_too_many || is_transient(status) || needs_reauthentication(status)
+}
+
+/// Returns whether the status is a transport failure rather than a server response.
+pub(crate) fn broken_connection(status: &Status) -> bool {
+    // A status sent by the server has no source error.
+    status.source().is_some() && !timed_out(status)
+}
+
+/// Returns whether the request timed out. tonic reports a local deadline as Cancelled. If the
+/// deadline expires on the server first, etcd resets the stream with CANCEL.
+pub(crate) fn timed_out(status: &Status) -> bool {
+    let mut cause = status.source();
+    while let Some(error) = cause {
+        let http2 = error.downcast_ref::<h2::Error>();
+        let is_cancelled = http2.is_some_and(|it| it.reason() == Some(h2::Reason::CANCEL));
+        if error.is::<TimeoutExpired>() || is_cancelled {
+            return true;
+        }
+        cause = error.source();
+    }
+    status.code() == Code::DeadlineExceeded
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Returns the pauses in milliseconds, if every attempt fails after the time `attempt`.
+    async fn pauses(mut backoff: Backoff, attempt: Duration) -> Vec<u128> {
+        let mut pauses = Vec::new();
+        loop {
+            sleep(attempt).await;
+            if !backoff.may_retry() {
+                return pauses;
+            }
+            let start = Instant::now();
+            backoff.pause().await;
+            pauses.push(start.elapsed().as_millis());
+        }
+    }
+
+    #[test]
+    fn pauses_double_up_to_the_longest() {
+        let pauses = doubling(FIRST_REQUEST_PAUSE, Duration::from_millis(50));
+        // backon multiplies with floating-point numbers, so the pauses are rounded here.
+        let millis = pauses.map(|pause| (pause.as_micros() + 500) / 1000);
+        assert_eq!(Vec::from_iter(millis.take(7)), [2, 4, 8, 16, 32, 50, 50]);
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn request_gives_up_at_its_deadline() {
+        let backoff = Backoff::for_request(Instant::now() + Duration::from_secs(30));
+        assert_eq!(pauses(backoff, Duration::from_secs(11)).await.len(), 2);
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn slow_attempts_do_not_use_up_the_time_of_a_command() {
+        for attempt in [Duration::ZERO, Duration::from_secs(60)] {
+            let backoff = Backoff::for_command(Duration::from_secs(3));
+            assert_eq!(pauses(backoff, attempt).await, [500; 6]);
+        }
+        assert!(!Backoff::for_command(Duration::ZERO).may_retry());
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn endless_command_tries_once_per_second() {
+        let (mut backoff, start) = (Backoff::endless(), Instant::now());
+        for _ in 0..100 {
+            backoff.pause().await;
+        }
+        assert_eq!(start.elapsed().as_millis(), 99_500);
+        assert!(backoff.may_retry());
+    }
+
+    #[test]
+    fn rejections_are_not_transient() {
+        assert!(is_transient(&Error::NoLeader.into()));
+        for error in [Error::TooManyRequests, Error::InvalidAuthToken] {
+            let status = Status::from(error);
+            assert!(!is_transient(&status) && may_succeed_later(&status));
+        }
+        assert!(!may_succeed_later(&Error::Compacted.into()));
+    }
+}
