@@ -115,6 +115,17 @@ pub(crate) fn may_succeed_later(status: &Status) -> bool {
     is_too_many || is_transient(status) || needs_reauthentication(status)
 }
 
+/// Returns whether a request or its response exceeded a size limit, so that a smaller one may
+/// succeed.
+pub(crate) fn is_oversized(error: &Error) -> bool {
+    match error {
+        Error::RequestTooLarge | Error::AnswerTooLarge { .. } => true,
+        // Only the text of another server's response distinguishes gRPC's limit from other limits.
+        Error::Relayed { text, .. } => text.contains("larger than max"),
+        _ => false,
+    }
+}
+
 /// Returns whether the status is a transport failure rather than a server response.
 pub(crate) fn broken_connection(status: &Status) -> bool {
     // A status sent by the server has no source error.
@@ -195,5 +206,15 @@ mod tests {
             assert!(!is_transient(&status) && may_succeed_later(&status));
         }
         assert!(!may_succeed_later(&Error::Compacted.into()));
+    }
+
+    #[test]
+    fn size_limits_are_recognized_locally_and_over_the_wire() {
+        let relay = |error: &Error| Error::relayed(error.code(), &error.to_string());
+        let response = Error::AnswerTooLarge { bytes: 2, max: 1 };
+        for error in [Error::RequestTooLarge, response] {
+            assert!(is_oversized(&error) && is_oversized(&relay(&error)));
+        }
+        assert!(!is_oversized(&relay(&Error::NoSpace)));
     }
 }

@@ -3,7 +3,7 @@
 use super::backend::{Keyspace, with_values};
 use super::config::Configuration;
 use super::layout::{fence_key, fence_range};
-use super::lock::{Record, WRONG_KEYSPACE};
+use super::lock::Record;
 use super::master::Stored;
 use super::router::{REFRESH_TIMEOUT, Router};
 use super::{Error, Result};
@@ -108,10 +108,8 @@ impl<K: Keyspace> Router<K> {
     }
 
     async fn is_lost(&self, known: &Configuration, name: &str) -> Result<bool> {
-        match Record::load(known, &self.group(known, name)?).await {
-            Err(error) if error == WRONG_KEYSPACE => Ok(true),
-            loaded => loaded.map(|_| false),
-        }
+        let record = Record::find(known, &self.group(known, name)?).await?;
+        Ok(record.is_none())
     }
 
     /// Fails if a group has lost its data, so that it can take no part in a change.

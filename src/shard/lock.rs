@@ -48,6 +48,14 @@ impl Record {
         known: &Configuration,
         group: &Group<K>,
     ) -> Result<(Self, i64)> {
+        Self::find(known, group).await?.ok_or(WRONG_KEYSPACE)
+    }
+
+    /// Like [`load`](Self::load), but returns `None` if the keyspace does not match.
+    pub(super) async fn find<K: Keyspace>(
+        known: &Configuration,
+        group: &Group<K>,
+    ) -> Result<Option<(Self, i64)>> {
         let request = when(Vec::new(), vec![get(&change_key()), get(&name_key())]);
         let mut found = get_results(group.txn(request).await?);
         let (found, name) = (found.next().flatten(), found.next().flatten());
@@ -58,9 +66,9 @@ impl Record {
         let text = name_text(&known.plane, &group.name);
         let mut owned = known.owned_by(&group.name);
         if name.is_none_or(|name| name.value != text) || owned.any(|it| it.since > record.number) {
-            return Err(WRONG_KEYSPACE);
+            return Ok(None);
         }
-        Ok((record, at))
+        Ok(Some((record, at)))
     }
 }
 

@@ -19,6 +19,7 @@ use super::{Error, Result};
 use crate::error;
 use crate::pb::etcdserverpb::{TxnRequest, TxnResponse};
 use crate::pb::mvccpb::KeyValue;
+use crate::retry::is_oversized;
 use bytes::Bytes;
 use futures_util::FutureExt;
 use std::sync::Arc;
@@ -465,9 +466,7 @@ fn prune_if_due<K: Keyspace>(route: &Arc<Route<K>>, pending: &Pending) {
 
 /// Converts a group's rejection of a write, naming the flag that limits its size.
 fn explain(group: &str, error: error::Error) -> Error {
-    let is_oversized = error == error::Error::RequestTooLarge
-        || error.to_string().contains("message larger than max");
-    if !is_oversized {
+    if !is_oversized(&error) {
         return Fault::Refused(error).into_error(group);
     }
     let problem = format!("{error}: write less at once, or raise the group's --max-request-bytes");

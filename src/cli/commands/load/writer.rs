@@ -17,7 +17,7 @@ use crate::pb::etcdserverpb::{
     Compare, LeaseGrantRequest, PutRequest, RangeRequest, RequestOp, TxnRequest,
 };
 use crate::pb::mvccpb::KeyValue;
-use crate::retry::{Backoff, may_succeed_later, timed_out};
+use crate::retry::{Backoff, is_oversized, may_succeed_later, timed_out};
 use anyhow::{Context, Result, bail};
 use bytes::Bytes;
 use futures_util::future::try_join_all;
@@ -108,12 +108,8 @@ fn is(status: &Status, error: &Error) -> bool {
 
 /// Returns whether a transaction with fewer keys may succeed.
 fn is_too_large(status: &Status) -> bool {
-    let errors = [
-        Error::TooManyOps,
-        Error::RequestTooLarge,
-        Error::DuplicateKey,
-    ];
-    errors.iter().any(|error| is(status, error)) || status.message().contains("larger than max")
+    let error = Error::relayed(status.code(), status.message());
+    matches!(error, Error::TooManyOps | Error::DuplicateKey) || is_oversized(&error)
 }
 
 fn put(entry: &Entry) -> PutRequest {
