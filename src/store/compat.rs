@@ -64,6 +64,11 @@ impl<L: crate::store::raft::Log> crate::store::raft::Node<L> {
     pub fn standing(&self) -> crate::store::raft::NodeStatus {
         self.status()
     }
+
+    #[doc(hidden)]
+    pub fn asked(&mut self) -> Vec<(u64, crate::store::raft::eraftpb::Entry)> {
+        self.take_forwarded_changes()
+    }
 }
 
 /// The types of early transaction building, which no store does any more.

@@ -438,7 +438,7 @@ impl Driver {
 
     /// Accepts or rejects the membership changes that other members forwarded.
     fn handle_forwarded_changes(&mut self) {
-        for (from, mut entry) in self.node.asked() {
+        for (from, mut entry) in self.node.take_forwarded_changes() {
             let name = entry.context.clone();
             let change = Change::from_bytes(&entry.data).ok_or(Refused::Busy);
             let granted = change.and_then(|change| {

@@ -17,45 +17,43 @@
 //! - Apply committed entries in order and exactly once, and store the applied index with them.
 //!   Applying may be deferred, except for a membership change, which the node uses immediately.
 //! - Provide no input between `begin` and `end`.
+//!
+//! ### Layout
+//!
+//! This file has the node's inputs and the two phases of a `Ready`.
+//!
+//! - `election_timer`: a randomized election timeout that a seed determines.
+//! - `propose`: appends proposals, or forwards them to the leader.
+//! - `replication`: the leader's keepalives, flow control and snapshots.
+//! - `peers`: which peers are active, and how much of the log they need.
 
-use super::conf_change::PeerHealth;
+mod election_timer;
+mod peers;
+mod propose;
+mod replication;
+
 use super::fork::{self, Detector, Fork};
 use super::log::{Log, LogStorage, Point};
-use super::proposals::{ForwardedProposals, NotProposed, Proposals};
+use super::proposals::Proposals;
 use super::read_index::Reads;
 use super::ready::{Committed, Effects, Payload, ReadyBatch, Write};
-use super::validate;
-use super::validate::{LocalState, Refusal};
+use super::validate::{self, LocalState, Refusal};
 use super::{Token, logger};
 use bytes::Bytes;
+use election_timer::ElectionTimer;
+use peers::PeerActivity;
+use propose::Forwarding;
 use protobuf::Message as _;
 use raft::eraftpb::{ConfChangeV2, Entry, EntryType, HardState, Message, MessageType};
-use raft::{Config, ProgressState, RawNode, SnapshotStatus, StateRole};
-use rand::rngs::SmallRng;
-use rand::{RngExt, SeedableRng};
-use std::collections::{BTreeSet, HashMap, HashSet};
+use raft::{Config, RawNode, StateRole};
+use replication::{INFLIGHT_MESSAGES_MAX, RepairSnapshots};
 
 /// Maximum bytes of entries in one message. A larger entry is sent alone.
 const MESSAGE_BYTES_MAX: u64 = 1 << 20;
-/// Maximum number of in-flight messages to one member.
-const INFLIGHT_MESSAGES_MAX: usize = 256;
-/// Maximum number of in-flight messages to a member that is far behind. These messages are
-/// full-sized and read from disk at once. They must all fit in the peer's send queue, even if each
-/// is one large entry.
-const CATCH_UP_MESSAGES_MAX: usize = 8;
 /// Maximum bytes of uncommitted entries. Further proposals wait.
 const UNCOMMITTED_BYTES_MAX: u64 = 64 << 20;
 /// Maximum bytes of committed entries in one `Ready`.
 const COMMITTED_BYTES_MAX: u64 = 4 << 20;
-/// How many election timeouts a member may be silent while catching up after a snapshot. It may be
-/// blocked on its disk.
-const CATCH_UP_TIMEOUTS: u64 = 30;
-/// Maximum number of entries kept for such a member. Each takes 48 bytes in the log engine's
-/// in-memory index.
-const LOG_ENTRIES_MAX: u64 = 16 << 20;
-/// How many election timeouts after startup the log is kept for peers that are still connecting or
-/// electing a leader.
-const STARTUP_TIMEOUTS: u64 = 5;
 
 /// The fixed configuration of a node.
 #[derive(Debug, Clone)]
@@ -97,30 +95,18 @@ pub struct NodeStatus {
 pub struct Node<L: Log> {
     raw: RawNode<LogStorage<L>>,
     proposals: Proposals,
-    /// Deduplicates the proposals forwarded to this member while it is the leader.
-    forwarded: ForwardedProposals,
-    forwarded_changes: Vec<(u64, Entry)>,
-    refused: Vec<(Token, u64)>,
+    forwarding: Forwarding,
     reads: Reads,
     detector: Detector,
     /// See [`fork`](Self::fork).
     fork: Option<Fork>,
+    /// Messages that did not come from raft-rs.
     outbox: Vec<Message>,
-    ticks: u64,
-    /// The tick at which each peer's last message arrived.
-    heard: HashMap<u64, u64>,
-    /// See [`keeps_log`](Self::keeps_log).
-    restoring: HashSet<u64>,
+    peers: PeerActivity,
     /// See [`want_state`](Self::want_state).
     wants_state: bool,
-    /// The term in which each peer that is being repaired was sent its snapshot.
-    repairing: HashMap<u64, u64>,
-    random: SmallRng,
-    election_ticks: usize,
-    /// The randomized election timeout, in ticks.
-    timeout: usize,
-    /// The election timer's value at the last check.
-    waited: usize,
+    repair_snapshots: RepairSnapshots,
+    election_timer: ElectionTimer,
     last_status: NodeStatus,
     /// Whether the commit index has advanced since the last write.
     is_commit_unwritten: bool,
@@ -152,76 +138,40 @@ impl<L: Log> Node<L> {
             ..Config::default()
         };
         let written = (hard_state.term, hard_state.vote);
-        let view = LogStorage {
+        let storage = LogStorage {
             log,
             point,
             first_hard_state: hard_state,
         };
-        let raw = RawNode::new(&config, view, &logger::logger());
-        let raw = raw.expect("the Raft configuration is valid");
-        let mut core = Self {
+        let raw = RawNode::new(&config, storage, &logger::logger());
+        let mut raw = raw.expect("the Raft configuration is valid");
+        Self {
             last_status: node_status(&raw),
+            election_timer: ElectionTimer::new(settings, &mut raw.raft),
             raw,
             proposals: Proposals::new(settings.opening),
-            forwarded: ForwardedProposals::default(),
-            forwarded_changes: Vec::new(),
-            refused: Vec::new(),
-            outbox: Vec::new(),
-            ticks: 0,
-            heard: HashMap::new(),
-            restoring: HashSet::new(),
-            wants_state: false,
-            repairing: HashMap::new(),
+            forwarding: Forwarding::default(),
             reads: Reads::new(settings.id, settings.opening),
             detector: Detector::default(),
             fork: None,
-            random: SmallRng::seed_from_u64(settings.opening),
-            election_ticks: settings.election_ticks,
-            timeout: 0,
-            waited: 0,
+            outbox: Vec::new(),
+            peers: PeerActivity::new(settings.election_ticks),
+            wants_state: false,
+            repair_snapshots: RepairSnapshots::default(),
             is_commit_unwritten: false,
             written,
-        };
-        core.draw_timeout();
-        core
+        }
     }
 
     /// Advances the logical clock by one tick.
     pub fn tick(&mut self) {
-        self.ticks += 1;
+        self.peers.tick();
         self.reads.tick();
         self.proposals.tick(self.is_leader());
         self.raw.tick();
         self.send_keepalives();
-        self.restoring = self.restoring();
+        self.peers.update_restoring(&self.raw);
         self.override_timeout();
-    }
-
-    /// Sends each peer a keepalive, so that it hears from the leader while a large entry is in
-    /// transit.
-    ///
-    /// Heartbeats must stay ordered after that entry: on a heartbeat response, raft-rs assumes that
-    /// unacknowledged entries were lost and resends them. The keepalive is instead an empty append
-    /// at index 0. It matches every log, so it can safely overtake other messages.
-    fn send_keepalives(&mut self) {
-        if !self.is_leader() {
-            return;
-        }
-        let raft = &mut self.raw.raft;
-        let (from, term) = (raft.id, raft.term);
-        let others = raft.prs().iter().map(|(id, _)| *id);
-        let keepalives = others.filter(|id| *id != from).map(|to| {
-            let mut keepalive = Message {
-                from,
-                to,
-                term,
-                ..Message::default()
-            };
-            keepalive.set_msg_type(MessageType::MsgAppend);
-            keepalive
-        });
-        let keepalives: Vec<_> = keepalives.collect();
-        raft.msgs.extend(keepalives);
     }
 
     /// Starts an election immediately, as the only voter of a cluster can.
@@ -254,7 +204,7 @@ impl<L: Log> Node<L> {
             }
             self.check_history(&message)?;
         }
-        self.heard.insert(message.from, self.ticks);
+        self.peers.record_message(message.from);
         if message.get_msg_type() == MessageType::MsgPropose {
             self.handle_forwarded(message);
             return Ok(());
@@ -292,27 +242,6 @@ impl<L: Log> Node<L> {
         self.wants_state
     }
 
-    /// Sends a snapshot to a peer that has asked for one, unless one is on its way. raft-rs does not
-    /// learn of it, and so keeps sending entries.
-    fn send_for_repair(&mut self, to: u64) {
-        let raft = &self.raw.raft;
-        let progress = raft.prs().get(to);
-        if progress.is_none_or(|progress| progress.state == ProgressState::Snapshot)
-            || self.repairing.insert(to, raft.term) == Some(raft.term)
-        {
-            return;
-        }
-        let mut message = Message {
-            from: raft.id,
-            to,
-            term: raft.term,
-            ..Message::default()
-        };
-        message.set_msg_type(MessageType::MsgSnapshot);
-        message.set_snapshot(self.point().snapshot());
-        self.outbox.push(message);
-    }
-
     /// Rejects a leader's message that contradicts this member's history.
     fn check_history(&mut self, message: &Message) -> Result<(), Refusal> {
         let raft = &self.raw.raft;
@@ -337,251 +266,6 @@ impl<L: Log> Node<L> {
         self.detector.record(guards);
     }
 
-    /// Intercepts the response to a [keepalive](Self::send_keepalives) from a peer that is being probed,
-    /// and only marks the peer as active. Returns whether the message was such a response.
-    ///
-    /// The response carries the peer's commit index. raft-rs would mistake it for the end of the
-    /// peer's log and resend the entries in transit.
-    fn handle_keepalive_response(&mut self, response: &Message) -> bool {
-        let raft = &mut self.raw.raft;
-        if response.term == raft.term
-            && let Some(progress) = raft.mut_prs().get_mut(response.from)
-            && progress.state == ProgressState::Probe
-            && progress.paused
-            // A peer that received the entries acknowledges one of them or a later one.
-            && response.index < progress.next_idx
-        {
-            progress.recent_active = true;
-            return true;
-        }
-        false
-    }
-
-    /// Sets the in-flight message limit of a peer whose log matches up to `matched`.
-    fn fit_window(&mut self, id: u64, matched: u64) {
-        let progress = self.raw.raft.prs().get(id);
-        let is_probed = progress.is_some_and(|progress| progress.state == ProgressState::Probe);
-        let window = match self.log().is_recent(matched) {
-            true => INFLIGHT_MESSAGES_MAX,
-            false if is_probed => CATCH_UP_MESSAGES_MAX,
-            // More messages may already be in flight. A smaller window would block until most of
-            // them arrive.
-            false => return,
-        };
-        self.raw.raft.adjust_max_inflight_msgs(id, window);
-    }
-
-    /// Proposes an entry through the leader. `token` is returned when the entry is committed or its
-    /// outcome becomes unknown.
-    ///
-    /// # Errors
-    ///
-    /// Fails if there is no leader or the leader cannot accept proposals now.
-    pub fn propose(&mut self, data: Bytes, token: Token) -> Result<(), NotProposed> {
-        self.propose_entry(EntryType::EntryNormal, data, token)
-    }
-
-    /// Proposes a membership change. On the leader, `change` must be an encoded `ConfChangeV2` and
-    /// is appended as is. A follower forwards it for the leader to validate and convert.
-    ///
-    /// # Errors
-    ///
-    /// Fails if there is no leader or another change is in progress.
-    pub fn propose_change(&mut self, change: Bytes, token: Token) -> Result<(), NotProposed> {
-        self.propose_entry(EntryType::EntryConfChangeV2, change, token)
-    }
-
-    /// Takes the membership changes forwarded to this leader. The caller must [grant](Self::grant)
-    /// or [refuse](Self::refuse) each one immediately.
-    pub fn asked(&mut self) -> Vec<(u64, Entry)> {
-        std::mem::take(&mut self.forwarded_changes)
-    }
-
-    /// Appends a forwarded membership change, which the caller has converted to a `ConfChangeV2`.
-    ///
-    /// # Errors
-    ///
-    /// Fails if another change is in progress or the leader cannot accept proposals now.
-    pub fn grant(&mut self, entry: Entry) -> Result<(), NotProposed> {
-        self.append(entry)
-    }
-
-    /// Notifies a peer that its proposal with the ID `name` was rejected.
-    pub fn refuse(&mut self, to: u64, name: Bytes, reason: u64) {
-        let mut message = Message::default();
-        message.set_msg_type(MessageType::MsgPropose);
-        message.from = self.raw.raft.id;
-        message.to = to;
-        message.term = self.raw.raft.term;
-        message.reject = true;
-        message.reject_hint = reason;
-        let entry = Entry {
-            context: name,
-            ..Entry::default()
-        };
-        message.set_entries(vec![entry].into());
-        self.outbox.push(message);
-    }
-
-    /// Takes this member's proposals that the leader rejected, with the reason codes.
-    pub fn refused(&mut self) -> Vec<(Token, u64)> {
-        std::mem::take(&mut self.refused)
-    }
-
-    fn propose_entry(
-        &mut self,
-        kind: EntryType,
-        data: Bytes,
-        token: Token,
-    ) -> Result<(), NotProposed> {
-        let NodeStatus { leader, term, .. } = self.status();
-        let leader = leader.ok_or(NotProposed::NoLeader)?;
-        let mut entry = Entry::default();
-        entry.set_entry_type(kind);
-        entry.data = data;
-        entry.context = self.proposals.next_id();
-        if leader == self.raw.raft.id {
-            self.append(entry)?;
-        } else {
-            let mut message = Message::default();
-            message.set_msg_type(MessageType::MsgPropose);
-            message.from = self.raw.raft.id;
-            message.to = leader;
-            message.term = term;
-            message.set_entries(vec![entry].into());
-            self.outbox.push(message);
-        }
-        self.proposals.record(term, token);
-        Ok(())
-    }
-
-    /// Appends an entry to the log. This member must be the leader.
-    fn append(&mut self, entry: Entry) -> Result<(), NotProposed> {
-        if entry.get_entry_type() == EntryType::EntryConfChangeV2 && self.is_changing() {
-            return Err(NotProposed::Busy);
-        }
-        let raft = &mut self.raw.raft;
-        let mut message = Message::default();
-        message.set_msg_type(MessageType::MsgPropose);
-        message.from = raft.id;
-        message.set_entries(vec![entry].into());
-        raft.step(message).map_err(|_| NotProposed::Busy)
-    }
-
-    /// Handles a proposal forwarded by a peer, or the leader's rejection of one.
-    ///
-    /// A proposal that cannot be accepted in its own term is dropped. It must not be appended in a
-    /// later term, because messages can be delayed and duplicated, and the leader deduplicates only
-    /// within a term.
-    fn handle_forwarded(&mut self, message: Message) {
-        if message.reject {
-            for entry in message.entries {
-                let token = self.proposals.committed(entry.context);
-                let reason = message.reject_hint;
-                self.refused.extend(token.map(|token| (token, reason)));
-            }
-            return;
-        }
-        let term = self.raw.raft.term;
-        if !self.is_leader() || message.term != term {
-            return;
-        }
-        for entry in message.entries {
-            if !self.forwarded.is_new(term, &entry.context) {
-                continue;
-            }
-            match entry.get_entry_type() {
-                EntryType::EntryConfChangeV2 => self.forwarded_changes.push((message.from, entry)),
-                _ => {
-                    let _ = self.append(entry);
-                }
-            }
-        }
-    }
-
-    /// Returns whether a membership change or a leadership transfer is in progress.
-    pub fn is_changing(&self) -> bool {
-        let raft = &self.raw.raft;
-        let conf = raft.prs().conf().to_conf_state();
-        raft.has_pending_conf()
-            || !conf.voters_outgoing.is_empty()
-            || raft.lead_transferee.is_some()
-    }
-
-    /// Returns the leader's view of member health.
-    pub(super) fn peer_health(&self) -> PeerHealth {
-        let raft = &self.raw.raft;
-        let last_index = raft.raft_log.last_index();
-        let is_close = |matched: u64| matched * 10 >= last_index * 9;
-        let all = || raft.prs().iter();
-        let is_active = |id: &u64| *id == raft.id || self.is_heard(*id, 1);
-        PeerHealth {
-            active: all().map(|(id, _)| *id).filter(is_active).collect(),
-            // The node knows nothing about connections. The driver fills this in.
-            steady: BTreeSet::new(),
-            in_sync: all()
-                // A dead member's log stays close while there are few writes, so it must also be
-                // active.
-                .filter(|(id, progress)| is_active(id) && is_close(progress.matched))
-                .map(|(id, _)| *id)
-                .collect(),
-        }
-    }
-
-    /// Returns whether a peer sent a message within the last `timeouts` election timeouts.
-    fn is_heard(&self, id: u64, timeouts: u64) -> bool {
-        let heard = self.heard.get(&id);
-        heard.is_some_and(|at| self.ticks < at + timeouts * self.election_ticks as u64)
-    }
-
-    /// Returns the index up to which no peer needs this member's log.
-    ///
-    /// On the leader, a peer that is receiving a snapshot needs the entries after it. A peer that
-    /// is active or catching up after a snapshot needs those after its match index. Shortly after
-    /// startup, a peer that has not been heard from may need the whole log.
-    pub fn spare_index(&self) -> u64 {
-        let raft = &self.raw.raft;
-        let is_unheard = |id: &u64| *id != raft.id && !self.heard.contains_key(id);
-        if self.ticks < STARTUP_TIMEOUTS * self.election_ticks as u64
-            && raft.prs().iter().any(|(id, _)| is_unheard(id))
-        {
-            return 0;
-        }
-        let others = raft.prs().iter().filter(|(id, _)| **id != raft.id);
-        let needed_after = others.filter_map(|(id, progress)| match progress.state {
-            ProgressState::Snapshot => Some(progress.pending_snapshot.max(progress.matched)),
-            _ => (self.is_heard(*id, 1) || self.restoring.contains(id)).then_some(progress.matched),
-        });
-        needed_after
-            .min()
-            .filter(|_| self.is_leader())
-            .unwrap_or(u64::MAX)
-    }
-
-    /// Returns whether the log after `index` should be kept while disk space allows, because a peer
-    /// is receiving a snapshot or catching up after one.
-    pub fn keeps_log(&self, index: u64) -> bool {
-        !self.restoring.is_empty() && self.log().last_index() < index + LOG_ENTRIES_MAX
-    }
-
-    fn restoring(&self) -> HashSet<u64> {
-        let (cut, _) = self.log().cut();
-        let all = self.raw.raft.prs().iter();
-        let restoring = all.filter_map(|(id, progress)| {
-            let is_restoring = match progress.state {
-                // If the log starts after the snapshot, the peer will need another snapshot anyway.
-                ProgressState::Snapshot => progress.pending_snapshot >= cut,
-                _ => {
-                    self.restoring.contains(id)
-                        && self.is_heard(*id, CATCH_UP_TIMEOUTS)
-                        && !self.log().is_recent(progress.matched)
-                }
-            };
-            is_restoring.then_some(*id)
-        });
-        restoring.collect()
-    }
-
     /// Requests a linearizable read. [`safe_reads`](Self::safe_reads) returns the token once the
     /// local state includes every write acknowledged before this call.
     pub fn read(&mut self, token: Token) {
@@ -593,45 +277,12 @@ impl<L: Log> Node<L> {
         self.reads.retain(is_waited_for);
     }
 
-    /// Returns the best target for a leadership transfer: the active voter with the longest log
-    /// among those that `may` accepts. Returns `None` if this member is not the leader.
-    pub fn transferee(&self, may: impl Fn(u64) -> bool) -> Option<u64> {
-        let raft = &self.raw.raft;
-        let active = self.peer_health().active;
-        let is_eligible = |id: u64| {
-            let is_voter = self.point().members.voters.contains(&id);
-            id != raft.id && is_voter && active.contains(&id) && may(id)
-        };
-        let others = raft.prs().iter().filter(|(id, _)| is_eligible(**id));
-        let transferee = others.max_by_key(|(_, progress)| progress.matched);
-        transferee.map(|(id, _)| *id).filter(|_| self.is_leader())
-    }
-
     /// Starts a leadership transfer, if this member is the leader.
     pub fn transfer(&mut self, to: u64) {
         if self.is_leader() {
             self.raw.transfer_leader(to);
             self.override_timeout();
         }
-    }
-
-    /// Reports that messages to a peer were dropped.
-    pub fn unreachable(&mut self, id: u64) {
-        self.raw.report_unreachable(id);
-    }
-
-    /// Reports whether a snapshot sent to a peer in `term` was delivered.
-    pub fn snapshot_sent(&mut self, id: u64, term: u64, has_arrived: bool) {
-        // raft-rs would attribute the report to the snapshot of the current term.
-        if term != self.raw.raft.term {
-            return;
-        }
-        self.repairing.remove(&id);
-        let status = match has_arrived {
-            true => SnapshotStatus::Finish,
-            false => SnapshotStatus::Failure,
-        };
-        self.raw.report_snapshot(id, status);
     }
 
     /// Starts processing the next `Ready`. Returns `None` if there is nothing to do.
@@ -678,13 +329,13 @@ impl<L: Log> Node<L> {
 
     /// Finishes a `Ready` whose write is complete. Returns the messages to send and the entries to
     /// apply.
-    pub fn end(&mut self, turn: ReadyBatch) -> Effects {
+    pub fn end(&mut self, batch: ReadyBatch) -> Effects {
         let ReadyBatch {
             write,
             ready,
             late: mut send,
             ..
-        } = turn;
+        } = batch;
         let Some(mut ready) = ready else {
             return Effects::default();
         };
@@ -728,7 +379,7 @@ impl<L: Log> Node<L> {
         let payload = match entry.get_entry_type() {
             EntryType::EntryNormal if entry.data.is_empty() => Payload::Nothing,
             EntryType::EntryNormal => Payload::Data(entry.data),
-            EntryType::EntryConfChangeV2 => self.change(&entry.data),
+            EntryType::EntryConfChangeV2 => self.apply_conf_change(&entry.data),
             // kvtool never proposes the legacy format.
             EntryType::EntryConfChange => Payload::Members(None, Bytes::new()),
         };
@@ -742,7 +393,7 @@ impl<L: Log> Node<L> {
 
     /// Applies a membership change. An invalid change fails on every member alike, because all have
     /// the same configuration.
-    fn change(&mut self, data: &[u8]) -> Payload {
+    fn apply_conf_change(&mut self, data: &[u8]) -> Payload {
         let Ok(change) = ConfChangeV2::parse_from_bytes(data) else {
             return Payload::Members(None, Bytes::new());
         };
@@ -812,27 +463,13 @@ impl<L: Log> Node<L> {
             StateRole::Leader => raft.commit_to_current_term(),
             _ => raft.leader_id != 0,
         };
-        if can_succeed && let Some(name) = self.reads.next_round(raft.raft_log.committed) {
-            self.raw.read_index(name);
+        if can_succeed && let Some(round) = self.reads.next_round(raft.raft_log.committed) {
+            self.raw.read_index(round);
         }
     }
 
-    fn draw_timeout(&mut self) {
-        let ticks = self.election_ticks;
-        self.timeout = self.random.random_range(ticks..2 * ticks);
-        self.waited = self.raw.raft.election_elapsed;
-        self.raw.raft.set_randomized_election_timeout(self.timeout);
-    }
-
-    /// Overrides raft-rs's randomized election timeout with one derived from the seed, which keeps
-    /// simulations deterministic. A new timeout is drawn whenever the timer is reset.
     fn override_timeout(&mut self) {
-        let elapsed = self.raw.raft.election_elapsed;
-        if elapsed < self.waited {
-            return self.draw_timeout();
-        }
-        self.waited = elapsed;
-        self.raw.raft.set_randomized_election_timeout(self.timeout);
+        self.election_timer.override_timeout(&mut self.raw.raft);
     }
 }
 

@@ -296,7 +296,7 @@ impl Scene<'_> {
                     let fork = core.fork();
                     panic!("member {id} rejected a peer's message: {refusal}: {fork:?}: {sent}");
                 }
-                for (from, entry) in core.asked() {
+                for (from, entry) in core.take_forwarded_changes() {
                     let name = entry.context.clone();
                     if brings_back(map, &entry.data) || core.grant(entry).is_err() {
                         core.refuse(from, name, Refused::Busy as u64);
